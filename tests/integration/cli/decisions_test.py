@@ -1,6 +1,5 @@
 #!/usr/bin/python3
 """What people decide: dead tasks, cancelling, holding what was cut off, trying again; over kill -9."""
-import os
 import signal
 import subprocess
 import sys
@@ -99,8 +98,7 @@ def held_and_cut_off_tasks_are_decided_and_a_checkpoint_goes_to_the_next_attempt
     commands = payer.pids() + reader.pids()
     for worker in (payer, reader):
         worker.signal(signal.SIGKILL)
-    for pid in commands:
-        os.killpg(pid, signal.SIGKILL)  # nobody is left to end them
+    await_condition(lambda: not any(map(alive, commands)), 30, "the commands end with their consumers")
     for worker in (payer, reader):
         worker.finish(-signal.SIGKILL)
     TRIO.managers[0].restart()

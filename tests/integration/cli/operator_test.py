@@ -1,7 +1,6 @@
 #!/usr/bin/python3
 """What operators are told: dry runs that keep their word, the attempts of dead tasks, names that are unknown."""
 import json
-import os
 import signal
 import subprocess
 import sys
@@ -50,9 +49,7 @@ def a_dead_task_tells_each_attempt_and_its_last_error():
     task, = TRIO.produce("cut", ["x"])
     TRIO.consume("cut", 1, "--exec", "exit 7")
     worker = Worker(TRIO, "cut", "--lease", "3s", command="exec sleep 1000").await_begun()
-    command = worker.pids()[0]
     worker.signal(signal.SIGKILL)
-    os.killpg(command, signal.SIGKILL)
     worker.finish(-signal.SIGKILL)
     await_state(task, "dead")
     page = json.loads(TRIO.baton("dead", "show", task, "-o", "json"))

@@ -176,9 +176,11 @@ TEST_CASE("a command that ignores SIGTERM is killed after the grace") {
 }
 
 TEST_CASE("what a command leaves in the background does not hold up its result") {
-  Child child("sleep 1000 >/dev/null 2>&1 & echo result");
+  Place place;
+  Child child("sleep 1000 >/dev/null 2>&1 & echo $! > " + place.file("pids") + "; echo result");
   CHECK(child.wait().ok());
   CHECK(child.output() == "result\n");
+  ::kill(place.pids(child.loop, 1).front(), SIGKILL);
 }
 
 TEST_CASE("what a command has left in the background goes on after it, and is nobody's zombie") {
