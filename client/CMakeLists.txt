@@ -5,6 +5,7 @@ add_library(baton_client STATIC
   client.cc
   consumer_engine.cc
   environment.cc
+  foresight.cc
   lease_table.cc
   operation_queue.cc
   producer_engine.cc

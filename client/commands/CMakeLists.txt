@@ -19,7 +19,6 @@ add_library(baton_commands STATIC
   dead_show.cc
   fence.cc
   fence_keeper.cc
-  foresight.cc
   guardian.cc
   guardian_process.cc
   info_json.cc
@@ -52,8 +51,7 @@ add_library(baton_commands STATIC
   task_ids.cc
   task_retry.cc
   task_source.cc
-  temporary_folder.cc
-  time_text.cc)
+  temporary_folder.cc)
 add_library(baton::commands ALIAS baton_commands)
 target_link_libraries(baton_commands
   PUBLIC baton::client baton::daemon baton::history CLI11::CLI11 nlohmann_json::nlohmann_json

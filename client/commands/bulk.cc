@@ -37,7 +37,7 @@ BulkAction::BulkAction(Query& query, BulkPlan plan, std::unique_ptr<TaskIds> ids
       ids_(std::move(ids)),
       rows_(query.out(), query.format(),
             {{"id", "ID"}, {"outcome", "OUTCOME"}, {"state", "STATE"}, {"message", "MESSAGE"}}),
-      foresight_(query, plan_.action) {}
+      foresight_(query.loop(), query.admin(), query.timeout(), plan_.action) {}
 
 void BulkAction::start() {
   began_ = query_.loop().now();
@@ -77,7 +77,7 @@ void BulkAction::foresee(const std::vector<TaskId>& ids) {
   looks_.assign(ids.size(), {});
   looks_open_ = ids.size();
   for (std::size_t i = 0; i < ids.size(); ++i) {
-    foresight_.look(ids[i], [this, i](Foreseen what) {
+    foresight_.look(ids[i], [this, i](client::Foreseen what) {
       looks_[i] = std::move(what);
       if (--looks_open_ == 0) on_foreseen();
     });
@@ -86,7 +86,7 @@ void BulkAction::foresee(const std::vector<TaskId>& ids) {
 
 void BulkAction::on_foreseen() {
   for (std::size_t i = 0; i < looks_.size(); ++i) {
-    const Foreseen& what = looks_[i];
+    const client::Foreseen& what = looks_[i];
     if (what.status.ok()) {
       ++counts_.done;
       add_row(looked_at_[i], "would be " + plan_.done, what.state,

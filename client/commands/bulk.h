@@ -10,9 +10,9 @@
 
 #include <CLI/CLI.hpp>
 
-#include "client/commands/foresight.h"
 #include "client/commands/query.h"
 #include "client/commands/task_ids.h"
+#include "client/foresight.h"
 
 namespace baton::commands {
 
@@ -65,9 +65,9 @@ class BulkAction {
   const BulkPlan plan_;
   const std::unique_ptr<TaskIds> ids_;
   RowWriter rows_;
-  Foresight foresight_;
+  client::Foresight foresight_;
   MonoTime began_;
-  std::vector<Foreseen> looks_;  // of a dry run's piece, in order
+  std::vector<client::Foreseen> looks_;  // of a dry run's piece, in order
   std::vector<TaskId> looked_at_;
   std::size_t looks_open_ = 0;
   BulkCounts counts_;

@@ -3,6 +3,8 @@
 #include <array>
 #include <cstdio>
 
+#include "common/base/time_text.h"
+
 namespace baton::commands {
 namespace {
 

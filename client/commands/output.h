@@ -66,8 +66,6 @@ std::string plain_text(const Json& value);
 // backslashes become \n, \t and \\.
 std::string one_line(std::string_view bytes);
 
-// "2026-11-22T04:23:03.123Z"
-std::string rfc3339(std::int64_t wall_ms);
 
 // JSON text; bytes that are no UTF-8 (names and reasons should be) are replaced, never thrown over.
 std::string json_text(const Json& value, int indent = -1);

@@ -13,10 +13,6 @@ namespace baton::commands {
 
 using Json = nlohmann::ordered_json;
 
-std::string encode_base64(std::string_view bytes);
-// Standard alphabet with padding; invalid_argument for anything else.
-Result<std::string> decode_base64(std::string_view text);
-
 // Adds `key` or `key_base64` to `object`.
 void put_bytes(Json& object, const std::string& key, std::string_view bytes);
 // What put_bytes wrote. `object` must have exactly one of the two keys, and no other key.

@@ -13,7 +13,7 @@
 #include "client/commands/program.h"
 #include "client/commands/query.h"
 #include "client/commands/setting_flags.h"
-#include "client/commands/time_text.h"
+#include "common/base/time_text.h"
 #include "common/daemon/arguments.h"
 
 namespace baton::commands {

@@ -9,7 +9,7 @@
 #include <CLI/CLI.hpp>
 
 #include "client/commands/payload_json.h"
-#include "common/base/queue_settings.h"
+#include "common/base/setting_text.h"
 
 namespace baton::commands {
 
@@ -19,14 +19,6 @@ void add_setting_flags(CLI::App& command, QueueChange& change, std::function<Wal
 
 // The sentence of a setting; empty: there is no such setting.
 std::string_view setting_help(std::string_view name);
-
-// Sets the member called `name`. invalid_argument: no such setting, or the text is no value of it.
-Status set_setting(QueueChange& change, std::string_view name, std::string_view text, WallTime now);
-
-// A time until which the queue is paused says that it is paused. invalid_argument: a value is out of
-// its range, or two of those given do not go together. What one of them means beside the queue's own
-// settings only the ledger can tell.
-Status settle_change(QueueChange& change, WallTime now);
 
 // What the change names, as people write it ("30s", "64MiB", "hold").
 Json settings_text(const QueueChange& change);

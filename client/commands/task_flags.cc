@@ -7,10 +7,10 @@
 #include <vector>
 
 #include "client/commands/payload_json.h"
-#include "client/commands/time_text.h"
 #include "common/base/duration_text.h"
+#include "common/base/suggest.h"
+#include "common/base/time_text.h"
 #include "common/base/utf8.h"
-#include "common/daemon/suggest.h"
 
 namespace baton::commands {
 namespace {

@@ -6,9 +6,9 @@
 #include <string_view>
 #include <utility>
 
+#include "common/base/suggest.h"
 #include "common/base/text_decoder.h"
 #include "common/daemon/arguments.h"
-#include "common/daemon/suggest.h"
 
 namespace baton {
 namespace {

@@ -17,16 +17,17 @@
 #include "client/commands/payload_json.h"
 #include "client/commands/setting_flags.h"
 #include "client/commands/task_flags.h"
-#include "client/commands/time_text.h"
+#include "common/base/base64.h"
 #include "common/base/duration_text.h"
 #include "common/base/ids.h"
 #include "common/base/limits.h"
+#include "common/base/suggest.h"
+#include "common/base/time_text.h"
 #include "common/base/utf8.h"
 #include "common/daemon/arguments.h"
 #include "common/daemon/config_file.h"
 #include "common/daemon/flags.h"
 #include "common/daemon/stderr_logger.h"
-#include "common/daemon/suggest.h"
 #include "common/net/transport.h"
 #include "common/storage/identity.h"
 #include "tests/fuzz/fuzz_input.h"
@@ -114,11 +115,11 @@ void check_identity(std::string_view bytes) {
 }
 
 void check_base64(std::string_view text) {
-  const auto bytes = commands::decode_base64(text);
+  const auto bytes = decode_base64(text);
   if (understood(bytes)) {
-    FUZZ_CHECK(commands::encode_base64(bytes.value()) == text, "base64 that changes");
+    FUZZ_CHECK(encode_base64(bytes.value()) == text, "base64 that changes");
   }
-  const auto back = commands::decode_base64(commands::encode_base64(text));
+  const auto back = decode_base64(encode_base64(text));
   FUZZ_CHECK(back.ok() && back.value() == text, "bytes that do not come back");
 }
 
@@ -232,7 +233,7 @@ void check_setting(std::string_view text) {
   const std::string name(text.substr(0, equals));
   const std::string value(text.substr(std::min(equals + 1, text.size())));
   QueueChange change;
-  const Status set = commands::set_setting(change, name, value, kNow);
+  const Status set = set_setting(change, name, value, kNow);
   if (!set.ok()) {
     FUZZ_CHECK(!set.message().empty(), "refused without a word");
     return;
@@ -244,14 +245,14 @@ void check_setting(std::string_view text) {
   if (pauses) return;
   change.paused_for.reset();  // shown as the time at which it is over
   QueueChange again;
-  const Status read = commands::set_setting(again, name, printed.begin()->get<std::string>(), kNow);
+  const Status read = set_setting(again, name, printed.begin()->get<std::string>(), kNow);
   FUZZ_CHECK(read.ok() && again == change, "a setting that changes when it is printed");
 }
 
 void check_time(std::string_view text) {
-  const auto time = commands::parse_rfc3339(text);
+  const auto time = parse_rfc3339(text);
   if (!understood(time)) return;
-  const auto again = commands::parse_rfc3339(commands::rfc3339(time.value().ms));
+  const auto again = parse_rfc3339(rfc3339(time.value().ms));
   FUZZ_CHECK(again.ok() && again.value() == time.value(), "a time that changes when it is printed");
 }
 

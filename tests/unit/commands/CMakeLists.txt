@@ -21,5 +21,4 @@ baton_add_test(NAME commands_test KIND unit ALONE LIBRARIES baton::commands
     setting_flags_test.cc
     task_flags_test.cc
     task_source_test.cc
-    time_text_test.cc
     wrong_flags_test.cc)

@@ -7,6 +7,8 @@
 
 #include <catch2/catch.hpp>
 
+#include "common/base/time_text.h"
+
 using namespace baton::commands;
 
 namespace {

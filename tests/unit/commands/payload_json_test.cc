@@ -2,6 +2,7 @@
 
 #include <catch2/catch.hpp>
 
+#include "common/base/base64.h"
 #include "common/base/random.h"
 #include "common/base/utf8.h"
 

@@ -1,9 +1,8 @@
-#include "client/commands/time_text.h"
+#include "common/base/time_text.h"
 
 #include <catch2/catch.hpp>
 
 using namespace baton;
-using namespace baton::commands;
 
 TEST_CASE("times are read in any zone") {
   CHECK(parse_rfc3339("1970-01-01T00:00:00Z").value().ms == 0);

@@ -1,12 +1,15 @@
-#include "client/commands/time_text.h"
+#include "common/base/time_text.h"
 
+#include <array>
 #include <chrono>
 #include <cstdint>
+#include <cstdio>
+#include <ctime>
 #include <string>
 
 #include "common/base/duration_text.h"
 
-namespace baton::commands {
+namespace baton {
 namespace {
 
 // Reads the parts of a text from left to right; once something does not fit, nothing does any more.
@@ -68,6 +71,17 @@ Status not_a_time(std::string_view text) {
 
 }  // namespace
 
+std::string rfc3339(std::int64_t wall_ms) {
+  const std::time_t seconds = wall_ms / 1000;
+  std::tm parts{};
+  gmtime_r(&seconds, &parts);
+  std::array<char, 32> text{};
+  const std::size_t length = std::strftime(text.data(), text.size(), "%Y-%m-%dT%H:%M:%S", &parts);
+  std::array<char, 8> millis{};
+  std::snprintf(millis.data(), millis.size(), ".%03dZ", static_cast<int>(wall_ms % 1000));
+  return std::string(text.data(), length) + millis.data();
+}
+
 Result<WallTime> parse_rfc3339(std::string_view text) {
   using namespace std::chrono;
   Scanner scan(text);
@@ -117,4 +131,4 @@ std::optional<Millis> parse_from_now(std::string_view text) {
   return duration.ok() ? std::optional(duration.value()) : std::nullopt;
 }
 
-}  // namespace baton::commands
+}  // namespace baton

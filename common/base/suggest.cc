@@ -1,4 +1,4 @@
-#include "common/daemon/suggest.h"
+#include "common/base/suggest.h"
 
 #include <algorithm>
 #include <cstddef>
