@@ -1,6 +1,7 @@
 # Frames, connections, server, channel. The only place that knows Asio, beside common/daemon.
 add_library(baton_net STATIC
   address.cc
+  asio_accept.cc
   asio_connection.cc
   asio_dial.cc
   asio_impl.cc
@@ -9,6 +10,7 @@ add_library(baton_net STATIC
   asio_transport.cc
   channel.cc
   frame.cc
+  local_transport.cc
   own_hosts.cc
   reconnect_policy.cc
   server.cc

@@ -2,113 +2,17 @@
 
 #include <utility>
 
-#include <boost/asio/ip/address.hpp>
 #include <boost/asio/ip/tcp.hpp>
 
+#include "common/net/asio_accept.h"
 #include "common/net/asio_connection.h"
 #include "common/net/asio_dial.h"
 #include "common/net/asio_lookup.h"
 
 namespace asio = boost::asio;
 using asio::ip::tcp;
-using boost::system::error_code;
 
 namespace baton {
-namespace {
-
-ConnectionPtr make_connection(const std::shared_ptr<AsioShared>& shared, tcp::socket socket) {
-  return std::make_shared<AsioConnection>(std::make_shared<AsioStream>(shared, std::move(socket)));
-}
-
-// Accepts until stopped. No file descriptors, or no sockets, left is a state to wait out, not an end.
-class AcceptLoop : public std::enable_shared_from_this<AcceptLoop> {
- public:
-  AcceptLoop(std::shared_ptr<AsioShared> shared, std::function<void(ConnectionPtr)> on_accept)
-      : acceptor(shared->loop.context()),
-        shared_(std::move(shared)),
-        on_accept_(std::move(on_accept)) {}
-
-  void accept_next() {
-    if (shared_->sockets >= shared_->sockets_max) return accept_later();
-    acceptor.async_accept([self = shared_from_this()](const error_code& error, tcp::socket socket) {
-      self->accepted(error, std::move(socket));
-    });
-  }
-
-  void stop() {
-    stopped_ = true;
-    error_code ignored;
-    acceptor.close(ignored);
-    shared_->loop.cancel(retry_);
-    // Posted: stop() may be called by on_accept itself.
-    shared_->loop.post([self = shared_from_this()] { self->on_accept_ = nullptr; });
-  }
-
-  tcp::acceptor acceptor;
-
- private:
-  void accepted(const error_code& error, tcp::socket socket) {
-    if (stopped_ || shared_->stopped) return;
-    if (!error) {
-      on_accept_(make_connection(shared_, std::move(socket)));
-      if (!stopped_) accept_next();
-      return;
-    }
-    if (error == asio::error::connection_aborted || error == asio::error::interrupted)
-      return accept_next();
-    shared_->logger.error("cannot accept connections", {kv("error", error.message())});
-    accept_later();
-  }
-
-  void accept_later() {
-    retry_ = shared_->loop.call_after(shared_->options.accept_backoff, [self = shared_from_this()] {
-      if (!self->stopped_) self->accept_next();
-    });
-  }
-
-  const std::shared_ptr<AsioShared> shared_;
-  std::function<void(ConnectionPtr)> on_accept_;
-  Loop::TimerId retry_ = 0;
-  bool stopped_ = false;
-};
-
-class AsioListener final : public Listener {
- public:
-  AsioListener(std::shared_ptr<AcceptLoop> accept_loop, Address address)
-      : accept_loop_(std::move(accept_loop)), address_(std::move(address)) {}
-  ~AsioListener() override { accept_loop_->stop(); }
-  AsioListener(const AsioListener&) = delete;
-  AsioListener& operator=(const AsioListener&) = delete;
-
-  [[nodiscard]] Address address() const override { return address_; }
-
- private:
-  const std::shared_ptr<AcceptLoop> accept_loop_;
-  const Address address_;
-};
-
-Result<tcp::endpoint> resolve_now(AsioLoop& loop, const Address& address) {
-  error_code error;
-  const auto ip = asio::ip::make_address(address.host, error);
-  if (!error) return tcp::endpoint(ip, address.port);
-  tcp::resolver resolver(loop.context());
-  const auto results = resolver.resolve(address.host, std::to_string(address.port), error);
-  if (!error && !results.empty()) return results.begin()->endpoint();
-  return Status(ErrorCode::kUnavailable,
-                "cannot listen on " + address.to_string() + ": " + error.message());
-}
-
-// The first step that fails names the reason, and the others are left out.
-error_code bind_to(tcp::acceptor& acceptor, const tcp::endpoint& endpoint) {
-  error_code error;
-  acceptor.open(endpoint.protocol(), error);
-  if (!error) acceptor.set_option(tcp::acceptor::reuse_address(true), error);
-  if (!error) acceptor.bind(endpoint, error);
-  if (!error) acceptor.listen(asio::socket_base::max_listen_connections, error);
-  return error;
-}
-
-}  // namespace
 
 AsioTransport::AsioTransport(AsioLoop& loop, Logger& logger, AsioTransportOptions options)
     : shared_(std::make_shared<AsioShared>(loop, logger, options)) {}
@@ -127,15 +31,11 @@ void AsioTransport::connect(const Address& address, Duration timeout,
 
 Result<std::unique_ptr<Listener>> AsioTransport::listen(
     const Address& address, std::function<void(ConnectionPtr)> on_accept) {
-  BATON_ASSIGN_OR_RETURN(const tcp::endpoint endpoint, resolve_now(shared_->loop, address));
-  auto accept_loop = std::make_shared<AcceptLoop>(shared_, std::move(on_accept));
-  if (const error_code error = bind_to(accept_loop->acceptor, endpoint)) {
-    return Status(ErrorCode::kUnavailable,
-                  "cannot listen on " + address.to_string() + ": " + error.message());
-  }
-  const Address bound{address.host, accept_loop->acceptor.local_endpoint().port()};
-  accept_loop->accept_next();
-  return std::unique_ptr<Listener>(std::make_unique<AsioListener>(std::move(accept_loop), bound));
+  return accept_sockets(shared_, address,
+                        [shared = shared_, on_accept = std::move(on_accept)](tcp::socket socket) {
+                          on_accept(std::make_shared<AsioConnection>(
+                              std::make_shared<AsioStream>(shared, std::move(socket))));
+                        });
 }
 
 }  // namespace baton
