@@ -1,17 +1,26 @@
 # The client library. Public headers: baton.h and what it includes; embedded.h is for this tree only.
 add_library(baton_client STATIC
   admin.cc
+  bearer_claims.cc
+  bearer_link.cc
+  bearer_operations.cc
+  bearer_session.cc
   claim.cc
   client.cc
   consumer_engine.cc
   environment.cc
+  event_engine.cc
+  events.cc
   foresight.cc
   lease_table.cc
   operation_queue.cc
+  operations.cc
   producer_engine.cc
   query_engine.cc
+  queue_producers.cc
   session.cc
   session_lines.cc
+  session_wire.cc
   task_state.cc
   threads.cc)
 add_library(baton::client ALIAS baton_client)

@@ -53,6 +53,9 @@ TaskInfo read_task(const v1::TaskInfo& from) {
   info.blocked_on = from.blocked_on();
   info.expires_in = Millis(from.expires_in_ms());
   info.payload_kept = from.payload_kept();
+  info.type = from.type();
+  info.name = from.name();
+  info.started = from.started();
   return info;
 }
 
@@ -84,6 +87,7 @@ QueueInfo read_queue(const v1::QueueInfo& from) {
   info.paused = from.paused();
   info.acked = from.acked();
   info.key_window = millis_from_wire(from.key_window_ms());
+  info.oldest_ready = millis_from_wire(from.oldest_ready_ms());
   return info;
 }
 
@@ -97,6 +101,23 @@ QueueDetail read_queue_detail(const v1::QueueDetail& from) {
   detail.finished_kept = from.finished_kept();
   detail.finished_kept_bytes = from.finished_kept_bytes();
   return detail;
+}
+
+ConsumerInfo read_consumer(const v1::ConsumerInfo& from) {
+  ConsumerInfo info;
+  info.session = SessionId(from_wire(from.session()));
+  info.name = from.name();
+  info.manager = from.manager();
+  info.connected = from.connected();
+  info.bearer = from.bearer();
+  info.queues.assign(from.queue().begin(), from.queue().end());
+  info.claims = from.claims();
+  for (const v1::HeldTask& held : from.held()) {
+    info.held.push_back(
+        {TaskId(held.task()), held.queue(), Millis(held.held_ms()), Millis(held.lease_left_ms())});
+  }
+  info.silent = Millis(from.silent_ms());
+  return info;
 }
 
 ManagerInfo read_manager(const v1::ManagerInfo& from) {
@@ -353,6 +374,13 @@ void AdminFacade::list_tasks(std::string queue, TaskState state, TaskFilter filt
   list.set_attempts_min(filter.attempts_min);
   list.set_order_key(std::move(filter.order_key));
   list.set_fair_key(std::move(filter.fair_key));
+  list.set_newest_first(filter.newest_first);
+  for (const TaskState one : filter.states) list.add_states(static_cast<v1::TaskState>(one));
+  list.set_type(std::move(filter.type));
+  list.set_name_has(std::move(filter.name_has));
+  list.set_created_after_wall_ms(filter.created_after.ms);
+  list.set_parent(filter.parent.value());
+  if (filter.started) list.set_started(*filter.started);
   ask<TaskPage>(std::move(query), timeout, std::move(done),
                 [](const v1::Answer& answer, std::string_view) {
                   TaskPage page;
@@ -382,6 +410,22 @@ void AdminFacade::list_queues(std::string prefix, std::uint32_t limit, std::stri
                    page.index = answer.index();
                    return page;
                  });
+}
+
+void AdminFacade::list_consumers(std::uint32_t limit, std::string cursor, Duration timeout,
+                                 Callback<ConsumerPage> done) {
+  v1::Query query;
+  query.mutable_consumer_list()->set_limit(limit);
+  query.mutable_consumer_list()->set_cursor(std::move(cursor));
+  ask<ConsumerPage>(std::move(query), timeout, std::move(done),
+                    [](const v1::Answer& answer, std::string_view) {
+                      ConsumerPage page;
+                      for (const v1::ConsumerInfo& from : answer.consumers().consumer()) {
+                        page.consumers.push_back(read_consumer(from));
+                      }
+                      page.next = answer.consumers().next();
+                      return page;
+                    });
 }
 
 void AdminFacade::list_managers(Duration timeout, Callback<std::vector<ManagerInfo>> done) {
@@ -515,6 +559,16 @@ Result<QueuePage> Admin::list_queues(std::string prefix, std::uint32_t limit, st
   return wait_for<QueuePage>([&](auto done) {
     list_queues(std::move(prefix), limit, std::move(cursor), timeout, std::move(done));
   });
+}
+
+void Admin::list_consumers(std::uint32_t, std::string, Duration, Callback<ConsumerPage> done) {
+  done(Status(ErrorCode::kUnsupportedVersion, "this Admin lists no consumers"));
+}
+
+Result<ConsumerPage> Admin::list_consumers(std::uint32_t limit, std::string cursor,
+                                           Duration timeout) {
+  return wait_for<ConsumerPage>(
+      [&](auto done) { list_consumers(limit, std::move(cursor), timeout, std::move(done)); });
 }
 
 Result<std::vector<ManagerInfo>> Admin::list_managers(Duration timeout) {

@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <functional>
 #include <future>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -55,6 +56,9 @@ struct TaskInfo {
   std::uint32_t blocked_on = 0;  // unfinished tasks that it waits for
   Millis expires_in{0};          // until a timeout or its time to live ends it; 0: never
   bool payload_kept = false;     // its payload stays for as long as what else is kept of it
+  std::string type = {};
+  std::string name = {};
+  bool started = false;  // claimed: its holder has reported that the work began
 };
 
 // Which tasks of a queue list_tasks() is about. What is empty or 0 lets everything pass.
@@ -64,6 +68,13 @@ struct TaskFilter {
   std::uint32_t attempts_min = 0;
   std::string order_key;
   std::string fair_key;
+  bool newest_first = false;           // and an empty queue name means all queues
+  std::vector<TaskState> states = {};  // any of these
+  std::string type = {};
+  std::string name_has = {};
+  WallTime created_after = {};
+  TaskId parent = {};
+  std::optional<bool> started = {};  // asked of claimed tasks only
 };
 
 struct TaskPage {
@@ -141,6 +152,7 @@ struct QueueInfo {
   std::uint64_t acked = 0;
   // How far back its idempotency keys reach: less than the setting when there are too many.
   Millis key_window{0};
+  Millis oldest_ready{0};  // age of the oldest ready task; 0: none is ready
 };
 
 struct QueueDetail {
@@ -157,6 +169,30 @@ struct QueuePage {
   std::vector<QueueInfo> queues;
   std::string next;
   std::uint64_t index = 0;
+};
+
+struct HeldTask {
+  TaskId task;
+  std::string queue;
+  Millis held{0};
+  Millis lease_left{0};
+};
+
+struct ConsumerInfo {
+  SessionId session;
+  std::string name;
+  std::string manager;              // where it is attached
+  bool connected = false;           // false: its connection, or its manager, is gone
+  bool bearer = false;              // its claims belong to whoever shows task and token
+  std::vector<std::string> queues;  // that it waits for
+  std::uint32_t claims = 0;
+  std::vector<HeldTask> held;  // the oldest 16 of them
+  Millis silent{0};            // since its last sign of life
+};
+
+struct ConsumerPage {
+  std::vector<ConsumerInfo> consumers;
+  std::string next;
 };
 
 struct ManagerInfo {
@@ -297,6 +333,9 @@ class Admin {
   // such queue (ok when the question had to be repeated).
   virtual void remove_queue(std::string queue, Duration timeout,
                             std::function<void(const Status&)> done);
+  // The consumers that wait for tasks, hold some, or did so a moment ago. `limit`: 1 to 1,000.
+  virtual void list_consumers(std::uint32_t limit, std::string cursor, Duration timeout,
+                              Callback<ConsumerPage> done);
 
   // The same, blocking. Not inside a callback.
   Result<TaskInfo> task(TaskId task, Duration timeout);
@@ -319,6 +358,7 @@ class Admin {
   Result<std::vector<ManagerInfo>> list_managers(Duration timeout);
   Status remove_manager(std::string name, Duration timeout);
   Result<CenterInfo> center_status(Duration timeout);
+  Result<ConsumerPage> list_consumers(std::uint32_t limit, std::string cursor, Duration timeout);
   Result<HistoryPage> task_history(TaskId task, std::uint32_t limit, std::string cursor,
                                    Duration timeout);
   Result<AuditInfo> audit_status(Duration timeout);

@@ -39,6 +39,8 @@ class AdminFacade final : public Admin {
   void task_history(TaskId task, std::uint32_t limit, std::string cursor, Duration timeout,
                     Callback<HistoryPage> done) override;
   void audit_status(Duration timeout, Callback<AuditInfo> done) override;
+  void list_consumers(std::uint32_t limit, std::string cursor, Duration timeout,
+                      Callback<ConsumerPage> done) override;
 
  private:
   void ask_for_ok(v1::Query query, Duration timeout, std::function<void(const Status&)> done);

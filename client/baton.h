@@ -8,4 +8,5 @@
 #include "client/admin.h"
 #include "client/client.h"
 #include "client/consumer.h"
+#include "client/events.h"
 #include "client/producer.h"

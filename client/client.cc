@@ -1,6 +1,5 @@
 #include "client/client.h"
 
-#include <algorithm>
 #include <utility>
 
 #include <unistd.h>
@@ -10,10 +9,10 @@
 #include "client/consumer_engine.h"
 #include "client/embedded.h"
 #include "client/environment.h"
+#include "client/event_engine.h"
 #include "client/producer_engine.h"
 #include "client/query_engine.h"
 #include "client/threads.h"
-#include "common/base/utf8.h"
 #include "common/net/asio_loop.h"
 #include "common/net/asio_transport.h"
 
@@ -107,6 +106,34 @@ class ConsumerFacade final : public Consumer {
   std::shared_ptr<ConsumerEngine> engine_;
 };
 
+class EventReaderFacade final : public EventReader {
+ public:
+  EventReaderFacade(std::shared_ptr<Home> home, const std::shared_ptr<EventEngine>& engine,
+                    const EventOptions& options, EventHandlers handlers)
+      : home_(std::move(home)), engine_(engine) {
+    home_->run([&] { id_ = engine->add(options, std::move(handlers)); });
+  }
+  ~EventReaderFacade() override {
+    home_->run([this] {
+      if (const auto alive = engine_.lock()) alive->remove(id_);
+    });
+  }
+
+  void pause() override { set_paused(true); }
+  void resume() override { set_paused(false); }
+
+ private:
+  void set_paused(bool paused) {
+    home_->run([&] {
+      if (const auto alive = engine_.lock()) alive->set_paused(id_, paused);
+    });
+  }
+
+  const std::shared_ptr<Home> home_;
+  const std::weak_ptr<EventEngine> engine_;
+  EventEngine::ReaderId id_ = 0;
+};
+
 // The part that both kinds of clients share: everything above the loop.
 class ClientCore {
  public:
@@ -126,21 +153,27 @@ class ClientCore {
   void start() {
     home_->run([this] {
       admin_ = std::make_unique<AdminFacade>(home_, std::make_shared<QueryEngine>(environment_));
+      events_ = std::make_shared<EventEngine>(environment_);
     });
   }
   ~ClientCore() { home_->close(); }
   ClientCore(const ClientCore&) = delete;
   ClientCore& operator=(const ClientCore&) = delete;
 
-  void stop_admin() { admin_.reset(); }
+  void stop() {
+    admin_.reset();
+    home_->run([this] { events_.reset(); });
+  }
   [[nodiscard]] const std::shared_ptr<Home>& home() const { return home_; }
   [[nodiscard]] Environment& environment() { return environment_; }
   [[nodiscard]] Admin& admin() { return *admin_; }
+  [[nodiscard]] const std::shared_ptr<EventEngine>& events() const { return events_; }
 
  private:
   const std::shared_ptr<Home> home_;
   Environment environment_;
   std::unique_ptr<AdminFacade> admin_;
+  std::shared_ptr<EventEngine> events_;
 };
 
 class CoreClient : public Client {
@@ -155,6 +188,12 @@ class CoreClient : public Client {
     BATON_RETURN_IF_ERROR(validate(options));
     return std::unique_ptr<Consumer>(std::make_unique<ConsumerFacade>(
         core_->home(), core_->environment(), options, std::move(handlers)));
+  }
+  Result<std::unique_ptr<EventReader>> read_events(const EventOptions& options,
+                                                   EventHandlers handlers) override {
+    BATON_RETURN_IF_ERROR(validate(options));
+    return std::unique_ptr<EventReader>(std::make_unique<EventReaderFacade>(
+        core_->home(), core_->events(), options, std::move(handlers)));
   }
   Admin& admin() override { return core_->admin(); }
   [[nodiscard]] ClientMetrics metrics() const override {
@@ -171,7 +210,7 @@ class CoreClient : public Client {
 class EmbeddedClient final : public CoreClient {
  public:
   using CoreClient::CoreClient;
-  ~EmbeddedClient() override { core_->stop_admin(); }
+  ~EmbeddedClient() override { core_->stop(); }
 };
 
 class SilentLogger final : public Logger {
@@ -205,7 +244,7 @@ class ThreadedClient final : public CoreClient {
     core_->start();
   }
   ~ThreadedClient() override {
-    core_->stop_admin();
+    core_->stop();
     core_->home()->close();
     own_->loop.stop();
     own_.reset();  // waits for the thread
@@ -215,29 +254,9 @@ class ThreadedClient final : public CoreClient {
   std::unique_ptr<OwnThread> own_;
 };
 
-Result<std::vector<Address>> addresses_of(const std::vector<std::string>& managers) {
-  if (managers.empty()) return Status(ErrorCode::kInvalidArgument, "no manager is given");
-  std::vector<Address> addresses;
-  for (const std::string& manager : managers) {
-    BATON_ASSIGN_OR_RETURN(Address address, parse_address(manager));
-    addresses.push_back(std::move(address));
-  }
-  return addresses;
-}
-
-// What an attach may carry of it: whole characters, and a '?' for each byte that is of none.
-std::string attachable(std::string name) {
-  for (std::size_t at = 0; at < name.size();) {
-    const std::size_t length = utf8_length(std::string_view(name).substr(at));
-    if (length == 0) name[at] = '?';
-    at += std::max<std::size_t>(length, 1);
-  }
-  return std::string(utf8_cut(name, kConsumerNameBytesMax));
-}
-
 ClientOptions normal(ClientOptions options) {
   if (options.name.empty()) options.name = "pid-" + std::to_string(::getpid());
-  options.name = attachable(std::move(options.name));
+  options.name = attachable_name(std::move(options.name));
   if (options.seed == 0) options.seed = system_seed();
   return options;
 }
@@ -245,7 +264,7 @@ ClientOptions normal(ClientOptions options) {
 }  // namespace
 
 Result<std::unique_ptr<Client>> Client::open(ClientOptions options) {
-  BATON_ASSIGN_OR_RETURN(auto managers, addresses_of(options.managers));
+  BATON_ASSIGN_OR_RETURN(auto managers, manager_addresses(options.managers));
   auto own = std::make_unique<OwnThread>();
   auto core = std::make_unique<ClientCore>(own->loop, own->transport, own->logger, true,
                                            normal(std::move(options)), std::move(managers));
@@ -255,7 +274,7 @@ Result<std::unique_ptr<Client>> Client::open(ClientOptions options) {
 Result<std::unique_ptr<Client>> open_embedded(const EmbeddedContext& context,
                                               ClientOptions options) {
   BATON_CHECK(options.seed != 0);
-  BATON_ASSIGN_OR_RETURN(auto managers, addresses_of(options.managers));
+  BATON_ASSIGN_OR_RETURN(auto managers, manager_addresses(options.managers));
   auto core = std::make_unique<ClientCore>(context.loop, context.transport, context.logger, false,
                                            normal(std::move(options)), std::move(managers));
   core->start();
@@ -263,6 +282,11 @@ Result<std::unique_ptr<Client>> open_embedded(const EmbeddedContext& context,
 }
 
 std::unique_ptr<Producer> Client::make_producer() { return make_producer(ProducerOptions{}); }
+
+// For the clients that programs derived when there was no feed.
+Result<std::unique_ptr<EventReader>> Client::read_events(const EventOptions&, EventHandlers) {
+  return Status(ErrorCode::kUnsupportedVersion, "this client has no event feed");
+}
 
 // ---- Producer: the shorter forms, and those that wait ----------------------------------------
 

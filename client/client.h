@@ -26,6 +26,9 @@ class Admin;
 class Consumer;
 struct ConsumerHandlers;
 struct ConsumerOptions;
+struct EventHandlers;
+struct EventOptions;
+class EventReader;
 class Producer;
 struct ProducerOptions;
 
@@ -70,6 +73,11 @@ class Client {
 
   // Of everything made by this client so far, also of what is gone.
   [[nodiscard]] virtual ClientMetrics metrics() const = 0;
+
+  // Starts to read the feed (client/events.h). All readers of a client share one connection.
+  // invalid_argument: a filter that no task can pass, or both a cursor and a time.
+  virtual Result<std::unique_ptr<EventReader>> read_events(const EventOptions& options,
+                                                           EventHandlers handlers);
 
  protected:
   Client() = default;

@@ -34,7 +34,7 @@ struct Delivery {
   Millis lease{0};
   std::string payload;
   std::string manager;  // name of the manager that delivered it
-  // Of what the producer asked for: priority, type, keys, parent, retry_of.
+  // Of what the producer asked for: priority, type, name, keys, parent, retry_of.
   TaskOptions options;
   // Attempts before this one that were cut off: what they did is uncertain.
   std::uint32_t expiries = 0;
@@ -102,6 +102,9 @@ class Claim {
   // Durable when answered with OK. The checkpoint comes with the task's next delivery, if there is
   // one. invalid_argument or too_large when something is over its limit: nothing was sent.
   void save(Progress progress, OperationCallback done = {}) const;
+  // Tells those who look at the task that the work has begun (TaskInfo::started). Optional, and worth
+  // its ledger entry only for work that takes a while. unsupported_version: the cluster is too old.
+  void report_start(OperationCallback done = {}) const;
 
   // True once the claim is known to be lost. A claim that was ended by its handler is not lost,
   // unless that was answered with claim_superseded.

@@ -288,8 +288,13 @@ void ConsumerEngine::operate(Operation operation) {
       if (ends_claim(operation.kind)) give_back(operation.token, held, true);
     } else if (ends_claim(operation.kind)) {
       end_claim(operation.token, held, std::move(operation));
-    } else {
+    } else if (operation.kind != OperationKind::kRenew ||
+               places_[held.session].session->takes_renew()) {
       places_[held.session].session->submit(std::move(operation));
+    } else if (operation.done) {
+      calls_.push_back([done = std::move(operation.done)] {
+        done(OperationResult{manager_too_old("reports of a start"), false});
+      });
     }
   }
   schedule_settle();

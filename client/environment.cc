@@ -1,5 +1,10 @@
 #include "client/environment.h"
 
+#include <algorithm>
+#include <utility>
+
+#include "common/base/utf8.h"
+
 namespace baton::client {
 
 ChannelOptions Environment::channel_options(std::size_t first) const {
@@ -11,6 +16,29 @@ ChannelOptions Environment::channel_options(std::size_t first) const {
   options.software = "baton client";
   options.what = "manager";
   return options;
+}
+
+Result<std::vector<Address>> manager_addresses(const std::vector<std::string>& managers) {
+  if (managers.empty()) return Status(ErrorCode::kInvalidArgument, "no manager is given");
+  std::vector<Address> addresses;
+  for (const std::string& manager : managers) {
+    BATON_ASSIGN_OR_RETURN(Address address, parse_address(manager));
+    addresses.push_back(std::move(address));
+  }
+  return addresses;
+}
+
+std::string attachable_name(std::string name) {
+  for (std::size_t at = 0; at < name.size();) {
+    const std::size_t length = utf8_length(std::string_view(name).substr(at));
+    if (length == 0) name[at] = '?';
+    at += std::max<std::size_t>(length, 1);
+  }
+  return std::string(utf8_cut(name, kConsumerNameBytesMax));
+}
+
+Status manager_too_old(const std::string& what) {
+  return {ErrorCode::kUnsupportedVersion, "the manager is too old for " + what + ": upgrade it"};
 }
 
 }  // namespace baton::client

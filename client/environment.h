@@ -29,4 +29,11 @@ struct Environment {
   [[nodiscard]] ChannelOptions channel_options(std::size_t first = 0) const;
 };
 
+// invalid_argument: there is none, or one is no address.
+Result<std::vector<Address>> manager_addresses(const std::vector<std::string>& managers);
+// What an attach may carry of a name: whole characters, and a '?' for each byte that is of none.
+std::string attachable_name(std::string name);
+// The refusal of something that needs a feature which the manager lacks.
+Status manager_too_old(const std::string& what);
+
 }  // namespace baton::client

@@ -21,7 +21,8 @@
 namespace baton::client {
 
 inline bool ends_claim(OperationKind kind) {
-  return kind != OperationKind::kExtend && kind != OperationKind::kSave;
+  return kind == OperationKind::kAck || kind == OperationKind::kNack ||
+         kind == OperationKind::kRelease;
 }
 
 struct Operation {

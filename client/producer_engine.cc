@@ -5,6 +5,7 @@
 
 #include "common/base/check.h"
 #include "common/base/limits.h"
+#include "common/base/wire_features.h"
 #include "common/base/wire_options.h"
 #include "common/base/wire_uuid.h"
 
@@ -159,6 +160,7 @@ void ProducerEngine::add(std::string queue, std::string payload, const TaskOptio
   if (status.ok() && options != nullptr) {
     item.options = serialized(*options);
     item.waits = options->waits_for_ledger();
+    item.needs_task_search = options->needs_task_search();
   }
   item.done = std::move(done);
   item.deadline = env_.loop.now() + std::min<Duration>(options_.timeout, kProducerIdleMax);
@@ -190,6 +192,7 @@ Status ProducerEngine::on_open(const v1::HelloOk& hello) {
   ++env_.metrics.connections_opened;
   shard_ = ShardId(hello.shard());
   payload_bytes_max_ = static_cast<std::size_t>(hello.payload_bytes_max());
+  searches_ = announces(hello, kTaskSearch);
   going_ = false;
   schedule_flush();
   return Status();
@@ -334,14 +337,23 @@ bool ProducerEngine::add_to(Batch& batch, Item& item) {
   return true;
 }
 
+Status ProducerEngine::check_for_manager(const Item& item) const {
+  if (item.needs_task_search && !searches_)
+    return manager_too_old("the options name and max_total_attempts");
+  if (item.payload.size() <= payload_bytes_max_) return {};
+  return {ErrorCode::kTooLarge, "payload of " + std::to_string(item.payload.size()) +
+                                    " bytes, this manager takes " +
+                                    std::to_string(payload_bytes_max_)};
+}
+
 void ProducerEngine::send_repeats() {
   while (may_send() && !repeats_.empty()) {
     Batch batch;
     while (!repeats_.empty()) {
       Item& item = *find(*repeats_.begin());
-      if (item.payload.size() > payload_bytes_max_) {
+      if (Status unfit = check_for_manager(item); !unfit.ok()) {
         if (!batch.items.empty()) break;
-        give_up(item, Status(ErrorCode::kTooLarge, "larger than this manager's --payload-max"));
+        give_up(item, std::move(unfit));
         continue;
       }
       if (!add_to(batch, item)) break;
@@ -360,13 +372,10 @@ void ProducerEngine::send_fresh() {
     Batch batch;
     while (!queue.waiting.empty() && window_.size() < kProducerWindow) {
       Item& item = *queue.waiting.front();
-      if (item.payload.size() > payload_bytes_max_) {
+      if (Status unfit = check_for_manager(item); !unfit.ok()) {
         queue.waiting.pop_front();
         const bool last = queue.unsettled == 1;  // settling it forgets the queue
-        give_up(item,
-                Status(ErrorCode::kTooLarge, "payload of " + std::to_string(item.payload.size()) +
-                                                 " bytes, this manager takes " +
-                                                 std::to_string(payload_bytes_max_)));
+        give_up(item, std::move(unfit));
         if (last) break;
         continue;
       }
@@ -471,11 +480,13 @@ void ProducerEngine::refused(const Status& status, std::uint32_t retry_after_ms)
       env_.managers.size() > 1 && channel_->is_open() &&
       (status.code() != ErrorCode::kRetryLater || refusals_ >= kRefusalsBeforeMove);
   Duration backoff = kBackoffFirst * (1 << std::min(refusals_ - 1, 8));
-  backoff = std::min(backoff, kBackoffLast);
+  // However short its time is, a task that comes during a pause is tried.
+  backoff = std::min({backoff, kBackoffLast, std::max(options_.timeout / 4, kBackoffFirst)});
   backoff = backoff / 2 + Duration(static_cast<std::int64_t>(
                               random_.below(static_cast<std::uint64_t>(backoff.count() / 2) + 1)));
   backoff = std::max<Duration>(backoff, Millis(retry_after_ms));
   pause_until_ = std::max(pause_until_, env_.loop.now() + backoff);
+  pause_reason_ = status;
   if (elsewhere) channel_->reconnect(status);
 }
 
@@ -546,6 +557,7 @@ void ProducerEngine::expire(MonoTime now) {
     const bool on_the_way = item.seq != 0 && !repeats_.contains(item.seq);
     Status why = item.last_error;
     if (why.ok() && !channel_->is_open()) why = channel_->last_error();
+    if (why.ok() && !on_the_way && now < pause_until_) why = pause_reason_;
     if (why.ok()) why = Status(ErrorCode::kDeadlineExceeded, "no answer in time");
     give_up(item, std::move(why), on_the_way);
   }

@@ -60,6 +60,7 @@ class ProducerEngine : public std::enable_shared_from_this<ProducerEngine> {
     std::string payload;
     std::string options;  // as v1::TaskOptions, serialized; empty: the defaults
     bool waits = false;   // for the ledger (R6), so that a repetition is always a moved one
+    bool needs_task_search = false;
     ProduceCallback done;
     MonoTime deadline;
     std::uint64_t seq = 0;  // 0: waiting
@@ -87,6 +88,8 @@ class ProducerEngine : public std::enable_shared_from_this<ProducerEngine> {
   void schedule_flush();
   void flush();
   [[nodiscard]] bool may_send() const;
+  // Not ok: this manager cannot take it.
+  [[nodiscard]] Status check_for_manager(const Item& item) const;
   void send_repeats();
   void send_fresh();
   // Adds the item unless the batch is full or of another kind.
@@ -133,9 +136,11 @@ class ProducerEngine : public std::enable_shared_from_this<ProducerEngine> {
 
   ShardId shard_;                      // of the open connection
   std::size_t payload_bytes_max_ = 0;  // as the manager of the last connection stated
+  bool searches_ = false;              // it has the feature "task_search"
   bool going_ = false;                 // GOODBYE came: nothing new here
   int refusals_ = 0;                   // answers in a row that asked for patience
   MonoTime pause_until_{};
+  Status pause_reason_;
   std::uint64_t resolved_told_ = 1;
   MonoTime tell_resolved_at_ = MonoTime::max();
 

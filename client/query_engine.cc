@@ -5,11 +5,15 @@
 #include <vector>
 
 #include "common/base/limits.h"
+#include "common/base/wire_features.h"
 
 namespace baton::client {
 namespace {
 
 constexpr std::size_t kQuestionsMax = 1024;
+// With so many questions open, waits go to engines of their own and leave the room to the others.
+constexpr std::size_t kCrowded = 32;
+constexpr std::size_t kWaitEnginesMax = 8;
 constexpr Duration kBackoffFirst = std::chrono::milliseconds(50);
 constexpr Duration kBackoffLast = std::chrono::seconds(2);
 
@@ -54,6 +58,7 @@ void QueryEngine::event(Event&& run) {
   const auto self = shared_from_this();
   ++depth_;
   run();
+  if (!stopped_) refuse_searches();
   if (!stopped_) flush();
   --depth_;
   if (!stopped_) arm();
@@ -62,10 +67,11 @@ void QueryEngine::event(Event&& run) {
 void QueryEngine::connect() {
   const std::weak_ptr<QueryEngine> weak = weak_from_this();
   ChannelEvents events;
-  events.on_open = [weak](const v1::HelloOk&) {
+  events.on_open = [weak](const v1::HelloOk& hello) {
     const auto self = weak.lock();
     if (!self || self->stopped_) return Status(ErrorCode::kUnavailable, "the client is gone");
     ++self->env_.metrics.connections_opened;
+    self->searches_ = announces(hello, kTaskSearch);
     self->env_.loop.post([weak] {
       if (const auto again = weak.lock()) again->event([] {});
     });
@@ -87,6 +93,7 @@ void QueryEngine::shutdown() {
   stopped_ = true;
   env_.loop.cancel(timer_);
   questions_.clear();
+  for (const auto& engine : wait_engines_) engine->shutdown();
   if (!channel_) return;
   channel_->stop(Status(ErrorCode::kUnavailable, "the client is gone"));
   // Inside one of its own events the channel must not be destroyed.
@@ -102,7 +109,18 @@ void QueryEngine::ask(v1::Query query, Duration timeout, Answered answered) {
   question.query = std::move(query);
   question.answered = std::move(answered);
   question.deadline = env_.loop.now() + timeout;
-  add(std::move(question));
+  QueryEngine& engine = question.waits() ? engine_for_wait() : *this;
+  engine.add(std::move(question));
+}
+
+QueryEngine& QueryEngine::engine_for_wait() {
+  if (questions_.size() < kCrowded) return *this;
+  for (const auto& engine : wait_engines_) {
+    if (engine->questions_.size() < kQuestionsMax) return *engine;
+  }
+  if (wait_engines_.size() < kWaitEnginesMax)
+    wait_engines_.push_back(std::make_shared<QueryEngine>(env_));
+  return *wait_engines_.back();
 }
 
 void QueryEngine::act(v1::Act act, Duration timeout, Acted acted) {
@@ -237,11 +255,24 @@ void QueryEngine::finish(Questions::iterator question, const Status& status,
   answered(status, answer, payload);
 }
 
+// An old manager would answer as if the filters that it does not know were not there.
+void QueryEngine::refuse_searches() {
+  while (!stopped_ && !searches_ && channel_ && channel_->is_open()) {
+    const auto found = std::ranges::find_if(
+        questions_, [](const auto& entry) { return needs_task_search(entry.second.query); });
+    if (found == questions_.end()) return;
+    finish(found, manager_too_old("this list"));
+  }
+}
+
 void QueryEngine::flush() {
   const MonoTime now = env_.loop.now();
-  const bool may_send = channel_ && channel_->is_open() && now >= pause_until_;
+  const bool open = channel_ && channel_->is_open();
   bool outstanding = false;
   for (auto& [number, question] : questions_) {
+    // Where a failure makes nobody move to another manager, only those that failed need to pause.
+    const bool untouched = env_.managers.size() == 1 && question.last_error.ok();
+    const bool may_send = open && (untouched || now >= pause_until_);
     if (question.request == 0 && may_send && question.deadline > now) send(question, now);
     outstanding = outstanding || question.request != 0;
   }

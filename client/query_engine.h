@@ -31,6 +31,7 @@ class QueryEngine : public std::enable_shared_from_this<QueryEngine> {
   using Acted = std::function<void(const Status&, const std::vector<v1::ActedRun>&)>;
 
   // `answered` runs once, never inside this call. retry_later when 1,024 are waiting already.
+  // Where many wait for tasks to end, up to 8,192 of them do so on further connections.
   void ask(v1::Query query, Duration timeout, Answered answered);
   void act(v1::Act act, Duration timeout, Acted acted);
   // Drops everything without a callback.
@@ -52,6 +53,8 @@ class QueryEngine : public std::enable_shared_from_this<QueryEngine> {
   };
   using Questions = std::map<std::uint64_t, Question>;
 
+  QueryEngine& engine_for_wait();
+  void refuse_searches();
   void connect();
   void on_frame(const Frame& frame);
   void on_answer(Questions::iterator question, const Frame& frame);
@@ -75,7 +78,10 @@ class QueryEngine : public std::enable_shared_from_this<QueryEngine> {
   std::unique_ptr<Channel> channel_;  // from the first question on
   Questions questions_;               // in order of asking
   std::uint64_t next_ = 1;
-  int failures_ = 0;  // answers in a row that asked for patience
+  // Each has only waits for tasks.
+  std::vector<std::shared_ptr<QueryEngine>> wait_engines_;
+  bool searches_ = false;  // the manager has the feature "task_search"
+  int failures_ = 0;       // answers in a row that asked for patience
   MonoTime pause_until_{};
   bool stopped_ = false;
   int depth_ = 0;

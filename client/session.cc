@@ -3,8 +3,9 @@
 #include <algorithm>
 #include <set>
 
+#include "client/session_wire.h"
 #include "common/base/limits.h"
-#include "common/base/wire_options.h"
+#include "common/base/wire_features.h"
 #include "common/base/wire_uuid.h"
 
 namespace baton::client {
@@ -24,41 +25,6 @@ Status parsed(const Frame& frame, google::protobuf::MessageLite& message) {
 
 // The request may be repeated as it is, here or at another manager: also after a bug of this one.
 bool may_repeat(ErrorCode code) { return is_retriable(code) || code == ErrorCode::kInternal; }
-
-v1::OperationKind to_wire(OperationKind kind) {
-  switch (kind) {
-    case OperationKind::kAck:
-      return v1::ACK;
-    case OperationKind::kNack:
-      return v1::NACK;
-    case OperationKind::kRelease:
-      return v1::RELEASE;
-    case OperationKind::kExtend:
-      return v1::EXTEND;
-    case OperationKind::kSave:
-      return v1::SAVE;
-  }
-  return v1::OPERATION_NONE;
-}
-
-// Everything but the payload piece.
-void to_wire(const Operation& from, v1::Operation* to) {
-  const bool saves = from.kind == OperationKind::kSave;
-  to->set_seq(from.seq.value());
-  to->set_kind(to_wire(from.kind));
-  to->set_task(from.task.value());
-  to->set_token(from.token.value());
-  to->set_wants_next(from.wants_next);
-  to->set_length(static_cast<std::uint32_t>(from.bytes.size()));
-  to->set_lease_ms(static_cast<std::uint32_t>(from.lease.count()));
-  to->set_started(from.started);
-  if (from.delay) to->set_delay_ms(static_cast<std::uint64_t>(from.delay->count()));
-  to->set_dead(from.dead);
-  (saves ? to->mutable_progress() : to->mutable_content_type())->assign(from.text);
-  to->set_on_failed_child(static_cast<v1::FailurePolicy>(from.on_failed_child));
-  if (from.percent) to->set_percent(*from.percent);
-  to->set_checkpoint(from.checkpoint);
-}
 
 std::optional<LostCause> cause_from(v1::LostCause cause) {
   if (cause < v1::LOST_CANCELLED || cause > v1::LOST_DECIDED) return std::nullopt;
@@ -168,6 +134,7 @@ bool Session::lost(Token token) {
 Status Session::on_open(const v1::HelloOk& hello) {
   ++env_.metrics.connections_opened;
   manager_ = hello.name();
+  takes_renew_ = announces(hello, kBearerClaims);
   bytes_max_ = static_cast<std::size_t>(
       std::max<std::uint64_t>(hello.payload_bytes_max(), kFrameMetadataBytesMax));
   open_ = true;
@@ -293,12 +260,7 @@ Status Session::on_tasks(const Frame& frame) {
     env_.metrics.deliveries_dropped += static_cast<std::uint64_t>(tasks.delivery_size());
     return Status();
   }
-  std::vector<std::uint32_t> lengths;
-  for (const v1::Delivery& delivery : tasks.delivery()) {
-    lengths.push_back(delivery.length());
-    lengths.push_back(delivery.checkpoint_length());
-  }
-  BATON_ASSIGN_OR_RETURN(const auto payloads, cut_payload(frame.payload, lengths));
+  BATON_ASSIGN_OR_RETURN(const auto payloads, cut_deliveries(tasks, frame.payload));
   for (const std::uint64_t number : tasks.died()) {
     if (!numbers_.insert(number)) continue;
     credit_.died();
@@ -326,21 +288,8 @@ Status Session::on_tasks(const Frame& frame) {
     if (!cut_off_.knows(*queue)) ask_cut_off(*queue);
     arm(now + LeaseTable::first_heartbeat_after(lease));
     const auto piece = 2 * static_cast<std::size_t>(i);
-    Delivery delivery{.task = TaskId(from.task()),
-                      .queue = *queue,
-                      .attempt = from.attempt(),
-                      .token = token,
-                      .lease = lease,
-                      .payload = std::string(payloads[piece]),
-                      .manager = manager_,
-                      .options = {},
-                      .expiries = from.expiries(),
-                      .checkpoint = std::string(payloads[piece + 1]),
-                      .percent = {},
-                      .progress = from.progress()};
-    if (from.percent() > 0) delivery.percent = std::min(from.percent(), 100U);
-    if (from.has_options()) delivery.options = task_options_from_wire(from.options());
-    events_.on_delivery(std::move(delivery));
+    events_.on_delivery(
+        read_delivery(from, *queue, manager_, payloads[piece], payloads[piece + 1]));
     if (stopped_) return Status();
   }
   return Status();
@@ -440,9 +389,7 @@ void Session::heartbeat_failed(const Status& status) {
 }
 
 void Session::on_error(const Frame& frame) {
-  v1::Error error;
-  Status status(ErrorCode::kInternal, "unreadable error");
-  if (parsed(frame, error).ok()) status = from_error(error);
+  const Status status = read_error(frame.metadata);
   const MonoTime now = env_.loop.now();
   if (frame.request_id == 0) return;  // the connection closes by itself
   if (cut_off_.answered(frame.request_id, std::nullopt)) return;
@@ -578,7 +525,7 @@ void Session::send_operations() {
       if (operation->bytes.size() > bytes_max_) shrink(*operation);
       // Without a line there is nothing that the ledger could raise.
       if (!lines_.any_open()) operation->anticipated = false;
-      to_wire(*operation, message.add_operation());
+      write_operation(*operation, message.add_operation());
       payload.push_back(operation->bytes);
       request.seqs.push_back(operation->seq);
     }

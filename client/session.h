@@ -83,6 +83,8 @@ class Session : public std::enable_shared_from_this<Session> {
   void end_wait();
 
   [[nodiscard]] bool attached() const { return attached_; }
+  // Whether the manager of the last connection knows the operation RENEW.
+  [[nodiscard]] bool takes_renew() const { return takes_renew_; }
   // Tasks may come, or may have been granted on a connection that was lost: only an end of the wait
   // that was answered, or another attach, tells.
   [[nodiscard]] bool may_come() const { return unseen_ && !(going_ && !lines_.any_open()); }
@@ -174,6 +176,7 @@ class Session : public std::enable_shared_from_this<Session> {
   // Of the connection.
   std::string manager_;  // its name
   std::size_t bytes_max_ = 0;
+  bool takes_renew_ = false;
   bool open_ = false;
   bool going_ = false;  // GOODBYE came
   bool attached_ = false;

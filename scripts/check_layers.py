@@ -7,7 +7,7 @@ import re
 import sys
 from pathlib import Path
 
-OS = ("sys/", "net/", "netinet/", "asm/")
+OS = ("sys/", "net/", "netinet/", "arpa/", "asm/")
 ASIO = ("boost/asio",)
 PROTOBUF = ("google/protobuf/",)
 LEVELDB = ("leveldb/",)
@@ -15,6 +15,8 @@ OPENSSL = ("openssl/",)
 CLI = ("CLI/",)
 LOGGING = ("spdlog/",)
 JSON = ("nlohmann/",)
+BEAST = ("boost/beast/",)
+PROMETHEUS = ("prometheus/",)
 
 # layer: (layers of ours that it may include besides itself, libraries that it may include besides the standard one)
 LAYERS = {
@@ -28,22 +30,26 @@ LAYERS = {
     "center/storage":  (("center/core", "common/base", "common/storage", "common/log", "proto"), LEVELDB + OPENSSL),
     "center/service":  (("center/core", "center/storage", "common/base", "common/storage", "common/net", "common/log",
                          "proto"), ()),
-    "center":          (("center/service", "common/daemon"), ()),
+    "center":          (("center/service", "gateway/node", "common/daemon"), ()),
     "manager/core":    (("common/base",), ()),
     "manager/storage": (("common/base", "common/storage"), ()),
     "manager/service": (("manager/core", "manager/storage", "common/base", "common/storage", "common/net", "proto"), ()),
-    "manager":         (("manager/service", "common/daemon"), ()),
-    "client":          (("common/base", "common/net"), ()),
+    "manager":         (("manager/service", "gateway/node", "common/daemon"), ()),
+    "client":          (("common/base", "common/net", "proto"), ()),
     "client/commands": (("client", "center/service", "center/storage", "manager/service", "manager/storage", "common/base",
-                         "common/storage", "common/history", "common/net", "common/daemon"),
+                         "common/storage", "common/history", "common/net", "common/daemon", "gateway/node"),
                         ASIO + LEVELDB + CLI + JSON + OS),
+    "gateway":         (("common/base", "common/net"), ASIO),
+    "gateway/http":    (("gateway", "client", "common/base", "common/net"), BEAST + JSON + OS),
+    "gateway/node":    (("gateway", "gateway/http", "center/core", "center/service", "manager/service", "common/base",
+                         "common/net", "common/daemon"), PROMETHEUS + OS),
 }
 NO_LAYER = ("tests/", "examples/", "build/")  # may include everything
-PRODUCT = ("common/", "center/", "manager/", "client/")
+PRODUCT = ("common/", "center/", "manager/", "client/", "gateway/")
 # Only these speak to Asio, so that everything else runs in the simulator too.
-ASIO_HOMES = re.compile(r"common/net/asio_|common/daemon/|[a-z]+/main\.cc$|client/commands/")
+ASIO_HOMES = re.compile(r"(common/net|gateway)/asio_|common/daemon/|[a-z]+/main\.cc$|client/commands/")
 INCLUDE = re.compile(r'^\s*#\s*include\s+([<"])([^>"]+)[>"]')
-GENERATED = ("version.h",)
+GENERATED = ("version.h", "openapi.h")
 
 
 def layer_of(path):

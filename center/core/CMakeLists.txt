@@ -15,14 +15,18 @@ add_library(baton_center_core STATIC
   finished_table.cc
   grant_matching.cc
   key_table.cc
+  label_table.cc
   ledger.cc
+  ledger_consumers.cc
   ledger_lists.cc
   ledger_names.cc
+  ledger_newest.cc
   ledger_views.cc
   line_table.cc
   member_table.cc
   operation_outcomes.cc
   order_lines.cc
+  presence.cc
   producer_table.cc
   queue_creation.cc
   queue_removal.cc
@@ -38,6 +42,7 @@ add_library(baton_center_core STATIC
   task_keys.cc
   task_moves.cc
   task_pages.cc
+  task_sieve.cc
   task_view.cc
   transition_rules.cc
   void_credit.cc

@@ -56,9 +56,9 @@ Offset end_of(const Created& command) {
 
 // Whether tasks with these options are plain ones, which cost next to nothing.
 bool asks_for_nothing(const Tables& tables, QueueId queue, const TaskOptions& options) {
-  static const TaskOptions kNothing;
+  const TaskOptions only_label{.type = options.type, .name = options.name};
   const QueueSettings& settings = tables.queues[queue].settings;
-  return options == kNothing && !settings.ordered && settings.time_to_live == Millis(0) &&
+  return options == only_label && !settings.ordered && settings.time_to_live == Millis(0) &&
          settings.wait_timeout == Millis(0) && settings.total_timeout == Millis(0);
 }
 
@@ -139,7 +139,7 @@ class RunApplier {
       std::uint32_t next = at + 1;
       while (plain && next < from + count && bytes_of(run, next) == size) ++next;
       if (plain) {
-        create_ready(work_, shard_, next - at, queue, run.priority, size, stored(run));
+        create_ready(work_, shard_, next - at, queue, run.priority, run.options, size, stored(run));
       } else {
         create_task(work_, shard_, queue, run.priority, run.options, size, stored(run));
       }

@@ -6,6 +6,7 @@
 
 #include "center/core/family.h"
 #include "center/core/grant_matching.h"
+#include "center/core/presence.h"
 #include "center/core/task_moves.h"
 #include "center/core/void_credit.h"
 
@@ -78,6 +79,7 @@ void set_online(Work& work, Shard& shard, bool online) {
   if (manager.online == online) return;
   manager.online = online;
   manager.since = work.tables.counters.calendar;
+  tell_manager_changed(work, shard.manager);
 }
 
 // Tasks of all shards that the manager serves may be granted now.

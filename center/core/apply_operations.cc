@@ -52,12 +52,9 @@ void nack(Work& work, std::uint32_t slot, const Operation& operation) {
   const QueueSettings& settings = tables.queues[row.queue].settings;
   ++row.failures;
   set_reason(work, row.task, operation.reason);
-  const std::uint32_t own =
-      row.options == kNoSlot ? 0 : tables.task_options[row.options].max_attempts;
-  const std::uint32_t most = own == 0 ? settings.max_attempts : own;
   if (operation.dead) {
     kill_claim(work, slot, Cause::kKilled);
-  } else if (row.failures >= most) {
+  } else if (failures_are_spent(tables, row)) {
     kill_claim(work, slot, Cause::kAttemptsSpent);
   } else {
     const std::int64_t delay =
@@ -97,7 +94,13 @@ Verdict execute_on_claim(Work& work, std::uint32_t slot, const Operation& operat
       return_claim(work, slot, Cause::kReleased,
                    operation.started ? Attempt::kCounts : Attempt::kTakenBack);
       return Verdict::kOk;
+    case OperationKind::kRenew:
+      if (!work.since(Rules::k3)) break;
+      start_claim(work, slot);
+      renew_claim(work, slot);
+      return Verdict::kOk;
     case OperationKind::kSave:
+      start_claim(work, slot);
       save(work, slot, operation);
       return Verdict::kOk;
     case OperationKind::kExtend:
@@ -117,11 +120,21 @@ void note_superseded(Work& work, const Operation& operation, const SessionId& se
        operation.token, session);
 }
 
+// A claim is its session's alone, but bearer sessions act for each other (I5).
+bool may_act(const Tables& tables, std::uint32_t session, std::uint32_t row) {
+  const std::uint32_t holder = tables.rows[row].session;
+  return holder == session || (tables.sessions[holder].bearer && tables.sessions[session].bearer);
+}
+
 Verdict execute(Work& work, std::uint32_t session, const Operation& operation) {
   const Found found = find_claim(work.tables, operation.task, operation.token);
-  if (found.verdict == Verdict::kOk && work.tables.rows[found.row].session == session) {
+  if (found.verdict == Verdict::kOk && may_act(work.tables, session, found.row)) {
+    see_session(work, work.tables.rows[found.row].session);  // a sign of its holder's life
     return execute_on_claim(work, found.row, operation);
   }
+  // No token was ever given for it, and a bearer's caller may just have mistyped.
+  if (found.verdict == Verdict::kUnknownYet && work.tables.sessions[session].bearer)
+    return Verdict::kNotFound;
   if (found.verdict == Verdict::kNotFound || found.verdict == Verdict::kUnknownYet)
     return found.verdict;
   const bool ack = operation.kind == OperationKind::kAck;
@@ -151,9 +164,7 @@ void anticipate_credit(Work& work, std::uint32_t slot, const Operation& operatio
   const Session& session = work.tables.sessions[slot];
   const Manager& manager = work.tables.members.manager(session.manager);
   const bool current = manager.online && manager.incarnation == session.incarnation;
-  const bool ends =
-      operation.kind != OperationKind::kExtend && operation.kind != OperationKind::kSave;
-  if (!operation.wants_next || !ends || !current) return;
+  if (!operation.wants_next || !operation.ends_claim() || !current) return;
   ++work.tables.sessions.edit(slot).credit;
   work.eager_sessions.push_back(slot);
 }

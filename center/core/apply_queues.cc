@@ -130,8 +130,8 @@ SimpleOutcome apply_set_queue(Work& work, const SetQueue& command) {
   if (Status valid = validate_queue_name(command.queue); !valid.ok()) return {valid};
   const QueueId known = tables.queues.find(command.queue);
   if (Status valid = validate_pause(command.change); !valid.ok()) return {valid};
-  QueueSettings wanted =
-      changed(known ? tables.queues[known].settings : QueueSettings(), command.change);
+  QueueSettings wanted = changed(
+      known ? tables.queues[known].settings : first_settings(work, command.queue), command.change);
   if (Status valid = validate_queue_settings(wanted); !valid.ok()) return {valid};
   // Resuming ends what a pause until then wanted.
   if (!wanted.paused) wanted.paused_until = WallTime();

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "center/core/grant_matching.h"
+#include "center/core/presence.h"
 #include "center/core/queue_creation.h"
 #include "center/core/task_claims.h"
 #include "center/core/void_credit.h"
@@ -40,6 +41,7 @@ std::uint32_t find_or_add(Work& work, const AttachSession& command) {
   if (slot != kNoSlot || tables.sessions.full()) return slot;
   Session session;
   session.id = command.session;
+  session.bearer = command.bearer;
   session.serial = ++tables.counters.sessions;
   slot = tables.sessions.add(std::move(session));
   tables.sessions.idle().set(slot, work.now_ms() + kSessionIdleMax.count(),
@@ -56,12 +58,13 @@ std::vector<Token> kept_of(const Session& session, const std::vector<Token>& hel
 }
 
 // Claims that the client never received, or does not want, are free at once; the others keep no
-// number.
+// number. Of a bearer's claims the client cannot know who has them.
 void sort_out_claims(Work& work, std::uint32_t slot, std::vector<Token> held) {
   std::sort(held.begin(), held.end());
   std::vector<std::uint32_t> gone;
+  const bool bearer = work.tables.sessions[slot].bearer;
   work.tables.sessions[slot].claims.for_each([&](Token token, std::uint32_t row) {
-    if (std::binary_search(held.begin(), held.end(), token)) {
+    if (bearer || std::binary_search(held.begin(), held.end(), token)) {
       work.tables.rows.edit(row).number = GrantNumber();
     } else {
       gone.push_back(row);
@@ -153,6 +156,7 @@ AttachOutcome apply_attach(Work& work, Sender sender, const AttachSession& comma
   if (command.conn_epoch > session.conn_epoch) {
     end_lines(tables, slot);
     sort_out_claims(work, slot, command.held);
+    if (session.manager != sender.manager) set_connected(work, slot, false);
     move_to_manager(tables, session, sender.manager);
     session.conn_epoch = command.conn_epoch;
     session.consumer = command.consumer.substr(0, kConsumerNameBytesMax);
@@ -161,6 +165,7 @@ AttachOutcome apply_attach(Work& work, Sender sender, const AttachSession& comma
     session.last_line = LineId();
     session.served_line = LineId();
     session.served_count = 0;
+    set_connected(work, slot, true);
   }
   return {{}, session.conn_epoch, kept_of(session, command.held)};
 }
@@ -176,10 +181,14 @@ SimpleOutcome apply_demand(Work& work, Sender sender, const SessionDemand& comma
   if (line == kNoSlot) {
     if (Status status = open_line(work, attached.slot, command); !status.ok()) return {status};
     line = session.lines.back();
+    // Each new line of a bearer states its credit anew: the next caller may want less (R10).
+    if (session.bearer) session.credit = std::max(session.grants, command.total);
+    if (session.bearer && !session.wants_more()) update_waiting(tables, attached.slot);
   }
   tables.lines.edit(line).lease_ms = static_cast<std::uint32_t>(command.lease.count());
   session.credit = std::max(session.credit, command.total);
   work.eager_sessions.push_back(attached.slot);
+  set_consuming(work, attached.slot);
   return {};
 }
 
@@ -202,6 +211,7 @@ SimpleOutcome apply_closed(Work& work, Sender sender, const SessionClosed& comma
   const Attached attached = find_attached(work.tables, sender, command.session, command.conn_epoch);
   if (!attached.status.ok()) return {attached.status};
   end_lines(work.tables, attached.slot);
+  set_connected(work, attached.slot, false);
   return {};
 }
 
@@ -238,10 +248,12 @@ bool drop_idle_session(Work& work) {
   const std::int64_t at = session.seen_ms + kSessionIdleMax.count();
   // A claim keeps its session until the lease decides. A line with credit means that the session's
   // manager is up and has not seen the connection close: its consumer waits, and has nothing to
-  // send meanwhile.
-  const bool in_use = !session.claims.empty() || (session.wants_more() && !session.lines.empty());
+  // send meanwhile. A bearer that was forgotten would be refused claims that are current.
+  const bool in_use = !session.claims.empty() || (session.wants_more() && !session.lines.empty()) ||
+                      (session.bearer && is_reachable(tables, session));
   if (at <= work.now_ms() && !in_use) {
     end_lines(tables, slot);
+    set_connected(work, slot, false);
     --tables.members.manager(tables.sessions[slot].manager).sessions;
     tables.sessions.remove(slot);
   } else {

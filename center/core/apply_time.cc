@@ -10,6 +10,7 @@
 #include "center/core/finished_rows.h"
 #include "center/core/grant_matching.h"
 #include "center/core/order_lines.h"
+#include "center/core/presence.h"
 #include "center/core/queue_removal.h"
 #include "center/core/task_claims.h"
 #include "center/core/task_ends.h"
@@ -130,6 +131,7 @@ void read_clock(Work& work, Millis clock) {
 
 SimpleOutcome apply_term_start(Work& work, const TermStart& command) {
   Counters& counters = work.tables.counters;
+  if (command.term > counters.term) tell_center_came(work);
   if (!counters.cluster) counters.cluster = command.cluster;
   counters.term = std::max(counters.term, command.term);
   counters.grace_until_ms = counters.lease_ms + kGraceAfterTermStart.count();

@@ -299,6 +299,8 @@ void Auditor::check_moved(TaskId task, const Transition& transition) {
   }
   check_token(transition, row);
   check_ack(transition, row, task);
+  if (transition.cause == Cause::kStarted && row != nullptr && row->started)
+    violated(transition, task, "this claim was started before");
   set_state(in, task, row, transition);
 }
 
@@ -331,7 +333,9 @@ void Auditor::set_state(Shard& in, TaskId task, RowMap::Row* row, const Transiti
   counts_.completions += by.to == TaskState::kDone;
   const bool acks = by.cause == Cause::kAck && by.to == TaskState::kBlocked;
   const bool acked = acks || (row != nullptr && row->acked);
-  put(in, task, row, {task, by.token, by.to, acked});
+  const bool started =
+      by.cause == Cause::kStarted || (by.from == by.to && row != nullptr && row->started);
+  put(in, task, row, {task, by.token, by.to, acked, started});
 }
 
 void Auditor::put(Shard& in, TaskId task, RowMap::Row* row, const RowMap::Row& known) {

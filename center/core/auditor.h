@@ -4,9 +4,9 @@
 // It believes nothing that the ledger's tables say: its own shadow state is made of transitions
 // alone. It checks that tasks are created once and without a gap (offsets are dense), that a task
 // is where the transition says it comes from, that the step is one of transition_rules.h, that at
-// most one claim exists and ends with its own token, that tokens grow over all tasks, and that
-// nothing follows a completion: neither that of a task nor that of a parent whose children still
-// work, which is never handed out again.
+// most one claim exists, starts once and ends with its own token, that tokens grow over all tasks,
+// and that nothing follows a completion: neither that of a task nor that of a parent whose children
+// still work, which is never handed out again.
 //
 // Started over a ledger that was restored (begin_at) it knows what is finished, claimed, delayed or
 // was tried before, and takes the word of the first transition of any other task that is older
@@ -83,7 +83,8 @@ class Auditor {
       TaskId task;  // none: empty
       Token token;
       TaskState state = TaskState::kNone;
-      bool acked = false;  // its own work was done
+      bool acked = false;    // its own work was done
+      bool started = false;  // claimed: its start was told
     };
     RowMap() : rows_(16) {}
     [[nodiscard]] Row* find(TaskId task);

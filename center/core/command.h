@@ -53,7 +53,7 @@ struct CreatedRun {
   std::vector<ShardId> maybe_at;
   std::vector<std::uint64_t> content_hash;  // one per task where `waits`
   bool unreadable = false;  // damaged before they were reported: quarantined from the start
-  // priority, key and type in it are not used: they are above, a hash, and content.
+  // priority and key in it are not used: they are above, and a hash.
   TaskOptions options;
   std::vector<Uuid> key_hash;                // one per task with an idempotency key; else empty
   std::vector<std::uint32_t> payload_bytes;  // one for all, or one per task; none: not known
@@ -76,6 +76,7 @@ struct AttachSession {
   ConnEpoch conn_epoch;
   std::vector<Token> held;
   std::string consumer;
+  bool bearer = false;  // the first attach decides
 };
 
 struct SessionDemand {
@@ -125,6 +126,11 @@ struct Operation {
   std::optional<std::uint32_t> percent;                     // save
   std::string progress;                                     // save
   bool checkpoint = false;  // save: `result` is the checkpoint; no place: none any more
+
+  [[nodiscard]] bool ends_claim() const {
+    return kind == OperationKind::kAck || kind == OperationKind::kNack ||
+           kind == OperationKind::kRelease;
+  }
 };
 
 struct SessionOperations {
@@ -241,9 +247,9 @@ struct Batch {
 
 // The rules that an entry is applied by, for ever: those of the version that wrote it. A change of
 // what an entry does to the ledger gets a new number, and where the rules part ways the code asks
-// for it. 1: 0.1.0.
-enum class Rules : std::uint8_t { k1 = 1, k2 = 2 };
-inline constexpr Rules kRulesNewest = Rules::k2;
+// for it. 1: 0.1.0. 3: types and names of tasks, bearer sessions, who came and went.
+enum class Rules : std::uint8_t { k1 = 1, k2 = 2, k3 = 3 };
+inline constexpr Rules kRulesNewest = Rules::k3;
 
 // One entry of the log.
 struct Entry {

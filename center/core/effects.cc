@@ -108,6 +108,8 @@ std::string_view to_string(Cause cause) {
       return "parent_gone";
     case Cause::kSaved:
       return "saved";
+    case Cause::kStarted:
+      return "started";
   }
   return "unknown";
 }

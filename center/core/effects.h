@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <string>
+#include <string_view>
 #include <variant>
 #include <vector>
 
@@ -185,6 +186,7 @@ enum class Cause : std::uint8_t {
   kParentAcked = 35,
   kParentGone = 36,  // void: the claim that spawned it ended otherwise
   kSaved = 37,       // no change: a checkpoint
+  kStarted = 38,     // no change: its holder has reported that the work began
 };
 std::string_view to_string(Cause cause);
 
@@ -198,12 +200,28 @@ struct Transition {
   Cause cause = Cause::kCreated;
   Token token;
   SessionId session;
+  // Ledger::queue_name() names it. None: the task is void from the start, or was forgotten before;
+  // or, in an entry before Rules::k3, the tasks are of several queues.
+  QueueId queue{};
+  std::uint32_t type = 0;  // Effects::type_of() names it; 0: none
 
-  // Whether `next` says the same of the tasks right behind: then they are told together.
+  // Whether `next` says the same of the tasks right behind, whatever their queue and type.
   [[nodiscard]] bool leads_to(const Transition& next) const {
     return first.value() + count == next.first.value() && from == next.from && to == next.to &&
            cause == next.cause && token == next.token && session == next.session;
   }
+};
+
+// Somebody came or went. A center only comes: its end leaves no entry.
+struct Presence {
+  enum class Who : std::uint8_t { kConsumer = 1, kManager = 2, kCenter = 3 };
+  Who who = Who::kConsumer;
+  bool up = false;
+  SessionId session{};     // of a consumer
+  std::string consumer{};  // its name
+  std::string manager{};   // the manager, or where the consumer is or was attached
+
+  friend bool operator==(const Presence&, const Presence&) = default;
 };
 
 struct BatchEffects {
@@ -221,6 +239,16 @@ struct Effects {
   std::vector<Transition> transitions;
   // Wall readings moved by more than 60 s between two ticks: an alarm.
   bool calendar_jumped = false;
+
+  // The next four are empty before Rules::k3.
+  std::vector<std::string> types{};  // that the transitions name, each once
+  std::vector<Presence> presence{};  // in order
+  std::vector<Millis> waited{};      // for each grant of a first attempt: since the task was stored
+  std::vector<Millis> ran{};         // for each attempt that ended and counts: since its grant
+
+  [[nodiscard]] std::string_view type_of(const Transition& transition) const {
+    return transition.type == 0 ? std::string_view() : types[transition.type - 1];
+  }
 };
 
 }  // namespace baton::center

@@ -74,6 +74,8 @@ void forget_done(Work& work, std::uint32_t slot) {
   update_kept_end(tables, row.queue);
   if (row.state == TaskState::kCancelled) forget_cancelled(work, row.task);
   if (!tables.reasons.empty()) tables.reasons.erase(row.task);
+  if (!tables.origins.empty()) tables.origins.erase(row.task);
+  forget_label(tables, row.task);
   tables.members.shard(row.task.shard()).tasks.set(row.task.offset(), TaskValue());
   tables.rows.remove(slot);
 }

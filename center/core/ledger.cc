@@ -12,6 +12,7 @@
 #include "center/core/family.h"
 #include "center/core/grant_matching.h"
 #include "center/core/ledger_state.h"
+#include "center/core/presence.h"
 #include "center/core/queue_removal.h"
 #include "center/core/snapshot.h"
 
@@ -171,6 +172,7 @@ Effects Ledger::apply(const Entry& entry) {
   Tables& tables = state_->tables;
   BATON_CHECK(entry.index == tables.counters.index.next());
   BATON_CHECK(entry.rules >= tables.counters.rules);
+  if (tables.counters.rules < Rules::k3 && entry.rules >= Rules::k3) adopt_sessions(tables);
   tables.counters.index = entry.index;
   tables.counters.rules = entry.rules;
   Effects effects;

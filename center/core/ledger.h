@@ -79,6 +79,15 @@ class Ledger {
   [[nodiscard]] TaskPage list_tasks(std::string_view queue, TaskState state,
                                     const TaskFilter& filter, std::string_view cursor,
                                     std::size_t limit) const;
+  // The newest first, of all queues when `queue` is empty. A task is on one page only, and those
+  // that came after the first page on none. A page may be short, or empty, and have a next one.
+  // invalid_argument: the cursor is not of such a list.
+  [[nodiscard]] Result<TaskPage> list_newest(std::string_view queue, TaskState state,
+                                             const TaskFilter& filter, std::string_view cursor,
+                                             std::size_t limit) const;
+  // In the order of their ids. Pages and errors as above.
+  [[nodiscard]] Result<ConsumerPage> list_consumers(std::string_view cursor,
+                                                    std::size_t limit) const;
   [[nodiscard]] QueuePage list_queues(std::string_view prefix, std::string_view cursor,
                                       std::size_t limit) const;
   // not_found: nobody ever produced to it, waits for it or set it.
@@ -96,7 +105,13 @@ class Ledger {
   [[nodiscard]] Offset created_hi(ShardId shard) const;
   [[nodiscard]] LedgerTotals totals() const;
   [[nodiscard]] StuckTotals stuck_totals() const;
+  [[nodiscard]] OutcomeTotals outcome_totals() const;
+  [[nodiscard]] ConsumerTotals consumer_totals() const;  // looks at every session
   [[nodiscard]] LedgerTimes times() const;
+  // When the last entry was made: the last wall reading and the real time since. 0 before any tick.
+  [[nodiscard]] WallTime entry_time() const;
+  // Also of a queue that was removed; empty for none. Valid until the next apply().
+  [[nodiscard]] std::string_view queue_name(QueueId queue) const;
   [[nodiscard]] SessionName session_name(const SessionId& session) const;
   // Every task that is claimed, waits for a time, was tried before or is kept after its end, in no
   // order that means anything. Plain ones (ready and never tried, quarantined before that) are not

@@ -1,9 +1,11 @@
 // The lists of the ledger: tasks by queue and state, queues by name. Both go on from a cursor.
+#include <algorithm>
 #include <charconv>
 #include <optional>
 
 #include "center/core/apply_queues.h"
 #include "center/core/ledger_state.h"
+#include "center/core/task_sieve.h"
 #include "center/core/task_view.h"
 
 namespace baton::center {
@@ -25,7 +27,7 @@ class TaskLister {
  public:
   TaskLister(const Tables& tables, QueueId queue, TaskState state, const TaskFilter& filter,
              std::size_t limit)
-      : tables_(tables), queue_(queue), state_(state), filter_(filter), limit_(limit) {}
+      : tables_(tables), sieve_(tables, queue, state, filter), limit_(limit) {}
 
   TaskPage list(TaskId from) {
     for (ShardId id = from.shard(); tables_.members.find_shard(id) != nullptr; id = id.next()) {
@@ -46,35 +48,48 @@ class TaskLister {
       if (page_.tasks.size() >= limit_ || looked_at_ >= kOffsetsLookedAtMax) return at;
       ++looked_at_;
       const TaskId task(shard.id, at);
-      const TaskFacts facts = facts_of(tables_, task);
-      const bool wanted = facts.queue == queue_ && (state_ == TaskState::kNone ||
-                                                    seen_state(tables_, task, facts) == state_);
-      if (wanted) add_if_it_passes(task);
+      const TaskSieve::Fit fit = sieve_.fit(task);
+      if (fit == TaskSieve::Fit::kYes) page_.tasks.push_back(task_view(tables_, task));
       // A page of tasks that are all alike is passed at once.
-      const Offset next = wanted ? at.next() : shard.tasks.same_until(at);
+      const Offset next =
+          fit == TaskSieve::Fit::kNoneAlike ? shard.tasks.same_until(at) : at.next();
       at = shard.tasks.next_live(next);
     }
     return at;
   }
 
-  void add_if_it_passes(TaskId task) {
-    TaskView view = task_view(tables_, task);
-    const bool passes = view.reason.find(filter_.reason_has) != std::string::npos &&
-                        (filter_.created_before.ms == 0 || view.created < filter_.created_before) &&
-                        view.attempt >= filter_.attempts_min &&
-                        (filter_.order_key.empty() || view.order_key == filter_.order_key) &&
-                        (filter_.fair_key.empty() || view.fair_key == filter_.fair_key);
-    if (passes) page_.tasks.push_back(std::move(view));
-  }
-
   const Tables& tables_;
-  const QueueId queue_;
-  const TaskState state_;
-  const TaskFilter& filter_;
+  const TaskSieve sieve_;
   const std::size_t limit_;
   std::uint64_t looked_at_ = 0;
   TaskPage page_;
 };
+
+// Of more fairness keys than this in one priority, only those that have the next turns are looked at.
+constexpr std::size_t kLanesLookedAtMax = 256;
+
+// Within a lane the first task of each shard is its oldest.
+Millis oldest_ready(const Tables& tables, const Queue& queue) {
+  if (queue.ready == 0) return Millis(0);
+  Millis oldest(1);
+  const auto look_at = [&](const Lane& lane) {
+    for (const ReadyShard& ready : lane.shards) {
+      if (ready.offsets.empty()) continue;
+      oldest = std::max(oldest, age_of(tables, TaskId(ready.shard, Offset(ready.offsets.front()))));
+    }
+  };
+  for (const Level& level : queue.levels) {
+    look_at(level.plain);
+    if (level.fair.size() <= kLanesLookedAtMax) {
+      for (auto at = level.fair.begin(); !at.done(); ++at) look_at(at->second);
+      continue;
+    }
+    std::size_t left = kLanesLookedAtMax;
+    for (auto at = level.turns.begin(); !at.done() && left > 0; ++at, --left)
+      look_at(level.lane(at->second));
+  }
+  return oldest;
+}
 
 QueueView view_of(const Tables& tables, const Queue& queue) {
   QueueView view;
@@ -94,6 +109,8 @@ QueueView view_of(const Tables& tables, const Queue& queue) {
   view.bytes = queue.bytes;
   view.paused = queue.settings.paused;
   view.acked = queue.acked;
+  view.died = queue.died;
+  view.oldest_ready = oldest_ready(tables, queue);
   const QueueSettings& settings = queue.settings;
   view.key_window = Millis(tables.keys.effective_window_ms(
       queue.id, tables.counters.led_ms(), {settings.key_window.count(), settings.key_count}));

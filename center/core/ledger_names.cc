@@ -30,6 +30,17 @@ LedgerTimes Ledger::times() const {
   return {Millis(counters.lease_ms), counters.calendar};
 }
 
+WallTime Ledger::entry_time() const {
+  const Counters& now = state_->tables.counters;
+  if (now.last_wall.ms == 0) return {};
+  return {now.last_wall.ms + now.real_ms - now.wall_at_ms};
+}
+
+std::string_view Ledger::queue_name(QueueId queue) const {
+  const QueueTable& queues = state_->tables.queues;
+  return queues.exists(queue) ? queues.name(queue) : std::string_view();
+}
+
 SessionName Ledger::session_name(const SessionId& id) const {
   const Tables& tables = state_->tables;
   const std::uint32_t slot = tables.sessions.find(id);

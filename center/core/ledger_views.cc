@@ -83,6 +83,8 @@ LedgerTotals Ledger::totals() const {
           tables.memory_bytes(), Millis(counters.lease_ms)};
 }
 
+OutcomeTotals Ledger::outcome_totals() const { return state_->tables.counters.outcomes; }
+
 StuckTotals Ledger::stuck_totals() const {
   const QueueTable& queues = state_->tables.queues;
   StuckTotals totals;

@@ -25,6 +25,7 @@ struct OptionsRow {
   std::int64_t attempt_timeout_ms = 0;
   std::uint32_t max_attempts = 0;
   std::uint32_t max_expiries = 0;
+  std::uint32_t max_total_attempts = 0;
   std::uint32_t order_key = kNoSlot;
   std::uint32_t fair_key = kNoSlot;
   // Of `after`: those that have not finished, and of these those that never will by themselves.

@@ -3,10 +3,17 @@
 #pragma once
 
 #include <string>
+#include <string_view>
 
 #include "center/core/work.h"
 
 namespace baton::center {
+
+// Where tasks go that name no queue at a door. It keeps all that finish.
+inline constexpr std::string_view kKeepingQueue = "default";
+
+// What a queue of this name is made with.
+QueueSettings first_settings(const Work& work, std::string_view name);
 
 // None when there are too many queues.
 QueueId find_or_make_queue(Work& work, const std::string& name);

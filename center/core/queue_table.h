@@ -88,6 +88,7 @@ struct Queue {
   std::uint64_t done = 0;       // ever
   std::uint64_t cancelled = 0;  // ever
   std::uint64_t created = 0;    // ever
+  std::uint64_t died = 0;       // since Rules::k3
   std::uint64_t bytes = 0;      // of the payloads of unfinished tasks
 
   QueueSettings settings;

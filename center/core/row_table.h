@@ -16,7 +16,8 @@ struct TaskRow {
   // Lease time. claimed: lease end; delayed: ready then; done, cancelled: finished then.
   std::int64_t deadline_ms = 0;
   std::int64_t claimed_at_ms = 0;
-  GrantNumber number;  // claimed; 0 when it was kept through `held`
+  std::int64_t claimed_real_ms = 0;  // the same in real time, since Rules::k3
+  GrantNumber number;                // claimed; 0 when it was kept through `held`
   Lsn result_lsn;
   ShardId result_shard;
   std::uint32_t result_bytes = 0;
@@ -40,6 +41,7 @@ struct TaskRow {
   bool damaged = false;        // claimed: quarantine it when it comes back
   bool acked = false;          // its own work is done: it waits, or waited, for its children
   bool keeps_payload = false;  // done: it may be retried
+  bool started = false;        // claimed: its holder has reported that the work began
 
   [[nodiscard]] bool in_use() const { return static_cast<bool>(task); }
   [[nodiscard]] ResultPlace result() const { return {result_shard, result_lsn, result_bytes}; }

@@ -29,6 +29,12 @@ struct Session {
   std::vector<std::uint32_t> lines;  // slots, by line id
   OperationOutcomes outcomes;
   HeldClaims claims;
+  bool bearer = false;  // its claims belong to every bearer session that shows task and token
+  // presence.h keeps these.
+  bool connected = false;  // its manager has not said that the connection closed, nor ended
+  bool consumes = false;   // it is not a bearer session that never demanded
+  bool present = false;    // as was told last
+  std::int64_t listed_until_ms = 0;  // lease time, after it went
 
   [[nodiscard]] bool wants_more() const {
     return grants < credit && claims.size() < kSessionWindowMax;
@@ -46,6 +52,7 @@ class SessionTable {
     return slot == nullptr ? kNoSlot : *slot;
   }
   [[nodiscard]] std::size_t size() const { return by_id_.size(); }
+  [[nodiscard]] const PagedMap<SessionId, std::uint32_t>& by_id() const { return by_id_; }
   [[nodiscard]] bool full() const { return size() >= kSessionsMax; }
 
   const Session& operator[](std::uint32_t slot) const { return *sessions_[slot]; }

@@ -7,7 +7,7 @@
 //
 // To change an item: raise kSnapshotVersion, keep reading and writing the version before, add golden
 // bytes to the tests. A ledger that has only seen entries of 0.1.0 (Rules::k1) is written in version
-// 2, as 0.1.0 wrote it. (3 changes in place until it is part of a release.)
+// 2, as 0.1.0 wrote it, and one that has seen none of Rules::k3 in version 3.
 #pragma once
 
 #include <cstdint>
@@ -21,7 +21,7 @@
 namespace baton::center {
 
 inline constexpr std::uint32_t kSnapshotMagic = 0x4e534c42;  // "BLSN"
-inline constexpr std::uint16_t kSnapshotVersion = 3;
+inline constexpr std::uint16_t kSnapshotVersion = 4;
 inline constexpr std::uint16_t kSnapshotVersionMin = 1;
 
 enum class SnapshotSection : std::uint16_t {
@@ -50,10 +50,14 @@ enum class SnapshotSection : std::uint16_t {
   kLent = 23,
   kCheckpoints = 24,
   kProgress = 25,
+  kLabels = 26,
+  kLabelRuns = 27,
+  kOrigins = 28,
 };
 
 constexpr std::uint16_t snapshot_version_of(Rules rules) {
-  return rules == Rules::k1 ? 2 : kSnapshotVersion;
+  if (rules == Rules::k1) return 2;
+  return rules == Rules::k2 ? 3 : kSnapshotVersion;
 }
 
 // Takes a copy that shares all pages with `tables`; the bytes are made as they are asked for.

@@ -23,6 +23,9 @@ void fields(Archive& ar, Counters& c) {
     c.real_ms = c.wall_at_ms = c.lease_ms;
     c.own_wall = c.last_wall;
   }
+  if (!ar.since(4)) return;
+  OutcomeTotals& o = c.outcomes;
+  ar(o.created), ar(o.done), ar(o.dead), ar(o.cancelled), ar(o.quarantined), ar(o.uncertain);
 }
 
 template <class Archive>
@@ -112,6 +115,7 @@ void fields(Archive& ar, Queue& q) {
         a(level.plain.pass), a(level.plain.in_turn);
   });
   if (ar.since(3)) ar(q.pause_real_end_ms), ar(q.stay);
+  if (ar.since(4)) ar(q.died);
 }
 
 // A fairness key's lane in one priority: what the tasks in it do not say.
@@ -138,6 +142,7 @@ void fields(Archive& ar, std::uint32_t& slot, OptionsRow& o) {
       ar(o.on_failed), ar(o.unborn), ar(o.parent), ar(o.parent_token), ar(o.retry_of),
       ar(o.failed_in);
   if (ar.since(3)) ar(o.max_expiries), ar(o.has_delay);
+  if (ar.since(4)) ar(o.max_total_attempts);
 }
 
 // The line of a key may be long: a part of it with each item.
@@ -207,6 +212,29 @@ void fields(Archive& ar, std::uint32_t& slot, TaskRow& r) {
   ar(r.priority), ar(r.state), ar(r.damaged);
   if (!ar.since(2)) return;
   ar(r.options), ar(r.order_key), ar(r.fair_key), ar(r.acked), ar(r.keeps_payload), ar(r.place);
+  if (ar.since(4)) ar(r.claimed_real_ms), ar(r.started);
+}
+
+template <class Archive>
+void fields(Archive& ar, TaskId& task, Origin& origin) {
+  ar(task), ar(origin.parent), ar(origin.retry_of);
+}
+
+template <class Archive>
+void fields(Archive& ar, std::uint32_t& number, Label& label) {
+  ar(number), ar(label.type), ar(label.name);
+}
+
+// The labels of one page. Those of tasks that are finished, or still to come, mean nothing.
+struct LabelRunsItem {
+  ShardId shard;
+  std::uint64_t page = 0;
+  std::vector<NumberRun> labels;
+};
+template <class Archive>
+void fields(Archive& ar, LabelRunsItem& item) {
+  ar(item.shard), ar(item.page);
+  ar.list(item.labels, [](auto& a, NumberRun& run) { a(run.count), a(run.number); });
 }
 
 // Lines and claims come back from their own items. Outcomes: as (seq, verdict).
@@ -224,6 +252,8 @@ void fields(Archive& ar, SessionItem& item, Session& s) {
   ar(item.idle_at_ms), ar(item.answered_through);
   ar.list(item.outcomes, [](auto& a, OperationOutcomes::Item& o) { a(o.seq), a(o.verdict); });
   if (ar.since(2)) ar(s.served_count);
+  if (!ar.since(4)) return;
+  ar(s.bearer), ar(s.connected), ar(s.consumes), ar(s.present), ar(s.listed_until_ms);
 }
 
 template <class Archive>

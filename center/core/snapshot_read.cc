@@ -95,6 +95,12 @@ class SnapshotLoader {
         return read_into(ar, t_.checkpoints);
       case SnapshotSection::kProgress:
         return read_into(ar, t_.progress);
+      case SnapshotSection::kLabels:
+        return read_label(ar);
+      case SnapshotSection::kLabelRuns:
+        return read_label_runs(ar);
+      case SnapshotSection::kOrigins:
+        return read_into(ar, t_.origins);
       case SnapshotSection::kEnd:
         return ar(pages_said_), true;
     }
@@ -176,6 +182,29 @@ class SnapshotLoader {
       const TaskPages::Steps& steps = item.steps[run];
       if (!std::ranges::is_sorted(steps, {}, place)) return false;
       if (!steps.empty()) page.steps[run] = Cow<TaskPages::Steps>(steps);
+    }
+    return true;
+  }
+
+  bool read_label(SnapshotReader& ar) {
+    std::uint32_t number = 0;
+    Label label;
+    fields(ar, number, label);
+    return ar.ok() && t_.labels.restore(number, std::move(label));
+  }
+
+  bool read_label_runs(SnapshotReader& ar) {
+    LabelRunsItem item;
+    fields(ar, item);
+    Shard* shard = t_.members.find_shard(item.shard);
+    TaskPages::Columns columns;
+    if (!ar.ok() || shard == nullptr || !fill_columns(item.labels, columns)) return false;
+    TaskPages& tasks = shard->tasks;
+    if (!tasks.restore_labels(item.page, std::move(columns))) return false;
+    for (std::uint64_t at = tasks.known_first(item.page); at < tasks.known_last(item.page); ++at) {
+      const std::uint32_t label = tasks.label(Offset(at));
+      if (label != LabelTable::kNone && !t_.labels.exists(label)) return false;
+      t_.labels.use(label, 1);
     }
     return true;
   }

@@ -67,6 +67,7 @@ class Snapshot final : public LedgerSnapshot {
     add_producers();
     add_wishes();
     add_families();
+    add_labels();
     add_jobs();
     add(
         SnapshotSection::kEnd, [] { return 1U; },
@@ -118,19 +119,45 @@ class Snapshot final : public LedgerSnapshot {
           fields(ar, shard, end);
           return true;
         });
-    sections_.push_back(
-        {SnapshotSection::kTaskPages,
-         [this, shard = std::size_t{0}, page = std::size_t{0}](SnapshotWriter& ar) mutable {
-           for (; shard < t_.members.shards().size(); ++shard, page = 0) {
-             const TaskPages& tasks = t_.members.shards()[shard].tasks;
-             while (page < tasks.page_count()) {
-               if (write_task_page(ar, ShardId(static_cast<std::uint32_t>(shard + 1)), tasks,
-                                   page++))
-                 return true;
-             }
-           }
-           return false;
-         }});
+    add_pages(SnapshotSection::kTaskPages, write_task_page);
+  }
+
+  // At most one item for each page of each shard: `write` is false for none.
+  template <class Write>
+  void add_pages(SnapshotSection id, Write write) {
+    auto next = [this, write, at = std::size_t{0},
+                 page = std::size_t{0}](SnapshotWriter& ar) mutable {
+      for (; at < t_.members.shards().size(); ++at, page = 0) {
+        const Shard& shard = t_.members.shards()[at];
+        while (page < shard.tasks.page_count()) {
+          if (write(ar, shard.id, shard.tasks, page++)) return true;
+        }
+      }
+      return false;
+    };
+    sections_.push_back({id, next});
+  }
+
+  void add_labels() {
+    add(
+        SnapshotSection::kLabels, [this] { return t_.labels.last(); },
+        [this](SnapshotWriter& ar, std::size_t i) {
+          auto number = static_cast<std::uint32_t>(i + 1);
+          if (!t_.labels.exists(number)) return false;
+          Label label = t_.labels[number];
+          fields(ar, number, label);
+          return true;
+        });
+    add_pages(SnapshotSection::kLabelRuns, write_label_runs);
+  }
+
+  static bool write_label_runs(SnapshotWriter& ar, ShardId shard, const TaskPages& tasks,
+                               std::size_t i) {
+    const TaskPages::Columns* labels = tasks.labels().find(tasks.first_page() + i);
+    if (labels == nullptr) return false;
+    LabelRunsItem item{shard, tasks.first_page() + i, runs_of(*labels)};
+    fields(ar, item);
+    return true;
   }
 
   static bool write_task_page(SnapshotWriter& ar, ShardId shard, const TaskPages& tasks,
@@ -316,6 +343,7 @@ class Snapshot final : public LedgerSnapshot {
     add_pairs(SnapshotSection::kDependents, t_.families.dependents);
     add_map(SnapshotSection::kCheckpoints, t_.checkpoints);
     add_map(SnapshotSection::kProgress, t_.progress);
+    add_map(SnapshotSection::kOrigins, t_.origins);
     sections_.push_back(
         {SnapshotSection::kLent, [this, at = t_.lent.all().begin()](SnapshotWriter& ar) mutable {
            if (at == t_.lent.all().end()) return false;

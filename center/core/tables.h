@@ -12,6 +12,7 @@
 #include "center/core/finished_table.h"
 #include "center/core/job_table.h"
 #include "center/core/key_table.h"
+#include "center/core/label_table.h"
 #include "center/core/ledger.h"
 #include "center/core/lent_table.h"
 #include "center/core/line_table.h"
@@ -56,6 +57,7 @@ struct Counters {
   std::int64_t clock_ms = 0;
   std::uint64_t state_hash = 0;
   Rules rules = Rules::k1;  // the newest that any entry was applied by
+  OutcomeTotals outcomes;
 
   // That of the last grant: generation (12 bits) . grant counter (52).
   [[nodiscard]] Token newest_token() const {
@@ -77,6 +79,12 @@ struct Checkpoint {
 struct Progress {
   std::uint32_t percent = 0;
   std::string text;
+};
+
+// Where a finished task came from, which its options said before.
+struct Origin {
+  TaskId parent;
+  TaskId retry_of;
 };
 
 struct Tables {
@@ -107,6 +115,8 @@ struct Tables {
   LentTable lent;
   PagedMap<TaskId, Checkpoint> checkpoints;
   PagedMap<TaskId, Progress> progress;
+  LabelTable labels;
+  PagedMap<TaskId, Origin> origins;  // of finished rows that have one
   // Tasks without a row that wait for their time: one of the calendar, or the end of a delay, which
   // is real time.
   Deadlines not_before;
@@ -124,7 +134,8 @@ struct Tables {
            backoff_ends.memory_bytes() + task_options.memory_bytes() + order_keys.memory_bytes() +
            fair_keys.memory_bytes() + keys.memory_bytes() + families.memory_bytes() +
            checkpoints.memory_bytes() + progress.memory_bytes() + not_before.memory_bytes() +
-           delays.memory_bytes() + waiting_ends.memory_bytes();
+           delays.memory_bytes() + waiting_ends.memory_bytes() + labels.memory_bytes() +
+           origins.memory_bytes();
   }
 };
 

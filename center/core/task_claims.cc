@@ -79,7 +79,10 @@ SessionId leave_session(Work& work, std::uint32_t slot) {
 }
 
 // What spawned with its completion is told how that claim ended.
-SessionId end_claim(Work& work, std::uint32_t slot, bool acked = false) {
+SessionId end_claim(Work& work, std::uint32_t slot, bool acked = false,
+                    Attempt attempt = Attempt::kCounts) {
+  if (work.since(Rules::k3) && attempt == Attempt::kCounts)
+    work.effects.ran.emplace_back(work.real_ms() - work.tables.rows[slot].claimed_real_ms);
   const TaskId task = work.tables.rows[slot].task;
   const Token token = work.tables.rows[slot].token;
   const SessionId session = leave_session(work, slot);
@@ -123,11 +126,20 @@ std::int64_t attempt_end_ms(const Tables& tables, const TaskRow& row) {
   return std::min(has_own ? kNoEnd : of_queue, own_end_ms(tables, row));
 }
 
+// What is left of `lease` from now on. Other sessions reckon by their own clocks with what they asked
+// for, and cannot be given less.
+Millis cut_for_bearer(const Tables& tables, const TaskRow& row, Millis lease) {
+  if (row.options == kNoSlot || !tables.sessions[row.session].bearer) return lease;
+  const std::int64_t timeout = tables.task_options[row.options].attempt_timeout_ms;
+  if (timeout == 0) return lease;
+  return std::min(lease, Millis(row.claimed_at_ms + timeout - tables.counters.lease_ms));
+}
+
 // Shorter than what was asked for where the task has less time than that, for a shorter one than any
 // lease the shortest.
 Millis lease_of(const Tables& tables, const TaskRow& row, Millis asked) {
   const std::int64_t left = own_end_ms(tables, row) - row.claimed_at_ms;
-  return std::min(asked, std::max(kLeaseMin, Millis(left)));
+  return cut_for_bearer(tables, row, std::min(asked, std::max(kLeaseMin, Millis(left))));
 }
 
 // The attempt was cut off, and its queue wants a person to decide.
@@ -141,11 +153,20 @@ void hold_claim(Work& work, std::uint32_t slot) {
        session);
 }
 
-// Its own, or else its queue's.
-std::uint32_t max_expiries_of(const Tables& tables, const TaskRow& row) {
-  const std::uint32_t own =
-      row.options == kNoSlot ? 0 : tables.task_options[row.options].max_expiries;
-  return own == 0 ? tables.queues[row.queue].settings.max_expiries : own;
+// `count` failures, or expiries, against the task's own limits, or its queue's if it has none for them.
+bool is_spent(const Tables& tables, const TaskRow& row, std::uint32_t count,
+              std::uint32_t OptionsRow::* limit, std::uint32_t of_queue) {
+  if (row.options == kNoSlot) return count >= of_queue;
+  const std::uint32_t own = tables.task_options[row.options].*limit;
+  const std::uint32_t total = tables.task_options[row.options].max_total_attempts;
+  if (own == 0 && total == 0) return count >= of_queue;
+  return (own != 0 && count >= own) || (total != 0 && row.failures + row.expiries >= total);
+}
+
+// What the attempt did is uncertain.
+void count_cut_off(Work& work, TaskRow& row) {
+  ++row.expiries;
+  if (work.since(Rules::k3)) ++work.tables.counters.outcomes.uncertain;
 }
 
 }  // namespace
@@ -178,13 +199,19 @@ std::uint32_t claim(Work& work, TaskId task, std::uint32_t session_slot, std::ui
   session.served_count = session.served_line == line.id ? session.served_count + 1 : 1;
   session.served_line = line.id;
   extend_claim(work, slot, lease);
+  if (work.since(Rules::k3)) {
+    row.started = false;
+    row.claimed_real_ms = work.real_ms();
+    if (row.attempt == 1) work.effects.waited.push_back(age_of(tables, task));
+  }
 
   note(work, task, TaskState::kReady, TaskState::kClaimed, Cause::kGranted, row.token, session.id);
   work.effects.grants.push_back(grant_of(tables, session, row));
   return slot;
 }
 
-void extend_claim(Work& work, std::uint32_t slot, Millis lease) {
+void extend_claim(Work& work, std::uint32_t slot, Millis asked) {
+  const Millis lease = cut_for_bearer(work.tables, work.tables.rows[slot], asked);
   set_lease_end(work, slot, work.now_ms() + lease.count() + kTickCap.count());
 }
 
@@ -195,9 +222,22 @@ void renew_claim(Work& work, std::uint32_t slot) {
   set_lease_end(work, slot, std::min(wanted, latest) + kTickCap.count());
 }
 
+void start_claim(Work& work, std::uint32_t slot) {
+  if (!work.since(Rules::k3) || work.tables.rows[slot].started) return;
+  TaskRow& row = work.tables.rows.edit(slot);
+  row.started = true;
+  note(work, row.task, TaskState::kClaimed, TaskState::kClaimed, Cause::kStarted, row.token,
+       work.tables.sessions[row.session].id);
+}
+
+bool failures_are_spent(const Tables& tables, const TaskRow& row) {
+  return is_spent(tables, row, row.failures, &OptionsRow::max_attempts,
+                  tables.queues[row.queue].settings.max_attempts);
+}
+
 void cancel_claim(Work& work, std::uint32_t slot, Cause cause, std::string_view reason) {
   tell_lost(work, slot, LostCause::kCancelled);
-  ++work.tables.rows.edit(slot).expiries;  // cut off: what it did is uncertain
+  count_cut_off(work, work.tables.rows.edit(slot));
   const SessionId session = end_claim(work, slot);
   const TaskRow& row = work.tables.rows[slot];
   const TaskId task = row.task;
@@ -234,7 +274,7 @@ void complete(Work& work, std::uint32_t slot, const ResultPlace& result, Failure
 }
 
 void return_claim(Work& work, std::uint32_t slot, Cause cause, Attempt attempt) {
-  const SessionId session = end_claim(work, slot);
+  const SessionId session = end_claim(work, slot, false, attempt);
   TaskRow& row = work.tables.rows.edit(slot);
   if (attempt == Attempt::kTakenBack) --row.attempt;
   settle_row(work, slot, TaskState::kClaimed, cause, row.token, session);
@@ -244,7 +284,7 @@ void expire_claim(Work& work, std::uint32_t slot) {
   Tables& tables = work.tables;
   TaskRow& row = tables.rows.edit(slot);
   const QueueSettings& settings = tables.queues[row.queue].settings;
-  ++row.expiries;
+  count_cut_off(work, row);
   const bool total_over = total_is_over(tables, facts_of(tables, row.task));
   tell_lost(work, slot, total_over ? LostCause::kTimeout : LostCause::kLease);
   const Cause cause = row.deadline_ms >= attempt_end_ms(tables, row) + kTickCap.count()
@@ -257,7 +297,7 @@ void expire_claim(Work& work, std::uint32_t slot) {
   // Nobody could run it any more, nor decide about it: it settles as what its payload is.
   if (settings.on_uncertain == OnUncertain::kHold && !is_gone(tables, row))
     return hold_claim(work, slot);
-  if (row.expiries >= max_expiries_of(tables, row)) {
+  if (is_spent(tables, row, row.expiries, &OptionsRow::max_expiries, settings.max_expiries)) {
     set_reason(work, row.task, "too many attempts were cut off");
     return kill_claim(work, slot, Cause::kExpiriesSpent);
   }

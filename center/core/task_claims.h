@@ -27,10 +27,17 @@ void expire_claim(Work& work, std::uint32_t row);
 void delay_claim(Work& work, std::uint32_t row, std::int64_t ready_at_ms);
 void kill_claim(Work& work, std::uint32_t row, Cause cause);
 
-// The claim lasts for `lease` from now on, if it does not last longer anyway (R15).
-void extend_claim(Work& work, std::uint32_t row, Millis lease);
+// The claim lasts for `asked` from now on, if it does not last longer anyway (R15). A bearer's
+// never lasts past the task's own attempt timeout.
+void extend_claim(Work& work, std::uint32_t row, Millis asked);
 // The same by heartbeat: for the lease of its row, and never past the attempt timeout (R14).
 void renew_claim(Work& work, std::uint32_t row);
+
+// Its holder says that the work has begun; only the first time counts.
+void start_claim(Work& work, std::uint32_t row);
+
+// Whether the failure that was just counted is the last that the task may have (R14).
+bool failures_are_spent(const Tables& tables, const TaskRow& row);
 
 // claimed -> quarantined.
 void quarantine_claim(Work& work, std::uint32_t row, std::string_view reason);

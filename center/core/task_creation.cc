@@ -17,10 +17,21 @@ void append(Work& work, Shard& shard, std::uint64_t count, TaskValue value, Wall
   counters.created += count;
 }
 
+// Of the tasks that were just appended.
+void give_label(Work& work, Shard& shard, std::uint64_t count, const TaskOptions& options) {
+  LabelTable& labels = work.tables.labels;
+  const Offset first(shard.created_hi().value() - count);
+  const std::uint32_t label =
+      labels.intern(options.type, options.name, shard.tasks.label(Offset(first.value() - 1)));
+  labels.use(label, count);
+  shard.tasks.set_label(first, count, label);
+}
+
 }  // namespace
 
 void create_ready(Work& work, Shard& shard, std::uint64_t count, QueueId queue,
-                  std::uint32_t priority, std::uint32_t bytes, WallTime created) {
+                  std::uint32_t priority, const TaskOptions& options, std::uint32_t bytes,
+                  WallTime created) {
   const TaskId first(shard.id, shard.created_hi());
   Queue& in = work.tables.queues.edit(queue);
   in.add_ready(shard.id, first.offset(), count, priority);
@@ -28,6 +39,7 @@ void create_ready(Work& work, Shard& shard, std::uint64_t count, QueueId queue,
   in.bytes += count * bytes;
   append(work, shard, count, TaskValue::ready(queue, priority), created);
   shard.tasks.set_payload_bytes(first.offset(), count, bytes);
+  give_label(work, shard, count, options);
   count_waiting(work, shard, static_cast<std::int64_t>(count));
   note(work, first, TaskState::kNone, TaskState::kReady, Cause::kCreated, {}, {},
        static_cast<std::uint32_t>(count));
@@ -47,8 +59,8 @@ bool wants_options(const TaskOptions& options, const QueueSettings& settings) {
   return options.wait_timeout + settings.wait_timeout != Millis(0) ||
          options.total_timeout + settings.total_timeout != Millis(0) ||
          options.attempt_timeout != Millis(0) || options.max_attempts != 0 ||
-         options.max_expiries != 0 || !options.after.empty() || options.parent ||
-         options.retry_of || options.on_failed != FailurePolicy::kDefault;
+         options.max_expiries != 0 || options.max_total_attempts != 0 || !options.after.empty() ||
+         options.parent || options.retry_of || options.on_failed != FailurePolicy::kDefault;
 }
 
 void fill_options(Work& work, const TaskOptions& options, const QueueSettings& settings,
@@ -61,6 +73,7 @@ void fill_options(Work& work, const TaskOptions& options, const QueueSettings& s
   row.attempt_timeout_ms = options.attempt_timeout.count();
   row.max_attempts = options.max_attempts;
   row.max_expiries = options.max_expiries;
+  row.max_total_attempts = options.max_total_attempts;
   row.on_failed = options.on_failed;
   row.unborn = options.with_completion;
   row.parent = options.parent;
@@ -101,6 +114,7 @@ void create_task(Work& work, Shard& shard, QueueId queue, std::uint32_t priority
   // Ready for a moment, so that its page is there.
   append(work, shard, 1, TaskValue::ready(queue, priority), created);
   shard.tasks.set_payload_bytes(task.offset(), 1, bytes);
+  give_label(work, shard, 1, options);
   Queue& in = tables.queues.edit(queue);
   ++in.created;
   in.bytes += bytes;
@@ -143,6 +157,7 @@ void create_quarantined(Work& work, Shard& shard, std::uint64_t count, QueueId q
   in.created += count;
   in.quarantined += count;
   append(work, shard, count, TaskValue::quarantined(queue, priority), created);
+  shard.tasks.set_label(first.offset(), count, LabelTable::kNone);
   for (std::uint64_t i = 0; i < count; ++i) {
     set_reason(work, TaskId(first.value() + i), "its payload was damaged before it was reported");
   }

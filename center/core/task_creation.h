@@ -8,9 +8,10 @@
 
 namespace baton::center {
 
-// Tasks that ask for nothing: ready from the start. `bytes`: of each payload.
+// Tasks that have at most a type and a name: ready from the start. `bytes`: of each payload.
 void create_ready(Work& work, Shard& shard, std::uint64_t count, QueueId queue,
-                  std::uint32_t priority, std::uint32_t bytes, WallTime created);
+                  std::uint32_t priority, const TaskOptions& options, std::uint32_t bytes,
+                  WallTime created);
 // One task with what it asks for. REQUIRES: its parent's claim is current, if it names one.
 void create_task(Work& work, Shard& shard, QueueId queue, std::uint32_t priority,
                  const TaskOptions& options, std::uint32_t bytes, WallTime created);

@@ -16,6 +16,11 @@ void forget_reason(Tables& tables, TaskId task) {
   if (!tables.reasons.empty()) tables.reasons.erase(task);
 }
 
+void forget_label(Tables& tables, TaskId task) {
+  if (tables.labels.empty()) return;
+  tables.labels.release(tables.members.shard(task.shard()).tasks.label(task.offset()));
+}
+
 void forget_cancelled(Work& work, TaskId task) {
   if (work.since(Rules::k2)) work.tables.keys.forget_cancelled(task);
 }
@@ -36,6 +41,7 @@ void remove_row(Work& work, std::uint32_t slot, TaskValue left) {
 // The task is finished, and that is all that is known of it.
 void forget_all(Work& work, TaskId task, const TaskFacts& facts) {
   forget_reason(work.tables, task);
+  forget_label(work.tables, task);
   if (facts.row != kNoSlot) {
     remove_row(work, facts.row, TaskValue());
   } else {
@@ -54,6 +60,13 @@ void forget_life(Tables& tables, TaskId task) {
 void forget_wishes(Work& work, const TaskFacts& facts) {
   forget_options(work, facts);
   if (facts.order_key != kNoSlot) leave_key(work, facts.order_key);
+}
+
+// A finished row has no options; a parent's children are still to be found.
+void keep_origin(Work& work, TaskId task, const TaskFacts& facts) {
+  const OptionsRow* options = options_of(work.tables, facts);
+  if (work.since(Rules::k3) && options != nullptr && (options->parent || options->retry_of))
+    work.tables.origins.insert(task, {options->parent, options->retry_of});
 }
 
 void leave_unfinished(Work& work, TaskId task, const TaskFacts& facts) {
@@ -119,6 +132,7 @@ void end_for_good(Work& work, TaskId task, TaskFacts facts, TaskState state, Cau
     row.result_lsn = result.lsn;
     row.result_bytes = result.bytes;
     row.keeps_payload = queue.settings.keep == KeepFinished::kAll;
+    keep_origin(work, task, facts);
     forget_wishes(work, facts);
     row.options = row.order_key = row.fair_key = kNoSlot;
     add_finished(tables, slot);

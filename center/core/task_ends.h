@@ -38,5 +38,7 @@ void leave_state(Work& work, TaskId task, const TaskFacts& facts);
 
 std::uint32_t payload_bytes(const Tables& tables, TaskId task);
 void forget_reason(Tables& tables, TaskId task);
+// REQUIRES: its value is about to become "finished".
+void forget_label(Tables& tables, TaskId task);
 
 }  // namespace baton::center

@@ -1,5 +1,7 @@
 #include "center/core/task_facts.h"
 
+#include <algorithm>
+
 namespace baton::center {
 namespace {
 
@@ -71,6 +73,20 @@ TaskFacts facts_of(const Tables& tables, TaskId task) {
     }
   }
   return facts;
+}
+
+Millis age_of(const Tables& tables, TaskId task) {
+  const Counters& now = tables.counters;
+  const WallTime stored = tables.members.shard(task.shard()).tasks.created(task.offset());
+  if (stored.ms <= 0) return Millis(0);
+  return Millis(std::max(now.calendar_at(now.real_ms), stored).ms - stored.ms);
+}
+
+Origin origin_of(const Tables& tables, TaskId task, const TaskFacts& facts) {
+  if (const OptionsRow* options = options_of(tables, facts); options != nullptr)
+    return {options->parent, options->retry_of};
+  const Origin* kept = tables.origins.find(task);
+  return kept == nullptr ? Origin() : *kept;
 }
 
 bool is_lost(const Tables& tables, TaskId task, const TaskFacts& facts) {

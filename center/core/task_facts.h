@@ -47,6 +47,17 @@ inline bool is_early(const Tables& tables, const TaskFacts& facts) {
   return facts.ready_at_ms > (facts.has_delay ? now.real_ms : now.calendar.ms);
 }
 
+// Its type and name; both are empty once it is forgotten.
+inline const Label& label_of(const Tables& tables, TaskId task) {
+  return tables.labels[tables.members.shard(task.shard()).tasks.label(task.offset())];
+}
+
+// For how long the task has been there, by the calendar; 0 while there is none.
+Millis age_of(const Tables& tables, TaskId task);
+
+// Its parent and what it is a copy of, for as long as the task is kept.
+Origin origin_of(const Tables& tables, TaskId task, const TaskFacts& facts);
+
 // The task's row of options, or null.
 inline const OptionsRow* options_of(const Tables& tables, const TaskFacts& facts) {
   return facts.options == kNoSlot ? nullptr : &tables.task_options[facts.options];

@@ -11,15 +11,58 @@
 #include "center/core/waiting.h"
 
 namespace baton::center {
+namespace {
+
+// None for a task that is forgotten.
+QueueId noted_queue(const Tables& tables, TaskId task) {
+  const TaskValue value = tables.members.shard(task.shard()).tasks.get(task.offset());
+  if (value.finished()) return {};
+  return value.kind() == TaskValue::Kind::kRow ? tables.rows[value.row_slot()].queue
+                                               : value.queue();
+}
+
+std::uint32_t noted_type(Work& work, TaskId task) {
+  if (work.tables.labels.empty()) return 0;
+  const std::string& type = label_of(work.tables, task).type;
+  if (type.empty()) return 0;
+  std::uint32_t& number = work.type_numbers[type];
+  if (number == 0) {
+    work.effects.types.push_back(type);
+    number = static_cast<std::uint32_t>(work.effects.types.size());
+  }
+  return number;
+}
+
+void count_outcome(Tables& tables, const Transition& transition) {
+  OutcomeTotals& totals = tables.counters.outcomes;
+  const std::uint32_t count = transition.count;
+  const TaskState to = transition.to;
+  if (to == TaskState::kNone || to == TaskState::kVoid) return;
+  if (transition.from == TaskState::kNone) totals.created += count;
+  if (to == TaskState::kDone) totals.done += count;
+  if (to == TaskState::kQuarantined) totals.quarantined += count;
+  if (to == TaskState::kCancelled && transition.cause != Cause::kDiscarded)
+    totals.cancelled += count;
+  if (to == TaskState::kDead) {
+    totals.dead += count;
+    tables.queues.edit(transition.queue).died += count;
+  }
+}
+
+}  // namespace
+
 void note(Work& work, TaskId task, TaskState from, TaskState to, Cause cause, Token token,
           SessionId session, std::uint32_t count) {
   std::vector<Transition>& all = work.effects.transitions;
-  const Transition next{task, count, from, to, cause, token, session};
-  if (!all.empty() && all.back().leads_to(next)) {
-    all.back().count += count;
-  } else {
-    all.push_back(next);
-  }
+  Transition next{task, count, from, to, cause, token, session};
+  next.queue = noted_queue(work.tables, task);
+  next.type = noted_type(work, task);
+  if (work.since(Rules::k3)) count_outcome(work.tables, next);
+  if (all.empty() || !all.back().leads_to(next)) return all.push_back(next);
+  const bool alike = all.back().queue == next.queue && all.back().type == next.type;
+  if (!alike && work.since(Rules::k3)) return all.push_back(next);
+  all.back().count += count;
+  if (!alike) all.back().queue = QueueId();
 }
 
 void set_reason(Work& work, TaskId task, std::string_view reason) {

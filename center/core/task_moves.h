@@ -48,7 +48,8 @@ void discard(Work& work, TaskId task, const TaskFacts& facts);
 // held -> ready.
 void resume(Work& work, TaskId task, const TaskFacts& facts, std::string_view reason);
 
-// Appends a transition.
+// Appends a transition. REQUIRES: the tasks are in their pages, of one queue and type, and what the
+// move forgets of them is still there.
 void note(Work& work, TaskId task, TaskState from, TaskState to, Cause cause, Token token = {},
           SessionId session = {}, std::uint32_t count = 1);
 

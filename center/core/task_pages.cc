@@ -23,6 +23,22 @@ auto& bases_of(Page& page, TaskValue::Kind kind) {
   return kind == TaskValue::Kind::kDelayed ? page.real_base : page.lease_base;
 }
 
+// The number of tasks that were just appended. `columns_at(offset)`: those of its page, or null.
+template <class ColumnsAt>
+void append_numbers(Offset first, std::uint64_t count, std::uint32_t number,
+                    ColumnsAt&& columns_at) {
+  constexpr std::uint64_t kRun = TaskPages::kRunTasks;
+  for (std::uint64_t at = first.value(), end = 0; at < first.value() + count; at = end) {
+    end = std::min(first.value() + count, (at / kRun + 1) * kRun);
+    TaskPages::Columns* columns = columns_at(at);
+    if (columns == nullptr) continue;
+    TaskPages::Column& column = (*columns)[run_of(at)];
+    // The first tasks of a run speak for those that are still to come.
+    if (at == 1 || at % kRun == 0) column = {number, {}};
+    column.fill(at % kRun, end - at, number);
+  }
+}
+
 }  // namespace
 
 TaskValue TaskPages::get(Offset offset) const {
@@ -110,19 +126,21 @@ std::uint32_t TaskPages::payload_bytes(Offset offset) const {
 }
 
 void TaskPages::set_payload_bytes(Offset first, std::uint64_t count, std::uint32_t bytes) {
-  for (std::uint64_t at = first.value(); at < first.value() + count;) {
-    const std::uint64_t end = std::min(first.value() + count, (at / kRunTasks + 1) * kRunTasks);
-    if (find(at) == nullptr) {  // finished from the start
-      at = end;
-      continue;
-    }
-    Column& column = edit(at).bytes[run_of(at)];
-    // The first tasks of a run speak for those that are still to come.
-    const std::uint64_t run_first = std::max<std::uint64_t>(at / kRunTasks * kRunTasks, 1);
-    if (at == run_first) column = Column{bytes, {}};
-    column.fill(at % kRunTasks, end - at, bytes);
-    at = end;
-  }
+  append_numbers(first, count, bytes, [this](std::uint64_t at) {
+    return find(at) == nullptr ? nullptr : &edit(at).bytes;  // none: finished from the start
+  });
+}
+
+std::uint32_t TaskPages::label(Offset offset) const {
+  const Columns* columns = labels_.find(offset.value() / kPageTasks);
+  if (columns == nullptr || !offset || get(offset).finished()) return 0;
+  return (*columns)[run_of(offset.value())].get(offset.value() % kRunTasks);
+}
+
+void TaskPages::set_label(Offset first, std::uint64_t count, std::uint32_t label) {
+  append_numbers(first, count, label, [&](std::uint64_t at) {
+    return label == 0 ? labels_.edit(at / kPageTasks) : &labels_[at / kPageTasks];
+  });
 }
 
 void TaskPages::set(Offset offset, TaskValue value) {
@@ -189,6 +207,7 @@ TaskPages::Values& TaskPages::make_values(Page& page, std::uint64_t number,
 void TaskPages::drop_if_finished(std::uint64_t number) {
   if (end_ < (number + 1) * kPageTasks) return;  // more will come into it
   pages_[number - first_page_].reset();
+  labels_.erase(number);
   std::size_t gone = 0;
   while (gone < pages_.size() && !pages_[gone]) ++gone;
   pages_.erase(pages_.begin(), pages_.begin() + static_cast<std::ptrdiff_t>(gone));
@@ -217,6 +236,22 @@ Offset TaskPages::same_until(Offset from) const {
   return uniform ? Offset(known_last(from.value() / kPageTasks)) : from.next();
 }
 
+Offset TaskPages::last_live_in_page(Offset from) const {
+  const Page* page = find(from.value());
+  const std::uint64_t first = known_first(from.value() / kPageTasks);
+  if (page == nullptr || page->live == 0) return Offset(first - 1);
+  if (!page->values) return from;
+  std::uint64_t at = from.value();
+  while (at >= first && (*page->values)[at % kPageTasks].finished()) --at;
+  return Offset(at);
+}
+
+Offset TaskPages::before_same(Offset from) const {
+  const Page* page = find(from.value());
+  const bool uniform = page != nullptr && !page->values;
+  return Offset((uniform ? known_first(from.value() / kPageTasks) : from.value()) - 1);
+}
+
 void TaskPages::restore_page(std::uint64_t number, Page page) {
   if (pages_.empty()) first_page_ = number;
   BATON_CHECK(number >= first_page_ + pages_.size());
@@ -224,8 +259,17 @@ void TaskPages::restore_page(std::uint64_t number, Page page) {
   pages_.emplace_back(std::move(page));
 }
 
+bool TaskPages::restore_labels(std::uint64_t number, Columns labels) {
+  if (number > end_ / kPageTasks || find(number * kPageTasks) == nullptr) return false;
+  labels_[number] = std::move(labels);
+  return true;
+}
+
 std::size_t TaskPages::memory_bytes() const {
-  std::size_t bytes = pages_.capacity() * sizeof(Cow<Page>);
+  std::size_t bytes = pages_.capacity() * sizeof(Cow<Page>) + labels_.memory_bytes();
+  for (auto at = labels_.begin(); !at.done(); ++at) {
+    for (const Column& column : at->second) bytes += column.numbers ? sizeof(Column::Numbers) : 0;
+  }
   for (const auto& page : pages_) {
     if (!page) continue;
     bytes += sizeof(Page) + (page->values ? sizeof(Values) : 0);

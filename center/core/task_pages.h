@@ -1,8 +1,8 @@
 // TaskPages: the tasks of one shard, by offset, in pages of 4,096.
 //
 // A page whose tasks are all alike is one value; only a mixed one has an array of four bytes per
-// offset. The same holds for each run of 1,024 and its two columns: the extras of tasks that ask
-// for one thing more than a plain one (task_value.h), and the sizes of payloads. When tasks were
+// offset. The same holds for each run of 1,024 and its columns: the extras of tasks that ask for
+// one thing more than a plain one (task_value.h), the sizes of payloads, labels. When tasks were
 // stored is kept once for those that came together. Pages whose tasks are all finished cost nothing.
 // end() is created_hi: the first offset not known.
 #pragma once
@@ -15,6 +15,7 @@
 #include "center/core/task_value.h"
 #include "common/base/cow.h"
 #include "common/base/ids.h"
+#include "common/base/paged_map.h"
 #include "common/base/time.h"
 
 namespace baton::center {
@@ -43,6 +44,7 @@ class TaskPages {
     }
     void fill(std::uint64_t first, std::uint64_t count, std::uint32_t number);
   };
+  using Columns = std::array<Column, kRuns>;
   // From a place in its run on, tasks were stored at a time: the time in milliseconds, and the place
   // in the lower ten bits.
   using Steps = std::vector<std::uint64_t>;
@@ -90,6 +92,10 @@ class TaskPages {
   [[nodiscard]] std::uint32_t payload_bytes(Offset offset) const;
   // REQUIRES: within one call's append.
   void set_payload_bytes(Offset first, std::uint64_t count, std::uint32_t bytes);
+  // 0: it has none, or is finished.
+  [[nodiscard]] std::uint32_t label(Offset offset) const;
+  // REQUIRES: for all tasks that are appended unfinished, in their order.
+  void set_label(Offset first, std::uint64_t count, std::uint32_t label);
 
   // Adds `count` tasks at end(). `order` is that of the first, and grows by one per task.
   void append(std::uint64_t count, TaskValue value, std::uint64_t order, WallTime created,
@@ -100,6 +106,10 @@ class TaskPages {
   // The end of the run of known offsets from `from` on (not finished) that are certain to have
   // its value: more than one for a uniform page.
   [[nodiscard]] Offset same_until(Offset from) const;
+  // The same two backwards, within the page of `from`: the last offset at or before it that is not
+  // finished, else the one before the page (0 before the first); the last before its run.
+  [[nodiscard]] Offset last_live_in_page(Offset from) const;
+  [[nodiscard]] Offset before_same(Offset from) const;
 
   // ---- snapshots ----
   [[nodiscard]] std::uint64_t first_page() const { return first_page_; }
@@ -116,6 +126,10 @@ class TaskPages {
   // REQUIRES: empty; page numbers rise from call to call; offsets of the page below `end`.
   void restore_end(Offset end) { end_ = end.value(); }
   void restore_page(std::uint64_t number, Page page);
+  // By page number; only of pages that have had a task with a label (label_table.h).
+  [[nodiscard]] const PagedMap<std::uint64_t, Columns>& labels() const { return labels_; }
+  // False: there is no such page.
+  [[nodiscard]] bool restore_labels(std::uint64_t number, Columns labels);
 
   [[nodiscard]] std::size_t memory_bytes() const;
 
@@ -139,6 +153,7 @@ class TaskPages {
   std::uint64_t end_ = 1;
   std::uint64_t first_page_ = 0;
   std::vector<Cow<Page>> pages_;  // from first_page_ on; empty ones are finished
+  PagedMap<std::uint64_t, Columns> labels_;
 };
 
 }  // namespace baton::center

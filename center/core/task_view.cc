@@ -5,13 +5,6 @@
 namespace baton::center {
 namespace {
 
-std::string reason_of(const Tables& tables, const Shard& shard, TaskId task, TaskState state) {
-  const std::string* reason = tables.reasons.find(task);
-  if (reason != nullptr) return *reason;
-  if (state != TaskState::kQuarantined) return {};
-  return shard.removed ? "its manager was removed" : "its shard was sealed and lacks the payload";
-}
-
 Millis left_until(std::int64_t at_ms, std::int64_t now_ms) {
   return Millis(std::max<std::int64_t>(0, at_ms - now_ms));
 }
@@ -31,6 +24,7 @@ void add_row(const Tables& tables, const TaskRow& row, TaskView& view) {
     view.session = tables.sessions[row.session].id;
     view.consumer = tables.sessions[row.session].consumer;
     view.lease_left = Millis(std::max<std::int64_t>(0, left));
+    view.started = row.started;
   }
   if (row.state == TaskState::kDelayed)
     view.ready_in = left_until(row.deadline_ms, tables.counters.real_ms);
@@ -43,8 +37,6 @@ void add_options(const Tables& tables, const TaskFacts& facts, TaskView& view) {
     end = options->waiting_end_ms(facts.state);
     if (facts.state == TaskState::kClaimed) end = options->total_at_ms;
     view.not_before = not_before_of(tables.counters, options->ready_at_ms, options->has_delay);
-    view.parent = options->parent;
-    view.retry_of = options->retry_of;
     view.blocked_on = options->after_open;
   }
   if (end != 0 && (facts.waits() || facts.state == TaskState::kClaimed))
@@ -80,6 +72,14 @@ TaskState seen_state(const Tables& tables, TaskId task, const TaskFacts& facts) 
 
 TaskState state_of(const Tables& tables, TaskId task) {
   return seen_state(tables, task, facts_of(tables, task));
+}
+
+std::string_view reason_of(const Tables& tables, TaskId task, TaskState seen) {
+  const std::string* reason = tables.reasons.find(task);
+  if (reason != nullptr) return *reason;
+  if (seen != TaskState::kQuarantined) return {};
+  const bool removed = tables.members.shard(task.shard()).removed;
+  return removed ? "its manager was removed" : "its shard was sealed and lacks the payload";
 }
 
 bool needs_payload(const Tables& tables, TaskValue value) {
@@ -124,7 +124,13 @@ TaskView task_view(const Tables& tables, TaskId task) {
   view.priority = facts.priority;
   view.created = shard.tasks.created(task.offset());
   view.payload_bytes = shard.tasks.payload_bytes(task.offset());
-  view.reason = reason_of(tables, shard, task, view.state);
+  view.reason = reason_of(tables, task, view.state);
+  const Label& label = label_of(tables, task);
+  view.type = label.type;
+  view.name = label.name;
+  const Origin origin = origin_of(tables, task, facts);
+  view.parent = origin.parent;
+  view.retry_of = origin.retry_of;
   view.payload_kept = needs_payload(tables, shard.tasks.get(task.offset()));
   if (facts.row != kNoSlot) add_row(tables, tables.rows[facts.row], view);
   add_options(tables, facts, view);

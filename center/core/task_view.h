@@ -13,6 +13,9 @@ TaskView task_view(const Tables& tables, TaskId task);
 TaskState state_of(const Tables& tables, TaskId task);
 TaskState seen_state(const Tables& tables, TaskId task, const TaskFacts& facts);
 
+// Why the task is in the state that is seen, if anybody said.
+std::string_view reason_of(const Tables& tables, TaskId task, TaskState seen);
+
 // What a manager is told of a claim. REQUIRES: the row is claimed by the session.
 Grant grant_of(const Tables& tables, const Session& session, const TaskRow& row);
 

@@ -42,6 +42,7 @@ constexpr Rule kRules[] = {
     {Cause::kExtended, kClaimed, kClaimed},
     {Cause::kSuperseded, kNone, kNone},
     {Cause::kSaved, kClaimed, kClaimed},
+    {Cause::kStarted, kClaimed, kClaimed},
 
     {Cause::kCreated, kNone, kDelayed},
     {Cause::kCreated, kNone, kBlocked},
@@ -181,11 +182,25 @@ bool was_given_back(const Entry& entry, const Transition& transition) {
     return command.task == transition.first && command.token == transition.token;
   });
   const bool left_out = find_command<AttachSession>(entry, [&](const AttachSession& command) {
-    return command.session == transition.session &&
+    return command.session == transition.session && !command.bearer &&
            std::find(command.held.begin(), command.held.end(), transition.token) ==
                command.held.end();
   });
   return given_back || left_out;
+}
+
+// The first operation of any session that would end the claim: bearers act for each other.
+const Operation* find_ending(const Entry& entry, const Transition& transition) {
+  const Operation* found = nullptr;
+  find_command<SessionOperations>(entry, [&](const SessionOperations& command) {
+    const auto at = std::ranges::find_if(command.operations, [&](const Operation& operation) {
+      return operation.task == transition.first && operation.token == transition.token &&
+             operation.ends_claim();
+    });
+    if (at != command.operations.end()) found = &*at;
+    return found != nullptr;
+  });
+  return found;
 }
 
 bool ends_claim(const Transition& transition) {
@@ -262,18 +277,20 @@ bool takes_attempt_back(const Transition& transition, const Entry& entry) {
 
 // Of several the last that decided something: an extend may stand before the nack.
 const Operation* find_operation(const Entry& entry, const Transition& transition) {
+  if (transition.cause == Cause::kStarted) return nullptr;
   const Operation* found = nullptr;
   find_command<SessionOperations>(entry, [&](const SessionOperations& command) {
     if (command.session != transition.session) return false;
     for (const Operation& operation : command.operations) {
       const bool same = operation.task == transition.first && operation.token == transition.token;
-      const bool decides =
-          operation.kind != OperationKind::kExtend && operation.kind != OperationKind::kSave;
-      if (same && (found == nullptr || decides)) found = &operation;
+      if (!same || operation.kind == OperationKind::kRenew) continue;
+      if (found == nullptr || operation.ends_claim()) found = &operation;
     }
     return false;
   });
-  return found;
+  const bool by_another = entry.rules >= Rules::k3 && ends_claim(transition) &&
+                          (found == nullptr || !found->ends_claim());
+  return by_another ? find_ending(entry, transition) : found;
 }
 
 }  // namespace baton::center

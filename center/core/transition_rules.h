@@ -36,7 +36,7 @@ bool takes_attempt_back(const Transition& transition, const Entry& entry);
 // Why an operator acted on the task of this transition, as he said it; empty when it was nobody's
 // act.
 std::string_view act_reason(const Entry& entry, const Transition& transition);
-// What a session said in `entry` about its claim; null when it said nothing.
+// What a session, or a bearer for it, said in `entry` about its claim; null when nothing.
 const Operation* find_operation(const Entry& entry, const Transition& transition);
 
 }  // namespace baton::center

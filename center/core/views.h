@@ -44,6 +44,9 @@ struct TaskView {
   std::uint32_t payload_bytes = 0;
   std::uint32_t blocked_on = 0;  // unfinished tasks that it runs after
   bool payload_kept = false;     // it stays for as long as what else is kept of the task
+  std::string type;
+  std::string name;
+  bool started = false;  // claimed: its holder has reported that the work began
 
   // The same so long after: real time goes on between entries.
   [[nodiscard]] TaskView after(Millis later) && {
@@ -59,6 +62,12 @@ struct TaskFilter {
   std::uint32_t attempts_min = 0;
   std::string order_key;
   std::string fair_key;
+  std::vector<TaskState> states{};  // any of these
+  std::string type{};
+  std::string name_has{};
+  WallTime created_after{};
+  TaskId parent{};
+  std::optional<bool> started{};  // asked of claimed tasks only
 };
 
 struct TaskPage {
@@ -84,6 +93,13 @@ struct QueueView {
   bool paused = false;
   std::uint64_t acked = 0;  // of the blocked: only their children are not finished
   Millis key_window{0};     // how far back the idempotency keys reach
+  std::uint64_t died = 0;   // ever
+  Millis oldest_ready{0};   // since the oldest ready task was stored; 0: none is ready
+
+  // The same so long after the last entry.
+  [[nodiscard]] Millis oldest_ready_after(Millis later) const {
+    return ready == 0 ? Millis(0) : oldest_ready + later;
+  }
 };
 
 struct QueueDetailView {
@@ -165,6 +181,48 @@ struct SessionView {
   GrantNumber grants;  // given out since attach
   std::uint64_t credit_total = 0;
   std::vector<Grant> claims;  // above the number asked for
+};
+
+// A session that is connected, holds claims, or went a moment ago.
+struct ConsumerView {
+  struct Held {
+    TaskId task;
+    std::string queue;
+    Millis held{0};
+    Millis lease_left{0};
+  };
+  SessionId session;
+  std::string name;
+  std::string manager;
+  bool connected = false;
+  bool bearer = false;
+  std::vector<std::string> queues;  // that it waits for
+  std::uint32_t claims = 0;
+  std::vector<Held> held;  // the oldest of them
+  Millis silent{0};        // lease time since its last sign of life
+};
+
+struct ConsumerPage {
+  std::vector<ConsumerView> consumers;
+  std::string next;
+};
+
+struct ConsumerTotals {
+  std::uint64_t busy = 0;  // holds claims; it is connected, or they are a bearer's
+  std::uint64_t idle = 0;  // connected, without claims
+  std::uint64_t away = 0;  // the others of the list
+};
+
+// What became of tasks, over all queues, since the first entry of Rules::k3. None ever falls.
+struct OutcomeTotals {
+  std::uint64_t created = 0;  // without those that are void from the start
+  std::uint64_t done = 0;
+  std::uint64_t dead = 0;       // a redriven task may die again
+  std::uint64_t cancelled = 0;  // without the discarded, which were counted before
+  std::uint64_t quarantined = 0;
+  std::uint64_t uncertain = 0;  // attempts that were cut off
+
+  friend bool operator==(const OutcomeTotals&, const OutcomeTotals&) = default;
 };
 
 struct LiveOffsets {

@@ -1,6 +1,7 @@
 #include "center/core/void_credit.h"
 
 #include "center/core/grant_matching.h"
+#include "center/core/presence.h"
 
 namespace baton::center {
 namespace {
@@ -23,8 +24,10 @@ void void_credit(Work& work, std::uint32_t manager) {
 }
 
 void end_connections(Work& work, std::uint32_t manager) {
-  for_each_session_at(work.tables, manager,
-                      [&](std::uint32_t slot) { end_lines(work.tables, slot); });
+  for_each_session_at(work.tables, manager, [&](std::uint32_t slot) {
+    end_lines(work.tables, slot);
+    set_connected(work, slot, false);
+  });
 }
 
 void end_lines(Tables& tables, std::uint32_t slot) {

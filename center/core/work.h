@@ -3,6 +3,8 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
+#include <string>
 #include <vector>
 
 #include "center/core/effects.h"
@@ -27,6 +29,8 @@ struct Work {
   std::vector<TaskId> wanted_tasks;           // ready, and a line waits for just this one
   std::vector<QueueId> ready_queues;          // got ready tasks while lines wait
   std::vector<std::uint32_t> eager_sessions;  // got credit or a line
+
+  std::map<std::string, std::uint32_t> type_numbers;  // of effects.types
 
   // Lease time, and real time.
   [[nodiscard]] std::int64_t now_ms() const { return tables.counters.lease_ms; }

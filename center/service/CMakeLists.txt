@@ -9,6 +9,8 @@ add_library(baton_center_service STATIC
   clock_watch.cc
   command_queue.cc
   entry_proposer.cc
+  event_feed.cc
+  event_page.cc
   forgotten_ends.cc
   fresh_view.cc
   hello_check.cc

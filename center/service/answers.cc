@@ -39,9 +39,12 @@ void encode_view(const TaskView& view, const std::string& manager, v1::TaskInfo*
   wire->set_blocked_on(view.blocked_on);
   wire->set_expires_in_ms(view.expires_in.count());
   wire->set_payload_kept(view.payload_kept);
+  wire->set_type(view.type);
+  wire->set_name(view.name);
+  wire->set_started(view.started);
 }
 
-void encode_view(const QueueView& view, v1::QueueInfo* wire) {
+void encode_view(const QueueView& view, Millis later, v1::QueueInfo* wire) {
   wire->set_name(view.name);
   wire->set_ready(view.ready);
   wire->set_delayed(view.delayed);
@@ -58,16 +61,35 @@ void encode_view(const QueueView& view, v1::QueueInfo* wire) {
   wire->set_paused(view.paused);
   wire->set_acked(view.acked);
   wire->set_key_window_ms(static_cast<std::uint64_t>(view.key_window.count()));
+  wire->set_oldest_ready_ms(static_cast<std::uint64_t>(view.oldest_ready_after(later).count()));
 }
 
-void encode_view(const QueueDetailView& view, v1::QueueDetail* wire) {
-  encode_view(view.queue, wire->mutable_info());
+void encode_view(const QueueDetailView& view, Millis later, v1::QueueDetail* wire) {
+  encode_view(view.queue, later, wire->mutable_info());
   to_wire(change_to(view.settings), wire->mutable_settings());
   wire->set_keys(view.keys);
   wire->set_order_keys(view.order_keys);
   wire->set_fair_keys(view.fair_keys);
   wire->set_finished_kept(view.finished_kept);
   wire->set_finished_kept_bytes(view.finished_kept_bytes);
+}
+
+void encode_view(const ConsumerView& view, v1::ConsumerInfo* wire) {
+  to_wire(view.session, wire->mutable_session());
+  wire->set_name(view.name);
+  wire->set_manager(view.manager);
+  wire->set_connected(view.connected);
+  wire->set_bearer(view.bearer);
+  for (const std::string& queue : view.queues) wire->add_queue(queue);
+  wire->set_claims(view.claims);
+  for (const ConsumerView::Held& held : view.held) {
+    v1::HeldTask* item = wire->add_held();
+    item->set_task(held.task.value());
+    item->set_queue(held.queue);
+    item->set_held_ms(held.held.count());
+    item->set_lease_left_ms(held.lease_left.count());
+  }
+  wire->set_silent_ms(view.silent.count());
 }
 
 void encode_view(const ManagerView& view, const ManagerLiveness::Beat* beat,

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <vector>
 
+#include "common/base/histogram.h"
 #include "common/base/logger.h"
 
 namespace baton::center {
@@ -42,5 +43,16 @@ inline std::vector<LogField> log_fields(const CenterMetrics& metrics) {
           kv("channels_cut", metrics.channels_cut),
           kv("audit_violations", metrics.audit_violations)};
 }
+
+// Effects::waited and Effects::ran of this life's entries.
+struct TaskTimes {
+  Histogram wait;
+  Histogram run;
+
+  void add(const std::vector<Millis>& waited, const std::vector<Millis>& ran) {
+    for (const Millis time : waited) wait.add(time);
+    for (const Millis time : ran) run.add(time);
+  }
+};
 
 }  // namespace baton::center

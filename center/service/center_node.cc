@@ -38,6 +38,10 @@ class Node final : public CenterNode {
 
   [[nodiscard]] Address address() const override { return channels_->address(); }
   [[nodiscard]] CenterMetrics metrics() const override;
+  [[nodiscard]] CenterState state() const override {
+    return {host_->serving(),     disk_low_,       host_->ledger(),
+            host_->since_entry(), store_->syncs(), times_};
+  }
   void drain(std::function<void()> done) override { channels_->drain(std::move(done)); }
 
  private:
@@ -59,6 +63,7 @@ class Node final : public CenterNode {
   std::unique_ptr<KvStore> store_;
   std::unique_ptr<LedgerHost> host_;
   std::unique_ptr<ChannelService> channels_;
+  TaskTimes times_;
   bool failed_ = false;
   bool disk_low_ = false;
   Loop::TimerId disk_timer_ = 0;
@@ -135,7 +140,11 @@ void Node::start() {
           },
       .on_stopped =
           [this] { channels_->stop(Status(ErrorCode::kNotLeader, "this center no longer leads")); },
-      .on_applied = [this](const Effects& effects) { channels_->on_applied(effects); },
+      .on_applied =
+          [this](const Effects& effects) {
+            times_.add(effects.waited, effects.ran);
+            channels_->on_applied(effects);
+          },
       .on_failed = [this](const Status& status) { fail(status); },
   });
 }

@@ -10,6 +10,7 @@
 #include <string>
 
 #include "center/service/center_metrics.h"
+#include "common/base/histogram.h"
 #include "common/base/limits.h"
 #include "common/base/status.h"
 #include "common/net/node_context.h"
@@ -17,9 +18,11 @@
 
 namespace baton::center {
 
+class Ledger;
+
 struct CenterOptions {
   Address listen{"127.0.0.1", kCenterPortDefault};
-  std::string data;  // directory, created when missing
+  std::string data;                   // directory, created when missing
   std::size_t handshakes_max = 1024;  // connections that are not finished yet, beside the others
   std::size_t connections_max = 1024;
   // Bytes; below, only what frees room is accepted. None: what fits the disk (disk_room.h).
@@ -32,6 +35,16 @@ struct CenterOptions {
   Duration manager_dead_after = kPeerDeadAfter;
 };
 
+// How a center is at one moment.
+struct CenterState {
+  bool serving = false;  // false: the ledger is still behind its log
+  bool disk_low = false;
+  const Ledger& ledger;
+  Millis since_entry{0};  // while serving: how old the ledger's times are
+  const Histogram& syncs;
+  const TaskTimes& times;
+};
+
 class CenterNode {
  public:
   // Opens the data directory, replays the log, listens. Every error is one clear sentence.
@@ -41,6 +54,7 @@ class CenterNode {
 
   [[nodiscard]] virtual Address address() const = 0;
   [[nodiscard]] virtual CenterMetrics metrics() const = 0;
+  [[nodiscard]] virtual CenterState state() const = 0;
   // SIGTERM: stop accepting, commit what is in flight, answer it, close. `done` comes within 10 s.
   virtual void drain(std::function<void()> done) = 0;
 };

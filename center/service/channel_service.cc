@@ -15,6 +15,8 @@ namespace {
 // Of a stopping center: answers that take longer are repeated by the managers elsewhere or later.
 constexpr Millis kDrainPatience = std::chrono::seconds(5);
 constexpr Millis kDrainCheckInterval = std::chrono::milliseconds(20);
+// Events wait while a connection has more to send, so that grants never stand behind many of them.
+constexpr std::size_t kEventsQueuedMax = std::size_t{256} << 10;
 
 Status stopping() { return Status(ErrorCode::kUnavailable, "this center is stopping"); }
 
@@ -139,6 +141,9 @@ Result<v1::HelloOk> ChannelService::on_hello(Peer& peer, const v1::Hello& hello)
   answer.set_name("center");
   answer.set_generation(position.generation.value());
   answer.set_index(position.index.value());
+  for (const std::string_view feature : {kBearerClaims, kTaskSearch, kEventFeed}) {
+    answer.add_feature(std::string(feature));
+  }
   // A manager that listens on all addresses learns by which one it can be reached.
   if (const auto seen = parse_address(peer.address()); seen.ok()) {
     answer.set_seen_host(seen.value().host);
@@ -152,6 +157,7 @@ void ChannelService::on_open(Peer& peer) {
 }
 
 void ChannelService::on_closed(Peer& peer, const Status& reason) {
+  host_.feed().cancel_all(peer.id());
   const auto* channel = peer.data<ManagerChannel>();
   context_.logger.info("manager disconnected",
                        {kv("manager", channel->name), kv("reason", reason)});
@@ -199,6 +205,8 @@ Status ChannelService::handle(Peer& peer, const Frame& frame) {
       return on_commands(peer, frame);
     case v1::CHANNEL_QUERY:
       return on_query(peer, frame);
+    case v1::FOLLOW:
+      return on_follow(peer, frame);
     case v1::CHANNEL_BEAT:
       return on_beat(peer, frame);
     default:
@@ -350,6 +358,31 @@ Status ChannelService::on_query(Peer& peer, const Frame& frame) {
         set_status(Status(ErrorCode::kTooLarge, "the answer does not fit: ask for less"), &refusal);
         asker->send(v1::CHANNEL_ANSWER, request, refusal);
       });
+  return Status();
+}
+
+Status ChannelService::on_follow(Peer& peer, const Frame& frame) {
+  v1::Follow follow;
+  BATON_RETURN_IF_ERROR(parse_metadata(frame.metadata, follow));
+  const PeerId id = peer.id();
+  const std::uint64_t request = frame.request_id;
+  if (follow.cancel() != 0) {
+    host_.feed().cancel({id, follow.cancel()});
+    return Status();
+  }
+  const auto answer = [this, id, request](const Result<v1::Events>& events) {
+    Peer* asker = server_->find(id);
+    if (asker == nullptr) return;
+    if (!events.ok()) return asker->send_error(request, events.status());
+    asker->send(v1::EVENTS, request, events.value());
+  };
+  const auto has_room = [this, id] {
+    const Peer* asker = server_->find(id);
+    return asker == nullptr || asker->bytes_queued() < kEventsQueuedMax;
+  };
+  // What a client got wrong is not held against its manager.
+  const Status taken = host_.feed().follow({id, request}, follow, {answer, has_room});
+  if (!taken.ok()) answer(taken);
   return Status();
 }
 

@@ -86,6 +86,7 @@ class ChannelService final : public ServerHandler {
   void release_held();
   Status on_commands(Peer& peer, const Frame& frame);
   Status on_query(Peer& peer, const Frame& frame);
+  Status on_follow(Peer& peer, const Frame& frame);
   Status on_beat(Peer& peer, const Frame& frame);
   Status check_incarnation(Peer& peer, Incarnation incarnation);
   [[nodiscard]] Status admit(const ManagerChannel& channel, Incarnation incarnation,

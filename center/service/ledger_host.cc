@@ -8,14 +8,16 @@
 
 namespace baton::center {
 
-LedgerHost::LedgerHost(Loop& loop, Logger& logger, std::unique_ptr<ReplicatedLog> log,
-                       std::unique_ptr<Archive> archive, std::unique_ptr<HistoryLookups> lookups,
+LedgerHost::LedgerHost(Loop& loop, Worker& worker, DurableEnv& env, Logger& logger,
+                       std::unique_ptr<ReplicatedLog> log, std::unique_ptr<Archive> archive,
                        Ledger ledger, Options options, Lsn snapshot_index)
     : loop_(loop),
       logger_(logger),
       log_(std::move(log)),
       archive_(std::move(archive)),
-      lookups_(std::move(lookups)),
+      lookups_(std::make_unique<HistoryLookups>(loop, worker, env, *archive_)),
+      feed_(loop, worker, env, *archive_,
+            [this](ShardId shard) { return ledger_.manager_of(shard); }),
       options_(std::move(options)),
       ledger_(std::move(ledger)),
       audited_from_(snapshot_index.next()),
@@ -36,10 +38,9 @@ Result<std::unique_ptr<LedgerHost>> LedgerHost::open(Loop& loop, Worker& worker,
   if (snapshot_index && archive->first_index() > snapshot_index) {
     logger.warn("archive begins with a gap", {kv("first_entry", archive->first_index())});
   }
-  auto lookups = std::make_unique<HistoryLookups>(loop, worker, env, *archive);
-  return std::unique_ptr<LedgerHost>(
-      new LedgerHost(loop, logger, std::move(log), std::move(archive), std::move(lookups),
-                     std::move(center.ledger), std::move(options), snapshot_index));
+  return std::unique_ptr<LedgerHost>(new LedgerHost(loop, worker, env, logger, std::move(log),
+                                                    std::move(archive), std::move(center.ledger),
+                                                    std::move(options), snapshot_index));
 }
 
 void LedgerHost::start(Events events) {
@@ -92,7 +93,10 @@ void LedgerHost::apply(Lsn index, Term term, std::string_view bytes) {
   const Result<Entry> entry = decode_entry(index, bytes);
   if (!entry.ok()) return fail(entry.status());
   effects_ = ledger_.apply(entry.value());
-  archive_->append({index, term, bytes, entry.value(), effects_.transitions, ledger_.times()});
+  AppliedEntry applied{index, term, bytes, entry.value(), effects_.transitions, ledger_.times()};
+  applied.facts = event_facts(entry.value(), effects_, ledger_);
+  archive_->append(applied);
+  feed_.add(applied);
   audit(index);
   ++entries_;
   if (serving_) events_.on_applied(effects_);

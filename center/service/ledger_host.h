@@ -15,6 +15,7 @@
 
 #include "center/core/auditor.h"
 #include "center/core/ledger.h"
+#include "center/service/event_feed.h"
 #include "center/storage/archive.h"
 #include "center/storage/history_lookups.h"
 #include "common/base/logger.h"
@@ -61,6 +62,8 @@ class LedgerHost {
   // creation are filled in.
   void look_up(TaskId task, std::string_view cursor, std::size_t limit, HistoryLookups::Done done);
 
+  [[nodiscard]] EventFeed& feed() { return feed_; }
+
   // The archive's files get what was applied so far.
   void write_out_archive() { archive_->write_out(); }
   [[nodiscard]] const Auditor& auditor() const { return auditor_; }
@@ -76,9 +79,9 @@ class LedgerHost {
   [[nodiscard]] std::uint64_t snapshots() const { return snapshots_; }
 
  private:
-  LedgerHost(Loop& loop, Logger& logger, std::unique_ptr<ReplicatedLog> log,
-             std::unique_ptr<Archive> archive, std::unique_ptr<HistoryLookups> lookups,
-             Ledger ledger, Options options, Lsn snapshot_index);
+  LedgerHost(Loop& loop, Worker& worker, DurableEnv& env, Logger& logger,
+             std::unique_ptr<ReplicatedLog> log, std::unique_ptr<Archive> archive, Ledger ledger,
+             Options options, Lsn snapshot_index);
 
   [[nodiscard]] Millis clock() const;
   void lead(Term term);
@@ -92,6 +95,7 @@ class LedgerHost {
   const std::unique_ptr<ReplicatedLog> log_;
   const std::unique_ptr<Archive> archive_;
   const std::unique_ptr<HistoryLookups> lookups_;
+  EventFeed feed_;
   const Options options_;
   Events events_;
 

@@ -13,6 +13,9 @@
 namespace baton::center {
 namespace {
 
+// Fits the frames of every manager to its clients, whatever its --payload-max.
+constexpr std::size_t kPageBytesMax = frame_bytes_max_of(0) - kFrameMetadataBytesMax;
+
 Status invalid(const char* what) { return Status(ErrorCode::kInvalidArgument, what); }
 
 // An answer to a client's question carries its status twice: for the manager, and to pass on.
@@ -33,6 +36,31 @@ std::string manager_of(TaskId task, const std::vector<ManagerView>& managers) {
 
 std::size_t page_limit(std::uint32_t asked) {
   return asked == 0 ? QueryService::kListMax : std::min<std::size_t>(asked, QueryService::kListMax);
+}
+
+Result<TaskPage> find_tasks(const Ledger& ledger, const v1::TaskList& query) {
+  if (!query.newest_first() || !query.queue().empty())
+    BATON_RETURN_IF_ERROR(validate_queue_name(query.queue()));
+  const auto is_state = [](int state) { return state >= v1::DELAYED && state <= v1::VOID; };
+  if ((query.state() != v1::STATE_NONE && !is_state(query.state())) ||
+      !std::all_of(query.states().begin(), query.states().end(), is_state))
+    return invalid("there is no such state of tasks");
+  TaskFilter filter{.reason_has = query.reason_has(),
+                    .created_before = WallTime{query.created_before_wall_ms()},
+                    .attempts_min = query.attempts_min(),
+                    .order_key = query.order_key(),
+                    .fair_key = query.fair_key(),
+                    .type = query.type(),
+                    .name_has = query.name_has(),
+                    .created_after = WallTime{query.created_after_wall_ms()},
+                    .parent = TaskId(query.parent())};
+  for (const int state : query.states()) filter.states.push_back(static_cast<TaskState>(state));
+  if (query.has_started()) filter.started = query.started();
+  const auto state = static_cast<TaskState>(query.state());
+  const std::size_t limit = page_limit(query.limit());
+  if (query.newest_first())
+    return ledger.list_newest(query.queue(), state, filter, query.cursor(), limit);
+  return ledger.list_tasks(query.queue(), state, filter, query.cursor(), limit);
 }
 
 // Whether what its client was told must be in the ledger first. The next page of a list is of what
@@ -146,6 +174,9 @@ void QueryService::answer_many(const v1::Query& query, const Reply& reply) {
       break;
     case v1::Query::kQueueList:
       list_queues(query.queue_list(), *answer.mutable_answer());
+      break;
+    case v1::Query::kConsumerList:
+      list_consumers(query.consumer_list(), *answer.mutable_answer());
       break;
     case v1::Query::kManagerList:
       list_managers(*answer.mutable_answer());
@@ -468,36 +499,43 @@ void QueryService::on_beat(Incarnation manager, const v1::ChannelBeat& beat) {
 // ---- lists ----
 
 void QueryService::list_tasks(const v1::TaskList& query, v1::Answer& answer) const {
-  if (const Status name = validate_queue_name(query.queue()); !name.ok())
-    return set_status(name, &answer);
-  const bool any = query.state() == v1::STATE_NONE;
-  if (!any && (query.state() < v1::DELAYED || query.state() > v1::VOID)) {
-    return set_status(invalid("there is no such state of tasks"), &answer);
-  }
-  const TaskFilter filter{query.reason_has(), WallTime{query.created_before_wall_ms()},
-                          query.attempts_min(), query.order_key(), query.fair_key()};
-  const TaskPage page = ledger().list_tasks(query.queue(), static_cast<TaskState>(query.state()),
-                                            filter, query.cursor(), page_limit(query.limit()));
+  const Result<TaskPage> found = find_tasks(ledger(), query);
+  if (!found.ok()) return set_status(found.status(), &answer);
+  const TaskPage& page = found.value();
   const std::vector<ManagerView> managers = ledger().managers();
   for (const TaskView& task : page.tasks) {
     encode_view(TaskView(task).after(host_.since_entry()), manager_of(task.task, managers),
                 answer.mutable_tasks()->add_task());
   }
   answer.mutable_tasks()->set_next(page.next);
+  if (answer.ByteSizeLong() <= kPageBytesMax || page.tasks.size() < 2) return;
+  v1::TaskList fewer = query;
+  fewer.set_limit(static_cast<std::uint32_t>(page.tasks.size() / 2));
+  answer.clear_tasks();
+  list_tasks(fewer, answer);
+}
+
+void QueryService::list_consumers(const v1::ConsumerList& query, v1::Answer& answer) const {
+  const Result<ConsumerPage> page =
+      ledger().list_consumers(query.cursor(), page_limit(query.limit()));
+  if (!page.ok()) return set_status(page.status(), &answer);
+  for (const ConsumerView& consumer : page.value().consumers)
+    encode_view(consumer, answer.mutable_consumers()->add_consumer());
+  answer.mutable_consumers()->set_next(page.value().next);
 }
 
 void QueryService::list_queues(const v1::QueueList& query, v1::Answer& answer) const {
   const QueuePage page =
       ledger().list_queues(query.prefix(), query.cursor(), page_limit(query.limit()));
   for (const QueueView& queue : page.queues)
-    encode_view(queue, answer.mutable_queues()->add_queue());
+    encode_view(queue, host_.since_entry(), answer.mutable_queues()->add_queue());
   answer.mutable_queues()->set_next(page.next);
 }
 
 void QueryService::show_queue(const v1::QueueShow& query, v1::Answer& answer) const {
   const Result<QueueDetailView> found = ledger().find_queue(query.queue());
   if (!found.ok()) return set_status(found.status(), &answer);
-  encode_view(found.value(), answer.mutable_queue());
+  encode_view(found.value(), host_.since_entry(), answer.mutable_queue());
 }
 
 void QueryService::list_managers(v1::Answer& answer) const {

@@ -82,6 +82,7 @@ class QueryService {
   void expire_parked();
 
   void list_tasks(const v1::TaskList& query, v1::Answer& answer) const;
+  void list_consumers(const v1::ConsumerList& query, v1::Answer& answer) const;
   void list_queues(const v1::QueueList& query, v1::Answer& answer) const;
   void show_queue(const v1::QueueShow& query, v1::Answer& answer) const;
   void explain(const TaskQuestion& question, v1::Answer& answer) const;

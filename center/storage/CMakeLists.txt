@@ -10,7 +10,10 @@ add_library(baton_center_storage STATIC
   command_decode.cc
   command_encode.cc
   entry_codec.cc
+  event_facts.cc
   examine_ledger.cc
+  feed_entry.cc
+  feed_lookups.cc
   history_lookups.cc
   index_keeper.cc
   outcome_codec.cc

@@ -219,15 +219,29 @@ void Archive::write_out() {
   run([open = open_] { return open->file ? from_leveldb(open->file->Flush()) : Status(); });
 }
 
-std::optional<Archive::Located> Archive::locate(Lsn from, TaskId task) {
+std::optional<Archive::Located> Archive::locate(Lsn from) {
   const auto segment = std::find_if(segments_.begin(), segments_.end(),
                                     [&](const SegmentInfo& info) { return info.last >= from; });
   if (segment != segments_.end()) return Located{*segment, segment->last, false, {}, {}};
   if (!open_ || from > head_.index) return std::nullopt;
   write_out();
-  Located located{open_info_, head_.index, true, open_postings_.find_task(task),
-                  open_postings_.sessions};
+  return Located{open_info_, head_.index, true, {}, {}};
+}
+
+std::optional<Archive::Located> Archive::locate(Lsn from, TaskId task) {
+  std::optional<Located> located = locate(from);
+  if (located && located->open) {
+    located->places = open_postings_.find_task(task);
+    located->sessions = open_postings_.sessions;
+  }
   return located;
+}
+
+std::vector<SegmentInfo> Archive::readable_segments() {
+  write_out();
+  std::vector<SegmentInfo> segments(segments_.begin(), segments_.end());
+  if (open_) segments.push_back(open_info_);
+  return segments;
 }
 
 // The end of a segment is where the replay and the archive must agree.

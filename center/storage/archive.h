@@ -75,10 +75,16 @@ class Archive {
   // REQUIRES: index is the one after head().
   void append(const AppliedEntry& applied);
   [[nodiscard]] const Position& head() const { return head_; }
+  // What the archive calls a session of the entry that was appended last.
+  [[nodiscard]] SessionName name_of(const SessionId& id) const { return writer_.name_of(id); }
 
   // The segment of the first entry from `from` on that the archive has; nothing: it ends before.
   // What was appended to the open one is given to the worker: a job that is run now can read it.
+  [[nodiscard]] std::optional<Located> locate(Lsn from);
+  // The same with `places` and `sessions`.
   [[nodiscard]] std::optional<Located> locate(Lsn from, TaskId task);
+  // All segments, oldest first, for such a job.
+  [[nodiscard]] std::vector<SegmentInfo> readable_segments();
   // What was appended so far can be read in its file soon: for who looks at a running center's
   // archive. Nothing is synced.
   void write_out();

@@ -103,6 +103,8 @@ bool read_content(std::string_view content, std::uint8_t version, ArchivedEntry&
     name.manager = std::string(in.sized());
     entry.names.push_back(std::move(name));
   }
+  entry.facts.reset();
+  if (version >= 3 && in.remaining() > 0) entry.facts = read_event_facts(in, transitions);
   return in.at_end();
 }
 
@@ -138,19 +140,20 @@ std::string encode_segment_header(Lsn first, const ChainHash& before, std::uint8
 
 ChainHash append_archive_record(std::string& bytes, const ChainHash& before,
                                 const ArchiveRecord& record, std::uint8_t version) {
-  std::string names;
+  std::string tail;  // names and facts
   if (version >= 2) {
-    ByteWriter out(names);
+    ByteWriter out(tail);
     for (const SessionName& name : record.names) {
       out.uuid(name.session);
       out.sized(name.consumer);
       out.sized(name.manager);
     }
+    if (version >= 3 && record.facts != nullptr) write_event_facts(out, *record.facts);
   }
   ByteWriter out(bytes);
   const std::size_t length = kContentFixedBytes + (version >= 2 ? kTimesAndNamesBytes : 0) +
                              record.entry.size() + record.transitions.size() * kTransitionBytes +
-                             names.size();
+                             tail.size();
   out.u32(static_cast<std::uint32_t>(length));
   const std::size_t content = bytes.size();
   out.u64(record.index.value());
@@ -164,7 +167,7 @@ ChainHash append_archive_record(std::string& bytes, const ChainHash& before,
   if (version >= 2) out.u32(static_cast<std::uint32_t>(record.names.size()));
   out.bytes(record.entry);
   for (const Transition& transition : record.transitions) append_transition(out, transition);
-  out.bytes(names);
+  out.bytes(tail);
   const ChainHash after = chain_hash(before, std::string_view(bytes).substr(content));
   out.bytes(bytes_of(after));
   return after;
@@ -227,6 +230,12 @@ SegmentReader::SegmentReader(leveldb::Env& env, SegmentInfo info, Check check)
   entry_.hash = info_.before;
 }
 SegmentReader::~SegmentReader() = default;
+
+void SegmentReader::go_to(const Place& place) {
+  next_ = place.index;
+  at_ = place.byte;
+  entry_.hash = place.before;
+}
 
 Result<std::string_view> SegmentReader::peek(std::size_t size) {
   if (file_ == nullptr) {

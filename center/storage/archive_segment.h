@@ -6,7 +6,8 @@
 //   footer     0xffffffff u32 | last index u64 | hash after it, 32 bytes | CRC32C u32
 //
 //   content    index u64 | term u64 | lease time u64, ms | calendar time u64, ms since 1970 |
-//              entry length u32 | transitions u32 | names u32 | entry | transitions | names
+//              entry length u32 | transitions u32 | names u32 | entry | transitions | names |
+//              facts (event_facts.h), if the entry is of Rules::k3 or later
 //   transition first task u64 | count u32 | from u8 | to u8 | cause u8 | 0 | token u64 |
 //              session, 16 bytes; 40 bytes in all
 //   name       session, 16 bytes | consumer sized | manager sized
@@ -19,12 +20,14 @@
 // again after an attach, so that a segment explains itself (record_writer.h). Both times are those
 // of the ledger after the entry.
 //
-// Version 1, still read: the content has no times, no names and no count of them.
+// Still read: version 2, which has no facts, and version 1, whose content also has no times, no
+// names and no count of them.
 #pragma once
 
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -34,12 +37,13 @@
 #include "center/core/effects.h"
 #include "center/core/views.h"
 #include "center/storage/chain_hash.h"
+#include "center/storage/event_facts.h"
 #include "common/base/ids.h"
 #include "common/base/status.h"
 
 namespace baton::center {
 
-inline constexpr std::uint8_t kSegmentVersion = 2;
+inline constexpr std::uint8_t kSegmentVersion = 3;
 inline constexpr std::size_t kSegmentHeaderBytes = 4 + 4 + 8 + 32 + 4;
 
 // What header and footer of a finished segment say.
@@ -61,6 +65,7 @@ struct ArchivedEntry {
   std::string entry;
   std::vector<Transition> transitions;
   std::vector<SessionName> names;
+  std::optional<EventFacts> facts;
   ChainHash hash{};         // after it
   std::uint64_t place = 0;  // byte of the file that its record begins at
 };
@@ -73,9 +78,16 @@ struct ArchiveRecord {
   std::string_view entry;
   const std::vector<Transition>& transitions;
   const std::vector<SessionName>& names;
+  const EventFacts* facts = nullptr;
 };
 inline ArchiveRecord record_of(const ArchivedEntry& entry) {
-  return {entry.index, entry.term, entry.times, entry.entry, entry.transitions, entry.names};
+  return {entry.index,
+          entry.term,
+          entry.times,
+          entry.entry,
+          entry.transitions,
+          entry.names,
+          entry.facts ? &*entry.facts : nullptr};
 }
 
 std::string encode_segment_header(Lsn first, const ChainHash& before,
@@ -110,6 +122,15 @@ class SegmentReader {
   [[nodiscard]] std::uint64_t position() const { return at_; }
   // The entry that comes next, or that could not be read.
   [[nodiscard]] Lsn next_index() const { return next_; }
+
+  // Where a record begins: another reader of the same segment can go on there.
+  struct Place {
+    Lsn index;
+    std::uint64_t byte = 0;
+    ChainHash before{};
+  };
+  [[nodiscard]] Place place() const { return {next_, at_, entry_.hash}; }
+  void go_to(const Place& place);
 
  private:
   // `size` bytes at at_ in the buffer; less at the end of the file.

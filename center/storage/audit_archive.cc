@@ -225,6 +225,11 @@ class Audit {
     if (archived.times != ledger_->times()) {
       return wrong(segment.path, archived.index, "the replay comes to another time");
     }
+    if (archived.facts != event_facts(entry, effects, *ledger_)) {
+      return wrong(
+          segment.path, archived.index,
+          "the replay gives its events another time, queue or type, or others come and go");
+    }
     for (const SessionName& name : archived.names) {
       if (name == ledger_->session_name(name.session)) continue;
       return wrong(segment.path, archived.index,

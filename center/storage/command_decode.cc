@@ -68,8 +68,7 @@ Status check_producer(const v1::CreatedRun& wire) {
 // The manager checked the same before it confirmed (R1).
 Status check_options(const v1::CreatedRun& wire, const TaskOptions& options) {
   BATON_RETURN_IF_ERROR(validate_task_options(options));
-  BATON_RETURN_IF_ERROR(check(options.key.empty() && options.type.empty(),
-                              "created: options that are not the ledger's"));
+  BATON_RETURN_IF_ERROR(check(options.key.empty(), "created: options that are not the ledger's"));
   const int keys = static_cast<int>(2 * wire.count());
   BATON_RETURN_IF_ERROR(check(wire.key_hash_size() == 0 || wire.key_hash_size() == keys,
                               "created: key_hash must be two per task"));
@@ -169,7 +168,7 @@ Result<Command> decode(const v1::AttachSession& wire) {
   BATON_RETURN_IF_ERROR(
       check(wire.consumer().size() <= kConsumerNameBytesMax, "attach: consumer name too long"));
   return Command(AttachSession{SessionId(from_wire(wire.session())), ConnEpoch(wire.conn_epoch()),
-                               decode_tokens(wire.held()), wire.consumer()});
+                               decode_tokens(wire.held()), wire.consumer(), wire.bearer()});
 }
 
 Result<Command> decode(const v1::SessionDemand& wire) {
@@ -205,7 +204,7 @@ Result<Command> decode(const v1::SessionClosed& wire) {
 Result<Operation> decode_operation(const v1::LedgerOperation& wire) {
   BATON_RETURN_IF_ERROR(check(wire.seq() >= 1, "operation: no seq"));
   BATON_RETURN_IF_ERROR(
-      check(wire.kind() >= v1::ACK && wire.kind() <= v1::SAVE, "operation: unknown kind"));
+      check(wire.kind() >= v1::ACK && wire.kind() <= v1::RENEW, "operation: unknown kind"));
   BATON_RETURN_IF_ERROR(check(is_task(wire.task()), "operation: no such task id"));
   BATON_RETURN_IF_ERROR(
       check(wire.reason().size() <= kReasonBytesMax, "operation: reason too long"));

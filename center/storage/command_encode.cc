@@ -73,6 +73,7 @@ void encode(const AttachSession& command, v1::Command* out) {
   wire->set_conn_epoch(command.conn_epoch.value());
   encode_numbers(command.held, wire->mutable_held());
   wire->set_consumer(command.consumer);
+  wire->set_bearer(command.bearer);
 }
 
 void encode(const SessionDemand& command, v1::Command* out) {

@@ -10,11 +10,16 @@ namespace {
 
 std::string at_index(Lsn index) { return "ledger entry " + std::to_string(index.value()); }
 
-// 0.1.0 kept fields in its log that newer managers had sent, and did not know them.
-void forget_newer_fields(Command& command) {
+// Older centers kept fields in their logs that newer managers had sent, and did not know them.
+void forget_newer_fields(Command& command, Rules rules) {
+  if (auto* attach = std::get_if<AttachSession>(&command)) attach->bearer = false;
   auto* created = std::get_if<Created>(&command);
   if (created == nullptr) return;
   for (CreatedRun& run : created->runs) {
+    run.options.type.clear();
+    run.options.name.clear();
+    run.options.max_total_attempts = 0;
+    if (rules != Rules::k1) continue;
     run.stored = WallTime();
     run.options.max_expiries = 0;
   }
@@ -52,7 +57,7 @@ Result<Entry> decode_entry(Lsn index, std::string_view bytes) {
         return Status(ErrorCode::kDataLoss, at_index(index) + ": " + decoded.status().message());
       }
       batch.commands.push_back(std::move(decoded).value());
-      if (entry.rules == Rules::k1) forget_newer_fields(batch.commands.back());
+      if (entry.rules < Rules::k3) forget_newer_fields(batch.commands.back(), entry.rules);
     }
   }
   return entry;

@@ -147,9 +147,10 @@ class LedgerExamination {
       writer_.begin_segment(begins->second);
     }
     std::string record;
-    head_.hash = writer_.append(record, head_.hash,
-                                {index, Term(batch.header.epoch.value()), batch.body(), entry,
-                                 effects.transitions, ledger_->times()});
+    head_.hash = writer_.append(
+        record, head_.hash,
+        {index, Term(batch.header.epoch.value()), batch.body(), entry, effects.transitions,
+         ledger_->times(), event_facts(entry, effects, *ledger_)});
     head_.index = index;
     // Kept for the ends of the segments behind the snapshot.
     hashes_.push_back(head_);

@@ -19,8 +19,14 @@ ChainHash RecordWriter::append(std::string& out, const ChainHash& before,
   }
   return append_archive_record(
       out, before,
-      {applied.index, applied.term, applied.times, applied.bytes, applied.transitions, names_},
+      {applied.index, applied.term, applied.times, applied.bytes, applied.transitions, names_,
+       applied.facts ? &*applied.facts : nullptr},
       version_);
+}
+
+SessionName RecordWriter::name_of(const SessionId& session) const {
+  const auto named = named_.find(session);
+  return named == named_.end() ? SessionName{session, {}, {}} : named->second;
 }
 
 void RecordWriter::forget_attached(const Entry& entry) {
@@ -38,7 +44,9 @@ void RecordWriter::name_sessions(const std::vector<Transition>& transitions) {
   for (const Transition& transition : transitions) {
     if (!transition.session || transition.session == last_) continue;
     last_ = transition.session;
-    if (named_.insert(last_).second) names_.push_back(name_of_(last_));
+    if (named_.contains(last_)) continue;
+    names_.push_back(name_of_(last_));
+    named_.emplace(last_, names_.back());
   }
 }
 

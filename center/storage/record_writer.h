@@ -7,7 +7,8 @@
 #pragma once
 
 #include <functional>
-#include <set>
+#include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -25,6 +26,7 @@ struct AppliedEntry {
   const Entry& entry;  // decoded from them
   const std::vector<Transition>& transitions;
   LedgerTimes times;  // after it
+  std::optional<EventFacts> facts = {};
 };
 
 class RecordWriter {
@@ -39,6 +41,8 @@ class RecordWriter {
   ChainHash append(std::string& out, const ChainHash& before, const AppliedEntry& applied);
   // Of the record appended last.
   [[nodiscard]] const std::vector<SessionName>& names() const { return names_; }
+  // What the segment calls a session that the record appended last mentions.
+  [[nodiscard]] SessionName name_of(const SessionId& session) const;
 
  private:
   void forget_attached(const Entry& entry);
@@ -46,8 +50,8 @@ class RecordWriter {
 
   const NameOf name_of_;
   std::uint8_t version_ = kSegmentVersion;
-  std::set<SessionId> named_;  // in this segment
-  SessionId last_;             // named, and looked up last: transitions of one session come in rows
+  std::map<SessionId, SessionName> named_;  // in this segment
+  SessionId last_;  // named, and looked up last: transitions of one session come in rows
   std::vector<SessionName> names_;
 };
 

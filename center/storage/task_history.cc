@@ -116,6 +116,7 @@ Status TaskHistoryReader::add(
   BATON_ASSIGN_OR_RETURN(const Entry entry, decode_entry(record.index, record.entry));
   std::uint32_t seen = 0;
   for (const Transition& transition : record.transitions) {
+    if (transition.cause == Cause::kStarted) continue;  // only the feed tells it
     if (!covers(transition, task_) || ++seen <= cursor_.skip) continue;
     if (full()) return Status();
     HistoryEvent event = event_of(record, entry, transition);

@@ -17,6 +17,7 @@ add_library(baton_commands STATIC
   consume_command.cc
   dead.cc
   dead_show.cc
+  events.cc
   fence.cc
   fence_keeper.cc
   guardian.cc

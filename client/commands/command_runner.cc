@@ -16,6 +16,8 @@ constexpr Duration kKillAfter = std::chrono::seconds(10);  // SIGTERM to SIGKILL
 constexpr Duration kLookAtFilesEvery = std::chrono::seconds(1);
 
 constexpr Duration kStartPause = std::chrono::seconds(1);
+// A command that ends sooner is not worth the ledger entry that says that it runs.
+constexpr Duration kReportStartAfter = std::chrono::milliseconds(200);
 
 // An environment variable ends at the first NUL.
 std::string without_nul(std::string text) {
@@ -74,10 +76,18 @@ void CommandRunner::run(client::Claim claim) {
       [this, claim](ChildExit exit) { on_exit(claim, std::move(exit)); });
   if (child.ok()) {
     children_.insert_or_assign(task.token, Child{claim, std::move(child).value()});
+    report_start_later(task.token);
     return look_later();
   }
   if (support_.files) support_.files->close(task.token);
   not_started(claim, child.status());
+}
+
+void CommandRunner::report_start_later(Token token) {
+  loop_.call_after(kReportStartAfter, [this, token] {
+    const auto child = children_.find(token);
+    if (child != children_.end()) child->second.claim.report_start();
+  });
 }
 
 // What keeps one command from starting (too many processes, say) keeps the next one, too: not at once.
@@ -103,6 +113,7 @@ std::vector<std::string> CommandRunner::environment_of(const client::Delivery& t
           "BATON_ATTEMPT=" + std::to_string(task.attempt),
           "BATON_QUEUE=" + task.queue,
           "BATON_TASK_TYPE=" + without_nul(task.options.type),
+          "BATON_TASK_NAME=" + without_nul(task.options.name),
           "BATON_MANAGER=" + options_.managers,
           "BATON_CHECKPOINT_FILE=" + files.checkpoint,
           "BATON_PROGRESS_FILE=" + files.progress,

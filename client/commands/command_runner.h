@@ -68,6 +68,7 @@ class CommandRunner {
   [[nodiscard]] std::vector<std::string> environment_of(const client::Delivery& task,
                                                         const ChildFiles::Paths& files) const;
   ChildFiles::Paths files_of(const client::Claim& claim);
+  void report_start_later(Token token);
   void not_started(const client::Claim& claim, const Status& why);
   void on_exit(const client::Claim& claim, ChildExit exit);
   [[nodiscard]] NackWish wish_of(const client::Claim& claim, const ChildExit& exit) const;

@@ -24,6 +24,7 @@ void put_options(Json& object, const client::Delivery& task) {
   const TaskOptions& options = task.options;
   if (options.priority != kPriorityDefault) object["priority"] = options.priority;
   if (!options.type.empty()) object["type"] = options.type;
+  if (!options.name.empty()) object["name"] = options.name;
   if (!options.key.empty()) put_bytes(object, "key", options.key);
   if (!options.order_key.empty()) object["order_key"] = options.order_key;
   if (!options.fair_key.empty()) object["fair_key"] = options.fair_key;

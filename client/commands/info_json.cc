@@ -37,6 +37,9 @@ void put_more(Json& json, const client::TaskInfo& task) {
   put_if(json, "children_failed", task.children_failed);
   put_if(json, "blocked_on", task.blocked_on);
   put_task(json, "retry_of", task.retry_of);
+  put_if(json, "type", task.type);
+  put_if(json, "name", task.name);
+  put_if(json, "started", task.started);
 }
 
 }  // namespace

@@ -9,6 +9,7 @@ int main(int argc, char** argv) {
   add_task(program);
   add_queue(program);
   add_dead(program);
+  add_events(program);
   add_manager(program);
   add_center(program);
   add_dev(program);

@@ -66,7 +66,6 @@ std::string plain_text(const Json& value);
 // backslashes become \n, \t and \\.
 std::string one_line(std::string_view bytes);
 
-
 // JSON text; bytes that are no UTF-8 (names and reasons should be) are replaced, never thrown over.
 std::string json_text(const Json& value, int indent = -1);
 

@@ -148,6 +148,7 @@ ManualFacts manual_facts() {
       {"BATON_ATTEMPT", "which attempt it is, from 1, for the command of baton consume --exec"},
       {"BATON_QUEUE", "the queue of the task, for the same"},
       {"BATON_TASK_TYPE", "the type of the task, if it has one, for the same"},
+      {"BATON_TASK_NAME", "its name, if it has one, for the same"},
       {"BATON_CHECKPOINT_FILE",
        "a file with what an earlier attempt saved; what the command writes into it is saved"},
       {"BATON_PROGRESS_FILE", "a file for progress: a percentage, a space, and words"},

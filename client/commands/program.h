@@ -86,6 +86,7 @@ void add_consume(Program& program);
 void add_task(Program& program);
 void add_queue(Program& program);
 void add_dead(Program& program);
+void add_events(Program& program);
 void add_manager(Program& program);
 void add_center(Program& program);
 void add_dev(Program& program);

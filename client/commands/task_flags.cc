@@ -135,6 +135,10 @@ constexpr std::array kSpecs = {
                    [](TaskOptions& o, std::string_view text) {
                      return set_number(o.max_expiries, text, 1U, kMaxAttemptsMax);
                    }},
+    TaskOptionSpec{"max_total_attempts", "1-1000", "attempts, failed or cut off, until it is dead",
+                   [](TaskOptions& o, std::string_view text) {
+                     return set_number(o.max_total_attempts, text, 1U, kMaxAttemptsMax);
+                   }},
     TaskOptionSpec{"key", "TEXT", "idempotency key: the same key makes one task",
                    [](TaskOptions& o, std::string_view text) { return set_text(o.key, text); }},
     TaskOptionSpec{
@@ -149,6 +153,8 @@ constexpr std::array kSpecs = {
                    }},
     TaskOptionSpec{"type", "TEXT", "what kind of task it is, for the consumer",
                    [](TaskOptions& o, std::string_view text) { return set_text(o.type, text); }},
+    TaskOptionSpec{"name", "TEXT", "what people call this task",
+                   [](TaskOptions& o, std::string_view text) { return set_text(o.name, text); }},
     TaskOptionSpec{"after", "ID[,ID...]", "runs when these tasks have finished; at most 16",
                    set_after},
     TaskOptionSpec{"on_failed", "fail|ignore|wait",

@@ -12,7 +12,8 @@ enum class OperationKind : std::uint8_t {
   kNack = 2,
   kRelease = 3,
   kExtend = 4,
-  kSave = 5,  // progress, and a checkpoint for the next attempt
+  kSave = 5,   // progress, and a checkpoint for the next attempt
+  kRenew = 6,  // the work has started and goes on
 };
 
 // Why a manager could not deliver a grant.

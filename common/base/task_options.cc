@@ -34,6 +34,9 @@ Status check_numbers(const TaskOptions& options) {
   if (options.max_expiries > kMaxAttemptsMax)
     return invalid("max_expiries " + std::to_string(options.max_expiries) +
                    " is outside 1 to 1,000");
+  if (options.max_total_attempts > kMaxAttemptsMax)
+    return invalid("max_total_attempts " + std::to_string(options.max_total_attempts) +
+                   " is outside 1 to 1,000");
   if (options.fair_weight > kWeightMax)
     return invalid("fair_weight " + std::to_string(options.fair_weight) + " is outside 1 to 100");
   if (options.on_failed > FailurePolicy::kWait) return invalid("on_failed is no policy");
@@ -82,6 +85,7 @@ Status validate_task_options(const TaskOptions& options) {
   BATON_RETURN_IF_ERROR(check_text("order_key", options.order_key, true));
   BATON_RETURN_IF_ERROR(check_text("fair_key", options.fair_key, true));
   BATON_RETURN_IF_ERROR(check_text("type", options.type, true));
+  BATON_RETURN_IF_ERROR(check_text("name", options.name, true));
   return check_links(options);
 }
 

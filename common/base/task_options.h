@@ -45,6 +45,8 @@ struct TaskOptions {
   bool with_completion = false;  // unseen until the parent's claim is acked
   TaskId retry_of{};
   std::uint32_t max_expiries = 0;
+  std::string name{};                    // for people
+  std::uint32_t max_total_attempts = 0;  // failed and cut off together
 
   friend bool operator==(const TaskOptions&, const TaskOptions&) = default;
 
@@ -52,6 +54,8 @@ struct TaskOptions {
   [[nodiscard]] bool waits_for_ledger() const {
     return !key.empty() || !order_key.empty() || parent || !after.empty();
   }
+  // Asks for what a daemon without the feature "task_search" would ignore.
+  [[nodiscard]] bool needs_task_search() const { return !name.empty() || max_total_attempts != 0; }
 };
 
 // invalid_argument with a sentence that names the option and its range. With this a manager checks

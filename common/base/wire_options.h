@@ -48,6 +48,8 @@ TaskOptions task_options_from_wire(const Message& wire) {
   options.with_completion = wire.with_completion();
   options.retry_of = TaskId(wire.retry_of());
   options.max_expiries = wire.max_expiries();
+  options.name = wire.name();
+  options.max_total_attempts = wire.max_total_attempts();
   return options;
 }
 
@@ -75,6 +77,8 @@ void to_wire(const TaskOptions& options, Message* out) {
   out->set_with_completion(options.with_completion);
   out->set_retry_of(options.retry_of.value());
   out->set_max_expiries(options.max_expiries);
+  if (!options.name.empty()) out->set_name(options.name);
+  out->set_max_total_attempts(options.max_total_attempts);
 }
 
 // The settings that `wire` names.

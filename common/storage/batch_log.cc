@@ -130,12 +130,15 @@ void BatchLog::start_commit(std::uint32_t records) {
   Closure write = [this, commit, outcome] { *outcome = store_.write(commit->changes); };
   if (pacer_.runs_on_worker(records)) {
     worker_.run(gate_.job(std::move(write)), gate_.on_loop([this, commit, outcome, started] {
-      finish_commit(*commit, *outcome, loop_.now() - started);
+      const Duration took = loop_.now() - started;
+      store_.count_sync(took);
+      finish_commit(*commit, *outcome, took);
     }));
     return;
   }
   write();
   const Duration took = loop_.now() - started;
+  store_.count_sync(took);
   loop_.post(
       gate_.on_loop([this, commit, outcome, took] { finish_commit(*commit, *outcome, took); }));
 }

@@ -15,6 +15,7 @@
 
 #include <leveldb/write_batch.h>
 
+#include "common/base/histogram.h"
 #include "common/base/status.h"
 #include "common/storage/disk_room.h"
 #include "common/storage/durable_env.h"
@@ -100,6 +101,10 @@ class KvStore {
   [[nodiscard]] std::uint64_t stored_bytes(
       std::uint64_t enough = std::numeric_limits<std::uint64_t>::max()) const;
 
+  // How long the group commits of its logs took. Both only on the loop, whose clock they go by.
+  void count_sync(Duration took) { syncs_.add(took); }
+  [[nodiscard]] const Histogram& syncs() const { return syncs_; }
+
  private:
   KvStore(DurableEnv& env, std::string directory);
   bool compact_range(std::string_view from, std::string_view to);
@@ -110,6 +115,7 @@ class KvStore {
   std::unique_ptr<leveldb::Cache> cache_;
   std::unique_ptr<leveldb::Logger> silent_;
   std::unique_ptr<leveldb::DB> db_;
+  Histogram syncs_;
 };
 
 }  // namespace baton

@@ -29,7 +29,7 @@ struct ReportRun {
   Offset first;
   std::uint32_t count = 0;
   std::string queue;
-  // Without key and type, which the ledger does not need: a hash of the key follows.
+  // Without the key: the ledger gets only its hash.
   TaskOptions options;
   MachineTime taken;  // with a delay: when it began
   Uuid key_hash;      // with an idempotency key the run is one task; all zero: none

@@ -28,6 +28,7 @@ struct AttachCommand {
   std::vector<Token> held;
   std::string consumer;
   bool leaving = false;  // nobody will be there: it only sorts out the claims
+  bool bearer = false;   // its claims belong to whoever shows task and token
 };
 
 struct DemandCommand {
@@ -78,7 +79,8 @@ struct SessionOperation {
   }
   // It frees a slot of the consumer.
   [[nodiscard]] bool ends_claim() const {
-    return kind != OperationKind::kExtend && kind != OperationKind::kSave;
+    return kind == OperationKind::kAck || kind == OperationKind::kNack ||
+           kind == OperationKind::kRelease;
   }
 };
 

@@ -59,6 +59,7 @@ void SessionRelay::attach(ConnectionId connection, std::uint64_t request, Attach
   Session& session = sessions_[attach.session];
   session.connection = connection;
   session.conn_epoch = attach.conn_epoch;
+  session.bearer = attach.bearer;
   connections_[connection] = attach.session;
   enqueue(std::move(attach), connection, request);
 }
@@ -109,6 +110,8 @@ void SessionRelay::demand(ConnectionId connection, std::uint64_t request, Demand
                            "a session may have " + std::to_string(kSessionLinesMax) + " lines")});
     }
     session->highest_line = demand.line;
+    // A new line of a bearer session states the credit anew, also a lower one (R10).
+    if (session->bearer) session->credit_total = demand.total;
     demand.session = session_of(connection);
     demand.conn_epoch = session->conn_epoch;
     session->lines.emplace(demand.line, Line{.demand = demand, .request = request});
@@ -127,6 +130,8 @@ void SessionRelay::end_wait(ConnectionId connection, std::uint64_t request, Line
     session->highest_line = std::max(session->highest_line, line);
     return tell(TellWaitEnded{connection, request, line});
   }
+  // A bearer ends a line to learn that nothing more is ready: the ledger must see its demand first.
+  if (session->bearer && up_ && found->second.dirty) flush_lines();
   const Line ended = std::move(found->second);
   session->lines.erase(found);
   // Totals are the session's: what this line's demand was to tell goes with another's.

@@ -102,6 +102,7 @@ class SessionRelay {
   struct Session {
     ConnectionId connection = 0;  // 0: gone, and its grants are not compared yet
     ConnEpoch conn_epoch;
+    bool bearer = false;
     bool attached = false;
     bool resyncing = false;
     std::map<LineId, Line> lines;

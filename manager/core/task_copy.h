@@ -21,10 +21,12 @@ inline TaskOptions copy_options(const TaskOptions& stored, const TaskOptions& gi
   inherit(&TaskOptions::total_timeout);
   inherit(&TaskOptions::max_attempts);
   inherit(&TaskOptions::max_expiries);
+  inherit(&TaskOptions::max_total_attempts);
   inherit(&TaskOptions::order_key);
   inherit(&TaskOptions::fair_key);
   inherit(&TaskOptions::fair_weight);
   inherit(&TaskOptions::type);
+  inherit(&TaskOptions::name);
   inherit(&TaskOptions::on_failed);
   return copy;
 }

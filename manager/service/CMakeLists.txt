@@ -7,6 +7,7 @@ if(TARGET baton::manager_storage)
     created_lane.cc
     damage_reports.cc
     disk_watch.cc
+    event_relay.cc
     garbage_collector.cc
     live_audit.cc
     manager_daemon.cc

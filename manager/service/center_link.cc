@@ -94,6 +94,7 @@ Status CenterLink::on_hello_ok(const v1::HelloOk& hello) {
   if (Status status = logs_.set_cluster(cluster); !status.ok()) return status;
   note_position(generation, index);
   seen_host_ = hello.seen_host();
+  features_ = {hello.feature().begin(), hello.feature().end()};
   // Liveness both ways, also while nothing is asked: claims wait for grants.
   channel_->set_outstanding(true);
   ++context_.metrics.center_connections;
@@ -135,6 +136,8 @@ void CenterLink::on_frame(const Frame& frame) {
         return reconnect(status);
       }
       return events_.on_grants(grants_);
+    case v1::EVENTS:
+      return finish_follow(frame.request_id, Status(), frame.metadata);
     case v1::ERROR:
       return on_error(frame);
     default:
@@ -174,6 +177,7 @@ void CenterLink::on_error(const Frame& frame) {
     return done(status, outcomes_);
   }
   finish_query(frame.request_id, status, {});
+  finish_follow(frame.request_id, status);
 }
 
 void CenterLink::on_channel_closed(const Status& reason) {
@@ -182,6 +186,7 @@ void CenterLink::on_channel_closed(const Status& reason) {
   const v1::ChannelOutcomes nothing;
   for (const auto& [request, done] : commands) done(closed_status(), nothing);
   while (!queries_.empty()) finish_query(queries_.begin()->first, closed_status(), {});
+  while (!follows_.empty()) finish_follow(follows_.begin()->first, closed_status());
   events_.on_closed();
 }
 
@@ -224,6 +229,25 @@ void CenterLink::finish_query(std::uint64_t request, const Status& status,
   queries_.erase(found);
   context_.loop.cancel(pending.timer);
   pending.done(status, answer);
+}
+
+std::uint64_t CenterLink::follow(const v1::Follow& question, EventsDone done) {
+  const std::uint64_t request = channel_->next_request_id();
+  follows_.emplace(request, std::move(done));
+  channel_->send(v1::FOLLOW, request, question);
+  return request;
+}
+
+void CenterLink::cancel_follow(std::uint64_t request) {
+  if (follows_.erase(request) == 0) return;
+  v1::Follow cancel;
+  cancel.set_cancel(request);
+  channel_->send(v1::FOLLOW, channel_->next_request_id(), cancel);
+}
+
+void CenterLink::finish_follow(std::uint64_t request, const Status& status,
+                               std::string_view events) {
+  if (const auto pending = follows_.extract(request)) pending.mapped()(status, events);
 }
 
 void CenterLink::send_beat(const v1::ChannelBeat& beat) {

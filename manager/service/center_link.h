@@ -10,10 +10,13 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "proto/center.pb.h"
+#include "proto/events.pb.h"
 
 #include "common/base/ids.h"
 #include "common/base/status.h"
@@ -58,6 +61,12 @@ class CenterLink {
   using AnswerDone = std::function<void(const Status&, const v1::ChannelAnswer&)>;
   void query(v1::ChannelQuery& query, Duration timeout, AnswerDone done);
 
+  // `done` gets ok and the metadata of EVENTS, the center's refusal, or unavailable; nothing after
+  // cancel_follow() of the number that is returned. REQUIRES: is_open().
+  using EventsDone = std::function<void(const Status&, std::string_view events)>;
+  std::uint64_t follow(const v1::Follow& question, EventsDone done);
+  void cancel_follow(std::uint64_t request);
+
   void send_beat(const v1::ChannelBeat& beat);
 
   // The center of the current or last attempt.
@@ -67,6 +76,11 @@ class CenterLink {
 
   // Whether it takes lengths of time from managers: one of 0.1.0 refuses them.
   [[nodiscard]] bool takes_delays() const { return !seen_host_.empty(); }
+
+  // Whether the center that was reached last announced the feature (common/base/features.h).
+  [[nodiscard]] bool center_has(std::string_view feature) const {
+    return features_.contains(feature);
+  }
 
   // The highest ledger position that any answer carried.
   [[nodiscard]] Generation generation_seen() const { return generation_; }
@@ -88,6 +102,7 @@ class CenterLink {
   void on_attempt_failed(const Status& reason);
   void tell_unreachable(const Status& reason);
   void finish_query(std::uint64_t request, const Status& status, const v1::ChannelAnswer& answer);
+  void finish_follow(std::uint64_t request, const Status& status, std::string_view events = {});
   void note_position(Generation generation, Lsn index);
 
   ServiceContext& context_;
@@ -95,6 +110,7 @@ class CenterLink {
   Events events_;
   std::unique_ptr<Channel> channel_;
   std::string seen_host_;
+  std::set<std::string, std::less<>> features_;
   Incarnation incarnation_;
   Generation generation_;
   Lsn index_;
@@ -102,6 +118,7 @@ class CenterLink {
   MonoTime unreachable_told_{};
   std::map<std::uint64_t, OutcomesDone> commands_;
   std::map<std::uint64_t, PendingQuery> queries_;
+  std::map<std::uint64_t, EventsDone> follows_;
   v1::ChannelOutcomes outcomes_;  // reused
   v1::ChannelGrants grants_;
 };

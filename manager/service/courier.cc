@@ -13,7 +13,7 @@ namespace baton::manager {
 std::size_t Courier::Parcel::bytes() const {
   const TaskOptions& options = task.options;
   return task.payload.size() + checkpoint.size() + options.type.size() + options.key.size() +
-         options.order_key.size() + options.fair_key.size();
+         options.order_key.size() + options.fair_key.size() + options.name.size();
 }
 
 Courier::Courier(ServiceContext& context, ShardLogs& logs, PeerLinks& peers, RecordSource& records,

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/base/features.h"
 #include "common/base/limits.h"
 #include "manager/service/report_run.h"
 #include "manager/service/wire.h"
@@ -28,6 +29,14 @@ ReportRun to_report(const StoredRun& run) {
   report.crc_last = run.crc_last;
   report.stored_at = run.stored_at;
   return report;
+}
+
+// A center without the feature "task_search" refuses a report that has a type.
+void drop_labels(CreatedBatch& batch) {
+  for (ReportRun& run : batch.runs) {
+    run.options.type.clear();
+    run.options.name.clear();
+  }
 }
 
 }  // namespace
@@ -56,11 +65,20 @@ void CreatedLane::channel_closed() {
   if (reporter_) reporter_->stop();
 }
 
+Status CreatedLane::check_options(const TaskOptions& options) const {
+  BATON_RETURN_IF_ERROR(validate_task_options(options));
+  if (!options.needs_task_search() || link_.center_has(kTaskSearch)) return {};
+  return center_too_old("the options name and max_total_attempts");
+}
+
 void CreatedLane::stored(ReportRun run) { reporter_->stored(std::move(run)); }
 
 void CreatedLane::pump() {
   if (!reporter_) return;
-  while (auto batch = reporter_->next_batch()) send(*batch);
+  while (auto batch = reporter_->next_batch()) {
+    if (!link_.center_has(kTaskSearch)) drop_labels(*batch);
+    send(*batch);
+  }
   scan();
 }
 

@@ -52,6 +52,9 @@ class CreatedLane {
   // Null before the first shard.
   [[nodiscard]] const CreatedReporter* reporter() const { return reporter_.get(); }
 
+  // Whether the ledger will take a task with these options and honour them all (R1).
+  [[nodiscard]] Status check_options(const TaskOptions& options) const;
+
  private:
   void send(const CreatedBatch& batch);
   void on_outcome(std::uint64_t batch, Offset end, const Status& status,

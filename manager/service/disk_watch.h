@@ -29,6 +29,7 @@ class DiskWatch {
   void look();
   // Whether another manager may take what is refused here; true until told otherwise.
   void set_room_elsewhere(bool room) { room_elsewhere_ = room; }
+  [[nodiscard]] bool is_low() const { return state_ != State::kRoom; }
   // Below the floor for good.
   [[nodiscard]] bool is_full() const { return state_ == State::kFull; }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/base/features.h"
 #include "common/base/limits.h"
 #include "common/net/frame.h"
 #include "common/net/own_hosts.h"
@@ -167,6 +168,7 @@ void ManagerDaemon::build_parts() {
   queries_ = std::make_unique<QueryService>(context_, *logs_, *link_, *records_, members_);
   acts_ = std::make_unique<ActService>(context_, *logs_, *peer_links_, *link_,
                                        [this] { return registrar_->registered(); });
+  events_ = std::make_unique<EventRelay>(*server_, *link_);
   collector_ = std::make_unique<GarbageCollector>(context_, *logs_, *link_, results_);
   audit_ =
       std::make_unique<LiveAudit>(context_, *logs_, *link_, [this] { return collector_->busy(); });
@@ -201,6 +203,9 @@ Result<v1::HelloOk> ManagerDaemon::on_hello(Peer&, const v1::Hello& hello) {
   v1::HelloOk ok;
   if (identity.cluster) to_wire(identity.cluster, ok.mutable_cluster());
   ok.set_name(identity.name);
+  for (const std::string_view feature : {kBearerClaims, kTaskSearch, kEventFeed}) {
+    ok.add_feature(std::string(feature));
+  }
   for (const std::string& address : members_.addresses()) ok.add_manager(address);
   LogStore* log = logs_->active();
   const bool may_store = registrar_->may_append() && rules_->known();
@@ -233,6 +238,8 @@ Status ManagerDaemon::on_client_frame(Peer& peer, const Frame& frame) {
       return acts_->on_act(peer, frame);
     case v1::QUERY:
       return queries_->on_query(peer, frame);
+    case v1::FOLLOW:
+      return events_->on_follow(peer, frame);
     default:
       peer.refuse_type(frame);
       return {};
@@ -271,11 +278,14 @@ void ManagerDaemon::on_closed(Peer& peer, const Status&) {
   if (peer.role() != v1::ROLE_CLIENT) return peers_->on_closed(peer);
   produce_->on_closed(peer.id());
   sessions_->on_closed(peer.id());
+  events_->on_closed(peer.id());
   courier_->go_on(peer.id());
 }
 
 void ManagerDaemon::on_drained(Peer& peer) {
-  if (peer.role() == v1::ROLE_CLIENT) courier_->go_on(peer.id());
+  if (peer.role() != v1::ROLE_CLIENT) return;
+  courier_->go_on(peer.id());
+  events_->on_drained(peer);
 }
 
 // ---- the center ---------------------------------------------------------------------------------
@@ -407,6 +417,7 @@ void ManagerDaemon::drain(std::function<void()> done) {
   sessions_->drain();
   queries_->drain();
   acts_->drain();
+  events_->drain();
   drain_step();
 }
 

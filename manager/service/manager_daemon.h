@@ -2,7 +2,7 @@
 //
 //   Server ──► ProduceService ──► ShardLogs        ──durable──► CreatedLane ──┐
 //          ──► SessionService ──► SessionRelay     ─────────────────────────► CenterLink ──► center
-//          ──► QueryService, ActService ──────────────────────────────────────┘  │
+//          ──► QueryService, ActService, EventRelay ──────────────────────────┘  │
 //          ──► PeerService    ──► ShardLogs                   Registrar ─────────┘
 //   Courier: grants ──► ShardLogs or PeerLinks ──► Server
 #pragma once
@@ -21,6 +21,7 @@
 #include "manager/service/created_lane.h"
 #include "manager/service/damage_reports.h"
 #include "manager/service/disk_watch.h"
+#include "manager/service/event_relay.h"
 #include "manager/service/garbage_collector.h"
 #include "manager/service/live_audit.h"
 #include "manager/service/manager_metrics.h"
@@ -55,6 +56,7 @@ class ManagerDaemon final : public ManagerNode, private ServerHandler {
   void drain(std::function<void()> done) override;
 
   [[nodiscard]] const ManagerMetrics& metrics() const override { return metrics_; }
+  [[nodiscard]] ManagerState state() const override;
 
  private:
   // ServerHandler
@@ -117,6 +119,7 @@ class ManagerDaemon final : public ManagerNode, private ServerHandler {
   std::unique_ptr<Courier> courier_;
   std::unique_ptr<QueryService> queries_;
   std::unique_ptr<ActService> acts_;
+  std::unique_ptr<EventRelay> events_;
   std::unique_ptr<GarbageCollector> collector_;
   std::unique_ptr<LiveAudit> audit_;
   std::unique_ptr<Server> server_;  // the last: it calls the others

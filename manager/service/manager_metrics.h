@@ -1,10 +1,11 @@
-// What a manager counts; its last log line tells it all. A plain struct: the node owns it, everything
-// runs on its loop.
+// What a manager counts; its last log line tells the numbers. A plain struct: the node owns it,
+// everything runs on its loop.
 #pragma once
 
 #include <cstdint>
 #include <vector>
 
+#include "common/base/histogram.h"
 #include "common/base/logger.h"
 
 namespace baton::manager {
@@ -15,6 +16,7 @@ struct ManagerMetrics {
   std::uint64_t tasks_refused = 0;
   std::uint64_t tasks_repeated = 0;  // produced again, found stored already
   std::uint64_t tasks_reported = 0;  // that the ledger confirmed to know
+  Histogram confirm;                 // from PRODUCE to PRODUCED, for each confirmed task
   // Consuming.
   std::uint64_t claims_delivered = 0;
   std::uint64_t claims_delivered_from_peers = 0;  // of them, with a payload from another manager

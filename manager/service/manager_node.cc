@@ -13,4 +13,9 @@ Result<std::unique_ptr<ManagerNode>> ManagerNode::open(
   return std::unique_ptr<ManagerNode>(std::move(daemon));
 }
 
+ManagerState ManagerDaemon::state() const {
+  return {link_->is_open(), registrar_->registered() && rules_->known(), disk_->is_low(),
+          logs_->syncs()};
+}
+
 }  // namespace baton::manager

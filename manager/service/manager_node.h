@@ -35,6 +35,14 @@ struct ManagerOptions {
   std::size_t producers_max = 65'536;  // active at once; others get retry_later
 };
 
+// How a manager is at one moment.
+struct ManagerState {
+  bool has_center = false;
+  bool registered = false;  // with the center that it has now, and told the rules of the queues
+  bool disk_low = false;
+  const Histogram& syncs;
+};
+
 class ManagerNode {
  public:
   // Opens the data directory, verifies the log's tail, listens. Every error is one clear sentence.
@@ -45,6 +53,7 @@ class ManagerNode {
 
   [[nodiscard]] virtual Address address() const = 0;
   [[nodiscard]] virtual const ManagerMetrics& metrics() const = 0;
+  [[nodiscard]] virtual ManagerState state() const = 0;
   // SIGTERM: stop accepting, end waits, tell clients to go elsewhere, flush, close. `done` comes
   // within 10 s. Open claims stay valid.
   virtual void drain(std::function<void()> done) = 0;

@@ -84,6 +84,7 @@ Status ProduceService::on_produce(Peer& peer, const Frame& frame) {
   request_.peer = peer.id();
   request_.id = frame.request_id;
   request_.taken = context_.machine_time();
+  request_.came = context_.loop.now();
   Status status = check(request_);
   if (status.ok()) status = read_options(request_);
   if (!status.ok()) {
@@ -143,7 +144,10 @@ void ProduceService::note_wrong(Request& request) const {
   const std::size_t items = request.payloads.size();
   for (std::size_t i = 0; i < request.options.size(); ++i) {
     TaskOptions& options = request.options[i];
-    const Status status = validate_task_options(options);
+    // Before a center was heard, nothing is too new for it: the whole request is refused for now,
+    // and its ordered items must hold up those behind them (R7).
+    const Status status =
+        rules_.known() ? lane_.check_options(options) : validate_task_options(options);
     const bool for_all = request.options.size() == 1;
     for (std::size_t item = for_all ? 0 : i; item < (for_all ? items : i + 1); ++item) {
       if (!status.ok()) {
@@ -305,7 +309,7 @@ void ProduceService::close_gate(const Request& request) {
 void ProduceService::refuse_all(const Request& request, Run refused) {
   refused.count = request.payloads.size();
   if (is_retriable(refused.code)) close_gate(request);
-  reply(request.peer, request.id, {&refused, 1}, ShardId());
+  reply(request.peer, request.id, request.came, {&refused, 1}, ShardId());
 }
 
 void ProduceService::store(Request& request) {
@@ -329,7 +333,8 @@ void ProduceService::store(Request& request) {
   attributes_.maybe_at.clear();
   for (const std::uint32_t shard : wire.maybe_at()) attributes_.maybe_at.emplace_back(shard);
 
-  WhenDurable stored{.peer = request.peer, .request = request.id, .shard = log_->shard()};
+  WhenDurable stored{
+      .peer = request.peer, .request = request.id, .came = request.came, .shard = log_->shard()};
   for (const AdmittedRun& run : admitted.value()) append(request, run, stored);
   if (std::any_of(stored.reply.begin(), stored.reply.end(),
                   [](const Run& run) { return run.waits; })) {
@@ -465,7 +470,8 @@ void ProduceService::append_run(const Request& request, std::size_t begin, std::
 
 void ProduceService::enqueue(WhenDurable stored) {
   if (stored.lsn <= log_->durable_lsn() && stored.reports.empty()) {
-    if (stored.peer != 0) reply(stored.peer, stored.request, stored.reply, stored.shard);
+    if (stored.peer != 0)
+      reply(stored.peer, stored.request, stored.came, stored.reply, stored.shard);
     return;
   }
   // Only repeats may name an earlier batch than the last one asked for: they leave with that one.
@@ -484,7 +490,7 @@ void ProduceService::on_durable(Lsn lsn, const Status& status) {
   if (!status.ok()) return;
   while (!durable_queue_.empty() && durable_queue_.front().lsn <= lsn) {
     WhenDurable& front = durable_queue_.front();
-    if (front.peer != 0) reply(front.peer, front.request, front.reply, front.shard);
+    if (front.peer != 0) reply(front.peer, front.request, front.came, front.reply, front.shard);
     for (ReportRun& run : front.reports) lane_.stored(std::move(run));
     if (const auto waiting = waiting_.find(front.waiting); waiting != waiting_.end()) {
       waiting->second.durable = true;
@@ -495,10 +501,11 @@ void ProduceService::on_durable(Lsn lsn, const Status& status) {
   lane_.pump();
 }
 
-void ProduceService::reply(PeerId peer_id, std::uint64_t request, std::span<const Run> runs,
-                           ShardId shard) {
+void ProduceService::reply(PeerId peer_id, std::uint64_t request, MonoTime came,
+                           std::span<const Run> runs, ShardId shard) {
   Peer* peer = server_->find(peer_id);
   if (peer == nullptr) return;
+  const Duration took = context_.loop.now() - came;
   answer_.Clear();
   answer_.set_shard(shard.value());
   for (const Run& run : runs) {
@@ -512,6 +519,7 @@ void ProduceService::reply(PeerId peer_id, std::uint64_t request, std::span<cons
     out.set_state(run.state);
     if (run.code == ErrorCode::kOk) {
       context_.metrics.tasks_confirmed += run.count;
+      context_.metrics.confirm.add(took, run.count);
     } else {
       context_.metrics.tasks_refused += run.count;
     }
@@ -526,6 +534,7 @@ void ProduceService::wait_for_ledger(const Request& request, WhenDurable& stored
   const std::uint64_t id = next_waiting_++;
   Waiting waiting{.peer = request.peer,
                   .request = request.id,
+                  .came = request.came,
                   .shard = stored.shard,
                   .producer = attributes_.producer};
   for (const Run& run : std::exchange(stored.reply, {})) {
@@ -610,7 +619,7 @@ void ProduceService::answer_waiting(std::uint64_t id, ErrorCode rest, const char
   if (!waiting.durable) {
     for (const std::size_t item : waiting.plain) waiting.items[item] = {1, rest, TaskId(), message};
   }
-  reply(waiting.peer, waiting.request, waiting.items, waiting.shard);
+  reply(waiting.peer, waiting.request, waiting.came, waiting.items, waiting.shard);
 }
 
 void ProduceService::resolve(PeerId peer, ProducerId producer, ProducerSeq below) {

@@ -84,6 +84,7 @@ class ProduceService {
     std::uint64_t id = 0;
     v1::Produce wire;
     MachineTime taken;  // when it came: delays begin
+    MonoTime came{};    // the same, finer than a millisecond
     std::vector<std::string_view> payloads;
     std::vector<TaskOptions> options;  // one for all, or one each
     std::map<std::size_t, Run> wrong;
@@ -119,6 +120,7 @@ class ProduceService {
     Lsn lsn{};
     PeerId peer = 0;  // 0: no reply
     std::uint64_t request = 0;
+    MonoTime came{};
     std::uint64_t waiting = 0;  // not 0: these plain items are durable now
     ShardId shard{};
     std::vector<Run> reply{};
@@ -128,6 +130,7 @@ class ProduceService {
   struct Waiting {
     PeerId peer = 0;
     std::uint64_t request = 0;
+    MonoTime came{};
     ShardId shard{};
     ProducerId producer{};
     std::vector<Run> items{};
@@ -169,7 +172,8 @@ class ProduceService {
   void answer_waiting(std::uint64_t waiting, ErrorCode rest, const char* message);
   void enqueue(WhenDurable waiting);
   void on_durable(Lsn lsn, const Status& status);
-  void reply(PeerId peer, std::uint64_t request, std::span<const Run> runs, ShardId shard);
+  void reply(PeerId peer, std::uint64_t request, MonoTime came, std::span<const Run> runs,
+             ShardId shard);
   [[nodiscard]] Duration timeout_of(const Request& request) const;
 
   ServiceContext& context_;

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "common/base/limits.h"
+#include "common/base/wire_features.h"
 #include "common/net/frame.h"
 #include "manager/service/wire.h"
 
@@ -39,6 +40,11 @@ Status check_task_cursor(const std::string& cursor) {
   return invalid("no list has had this cursor");
 }
 
+Status check_consumer_list(const v1::ConsumerList& list) {
+  if (list.limit() == 0 || list.limit() > kPageMax) return invalid("limit is 1 to 1,000");
+  return {};
+}
+
 Status check_queue_list(const v1::QueueList& list) {
   if (list.limit() == 0 || list.limit() > kPageMax) return invalid("limit is 1 to 1,000");
   if (!list.cursor().empty()) BATON_RETURN_IF_ERROR(validate_queue_name(list.cursor()));
@@ -46,12 +52,18 @@ Status check_queue_list(const v1::QueueList& list) {
 }
 
 Status check_list(const v1::TaskList& list) {
-  BATON_RETURN_IF_ERROR(validate_queue_name(list.queue()));
+  const bool all_queues = list.newest_first() && list.queue().empty();
+  if (!all_queues) BATON_RETURN_IF_ERROR(validate_queue_name(list.queue()));
+  if (!std::all_of(list.states().begin(), list.states().end(), v1::TaskState_IsValid))
+    return invalid("states names what is no state of a task");
   if (!v1::TaskState_IsValid(list.state())) return invalid("state is no state of a task");
   if (list.reason_has().size() > kReasonBytesMax) return invalid("reason_has is over 1,024 bytes");
   if (list.order_key().size() > kTaskTextBytesMax) return invalid("order_key is over 200 bytes");
   if (list.fair_key().size() > kTaskTextBytesMax) return invalid("fair_key is over 200 bytes");
-  return check_task_cursor(list.cursor());
+  if (list.type().size() > kTaskTextBytesMax) return invalid("type is over 200 bytes");
+  if (list.name_has().size() > kTaskTextBytesMax) return invalid("name_has is over 200 bytes");
+  // The cursor of a list from the newest task on is the center's to check.
+  return list.newest_first() ? Status() : check_task_cursor(list.cursor());
 }
 
 // Ranges of single values; what they mean together only the queue's other settings tell.
@@ -128,6 +140,8 @@ Status QueryService::check(const v1::Query& query) {
       return validate_queue_name(query.queue_remove().queue());
     case v1::Query::kQueueList:
       return check_queue_list(query.queue_list());
+    case v1::Query::kConsumerList:
+      return check_consumer_list(query.consumer_list());
     case v1::Query::kManagerRemove:
       return validate_manager_name(query.manager_remove().name());
     case v1::Query::kManagerList:
@@ -155,6 +169,9 @@ void QueryService::ask(const QuestionPtr& question) {
   }
   if (!link_.is_open()) {
     return fail(*question, Status(ErrorCode::kUnavailable, "the center cannot be reached"));
+  }
+  if (needs_task_search(question->query) && !link_.center_has(kTaskSearch)) {
+    return fail(*question, center_too_old("this list"));
   }
   v1::ChannelQuery query;
   *query.mutable_query() = question->query;

@@ -14,7 +14,6 @@ ReportRun report_run(const TaskAttributes& attributes,
   run.queue = attributes.queue;
   run.options = attributes.options;
   run.options.key.clear();
-  run.options.type.clear();
   run.taken = attributes.taken;
   if (!attributes.options.key.empty()) run.key_hash = key_hash(attributes.options.key);
   run.producer = attributes.producer;

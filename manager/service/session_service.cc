@@ -6,6 +6,7 @@
 #include <utility>
 #include <variant>
 
+#include "common/base/features.h"
 #include "common/base/limits.h"
 #include "common/base/utf8.h"
 #include "common/net/frame.h"
@@ -130,6 +131,8 @@ Status SessionService::on_attach(Peer& peer, const Frame& frame) {
   if (attach.conn_epoch() == 0) status = invalid("conn_epoch starts at 1");
   if (attach.consumer().size() > kConsumerNameBytesMax)
     status = invalid("the consumer's name is over 200 bytes");
+  if (attach.bearer() && relay_.is_up() && !link_.center_has(kBearerClaims))
+    status = center_too_old("bearer claims");
   if (!status.ok()) {
     peer.send_error(frame.request_id, status);
     return {};
@@ -138,6 +141,7 @@ Status SessionService::on_attach(Peer& peer, const Frame& frame) {
                         ConnEpoch(attach.conn_epoch()),
                         {},
                         attach.consumer()};
+  command.bearer = attach.bearer();
   for (const std::uint64_t token : attach.held()) command.held.emplace_back(token);
   if (attach.leaving()) {
     relay_.leave(peer.id(), frame.request_id, std::move(command));
@@ -275,7 +279,7 @@ void SessionService::check_operation(const v1::Operation& wire, std::string_view
   }
 }
 
-OperationResult SessionService::judge(const v1::Operation& operation) {
+OperationResult SessionService::judge(const v1::Operation& operation) const {
   OperationResult verdict{OpSeq(operation.seq()), ErrorCode::kOk, "", false};
   const auto refuse = [&verdict](ErrorCode code, std::string why) {
     verdict.code = code;
@@ -296,6 +300,9 @@ OperationResult SessionService::judge(const v1::Operation& operation) {
       return verdict;
     case v1::RELEASE:
       return verdict;
+    case v1::RENEW:
+      if (link_.center_has(kBearerClaims)) return verdict;
+      return refuse(ErrorCode::kUnsupportedVersion, center_too_old("RENEW").message());
     case v1::EXTEND:
       if (Status status = validate_lease(Millis(operation.lease_ms())); !status.ok()) {
         return refuse(status.code(), status.message());

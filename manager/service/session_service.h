@@ -76,7 +76,7 @@ class SessionService {
   void check_operation(const v1::Operation& wire, std::string_view payload, Request& request,
                        Lsn& last_lsn);
   // A sentence when the operation is wrong; empty when it may go on.
-  [[nodiscard]] static OperationResult judge(const v1::Operation& operation);
+  [[nodiscard]] OperationResult judge(const v1::Operation& operation) const;
   bool store_record(std::string_view bytes, const std::string& content_type,
                     SessionOperation& operation, Lsn& last_lsn);
   void forward(Request request);

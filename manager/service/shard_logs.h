@@ -51,6 +51,7 @@ class ShardLogs {
   // Called once, posted, with the first write or sync error of any log, or of the directory itself,
   // which may be there before any log is.
   void set_on_failed(std::function<void(const Status&)> on_failed);
+  [[nodiscard]] const Histogram& syncs() const { return store_->syncs(); }
   [[nodiscard]] DiskFacts disk() const { return store_->disk(); }
   [[nodiscard]] std::uint64_t stored_bytes(std::uint64_t enough) const {
     return store_->stored_bytes(enough);

@@ -12,6 +12,7 @@ void fill(const AttachCommand& from, v1::Command& out) {
   to.set_conn_epoch(from.conn_epoch.value());
   for (const Token token : from.held) to.add_held(token.value());
   to.set_consumer(from.consumer);
+  to.set_bearer(from.bearer);
 }
 
 void fill(const DemandCommand& from, v1::Command& out) {
@@ -118,6 +119,10 @@ Status status_from_wire(v1::ErrorCode code, const std::string& message) {
   return Status(from_wire(code), message);
 }
 
+Status center_too_old(const std::string& what) {
+  return {ErrorCode::kUnsupportedVersion, "the center is too old for " + what + ": upgrade it"};
+}
+
 void to_wire(const RelayCommand& command, v1::Command& out) {
   std::visit([&out](const auto& value) { fill(value, out); }, command);
 }
@@ -203,6 +208,7 @@ SessionOperation from_wire(const v1::Operation& operation) {
       break;
     case OperationKind::kRelease:
     case OperationKind::kExtend:
+    case OperationKind::kRenew:
       break;
   }
   return value;
@@ -220,6 +226,7 @@ void to_delivery_options(const TaskOptions& options, v1::Delivery& out) {
   TaskOptions shown;
   shown.priority = options.priority;
   shown.type = options.type;
+  shown.name = options.name;
   shown.key = options.key;
   shown.order_key = options.order_key;
   shown.fair_key = options.fair_key;

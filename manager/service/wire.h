@@ -27,6 +27,8 @@ inline RecordKind from_wire(v1::RecordKind kind) {
 }
 // ok, or the code with its text.
 Status status_from_wire(v1::ErrorCode code, const std::string& message);
+// The refusal of something that needs a feature which the center lacks.
+Status center_too_old(const std::string& what);
 
 // Fills `out` with the command of the channel.
 void to_wire(const RelayCommand& command, v1::Command& out);

@@ -22,7 +22,9 @@ enum Tag : std::uint8_t {
   kOnFailed = 18,
   kParent = 19,
   kRetryOf = 20,
-  kMaxExpiries = kOptionTagLast,
+  kMaxExpiries = 22,
+  kName = 24,
+  kMaxTotalAttempts = kOptionTagLast,
 };
 
 // Far above what is accepted, so that a record stays readable when that becomes less one day.
@@ -92,6 +94,8 @@ void write_options(ByteWriter& out, const TaskOptions& options) {
     text(out, kRetryOf, task);
   }
   number(out, kMaxExpiries, options.max_expiries);
+  text(out, kName, options.name);
+  number(out, kMaxTotalAttempts, options.max_total_attempts);
 }
 
 Status read_option(std::uint8_t tag, ByteReader& in, TaskOptions& options) {
@@ -151,6 +155,12 @@ Status read_option(std::uint8_t tag, ByteReader& in, TaskOptions& options) {
       break;
     case kMaxExpiries:
       options.max_expiries = read_number(in);
+      break;
+    case kName:
+      options.name = in.bytes(in.remaining());
+      break;
+    case kMaxTotalAttempts:
+      options.max_total_attempts = read_number(in);
       break;
   }
   return {};

@@ -15,10 +15,11 @@ namespace baton::manager {
 inline constexpr std::uint8_t kOptionTagFirst = 6;
 // Behind the options: CRC32C u32 of the block before it, since no record CRC covers a block.
 inline constexpr std::uint8_t kBlockCrcTag = 21;
-inline constexpr std::uint8_t kOptionTagLast = 22;
+inline constexpr std::uint8_t kDelayTag = 23;
+inline constexpr std::uint8_t kOptionTagLast = 25;
 
 constexpr bool is_option_tag(std::uint8_t tag) {
-  return tag >= kOptionTagFirst && tag <= kOptionTagLast && tag != kBlockCrcTag;
+  return tag >= kOptionTagFirst && tag <= kOptionTagLast && tag != kBlockCrcTag && tag != kDelayTag;
 }
 
 void write_options(ByteWriter& out, const TaskOptions& options);

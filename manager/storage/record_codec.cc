@@ -16,7 +16,7 @@ enum Tag : std::uint8_t {
   kProducer = 3,
   kFlags = 4,
   kMaybeAt = 5,
-  kDelay = 23,
+  kDelay = kDelayTag,
 };
 
 constexpr std::uint64_t kFlagWaits = 1;

@@ -105,9 +105,24 @@ TEST_CASE("the bytes of version 1 are read as the entry they were") {
                  Rules::k1);
 }
 
-TEST_CASE("an entry of the ledger's log has the bytes of version 2") {
+TEST_CASE("the bytes of version 2 are read as the entry they were, and its fields written so") {
   const v1::LedgerEntry wire = entry_in_words("ledger_entry_v2");
-  check_reads_as(golden("ledger_entry_v2", encode_entry(wire)), wire, Rules::k2);
+  const std::string bytes = from_hex_lines(read("ledger_entry_v2.hex"));
+  check_reads_as(bytes, wire, Rules::k2);
+  CHECK(encode_entry(wire).substr(1) == bytes.substr(1));
+}
+
+TEST_CASE("an entry of the ledger's log has the bytes of version 3") {
+  const v1::LedgerEntry wire = entry_in_words("ledger_entry_v3");
+  check_reads_as(golden("ledger_entry_v3", encode_entry(wire)), wire, Rules::k3);
+}
+
+TEST_CASE("fields that an older center logged without knowing them mean nothing") {
+  std::string bytes = encode_entry(entry_in_words("ledger_entry_v3"));
+  bytes[0] = static_cast<char>(GENERATE(1, 2));
+  const Batch batch = decode_entry(Lsn(1), bytes).value().batches.at(0);
+  CHECK(std::get<Created>(batch.commands.at(0)).runs.at(0).options == TaskOptions());
+  CHECK_FALSE(std::get<AttachSession>(batch.commands.at(1)).bearer);
 }
 
 TEST_CASE("the golden entry has every kind of command") {
@@ -175,4 +190,22 @@ TEST_CASE("the index of a segment has the bytes of version 1") {
         std::vector<std::uint32_t>{300});
   CHECK(index.value().find_session(SessionId(Uuid{1, 2})).value() ==
         std::vector<std::uint32_t>{300});
+}
+
+TEST_CASE(
+    "a segment of version 3 has facts for the feed, and older entries as version 2 has them") {
+  const std::vector<Transition> transitions(3);
+  const EventFacts facts{WallTime{1'790'000'000'456},
+                         {{"mail", ""}, {"mail", "welcome"}},
+                         {0, 1, 0},
+                         {{Presence::Who::kConsumer, true, SessionId(Uuid{1, 2}), "worker", "A"},
+                          {Presence::Who::kManager, false, {}, "", "B"}}};
+  std::string bytes = encode_segment_header(Lsn(1), {}, 3);
+  const ChainHash hash =
+      append_archive_record(bytes, {}, {Lsn(1), Term(1), {}, "e", transitions, {}, &facts}, 3);
+  bytes += encode_segment_footer(Lsn(1), hash);
+
+  CHECK(read_back(golden("ledger_entry_segment_v3", bytes)).at(0).facts == facts);
+  CHECK(segment_bytes(3).substr(kSegmentHeaderBytes) ==
+        segment_bytes(2).substr(kSegmentHeaderBytes));
 }

@@ -1,4 +1,6 @@
-// Snapshots of version 1, as the code before the life of a task wrote them, are read.
+// Snapshots of version 1, as the code before the life of a task wrote them, are read; today's have
+// their golden bytes. Versions 2 and 3 are in the recordings of replay/.
+#include <cstdlib>
 #include <fstream>
 #include <sstream>
 
@@ -7,6 +9,7 @@
 #include "center/core/auditor.h"
 #include "center/core/ledger.h"
 #include "tests/formats/hex_lines.h"
+#include "tests/unit/center/ledger_driver.h"
 
 using namespace baton;
 using namespace baton::center;
@@ -14,8 +17,8 @@ using namespace baton::center;
 namespace {
 
 // Pages are apart by an empty line.
-std::vector<std::string> golden_pages() {
-  std::ifstream in(std::string(BATON_FORMATS_DIR) + "/ledger_snapshot_v1.hex");
+std::vector<std::string> golden_pages(const std::string& file = "ledger_snapshot_v1.hex") {
+  std::ifstream in(std::string(BATON_FORMATS_DIR) + "/" + file);
   std::stringstream all;
   all << in.rdbuf();
   const std::string text = all.str();
@@ -87,4 +90,34 @@ TEST_CASE("a ledger of version 1 goes on, and is written in today's version") {
   const Ledger again = restored(pages_of(ledger));
   CHECK(again.state_hash() == ledger.state_hash());
   CHECK(queue_of(again, "q").ready == queue_of(ledger, "q").ready);
+}
+
+TEST_CASE("a snapshot has the bytes of version 4") {
+  test::LedgerDriver world;
+  const test::TestManager m = world.manager(1);
+  const TaskId task = world.add(m, {.type = "mail", .name = "welcome", .max_total_attempts = 4});
+  const TaskId copy = world.add(m, {.type = "mail", .retry_of = task});
+  world.act(TaskAction::kCancel, copy);
+  world.act(TaskAction::kKill, world.add(m));
+  world.send(m.incarnation, AttachSession{test::session_of(1), ConnEpoch(1), {}, "worker", true});
+  world.demand(m, 1, 1);
+  world.operate(m, 1,
+                test::LedgerDriver::operation(1, OperationKind::kRenew, world.grants().at(0)));
+  const std::vector<std::string> written = pages_of(world.ledger());
+  if (std::getenv("BATON_REWRITE") != nullptr) {
+    std::ofstream out(std::string(BATON_FORMATS_DIR) + "/ledger_snapshot_v4.hex");
+    for (const std::string& page : written)
+      out << (page == written[0] ? "" : "\n") << to_hex_lines(page);
+  }
+
+  const std::vector<std::string> golden = golden_pages("ledger_snapshot_v4.hex");
+  CHECK(written == golden);
+  const Ledger ledger = restored(golden);
+  CHECK(pages_of(ledger) == golden);
+  CHECK(ledger.find(task).value().name == "welcome");
+  CHECK(ledger.find(task).value().started);
+  CHECK(ledger.find(copy).value().type == "mail");
+  CHECK(ledger.find(copy).value().retry_of == task);
+  CHECK(ledger.list_consumers("", 1).value().consumers.at(0).bearer);
+  CHECK(ledger.outcome_totals() == OutcomeTotals{.created = 3, .dead = 1, .cancelled = 1});
 }

@@ -236,10 +236,19 @@ TEST_CASE("a batch and a record of a newer version are refused as such") {
   CHECK(open_record("key", record, 2, "it").value() == "body");
 }
 
+TEST_CASE("a name and a bound of all attempts are the attributes 24 and 25") {
+  TaskAttributes attributes = all_attributes();
+  attributes.options.name = "May";
+  attributes.options.max_total_attempts = 4;
+  const std::string block = encode_attributes(attributes);
+  CHECK(block.find("\x18\x03May\x19\x01\x04") != std::string::npos);
+  CHECK(decode_attributes(block).value().options == attributes.options);
+}
+
 TEST_CASE("attributes and records of a newer Baton are refused, not skipped") {
   std::string block = encode_attributes(all_attributes());
   ByteWriter out(block);
-  out.u8(24);
+  out.u8(26);
   out.sized("new");
   CHECK(decode_attributes(block).status().code() == ErrorCode::kUnsupportedVersion);
 

@@ -114,6 +114,15 @@ TEST_CASE("the entries of 0.1.0 do what they did, also after its snapshots") {
   }
 }
 
+TEST_CASE("the entries of version 2 do what they did, also after their snapshots") {
+  REQUIRE(recordings_of("entries-2").size() >= 3);
+  for (const NamedRecording& recording : recordings_of("entries-2")) {
+    INFO(recording.name);
+    CHECK(recording.entries.front().bytes.front() == 2);
+    CHECK(replay(recording.entries) == "");
+  }
+}
+
 TEST_CASE("the recordings of 0.1.0 have all of its commands and causes") {
   std::set<std::string> used;
   for (const NamedRecording& recording : recordings_of("0.1.0")) {

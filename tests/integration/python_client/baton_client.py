@@ -183,7 +183,6 @@ class Connection:
                 return answer, payload
             time.sleep(0.05)
 
-
     def act(self, action, tasks, reason=b"", timeout_ms=10000):
         """One ACT: (code, message, state) of each task, in order. Repeat what is unavailable."""
         act = broker.Act(action=action, task=tasks, reason=reason, timeout_ms=timeout_ms)

@@ -326,7 +326,7 @@ def the_page_lists_every_cause_and_every_explanation():
     causes = set(re.findall(r'return "(\w+)"', source[source.index("to_string(Cause "):]))
     table = page[page.index("### Causes"):page.index("## 8.")]
     listed = {word for row in re.findall(r"^\| (`.+?) \|", table, re.M) for word in re.findall(r"`(\w+)`", row)}
-    expect((listed - causes, causes - listed), (set(), {"unknown"}))
+    expect((listed - causes, causes - listed), (set(), {"unknown", "started"}))  # only the feed tells of a start
 
 
 def A(stores=True):

@@ -173,7 +173,8 @@ Complaint same_rules(const std::vector<QueueRule>& a, const std::vector<QueueRul
   return {};
 }
 
-using Change = std::tuple<TaskId, TaskState, TaskState, Cause, Token, SessionId>;
+using Change =
+    std::tuple<TaskId, TaskState, TaskState, Cause, Token, SessionId, QueueId, std::string>;
 
 // One per task. Refused operations are compared by their count.
 std::vector<Change> changes_of(const Effects& effects) {
@@ -181,7 +182,8 @@ std::vector<Change> changes_of(const Effects& effects) {
   for (const Transition& t : effects.transitions) {
     if (t.cause == Cause::kSuperseded) continue;
     for (std::uint32_t i = 0; i < t.count; ++i) {
-      changes.emplace_back(TaskId(t.first.value() + i), t.from, t.to, t.cause, t.token, t.session);
+      changes.emplace_back(TaskId(t.first.value() + i), t.from, t.to, t.cause, t.token, t.session,
+                           t.queue, effects.type_of(t));
     }
   }
   std::sort(changes.begin(), changes.end());
@@ -189,9 +191,9 @@ std::vector<Change> changes_of(const Effects& effects) {
 }
 
 std::string text(const Change& change) {
-  const auto& [task, from, to, cause, token, session] = change;
+  const auto& [task, from, to, cause, token, session, queue, type] = change;
   return text(task) + " " + text(from) + " -> " + text(to) + " (" + std::string(to_string(cause)) +
-         ") " + text(token);
+         ") " + text(token) + " in " + text(queue) + " of type " + text(type);
 }
 
 // Names the first that only one of them has.
@@ -203,6 +205,16 @@ Complaint same_changes(const std::vector<Change>& mine, const std::vector<Change
                     i < theirs.size() ? text(theirs[i]) : "none");
   }
   return {};
+}
+
+std::vector<std::string> presence_of(const Effects& effects) {
+  std::vector<std::string> all;
+  for (const Presence& one : effects.presence) {
+    all.push_back(text(static_cast<std::uint32_t>(one.who)) + (one.up ? " up " : " down ") +
+                  to_string(one.session) + " " + one.manager);
+  }
+  std::sort(all.begin(), all.end());
+  return all;
 }
 
 // ---- state ----
@@ -237,6 +249,10 @@ Complaint same_task(const TaskView& view, TaskId id, const OracleTask& task,
   const bool gone = task.finished() && !task.kept;
   BATON_SAME("queue", view.queue, gone ? std::string() : task.queue);
   if (gone) return {};
+  BATON_SAME("type", view.type, task.options.type);
+  BATON_SAME("name", view.name, task.options.name);
+  BATON_SAME("started", view.started, task.started && task.state == TaskState::kClaimed);
+  if (task.kept) BATON_SAME("parent", view.parent, task.options.parent);
   BATON_SAME("priority", view.priority, task.priority);
   BATON_SAME("attempt", view.attempt, task.attempt);
   BATON_SAME("failures", view.failures, task.failures);
@@ -339,6 +355,25 @@ Complaint same_live(const Ledger& real, ShardId id, const Oracle& expected) {
   return {};
 }
 
+// Page by page, each task that is kept comes once.
+Complaint same_list(const Ledger& real, const Oracle& expected) {
+  std::vector<TaskId> wanted;
+  for (const auto& [id, task] : expected.tasks) {
+    if ((!task.finished() || task.kept) && task.options.type == "t1") wanted.push_back(id);
+  }
+  TaskFilter filter;
+  filter.type = "t1";
+  std::vector<TaskId> listed;
+  TaskPage page;
+  do {
+    page = real.list_newest("", TaskState::kNone, filter, page.next, 7).value();
+    for (const TaskView& view : page.tasks) listed.push_back(view.task);
+  } while (!page.next.empty());
+  std::sort(listed.begin(), listed.end());
+  BATON_SAME("tasks of one type", listed, wanted);
+  return {};
+}
+
 Complaint prefixed(const std::string& where, const Complaint& complaint) {
   return complaint ? Complaint(where + ": " + *complaint) : complaint;
 }
@@ -365,6 +400,7 @@ Complaint compare_effects(const Effects& real, const Effects& expected) {
   BATON_SAME("grants", real.grants.size(), expected.grants.size());
   if (const Complaint c = same_changes(changes_of(real), changes_of(expected))) return c;
   if (const Complaint c = same_lost(real.lost, expected.lost)) return c;
+  BATON_SAME("presence", presence_of(real), presence_of(expected));
   return same_rules(real.rules, expected.rules);
 }
 
@@ -396,7 +432,7 @@ Complaint compare_state(const Ledger& real, const Oracle& expected) {
   BATON_SAME("sessions", totals.sessions, std::uint64_t{expected.sessions.size()});
   BATON_SAME("superseded", totals.superseded, expected.superseded);
   BATON_SAME("lease time", totals.lease_time.count(), expected.now);
-  return {};
+  return same_list(real, expected);
 }
 
 // ---- invariants ----
@@ -421,17 +457,21 @@ Complaint InvariantChecker::check(const Entry& entry, const Effects& effects) {
 // Whoever completed a task asked for it in this entry, with that token, and held the claim.
 Complaint InvariantChecker::check_completions(const Entry& entry, const Effects& effects) {
   std::set<std::tuple<SessionId, TaskId, Token>> asked;
+  std::set<std::pair<TaskId, Token>> shown;  // by bearers
   for (const Batch& batch : entry.batches) {
     for (const Command& command : batch.commands) {
       const auto* c = std::get_if<SessionOperations>(&command);
       if (c == nullptr) continue;
       for (const Operation& op : c->operations) {
-        if (op.kind == OperationKind::kAck) asked.emplace(c->session, op.task, op.token);
+        if (op.kind != OperationKind::kAck) continue;
+        asked.emplace(c->session, op.task, op.token);
+        if (sessions_[c->session].bearer) shown.emplace(op.task, op.token);
       }
     }
   }
   for (const Transition& t : effects.transitions) {
     if (t.cause != Cause::kAck || asked.contains({t.session, t.first, t.token})) continue;
+    if (sessions_[t.session].bearer && shown.contains({t.first, t.token})) continue;
     return complain("I5: task ", text(t.first),
                     " was completed, but not by the holder of its claim");
   }
@@ -454,6 +494,7 @@ Complaint InvariantChecker::hear(const Command& command, const Outcome& outcome)
 void InvariantChecker::hear(const AttachSession& asked, const AttachOutcome& answered) {
   Session& session = sessions_[asked.session];
   if (!answered.status.ok()) return;
+  session.bearer |= asked.bearer;
   if (std::exchange(session.unsure, false)) session.answers.clear();
   if (asked.conn_epoch == session.conn_epoch) return;
   session.conn_epoch = asked.conn_epoch;

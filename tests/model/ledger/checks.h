@@ -24,8 +24,9 @@ Complaint compare_state(const Ledger& real, const Oracle& expected);
 
 // Looks only at what goes in and comes out, and knows no more of the ledger than the invariants of
 // docs/guarantees.md say: I3 tokens grow; I4 one claim per task; I5 an accepted operation carries
-// the current token and session; I6 one completion; I7 no grant of a task that is not ready; I8 an
-// expiry is of the current token; and no session gets more than its credit.
+// the current token and session, or both sessions are bearers; I6 one completion; I7 no grant of a
+// task that is not ready; I8 an expiry is of the current token; and no session gets more than its
+// credit.
 class InvariantChecker {
  public:
   Complaint check(const Entry& entry, const Effects& effects);
@@ -40,7 +41,7 @@ class InvariantChecker {
   Complaint check_transition(const Transition& transition);
   Complaint check_grant(const Grant& grant);
   Complaint check_operations(const SessionOperations& asked, const OperationsOutcome& answered);
-  static Complaint check_completions(const Entry& entry, const Effects& effects);
+  Complaint check_completions(const Entry& entry, const Effects& effects);
   // What the session allows by its own words, so far.
   Complaint hear(const Command& command, const Outcome& outcome);
   void hear(const AttachSession& asked, const AttachOutcome& answered);
@@ -50,6 +51,7 @@ class InvariantChecker {
     ConnEpoch conn_epoch;
     std::uint64_t allowed = 0;  // grants since attach
     std::int64_t heard_ms = 0;
+    bool bearer = false;  // it may be one
     bool unsure = false;  // whether it still exists
     std::map<OpSeq, ErrorCode> answers;
   };

@@ -244,6 +244,7 @@ Command Generator::attach() {
     if (grant.session == c.session && chance(40)) c.held.push_back(grant.token);
   }
   c.consumer = "c";
+  if (wishes_.bearers) c.bearer = (c.session.lo > 2) != chance(3);
   return c;
 }
 
@@ -280,7 +281,7 @@ Grant Generator::grant_of(const SessionId& session) {
 }
 
 Operation Generator::operation(const SessionId& session) {
-  const Grant grant = grant_of(session);
+  const Grant grant = grant_of(wishes_.bearers && chance(40) ? any_session() : session);
   Operation op;
   op.seq = OpSeq(chance(88) ? ++seqs_[session] : 1 + random_.below(seqs_[session] + 1));
   const std::uint64_t dice = random_.below(100);
@@ -340,7 +341,7 @@ ShardId Generator::any_shard() {
 
 // One of them is used so seldom that it is empty at times.
 std::string Generator::any_queue() {
-  return "q" + std::to_string(chance(4) ? 4 : 1 + random_.below(3));
+  return chance(4) ? "default" : "q" + std::to_string(1 + random_.below(3));
 }
 
 }  // namespace baton::center::model

@@ -29,6 +29,8 @@ struct Wishes {
   bool acts = false;     // what operators do; what is remembered
   bool family = false;   // parents, children, tasks after others
   bool saves = false;    // progress and checkpoints
+  bool labels = false;   // types and names
+  bool bearers = false;  // most sessions are bearers
 };
 
 class Generator {

@@ -15,6 +15,8 @@ Wishes::Wishes(Random random) {
   limits = random.one_in(2);
   acts = random.one_in(2);
   family = random.one_in(2);
+  labels = random.one_in(2);
+  bearers = random.one_in(2);
 }
 
 // ---- tasks ----
@@ -26,6 +28,8 @@ FailurePolicy Generator::policy() { return static_cast<FailurePolicy>(random_.be
 void Generator::add_wishes(CreatedRun& run) {
   TaskOptions& options = run.options;
   if (wishes_.times && chance(40)) add_times(options);
+  if (wishes_.labels && chance(60)) options.type = "t" + std::to_string(random_.below(3));
+  if (wishes_.labels && chance(40)) options.name = "n" + std::to_string(random_.below(3));
   if (wishes_.shares && chance(60)) {
     options.fair_key = "f" + std::to_string(random_.below(4));
     options.fair_weight = static_cast<std::uint32_t>(random_.below(5));
@@ -64,6 +68,8 @@ void Generator::add_times(TaskOptions& options) {
   if (chance(30)) options.total_timeout = span();
   if (chance(30)) options.attempt_timeout = span();
   if (chance(30)) options.max_attempts = static_cast<std::uint32_t>(1 + random_.below(4));
+  if (chance(15)) options.max_expiries = static_cast<std::uint32_t>(1 + random_.below(3));
+  if (chance(30)) options.max_total_attempts = static_cast<std::uint32_t>(1 + random_.below(4));
 }
 
 void Generator::add_relations(TaskOptions& options) {
@@ -129,6 +135,7 @@ Command Generator::ack_of(TaskId parent) {
 }
 
 void Generator::add_wishes(Operation& op) {
+  if (wishes_.bearers && chance(20)) op.kind = OperationKind::kRenew;
   if (wishes_.saves && chance(25)) {
     op.kind = OperationKind::kSave;
     op.checkpoint = chance(60);

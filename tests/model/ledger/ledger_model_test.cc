@@ -187,7 +187,7 @@ TEST_CASE("the auditor tells a ledger without fencing from a right one") {
 TEST_CASE("the invariants alone tell a ledger that breaks them") {
   for (const Mistake mistake :
        {Mistake::kNoFencing, Mistake::kAnySession, Mistake::kCreditAdds, Mistake::kOldCredit,
-        Mistake::kRepeatAnticipates, Mistake::kRunsTwice}) {
+        Mistake::kRepeatAnticipates, Mistake::kRunsTwice, Mistake::kBearersTakeAll}) {
     INFO("mistake " << static_cast<int>(mistake));
     CHECK(breaks_invariants(mistake));
   }

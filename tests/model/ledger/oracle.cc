@@ -51,11 +51,48 @@ BatchEffects Oracle::apply_batch(const Batch& batch) {
     }
   }
   for (const Command& command : batch.commands) {
+    const std::size_t noted = effects_.transitions.size();
     effects.outcomes.push_back(apply_command(from, command));
     do_jobs();
     settle();
+    tell_presence();
+    name_transitions(noted);
   }
   return effects;
+}
+
+Oracle::Present Oracle::present() const {
+  Present all;
+  for (const auto& [name, manager] : managers) {
+    if (is_online(name)) all.emplace(name, SessionId());
+  }
+  for (const auto& [id, s] : sessions) {
+    if (s.connected && (!s.bearer || s.demanded) && is_online(s.manager))
+      all.emplace(s.manager, id);
+  }
+  return all;
+}
+
+void Oracle::tell_presence() {
+  const Present before = std::exchange(present_, present());
+  const Present& after = present_;
+  for (const bool up : {false, true}) {
+    for (const auto& one : up ? after : before) {
+      if ((up ? before : after).contains(one)) continue;
+      const auto who = one.second ? Presence::Who::kConsumer : Presence::Who::kManager;
+      effects_.presence.push_back({who, up, one.second, "", one.first});
+    }
+  }
+}
+
+void Oracle::name_transitions(std::size_t from) {
+  for (std::size_t i = from; i < effects_.transitions.size(); ++i) {
+    Transition& transition = effects_.transitions[i];
+    const OracleTask& task = tasks.at(transition.first);
+    if (!task.queue.empty()) transition.queue = intern(task.queue);
+    effects_.types.push_back(task.options.type);
+    transition.type = static_cast<std::uint32_t>(effects_.types.size());
+  }
 }
 
 Outcome Oracle::apply_command(const std::string& from, const Command& command) {

@@ -85,8 +85,13 @@ enum class Mistake {
   kFailuresKeepKeys,   // failed_keys=free is ignored
   kKeepsQuarantined,   // a quarantined task cannot be discarded
   kQueueRemembers,     // a queue that is made anew has the settings of the one that was removed
+  kBearersAlone,       // a bearer session acts on its own claims only
+  kBearersTakeAll,     // it acts on those of ordinary sessions too
+  kBearerGivesBack,    // its attach gives claims back
+  kStartsAgain,        // every renewal is a start
+  kNoTotalAttempts,    // max_total_attempts is ignored
 };
-inline constexpr Mistake kLastMistake = Mistake::kQueueRemembers;
+inline constexpr Mistake kLastMistake = Mistake::kNoTotalAttempts;
 
 class Oracle {
  public:
@@ -129,6 +134,11 @@ class Oracle {
   bool has(Mistake mistake) const { return mistake_ == mistake; }
   BatchEffects apply_batch(const Batch& batch);
   Outcome apply_command(const std::string& from, const Command& command);
+  // Who is there: managers without a session, and consumers.
+  using Present = std::set<std::pair<std::string, SessionId>>;
+  [[nodiscard]] Present present() const;
+  void tell_presence();
+  void name_transitions(std::size_t from);
   OracleQueue& queue_of(const OracleTask& task) { return of_queue[task.queue]; }
 
   // oracle_members.cc
@@ -178,6 +188,7 @@ class Oracle {
   [[nodiscard]] TaskState told_of(TaskId task) const;
   OracleKey* find_key(const Arrival& arrival);
   void add_key(const std::string& queue, const Uuid& hash, TaskId task, std::uint64_t content);
+  [[nodiscard]] static QueueSettings first_settings(const std::string& queue);
   QueueId intern(const std::string& name);
   std::string name_queue(const CreatedRun& run);
 
@@ -199,6 +210,10 @@ class Oracle {
   void ack(OracleTask& task, TaskId id, const Operation& op);
   void nack(OracleTask& task, TaskId id, const Operation& op);
   void save(OracleTask& task, TaskId id, const Operation& op);
+  void start(OracleTask& task, TaskId id);
+  [[nodiscard]] bool may_act(const SessionId& session, const OracleTask& task) const;
+  [[nodiscard]] bool is_spent(const OracleTask& task, std::uint32_t count, std::uint32_t own,
+                              std::uint32_t of_its_queue) const;
   Status give_back(const std::string& from, const GiveBack& c);
   void lose(TaskId id, LostCause cause);
 
@@ -306,6 +321,8 @@ class Oracle {
   Effects effects_;
   std::uint64_t index_ = 0;
   ClusterId cluster_;
+  Term term_;
+  Present present_;
   std::uint64_t counter_ = 0;
   std::uint64_t created_ = 0;
   std::uint64_t turn_ = 0;

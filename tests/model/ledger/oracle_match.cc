@@ -63,7 +63,9 @@ void Oracle::grant(TaskId id, const SessionId& session_id, LineId line_id) {
   if (attempt != 0) lease = std::min(lease, std::max<std::int64_t>(3000, attempt));
   if (task.total_at != 0)
     lease = std::min(lease, std::max<std::int64_t>(3000, task.total_at - now));
+  if (attempt != 0 && session.bearer) lease = std::min(lease, attempt);
   had_turn(task);
+  task.started = false;
   task.token = Token((std::uint64_t{1} << 52) | ++counter_);
   task.session = session_id;
   task.number = GrantNumber(++session.grants);

@@ -107,6 +107,7 @@ void Oracle::void_credit(const std::string& manager, bool end_lines) {
     session.credit = session.grants;
     update_waiting(id);
     if (end_lines) session.lines.clear();
+    if (end_lines) session.connected = false;
   }
 }
 

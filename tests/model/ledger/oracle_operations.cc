@@ -48,7 +48,8 @@ OperationsOutcome Oracle::operations(const SessionOperations& c) {
     const bool current = !session.manager.empty() && is_online(session.manager) &&
                          managers[session.manager].incarnation == session.incarnation;
     const bool anticipates = op.wants_next && op.kind != OperationKind::kExtend &&
-                             op.kind != OperationKind::kSave && result.code == ErrorCode::kOk &&
+                             op.kind != OperationKind::kSave && op.kind != OperationKind::kRenew &&
+                             result.code == ErrorCode::kOk &&
                              (!repeated || has(Mistake::kRepeatAnticipates));
     if (anticipates && current) {
       ++session.credit;
@@ -62,13 +63,15 @@ OperationOutcome Oracle::execute(const SessionId& session, const Operation& op) 
   const auto shard = shards.find(op.task.shard());
   if (!op.task.valid() || shard == shards.end()) return outcome_of(op, ErrorCode::kNotFound);
   const auto found = tasks.find(op.task);
-  if (found == tasks.end()) return outcome_of(op, ErrorCode::kUnavailable);
+  const bool bearer = session && sessions[session].bearer;
+  if (found == tasks.end())
+    return outcome_of(op, bearer ? ErrorCode::kNotFound : ErrorCode::kUnavailable);
   OracleTask& task = found->second;
   const bool claimed = task.state == TaskState::kClaimed;
   const bool token =
       task.token == op.token || (has(Mistake::kNoFencing) && op.kind == OperationKind::kAck);
   const bool holder =
-      task.session == session || (has(Mistake::kAnySession) && op.kind == OperationKind::kAck);
+      may_act(session, task) || (has(Mistake::kAnySession) && op.kind == OperationKind::kAck);
   if (claimed && token && holder && session) return execute_claim(task, op.task, op);
   // To its holder a parent that was acked is finished, too.
   const bool finished =
@@ -81,6 +84,7 @@ OperationOutcome Oracle::execute(const SessionId& session, const Operation& op) 
 }
 
 OperationOutcome Oracle::execute_claim(OracleTask& task, TaskId id, const Operation& op) {
+  sessions[task.session].seen = now;
   switch (op.kind) {
     case OperationKind::kAck:
       ack(task, id, op);
@@ -98,11 +102,38 @@ OperationOutcome Oracle::execute_claim(OracleTask& task, TaskId id, const Operat
       effects_.transitions.push_back({id, 1, TaskState::kClaimed, TaskState::kClaimed,
                                       Cause::kExtended, task.token, task.session});
       break;
+    case OperationKind::kRenew:
+      start(task, id);
+      extend(task, std::min(now + task.lease, attempt_end(task)));
+      break;
     case OperationKind::kSave:
+      start(task, id);
       save(task, id, op);
       break;
   }
   return outcome_of(op, ErrorCode::kOk);
+}
+
+bool Oracle::may_act(const SessionId& session, const OracleTask& task) const {
+  if (task.session == session) return true;
+  if (!session || task.state != TaskState::kClaimed || has(Mistake::kBearersAlone)) return false;
+  return sessions.at(session).bearer &&
+         (sessions.at(task.session).bearer || has(Mistake::kBearersTakeAll));
+}
+
+void Oracle::start(OracleTask& task, TaskId id) {
+  if (std::exchange(task.started, true) && !has(Mistake::kStartsAgain)) return;
+  effects_.transitions.push_back(
+      {id, 1, TaskState::kClaimed, TaskState::kClaimed, Cause::kStarted, task.token, task.session});
+}
+
+// Of failures, or of expiries.
+bool Oracle::is_spent(const OracleTask& task, std::uint32_t count, std::uint32_t own,
+                      std::uint32_t of_its_queue) const {
+  const std::uint32_t total = has(Mistake::kNoTotalAttempts) ? 0 : task.options.max_total_attempts;
+  if (total != 0 && task.failures + task.expiries >= total) return true;
+  if (own != 0) return count >= own;
+  return total == 0 && count >= of_its_queue;
 }
 
 void Oracle::ack(OracleTask& task, TaskId id, const Operation& op) {
@@ -126,7 +157,8 @@ void Oracle::nack(OracleTask& task, TaskId id, const Operation& op) {
   ++task.failures;
   const bool own = task.options.max_attempts != 0 && !has(Mistake::kQueueAttempts);
   if (op.dead) return end(id, TaskState::kDead, Cause::kKilled, token, session);
-  if (task.failures >= (own ? task.options.max_attempts : queue.settings.max_attempts))
+  if (is_spent(task, task.failures, own ? task.options.max_attempts : 0,
+               queue.settings.max_attempts))
     return end(id, TaskState::kDead, Cause::kAttemptsSpent, token, session);
   if (is_gone(id)) return come_back(id, Cause::kNack, token, session);
   QueueSettings settings = queue.settings;

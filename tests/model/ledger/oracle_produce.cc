@@ -38,11 +38,17 @@ std::uint32_t payload_of(const CreatedRun& run, std::uint32_t i) {
 
 }  // namespace
 
+QueueSettings Oracle::first_settings(const std::string& queue) {
+  QueueSettings settings;
+  if (queue == "default") settings.keep = KeepFinished::kAll;
+  return settings;
+}
+
 QueueId Oracle::intern(const std::string& name) {
   const auto at = std::find(queues.begin(), queues.end(), name);
   if (at != queues.end()) return QueueId(static_cast<std::uint32_t>(at - queues.begin() + 1));
   queues.push_back(name);
-  of_queue[name];
+  if (!of_queue.contains(name)) of_queue[name].settings = first_settings(name);
   return QueueId(static_cast<std::uint32_t>(queues.size()));
 }
 

@@ -23,7 +23,7 @@ Status Oracle::set_queue(const SetQueue& c) {
   if (!validate_queue_name(c.queue).ok()) return {ErrorCode::kInvalidArgument, ""};
   const auto known = of_queue.find(c.queue);
   QueueSettings wanted =
-      changed(known == of_queue.end() ? QueueSettings() : known->second.settings, c.change);
+      changed(known == of_queue.end() ? first_settings(c.queue) : known->second.settings, c.change);
   if (!validate_queue_settings(wanted).ok() || !validate_pause(c.change).ok())
     return {ErrorCode::kInvalidArgument, ""};
   if (!wanted.paused) wanted.paused_until = WallTime();

@@ -31,6 +31,7 @@ AttachOutcome Oracle::attach(const std::string& from, const AttachSession& c) {
       return {{ErrorCode::kConflict, ""}, s.conn_epoch, {}};
   } else {
     sessions[c.session].looked_at = now + 600'000;
+    sessions[c.session].bearer = c.bearer;
   }
   OracleSession& session = sessions[c.session];
   session.seen = now;
@@ -42,7 +43,8 @@ AttachOutcome Oracle::attach(const std::string& from, const AttachSession& c) {
     }
     for (const auto& [token, id] : claims) {
       const bool held = std::find(c.held.begin(), c.held.end(), token) != c.held.end();
-      if (held || has(Mistake::kKeepsClaims)) {
+      if (held || (session.bearer && !has(Mistake::kBearerGivesBack)) ||
+          has(Mistake::kKeepsClaims)) {
         tasks[id].number = GrantNumber();
       } else {
         --tasks[id].attempt;
@@ -50,6 +52,7 @@ AttachOutcome Oracle::attach(const std::string& from, const AttachSession& c) {
       }
     }
     session.manager = from;
+    session.connected = true;
     session.incarnation = managers[from].incarnation;
     session.conn_epoch = c.conn_epoch;
     if (!has(Mistake::kOldCredit)) session.credit = 0;
@@ -87,7 +90,9 @@ Status Oracle::demand(const std::string& from, const SessionDemand& c) {
     session.last_line = c.line;
     session.lines[c.line] = {c.queue, 0, c.task, 0};
     intern(c.queue);
+    if (session.bearer) session.credit = session.grants;
   }
+  session.connected = session.demanded = true;
   session.lines[c.line].lease = c.lease.count();
   session.credit =
       has(Mistake::kCreditAdds) ? session.credit + c.total : std::max(session.credit, c.total);
@@ -107,10 +112,14 @@ Status Oracle::closed(const std::string& from, const SessionClosed& c) {
   if (Status status = check_attached(from, c.session, c.conn_epoch); !status.ok()) return status;
   sessions[c.session].credit = sessions[c.session].grants;
   sessions[c.session].lines.clear();
+  sessions[c.session].connected = false;
   return {};
 }
 
 void Oracle::extend(OracleTask& task, std::int64_t until) {
+  const std::int64_t timeout = task.options.attempt_timeout.count();
+  if (timeout != 0 && sessions[task.session].bearer)
+    until = std::min(until, task.claimed_at + timeout);
   task.deadline = std::max(task.deadline, until + (has(Mistake::kNoCap) ? 0 : 1000));
 }
 

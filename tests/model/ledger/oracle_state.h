@@ -35,6 +35,7 @@ struct OracleTask {
   std::set<Token> completed_by;
   ResultPlace result;
   bool damaged = false;
+  bool started = false;
 
   // What it asked for; times that it did not state are its queue's.
   TaskOptions options;
@@ -130,6 +131,9 @@ struct OracleSession {
   std::map<LineId, OracleLine> lines;
   OpSeq answered;
   std::map<OpSeq, OperationOutcome> outcomes;
+  bool bearer = false;
+  bool connected = false;
+  bool demanded = false;
 };
 
 struct OracleNumber {

@@ -23,6 +23,8 @@ void Oracle::read_clock(const Entry& entry) {
 }
 
 void Oracle::begin_term(const TermStart& c) {
+  if (c.term > term_) effects_.presence.push_back({Presence::Who::kCenter, true});
+  term_ = std::max(term_, c.term);
   if (!cluster_) cluster_ = c.cluster;
   grace_until_ = has(Mistake::kNoGrace) ? now : now + 10'000;
   if (c.clock == Millis(0)) return;
@@ -141,7 +143,7 @@ void Oracle::expire(TaskId id) {
     task.reason.reset();
     return move(id, TaskState::kHeld, Cause::kUncertain, task.token, task.session);
   }
-  if (task.expiries >= settings.max_expiries) {
+  if (is_spent(task, task.expiries, task.options.max_expiries, settings.max_expiries)) {
     task.reason.reset();
     return end(id, TaskState::kDead, Cause::kExpiriesSpent, task.token, task.session);
   }
@@ -168,7 +170,8 @@ void Oracle::drop_idle_sessions() {
     const bool due = session.looked_at <= now;
     const bool claims = std::any_of(claimed_.begin(), claimed_.end(),
                                     [&](TaskId id) { return tasks[id].session == at->first; });
-    const bool in_use = claims || (wants_more(at->first) && !session.lines.empty());
+    const bool in_use = claims || (wants_more(at->first) && !session.lines.empty()) ||
+                        (session.bearer && session.connected && is_online(session.manager));
     if (due && session.seen + 600'000 <= now && !in_use) {
       at = sessions.erase(at);
       continue;

@@ -56,6 +56,7 @@ Conversation::Conversation() {
   verbs_["nack"] = [this](const Words& w) { return operate(OperationKind::kNack, w); };
   verbs_["release"] = [this](const Words& w) { return operate(OperationKind::kRelease, w); };
   verbs_["extend"] = [this](const Words& w) { return operate(OperationKind::kExtend, w); };
+  verbs_["renew"] = [this](const Words& w) { return operate(OperationKind::kRenew, w); };
   verbs_["beat"] = [this](const Words& w) { return beat(w); };
   verbs_["giveback"] = [this](const Words& w) { return give_back(w); };
   verbs_["tick"] = [this](const Words& w) { return tick(w); };
@@ -270,6 +271,7 @@ std::string Conversation::resolved(const Words& words) {
 
 std::string Conversation::attach(const Words& words) {
   AttachSession command{session(words.at(2)), ConnEpoch(words.number("conn", 1)), {}, words.at(2)};
+  command.bearer = words.has("bearer");
   for (const std::string& token : split(words.get("held", "")))
     command.held.push_back(token_of(token));
   const auto outcome = std::get<AttachOutcome>(send(member(words.at(1)).incarnation, command));

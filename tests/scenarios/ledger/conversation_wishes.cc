@@ -51,6 +51,9 @@ TaskOptions Conversation::options_of(const Words& words) {
   options.attempt_timeout = span(words.get("attempt_timeout", ""));
   options.total_timeout = span(words.get("total_timeout", ""));
   options.max_attempts = static_cast<std::uint32_t>(words.number("max_attempts", 0));
+  options.max_total_attempts = static_cast<std::uint32_t>(words.number("max_total_attempts", 0));
+  options.type = words.get("type", "");
+  options.name = words.get("name", "");
   options.key = words.get("key", "");
   options.order_key = words.get("order", "");
   options.fair_key = words.get("fair", "");
@@ -144,6 +147,9 @@ std::string Conversation::explain(const Words& words) const {
 // What plain tasks do not have.
 std::string Conversation::wishes_text(const TaskView& view) {
   std::ostringstream out;
+  if (view.started) out << " started";
+  if (!view.type.empty()) out << " type '" << view.type << "'";
+  if (!view.name.empty()) out << " name '" << view.name << "'";
   if (view.expires_in.count() > 0) out << " ends in " << view.expires_in.count() << " ms";
   if (!view.order_key.empty()) out << " order '" << view.order_key << "'";
   if (!view.fair_key.empty()) out << " fair '" << view.fair_key << "'";

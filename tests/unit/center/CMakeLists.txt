@@ -2,12 +2,15 @@ baton_add_test(NAME ledger_test KIND unit ALONE
   SOURCES
     act_test.cc
     auditor_test.cc
+    bearers_test.cc
     containers_test.cc
     family_test.cc
     grants_test.cc
     keys_test.cc
+    labels_test.cc
     lists_test.cc
     members_test.cc
+    newest_test.cc
     order_test.cc
     produce_test.cc
     queue_removal_test.cc

@@ -58,6 +58,17 @@ struct Bench {
 
 }  // namespace
 
+TEST_CASE("a claim starts once, with its own token") {
+  Bench bench;
+  const auto started = [](std::uint64_t token) {
+    return step(2, kClaimed, kClaimed, Cause::kStarted, token);
+  };
+  CHECK(bench.add({started(2), step(2, kClaimed, kClaimed, Cause::kSaved, 2)}) == 0);
+  CHECK(bench.finds(started(2), "started before"));
+  CHECK(bench.add({expired(2, 2), granted(2, 4), started(4), expired(2, 4), granted(2, 5)}) == 0);
+  CHECK(bench.finds(started(4), "another token"));
+}
+
 TEST_CASE("a history as it should be breaks nothing") {
   Bench bench;
   CHECK(bench.add({created(11, 5), step(16, kNone, kVoid, Cause::kDuplicate, 0, 3)}) == 0);

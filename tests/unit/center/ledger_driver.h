@@ -39,6 +39,9 @@ class LedgerDriver {
     for (int i = 0; i < 10; ++i) tick(Millis(1000));
   }
 
+  // A newer center goes on with this ledger.
+  void upgrade() { rules_ = kRulesNewest; }
+
   Ledger& ledger() { return ledger_; }
   // Effects of the entry applied last.
   [[nodiscard]] const Effects& effects() const { return effects_; }
@@ -235,7 +238,7 @@ class LedgerDriver {
   }
 
  private:
-  const Rules rules_;
+  Rules rules_;
   static std::uint64_t hash_of(const std::string& text) {
     Hash64 hash;
     hash.add(text);

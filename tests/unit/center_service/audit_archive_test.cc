@@ -83,6 +83,7 @@ struct Bench {
       REQUIRE(verify_segment(world.env, info.value(), [&](const ArchivedEntry& read) {
                 ArchivedEntry entry = read;
                 if (entry.index == at) change(entry);
+                entry.facts->label_of.resize(entry.transitions.size());
                 hash = append_archive_record(bytes, hash, record_of(entry));
               }).ok());
       bytes += encode_segment_footer(info.value().last, hash);
@@ -351,4 +352,13 @@ TEST_CASE("a directory without an archive is said to be none of a center") {
   CenterWorld world;
   const Result<AuditReport> report = audit_archive(world.env, "/nowhere", [](std::uint64_t) {});
   CHECK(report.status().code() == ErrorCode::kNotFound);
+}
+
+TEST_CASE("a forged queue of an event is found by the replay") {
+  Finished bench;
+  const Lsn at = bench.find(Cause::kAck);
+  bench.forge(at, [](ArchivedEntry& entry) { entry.facts->labels.at(0).queue = "other"; });
+
+  CHECK(bench.problem().index == at);
+  CHECK(says(bench.problem(), "another time, queue or type"));
 }

@@ -41,6 +41,9 @@ TaskOptions RandomCommands::options() {
   options.total_timeout = span();
   options.max_attempts = static_cast<std::uint32_t>(number(kMaxAttemptsMax));
   options.max_expiries = static_cast<std::uint32_t>(number(kMaxAttemptsMax));
+  options.max_total_attempts = static_cast<std::uint32_t>(number(kMaxAttemptsMax));
+  options.type = name();
+  options.name = name();
   options.order_key = name();
   options.fair_key = name();
   options.fair_weight = static_cast<std::uint32_t>(number(kWeightMax));
@@ -92,7 +95,7 @@ Created RandomCommands::created() {
 Operation RandomCommands::operation() {
   Operation operation;
   operation.seq = OpSeq(number(UINT64_MAX - 1));
-  operation.kind = static_cast<OperationKind>(number(5));
+  operation.kind = static_cast<OperationKind>(number(6));
   operation.task = task();
   operation.token = token();
   operation.wants_next = true;
@@ -133,7 +136,7 @@ Command RandomCommands::make(int kind) {
     case 2:
       return created();
     case 3:
-      return AttachSession{SessionId(random_.uuid()), conn_epoch, tokens(), name()};
+      return AttachSession{SessionId(random_.uuid()), conn_epoch, tokens(), name(), true};
     case 4:
       return SessionDemand{.session = SessionId(random_.uuid()),
                            .conn_epoch = conn_epoch,

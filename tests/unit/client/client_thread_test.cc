@@ -22,7 +22,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-class SilentLog final : public Logger {
+class QuietLog final : public Logger {
  public:
   void write(LogLevel, std::string_view, std::span<const LogField>) override {}
   [[nodiscard]] bool enabled(LogLevel) const override { return false; }
@@ -154,7 +154,7 @@ class ObligingManager {
   }
 
   AsioLoop loop_;
-  SilentLog logger_;
+  QuietLog logger_;
   AsioTransport transport_{loop_, logger_};
   std::unique_ptr<Listener> listener_;
   std::string address_;

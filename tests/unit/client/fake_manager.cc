@@ -64,6 +64,7 @@ void FakeManager::on_frame(const ConnectionPtr& connection, const Frame& frame) 
     hello.set_payload_bytes_max(payload_bytes_max_);
     hello.set_frame_bytes_max(payload_bytes_max_ + kFrameMetadataBytesMax);
     hello.set_shard(shard_);
+    for (const std::string& feature : features_) hello.add_feature(feature);
     ++greeted_;
     alive->send(v1::HELLO_OK, frame.request_id, hello);
   } else if (frame.type == v1::PING) {

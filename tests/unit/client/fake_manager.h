@@ -69,6 +69,8 @@ class FakeManager {
   void stop_listening() { listener_.reset(); }
   void listen();
   void say_goodbye();
+  // In every greeting from now on. Without any it is a manager of 0.1.0.
+  void announce(std::string_view feature) { features_.emplace_back(feature); }
   void set_shard(std::uint32_t shard) { shard_ = shard; }
   void set_payload_bytes_max(std::uint64_t bytes) { payload_bytes_max_ = bytes; }
 
@@ -85,6 +87,7 @@ class FakeManager {
   std::uint64_t payload_bytes_max_ = std::uint64_t{1} << 20;
   std::vector<ConnectionPtr> connections_;
   std::size_t greeted_ = 0;
+  std::vector<std::string> features_;
   std::deque<Received> received_;
 };
 
@@ -105,6 +108,7 @@ class ClientWorld {
 
   [[nodiscard]] Client& client() { return *client_; }
   [[nodiscard]] FakeManager& manager(std::size_t i = 1) { return *managers_.at(i - 1); }
+  [[nodiscard]] EmbeddedContext context() { return {*loop_, *transport_, logger_}; }
   [[nodiscard]] MonoTime now() const { return loop_->now(); }
   void run_for(Duration length) { scheduler_.run_for(length); }
   // Runs until it holds; the test fails when it does not within `limit`.

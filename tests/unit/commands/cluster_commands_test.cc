@@ -1,10 +1,13 @@
 // The commands against a manager that says what the test tells it to.
+#include <fstream>
 #include <map>
 #include <set>
 
 #include <catch2/catch.hpp>
 
 #include "client/commands/output.h"
+#include "client/commands/temporary_folder.h"
+#include "common/base/features.h"
 #include "common/base/wire_options.h"
 #include "tests/unit/commands/fake_cluster.h"
 #include "tests/unit/commands/printed_text.h"
@@ -632,6 +635,37 @@ TEST_CASE("a command knows its task, and finds the checkpoint of the attempt bef
   REQUIRE(operations.size() == 1);
   CHECK(operations[0].operation.kind() == v1::ACK);
   CHECK(operations[0].operation.content_type() == "text/plain");
+}
+
+TEST_CASE("the start of a command that takes a while is reported, and it knows its task's name") {
+  const auto folder = TemporaryFolder::make("baton-test").value();
+  const std::string reported = folder->path() + "/reported";
+  FakeCluster cluster;
+  cluster.features = {std::string(kBearerClaims)};
+  cluster.on_operation = [&](const v1::Operation&) { std::ofstream(reported).put('!'); };
+  add_task(cluster, 1, "").mutable_options()->set_name("May");
+  run_baton({"consume", "-q", "mail", "-n", "1", "--exec",
+             "until [ -e '" + reported + "' ]; do sleep 0.02; done; printf $BATON_TASK_NAME"},
+            &cluster);
+  const auto operations = cluster.operations();
+  REQUIRE(operations.size() == 2);
+  CHECK(operations[0].operation.kind() == v1::RENEW);
+  CHECK(operations[1].bytes == "May");
+}
+
+TEST_CASE("a task is shown with its type, its name and whether it has started") {
+  FakeCluster cluster;
+  cluster.on_query = [](const v1::Query&) {
+    v1::Answer answer = found(v1::CLAIMED);
+    answer.mutable_task()->set_type("letter");
+    answer.mutable_task()->set_name("May");
+    answer.mutable_task()->set_started(true);
+    return answer;
+  };
+  const Json task = Json::parse(run_baton({"task", "show", kTask, "-o", "json"}, &cluster).out);
+  CHECK(task.at("type") == "letter");
+  CHECK(task.at("name") == "May");
+  CHECK(task.at("started") == true);
 }
 
 TEST_CASE("a command finds the progress of the attempt before, which is not saved again as it is") {

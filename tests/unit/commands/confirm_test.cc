@@ -17,7 +17,8 @@ std::optional<int> answer(const std::string& said) {
 
 }  // namespace
 
-TEST_CASE("who says --yes is not asked, and without it nobody is asked where there is no terminal") {
+TEST_CASE(
+    "who says --yes is not asked, and without it nobody is asked where there is no terminal") {
   CHECK_FALSE(refuse_unconfirmed(true, "really?", nullptr, false).has_value());
   CHECK(refuse_unconfirmed(false, "really?", nullptr, false) == 2);
 }

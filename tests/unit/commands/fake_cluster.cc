@@ -115,6 +115,8 @@ void FakeCluster::greet(Connection& connection, const Frame& frame) {
   hello.set_payload_bytes_max(std::size_t{1} << 20);
   hello.set_frame_bytes_max((std::size_t{1} << 20) + kFrameMetadataBytesMax);
   hello.set_shard(1);
+  const std::lock_guard lock(mutex_);
+  for (const std::string& feature : features) hello.add_feature(feature);
   connection.send(v1::HELLO_OK, frame.request_id, hello);
 }
 
@@ -163,6 +165,7 @@ void FakeCluster::operate(Connection& connection, const Frame& frame) {
   for (const v1::Operation& operation : message.operation()) {
     operations_.push_back({operation, std::string(frame.payload.substr(at, operation.length()))});
     at += operation.length();
+    if (on_operation) on_operation(operation);
     v1::OperationOutcome& outcome = *done.add_outcome();
     outcome.set_seq(operation.seq());
     for (const v1::LostClaim& claim : lost.claim()) {

@@ -32,6 +32,8 @@ class FakeCluster {
   std::function<v1::Acted(const v1::Act&)> on_act;
   std::function<v1::Answer(const v1::Query&)> on_query;
   std::string query_payload;
+  std::vector<std::string> features;
+  std::function<void(const v1::Operation&)> on_operation;  // on its own thread
   // Handed out to the first demand, with these payloads (and checkpoints) behind each other.
   v1::Tasks tasks;
   std::string task_bytes;

@@ -83,8 +83,8 @@ TEST_CASE("an object is printed a field a line, or as JSON") {
 }
 
 TEST_CASE("times are RFC 3339 with milliseconds, in UTC") {
-  CHECK(rfc3339(0) == "1970-01-01T00:00:00.000Z");
-  CHECK(rfc3339(1'795'321'383'045) == "2026-11-22T04:23:03.045Z");
+  CHECK(baton::rfc3339(0) == "1970-01-01T00:00:00.000Z");
+  CHECK(baton::rfc3339(1'795'321'383'045) == "2026-11-22T04:23:03.045Z");
 }
 
 TEST_CASE("an output whose reader has gone says so and stays so") {

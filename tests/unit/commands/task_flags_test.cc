@@ -101,6 +101,13 @@ TEST_CASE("every option can be set by its flag") {
   CHECK(validate_task_options(want).ok());
 }
 
+TEST_CASE("a name and a bound of all attempts come by flag or in a JSON line") {
+  const TaskOptions want{.name = "May", .max_total_attempts = 4};
+  CHECK(parse({"--name", "May", "--max-total-attempts", "4"}).value() == want);
+  const auto task = task_of_json(R"({"payload":"","name":"May","max_total_attempts":4})", {});
+  CHECK(*task.value().options == want);
+}
+
 TEST_CASE("without flags nothing is asked for") { CHECK(parse({}).value() == TaskOptions()); }
 
 TEST_CASE("a time is absolute, or so long from when the task is taken") {
@@ -133,6 +140,8 @@ TEST_CASE("every wrong value is refused with a sentence, and changes nothing") {
       {"fair_key", {"", long_text}},
       {"fair_weight", {"", "0", "101", "x"}},
       {"type", {"", long_text}},
+      {"name", {"", long_text}},
+      {"max_total_attempts", {"", "0", "1001"}},
       {"after", {"", "x", "0", "17592186044417,x"}},
       {"on_failed", {"", "retry", "FAIL"}},
       {"parent", {"", "0", "x", "5"}},

@@ -11,6 +11,7 @@
 
 #include "proto/broker.pb.h"
 #include "proto/error.pb.h"
+#include "proto/events.pb.h"
 
 #include "common/net/frame.h"
 
@@ -162,7 +163,8 @@ std::string type_name(const google::protobuf::FieldDescriptor& field) {
 
 TEST_CASE("the protocol document lists every field of every message, with number and type") {
   const std::string text = document();
-  for (const auto* file : {v1::Error::descriptor()->file(), v1::Hello::descriptor()->file()}) {
+  for (const auto* file : {v1::Error::descriptor()->file(), v1::Hello::descriptor()->file(),
+                           v1::Follow::descriptor()->file()}) {
     for (int m = 0; m < file->message_type_count(); ++m) {
       const auto& message = *file->message_type(m);
       for (int f = 0; f < message.field_count(); ++f) {

@@ -94,6 +94,22 @@ TEST_CASE_METHOD(RelayTest, "attach is forwarded and answered once") {
   CHECK(take<TellAttached>().empty());
 }
 
+TEST_CASE_METHOD(RelayTest, "each line of a bearer reaches the ledger with a total of its own") {
+  AttachCommand bearer{kSession, ConnEpoch(1), {}, "ada"};
+  bearer.bearer = true;
+  relay.attach(kConnection, 1, bearer);
+  relay.attach_answered(sent<AttachCommand>().at(0).first, Status(), ConnEpoch(1), {});
+  demand(1, 10);
+  relay.end_wait(kConnection, 3, LineId(1));
+  demand(2, 1);
+
+  const auto demands = sent<DemandCommand>();
+  REQUIRE(demands.size() == 2);
+  CHECK(demands[0].second.total == 10);
+  CHECK(demands[1].second.total == 1);
+  CHECK(take<TellWaitEnded>().empty());
+}
+
 TEST_CASE_METHOD(RelayTest, "a second session on one connection is refused") {
   attach();
   relay.attach(kConnection, 4, AttachCommand{SessionId(Uuid{6, 6}), ConnEpoch(1), {}, ""});

@@ -17,6 +17,8 @@ TaskOptions stored_options() {
   stored.fair_key = "tenant";
   stored.fair_weight = 4;
   stored.type = "resize";
+  stored.name = "May";
+  stored.max_total_attempts = 4;
   stored.after = {TaskId(ShardId(1), Offset(1))};
   stored.parent = TaskId(ShardId(1), Offset(2));
   stored.parent_token = Token(9);

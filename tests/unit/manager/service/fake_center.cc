@@ -5,6 +5,7 @@
 #include "center/service/hello_check.h"
 #include "center/storage/command_codec.h"
 #include "common/base/check.h"
+#include "common/base/features.h"
 #include "common/net/frame.h"
 
 namespace baton::manager {
@@ -75,6 +76,10 @@ Result<v1::HelloOk> FakeCenter::on_hello(Peer& peer, const v1::Hello& hello) {
   ok.set_index(index);
   if (const auto seen = parse_address(peer.address()); seen.ok() && !is_of_0_1_0)
     ok.set_seen_host(seen.value().host);
+  if (!is_of_0_1_0) {
+    ok.add_feature(std::string(kBearerClaims));
+    ok.add_feature(std::string(kTaskSearch));
+  }
   return ok;
 }
 

@@ -55,13 +55,15 @@ v1::Winner refused(v1::ErrorCode code) {
   return winner;
 }
 
-TEST_CASE_METHOD(OptionsWorld, "the ledger is told what a task asks for, but not key and type") {
+TEST_CASE_METHOD(OptionsWorld, "the ledger is told what a task asks for") {
   v1::TaskOptions options;
   options.set_priority(9);
   options.set_time_to_live_ms(60'000);
   options.set_max_attempts(3);
   options.set_fair_key("tenant");
   options.set_type("resize");
+  options.set_name("May");
+  options.set_max_total_attempts(4);
   const v1::Produced produced = produce_with(1, {"abc", "defgh"}, {options});
 
   REQUIRE(produced.run_size() == 1);
@@ -73,7 +75,9 @@ TEST_CASE_METHOD(OptionsWorld, "the ledger is told what a task asks for, but not
   CHECK(run.options().time_to_live_ms() == 60'000);
   CHECK(run.options().max_attempts() == 3);
   CHECK(run.options().fair_key() == "tenant");
-  CHECK(run.options().type().empty());
+  CHECK(run.options().type() == "resize");
+  CHECK(run.options().name() == "May");
+  CHECK(run.options().max_total_attempts() == 4);
   CHECK_FALSE(run.waits());
   REQUIRE(run.payload_bytes_size() == 2);
   CHECK(run.payload_bytes(1) == 5);
@@ -117,6 +121,77 @@ TEST_CASE_METHOD(OptionsWorld,
   CHECK(told.run(0).options().delay_ms() > 45'000);
   CHECK(told.run(0).options().not_before_wall_ms() == 0);
   CHECK(told.run(1).options().delay_ms() == 0);
+}
+
+TEST_CASE_METHOD(OptionsWorld,
+                 "a name and a bound of all attempts have limits, and outlive a crash") {
+  std::vector<v1::TaskOptions> options(3);
+  options[0].set_name(std::string(200, 'n'));
+  options[0].set_max_total_attempts(1000);
+  options[1].set_name(std::string(201, 'n'));
+  options[2].set_max_total_attempts(1001);
+  center.stop();
+  const v1::Produced produced = produce_with(1, {"a", "b", "c"}, options);
+  REQUIRE(produced.run_size() == 3);
+  CHECK(produced.run(1).code() == v1::INVALID_ARGUMENT);
+  CHECK(produced.run(2).code() == v1::INVALID_ARGUMENT);
+  cut_power();
+  center.start();
+  start_registered();
+  CHECK(run_at(1).options().SerializeAsString() == options[0].SerializeAsString());
+}
+
+TEST_CASE_METHOD(OptionsWorld, "a named task that came before the center did is not overtaken") {
+  center.stop();
+  kill();
+  REQUIRE(start().ok());
+  producer = client();
+  v1::TaskOptions named = with_order("account");
+  named.set_name("May");
+  CHECK(produce_with(1, {"a"}, {named}).run(0).code() == v1::UNAVAILABLE);
+  center.start();
+  run_for(5s);
+  v1::Produce later = request(2, {"b"}, {named});
+  later.set_resolved_below(1);
+  CHECK(produce(*producer, later, {"b"}).run(0).code() == v1::RETRY_LATER);
+  CHECK(produce_with(1, {"a"}, {named}).run(0).first_task() == task(1).value());
+}
+
+TEST_CASE_METHOD(OptionsWorld, "what a center of 0.1.0 would misunderstand does not reach it") {
+  center.stop();
+  center.is_of_0_1_0 = true;
+  center.start();
+  run_for(5s);
+  std::vector<v1::TaskOptions> options(2);
+  options[0].set_type("resize");
+  options[1].set_max_total_attempts(4);
+  const v1::Produced produced = produce_with(1, {"a", "b"}, options);
+  REQUIRE(produced.run_size() == 2);
+  CHECK(produced.run(1).code() == v1::UNSUPPORTED_VERSION);
+  CHECK_FALSE(run_at(1).has_options());
+
+  v1::Query search;
+  search.mutable_task_list()->set_limit(1);
+  search.mutable_task_list()->set_newest_first(true);
+  producer->say(v1::QUERY, 7, search);
+  CHECK(producer->await_message<v1::Answer>(v1::ANSWER).code() == v1::UNSUPPORTED_VERSION);
+
+  v1::Attach bearer;
+  bearer.mutable_session()->set_lo(1);
+  bearer.set_conn_epoch(1);
+  bearer.set_bearer(true);
+  producer->say(v1::ATTACH, 8, bearer);
+  CHECK(producer->await_message<v1::Error>(v1::ERROR).code() == v1::UNSUPPORTED_VERSION);
+
+  attach(*producer);
+  v1::Operations operations;
+  v1::Operation& renew = *operations.add_operation();
+  renew.set_seq(1);
+  renew.set_kind(v1::RENEW);
+  renew.set_task(task(1).value());
+  producer->say(v1::OPERATIONS, 9, operations);
+  CHECK(producer->await_message<v1::OperationsDone>(v1::OPERATIONS_DONE).outcome(0).code() ==
+        v1::UNSUPPORTED_VERSION);
 }
 
 TEST_CASE_METHOD(OptionsWorld, "a center of 0.1.0 is told when a delay will be over") {

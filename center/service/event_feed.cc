@@ -1,0 +1,263 @@
+#include "center/service/event_feed.h"
+
+#include <algorithm>
+#include <set>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "common/base/limits.h"
+
+namespace baton::center {
+namespace {
+
+// Then the loop does other things first.
+constexpr int kPagesPerTurn = 4;
+// A question that may wait and is no further behind is answered with the next wake-up: a reader of a
+// busy ledger gets few large pages, not one for each entry.
+constexpr std::uint64_t kNearlyCaughtUp = 64;
+
+Status check_event_filter(const v1::Follow& request) {
+  if (!request.queue().empty()) BATON_RETURN_IF_ERROR(validate_queue_name(request.queue()));
+  if (request.type().size() > kTaskTextBytesMax)
+    return Status(ErrorCode::kInvalidArgument, "a type has at most 200 bytes");
+  return Status();
+}
+
+// What some entries tell of, as far as it takes to know whom they may concern.
+class FeedNews {
+ public:
+  explicit FeedNews(std::vector<TaskId> followed) : followed_(std::move(followed)) {
+    std::ranges::sort(followed_);
+  }
+
+  // The entry must outlive this.
+  void add(const FeedEntry& entry) {
+    labels_.emplace("", "");
+    for (const EventLabel& label : entry.facts.labels) {
+      labels_.insert({label.queue, label.type});
+      labels_.insert({label.queue, ""});
+      labels_.insert({"", label.type});
+    }
+    if (followed_.empty()) return;
+    for (const Transition& transition : entry.transitions) {
+      auto task = std::ranges::lower_bound(followed_, transition.first);
+      const TaskId end(transition.first.value() + transition.count);
+      for (; task != followed_.end() && *task < end; ++task) tasks_.insert(*task);
+    }
+  }
+
+  [[nodiscard]] bool may_concern(const EventFilter& filter) const {
+    return filter.task ? tasks_.contains(filter.task)
+                       : labels_.contains({filter.label.queue, filter.label.type});
+  }
+
+ private:
+  std::vector<TaskId> followed_;
+  std::set<TaskId> tasks_;  // of the followed
+  std::set<std::pair<std::string_view, std::string_view>> labels_;
+};
+
+}  // namespace
+
+EventFeed::EventFeed(Loop& loop, Worker& worker, leveldb::Env& env, Archive& archive,
+                     ManagerOf manager_of, std::size_t memory_bytes_max)
+    : loop_(loop),
+      archive_(archive),
+      manager_of_(std::move(manager_of)),
+      memory_bytes_max_(memory_bytes_max),
+      lookups_(loop, worker, env, archive),
+      memory_{archive.head().index.next(), archive.head().index.next(), {}} {}
+
+EventFeed::~EventFeed() {
+  loop_.cancel(wake_timer_);
+  for (const auto& [key, question] : questions_) loop_.cancel(question->wait);
+}
+
+void EventFeed::add(const AppliedEntry& applied) {
+  memory_.end = applied.index.next();
+  if (asked_at_ && questions_.empty() && loop_.now() - *asked_at_ > kMemoryUnaskedMax) {
+    asked_at_.reset();
+    memory_.entries.clear();
+    memory_bytes_ = 0;
+  }
+  if (!asked_at_) memory_.first = memory_.end;
+  if (!asked_at_ || !has_events(applied.transitions, applied.facts)) return;
+
+  memory_.entries.emplace_back(
+      applied.index, applied.times.calendar, applied.transitions, applied.facts,
+      [this](const SessionId& session) { return archive_.name_of(session); });
+  memory_bytes_ += memory_.entries.back().bytes;
+  while (memory_bytes_ > memory_bytes_max_) {
+    memory_.first = memory_.entries.front().index.next();
+    memory_bytes_ -= memory_.entries.front().bytes;
+    memory_.entries.pop_front();
+  }
+  news_ = !waiting_.empty();
+  schedule();
+}
+
+// ---- questions come and go ----
+
+Status EventFeed::follow(Key key, const v1::Follow& request, Asker asker) {
+  BATON_RETURN_IF_ERROR(check_event_filter(request));
+  BATON_ASSIGN_OR_RETURN(const FeedCursor after, start_of(request));
+  if (questions_.contains(key))
+    return Status(ErrorCode::kInvalidArgument, "a FOLLOW with this request id is not answered yet");
+  if (questions_.size() >= kQuestionsMax)
+    return Status(ErrorCode::kRetryLater, "the center has too many readers of events");
+
+  EventFilter filter{{request.queue(), request.type()}, TaskId(request.task()), {}};
+  if (request.has_sample()) filter.sample = request.sample();
+  const Place question = due_.insert(due_.end(), {key, std::move(asker), std::move(filter), after,
+                                                  WallTime{request.since_wall_ms()}, 0, &due_});
+  questions_.emplace(key, question);
+  asked_at_ = loop_.now();
+  if (request.wait_ms() > 0) {
+    question->wait =
+        loop_.call_after(std::min(Millis(request.wait_ms()), kWaitMax), [this, question] {
+          question->wait = 0;
+          if (question->line == &waiting_) move(question, due_);
+          schedule();
+        });
+    if (after.index >= memory_.first &&
+        memory_.end.value() - after.index.value() <= kNearlyCaughtUp) {
+      move(question, waiting_);
+      news_ |= after.index < memory_.end;
+    }
+  }
+  schedule();
+  return Status();
+}
+
+Result<FeedCursor> EventFeed::start_of(const v1::Follow& request) const {
+  const FeedCursor now{memory_.end, 0};
+  if (request.has_since_wall_ms()) return FeedCursor();
+  if (!request.has_after()) return now;
+  const FeedCursor after{Lsn(request.after().index()), request.after().n()};
+  if (after <= now) return std::max(after, FeedCursor{Lsn(1), 0});
+  return Status(ErrorCode::kInvalidArgument, "the cursor " + std::to_string(after.index.value()) +
+                                                 "." + std::to_string(after.n) +
+                                                 " is not of this ledger, whose last entry is " +
+                                                 std::to_string(memory_.end.value() - 1));
+}
+
+void EventFeed::cancel(Key key) {
+  const auto found = questions_.find(key);
+  if (found == questions_.end()) return;
+  const Place question = found->second;
+  questions_.erase(found);
+  loop_.cancel(question->wait);
+  question->line->erase(question);
+  asked_at_ = loop_.now();
+}
+
+void EventFeed::cancel_all(std::uint64_t connection) {
+  auto next = questions_.lower_bound({connection, 0});
+  while (next != questions_.end() && next->first.first == connection) cancel((next++)->first);
+}
+
+void EventFeed::answer(Place question, const Result<v1::Events>& page) {
+  question->asker.answer(page);
+  cancel(question->key);
+}
+
+// ---- whose turn it is ----
+
+void EventFeed::move(Place question, Line& to) {
+  to.splice(to.end(), *std::exchange(question->line, &to), question);
+}
+
+void EventFeed::schedule() {
+  read_archive();
+  if (!due_.empty() && !std::exchange(serve_posted_, true))
+    loop_.post(gate_.on_loop([this] { serve(); }));
+  if ((news_ || !crowded_.empty()) && wake_timer_ == 0)
+    wake_timer_ = loop_.call_at(woken_at_ + kWakeEvery, [this] { wake(); });
+}
+
+void EventFeed::wake() {
+  wake_timer_ = 0;
+  woken_at_ = loop_.now();
+  news_ = false;
+  while (!crowded_.empty()) move(crowded_.begin(), due_);
+
+  Lsn unseen = memory_.end;
+  std::vector<TaskId> followed;
+  for (const Question& question : waiting_) {
+    unseen = std::min(unseen, question.after.index);
+    if (question.filter.task) followed.push_back(question.filter.task);
+  }
+  FeedNews news(std::move(followed));
+  for (auto entry = memory_.from(unseen); entry != memory_.entries.end(); ++entry) news.add(*entry);
+  for (auto next = waiting_.begin(); next != waiting_.end();) {
+    const Place question = next++;
+    if (question->after.index < memory_.first || news.may_concern(question->filter)) {
+      move(question, due_);
+    } else {
+      question->after = {memory_.end, 0};
+    }
+  }
+  schedule();
+}
+
+void EventFeed::serve() {
+  serve_posted_ = false;
+  for (int pages = 0; pages < kPagesPerTurn && !due_.empty();) {
+    const Place question = due_.begin();
+    if (question->after.index < memory_.first) {
+      move(question, behind_);
+    } else if (!question->asker.has_room()) {
+      move(question, crowded_);
+    } else {
+      serve_from_memory(question);
+      ++pages;
+    }
+  }
+  schedule();
+}
+
+// ---- pages ----
+
+v1::Events EventFeed::page_of(const FeedStretch& stretch, const Question& question) const {
+  const FeedCursor after = std::max(question.after, FeedCursor{stretch.first, 0});
+  v1::Events page = make_event_page(stretch, after, question.filter, manager_of_);
+  page.set_caught_up(Lsn(page.cursor().index()) == memory_.end);
+  return page;
+}
+
+void EventFeed::serve_from_memory(Place question) {
+  v1::Events page = page_of(memory_, *question);
+  const bool nothing = page.caught_up() && page.run().empty() && page.skipped().empty();
+  if (!nothing || question->wait == 0) return answer(question, std::move(page));
+  question->after = {memory_.end, 0};
+  move(question, waiting_);
+}
+
+void EventFeed::read_archive() {
+  while (!behind_.empty() && !lookups_.busy()) {
+    const Place question = behind_.begin();
+    if (!question->asker.has_room()) {
+      move(question, crowded_);
+      continue;
+    }
+    move(question, reading_);
+    lookups_.look_up({question->after.index, question->since, question->filter.task},
+                     [this](const Result<FeedLookups::Found>& found) {
+                       on_found(found);
+                       schedule();
+                     });
+  }
+}
+
+void EventFeed::on_found(const Result<FeedLookups::Found>& found) {
+  if (reading_.empty()) return;  // cancelled
+  const Place question = reading_.begin();
+  if (!found.ok()) return answer(question, found.status());
+  v1::Events page = page_of(found.value().stretch, *question);
+  page.set_from_archive(true);
+  if (found.value().gap) page.set_kept_from(found.value().stretch.first.value());
+  answer(question, std::move(page));
+}
+
+}  // namespace baton::center

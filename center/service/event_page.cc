@@ -1,0 +1,272 @@
+#include "center/service/event_page.h"
+
+#include <algorithm>
+#include <map>
+#include <tuple>
+#include <utility>
+
+#include "center/core/transition_rules.h"
+#include "center/storage/wire_values.h"
+
+namespace baton::center {
+namespace {
+
+// What one page looks at: well under a millisecond of the loop.
+constexpr std::size_t kPageTransitionsMax = std::size_t{1} << 16;
+
+// Some of the tasks of one transition.
+struct TaskEvents {
+  std::size_t transition = 0;
+  std::uint32_t n = 0;  // of the first
+  TaskId first;
+  std::uint32_t count = 0;
+
+  [[nodiscard]] TaskEvents part(std::uint64_t skip, std::uint32_t length) const {
+    return {transition, static_cast<std::uint32_t>(n + skip), TaskId(first.value() + skip), length};
+  }
+};
+
+// Puts runs into a message, and each label and party once.
+class RunWriter {
+ public:
+  RunWriter(v1::Events& page, const ManagerOf& manager_of) : page_(page), manager_of_(manager_of) {}
+
+  // Events that the next run may have.
+  [[nodiscard]] std::uint32_t room() const {
+    return bytes_ >= kEventPageBytes ? 0 : kEventPageEventsMax - events_;
+  }
+
+  void add_presence(const FeedEntry& entry, std::uint32_t n) {
+    const Presence& presence = entry.facts.presence[n - 1];
+    v1::EventRun& run = begin_run(entry, n, 1);
+    run.set_kind(static_cast<v1::EventKind>(presence.who));
+    run.set_cause(presence.up ? "up" : "down");
+    run.set_party(party({presence.session, presence.consumer, presence.manager}));
+    weigh(run);
+  }
+
+  void add_tasks(const FeedEntry& entry, const TaskEvents& events) {
+    const Transition& transition = entry.transitions[events.transition];
+    v1::EventRun& run = begin_run(entry, events.n, events.count);
+    run.set_cause(std::string(to_string(transition.cause)));
+    run.set_task(events.first.value());
+    run.set_from(static_cast<v1::TaskState>(transition.from));
+    run.set_to(static_cast<v1::TaskState>(transition.to));
+    run.set_token(transition.token.value());
+    run.set_label(label(entry.facts.labels[entry.facts.label_of[events.transition]]));
+    if (transition.session) {
+      run.set_party(party(entry.names.at(transition.session)));
+    } else if (transition.from == TaskState::kNone && !is_note(transition)) {
+      run.set_party(party({{}, {}, manager_of_(events.first.shard())}));
+    }
+    weigh(run);
+  }
+
+ private:
+  v1::EventRun& begin_run(const FeedEntry& entry, std::uint32_t n, std::uint32_t count) {
+    v1::EventRun& run = *page_.add_run();
+    run.set_index(entry.index.value());
+    run.set_n(n);
+    run.set_count(count);
+    run.set_wall_ms(entry.facts.time.ms);
+    events_ += count;
+    return run;
+  }
+
+  std::uint32_t label(const EventLabel& text) {
+    const auto [place, is_new] = labels_.try_emplace(text, labels_.size() + 1);
+    if (is_new) {
+      v1::EventLabel& wire = *page_.add_label();
+      wire.set_queue(text.queue);
+      wire.set_type(text.type);
+      weigh(wire);
+    }
+    return static_cast<std::uint32_t>(place->second);
+  }
+
+  std::uint32_t party(const SessionName& name) {
+    const auto key = std::tie(name.session, name.consumer, name.manager);
+    auto place = parties_.find(key);
+    if (place == parties_.end()) {
+      place = parties_.emplace(key, parties_.size() + 1).first;
+      v1::EventParty& wire = *page_.add_party();
+      if (name.session) to_wire(name.session, wire.mutable_session());
+      wire.set_consumer(name.consumer);
+      wire.set_manager(name.manager);
+      weigh(wire);
+    }
+    return static_cast<std::uint32_t>(place->second);
+  }
+
+  void weigh(const google::protobuf::MessageLite& part) {
+    constexpr std::size_t kTagAndLength = 3;
+    bytes_ += kTagAndLength + part.ByteSizeLong();
+  }
+
+  v1::Events& page_;
+  const ManagerOf& manager_of_;
+  std::map<EventLabel, std::size_t> labels_;
+  std::map<std::tuple<SessionId, std::string, std::string>, std::size_t, std::less<>> parties_;
+  std::uint32_t events_ = 0;
+  std::size_t bytes_ = 0;
+};
+
+class EventPageMaker {
+ public:
+  EventPageMaker(const FeedStretch& stretch, FeedCursor after, const EventFilter& filter,
+                 const ManagerOf& manager_of)
+      : after_(after),
+        filter_(filter),
+        writer_(page_, manager_of),
+        begin_(stretch.from(after.index)),
+        end_(begin_) {
+    for (std::size_t seen = 0; end_ != stretch.entries.end() && seen < kPageTransitionsMax; ++end_)
+      seen += end_->transitions.size() + end_->facts.presence.size();
+    cursor_ = {end_ == stretch.entries.end() ? stretch.end : end_->index, 0};
+  }
+
+  v1::Events make() {
+    if (filter_.sample) count();
+    if (filter_.sample && presences_ + tasks_ > *filter_.sample) {
+      tell_sample(*filter_.sample);
+    } else {
+      for (auto entry = begin_; entry != end_ && !full_; ++entry) tell_all(*entry);
+    }
+    page_.mutable_cursor()->set_index(cursor_.index.value());
+    page_.mutable_cursor()->set_n(cursor_.n);
+    return std::move(page_);
+  }
+
+ private:
+  [[nodiscard]] std::uint32_t told_of(const FeedEntry& entry) const {
+    return entry.index == after_.index ? after_.n : 0;
+  }
+  // Then its own counts will do, and its transitions need not be looked at.
+  [[nodiscard]] bool wholly_wanted(const FeedEntry& entry) const {
+    return filter_.passes_all() && told_of(entry) == 0;
+  }
+
+  // These two visit what is behind the cursor and passes the filter.
+  template <class Visit>
+  void visit_presences(const FeedEntry& entry, Visit visit) const {
+    if (!filter_.passes_all()) return;
+    for (std::uint32_t i = told_of(entry); i < entry.facts.presence.size(); ++i) visit(i + 1);
+  }
+  template <class Visit>
+  void visit_tasks(const FeedEntry& entry, Visit visit) const {
+    const EventFacts& facts = entry.facts;
+    const auto passes = [this](const EventLabel& label) { return filter_.passes(label); };
+    if (std::ranges::none_of(facts.labels, passes)) return;
+    const std::uint32_t told = told_of(entry);
+    auto last = static_cast<std::uint32_t>(facts.presence.size());
+    for (std::size_t i = 0; i < entry.transitions.size() && !full_; ++i) {
+      TaskEvents events{i, last + 1, entry.transitions[i].first, entry.transitions[i].count};
+      last += events.count;
+      if (last <= told) continue;
+      if (events.n <= told) events = events.part(told + 1 - events.n, last - told);
+      if (filter_.task) {
+        if (filter_.task < events.first) continue;
+        const std::uint64_t skip = filter_.task.value() - events.first.value();
+        if (skip >= events.count) continue;
+        events = events.part(skip, 1);
+      }
+      if (passes(facts.labels[facts.label_of[i]])) visit(events);
+    }
+  }
+
+  void tell_all(const FeedEntry& entry) {
+    const auto end_before = [&](std::uint32_t n) {
+      if (!std::exchange(full_, true)) cursor_ = {entry.index, n - 1};
+    };
+    visit_presences(entry, [&](std::uint32_t n) {
+      writer_.room() > 0 ? writer_.add_presence(entry, n) : end_before(n);
+    });
+    visit_tasks(entry, [&](const TaskEvents& events) {
+      const std::uint32_t fit = std::min(events.count, writer_.room());
+      if (fit > 0) writer_.add_tasks(entry, events.part(0, fit));
+      if (fit < events.count) end_before(events.n + fit);
+    });
+  }
+
+  void count() {
+    for (auto entry = begin_; entry != end_; ++entry) {
+      visit_presences(*entry, [this](std::uint32_t) { ++presences_; });
+      if (wholly_wanted(*entry)) {
+        for (std::size_t i = 0; i < untold_.size(); ++i) untold_[i] += entry->counts[i];
+        continue;
+      }
+      visit_tasks(*entry, [&](const TaskEvents& events) {
+        untold_[counted_at(entry->transitions[events.transition])] += events.count;
+      });
+    }
+    for (const std::uint64_t events : untold_) tasks_ += events;
+  }
+
+  void tell_sample(std::uint64_t size) {
+    std::uint64_t presences_left = std::min(size, presences_);
+    picks_ = size - presences_left;
+    for (auto entry = begin_; entry != end_; ++entry) {
+      visit_presences(*entry, [&](std::uint32_t n) {
+        if (presences_left > 0 && writer_.room() > 0) {
+          --presences_left;
+          writer_.add_presence(*entry, n);
+        } else {
+          ++untold_[static_cast<std::size_t>(TaskState::kNone)];
+        }
+      });
+      pick_tasks(*entry);
+    }
+    for (std::size_t state = 0; state < untold_.size(); ++state) {
+      if (untold_[state] == 0) continue;
+      v1::SkippedEvents& skipped = *page_.add_skipped();
+      skipped.set_to(static_cast<v1::TaskState>(state));
+      skipped.set_count(untold_[state]);
+    }
+  }
+
+  // Which of all events of tasks, from 0; behind them when the sample is complete. The last pick is
+  // the newest event.
+  [[nodiscard]] std::uint64_t next_pick() const {
+    return picked_ < picks_ && writer_.room() > 0 ? (picked_ + 1) * tasks_ / picks_ - 1 : tasks_;
+  }
+
+  void pick_tasks(const FeedEntry& entry) {
+    if (wholly_wanted(entry) && next_pick() >= passed_ + entry.task_events) {
+      passed_ += entry.task_events;
+      return;
+    }
+    visit_tasks(entry, [&](const TaskEvents& events) {
+      for (; next_pick() < passed_ + events.count; ++picked_) {
+        writer_.add_tasks(entry, events.part(next_pick() - passed_, 1));
+        --untold_[counted_at(entry.transitions[events.transition])];
+      }
+      passed_ += events.count;
+    });
+  }
+
+  const FeedCursor after_;
+  const EventFilter& filter_;
+  v1::Events page_;
+  RunWriter writer_;
+  const std::deque<FeedEntry>::const_iterator begin_;
+  std::deque<FeedEntry>::const_iterator end_;
+  FeedCursor cursor_;
+  bool full_ = false;
+
+  // For a sample.
+  std::uint64_t presences_ = 0;  // wanted
+  std::uint64_t tasks_ = 0;      // wanted events of tasks
+  std::uint64_t passed_ = 0;     // of these: looked at so far
+  std::uint64_t picks_ = 0;      // to be told
+  std::uint64_t picked_ = 0;     // told so far
+  EventCounts untold_{};
+};
+
+}  // namespace
+
+v1::Events make_event_page(const FeedStretch& stretch, FeedCursor after, const EventFilter& filter,
+                           const ManagerOf& manager_of) {
+  return EventPageMaker(stretch, after, filter, manager_of).make();
+}
+
+}  // namespace baton::center

@@ -1,0 +1,86 @@
+#include "center/storage/event_facts.h"
+
+#include <map>
+#include <utility>
+#include <variant>
+
+#include "center/core/ledger.h"
+
+namespace baton::center {
+namespace {
+
+// A new ledger has had no tick, but the start of a term says what time it is.
+WallTime time_of_entry(const Entry& entry, const Ledger& ledger) {
+  if (const WallTime time = ledger.entry_time(); time.ms != 0) return time;
+  for (const Batch& batch : entry.batches) {
+    for (const Command& command : batch.commands) {
+      if (const auto* start = std::get_if<TermStart>(&command)) return start->wall;
+    }
+  }
+  return {};
+}
+
+}  // namespace
+
+std::optional<EventFacts> event_facts(const Entry& entry, const Effects& effects,
+                                      const Ledger& ledger) {
+  if (entry.rules < Rules::k3) return std::nullopt;
+  EventFacts facts{time_of_entry(entry, ledger), {}, {}, effects.presence};
+  facts.label_of.reserve(effects.transitions.size());
+  std::map<std::pair<QueueId, std::uint32_t>, std::uint32_t> places;
+  for (const Transition& transition : effects.transitions) {
+    const auto [place, is_new] = places.try_emplace({transition.queue, transition.type},
+                                                    static_cast<std::uint32_t>(places.size()));
+    if (is_new) {
+      facts.labels.push_back({std::string(ledger.queue_name(transition.queue)),
+                              std::string(effects.type_of(transition))});
+    }
+    facts.label_of.push_back(place->second);
+  }
+  return facts;
+}
+
+void write_event_facts(ByteWriter& out, const EventFacts& facts) {
+  out.u64(static_cast<std::uint64_t>(facts.time.ms));
+  out.varint(facts.labels.size());
+  for (const EventLabel& label : facts.labels) {
+    out.sized(label.queue);
+    out.sized(label.type);
+  }
+  for (const std::uint32_t label : facts.label_of) out.varint(label);
+  out.varint(facts.presence.size());
+  for (const Presence& presence : facts.presence) {
+    out.u8(static_cast<std::uint8_t>(presence.who));
+    out.u8(presence.up ? 1 : 0);
+    out.uuid(presence.session);
+    out.sized(presence.consumer);
+    out.sized(presence.manager);
+  }
+}
+
+EventFacts read_event_facts(ByteReader& in, std::size_t transitions) {
+  EventFacts facts;
+  facts.time.ms = static_cast<std::int64_t>(in.u64());
+  for (std::uint64_t left = in.varint(); left > 0 && in.ok(); --left) {
+    EventLabel& label = facts.labels.emplace_back();
+    label.queue = in.sized();
+    label.type = in.sized();
+  }
+  facts.label_of.reserve(transitions);
+  while (facts.label_of.size() < transitions && in.ok()) {
+    const std::uint64_t label = in.varint();
+    if (label >= facts.labels.size()) in.fail();
+    facts.label_of.push_back(static_cast<std::uint32_t>(label));
+  }
+  for (std::uint64_t left = in.varint(); left > 0 && in.ok(); --left) {
+    Presence& presence = facts.presence.emplace_back();
+    presence.who = static_cast<Presence::Who>(in.u8());
+    presence.up = in.u8() != 0;
+    presence.session = SessionId(in.uuid());
+    presence.consumer = in.sized();
+    presence.manager = in.sized();
+  }
+  return facts;
+}
+
+}  // namespace baton::center

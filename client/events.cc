@@ -1,0 +1,22 @@
+#include "client/events.h"
+
+#include <charconv>
+
+namespace baton::client {
+
+std::string to_string(EventCursor cursor) {
+  return std::to_string(cursor.index) + "." + std::to_string(cursor.n);
+}
+
+Result<EventCursor> parse_event_cursor(std::string_view text) {
+  EventCursor cursor;
+  const char* end = text.data() + text.size();
+  std::from_chars_result read = std::from_chars(text.data(), end, cursor.index);
+  if (read.ec == std::errc() && read.ptr != end && *read.ptr == '.')
+    read = std::from_chars(read.ptr + 1, end, cursor.n);
+  if (read.ec == std::errc() && read.ptr == end) return cursor;
+  return Status(ErrorCode::kInvalidArgument,
+                "'" + std::string(text) + "' is no cursor such as 1207 or 1207.3");
+}
+
+}  // namespace baton::client

@@ -1,0 +1,1 @@
+baton_add_script_test(NAME events SCRIPT events_test.py TIMEOUT 300)

@@ -1,0 +1,424 @@
+// The feed over a real archive, with entries that say what a test wants.
+#include "center/service/event_feed.h"
+
+#include <algorithm>
+
+#include <catch2/catch.hpp>
+
+#include "common/base/random.h"
+#include "tests/support/manual_loop.h"
+#include "tests/support/sim_env.h"
+
+using namespace baton;
+using namespace baton::center;
+using namespace std::chrono_literals;
+
+namespace {
+
+using Lines = std::vector<std::string>;
+constexpr std::int64_t kStartMs = 1'000'000;
+
+TaskId task(std::uint64_t offset) { return {ShardId(1), Offset(offset)}; }
+
+v1::Follow after(std::uint64_t index, std::uint32_t n = 0) {
+  v1::Follow follow;
+  follow.mutable_after()->set_index(index);
+  follow.mutable_after()->set_n(n);
+  return follow;
+}
+
+std::string line(std::uint64_t index, std::uint64_t n, std::string_view cause, std::uint64_t id,
+                 const EventLabel& label, const std::string& who) {
+  return std::to_string(index) + "." + std::to_string(n) + " " + std::string(cause) + " #" +
+         std::to_string(TaskId(id).offset().value()) + " " + label.queue + "/" + label.type + " " +
+         who;
+}
+
+Lines lines_of(const v1::Events& page) {
+  Lines lines;
+  for (const v1::EventRun& run : page.run()) {
+    const auto label =
+        run.label() ? page.label(static_cast<int>(run.label()) - 1) : v1::EventLabel();
+    const auto& party = page.party(static_cast<int>(run.party()) - 1);
+    for (std::uint32_t i = 0; i < run.count(); ++i) {
+      lines.push_back(line(run.index(), run.n() + i, run.cause(), run.task() + i,
+                           {label.queue(), label.type()},
+                           party.consumer() + "@" + party.manager()));
+    }
+  }
+  return lines;
+}
+
+Lines with(Lines lines, const std::string& text) {
+  std::erase_if(lines, [&](const std::string& one) { return one.find(text) == std::string::npos; });
+  return lines;
+}
+
+struct Bench {
+  explicit Bench(std::size_t memory = EventFeed::kMemoryBytes, std::uint64_t segment_bytes = 20'000,
+                 std::uint64_t bytes_max = 1 << 30) {
+    archive = Archive::open(loop, worker, env, {"/archive", bytes_max, segment_bytes}, {}).value();
+    archive->set_name_of([this](const SessionId& id) { return SessionName{id, consumer, "A"}; });
+    new_feed(memory);
+    page({});  // somebody has asked: the memory fills
+  }
+  void new_feed(std::size_t memory = EventFeed::kMemoryBytes) {
+    feed.emplace(loop, worker, env, *archive, [](ShardId) { return "keeper"; }, memory);
+  }
+  void run(Duration length = EventFeed::kWakeEvery) {
+    baton::testing::run_until_idle(loop, worker);
+    loop.advance(length);
+    baton::testing::run_until_idle(loop, worker);
+  }
+  std::uint64_t head() const { return archive->head().index.value(); }
+
+  // These three fill the next entry, and say in `all` what a reader must be told of it.
+  void come(const std::string& name) {
+    consumer = name;
+    AttachSession attach;
+    attach.session = session;
+    entry.batches.push_back({Incarnation(1), {attach}});
+    facts.presence.push_back({Presence::Who::kConsumer, true, session, name, "A"});
+    all.push_back(line(head() + 1, ++n, "up", 0, {}, name + "@A"));
+  }
+  void create(std::uint64_t first, std::uint32_t count, const EventLabel& label = {"q", ""}) {
+    change({task(first), count, TaskState::kNone, TaskState::kReady, Cause::kCreated, {}, {}},
+           label, "@keeper");
+  }
+  void ack(std::uint64_t offset, const EventLabel& label = {"q", ""}) {
+    change({task(offset), 1, TaskState::kClaimed, TaskState::kDone, Cause::kAck, Token(9), session},
+           label, consumer + "@A");
+  }
+  void change(const Transition& transition, const EventLabel& label, const std::string& who) {
+    transitions.push_back(transition);
+    facts.label_of.push_back(static_cast<std::uint32_t>(facts.labels.size()));
+    facts.labels.push_back(label);
+    for (std::uint32_t i = 0; i < transition.count; ++i) {
+      all.push_back(line(head() + 1, ++n, to_string(transition.cause), transition.first.value() + i,
+                         label, who));
+    }
+  }
+  // Entry i is made at kStartMs + 10 i.
+  void apply(bool with_facts = true) {
+    const Lsn index(head() + 1);
+    facts.time.ms = kStartMs + 10 * static_cast<std::int64_t>(index.value());
+    const std::string bytes(1000, 'e');
+    AppliedEntry applied{index, Term(1), bytes, entry, transitions, {}};
+    if (with_facts) applied.facts = facts;
+    archive->append(applied);
+    feed->add(applied);
+    entry = {};
+    facts = {};
+    transitions.clear();
+    n = 0;
+  }
+  void fill(int entries) {
+    for (int i = 0; i < entries; ++i) {
+      if (random.next() % 40 == 0) come("w" + std::to_string(head()));
+      for (std::uint64_t left = random.next() % 4; left > 0; --left) {
+        const EventLabel label{random.next() % 2 ? "q" : "r", random.next() % 2 ? "t" : ""};
+        const std::uint64_t offset = 1 + random.next() % 100;
+        random.next() % 2 ? create(offset, 5, label) : ack(offset, label);
+      }
+      apply();
+    }
+  }
+
+  std::uint64_t ask(const v1::Follow& follow, std::uint64_t connection = 1) {
+    const std::uint64_t request = ++requests;
+    const auto answer = [this, request](const Result<v1::Events>& events) {
+      REQUIRE(answers.emplace(request, events).second);
+    };
+    const Status taken =
+        feed->follow({connection, request}, follow, {answer, [this] { return room; }});
+    if (!taken.ok()) answer(taken);
+    return request;
+  }
+  Result<v1::Events> answer_to(const v1::Follow& follow) {
+    const std::uint64_t request = ask(follow);
+    run();
+    return answers.at(request);
+  }
+  v1::Events page(const v1::Follow& follow) { return answer_to(follow).value(); }
+  // Page after page until it has caught up.
+  Lines read(v1::Follow follow) {
+    Lines lines;
+    pages.clear();
+    do {
+      pages.push_back(page(follow));
+      for (std::string& one : lines_of(pages.back())) lines.push_back(std::move(one));
+      *follow.mutable_after() = pages.back().cursor();
+    } while (!pages.back().caught_up());
+    return lines;
+  }
+  Lines all_from(std::uint64_t index) const {
+    return {std::ranges::find_if(all, [&](const auto& one) { return std::stoull(one) >= index; }),
+            all.end()};
+  }
+
+  baton::testing::ManualLoop loop;
+  baton::testing::ManualWorker worker{loop};
+  sim::SimEnv disk;
+  DurableEnv env{disk};
+  std::unique_ptr<Archive> archive;
+  std::optional<EventFeed> feed;
+  Random random{7};
+
+  const SessionId session{Uuid{1, 1}};
+  std::string consumer = "w";
+  Entry entry;
+  EventFacts facts;
+  std::vector<Transition> transitions;
+  std::uint64_t n = 0;
+  Lines all;
+
+  bool room = true;
+  std::uint64_t requests = 0;
+  std::map<std::uint64_t, Result<v1::Events>> answers;
+  std::vector<v1::Events> pages;
+};
+
+}  // namespace
+
+TEST_CASE("memory, archive and both together tell the same events behind every cursor") {
+  const std::size_t memory = GENERATE(as<std::size_t>(), 0, 40'000, EventFeed::kMemoryBytes);
+  Bench bench(memory, 300'000);
+  bench.fill(600);
+
+  for (std::size_t i = bench.all.size() - 1; i < bench.all.size(); i -= 397) {
+    const std::string& told = bench.all[i];
+    const auto n = static_cast<std::uint32_t>(std::stoul(told.substr(told.find('.') + 1)));
+    INFO(memory << " bytes, behind " << told);
+    REQUIRE(bench.read(after(std::stoull(told), n)) ==
+            Lines(bench.all.begin() + static_cast<std::ptrdiff_t>(i) + 1, bench.all.end()));
+  }
+  CHECK(bench.read(after(0)) == bench.all);
+  CHECK(bench.pages.front().from_archive() == (memory != EventFeed::kMemoryBytes));
+  CHECK(bench.pages.front().kept_from() == 0);
+  CHECK(bench.feed->memory_bytes() <= memory);
+}
+
+TEST_CASE("a cursor may stand inside an entry of 4,096 tasks, which travel as runs") {
+  Bench bench(GENERATE(as<std::size_t>(), 0, EventFeed::kMemoryBytes));
+  bench.come("w");
+  bench.create(1, 4096);
+  bench.apply();
+
+  CHECK(bench.read(after(1, 1000)) == Lines(bench.all.begin() + 1000, bench.all.end()));
+  CHECK(bench.pages.front().run_size() == 1);
+  CHECK(bench.pages.front().cursor().n() == 2024);
+  CHECK(bench.read(after(1, 4097)).empty());
+  CHECK(bench.read(after(1, UINT32_MAX)).empty());
+}
+
+TEST_CASE("a page of events with long names stays small") {
+  Bench bench;
+  for (std::uint64_t i = 1; i <= 500; ++i) bench.ack(i, {std::string(190, 'q'), std::to_string(i)});
+  bench.apply();
+
+  CHECK(bench.read(after(1)) == bench.all);
+  for (const v1::Events& page : bench.pages) CHECK(page.ByteSizeLong() < kEventPageBytes + 1024);
+}
+
+TEST_CASE("a reader that the memory has overtaken goes on from the archive and comes back") {
+  Bench bench(30'000);
+  v1::Follow follow = after(1);
+  follow.set_wait_ms(1000);
+  const std::uint64_t waiting = bench.ask(follow);
+  bench.fill(200);
+  bench.run();
+
+  const v1::Events first = bench.answers.at(waiting).value();
+  CHECK(first.from_archive());
+  Lines lines = lines_of(first);
+  for (const auto& one : bench.read(after(first.cursor().index(), first.cursor().n())))
+    lines.push_back(one);
+  CHECK(lines == bench.all);
+  CHECK_FALSE(bench.pages.back().from_archive());
+}
+
+TEST_CASE("the feed filters by queue, type and task") {
+  Bench bench(GENERATE(as<std::size_t>(), 0, EventFeed::kMemoryBytes));
+  bench.fill(200);
+  const auto filtered = [&](const char* queue, const char* type, TaskId id) {
+    v1::Follow follow = after(1);
+    follow.set_queue(queue);
+    follow.set_type(type);
+    follow.set_task(id.value());
+    return bench.read(follow);
+  };
+
+  CHECK(filtered("r", "", {}) == with(bench.all, " r/"));
+  CHECK(filtered("", "t", {}) == with(bench.all, "/t "));
+  CHECK(filtered("q", "t", {}) == with(bench.all, " q/t "));
+  CHECK(filtered("", "", task(50)) == with(bench.all, "#50 "));
+  CHECK(filtered("q", "", task(50)) == with(bench.all, "#50 q/"));
+  CHECK_FALSE(with(bench.all, "#50 q/").empty());
+  CHECK(filtered("other", "", {}).empty());
+}
+
+TEST_CASE("a waiting question is answered by what concerns it, or when its time is over") {
+  Bench bench;
+  const auto wait_for = [&](const char* queue, const char* type, TaskId id) {
+    v1::Follow follow;
+    follow.set_wait_ms(5000);
+    follow.set_queue(queue);
+    follow.set_type(type);
+    follow.set_task(id.value());
+    return bench.ask(follow);
+  };
+  const auto concerned = {wait_for("", "", {}), wait_for("q", "", {}), wait_for("", "t", {})};
+  const auto others = {wait_for("r", "", {}), wait_for("", "", task(21)),
+                       wait_for("r", "", task(20))};
+  const std::uint64_t of_task = wait_for("", "", task(20));
+  for (const std::uint64_t first : {1U, 11U}) {
+    bench.create(first, 10, {"q", "t"});
+    bench.apply();
+  }
+  bench.run();
+
+  for (const auto request : concerned)
+    CHECK(lines_of(bench.answers.at(request).value()) == bench.all);
+  CHECK(lines_of(bench.answers.at(of_task).value()) == Lines{bench.all.back()});
+  CHECK(bench.feed->questions() == others.size());
+  bench.run(5s);
+  for (const auto request : others) {
+    CHECK(bench.answers.at(request).value().run().empty());
+    CHECK(bench.answers.at(request).value().cursor().index() == 3);
+  }
+}
+
+TEST_CASE("a sample prefers who came, spreads over the tasks and counts the rest") {
+  Bench bench;
+  bench.create(1, 200);
+  bench.apply();
+  bench.come("late");
+  for (std::uint64_t i = 1; i <= 100; ++i) bench.ack(i);
+  bench.apply();
+  v1::Follow follow = after(1);
+  const auto skipped = [&] {
+    std::map<int, std::uint64_t> counts;
+    for (const auto& some : bench.pages.at(0).skipped()) counts[some.to()] = some.count();
+    return counts;
+  };
+  using Counts = decltype(skipped());
+
+  follow.set_sample(4);
+  CHECK(bench.read(follow) == Lines{bench.all[99], bench.all[199], bench.all[200], bench.all[300]});
+  CHECK(skipped() == Counts{{v1::READY, 198}, {v1::DONE, 99}});
+  follow.set_sample(0);
+  CHECK(bench.read(follow).empty());
+  CHECK(skipped() == Counts{{v1::STATE_NONE, 1}, {v1::READY, 200}, {v1::DONE, 100}});
+  follow.set_sample(301);
+  CHECK(bench.read(follow) == bench.all);
+  CHECK(skipped().empty());
+  follow = after(1, 150);
+  follow.set_queue("q");
+  follow.set_sample(1);
+  CHECK(bench.read(follow) == Lines{bench.all.back()});
+  CHECK(skipped() == Counts{{v1::READY, 50}, {v1::DONE, 99}});
+}
+
+TEST_CASE("a reader may begin at a time") {
+  Bench bench(EventFeed::kMemoryBytes, 300'000);
+  bench.fill(600);
+
+  for (const std::uint64_t index : {240U, 0U, 100U, 590U, 300U, 600U, 900U}) {
+    v1::Follow follow;
+    follow.set_since_wall_ms(kStartMs + 10 * static_cast<std::int64_t>(index));
+    INFO(index);
+    CHECK(bench.read(follow) == bench.all_from(index));
+    CHECK(bench.pages.front().kept_from() == 0);
+  }
+}
+
+TEST_CASE("what the archive has dropped is named as missing") {
+  Bench bench(0, 20'000, 60'000);
+  bench.fill(200);
+  bench.archive->seal([](const Status&) {});
+  bench.archive->snapshot_saved(Lsn(200));
+  const std::uint64_t kept = bench.archive->first_index().value();
+  REQUIRE(kept > 100);
+  v1::Follow by_time;
+  by_time.set_since_wall_ms(kStartMs);
+
+  for (const v1::Follow& follow : {after(3, 7), by_time}) {
+    CHECK(bench.read(follow) == bench.all_from(kept));
+    CHECK(bench.pages.front().kept_from() == kept);
+    CHECK(bench.pages.back().kept_from() == 0);
+  }
+}
+
+TEST_CASE("the feed tells what lies before a damaged record, then names the segment") {
+  Bench bench(0);
+  bench.fill(50);
+  bench.run();
+  const std::string path = bench.archive->locate(Lsn(1))->info.path;
+  bench.disk.disk().find(path)->data[10'000] ^= 1;
+
+  const v1::Events before = bench.page(after(1));
+  CHECK(before.run_size() > 0);
+  const Status status = bench.answer_to(after(before.cursor().index())).status();
+  CHECK(status.code() == ErrorCode::kDataLoss);
+  CHECK_THAT(status.message(), Catch::Contains(path));
+}
+
+TEST_CASE("events of entries of older rules have no queue and no type") {
+  Bench bench(0);
+  bench.create(1, 3, {});
+  bench.ack(2, {});
+  bench.apply(false);
+
+  CHECK(bench.read(after(1)) == bench.all);
+}
+
+TEST_CASE("the feed keeps nothing while nobody asks") {
+  Bench bench;
+  bench.new_feed();
+  bench.fill(10);
+  CHECK(bench.feed->memory_bytes() == 0);
+  bench.page({});
+  bench.fill(10);
+  CHECK(bench.feed->memory_bytes() > 0);
+  bench.run(EventFeed::kMemoryUnaskedMax + 1s);
+  bench.fill(10);
+  CHECK(bench.feed->memory_bytes() == 0);
+  CHECK(bench.read(after(1)) == bench.all);
+}
+
+TEST_CASE("events wait for room on their connection, and go with it") {
+  Bench bench(GENERATE(as<std::size_t>(), 0, EventFeed::kMemoryBytes));
+  bench.fill(10);
+  bench.answers.clear();
+  bench.room = false;
+  const std::uint64_t stays = bench.ask(after(1), 1);
+  bench.ask(after(1), 2);
+  bench.run(1s);
+  CHECK(bench.answers.empty());
+
+  bench.feed->cancel_all(2);
+  bench.room = true;
+  const std::uint64_t under_way = bench.ask(after(1), 1);
+  bench.loop.run_posted();
+  bench.answers.clear();
+  bench.feed->cancel({1, under_way});
+  bench.run();
+  CHECK(bench.answers.size() == 1);
+  CHECK(lines_of(bench.answers.at(stays).value()) == bench.all);
+  CHECK(bench.feed->questions() == 0);
+}
+
+TEST_CASE("the feed refuses cursors of the future, wrong filters and too many questions") {
+  Bench bench;
+  bench.fill(3);
+  v1::Follow queue;
+  queue.set_queue("no name");
+  v1::Follow type;
+  type.set_type(std::string(201, 't'));
+
+  CHECK(bench.answer_to(after(4)).ok());
+  for (const v1::Follow& wrong : {after(4, 1), after(5), after(UINT64_MAX), queue, type})
+    CHECK(bench.answer_to(wrong).status().code() == ErrorCode::kInvalidArgument);
+  for (std::size_t i = 0; i < EventFeed::kQuestionsMax; ++i) bench.ask({});
+  CHECK(bench.answers.at(bench.ask({})).status().code() == ErrorCode::kRetryLater);
+}
