@@ -18,6 +18,7 @@ add_subdirectory(common)
 add_subdirectory(center)
 add_subdirectory(manager)
 add_subdirectory(client)
+add_subdirectory(web)
 include(BatonHeaders)
 
 # All that `cmake --install` copies.

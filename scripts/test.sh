@@ -13,7 +13,8 @@ cd "$(dirname "${BASH_SOURCE[0]}")/.."
 # shellcheck source=scripts/lib/packages.sh
 source scripts/lib/packages.sh
 
-install_packages build test package
+install_packages build test lint package
+install_node
 cores="$(nproc)"
 cmake --preset ci
 scripts/lib/build.py build/ci all

@@ -98,3 +98,13 @@ install_packages() {
   fi
   return $status
 }
+
+# What builds the page. Many have Node.js from elsewhere, and Debian's packages conflict with that: so the commands are
+# looked for, not the packages.
+install_node() {
+  local purposes=() program
+  for program in node npm; do
+    command -v "$program" >/dev/null || purposes+=("$program")
+  done
+  [[ ${#purposes[@]} == 0 ]] || install_packages "${purposes[@]}"
+}

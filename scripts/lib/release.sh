@@ -6,6 +6,7 @@ build_release() {
   # shellcheck source=scripts/lib/packages.sh
   source scripts/lib/packages.sh
   install_packages build run
+  install_node || echo "Going on without npm: everything works but the page." >&2
   local said
   said="$(cmake --preset release 2>&1)" || {
     echo "$said" >&2

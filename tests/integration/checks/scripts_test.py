@@ -95,6 +95,22 @@ class Packages(unittest.TestCase):
         self.assertIn("may services start: 102", self.calls.read_text())
         self.assertIn("exit 102", self.policy.read_text())
 
+    def test_node_and_npm_are_installed_only_where_the_command_is_missing(self):
+        for there, wanted in (("node npm", []), ("node", ["npm"]), ("", ["nodejs", "npm"])):
+            with self.subTest(there):
+                self.calls.write_text("")
+                done = self.shell(f'command() {{ [[ " apt-get sudo {there} " == *" $2 "* ]]; }}; install_node')
+                self.assertEqual(done.returncode, 0, done.stderr)
+                self.assertEqual(sorted({"nodejs", "npm"} & set(self.calls.read_text().split())), wanted)
+
+    def test_a_release_build_goes_on_when_npm_cannot_be_installed(self):
+        done = self.shell(f"""cd {SCRIPTS.parent}; source scripts/lib/release.sh
+                              source() {{ :; }}; cmake() {{ :; }}; scripts/lib/build.py() {{ echo built; }}
+                              command() {{ [[ "$2" != npm ]]; }}; build_release""",
+                          installed=" ".join(self.shell("packages_for build run").stdout.split()), apt_status=100)
+        self.assertEqual((done.returncode, done.stdout), (0, "built\n"), done.stderr)
+        self.assertIn("everything works but the page", done.stderr)
+
     def test_a_conflict_is_named_and_nothing_is_done(self):
         done = self.shell("install_packages run", simulated="Remv libboost1.74-dev [1.74]\n")
         self.assertNotEqual(done.returncode, 0)

@@ -1,0 +1,158 @@
+// What an operator does. An action counts and asks first, shows that it is under way, and says what came of it.
+// What can be undone has an undo instead of a question.
+import { signal } from "@preact/signals";
+import { actOnDead, actOnTasks, api, findTasks, type Query } from "./api/rest";
+import { ACTIONS, type Action, type DeadGroup, type State } from "./api/types";
+import { refreshAll } from "./live/poll";
+import { go, toTask } from "./route";
+import { asSentence, errorText, words } from "./words";
+
+const MATCHING_MAX = 10_000;
+const MATCHING_REQUESTS_MAX = 200;
+
+export interface Notice {
+  text: string;
+  tone: "busy" | "good" | "bad";
+  undo?: () => void;
+}
+
+export interface Question {
+  title: string;
+  text: string;
+  label: string;
+  answer: (yes: boolean) => void;
+}
+
+export const notice = signal<Notice | undefined>(undefined);
+export const question = signal<Question | undefined>(undefined);
+
+// The states in which an action is offered; the server has the last word.
+const OFFERED: Record<Action, State[]> = {
+  redrive: ["dead"],
+  resume: ["held", "blocked"],
+  complete: ["held", "blocked"],
+  cancel: ["ready", "delayed", "blocked", "pending", "claimed", "held"],
+  kill: ["ready", "delayed", "blocked", "held"],
+  discard: ["dead", "quarantined"],
+};
+
+export const actionsFor = (states: readonly string[]) =>
+  ACTIONS.filter((action) => OFFERED[action].some((state) => states.includes(state)));
+
+/** Runs one action at a time and shows the notice that it ends with. Whether all went well. */
+async function perform(meanwhile: string, work: () => Promise<Notice | undefined>): Promise<boolean> {
+  if (notice.value?.tone === "busy") return false;
+  notice.value = { text: meanwhile, tone: "busy" };
+  const outcome = await work().catch((error): Notice => ({ text: errorText(error), tone: "bad" }));
+  notice.value = outcome;
+  refreshAll();
+  return outcome?.tone === "good";
+}
+
+async function ask(content: Omit<Question, "answer">): Promise<boolean> {
+  notice.value = undefined;
+  const yes = await new Promise<boolean>((answer) => {
+    question.value = { ...content, answer };
+  });
+  question.value = undefined;
+  return yes;
+}
+
+interface Plan {
+  count: number;
+  remark?: string | false;
+  /** Notes what it has done as it goes, so that a failure half way can be told. */
+  carryOut: (tally: { done: number; trouble: string }) => Promise<void>;
+}
+
+function countAskAndDo(action: Action | "purge", makePlan: () => Promise<Plan>): Promise<boolean> {
+  const { acting, actions } = words();
+  const { label, ask: title, means, did } = actions[action];
+  return perform(acting.counting, async () => {
+    const { count, remark, carryOut } = await makePlan();
+    if (count === 0) return { text: acting.nothing, tone: "bad" };
+    if (!(await ask({ title: title(count), text: [means, remark].filter(Boolean).join(" "), label }))) return undefined;
+
+    notice.value = { text: acting.working, tone: "busy" };
+    const tally = { done: 0, trouble: "" };
+    await carryOut(tally).catch((error) => {
+      tally.trouble = errorText(error);
+    });
+    if (tally.done >= count && !tally.trouble) return { text: did(tally.done), tone: "good" };
+    return {
+      text: `${did(tally.done)} ${acting.partly(Math.max(0, count - tally.done))} ${tally.trouble}`,
+      tone: "bad",
+    };
+  });
+}
+
+/** What is acted on is exactly what was counted. */
+function planFor(action: Action, ids: string[], remark: string | false): Plan {
+  return {
+    count: ids.length,
+    remark,
+    async carryOut(tally) {
+      for await (const { error } of actOnTasks(action, ids, false)) {
+        if (error) tally.trouble ||= asSentence(error.detail);
+        else tally.done++;
+      }
+    },
+  };
+}
+
+export const actOnChosen = (action: Action, ids: string[]) =>
+  countAskAndDo(action, async () => {
+    const allowed: string[] = [];
+    for await (const { taskId, error } of actOnTasks(action, ids, true)) if (!error) allowed.push(taskId);
+    return planFor(
+      action,
+      allowed,
+      allowed.length < ids.length && words().acting.passedOver(ids.length - allowed.length),
+    );
+  });
+
+export const actOnMatching = (action: Action, filter: Query) =>
+  countAskAndDo(action, async () => {
+    // Narrowed to the states that allow the action, so that a second round does not find the same tasks.
+    const states = OFFERED[action].filter((state) => !filter.state || String(filter.state).split(",").includes(state));
+    const { tasks, next } = await findTasks({ ...filter, state: states.join() }, MATCHING_MAX, MATCHING_REQUESTS_MAX);
+    return planFor(
+      action,
+      tasks.map((task) => task.taskId),
+      Boolean(next) && words().acting.capped,
+    );
+  });
+
+export const actOnGroup = (action: "redrive" | "discard", group: DeadGroup) =>
+  countAskAndDo(action, async () => {
+    let count = 0;
+    for await (const part of actOnDead(action, group, true)) count += part.matched;
+    return {
+      count,
+      remark: words().acting.wholeGroup,
+      async carryOut(tally) {
+        for await (const part of actOnDead(action, group, false)) tally.done += part.changed;
+      },
+    };
+  });
+
+export const purge = (queue: string) =>
+  countAskAndDo("purge", async () => ({
+    count: await api.purge(queue, true),
+    async carryOut(tally) {
+      tally.done = await api.purge(queue, false);
+    },
+  }));
+
+export const setPaused = (queue: string, paused: boolean): Promise<boolean> =>
+  perform(words().acting.working, async () => {
+    await api.setPaused(queue, paused);
+    const text = paused ? words().queues.wasPaused(queue) : words().queues.wasResumed(queue);
+    return { text, tone: "good", undo: () => setPaused(queue, !paused) };
+  });
+
+export const retry = (id: string) =>
+  perform(words().acting.working, async () => {
+    go(toTask((await api.retry(id)).newTaskId));
+    return { text: words().task.retried, tone: "good" };
+  });

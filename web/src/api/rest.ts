@@ -1,0 +1,126 @@
+// The requests that the page makes. Each has a deadline, and fails with a Refusal when the server said no.
+import type {
+  Action,
+  Audit,
+  Center,
+  DeadGroup,
+  Explanation,
+  Manager,
+  Outcome,
+  Problem,
+  Queue,
+  Step,
+  Task,
+  TaskPage,
+  Worker,
+} from "./types";
+
+const DEADLINE_MS = 15_000;
+export const LIMIT_MAX = 1000;
+
+export type Query = Record<string, string | number | undefined>;
+
+export class Refusal extends Error {
+  constructor(
+    readonly status: number,
+    readonly problem: Problem,
+  ) {
+    super(problem.detail);
+  }
+}
+
+/** "?a=1&b=2" of the values that are there, or nothing. */
+export function queryText(query: Query): string {
+  const pairs = Object.entries(query).flatMap(([name, value]) => (value ? `${name}=${encodeURIComponent(value)}` : []));
+  return pairs.length > 0 ? `?${pairs.join("&")}` : "";
+}
+
+export function apiUrl(path: string, query: Query = {}): string {
+  return new URL(`api/v1${path}${queryText(query)}`, document.baseURI).href;
+}
+
+async function request(url: string, options: RequestInit = {}): Promise<Response> {
+  const response = await fetch(url, { ...options, cache: "no-store", signal: AbortSignal.timeout(DEADLINE_MS) });
+  if (response.ok) return response;
+  // What is no problem document comes from a proxy, not from Baton.
+  if (!response.headers.get("Content-Type")?.includes("problem+json")) throw new Error(`HTTP ${response.status}`);
+  throw new Refusal(response.status, await response.json());
+}
+
+async function get<T>(path: string, query?: Query): Promise<T> {
+  return (await request(apiUrl(path, query))).json();
+}
+
+async function post<T>(path: string, body: object = {}): Promise<T> {
+  const headers = { "Content-Type": "application/json" };
+  return (await request(apiUrl(path), { method: "POST", headers, body: JSON.stringify(body) })).json();
+}
+
+const task = (id: string) => `/tasks/${encodeURIComponent(id)}`;
+const queue = (name: string) => `/queues/${encodeURIComponent(name)}`;
+
+export const api = {
+  center: () => get<Center>("/center"),
+  audit: () => get<Audit>("/audit"),
+  managers: async () => (await get<{ managers: Manager[] }>("/managers")).managers,
+  workers: (query: Query) => get<{ workers: Worker[]; next?: string }>("/workers", query),
+
+  queues: (query: Query) => get<{ queues: Queue[]; next?: string }>("/queues", query),
+  queue: (name: string) => get<Queue & { settings: Record<string, unknown> }>(queue(name)),
+  setPaused: (name: string, paused: boolean) => post<Queue>(`${queue(name)}/${paused ? "pause" : "resume"}`),
+  purge: async (name: string, dryRun: boolean) =>
+    (await post<{ tasks: number }>(`${queue(name)}/purge`, { dryRun })).tasks,
+
+  create: (fields: object) => post<{ taskId: string }>("/tasks", fields),
+  task: (id: string) => get<Task>(task(id)),
+  explain: (id: string) => get<Explanation>(`${task(id)}/explain`),
+  history: (id: string) => get<{ events: Step[]; next?: string }>(`${task(id)}/history`, { limit: LIMIT_MAX }),
+  retry: (id: string) => post<{ newTaskId: string }>(`${task(id)}/retry`),
+
+  deadGroups: () => get<{ reasons: DeadGroup[]; more: boolean }>("/dead/reasons"),
+};
+
+/** Up to `wanted` tasks. The server may answer with short pages; at most `requests` of them are joined. */
+export async function findTasks(filter: Query, wanted: number, requests: number, cursor?: string): Promise<TaskPage> {
+  const tasks: Task[] = [];
+  let next = cursor;
+  for (let left = requests; left > 0 && tasks.length < wanted; left--) {
+    const limit = Math.min(wanted - tasks.length, LIMIT_MAX);
+    const page = await get<TaskPage>("/tasks", { ...filter, limit, cursor: next });
+    tasks.push(...page.tasks);
+    next = page.next;
+    if (!next) break;
+  }
+  return { tasks, next };
+}
+
+/** The outcome for each task, as the answers come. */
+export async function* actOnTasks(action: Action, ids: string[], dryRun: boolean): AsyncGenerator<Outcome> {
+  for (let first = 0; first < ids.length; first += LIMIT_MAX) {
+    const taskIds = ids.slice(first, first + LIMIT_MAX);
+    yield* (await post<{ tasks: Outcome[] }>("/actions", { action, taskIds, dryRun })).tasks;
+  }
+}
+
+/** The counts of each request that it takes to go through a group. */
+export async function* actOnDead(action: "redrive" | "discard", group: DeadGroup, dryRun: boolean) {
+  let cursor: string | undefined;
+  do {
+    const body = { queue: group.queue, exactReason: group.reason, dryRun, cursor };
+    const part = await post<{ matched: number; changed: number; next?: string }>(`/dead/${action}`, body);
+    yield part;
+    cursor = part.next;
+  } while (cursor);
+}
+
+export const contentUrl = (id: string, part: "payload" | "result") => apiUrl(`${task(id)}/${part}`);
+
+/** A payload or a result; null when it is not kept. */
+export async function readContent(url: string): Promise<Uint8Array | null> {
+  try {
+    return new Uint8Array(await (await request(url)).arrayBuffer());
+  } catch (error) {
+    if (error instanceof Refusal && error.status === 404) return null;
+    throw error;
+  }
+}

@@ -1,0 +1,185 @@
+// What the page reads of the REST API; gateway/http/openapi.json has all of it. Durations are seconds.
+
+export const STATES = [
+  "ready",
+  "delayed",
+  "blocked",
+  "pending",
+  "claimed",
+  "held",
+  "done",
+  "dead",
+  "quarantined",
+  "cancelled",
+  "void",
+] as const;
+export type State = (typeof STATES)[number];
+
+export const ACTIONS = ["redrive", "resume", "complete", "cancel", "kill", "discard"] as const;
+export type Action = (typeof ACTIONS)[number];
+
+export interface Problem {
+  code: string;
+  detail: string;
+  hint?: string;
+}
+
+export interface Task {
+  taskId: string;
+  status: string;
+  state: State;
+  queue?: string;
+  taskName?: string;
+  taskType?: string;
+  priority?: number;
+  attempts?: number;
+  createdAt?: string;
+  readyIn?: number;
+  leaseLeft?: number;
+  expiresIn?: number;
+  worker?: string;
+  manager?: string;
+  reason?: string;
+  progress?: { percent: number; text: string };
+  resultBytes?: number;
+  orderKey?: string;
+  fairKey?: string;
+  parent?: string;
+  retryOf?: string;
+  childrenOpen?: number;
+  childrenFailed?: number;
+}
+
+export interface TaskPage {
+  tasks: Task[];
+  next?: string;
+}
+
+export interface Step {
+  index: string;
+  time?: string;
+  from?: State;
+  to?: State;
+  cause: string;
+  token?: string;
+  attempt?: number;
+  uncertain: boolean;
+  manager?: string;
+  worker?: string;
+  reason?: string;
+}
+
+export interface Explanation {
+  state: State;
+  because: string;
+  sentence: string;
+  waitsFor?: string;
+}
+
+export interface Outcome {
+  taskId: string;
+  error?: Problem;
+}
+
+export interface DeadGroup {
+  queue: string;
+  reason: string;
+  count: number;
+  example: string;
+}
+
+export interface Queue {
+  name: string;
+  ready: number;
+  delayed: number;
+  claimed: number;
+  held: number;
+  blocked: number;
+  dead: number;
+  quarantined: number;
+  created: number;
+  done: number;
+  waitingWorkers: number;
+  paused: boolean;
+  oldestReadyAge: number;
+}
+
+export interface Worker {
+  workerId: string;
+  name: string;
+  manager: string;
+  state: "busy" | "idle" | "away";
+  protocol: string;
+  queues: string[];
+  claims: number;
+  tasks: { taskId: string; queue: string; heldFor: number; leaseLeft: number }[];
+}
+
+export interface Manager {
+  name: string;
+  address: string;
+  up: boolean;
+  since?: string;
+  shards: (number | string)[];
+  waiting: number;
+  lag: number;
+  sessions: number;
+  sealed: boolean;
+}
+
+export interface Center {
+  address: string;
+  version: string;
+  cluster: string;
+  index: string;
+  upSince: string;
+  waiting: number;
+  claimed: number;
+  held: number;
+  blocked: number;
+  dead: number;
+  grants: number;
+  completions: number;
+  superseded: number;
+  auditViolations: number;
+  memoryBytes: number;
+}
+
+export interface Audit {
+  violations: number;
+  firstViolation?: string;
+  checkedEntries: number;
+  archiveFirst: string;
+  archiveLast: string;
+  archiveBytes: number;
+  replayable: boolean;
+}
+
+export interface TaskEvent {
+  kind: "task";
+  cursor: string;
+  time: string;
+  taskId: string;
+  queue?: string;
+  from?: State;
+  state?: State;
+  cause: string;
+  worker?: string;
+  workerId?: string;
+  manager?: string;
+}
+
+export interface NodeEvent {
+  kind: "worker" | "manager" | "center";
+  time: string;
+  change: "up" | "down";
+  worker?: string;
+  manager?: string;
+}
+
+/** What the server counted instead of telling it. */
+export interface Skipped {
+  kind: "skipped";
+  total: number;
+  byState: Partial<Record<State, number>>;
+}

@@ -1,0 +1,92 @@
+// The frame around every view, and which view an address means.
+import { useLayoutEffect, useRef } from "preact/hooks";
+import { Refusal } from "../api/rest";
+import { secondsSince } from "../live/clock";
+import { center } from "../live/cluster";
+import { type Route, route } from "../route";
+import { ClusterView } from "../views/cluster";
+import { DeadView } from "../views/dead";
+import { EventsView } from "../views/events";
+import { NewTaskView } from "../views/new-task";
+import { Overview } from "../views/overview";
+import { QueuesView, QueueView } from "../views/queues";
+import { TaskView } from "../views/task";
+import { TasksView } from "../views/tasks";
+import { WorkersView } from "../views/workers";
+import { words } from "../words";
+import { duration } from "../words/format";
+import { Confirmation, Notices } from "./dialogs";
+import { Header } from "./header";
+import { VIEWS } from "./keys";
+
+function View({ view, item, query }: Route) {
+  switch (view) {
+    case "overview":
+      return <Overview />;
+    case "tasks":
+      return item ? <TaskView id={item} /> : <TasksView text={query.q ?? ""} cursor={query.cursor} />;
+    case "queues":
+      return item ? <QueueView name={item} /> : <QueuesView prefix={query.prefix} cursor={query.cursor} />;
+    case "dead":
+      return <DeadView />;
+    case "workers":
+      return <WorkersView cursor={query.cursor} />;
+    case "events":
+      return <EventsView queue={query.queue} type={query.type} task={query.task} />;
+    case "cluster":
+      return <ClusterView />;
+    case "new":
+      return <NewTaskView />;
+    default:
+      return <h1>{words().frame.noView}</h1>;
+  }
+}
+
+function LostConnection() {
+  const { error, time } = center.value;
+  const { frame } = words();
+  if (!error) return null;
+  return (
+    <p class="lost">
+      <span role="alert">{error instanceof Refusal ? frame.noCenter : frame.noAnswer}</span>{" "}
+      {time && frame.reconnecting(duration(secondsSince(time)))}
+    </p>
+  );
+}
+
+export function App() {
+  const main = useRef<HTMLElement>(null);
+  const known = VIEWS.find(([view]) => view === route.value.view);
+  const title = [route.value.item, known && words().views[known[0]], "Baton"].filter(Boolean).join(" · ");
+  useLayoutEffect(() => {
+    document.title = title;
+  }, [title]);
+
+  // As after loading a page, reading begins at the top of a new view.
+  useLayoutEffect(() => {
+    const arrive = () => {
+      main.current?.focus({ preventScroll: true });
+      scrollTo(0, 0);
+    };
+    addEventListener("hashchange", arrive);
+    return () => removeEventListener("hashchange", arrive);
+  }, []);
+
+  return (
+    <>
+      <header>
+        <button type="button" class="skip" onClick={() => main.current?.focus()}>
+          {words().frame.skip}
+        </button>
+        <LostConnection />
+        <Header />
+      </header>
+      <main ref={main} tabIndex={-1}>
+        {/* The key gives each address a view of its own, with nothing left of the one before. */}
+        <View key={JSON.stringify(route.value)} {...route.value} />
+      </main>
+      <Notices />
+      <Confirmation />
+    </>
+  );
+}

@@ -1,0 +1,129 @@
+// The top of the page: search, language, theme, help, and the way to each view.
+import { useLayoutEffect, useState } from "preact/hooks";
+import { isTaskId } from "../filter";
+import { center } from "../live/cluster";
+import { streaming } from "../live/stream";
+import { Mark } from "../parts/state";
+import { go, route, toTask, toTasks, toView } from "../route";
+import { chosenLanguage, chosenTheme, LANGUAGES, language, theme } from "../settings";
+import { DICTIONARIES, words } from "../words";
+import { Help } from "./dialogs";
+import { VIEWS } from "./keys";
+
+function Search() {
+  const here = route.value;
+  const [text, setText] = useState("");
+  useLayoutEffect(() => setText(here.query.q ?? ""), [here]);
+
+  function submit(event: Event) {
+    event.preventDefault();
+    go(isTaskId(text.trim()) ? toTask(text.trim()) : toTasks(text));
+  }
+
+  return (
+    <search>
+      <form onSubmit={submit}>
+        <input
+          type="search"
+          aria-label={words().frame.search}
+          aria-keyshortcuts="/"
+          placeholder={`${words().frame.search}: queue:mail state:dead age>1h`}
+          spellcheck={false}
+          autocapitalize="off"
+          value={text}
+          onInput={(event) => setText(event.currentTarget.value)}
+        />
+      </form>
+    </search>
+  );
+}
+
+function Tools() {
+  const { frame, help } = words();
+  const [helping, setHelping] = useState(false);
+  const dark = theme.value === "dark";
+  return (
+    <div class="tools">
+      <select
+        aria-label={frame.language}
+        value={language.value}
+        onChange={(event) => {
+          chosenLanguage.value = LANGUAGES[event.currentTarget.selectedIndex];
+        }}
+      >
+        {LANGUAGES.map((code) => (
+          <option key={code} value={code} lang={code}>
+            {DICTIONARIES[code].name}
+          </option>
+        ))}
+      </select>
+      <button
+        type="button"
+        aria-label={frame.dark}
+        title={frame.dark}
+        aria-pressed={dark}
+        onClick={() => {
+          chosenTheme.value = dark ? "light" : "dark";
+        }}
+      >
+        <svg class="mark" viewBox="0 0 12 12" aria-hidden="true">
+          <path d="M5 1.2A5 5 0 1 0 10.8 7 4.2 4.2 0 0 1 5 1.2z" />
+        </svg>
+      </button>
+      <button
+        type="button"
+        aria-label={help.title}
+        title={help.title}
+        aria-keyshortcuts="?"
+        onClick={() => setHelping(true)}
+      >
+        ?
+      </button>
+      {helping && <Help onClose={() => setHelping(false)} />}
+    </div>
+  );
+}
+
+function Brand() {
+  const { frame } = words();
+  const live = streaming.value && !center.value.error;
+  return (
+    <div class="brand">
+      <a href={toView("overview")}>Baton</a>
+      <code class="wide">{center.value.data?.cluster.slice(0, 8)}</code>
+      <span>
+        <Mark state={live ? "done" : "cancelled"} /> {live ? frame.live : frame.connecting}
+      </span>
+    </div>
+  );
+}
+
+/** On a narrow screen the navigation scrolls. */
+function bringIntoView(link: HTMLElement | null): void {
+  link?.parentElement?.scrollTo({ left: link.offsetLeft + (link.offsetWidth - innerWidth) / 2 });
+}
+
+export function Header() {
+  const { frame, views } = words();
+  return (
+    <>
+      <div class="top">
+        <Brand />
+        <Search />
+        <Tools />
+      </div>
+      <nav aria-label={frame.views}>
+        {VIEWS.map(([view]) => (
+          <a
+            key={view}
+            ref={view === route.value.view ? bringIntoView : undefined}
+            href={toView(view)}
+            aria-current={view === route.value.view ? "page" : undefined}
+          >
+            {views[view]}
+          </a>
+        ))}
+      </nav>
+    </>
+  );
+}

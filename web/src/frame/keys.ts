@@ -1,0 +1,41 @@
+// The keyboard. A key that belongs to one control stands in that control's aria-keyshortcuts.
+import { go, toView } from "../route";
+
+/** In the order of the navigation, each with the letter that follows "g". */
+export const VIEWS = [
+  ["overview", "o"],
+  ["tasks", "t"],
+  ["queues", "q"],
+  ["dead", "d"],
+  ["workers", "w"],
+  ["events", "e"],
+  ["cluster", "c"],
+  ["new", "n"],
+] as const;
+
+const TAKES_KEYS = "input:not([type=checkbox]), textarea, select, dialog";
+let afterG = false;
+
+function focusRow(step: number): void {
+  const rows = [...document.querySelectorAll("main tbody tr:has(a)")];
+  const current = rows.findIndex((row) => row.contains(document.activeElement));
+  rows[Math.max(0, current + step)]?.querySelector("a")?.focus();
+}
+
+export function onKey(event: KeyboardEvent): void {
+  const { key, target } = event;
+  if (event.ctrlKey || event.metaKey || event.altKey || !(target instanceof Element) || target.closest(TAKES_KEYS))
+    return;
+  const view = afterG && VIEWS.find(([, letter]) => letter === key);
+  afterG = key === "g";
+  const control = document.querySelector<HTMLElement>(`[aria-keyshortcuts="${CSS.escape(key)}"]`);
+
+  if (view) go(toView(view[0]));
+  else if (key === "j") focusRow(1);
+  else if (key === "k") focusRow(-1);
+  else if (key === "x") target.closest("tr")?.querySelector("input")?.click();
+  else if (control instanceof HTMLInputElement) control.focus();
+  else if (control) control.click();
+  else return;
+  event.preventDefault();
+}

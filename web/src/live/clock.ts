@@ -1,0 +1,20 @@
+// Whether anybody looks, and the time for as long as somebody does.
+import { effect, signal } from "@preact/signals";
+
+export const visible = signal(!document.hidden);
+document.addEventListener("visibilitychange", () => {
+  visible.value = !document.hidden;
+});
+
+export const now = signal(Date.now());
+effect(() => {
+  if (!visible.value) return;
+  const tick = () => {
+    now.value = Date.now();
+  };
+  tick();
+  const timer = setInterval(tick, 1000);
+  return () => clearInterval(timer);
+});
+
+export const secondsSince = (time: string | number) => Math.max(0, (now.value - new Date(time).getTime()) / 1000);

@@ -1,0 +1,29 @@
+// What several views ask of the cluster. The center is asked in all of them: it is the page's sign of life.
+import { signal } from "@preact/signals";
+import { api } from "../api/rest";
+import type { Center } from "../api/types";
+import { anyNews, Poll, usePoll } from "./poll";
+import { type Sample, withSample } from "./samples";
+import type { News } from "./stream";
+
+const centerPoll = new Poll(api.center, { every: 2 });
+centerPoll.start();
+
+export const center = centerPoll.answer;
+export const centerSamples = signal<Sample<Center>[]>([]);
+center.subscribe((answer) => {
+  centerSamples.value = withSample(centerSamples.peek(), answer);
+});
+
+export const useManagers = () => usePoll(api.managers, { every: 10, after: anyNews });
+export const useWorkers = (cursor?: string) =>
+  usePoll(() => api.workers({ limit: 100, cursor }), { every: 5, after: anyNews });
+
+function touchesDead(news: News): boolean {
+  if (news.kind === "skipped") return Boolean(news.byState.dead);
+  return news.kind === "task" && (news.state === "dead" || news.from === "dead");
+}
+
+/** Grouping reads up to 10,000 tasks, so it is asked for more seldom than all else. */
+export const useDeadGroups = () =>
+  usePoll(api.deadGroups, { every: 60, after: touchesDead, soonest: 10 }, Boolean(center.value.data?.dead));

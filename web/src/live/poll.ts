@@ -1,0 +1,96 @@
+// An answer that is kept fresh at little cost: asked for again seldom, sooner after an event that concerns it,
+// one request at a time, and never while the tab is hidden.
+import { signal } from "@preact/signals";
+import { useLayoutEffect, useMemo } from "preact/hooks";
+import { visible } from "./clock";
+import { listen, type News } from "./stream";
+
+const RETRY_SECONDS = 3;
+
+export interface Pace {
+  /** Seconds from an answer to the next request. Infinity: one answer is enough. */
+  every: number;
+  /** The events after which `soonest` seconds are enough. */
+  after?: (news: News) => boolean;
+  soonest?: number;
+}
+
+/** The last answer and its time stay when a later request fails. */
+export interface Answer<T> {
+  data?: T;
+  time?: number;
+  error?: unknown;
+}
+
+const running = new Set<Poll<unknown>>();
+
+export class Poll<T> {
+  readonly answer = signal<Answer<T>>({});
+  private timer: number | undefined;
+  private asking = false;
+  private answeredAt = 0;
+  private wait = 0;
+
+  constructor(
+    private readonly load: () => Promise<T>,
+    readonly pace: Pace,
+  ) {}
+
+  /** Returns how to stop. */
+  start(): () => void {
+    running.add(this);
+    const stopWatching = visible.subscribe(() => this.schedule());
+    const stopListening = listen((news) => {
+      const { after, soonest = 2 } = this.pace;
+      if (after && (news.kind === "ready" || after(news))) this.hurry(soonest);
+    });
+    return () => {
+      running.delete(this);
+      stopWatching();
+      stopListening();
+      clearTimeout(this.timer);
+    };
+  }
+
+  hurry(seconds: number): void {
+    if (seconds >= this.wait) return;
+    this.wait = seconds;
+    this.schedule();
+  }
+
+  private schedule(): void {
+    clearTimeout(this.timer);
+    if (this.asking || this.wait === Infinity || !visible.peek() || !running.has(this)) return;
+    this.timer = window.setTimeout(() => this.ask(), this.answeredAt + this.wait * 1000 - performance.now());
+  }
+
+  private async ask(): Promise<void> {
+    this.asking = true;
+    this.wait = this.pace.every;
+    try {
+      this.answer.value = { data: await this.load(), time: Date.now() };
+    } catch (error) {
+      this.answer.value = { ...this.answer.value, error };
+      this.hurry(RETRY_SECONDS);
+    }
+    this.asking = false;
+    this.answeredAt = performance.now();
+    this.schedule();
+  }
+}
+
+/** For after an action. */
+export function refreshAll(): void {
+  for (const poll of running) if (poll.pace.every !== Infinity) poll.hurry(0);
+}
+
+/** Polls with the first `load` for as long as the component lives, and at once when `version` changes. */
+export function usePoll<T>(load: () => Promise<T>, pace: Pace, version?: unknown): Answer<T> {
+  const poll = useMemo(() => new Poll(load, pace), []);
+  useLayoutEffect(() => poll.start(), [poll]);
+  useLayoutEffect(() => poll.hurry(0), [poll, version]);
+  return poll.answer.value;
+}
+
+export const anyNews = () => true;
+export const newsOf = (taskId: string) => (news: News) => news.kind === "task" && news.taskId === taskId;

@@ -1,0 +1,35 @@
+// Rows of tasks that keep their place while somebody reads. They change where they stand; new ones wait to be let in.
+import { useLayoutEffect, useState } from "preact/hooks";
+import type { Task, TaskPage } from "../api/types";
+import { useNews } from "./stream";
+
+/** `stale`: it is not on the server's page any more, so this is only the last that was heard of it. */
+export type Row = Task & { stale?: boolean };
+type Rows = { tasks: Row[]; next?: string };
+
+function updated(shown: Rows | undefined, fresh: TaskPage | undefined): Rows | undefined {
+  if (!shown?.tasks.length || !fresh) return fresh;
+  const byId = new Map(fresh.tasks.map((task) => [task.taskId, task]));
+  return { ...shown, tasks: shown.tasks.map((row) => byId.get(row.taskId) ?? { ...row, stale: true }) };
+}
+
+export function useSteadyRows(fresh: TaskPage | undefined) {
+  const [shown, setShown] = useState<Rows>();
+  const isShown = (id: string) => shown?.tasks.some((row) => row.taskId === id);
+
+  useLayoutEffect(() => setShown((old) => updated(old, fresh)), [fresh]);
+  useNews((news) => {
+    if (news.kind !== "task" || !news.state || !isShown(news.taskId)) return;
+    const { taskId, state } = news;
+    setShown(
+      (old) => old && { ...old, tasks: old.tasks.map((row) => (row.taskId === taskId ? { ...row, state } : row)) },
+    );
+  });
+
+  return {
+    rows: shown?.tasks,
+    next: shown?.next,
+    waiting: fresh?.tasks.filter((task) => !isShown(task.taskId)).length ?? 0,
+    letIn: () => setShown(fresh),
+  };
+}

@@ -1,0 +1,94 @@
+// A table whose columns keep their width whatever is in them, with its filter and its pages.
+import type { ComponentChildren } from "preact";
+import { go, route, toView } from "../route";
+import { words } from "../words";
+
+export interface Column<Row> {
+  head: ComponentChildren;
+  cell: (row: Row) => ComponentChildren;
+  /** Its width (see styles/parts.css), "right" for numbers, "wide" if narrow screens do without it. */
+  look?: string;
+}
+
+interface TableProps<Row> {
+  label: string;
+  columns: Column<Row>[];
+  /** Undefined until they have come. */
+  rows: Row[] | undefined;
+  rowKey: (row: Row) => string;
+  isStale?: (row: Row) => boolean | undefined;
+  empty?: ComponentChildren;
+}
+
+export const Placeholder = () => (
+  <div class="placeholder">
+    <span class="spoken">{words().frame.loading}</span>
+  </div>
+);
+
+export function Table<Row>({ label, columns, rows, rowKey, isStale, empty }: TableProps<Row>) {
+  if (!rows) return <Placeholder />;
+  if (rows.length === 0) return <div class="empty">{empty}</div>;
+  return (
+    <table aria-label={label}>
+      <thead>
+        <tr>
+          {columns.map(({ head, look }) => (
+            <th scope="col" class={look}>
+              {head}
+            </th>
+          ))}
+        </tr>
+      </thead>
+      <tbody>
+        {rows.map((row) => (
+          <tr key={rowKey(row)} class={isStale?.(row) ? "stale" : undefined}>
+            {columns.map(({ cell, look }) => (
+              <td class={look}>{cell(row)}</td>
+            ))}
+          </tr>
+        ))}
+      </tbody>
+    </table>
+  );
+}
+
+/** The cursor stands in the address, so the browser's back button leads to the page before. */
+export function Pages({ next }: { next?: string }) {
+  const { view, query } = route.value;
+  if (!next && !query.cursor) return null;
+  return (
+    <div class="buttons">
+      {query.cursor && (
+        <a class="button" href={toView(view, { ...query, cursor: undefined })}>
+          {words().frame.firstPage}
+        </a>
+      )}
+      {next && (
+        <a class="button" href={toView(view, { ...query, cursor: next })}>
+          {words().frame.nextPage}
+        </a>
+      )}
+    </div>
+  );
+}
+
+/** Puts its fields, given as name and label, into the address. */
+export function FilterForm({ fields }: { fields: Record<string, string> }) {
+  const { view, query } = route.value;
+  return (
+    <form
+      class="filter"
+      onSubmit={(event) => {
+        event.preventDefault();
+        const typed = [...new FormData(event.currentTarget)].map(([name, value]) => [name, String(value).trim()]);
+        go(toView(view, Object.fromEntries(typed)));
+      }}
+    >
+      {Object.entries(fields).map(([name, label]) => (
+        <input key={name} name={name} aria-label={label} placeholder={label} defaultValue={query[name]} />
+      ))}
+      <button type="submit">{words().frame.filter}</button>
+    </form>
+  );
+}

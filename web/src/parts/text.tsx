@@ -1,0 +1,85 @@
+// Small pieces of text that many views show.
+import type { ComponentChildren } from "preact";
+import type { Explanation } from "../api/types";
+import { secondsSince } from "../live/clock";
+import { center } from "../live/cluster";
+import { toQueue, toTask } from "../route";
+import { asSentence, errorText, words } from "../words";
+import { clock, duration, moment } from "../words/format";
+
+/** What somebody else wrote, on one line. Its direction of writing does not reach what stands beside it. */
+export const Foreign = ({ text }: { text?: string }) =>
+  text ? (
+    <bdi class="foreign" title={text}>
+      {text}
+    </bdi>
+  ) : null;
+
+export const TaskLink = ({ id }: { id: string }) => (
+  <a class="id" href={toTask(id)}>
+    {id}
+  </a>
+);
+
+export const QueueLink = ({ name }: { name?: string }) =>
+  name ? (
+    <a class="foreign" href={toQueue(name)} title={name}>
+      {name}
+    </a>
+  ) : null;
+
+export function Age({ since }: { since?: string }) {
+  if (!since) return null;
+  const exact = moment(since);
+  return (
+    <time dateTime={since} title={exact}>
+      {duration(secondsSince(since))}
+      <span class="spoken">, {exact}</span>
+    </time>
+  );
+}
+
+export const Clock = ({ time }: { time?: string }) =>
+  time ? (
+    <time class="muted" dateTime={time} title={moment(time)}>
+      {clock(time)}
+    </time>
+  ) : null;
+
+export const explanationText = ({ because, sentence }: Explanation) => words().because[because] ?? asSentence(sentence);
+
+/** Why a view has no fresh answer, unless the line on top of the page says so already. */
+export function Trouble({ error }: { error: unknown }) {
+  return error && !center.value.error ? (
+    <p class="trouble" role="alert">
+      {errorText(error)}
+    </p>
+  ) : null;
+}
+
+/** Names with their values; those without a value are left out. */
+export function Facts({ facts }: { facts: [name: string, value: ComponentChildren][] }) {
+  return (
+    <dl class="facts">
+      {facts
+        .filter(([, value]) => value)
+        .map(([name, value]) => (
+          <div key={name}>
+            <dt>{name}</dt>
+            <dd>
+              <bdi>{value}</bdi>
+            </dd>
+          </div>
+        ))}
+    </dl>
+  );
+}
+
+export function Section({ title, children }: { title: string; children: ComponentChildren }) {
+  return (
+    <section aria-label={title}>
+      <h2>{title}</h2>
+      {children}
+    </section>
+  );
+}

@@ -1,0 +1,64 @@
+// Where center, managers and workers stand in the picture, and which way an event takes between them.
+import type { Manager, TaskEvent, Worker } from "../api/types";
+
+/** In percent of the picture, as styles/picture.css makes it. */
+const NODE_HEIGHT = 16;
+
+/** In percent of the picture. */
+export interface Place {
+  x: number;
+  y: number;
+  width: number;
+}
+
+export interface Layout {
+  managers: (Manager & Place)[];
+  workers: (Worker & Place)[];
+  /** The workers that have no place of their own, gathered into one. */
+  others?: Place & { workers: Worker[] };
+}
+
+export const CENTER: Place = { x: 50, y: 10, width: 50 };
+
+const inRow = (y: number, index: number, count: number): Place => ({
+  x: ((index + 0.5) * 100) / count,
+  y,
+  width: 94 / count,
+});
+
+export function layOut(managers: Manager[], workers: Worker[], workerPlaces: number): Layout {
+  const crowded = workers.length > workerPlaces;
+  const places = Math.min(workers.length, workerPlaces);
+  const presentFirst = workers.toSorted((a, b) => Number(a.state === "away") - Number(b.state === "away"));
+  const shown = presentFirst.slice(0, crowded ? places - 1 : places);
+  // In the order of their managers, so that no lines cross.
+  const column = (worker: Worker) => managers.findIndex((manager) => manager.name === worker.manager);
+  shown.sort((a, b) => column(a) - column(b) || a.workerId.localeCompare(b.workerId));
+  return {
+    managers: managers.map((manager, index) => ({ ...manager, ...inRow(50, index, managers.length) })),
+    workers: shown.map((worker, index) => ({ ...worker, ...inRow(90, index, places) })),
+    others: crowded ? { workers: presentFirst.slice(shown.length), ...inRow(90, places - 1, places) } : undefined,
+  };
+}
+
+/** The ends of the line from one place to another: on the edges that face each other. */
+export function lineBetween(from: Place, to: Place): [Place, Place] {
+  const toEdge = (Math.sign(to.y - from.y) * NODE_HEIGHT) / 2;
+  return [
+    { ...from, y: from.y + toEdge },
+    { ...to, y: to.y - toEdge },
+  ];
+}
+
+/** The points that an event passes; none for what happens in the center alone. */
+export function wayOf(event: TaskEvent, layout: Layout): Place[] {
+  const worker = layout.workers.find(({ workerId }) => workerId === event.workerId);
+  const manager = layout.managers.find(({ name }) => name === (event.manager ?? worker?.manager));
+  const end = event.state === "claimed" || event.from === "claimed" ? (worker ?? layout.others) : undefined;
+  const outwards = [CENTER, manager, end].filter((place) => place !== undefined);
+  const places = event.state === "claimed" ? outwards : outwards.reverse();
+  return places.flatMap((place, index) => {
+    const next = places[index + 1];
+    return next ? lineBetween(place, next) : [];
+  });
+}

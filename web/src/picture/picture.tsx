@@ -1,0 +1,162 @@
+// The live picture: the center above, managers in a row, workers below. On a narrow screen it is a list.
+import { useState } from "preact/hooks";
+import { Refusal } from "../api/rest";
+import type { Manager, Skipped } from "../api/types";
+import { secondsSince } from "../live/clock";
+import { center, useWorkers } from "../live/cluster";
+import { journal } from "../live/journal";
+import { sum } from "../live/samples";
+import { useNews } from "../live/stream";
+import { WorkerHint } from "../parts/hints";
+import { Mark, NODE_LOOKS, type NodeState, StateCounts } from "../parts/state";
+import { Foreign } from "../parts/text";
+import { toView } from "../route";
+import { reducedMotion } from "../settings";
+import { causeText, words } from "../words";
+import { duration, number } from "../words/format";
+import { CENTER, type Layout, layOut, lineBetween, type Place } from "./layout";
+import { Travellers } from "./travellers";
+
+const COUNTS_SHOWN_SECONDS = 2;
+
+interface NodeProps {
+  place: Place;
+  view: string;
+  state: NodeState;
+  name: string;
+  detail?: string;
+}
+
+function Node({ place, view, state, name, detail = "–" }: NodeProps) {
+  return (
+    <li class={`node ${state}`} style={{ "--x": `${place.x}%`, "--y": `${place.y}%`, "--width": `${place.width}%` }}>
+      <a href={toView(view)}>
+        <strong>
+          <Mark state={NODE_LOOKS[state]} />
+          <Foreign text={name} />
+        </strong>
+        <small>{detail}</small>
+      </a>
+    </li>
+  );
+}
+
+function Nodes({ layout: { managers, workers, others }, more }: { layout: Layout; more: boolean }) {
+  const { labels, nodes, picture } = words();
+  const { data, error } = center.value;
+  // Without any answer nothing is known of the center.
+  const centerAway = error instanceof Refusal;
+  const othersHold = sum(others?.workers ?? [], (worker) => worker.claims);
+  return (
+    <ul>
+      <Node
+        place={CENTER}
+        view="cluster"
+        state={centerAway ? "away" : "up"}
+        name={labels.center}
+        detail={centerAway ? nodes.away : data && picture.claimed(data.claimed)}
+      />
+      {managers.map((manager) => (
+        <Node
+          key={manager.name}
+          place={manager}
+          view="cluster"
+          state={manager.up ? "up" : "away"}
+          name={`${labels.manager} ${manager.name}`}
+          detail={manager.up ? picture.waiting(manager.waiting) : picture.awayFor(awayFor(manager))}
+        />
+      ))}
+      {workers.map((worker) => (
+        <Node
+          key={worker.workerId}
+          place={worker}
+          view="workers"
+          state={worker.state}
+          name={worker.name || labels.worker}
+          detail={worker.state === "busy" ? picture.claimed(worker.claims) : nodes[worker.state]}
+        />
+      ))}
+      {others && (
+        <Node
+          place={others}
+          view="workers"
+          state={othersHold ? "busy" : "idle"}
+          name={picture.moreWorkers}
+          detail={`${number(others.workers.length)}${more ? "+" : ""}`}
+        />
+      )}
+    </ul>
+  );
+}
+
+export const awayFor = ({ since }: Manager) => (since ? duration(secondsSince(since)) : "?");
+
+function Lines({ layout: { managers, workers, others } }: { layout: Layout }) {
+  const line = (upper: Place, lower: Place, up: boolean) => {
+    const [from, to] = lineBetween(upper, lower);
+    return <line class={up ? undefined : "away"} x1={`${from.x}%`} y1={`${from.y}%`} x2={`${to.x}%`} y2={`${to.y}%`} />;
+  };
+  return (
+    <svg class="lines" aria-hidden="true">
+      {managers.map((manager) => (
+        <g key={manager.name}>
+          {line(CENTER, manager, manager.up)}
+          {workers
+            .filter((worker) => worker.manager === manager.name)
+            .map((worker) => line(manager, worker, worker.state !== "away"))}
+          {others?.workers.some((worker) => worker.manager === manager.name) && line(manager, others, manager.up)}
+        </g>
+      ))}
+    </svg>
+  );
+}
+
+/** The last event in words; when there are too many, their counts. */
+function Caption() {
+  const { picture } = words();
+  const [skipped, setSkipped] = useState<Skipped & { time: number }>();
+  useNews((news) => {
+    if (news.kind === "skipped") setSkipped({ ...news, time: Date.now() });
+  });
+  if (skipped && secondsSince(skipped.time) < COUNTS_SHOWN_SECONDS) {
+    return (
+      <p class="caption">
+        {picture.counted} {words().events.skipped(skipped.total)} <StateCounts counts={skipped.byState} />
+      </p>
+    );
+  }
+  const last = journal.value.map((entry) => entry.news).find((news) => news.kind === "task");
+  if (!last) return <p class="caption">{picture.quiet}</p>;
+  return (
+    <p class="caption">
+      <Mark state={last.state ?? "claimed"} /> <code>{last.taskId}</code> {causeText(last.cause)}
+    </p>
+  );
+}
+
+interface PictureProps {
+  managers?: Manager[];
+  workerPlaces: number;
+  /** For which a worker is suggested while there is none. */
+  queue?: string;
+}
+
+export function Picture({ managers = [], workerPlaces, queue }: PictureProps) {
+  const { data } = useWorkers();
+  const layout = layOut(managers, data?.workers ?? [], workerPlaces);
+  return (
+    <section class="picture" aria-label={words().picture.title}>
+      <div class="stage">
+        <Lines layout={layout} />
+        {!reducedMotion.value && <Travellers layout={layout} />}
+        <Nodes layout={layout} more={Boolean(data?.next)} />
+        {data?.workers.length === 0 && (
+          <div class="no-workers">
+            <WorkerHint queue={queue} manager={managers.find(({ up }) => up)?.address} />
+          </div>
+        )}
+      </div>
+      <Caption />
+    </section>
+  );
+}

@@ -1,0 +1,88 @@
+// The cluster: its managers, its center, and what the audit says.
+import { api } from "../api/rest";
+import type { Audit, Center, Manager } from "../api/types";
+import { center, useManagers } from "../live/cluster";
+import { usePoll } from "../live/poll";
+import { NodeLabel } from "../parts/state";
+import { type Column, Placeholder, Table } from "../parts/table";
+import { Age, Facts, Foreign, Section, Trouble } from "../parts/text";
+import { words } from "../words";
+import { number, size } from "../words/format";
+
+function managerColumns(): Column<Manager>[] {
+  const { cluster, labels } = words();
+  return [
+    { head: labels.manager, cell: ({ name }) => <Foreign text={name} /> },
+    { head: labels.state, look: "w-s", cell: ({ up }) => <NodeLabel state={up ? "up" : "away"} /> },
+    { head: cluster.since, look: "w-m", cell: ({ since }) => <Age since={since} /> },
+    { head: labels.address, look: "wide", cell: ({ address }) => <code>{address}</code> },
+    {
+      head: cluster.shards,
+      look: "w-m wide",
+      cell: ({ shards, sealed }) => shards.join(", ") + (sealed ? ` (${cluster.sealed})` : ""),
+    },
+    { head: labels.waiting, look: "w-s right", cell: ({ waiting }) => number(waiting) },
+    { head: cluster.lag, look: "w-s right wide", cell: ({ lag }) => number(lag) },
+    { head: cluster.sessions, look: "w-s right wide", cell: ({ sessions }) => number(sessions) },
+  ];
+}
+
+function CenterFacts({ data }: { data?: Center }) {
+  const { cluster, labels, views } = words();
+  if (!data) return <Placeholder />;
+  return (
+    <Facts
+      facts={[
+        [labels.address, <code>{data.address}</code>],
+        [views.cluster, <code>{data.cluster}</code>],
+        [cluster.version, data.version],
+        [cluster.upFor, <Age since={data.upSince} />],
+        [cluster.index, <code>{data.index}</code>],
+        [cluster.grants, number(data.grants)],
+        [cluster.completions, number(data.completions)],
+        [cluster.superseded, number(data.superseded)],
+        [cluster.memory, size(data.memoryBytes)],
+      ]}
+    />
+  );
+}
+
+function AuditFacts({ data }: { data?: Audit }) {
+  const { cluster, frame } = words();
+  if (!data) return <Placeholder />;
+  return (
+    <Facts
+      facts={[
+        [cluster.violations, <strong data-state={data.violations ? "dead" : "done"}>{number(data.violations)}</strong>],
+        [cluster.firstViolation, data.firstViolation],
+        [cluster.checked, number(data.checkedEntries)],
+        [cluster.archived, <code>{`${data.archiveFirst} – ${data.archiveLast}`}</code>],
+        [cluster.archiveSize, size(data.archiveBytes)],
+        [cluster.replayable, data.replayable ? frame.yes : frame.no],
+      ]}
+    />
+  );
+}
+
+export function ClusterView() {
+  const { cluster, labels, views } = words();
+  const managers = useManagers();
+  const audit = usePoll(api.audit, { every: 10 });
+  return (
+    <>
+      <div class="title">
+        <h1>{views.cluster}</h1>
+      </div>
+      <Trouble error={managers.error ?? audit.error} />
+      <Table label={cluster.managers} columns={managerColumns()} rows={managers.data} rowKey={({ name }) => name} />
+      <div class="columns">
+        <Section title={labels.center}>
+          <CenterFacts data={center.value.data} />
+        </Section>
+        <Section title={cluster.audit}>
+          <AuditFacts data={audit.data} />
+        </Section>
+      </div>
+    </>
+  );
+}

@@ -1,0 +1,96 @@
+// A task's way through the states, and the same gathered into attempts with their tokens.
+import { api } from "../api/rest";
+import type { Step, Task } from "../api/types";
+import { newsOf, usePoll } from "../live/poll";
+import { StateLabel } from "../parts/state";
+import { type Column, Placeholder, Table } from "../parts/table";
+import { Age, Clock, Foreign, Section, Trouble } from "../parts/text";
+import { causeText, words } from "../words";
+import { duration, number } from "../words/format";
+
+interface Attempt {
+  grant: Step;
+  end?: Step;
+}
+
+function attemptsOf(steps: Step[]): Attempt[] {
+  const attempts: Attempt[] = [];
+  for (const step of steps) {
+    const last = attempts.at(-1);
+    if (step.cause === "granted") attempts.push({ grant: step });
+    else if (last && step.from === "claimed" && step.to !== "claimed") last.end ??= step;
+  }
+  return attempts;
+}
+
+function took({ grant, end }: Attempt) {
+  if (!end) return <Age since={grant.time} />;
+  return grant.time && end.time && duration(Math.max(0, Date.parse(end.time) - Date.parse(grant.time)) / 1000);
+}
+
+function attemptColumns(): Column<Attempt>[] {
+  const { labels, task } = words();
+  return [
+    { head: labels.attempt, look: "w-s widest", cell: ({ grant }) => number(grant.attempt) },
+    { head: labels.token, look: "w-id", cell: ({ grant }) => <code>{grant.token}</code> },
+    { head: labels.worker, cell: ({ grant }) => <Foreign text={grant.worker} /> },
+    { head: task.outcome, cell: ({ end }) => (end ? causeText(end.cause) : <StateLabel state="claimed" />) },
+    { head: task.took, look: "w-m right wide", cell: took },
+  ];
+}
+
+function WayStep({ step }: { step: Step }) {
+  return (
+    <li>
+      <span>{step.to && step.to !== step.from && <StateLabel state={step.to} />}</span>
+      <div>
+        {causeText(step.cause)}
+        {step.uncertain && ` (${words().task.uncertain})`}
+        {step.reason && (
+          <p class="muted">
+            <bdi>{step.reason}</bdi>
+          </p>
+        )}
+      </div>
+      <Clock time={step.time} />
+    </li>
+  );
+}
+
+export function History({ task: { taskId, status, state, attempts: count } }: { task: Task }) {
+  const { labels, task } = words();
+  const { data, error } = usePoll(
+    () => api.history(taskId),
+    { every: 30, after: newsOf(taskId) },
+    `${status} ${state} ${count}`,
+  );
+  const attempts = attemptsOf(data?.events ?? []);
+  return (
+    <>
+      <Section title={task.way}>
+        <Trouble error={error} />
+        {data ? (
+          <ol class="way">
+            {data.events.map((step) => (
+              <WayStep step={step} />
+            ))}
+          </ol>
+        ) : (
+          <Placeholder />
+        )}
+        {data?.events.length === 0 && <p class="muted">{task.noHistory}</p>}
+        {data?.next && <p class="muted">{task.firstSteps}</p>}
+      </Section>
+      {attempts.length > 0 && (
+        <Section title={labels.attempts}>
+          <Table
+            label={labels.attempts}
+            columns={attemptColumns()}
+            rows={attempts}
+            rowKey={({ grant }) => `${grant.token}`}
+          />
+        </Section>
+      )}
+    </>
+  );
+}

@@ -1,0 +1,137 @@
+// A task's own page: where it stands and why, how it got there, what it carries, and what can be done with it.
+import { actionsFor, actOnChosen, retry } from "../actions";
+import { api, findTasks } from "../api/rest";
+import type { State, Task } from "../api/types";
+import { term } from "../filter";
+import { newsOf, usePoll } from "../live/poll";
+import { StateLabel } from "../parts/state";
+import { Placeholder, Table } from "../parts/table";
+import { Age, explanationText, Facts, QueueLink, Section, TaskLink, Trouble } from "../parts/text";
+import { toTasks } from "../route";
+import { words } from "../words";
+import { duration } from "../words/format";
+import { Content } from "./task-content";
+import { History } from "./task-history";
+import { taskColumns } from "./tasks";
+
+const CHILDREN_SHOWN = 20;
+const FINAL: State[] = ["done", "cancelled", "void"];
+const MAY_RETRY: State[] = ["done", "cancelled", "dead"];
+
+/** A task that cannot change any more is not fetched again: its answer holds the whole result. */
+function loaderOf(id: string) {
+  const load = () => Promise.all([api.task(id), api.explain(id)]);
+  let last: Awaited<ReturnType<typeof load>> | undefined;
+  return async () => {
+    if (!last?.every(({ state }) => FINAL.includes(state))) last = await load();
+    return last;
+  };
+}
+
+function TaskFacts({ task, waitsFor }: { task: Task; waitsFor?: string }) {
+  const { labels, task: names } = words();
+  const link = (id?: string) => id && <TaskLink id={id} />;
+  const span = (seconds?: number) => seconds && duration(seconds);
+  return (
+    <Facts
+      facts={[
+        [labels.name, task.taskName],
+        [labels.queue, task.queue && <QueueLink name={task.queue} />],
+        [labels.type, task.taskType],
+        [labels.status, <code>{task.status}</code>],
+        [
+          names.progress,
+          task.progress && (
+            <>
+              <progress max={100} value={task.progress.percent} aria-label={names.progress} /> {task.progress.percent} %{" "}
+              <bdi>{task.progress.text}</bdi>
+            </>
+          ),
+        ],
+        [labels.reason, task.reason],
+        [names.waitsFor, link(waitsFor)],
+        [labels.age, task.createdAt && <Age since={task.createdAt} />],
+        [labels.priority, task.priority],
+        [labels.manager, task.manager],
+        [labels.worker, task.worker],
+        [names.leaseLeft, span(task.leaseLeft)],
+        [names.readyIn, span(task.readyIn)],
+        [names.expiresIn, span(task.expiresIn)],
+        [labels.orderKey, task.orderKey],
+        [names.fairKey, task.fairKey],
+        [names.parent, link(task.parent)],
+        [names.copyOf, link(task.retryOf)],
+      ]}
+    />
+  );
+}
+
+function Children({ task: { taskId, state, childrenOpen, childrenFailed } }: { task: Task }) {
+  const { children, allChildren } = words().task;
+  const { data } = usePoll(
+    () => findTasks({ parent: taskId }, CHILDREN_SHOWN, 1),
+    { every: 15 },
+    `${state} ${childrenOpen}`,
+  );
+  const found = Boolean(data?.tasks.length);
+  if (!found && !childrenOpen && !childrenFailed) return null;
+  return (
+    <Section title={children}>
+      {found && <Table label={children} columns={taskColumns()} rows={data?.tasks} rowKey={(child) => child.taskId} />}
+      <a href={toTasks(term("parent", taskId))}>{allChildren}</a>
+    </Section>
+  );
+}
+
+function Buttons({ task: { taskId, state } }: { task: Task }) {
+  const { actions, task } = words();
+  return (
+    <div class="buttons">
+      {actionsFor([state]).map((action) => (
+        <button key={action} type="button" onClick={() => actOnChosen(action, [taskId])}>
+          {actions[action].label}
+        </button>
+      ))}
+      {MAY_RETRY.includes(state) && (
+        <button type="button" onClick={() => retry(taskId)}>
+          {task.retry}
+        </button>
+      )}
+    </div>
+  );
+}
+
+export function TaskView({ id }: { id: string }) {
+  const { data, error } = usePoll(loaderOf(id), { every: 2, after: newsOf(id), soonest: 0.5 });
+  const [task, explanation] = data ?? [];
+  return (
+    <>
+      <div class="title">
+        <h1>
+          {words().labels.task} <code>{id}</code>{" "}
+          <span aria-live="polite">{task && <StateLabel state={task.state} />}</span>
+        </h1>
+        {task && <Buttons task={task} />}
+      </div>
+      <Trouble error={error} />
+      {task && explanation ? (
+        <>
+          <p class="explanation">{explanationText(explanation)}</p>
+          <div class="columns">
+            <div class="stack">
+              <History task={task} />
+            </div>
+            <div class="stack">
+              <TaskFacts task={task} waitsFor={explanation.waitsFor} />
+              <Content id={id} part="payload" />
+              {task.resultBytes !== undefined && <Content id={id} part="result" />}
+            </div>
+          </div>
+          <Children task={task} />
+        </>
+      ) : (
+        <Placeholder />
+      )}
+    </>
+  );
+}

@@ -1,0 +1,40 @@
+// Numbers, sizes and times as the reader's language writes them.
+import { computed } from "@preact/signals";
+import { language } from "../settings";
+
+const UNITS = {
+  en: { d: "d", h: "h", min: "min", s: "s" },
+  de: { d: "Tg.", h: "Std.", min: "Min.", s: "s" },
+  zh: { d: "天", h: "小时", min: "分", s: "秒" },
+};
+
+const formats = computed(() => ({
+  number: new Intl.NumberFormat(language.value, { maximumFractionDigits: 1 }),
+  clock: new Intl.DateTimeFormat(language.value, { timeStyle: "medium", hourCycle: "h23" }),
+  moment: new Intl.DateTimeFormat(language.value, { dateStyle: "medium", timeStyle: "long", hourCycle: "h23" }),
+}));
+
+/** With a decimal only below ten; a dash for what is not known. */
+export const number = (value: number | undefined) =>
+  value === undefined ? "–" : formats.value.number.format(value < 10 ? value : Math.round(value));
+
+export const clock = (time: string | number) => formats.value.clock.format(new Date(time));
+export const moment = (time: string) => formats.value.moment.format(new Date(time));
+
+/** The two largest units: "2 min 04 s". */
+export function duration(seconds: number): string {
+  const { d, h, min, s } = UNITS[language.value];
+  const pair = (count: number, per: number, large: string, small: string) =>
+    `${Math.floor(count / per)} ${large} ${String(Math.floor(count % per)).padStart(2, "0")} ${small}`;
+  if (seconds < 60) return `${Math.floor(seconds)} ${s}`;
+  if (seconds < 3600) return pair(seconds, 60, min, s);
+  if (seconds < 86_400) return pair(seconds / 60, 60, h, min);
+  return pair(seconds / 3600, 24, d, h);
+}
+
+export function size(bytes: number): string {
+  const power = Math.min(4, Math.floor(Math.log2(bytes || 1) / 10));
+  return `${number(bytes / 1024 ** power)} ${["B", "KiB", "MiB", "GiB", "TiB"][power]}`;
+}
+
+export const counted = (count: number, one: string, many: string) => `${number(count)} ${count === 1 ? one : many}`;
