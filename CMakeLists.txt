@@ -19,6 +19,7 @@ add_subdirectory(center)
 add_subdirectory(manager)
 add_subdirectory(client)
 add_subdirectory(web)
+add_subdirectory(gateway)
 include(BatonHeaders)
 
 # All that `cmake --install` copies.

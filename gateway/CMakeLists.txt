@@ -1,0 +1,40 @@
+# Doors: other protocols, each a client of its own node.
+add_library(baton_http STATIC
+  asio_port.cc
+  http/conversation.cc
+  http/door.cc
+  http/guard.cc
+  http/gzip.cc
+  http/json_writer.cc
+  http/message.cc
+  http/page.cc
+  http/problem.cc
+  http/request_reader.cc
+  http/site.cc
+  http/api/input.cc
+  http/api/acts.cc
+  http/api/claims.cc
+  http/api/cluster.cc
+  http/api/dead.cc
+  http/api/events.cc
+  http/api/fields.cc
+  http/api/members.cc
+  http/api/new_tasks.cc
+  http/api/queues.cc
+  http/api/routes.cc
+  http/api/task_fields.cc
+  http/api/task_json.cc
+  http/api/tasks.cc)
+add_library(baton::http ALIAS baton_http)
+# Compiled as two, of which only the first reads Beast and nlohmann-json.
+set_target_properties(baton_http PROPERTIES UNITY_BUILD_BATCH_SIZE 14)
+target_link_libraries(baton_http
+  PUBLIC baton::client
+  PRIVATE baton_page nlohmann_json::nlohmann_json ZLIB::ZLIB baton::warnings)
+
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS http/openapi.json)
+file(READ http/openapi.json openapi)
+file(CONFIGURE OUTPUT "${PROJECT_BINARY_DIR}/generated/openapi.h" @ONLY
+  CONTENT "#pragma once\ninline constexpr char kOpenApi[] = R\"json(@openapi@)json\";\n")
+target_include_directories(baton_http SYSTEM PRIVATE "${PROJECT_BINARY_DIR}/generated")
+

@@ -1,0 +1,153 @@
+#include "gateway/asio_port.h"
+
+#include <string>
+#include <utility>
+
+#include "common/net/asio_accept.h"
+
+namespace baton {
+namespace {
+
+namespace asio = boost::asio;
+using asio::ip::tcp;
+using boost::system::error_code;
+
+constexpr std::size_t kKeptBufferBytes = std::size_t{16} << 10;
+
+// Lives for as long as Asio has a handler of it, which may be longer than its owner holds it.
+class Socket final : public ByteStream, public std::enable_shared_from_this<Socket> {
+ public:
+  Socket(std::shared_ptr<AsioShared> shared, tcp::socket socket)
+      : shared_(std::move(shared)), socket_(std::move(socket)) {
+    ++shared_->sockets;
+    error_code ignored;
+    socket_.non_blocking(true, ignored);
+    socket_.set_option(tcp::no_delay(true), ignored);
+    host_ = socket_.remote_endpoint(ignored).address().to_string();
+  }
+
+  void start(Events events) override {
+    events_ = std::move(events);
+    await_bytes();
+  }
+
+  void write(std::string_view bytes) override {
+    if (closing_) return;
+    out_ += bytes;
+    flush_soon();
+  }
+  [[nodiscard]] std::size_t bytes_queued() const override { return out_.size() - written_; }
+
+  void set_reading(bool reading) override {
+    paused_ = !reading;
+    await_bytes();
+  }
+
+  // Reading goes on meanwhile: bytes left unread would reset the connection, and the other side
+  // would lose the last answer.
+  void close() override {
+    if (std::exchange(closing_, true)) return;
+    close_timer_ = shared_->loop.call_after(shared_->options.close_flush,
+                                            [self = shared_from_this()] { self->shut(); });
+    set_reading(true);
+    flush_soon();
+  }
+
+  [[nodiscard]] const std::string& remote_host() const override { return host_; }
+
+  void drop() {
+    if (!closing_) shut();
+  }
+
+ private:
+  void await_bytes() {
+    if (awaiting_ || paused_ || ended_ || !socket_.is_open()) return;
+    awaiting_ = true;
+    socket_.async_wait(tcp::socket::wait_read,
+                       [self = shared_from_this()](const error_code& error) {
+                         self->awaiting_ = false;
+                         if (!error && !self->paused_) self->read();
+                       });
+  }
+
+  void read() {
+    error_code error;
+    const std::size_t bytes = socket_.read_some(asio::buffer(shared_->read_buffer), error);
+    if (error == asio::error::eof) {
+      ended_ = true;
+      return closing_ ? flush_soon() : events_.on_end();
+    }
+    if (error && error != asio::error::would_block) return fail();
+    if (bytes > 0 && !closing_) events_.on_bytes({shared_->read_buffer.data(), bytes});
+    await_bytes();
+  }
+
+  void flush_soon() {
+    if (!std::exchange(flushing_, true))
+      shared_->loop.post([self = shared_from_this()] { self->flush(); });
+  }
+
+  void flush() {
+    error_code error;
+    if (bytes_queued() > 0) written_ += socket_.write_some(asio::buffer(out_) + written_, error);
+    if (error && error != asio::error::would_block) return fail();
+    if (written_ >= bytes_queued()) out_.erase(0, std::exchange(written_, 0));
+    flushing_ = !out_.empty();
+    if (flushing_) {
+      socket_.async_wait(tcp::socket::wait_write,
+                         [self = shared_from_this()](const error_code& waited) {
+                           if (!waited) self->flush();
+                         });
+    } else if (closing_) {
+      if (ended_) return shut();
+      socket_.shutdown(tcp::socket::shutdown_send, error);
+    } else if (out_.capacity() > kKeptBufferBytes) {
+      out_.shrink_to_fit();
+    }
+    if (!error && !closing_) events_.on_writable();
+  }
+
+  void fail() {
+    const bool tell = !closing_;
+    shut();
+    if (tell) events_.on_broken();
+  }
+
+  void shut() {
+    closing_ = true;
+    if (!socket_.is_open()) return;
+    error_code ignored;
+    socket_.close(ignored);
+    --shared_->sockets;
+    shared_->loop.cancel(close_timer_);
+  }
+
+  const std::shared_ptr<AsioShared> shared_;
+  tcp::socket socket_;
+  std::string host_;
+  Events events_;
+  std::string out_;
+  std::size_t written_ = 0;  // of out_
+  Loop::TimerId close_timer_ = 0;
+  bool awaiting_ = false;
+  bool flushing_ = false;
+  bool paused_ = false;
+  bool ended_ = false;    // the other side sends no more
+  bool closing_ = false;  // the owner hears no more
+};
+
+}  // namespace
+
+Result<std::unique_ptr<Listener>> open_port(
+    AsioLoop& loop, Logger& logger, const Address& address, std::size_t sockets_max,
+    std::function<void(std::shared_ptr<ByteStream>)> on_accept) {
+  const auto shared = std::make_shared<AsioShared>(loop, logger, AsioTransportOptions());
+  shared->sockets_max = sockets_max;
+  return accept_sockets(shared, address,
+                        [shared, on_accept = std::move(on_accept)](tcp::socket accepted) {
+                          const auto socket = std::make_shared<Socket>(shared, std::move(accepted));
+                          on_accept({socket.get(), [socket](ByteStream*) { socket->drop(); }});
+                        });
+}
+
+}  // namespace baton

@@ -1,0 +1,21 @@
+// The TCP port of a door: every connection that it accepts is a ByteStream.
+#pragma once
+
+#include <cstddef>
+#include <functional>
+#include <memory>
+
+#include "common/base/logger.h"
+#include "common/net/asio_loop.h"
+#include "common/net/transport.h"
+#include "gateway/byte_stream.h"
+
+namespace baton {
+
+// While `sockets_max` connections have a socket, more wait with the system. unavailable: the port is
+// taken, or the address is not ours.
+Result<std::unique_ptr<Listener>> open_port(
+    AsioLoop& loop, Logger& logger, const Address& address, std::size_t sockets_max,
+    std::function<void(std::shared_ptr<ByteStream>)> on_accept);
+
+}  // namespace baton

@@ -1,0 +1,37 @@
+// ByteStream: one connection to a door, as bytes. The seam between doors and sockets.
+//
+// All calls and callbacks happen on the node's loop; no callback runs inside a call. Dropping the
+// last reference closes the stream without a callback (gracefully when close() was called before).
+#pragma once
+
+#include <cstddef>
+#include <functional>
+#include <string>
+#include <string_view>
+
+namespace baton {
+
+class ByteStream {
+ public:
+  struct Events {
+    std::function<void(std::string_view)> on_bytes;
+    std::function<void()> on_end;       // the other side sends no more; it may still read
+    std::function<void()> on_writable;  // bytes_queued() has fallen
+    std::function<void()> on_broken;    // nothing follows
+  };
+
+  virtual ~ByteStream() = default;
+
+  // Called once, first.
+  virtual void start(Events events) = 0;
+  // All that a loop turn queued leaves in one write.
+  virtual void write(std::string_view bytes) = 0;
+  [[nodiscard]] virtual std::size_t bytes_queued() const = 0;
+  virtual void set_reading(bool reading) = 0;
+  // Sends what is queued, as far as that is quick, then closes. No callback follows.
+  virtual void close() = 0;
+
+  [[nodiscard]] virtual const std::string& remote_host() const = 0;
+};
+
+}  // namespace baton

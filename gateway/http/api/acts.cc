@@ -1,0 +1,108 @@
+// What an operator does with tasks that are named by their ids.
+
+#include <memory>
+
+#include "client/foresight.h"
+#include "gateway/http/api/call.h"
+#include "gateway/http/api/task_json.h"
+
+namespace baton::http {
+namespace {
+
+using Outcomes = std::vector<client::ActOutcome>;
+
+void write_outcomes(JsonWriter& json, const Outcomes& outcomes) {
+  json.list("tasks");
+  for (const client::ActOutcome& outcome : outcomes) {
+    write_state(json.object(), outcome.task, outcome.state);
+    if (!outcome.status.ok()) Problem{outcome.status}.write(json.object("error")).end();
+    json.end();
+  }
+}
+
+// Says of each task whether the action would be refused. Looks at a few at a time, so that other
+// callers' questions find room.
+class DryRun : public std::enable_shared_from_this<DryRun> {
+ public:
+  DryRun(const Reply& reply, TaskAction action, const std::vector<TaskId>& tasks)
+      : reply_(reply), foresight_(reply.cluster.loop, reply.cluster.admin(), kAskTimeout, action) {
+    for (const TaskId task : tasks) outcomes_.push_back({task, {}});
+  }
+
+  void start() {
+    foresight_.begin([self = shared_from_this()] {
+      for (int i = 0; i < kAtOnce; ++i) self->look_at_next();
+    });
+  }
+
+ private:
+  static constexpr int kAtOnce = 32;
+
+  void look_at_next() {
+    if (reply_.exchange->over() || asked_ == outcomes_.size()) return;
+    client::ActOutcome& outcome = outcomes_[asked_++];
+    foresight_.look(outcome.task,
+                    [this, self = shared_from_this(), &outcome](const client::Foreseen& seen) {
+                      if (is_retriable(seen.status.code()))
+                        return reply_.exchange->refuse({seen.status});
+                      outcome.status = seen.status;
+                      outcome.state = seen.state;
+                      if (++answered_ < outcomes_.size()) return look_at_next();
+                      reply_.with(write_outcomes)(Result(outcomes_));
+                    });
+  }
+
+  const Reply reply_;
+  client::Foresight foresight_;
+  Outcomes outcomes_;
+  std::size_t asked_ = 0;
+  std::size_t answered_ = 0;
+};
+
+Status act_on_one(Call& call, TaskAction action, Response (*answer)(const client::ActOutcome&)) {
+  const std::string reason = call.fields.text("reason").value_or("");
+  BATON_RETURN_IF_ERROR(call.fields.check());
+  call.admin().act(action, {call.task}, reason, kAskTimeout,
+                   [reply = call.reply, answer](const Result<Outcomes>& acted) {
+                     if (reply.passes(acted.status()) && reply.passes(acted.value().front().status))
+                       reply.exchange->respond(answer(acted.value().front()));
+                   });
+  return {};
+}
+
+}  // namespace
+
+// 202, since a worker that has the task stops only when it hears of it.
+Status delete_task(Call& call) {
+  return act_on_one(call, TaskAction::kCancel, [](const client::ActOutcome&) {
+    return JsonWriter().text("message", "Cancel request accepted.").response(202);
+  });
+}
+
+Status act_on_task(Call& call, TaskAction action) {
+  return act_on_one(call, action, [](const client::ActOutcome& outcome) {
+    JsonWriter json;
+    return write_state(json, outcome.task, outcome.state).response();
+  });
+}
+
+Status act_on_tasks(Call& call) {
+  // In the order of TaskAction.
+  constexpr std::string_view kActions[] = {"cancel", "redrive",  "discard",
+                                           "resume", "complete", "kill"};
+  const auto chosen = call.fields.choice("action", kActions);
+  const std::vector<TaskId> tasks = call.fields.tasks("taskIds", kBatchItemsMax);
+  const std::string reason = call.fields.text("reason").value_or("");
+  const bool dry_run = call.fields.flag("dryRun").value_or(false);
+  BATON_RETURN_IF_ERROR(call.fields.check());
+  if (!chosen || tasks.empty()) return wrong("an action and at least one of taskIds are needed");
+  const auto action = static_cast<TaskAction>(*chosen + 1);
+  if (dry_run) {
+    std::make_shared<DryRun>(call.reply, action, tasks)->start();
+  } else {
+    call.admin().act(action, tasks, reason, kAskTimeout, call.reply.with(write_outcomes));
+  }
+  return {};
+}
+
+}  // namespace baton::http

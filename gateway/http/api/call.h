@@ -1,0 +1,123 @@
+// Call: one request to the API as its handler sees it, and the handlers that there are.
+//
+// A handler reads its fields and asks the cluster. It returns what is wrong with the request, or ok
+// and answers through the Reply, which its callbacks keep.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "gateway/http/api/cluster.h"
+#include "gateway/http/api/fields.h"
+#include "gateway/http/exchange.h"
+
+namespace baton::http {
+
+struct Reply {
+  Cluster& cluster;  // may be gone once the exchange is over
+  ExchangePtr exchange;
+
+  // Whether to go on: somebody still listens, and `status` is ok. An error is answered.
+  [[nodiscard]] bool passes(const Status& status) const {
+    if (!status.ok()) exchange->refuse({status});
+    return !exchange->over();
+  }
+
+  // A callback for the client library that answers with the object that `write(json, value)` fills.
+  template <class Write>
+  auto with(Write write) const {
+    return [reply = *this, write](const auto& result) {
+      if (!reply.passes(result.status())) return;
+      JsonWriter json;
+      write(json, result.value());
+      reply.exchange->respond(json.response());
+    };
+  }
+
+  [[nodiscard]] std::function<void(const Status&)> with_nothing() const {
+    return [reply = *this](const Status& status) {
+      if (reply.passes(status)) reply.exchange->respond({204});
+    };
+  }
+};
+
+struct Paging {
+  explicit Paging(Fields& fields)
+      : limit(fields.number("limit", 1, 1000).value_or(100)), cursor(fields.cursor()) {}
+
+  std::uint32_t limit;
+  std::string cursor;
+};
+
+struct Call {
+  [[nodiscard]] client::Admin& admin() const { return reply.cluster.admin(); }
+  [[nodiscard]] const Request& request() const { return reply.exchange->request; }
+  [[nodiscard]] WallTime now() const { return reply.cluster.loop.wall_now(); }
+
+  Reply reply;
+  Fields fields = {};
+  std::optional<std::vector<std::vector<Field>>> list = {};  // the body, where a route takes a list
+  // From the path.
+  TaskId task = {};
+  Token token = {};
+  std::string name = {};  // of a queue or a manager
+};
+
+// new_tasks.cc
+Status create_tasks(Call& call);
+Status retry_task(Call& call);
+
+// tasks.cc
+Status list_tasks(Call& call);
+Status show_task(Call& call);
+Status show_history(Call& call);
+Status explain_task(Call& call);
+Status show_result(Call& call);
+Status show_payload(Call& call);
+// Answers with the task and its result.
+void reply_with_task(const Reply& reply, const client::TaskInfo& task);
+// All filters of a list but those for queue and state.
+client::TaskFilter read_filter(Call& call);
+
+// acts.cc
+Status delete_task(Call& call);
+Status act_on_task(Call& call, TaskAction action);
+Status act_on_tasks(Call& call);
+
+// dead.cc
+Status list_dead(Call& call);
+Status list_dead_reasons(Call& call);
+Status act_on_dead(Call& call, TaskAction action);
+
+// claims.cc
+Status claim_tasks(Call& call);
+Status renew_claim(Call& call);
+Status save_progress(Call& call);
+Status save_checkpoint(Call& call);
+Status complete_claim(Call& call);
+Status fail_claim(Call& call);
+Status release_claim(Call& call);
+
+// queues.cc
+Status list_queues(Call& call);
+Status show_queue(Call& call);
+Status set_queue(Call& call);
+Status remove_queue(Call& call);
+Status pause_queue(Call& call);
+Status resume_queue(Call& call);
+Status purge_queue(Call& call);
+
+// members.cc
+Status list_workers(Call& call);
+Status list_managers(Call& call);
+Status remove_manager(Call& call);
+Status show_center(Call& call);
+Status show_audit(Call& call);
+
+// events.cc
+Status stream_events(Call& call);
+
+}  // namespace baton::http

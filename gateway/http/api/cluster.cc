@@ -1,0 +1,71 @@
+#include "gateway/http/api/cluster.h"
+
+#include "common/base/random.h"
+
+namespace baton::http {
+namespace {
+
+// That connections inside the process come and go is no news for an operator.
+class InnerLogger final : public Logger {
+ public:
+  explicit InnerLogger(Logger& outer) : outer_(outer) {}
+
+  void write(LogLevel level, std::string_view event, std::span<const LogField> fields) override {
+    outer_.write(level == LogLevel::kError ? level : LogLevel::kDebug, event, fields);
+  }
+  [[nodiscard]] bool enabled(LogLevel level) const override { return outer_.enabled(level); }
+
+ private:
+  Logger& outer_;
+};
+
+// The ledger compares only the payload of a duplicate. For callers its type and name are content too,
+// and are compared here for as long as the task is kept.
+client::ProduceCallback comparing_labels(client::Admin& admin, const TaskOptions& options,
+                                         client::ProduceCallback done) {
+  return [&admin, type = options.type, name = options.name,
+          done = std::move(done)](const client::ProduceOutcome& outcome) {
+    if (!outcome.duplicate) return done(outcome);
+    admin.task(outcome.task, kAskTimeout, [=](const Result<client::TaskInfo>& first) {
+      const bool kept = first.ok() && !first.value().queue.empty();
+      if (!kept || (first.value().type == type && first.value().name == name)) return done(outcome);
+      done({client::ProduceState::kFailed,
+            TaskId(),
+            {ErrorCode::kConflict, "the key names task " + to_string(outcome.task) +
+                                       ", which has another taskType or taskName"}});
+    });
+  };
+}
+
+}  // namespace
+
+Result<std::unique_ptr<Cluster>> Cluster::open(Loop& loop, Logger& logger,
+                                               const OwnManager& manager) {
+  Random random(manager.seed);
+  const auto options = [&] {
+    return client::ClientOptions{
+        .managers = {manager.address.to_string()}, .name = "http", .seed = random.next() | 1};
+  };
+  std::unique_ptr<Cluster> cluster(
+      new Cluster{loop, manager.payload_bytes_max, std::make_unique<InnerLogger>(logger)});
+  const client::EmbeddedContext context{loop, manager.transport, *cluster->logger};
+  BATON_ASSIGN_OR_RETURN(cluster->main, client::open_embedded(context, options()));
+  BATON_ASSIGN_OR_RETURN(cluster->contents, client::open_embedded(context, options()));
+  BATON_ASSIGN_OR_RETURN(cluster->claims, client::open_bearer_claims(context, options()));
+  const client::ProducerOptions each{.timeout = std::chrono::seconds(10),
+                                     .unresolved_items_max = 65'536};
+  cluster->plain_producers.emplace(loop, *cluster->main, each);
+  cluster->ledger_producers.emplace(loop, *cluster->main, each);
+  return cluster;
+}
+
+void Cluster::produce(NewTask task, client::ProduceCallback done) {
+  if (!task.options.key.empty() && !task.options.retry_of)
+    done = comparing_labels(admin(), task.options, std::move(done));
+  const bool needs_center = task.options.waits_for_ledger() || task.options.retry_of;
+  (needs_center ? ledger_producers : plain_producers)
+      ->produce(std::move(task.queue), std::move(task.payload), std::move(task.options),
+                std::move(done));
+}
+
+}  // namespace baton::http

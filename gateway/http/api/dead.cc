@@ -1,0 +1,177 @@
+// Dead tasks by the thousand: listed, counted by reason, redriven or discarded by a filter.
+
+#include <algorithm>
+#include <map>
+#include <memory>
+
+#include "gateway/http/api/call.h"
+#include "gateway/http/api/task_json.h"
+
+namespace baton::http {
+namespace {
+
+// Goes through the dead tasks that pass the filters, newest first, for as long as one request may.
+class DeadWalk : public std::enable_shared_from_this<DeadWalk> {
+ public:
+  explicit DeadWalk(Call& call)
+      : reply_(call.reply),
+        queue_(call.fields.queue().value_or("")),
+        filter_(read_filter(call)),
+        deadline_(call.reply.cluster.loop.now() + kAskTimeout) {}
+  virtual ~DeadWalk() = default;
+
+  void ask() {
+    reply_.cluster.admin().list_tasks(
+        queue_, client::TaskState::kDead, filter_, kPageTasks, cursor_, kAskTimeout,
+        [this, self = shared_from_this()](const Result<client::TaskPage>& page) {
+          if (!reply_.passes(page.status())) return;
+          cursor_ = page.value().next;
+          seen_ += page.value().tasks.size();
+          visit(page.value().tasks);
+        });
+  }
+
+ protected:
+  // Calls go_on() when it is done with them.
+  virtual void visit(const std::vector<client::TaskInfo>& tasks) = 0;
+  virtual Response summary() = 0;
+
+  void go_on() {
+    if (!cursor_.empty() && seen_ < kTasksMax && reply_.cluster.loop.now() < deadline_)
+      return ask();
+    reply_.exchange->respond(summary());
+  }
+
+  const Reply reply_;
+  std::string cursor_;  // empty at the start and at the end
+
+ private:
+  static constexpr std::uint32_t kPageTasks = 1000;
+  static constexpr std::size_t kTasksMax = 10'000;
+
+  const std::string queue_;
+  const client::TaskFilter filter_;
+  const MonoTime deadline_;
+  std::size_t seen_ = 0;
+};
+
+// A reason as a caller sees it: one that is not UTF-8 can only be named in that form.
+std::string as_shown(std::string_view reason) {
+  std::string shown;
+  append_json_string(shown, reason);
+  return shown;
+}
+
+class ReasonCount final : public DeadWalk {
+ public:
+  using DeadWalk::DeadWalk;
+
+ private:
+  static constexpr std::size_t kGroupsMax = 200;
+  struct Group {
+    std::string queue;
+    std::string reason;
+    TaskId example;
+    std::uint64_t count = 0;
+  };
+
+  void visit(const std::vector<client::TaskInfo>& tasks) override {
+    for (const client::TaskInfo& task : tasks) {
+      const auto [place, is_new] =
+          places_.emplace(task.queue + as_shown(task.reason), groups_.size());
+      if (is_new) groups_.push_back({task.queue, task.reason, task.task});
+      ++groups_[place->second].count;
+    }
+    go_on();
+  }
+
+  Response summary() override {
+    std::multimap<std::uint64_t, const Group*, std::greater<>> largest;
+    for (const Group& group : groups_) largest.emplace(group.count, &group);
+    while (largest.size() > kGroupsMax) largest.erase(std::prev(largest.end()));
+    JsonWriter json;
+    json.list("reasons");
+    for (const auto& [count, group] : largest) {
+      json.object()
+          .text("queue", group->queue)
+          .text("reason", group->reason)
+          .number("count", count)
+          .id("example", group->example.value())
+          .end();
+    }
+    return json.end().flag("more", !cursor_.empty() || groups_.size() > kGroupsMax).response();
+  }
+
+  std::vector<Group> groups_;
+  std::map<std::string, std::size_t> places_;
+};
+
+class DeadAction final : public DeadWalk {
+ public:
+  DeadAction(Call& call, TaskAction action)
+      : DeadWalk(call), action_(action), dry_run_(call.fields.flag("dryRun").value_or(false)) {
+    if (const auto reason = call.fields.text("exactReason")) exact_reason_ = as_shown(*reason);
+    cursor_ = call.fields.cursor();
+  }
+
+ private:
+  void visit(const std::vector<client::TaskInfo>& tasks) override {
+    std::vector<TaskId> ids;
+    for (const client::TaskInfo& task : tasks) {
+      if (!exact_reason_ || *exact_reason_ == as_shown(task.reason)) ids.push_back(task.task);
+    }
+    matched_ += ids.size();
+    if (dry_run_ || ids.empty()) return go_on();
+    reply_.cluster.admin().act(
+        action_, std::move(ids), "", kAskTimeout,
+        [this, self = shared_from_this()](const Result<std::vector<client::ActOutcome>>& acted) {
+          if (!reply_.passes(acted.status())) return;
+          for (const client::ActOutcome& outcome : acted.value())
+            changed_ += outcome.status.ok() ? 1U : 0U;
+          go_on();
+        });
+  }
+
+  Response summary() override {
+    return JsonWriter()
+        .number("matched", matched_)
+        .number("changed", changed_)
+        .flag("dryRun", dry_run_)
+        .text_if_any("next", cursor_)
+        .response();
+  }
+
+  const TaskAction action_;
+  const bool dry_run_;
+  std::optional<std::string> exact_reason_;
+  std::uint64_t matched_ = 0;
+  std::uint64_t changed_ = 0;
+};
+
+}  // namespace
+
+Status list_dead(Call& call) {
+  const std::string queue = call.fields.queue().value_or("");
+  const client::TaskFilter filter = read_filter(call);
+  const Paging paging(call.fields);
+  BATON_RETURN_IF_ERROR(call.fields.check());
+  call.admin().list_tasks(queue, client::TaskState::kDead, filter, paging.limit, paging.cursor,
+                          kAskTimeout, call.reply.with(write_task_page));
+  return {};
+}
+
+Status list_dead_reasons(Call& call) {
+  const auto walk = std::make_shared<ReasonCount>(call);
+  BATON_RETURN_IF_ERROR(call.fields.check());
+  walk->ask();
+  return {};
+}
+
+Status act_on_dead(Call& call, TaskAction action) {
+  const auto walk = std::make_shared<DeadAction>(call, action);
+  BATON_RETURN_IF_ERROR(call.fields.check());
+  walk->ask();
+  return {};
+}
+
+}  // namespace baton::http

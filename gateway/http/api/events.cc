@@ -1,0 +1,186 @@
+// The event feed as server-sent events. Each stream is a reader of its own, which pauses while its
+// caller does not read.
+
+#include "client/events.h"
+
+#include <memory>
+
+#include "gateway/http/api/call.h"
+#include "gateway/http/api/task_fields.h"
+#include "gateway/http/api/task_json.h"
+
+namespace baton::http {
+namespace {
+
+constexpr std::size_t kEventStreamsMax = 1000;
+// Proxies close what is silent, and a caller that is gone shows only when it is written to.
+constexpr Duration kSignOfLifeEvery = std::chrono::seconds(15);
+
+void append_event(std::string& out, std::string_view name, JsonWriter& data,
+                  std::string_view id = {}) {
+  if (!id.empty()) out.append("id: ").append(id).append("\n");
+  out.append("event: ").append(name).append("\ndata: ").append(data.finish()).append("\n");
+}
+
+void append_event(std::string& out, const client::Event& event) {
+  // In the order of EventKind.
+  constexpr std::string_view kNames[] = {"task", "worker", "manager", "center"};
+  const auto kind = static_cast<std::size_t>(event.kind);
+  if (kind >= std::size(kNames)) return;  // of a newer center
+  const std::string cursor = to_string(event.cursor);
+  JsonWriter json;
+  json.text("cursor", cursor).time("time", event.time);
+  if (event.kind == client::EventKind::kTask) {
+    write_state(json, event.task, event.to, event.from == client::TaskState::kClaimed)
+        .text_if_any("from", word_of(event.from))
+        .text("cause", event.cause)
+        .text_if_any("queue", event.queue)
+        .text_if_any("taskType", event.type)
+        .id("token", event.token.value());
+  } else {
+    json.text("change", event.cause);
+  }
+  write_worker(json, event.consumer, event.session).text_if_any("manager", event.manager);
+  append_event(out, kNames[kind], json, cursor);
+}
+
+void append_skipped(std::string& out, const client::EventBatch& batch) {
+  JsonWriter json;
+  std::uint64_t total = 0;
+  json.object("byState");
+  for (const auto& [state, count] : batch.skipped) {
+    total += count;
+    if (state != client::TaskState::kNone) json.number(to_string(state), count);
+  }
+  append_event(out, "skipped", json.end().number("total", total), to_string(batch.cursor));
+}
+
+// The hooks of its exchange own it, so it ends with the exchange.
+class EventStream : public std::enable_shared_from_this<EventStream> {
+ public:
+  explicit EventStream(const Reply& reply) : cluster_(reply.cluster), exchange_(reply.exchange) {
+    ++cluster_.event_streams;
+  }
+  ~EventStream() {
+    --cluster_.event_streams;
+    cluster_.loop.cancel(timer_);
+  }
+
+  Status start(const client::EventOptions& options) {
+    client::EventHandlers handlers = {
+        .on_events = [this](const client::EventBatch& batch) { shared_from_this()->tell(batch); },
+        .on_link = [this](const Status& link) { shared_from_this()->tell_link(link); },
+        .on_refused = [this](const Status& why) { shared_from_this()->refuse(why); },
+    };
+    BATON_ASSIGN_OR_RETURN(reader_, cluster_.main->read_events(options, std::move(handlers)));
+    const auto self = shared_from_this();
+    exchange_->hooks.on_gone = [] {};
+    exchange_->hooks.on_closing = [self] { self->end_with(self->position()); };
+    exchange_->hooks.on_writable = [self] {
+      if (std::exchange(self->paused_, false)) self->reader_->resume();
+    };
+    keep_alive();
+    return {};
+  }
+
+ private:
+  void tell(const client::EventBatch& batch) {
+    std::string out;
+    if (!cursor_) {
+      client::EventCursor first = batch.cursor;
+      if (!batch.events.empty())
+        first = {batch.events.front().cursor.index, batch.events.front().cursor.n - 1};
+      append_event(out, "ready", JsonWriter().text("cursor", to_string(first)), to_string(first));
+    }
+    cursor_ = batch.cursor;
+    if (batch.kept_from != 0)
+      append_event(out, "gap", JsonWriter().id("keptFrom", batch.kept_from));
+    if (batch.fell_behind)
+      append_event(out, "behind", JsonWriter().text("cursor", to_string(*batch.fell_behind)));
+    for (const client::Event& event : batch.events) append_event(out, event);
+    if (!batch.skipped.empty()) append_skipped(out, batch);
+    send(out);
+    if (exchange_->behind() && !std::exchange(paused_, true)) reader_->pause();
+  }
+
+  // A center that is gone writes no entry about it, so this event has no cursor.
+  void tell_link(const Status& link) {
+    if (link.code() == ErrorCode::kRetryLater) return refuse(link);  // it is there, but full
+    std::string out;
+    append_event(out, "center",
+                 JsonWriter()
+                     .time("time", cluster_.loop.wall_now())
+                     .text("change", link.ok() ? "up" : "down"));
+    send(out);
+  }
+
+  void refuse(const Status& why) {
+    if (!begun_) return exchange_->refuse({why});
+    std::string out;
+    JsonWriter json;
+    append_event(out, "problem", Problem{why}.write(json));
+    end_with(out);
+  }
+
+  // An id without an event: a reader whose filter lets little pass need not go far back.
+  [[nodiscard]] std::string position() const {
+    return cursor_ ? "id: " + to_string(*cursor_) + "\n\n" : "\n";
+  }
+
+  void keep_alive() {
+    timer_ = cluster_.loop.call_after(kSignOfLifeEvery, [this] {
+      keep_alive();
+      shared_from_this()->send(":\n" + position());
+    });
+  }
+
+  void send(std::string_view text) {
+    if (!std::exchange(begun_, true)) {
+      Response head{200, "text/event-stream; charset=utf-8"};
+      add_header(head.headers, "X-Accel-Buffering", "no");  // or nginx holds events back
+      exchange_->begin_stream(std::move(head));
+      exchange_->write("retry: 1000\n\n");
+    }
+    exchange_->write(text);
+  }
+
+  void end_with(std::string_view text) {
+    send(text);
+    exchange_->end_stream();
+  }
+
+  Cluster& cluster_;
+  const ExchangePtr exchange_;
+  std::unique_ptr<client::EventReader> reader_;
+  std::optional<client::EventCursor> cursor_;
+  Loop::TimerId timer_ = 0;
+  bool begun_ = false;
+  bool paused_ = false;
+};
+
+}  // namespace
+
+Status stream_events(Call& call) {
+  Fields& fields = call.fields;
+  client::EventOptions options;
+  options.queue = fields.queue().value_or("");
+  options.type = checked_label(fields, "type", fields.word("type"));
+  options.task = fields.task("task");
+  options.rate_max = fields.number("rate", 1, 1'000'000).value_or(0);
+  const auto from = fields.word("from");
+  // A browser that connects again sends the address that it began with, and where it is now.
+  if (const std::string_view last = call.request().header("last-event-id"); !last.empty()) {
+    options.after = fields.judged("Last-Event-ID", client::parse_event_cursor(last));
+  } else if (from && from->find('-') == std::string::npos) {
+    options.after = fields.judged("from", client::parse_event_cursor(*from));
+  } else if (from) {
+    options.since =
+        std::max(fields.judged("from", parse_typed_time(*from)).value_or(WallTime()), WallTime{1});
+  }
+  BATON_RETURN_IF_ERROR(fields.check());
+  if (call.reply.cluster.event_streams >= kEventStreamsMax)
+    return {ErrorCode::kRetryLater, "this manager has 1,000 event streams open"};
+  return std::make_shared<EventStream>(call.reply)->start(options);
+}
+
+}  // namespace baton::http

@@ -1,0 +1,263 @@
+#include "gateway/http/api/fields.h"
+
+#include <algorithm>
+#include <charconv>
+#include <cmath>
+
+#include "common/base/base64.h"
+#include "common/base/duration_text.h"
+#include "common/base/limits.h"
+#include "common/base/suggest.h"
+#include "common/base/time_text.h"
+#include "common/base/utf8.h"
+#include "gateway/http/problem.h"
+
+namespace baton::http {
+namespace {
+
+std::optional<std::uint64_t> whole_number(std::string_view text) {
+  text = trimmed(text);
+  if (text.ends_with(".0")) text.remove_suffix(2);  // of languages that have only floats
+  std::uint64_t value = 0;
+  const auto [end, error] = std::from_chars(text.begin(), text.end(), value);
+  return error == std::errc() && end == text.end() ? std::optional(value) : std::nullopt;
+}
+
+// Any number of JSON from 0 to `max`.
+std::optional<double> real_number(std::string_view text, double max) {
+  text = trimmed(text);
+  double value = 0;
+  const auto [end, error] = std::from_chars(text.begin(), text.end(), value);
+  const bool fits = error == std::errc() && end == text.end() && value >= 0 && value <= max;
+  return fits ? std::optional(value) : std::nullopt;
+}
+
+std::string joined(std::span<const std::string_view> words) {
+  std::string all;
+  for (const std::string_view word : words) all.append(all.empty() ? "" : ", ").append(word);
+  return all;
+}
+
+// "task_name" and "TaskName" both mean "taskname".
+std::string spelled_plainly(std::string_view name) {
+  std::string plain = lower_case(name.substr(0, 64));
+  std::erase_if(plain, [](char c) { return c == '_' || c == '-'; });
+  return plain;
+}
+
+// What the command line and other queues call our fields.
+std::string in_our_words(const std::string& plain) {
+  if (plain == "retries" || plain == "maxretries" || plain == "attempts") return "retrycount";
+  if (plain == "key" || plain == "idempotencykey") return "requestid";
+  return plain == "data" || plain == "body" ? "payload" : plain;
+}
+
+}  // namespace
+
+Result<Millis> parse_typed_duration(std::string_view text) {
+  if (const auto seconds = real_number(text, 1e12)) {
+    // Never down to 0, which means "none".
+    return Millis(std::max(std::llround(*seconds * 1000), *seconds > 0 ? 1LL : 0LL));
+  }
+  if (trimmed(text).ends_with('M'))
+    return wrong(in_quotes(text) + " could mean months: write m for minutes, or d for days");
+  std::string plain;
+  for (const char c : lower_case(trimmed(text))) {
+    // A space between digits stays, and is refused: "1 30" is not 130.
+    if (plain.ends_with(' ') && (c >= 'a' || plain[plain.size() - 2] >= 'a')) plain.pop_back();
+    plain += c;
+  }
+  const auto duration = parse_duration(plain);
+  if (duration.ok()) return duration;
+  return wrong(in_quotes(text) + " is no duration such as 30 (seconds), 250ms, 5m or 1h30m");
+}
+
+Result<WallTime> parse_typed_time(std::string_view text) {
+  const std::string all = lower_case(trimmed(text));
+  const std::size_t zone_at = std::min(all.find_first_not_of("0123456789:.", 11), all.size());
+  std::string local = all.substr(0, zone_at);
+  if (local.size() == 16) local += ":00";
+  std::string zone(trimmed(std::string_view(all).substr(zone_at)));
+  if (zone == "utc" || zone == "gmt") zone = "z";
+  // In a query a "+" that was not escaped arrives as a space.
+  if (zone.starts_with('0') || zone.starts_with('1')) zone.insert(0, "+");
+  if (zone.size() == 3) zone += ":00";
+  if (zone.size() == 5) zone.insert(3, ":");
+  const auto time = parse_rfc3339(local + zone);
+  if (time.ok()) return time;
+  if (zone.empty() && parse_rfc3339(local + "z").ok())
+    return wrong(in_quotes(text) + " has no time zone: add Z for UTC, or an offset such as +01:00");
+  return wrong(in_quotes(text) +
+               " is no time such as 2026-12-24T18:00:00Z or 2026-12-24 19:00+01:00");
+}
+
+Result<Token> parse_token(std::string_view text) {
+  const Token token(whole_number(text).value_or(0));
+  return token ? Result(token) : wrong(in_quotes(text) + " is no token");
+}
+
+Field* Fields::find(Name name) {
+  known_.at(known_count_++) = name;
+  Field* found = nullptr;
+  for (Field& field : fields_) {
+    if (field.name != name) continue;
+    if (found != nullptr) judge(name, wrong("it is given twice"));
+    field.asked = true;
+    found = &field;
+  }
+  return found != nullptr && found->json && found->text == "null" ? nullptr : found;
+}
+
+std::optional<std::string> Fields::text(Name name) {
+  Field* field = find(name);
+  if (field == nullptr) return std::nullopt;
+  if (field->json && (field->text.starts_with('{') || field->text.starts_with('[')))
+    judge(name, wrong("one value belongs here, not an object or a list"));
+  return std::move(field->text);
+}
+
+std::optional<std::string> Fields::word(Name name) {
+  auto value = text(name);
+  if (value && value->empty()) judge(name, wrong("it is empty: give a value, or leave it out"));
+  return value;
+}
+
+std::optional<std::string> Fields::bytes(Name name, Name base64_name) {
+  Field* plain = find(name);
+  auto encoded = text(base64_name);
+  if (plain != nullptr && encoded)
+    judge(name, wrong("give it or " + std::string(base64_name) + ", not both"));
+  if (plain != nullptr) return std::move(plain->text);
+  if (!encoded) return std::nullopt;
+  std::erase_if(*encoded, [](char c) { return c == '\n' || c == '\r'; });  // as base64(1) wraps it
+  return judged(base64_name, decode_base64(*encoded));
+}
+
+std::optional<std::uint32_t> Fields::number(Name name, std::uint32_t min, std::uint32_t max) {
+  const auto given = word(name);
+  if (!given) return std::nullopt;
+  const auto value = whole_number(*given);
+  if (value && *value >= min && *value <= max) return static_cast<std::uint32_t>(*value);
+  judge(name, wrong(in_quotes(*given) + " is no whole number from " + std::to_string(min) + " to " +
+                    std::to_string(max)));
+  return std::nullopt;
+}
+
+std::optional<std::uint32_t> Fields::rounded(Name name, std::uint32_t max) {
+  const auto given = word(name);
+  if (!given) return std::nullopt;
+  if (const auto value = real_number(*given, max)) return static_cast<std::uint32_t>(*value);
+  judge(name, wrong(in_quotes(*given) + " is no number from 0 to " + std::to_string(max)));
+  return std::nullopt;
+}
+
+std::optional<bool> Fields::flag(Name name) {
+  const auto given = text(name);
+  if (!given) return std::nullopt;
+  const std::string value = lower_case(trimmed(*given));
+  if (value == "true" || value == "1" || value == "yes") return true;
+  if (value != "false" && value != "0" && value != "no")
+    judge(name, wrong(in_quotes(*given) + " is neither true nor false"));
+  return false;
+}
+
+std::optional<Millis> Fields::duration(Name name, Millis max) {
+  const auto given = word(name);
+  const auto value = given ? judged(name, parse_typed_duration(*given)) : std::nullopt;
+  if (value && *value > max)
+    judge(name, wrong(in_quotes(*given) + " is more than " + to_text(max)));
+  return value;
+}
+
+std::optional<WallTime> Fields::time(Name name) {
+  const auto given = word(name);
+  return given ? judged(name, parse_typed_time(*given)) : std::nullopt;
+}
+
+std::optional<std::size_t> Fields::choice(Name name, std::span<const std::string_view> words) {
+  const auto given = word(name);
+  if (!given) return std::nullopt;
+  const auto found = std::ranges::find(words, lower_case(trimmed(*given)));
+  if (found != words.end()) return static_cast<std::size_t>(found - words.begin());
+  judge(name, wrong(in_quotes(*given) + " is none of " + joined(words)));
+  return std::nullopt;
+}
+
+std::vector<std::string> Fields::list(Name name, std::size_t max) {
+  std::vector<std::string> items;
+  Field* field = find(name);
+  if (field == nullptr) return items;
+  if (field->text.empty()) judge(name, wrong("it is empty: give a value, or leave it out"));
+  // Items are ids and words, which have none of these.
+  std::erase_if(field->text, [](char c) { return c == '[' || c == ']' || c == '"'; });
+  std::string_view rest = field->text;
+  while (!rest.empty() && items.size() < max) items.emplace_back(trimmed(take_until(rest, ',')));
+  if (!rest.empty()) judge(name, wrong("it has more than " + std::to_string(max) + " items"));
+  return items;
+}
+
+std::optional<std::string> Fields::queue(Name name) {
+  auto given = word(name);
+  if (given) judge(name, validate_queue_name(*given));
+  return given;
+}
+
+// What no frame could carry would cost the connection that all callers share.
+std::string Fields::cursor() {
+  std::string given = text("cursor").value_or("");
+  if (given.size() > kFrameMetadataBytesMax / 4 || !is_utf8(given))
+    judge("cursor", wrong("no list has given this one"));
+  return given;
+}
+
+bool Fields::came_as_json(Name name) const {
+  const auto field = std::ranges::find(fields_, name, &Field::name);
+  return field != fields_.end() && field->json && field->text != "null";
+}
+
+TaskId Fields::task(Name name) {
+  const auto given = word(name);
+  return given ? judged(name, parse_task_id(trimmed(*given))).value_or(TaskId()) : TaskId();
+}
+
+std::vector<TaskId> Fields::tasks(Name name, std::size_t max) {
+  std::vector<TaskId> ids;
+  for (const std::string& item : list(name, max))
+    ids.push_back(judged(name, parse_task_id(item)).value_or(TaskId()));
+  return ids;
+}
+
+void Fields::judge(Name name, const Status& status) {
+  if (!status.ok() && first_error_.ok())
+    first_error_ = {status.code(), std::string(name) + ": " + status.message()};
+}
+
+Status Fields::check() const {
+  for (const Field& field : fields_) {
+    if (!field.asked) return unknown(field.name);
+  }
+  return first_error_;
+}
+
+Status Fields::unknown(const std::string& name) const {
+  const std::span known(known_.data(), known_count_);
+  const std::string start = "unknown field " + in_quotes(name);
+  if (known.empty()) return wrong(start + ". This request takes none");
+  const std::string given = in_our_words(spelled_plainly(name));
+  std::vector<std::string> plain;
+  for (const Name candidate : known) plain.push_back(spelled_plainly(candidate));
+  auto nearest = std::ranges::find(plain, suggest(given, plain));
+  if (nearest == plain.end() && given.size() > 3) {
+    nearest = std::ranges::find_if(plain, [&](const std::string& candidate) {
+      return candidate.ends_with(given) || given.ends_with(candidate);
+    });
+  }
+  const std::string guess =
+      nearest == plain.end()
+          ? "."
+          : ": did you mean " +
+                in_quotes(known[static_cast<std::size_t>(nearest - plain.begin())]) + "?";
+  return wrong(start + guess + " Known: " + joined(known));
+}
+
+}  // namespace baton::http

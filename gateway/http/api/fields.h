@@ -1,0 +1,86 @@
+// Fields: the named values of a request, from its query or its body, read as people write them.
+//
+// Every value is kept as text, so a number may come as a string and a list as "a,b". A handler asks
+// for each field that it knows and then calls check(), which tells the first value that was wrong,
+// or a field that nobody asked for.
+#pragma once
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "common/base/ids.h"
+#include "common/base/status.h"
+#include "common/base/time.h"
+
+namespace baton::http {
+
+struct Field {
+  std::string name;
+  std::string text;   // of a string its content, of everything else its JSON
+  bool json = false;  // it was no string
+  bool asked = false;
+};
+
+// "30", "1.5" (seconds), "30s", "2 H".
+Result<Millis> parse_typed_duration(std::string_view text);
+// RFC 3339, also with spaces, without seconds, with "UTC" or "+0100". Never without a zone.
+Result<WallTime> parse_typed_time(std::string_view text);
+
+class Fields {
+ public:
+  using Name = std::string_view;  // outlives the fields
+  static constexpr std::size_t kMax = 64;
+
+  Fields() = default;
+  explicit Fields(std::vector<Field> fields) : fields_(std::move(fields)) {}
+
+  // Null, or nothing, when the request does not have it, or has null.
+  Field* find(Name name);
+  std::optional<std::string> text(Name name);
+  // Refuses what is empty: mostly a variable that was not set, and it must not mean "all" or "none".
+  std::optional<std::string> word(Name name);
+  std::optional<std::string> bytes(Name name, Name base64_name);
+  std::optional<std::uint32_t> number(Name name, std::uint32_t min, std::uint32_t max);
+  std::optional<std::uint32_t> rounded(Name name, std::uint32_t max);  // 33.3 is 33
+  std::optional<bool> flag(Name name);
+  std::optional<Millis> duration(Name name, Millis max);
+  std::optional<WallTime> time(Name name);
+  // Which of `words` it is, in any letter case.
+  std::optional<std::size_t> choice(Name name, std::span<const std::string_view> words);
+  std::vector<std::string> list(Name name, std::size_t max);
+  std::optional<std::string> queue(Name name = "queue");
+  std::string cursor();
+  TaskId task(Name name);
+  std::vector<TaskId> tasks(Name name, std::size_t max);
+
+  // Notes that the value of `name` is wrong, unless `status` is ok.
+  void judge(Name name, const Status& status);
+  template <class T>
+  std::optional<T> judged(Name name, Result<T> value) {
+    judge(name, value.status());
+    return value.ok() ? std::optional(std::move(value).value()) : std::nullopt;
+  }
+
+  Status check() const;
+  [[nodiscard]] bool empty() const { return fields_.empty(); }
+  [[nodiscard]] bool came_as_json(Name name) const;
+
+ private:
+  [[nodiscard]] Status unknown(const std::string& name) const;
+
+  std::vector<Field> fields_;
+  std::array<Name, kMax> known_;
+  std::size_t known_count_ = 0;
+  Status first_error_;
+};
+
+Result<Token> parse_token(std::string_view text);
+
+}  // namespace baton::http

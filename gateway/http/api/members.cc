@@ -1,0 +1,126 @@
+// Who makes up the cluster: workers, managers, and the center with its auditor.
+
+#include "gateway/http/api/call.h"
+
+namespace baton::http {
+namespace {
+
+std::string_view state_of(const client::ConsumerInfo& worker) {
+  // Over HTTP nobody needs a connection to be at work.
+  if (worker.claims > 0 && (worker.connected || worker.bearer)) return "busy";
+  return worker.connected ? "idle" : "away";
+}
+
+void write_workers(JsonWriter& json, const client::ConsumerPage& page) {
+  json.list("workers");
+  for (const client::ConsumerInfo& worker : page.consumers) {
+    json.object()
+        .text("workerId", to_string(worker.session))
+        .text("name", worker.name)
+        .text("manager", worker.manager)
+        .text("state", state_of(worker))
+        .text("protocol", worker.bearer ? "http" : "native")
+        .number("claims", worker.claims)
+        .seconds("silentFor", worker.silent);
+    json.list("queues");
+    for (const std::string& queue : worker.queues) json.text({}, queue);
+    json.end().list("tasks");
+    for (const client::HeldTask& task : worker.held) {
+      json.object()
+          .id("taskId", task.task.value())
+          .text("queue", task.queue)
+          .seconds("heldFor", task.held)
+          .seconds("leaseLeft", task.lease_left)
+          .end();
+    }
+    json.end().end();
+  }
+  json.end().text_if_any("next", page.next);
+}
+
+void write_managers(JsonWriter& json, const std::vector<client::ManagerInfo>& managers) {
+  json.list("managers");
+  for (const client::ManagerInfo& manager : managers) {
+    json.object()
+        .text("name", manager.name)
+        .text("address", manager.address)
+        .flag("up", manager.up)
+        .time("since", manager.since)
+        .number("waiting", manager.waiting)
+        .number("lag", manager.lag)
+        .number("sessions", manager.sessions)
+        .flag("sealed", manager.sealed)
+        .seconds("clockOff", manager.clock_off);
+    json.list("shards");
+    for (const ShardId shard : manager.shards) json.number({}, shard.value());
+    json.end().end();
+  }
+}
+
+void write_center(JsonWriter& json, const client::CenterInfo& center) {
+  json.text("address", center.address)
+      .text("version", center.version)
+      .text("cluster", to_string(center.cluster))
+      .id("index", center.index)
+      .number("term", center.term)
+      .time("upSince", center.up_since)
+      .number("waiting", center.tasks_waiting)
+      .number("claimed", center.tasks_claimed)
+      .number("held", center.tasks_held)
+      .number("blocked", center.tasks_blocked)
+      .number("dead", center.tasks_dead)
+      .number("sessions", center.sessions)
+      .number("grants", center.grants)
+      .number("completions", center.completions)
+      .number("superseded", center.superseded)
+      .number("auditViolations", center.audit_violations)
+      .number("memoryBytes", center.memory_bytes)
+      .seconds("clockOff", center.clock_off);
+}
+
+void write_audit(JsonWriter& json, const client::AuditInfo& audit) {
+  json.number("violations", audit.violations)
+      .text_if_any("firstViolation", audit.first_violation)
+      .number("checkedEntries", audit.checked_entries)
+      .text("archiveFirst", std::to_string(audit.archive_first))
+      .text("archiveLast", std::to_string(audit.archive_last))
+      .number("archiveBytes", audit.archive_bytes)
+      .number("archiveSegments", audit.archive_segments)
+      .flag("replayable", audit.replayable);
+}
+
+}  // namespace
+
+Status list_workers(Call& call) {
+  const Paging paging(call.fields);
+  BATON_RETURN_IF_ERROR(call.fields.check());
+  call.admin().list_consumers(paging.limit, paging.cursor, kAskTimeout,
+                              call.reply.with(write_workers));
+  return {};
+}
+
+Status list_managers(Call& call) {
+  BATON_RETURN_IF_ERROR(call.fields.check());
+  call.admin().list_managers(kAskTimeout, call.reply.with(write_managers));
+  return {};
+}
+
+Status remove_manager(Call& call) {
+  BATON_RETURN_IF_ERROR(call.fields.check());
+  call.admin().remove_manager(call.name, kAskTimeout, call.reply.with_nothing());
+  return {};
+}
+
+Status show_center(Call& call) {
+  BATON_RETURN_IF_ERROR(call.fields.check());
+  call.admin().center_status(kAskTimeout, call.reply.with(write_center));
+  return {};
+}
+
+Status show_audit(Call& call) {
+  BATON_RETURN_IF_ERROR(call.fields.check());
+  call.admin().audit_status(kAskTimeout, call.reply.with(write_audit));
+  return {};
+}
+
+}  // namespace baton::http

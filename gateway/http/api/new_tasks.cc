@@ -1,0 +1,208 @@
+// Making tasks: one, a list of them, or a copy of one that has ended.
+
+#include <algorithm>
+#include <memory>
+
+#include "gateway/http/api/call.h"
+#include "gateway/http/api/task_fields.h"
+#include "gateway/http/api/task_json.h"
+
+namespace baton::http {
+namespace {
+
+using client::ProduceOutcome;
+using client::TaskState;
+
+// The values of headers may stand in quotes.
+std::string_view unquoted(std::string_view text) {
+  const bool quoted = text.size() >= 2 && text.starts_with('"') && text.ends_with('"');
+  return quoted ? text.substr(1, text.size() - 2) : text;
+}
+
+Result<std::string> header_key_of(const Request& request) {
+  if (request.find_header("idempotency-key") == nullptr) return std::string();
+  const std::string_view key = unquoted(request.header("idempotency-key"));
+  if (key.empty() || key.size() > kTaskTextBytesMax)
+    return wrong("Idempotency-Key must have 1 to 200 bytes");
+  return std::string(key);
+}
+
+Status take_header_key(const Request& request, TaskOptions& options) {
+  BATON_ASSIGN_OR_RETURN(const std::string key, header_key_of(request));
+  if (options.key.empty()) options.key = key;
+  return key.empty() || key == options.key
+             ? Status()
+             : wrong("Idempotency-Key and requestId differ: give one of them");
+}
+
+// Prefer: wait=30 (RFC 7240). 0: not asked for.
+Result<Millis> preferred_wait_of(const Request& request) {
+  for (std::string_view rest = request.header("prefer"); !rest.empty();) {
+    std::string_view preference = take_until(rest, ',');
+    if (lower_case(trimmed(take_until(preference, '='))) != "wait") continue;
+    const auto wait = parse_typed_duration(unquoted(trimmed(take_until(preference, ';'))));
+    if (!wait.ok()) return wrong("Prefer: " + wait.status().message());
+    return std::min(wait.value(), kWaitMax);
+  }
+  return Millis(0);
+}
+
+Result<NewTask> read_new_task(Fields& fields, std::string_view usual_queue) {
+  NewTask task;
+  task.payload = fields.bytes("payload", "payloadBase64").value_or("");
+  task.queue = fields.queue().value_or(std::string(usual_queue));
+  task.options = read_task_options(fields);
+  BATON_RETURN_IF_ERROR(fields.check());
+  if (fields.empty())
+    return wrong("the task is empty: send an object such as {\"payload\": \"hello\"}");
+  return task;
+}
+
+// A task is confirmed before the ledger knows of it, so this goes by what it asks for.
+TaskState first_state_of(const TaskOptions& options, WallTime now) {
+  const bool later = options.delay > Millis(0) || options.not_before > now ||
+                     !options.after.empty() || options.with_completion;
+  return later ? TaskState::kDelayed : TaskState::kReady;
+}
+
+Problem problem_of(const ProduceOutcome& outcome) {
+  if (outcome.state == client::ProduceState::kFailed) return {outcome.status};
+  return {{ErrorCode::kUnavailable, "the task may or may not exist: " + outcome.status.message()},
+          "Send it again with the same requestId, here or at another manager. Without one that may "
+          "make a second task."};
+}
+
+JsonWriter& write_made(JsonWriter& json, JsonWriter::Key id_key, const ProduceOutcome& outcome,
+                       TaskState first) {
+  json.id(id_key, outcome.task.value())
+      .text_if_any("status", status_of(outcome.duplicate ? outcome.task_state : first));
+  return outcome.duplicate ? json.flag("duplicate", true) : json;
+}
+
+// In short waits, since none can be withdrawn when the caller hangs up.
+void await_end(const Reply& reply, TaskId task, MonoTime deadline, const Closure& give_up) {
+  const Duration left = deadline - reply.cluster.loop.now();
+  if (left <= Duration(0)) return give_up();
+  reply.cluster.admin().wait_task(
+      task, std::min(left, kAskTimeout), [=](const Result<client::TaskInfo>& ended) {
+        if (reply.exchange->over()) return;
+        if (ended.status().code() == ErrorCode::kDeadlineExceeded)
+          return await_end(reply, task, deadline, give_up);
+        if (!ended.ok()) return give_up();
+        add_header(reply.exchange->headers, "Preference-Applied", "wait");
+        reply_with_task(reply, ended.value());
+      });
+}
+
+// Whatever goes wrong while waiting, the task exists: the caller gets its id, with 202.
+void reply_at_end(const Reply& reply, TaskId task, Millis wait, Response made) {
+  made.status = 202;
+  const auto give_up = [reply, made] { reply.exchange->respond(made); };
+  reply.exchange->hooks = {.on_gone = [] {}, .on_closing = give_up};
+  await_end(reply, task, reply.cluster.loop.now() + wait, give_up);
+}
+
+void produce_one(const Reply& reply, NewTask task, JsonWriter::Key id_key, Millis wait) {
+  const TaskState first = first_state_of(task.options, reply.cluster.loop.wall_now());
+  reply.cluster.produce(
+      std::move(task), [reply, id_key, wait, first](const ProduceOutcome& outcome) {
+        if (!outcome.confirmed()) reply.exchange->refuse(problem_of(outcome));
+        if (reply.exchange->over()) return;
+        add_header(reply.exchange->headers, "Location", path_of(outcome.task));
+        JsonWriter json;
+        Response made =
+            write_made(json, id_key, outcome, first).response(outcome.duplicate ? 200 : 201);
+        if (wait > Millis(0)) return reply_at_end(reply, outcome.task, wait, std::move(made));
+        reply.exchange->respond(std::move(made));
+      });
+}
+
+// The outcomes of a list, answered when the last one is there.
+struct Batch {
+  struct Item {
+    ProduceOutcome outcome;
+    TaskState first = TaskState::kReady;
+  };
+
+  void answer_if_whole() {
+    if (open > 0) return;
+    JsonWriter json;
+    json.list("tasks");
+    for (const auto& [outcome, first] : items) {
+      if (outcome.confirmed()) {
+        write_made(json.object(), "taskId", outcome, first).end();
+      } else {
+        problem_of(outcome).write(json.object().object("error")).end().end();
+      }
+    }
+    exchange->respond(json.response());
+  }
+
+  ExchangePtr exchange;
+  std::vector<Item> items;
+  std::size_t open = 0;
+};
+
+Status create_batch(Call& call) {
+  const std::string usual_queue = call.fields.queue().value_or("default");
+  BATON_RETURN_IF_ERROR(call.fields.check());
+  BATON_ASSIGN_OR_RETURN(const std::string key, header_key_of(call.request()));
+  const WallTime now = call.now();
+  const auto batch = std::make_shared<Batch>();
+  batch->exchange = call.reply.exchange;
+  batch->items.resize(call.list->size());
+  for (std::size_t at = 0; at < batch->items.size(); ++at) {
+    Fields fields(std::move((*call.list)[at]));
+    Result<NewTask> read = read_new_task(fields, usual_queue);
+    if (!read.ok()) {
+      batch->items[at].outcome.status = read.status();
+      continue;
+    }
+    NewTask& task = read.value();
+    if (task.options.key.empty() && !key.empty()) task.options.key = key + "#" + std::to_string(at);
+    batch->items[at].first = first_state_of(task.options, now);
+    ++batch->open;
+    call.reply.cluster.produce(std::move(task), [batch, at](const ProduceOutcome& outcome) {
+      batch->items[at].outcome = outcome;
+      --batch->open;
+      batch->answer_if_whole();
+    });
+  }
+  batch->answer_if_whole();
+  return {};
+}
+
+}  // namespace
+
+Status create_tasks(Call& call) {
+  if (call.list) return create_batch(call);
+  BATON_ASSIGN_OR_RETURN(NewTask task, read_new_task(call.fields, "default"));
+  // As `curl -d "$UNSET"` sends it.
+  if (task.payload.empty() && trimmed(call.request().body).empty())
+    return wrong("the body is empty: send an object such as {\"payload\": \"hello\"}");
+  BATON_RETURN_IF_ERROR(take_header_key(call.request(), task.options));
+  BATON_ASSIGN_OR_RETURN(const Millis wait, preferred_wait_of(call.request()));
+  produce_one(call.reply, std::move(task), "taskId", wait);
+  return {};
+}
+
+Status retry_task(Call& call) {
+  NewTask copy{call.fields.queue().value_or(""), "", read_task_options(call.fields)};
+  copy.options.retry_of = call.task;
+  BATON_RETURN_IF_ERROR(call.fields.check());
+  BATON_RETURN_IF_ERROR(take_header_key(call.request(), copy.options));
+  call.admin().task(
+      call.task, kAskTimeout,
+      [reply = call.reply, copy](const Result<client::TaskInfo>& task) mutable {
+        if (!reply.passes(task.status())) return;
+        if (copy.queue.empty()) copy.queue = task.value().queue;
+        if (copy.queue.empty())
+          return reply.exchange->refuse(
+              {{ErrorCode::kNotFound, "nothing is kept of this task"},
+               "Set its queue to keep 'all', so that finished tasks can be retried."});
+        produce_one(reply, std::move(copy), "newTaskId", Millis(0));
+      });
+  return {};
+}
+
+}  // namespace baton::http

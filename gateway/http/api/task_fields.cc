@@ -1,0 +1,64 @@
+#include "gateway/http/api/task_fields.h"
+
+#include "common/base/utf8.h"
+#include "gateway/http/problem.h"
+
+namespace baton::http {
+
+std::string checked_label(Fields& fields, Fields::Name name, std::optional<std::string> value) {
+  if (!value) return {};
+  if (value->size() > kTaskTextBytesMax) fields.judge(name, wrong("it has more than 200 bytes"));
+  if (!is_utf8(*value)) fields.judge(name, wrong("it is not UTF-8"));
+  return std::move(*value);
+}
+
+FailurePolicy read_policy(Fields& fields, Fields::Name name) {
+  constexpr std::string_view kWords[] = {"fail", "ignore", "wait"};
+  const auto chosen = fields.choice(name, kWords);
+  return chosen ? static_cast<FailurePolicy>(*chosen + 1) : FailurePolicy::kDefault;
+}
+
+TaskOptions read_task_options(Fields& fields) {
+  const auto label = [&](Fields::Name name) {
+    return checked_label(fields, name, fields.text(name));
+  };
+  const auto key = [&](Fields::Name name) {
+    return checked_label(fields, name, fields.word(name));
+  };
+  const auto span = [&](Fields::Name name) {
+    return fields.duration(name, kTaskSpanMax).value_or(Millis(0));
+  };
+
+  TaskOptions options;
+  options.name = label("taskName");
+  options.type = label("taskType");
+  options.key = key("requestId");
+  options.priority =
+      fields.number("priority", kPriorityMin, kPriorityMax).value_or(kPriorityDefault);
+  options.attempt_timeout = span("executionTimeout");
+  if (const auto retries = fields.number("retryCount", 0, kMaxAttemptsMax - 1)) {
+    // All three, or a lower limit of the queue would end it sooner.
+    options.max_total_attempts = options.max_attempts = options.max_expiries = *retries + 1;
+  }
+  options.delay = span("delay");
+  options.not_before = fields.time("runAt").value_or(WallTime());
+  if (options.delay > Millis(0) && options.not_before.ms != 0)
+    fields.judge("runAt", wrong("give it or delay, not both"));
+  if (options.not_before.ms < 0 || options.not_before > kNotBeforeMax)
+    fields.judge("runAt", wrong("it is outside the years 1970 to 2200"));
+  options.time_to_live = span("ttl");
+  options.wait_timeout = span("waitTimeout");
+  options.total_timeout = span("totalTimeout");
+  options.order_key = key("orderKey");
+  options.fair_key = key("fairKey");
+  options.fair_weight = fields.number("fairWeight", 1, kWeightMax).value_or(0);
+  options.after = fields.tasks("after", kAfterMax);
+  options.on_failed = read_policy(fields, "onFailed");
+  options.parent = fields.task("parent");
+  if (const auto token = fields.word("parentToken"))
+    options.parent_token = fields.judged("parentToken", parse_token(*token)).value_or(Token());
+  options.with_completion = fields.flag("withCompletion").value_or(false);
+  return options;
+}
+
+}  // namespace baton::http

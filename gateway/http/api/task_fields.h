@@ -1,0 +1,15 @@
+// The options of a task under the names that the API has for them.
+#pragma once
+
+#include "common/base/task_options.h"
+#include "gateway/http/api/fields.h"
+
+namespace baton::http {
+
+// What is wrong is noted in `fields`.
+TaskOptions read_task_options(Fields& fields);
+FailurePolicy read_policy(Fields& fields, Fields::Name name);
+// A key, a type or a name: UTF-8 of at most 200 bytes. Empty when there is none.
+std::string checked_label(Fields& fields, Fields::Name name, std::optional<std::string> value);
+
+}  // namespace baton::http

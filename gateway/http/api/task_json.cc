@@ -1,0 +1,93 @@
+#include "gateway/http/api/task_json.h"
+
+namespace baton::http {
+
+std::string_view status_of(client::TaskState state, bool started) {
+  using enum client::TaskState;
+  switch (state) {
+    case kReady:
+    case kHeld:
+      return "PENDING";
+    case kDelayed:
+    case kBlocked:
+    case kPending:
+      return "SCHEDULED";
+    case kClaimed:
+      return started ? "RUNNING" : "DISPATCHED";
+    case kDone:
+      return "SUCCESS";
+    case kDead:
+    case kQuarantined:
+      return "FAILED";
+    case kCancelled:
+    case kVoid:
+      return "CANCELLED";
+    case kNone:
+      break;
+  }
+  return {};
+}
+
+std::string_view word_of(client::TaskState state) {
+  return state == client::TaskState::kNone ? std::string_view() : to_string(state);
+}
+
+std::string path_of(TaskId task) { return "/api/v1/tasks/" + to_string(task); }
+
+JsonWriter& write_state(JsonWriter& json, TaskId task, client::TaskState state, bool started) {
+  return json.id("taskId", task.value())
+      .text_if_any("status", status_of(state, started))
+      .text_if_any("state", word_of(state));
+}
+
+JsonWriter& write_worker(JsonWriter& json, std::string_view name, const SessionId& session) {
+  return json.text_if_any("worker", name)
+      .text_if_any("workerId", session ? to_string(session) : "");
+}
+
+JsonWriter& write_progress(JsonWriter& json, std::uint32_t percent, std::string_view text) {
+  if (percent == 0 && text.empty()) return json;
+  return json.object("progress").number("percent", percent).text("text", text).end();
+}
+
+JsonWriter& write_task(JsonWriter& json, const client::TaskInfo& task) {
+  write_state(json, task.task, task.state, task.started);
+  if (task.queue.empty()) return json;  // nothing else is kept of it
+  json.text("queue", task.queue)
+      .text_if_any("taskName", task.name)
+      .text_if_any("taskType", task.type)
+      .number("priority", task.priority)
+      .number("attempts", task.attempt)
+      .number("failures", task.failures)
+      .number("expiries", task.expiries)
+      .number("uncertain", task.uncertain)
+      .time("createdAt", task.created)
+      .time("runAt", task.not_before)
+      .id("token", task.token.value())
+      .text_if_any("manager", task.manager)
+      .text_if_any("reason", task.reason)
+      .number("payloadBytes", task.payload_bytes)
+      .flag("payloadKept", task.payload_kept)
+      .text_if_any("orderKey", task.order_key)
+      .text_if_any("fairKey", task.fair_key)
+      .id("parent", task.parent.value())
+      .id("retryOf", task.retry_of.value())
+      .number("childrenOpen", task.children_open)
+      .number("childrenFailed", task.children_failed)
+      .number("blockedOn", task.blocked_on);
+  if (task.state == client::TaskState::kDelayed) json.seconds("readyIn", task.ready_in);
+  if (task.state == client::TaskState::kClaimed) json.seconds("leaseLeft", task.lease_left);
+  if (task.expires_in > Millis(0)) json.seconds("expiresIn", task.expires_in);
+  if (task.has_result) json.number("resultBytes", task.result_bytes);
+  if (task.checkpoint_bytes > 0) json.number("checkpointBytes", task.checkpoint_bytes);
+  write_worker(json, task.consumer, task.session);
+  return write_progress(json, task.percent, task.progress);
+}
+
+void write_task_page(JsonWriter& json, const client::TaskPage& page) {
+  json.list("tasks");
+  for (const client::TaskInfo& task : page.tasks) write_task(json.object(), task).end();
+  json.end().text_if_any("next", page.next);
+}
+
+}  // namespace baton::http

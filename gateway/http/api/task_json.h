@@ -1,0 +1,26 @@
+// Tasks as the API shows them: the glossary's `state`, and the coarser `status` beside it.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "client/admin.h"
+#include "gateway/http/json_writer.h"
+
+namespace baton::http {
+
+// Empty for kNone. `started` tells RUNNING from DISPATCHED.
+std::string_view status_of(client::TaskState state, bool started = false);
+// Empty for kNone.
+std::string_view word_of(client::TaskState state);
+std::string path_of(TaskId task);
+
+// Each writes members into the object that is open.
+JsonWriter& write_state(JsonWriter& json, TaskId task, client::TaskState state,
+                        bool started = false);
+JsonWriter& write_worker(JsonWriter& json, std::string_view name, const SessionId& session);
+JsonWriter& write_progress(JsonWriter& json, std::uint32_t percent, std::string_view text);
+JsonWriter& write_task(JsonWriter& json, const client::TaskInfo& task);
+void write_task_page(JsonWriter& json, const client::TaskPage& page);
+
+}  // namespace baton::http

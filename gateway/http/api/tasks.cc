@@ -1,0 +1,203 @@
+// Looking at tasks.
+
+#include <algorithm>
+
+#include "common/base/utf8.h"
+#include "gateway/http/api/call.h"
+#include "gateway/http/api/task_fields.h"
+#include "gateway/http/api/task_json.h"
+
+namespace baton::http {
+namespace {
+
+using client::TaskState;
+
+constexpr std::size_t kStatesMax = 16;
+constexpr std::ptrdiff_t kLogLinesMax = 1000;
+
+// The last lines of what the task has said.
+void write_logs(JsonWriter& json, std::string_view output) {
+  if (output.ends_with('\n')) output.remove_suffix(1);
+  json.list("logs");
+  for (auto left = std::ranges::count(output, '\n') + 1; !output.empty(); --left) {
+    std::string_view line = take_until(output, '\n');
+    if (line.ends_with('\r')) line.remove_suffix(1);
+    if (left <= kLogLinesMax) json.text({}, line);
+  }
+  json.end();
+}
+
+void read_states(Fields& fields, client::TaskFilter& filter) {
+  for (const std::string& word : fields.list("state", kStatesMax)) {
+    if (const auto state = fields.judged("state", client::parse_task_state(lower_case(word))))
+      filter.states.push_back(*state);
+  }
+  const std::vector<std::string> statuses = fields.list("status", kStatesMax);
+  if (!statuses.empty() && !filter.states.empty())
+    fields.judge("status", wrong("give it or state, not both"));
+  bool running = false;
+  bool dispatched = false;
+  for (const std::string& word : statuses) {
+    const std::string status = lower_case(word);
+    running = running || status == "running";
+    dispatched = dispatched || status == "dispatched";
+    const std::size_t before = filter.states.size();
+    for (int number = 1; number <= static_cast<int>(TaskState::kVoid); ++number) {
+      const auto state = static_cast<TaskState>(number);
+      if (lower_case(status_of(state, status == "running")) == status)
+        filter.states.push_back(state);
+    }
+    if (filter.states.size() == before)
+      fields.judge(
+          "status",
+          wrong(in_quotes(word) +
+                " is none of PENDING, SCHEDULED, DISPATCHED, RUNNING, SUCCESS, FAILED, CANCELLED"));
+  }
+  if (running != dispatched) filter.started = running;
+}
+
+// Users' bytes are never served as anything that a browser would run.
+Response raw_response(std::string bytes, std::string_view stated_type) {
+  const std::string_view text_type = stated_type == kJsonType ? kJsonType : kTextType;
+  return {200, is_utf8(bytes) ? text_type : kBytesType, std::move(bytes)};
+}
+
+void write_history(JsonWriter& json, const client::HistoryPage& page) {
+  json.list("events");
+  for (const client::HistoryEvent& event : page.events) {
+    json.object()
+        .id("index", event.index)
+        .time("time", event.time)
+        .text_if_any("from", word_of(event.from))
+        .text_if_any("to", word_of(event.to))
+        .text("cause", event.cause)
+        .id("token", event.token.value())
+        .flag("uncertain", event.uncertain)
+        .text_if_any("manager", event.manager)
+        .text_if_any("reason", event.reason);
+    if (event.attempt != 0) json.number("attempt", event.attempt);
+    write_worker(json, event.consumer, event.session).end();
+  }
+  json.end().text_if_any("next", page.next).text("keptFrom", std::to_string(page.kept_from));
+}
+
+// Only at the start: further on the word may be part of a name.
+std::string in_api_words(std::string sentence) {
+  constexpr std::string_view kWord = "consumer ";
+  const std::size_t at = sentence.starts_with("no ") ? 3 : 0;
+  if (sentence.compare(at, kWord.size(), kWord) == 0) sentence.replace(at, kWord.size(), "worker ");
+  return sentence;
+}
+
+void write_explanation(JsonWriter& json, const client::Explanation& why) {
+  write_state(json, why.task.task, why.task.state, why.task.started)
+      .text("because", to_string(why.because))
+      .text("sentence", in_api_words(why.sentence))
+      .id("waitsFor", why.other.value());
+}
+
+}  // namespace
+
+client::TaskFilter read_filter(Call& call) {
+  Fields& fields = call.fields;
+  const auto label = [&](Fields::Name name) {
+    return checked_label(fields, name, fields.word(name));
+  };
+  const auto ago = [&](Fields::Name name) {
+    const auto age = fields.duration(name, kTaskSpanMax);
+    return age ? WallTime{call.now().ms - age->count()} : WallTime();
+  };
+  client::TaskFilter filter;
+  filter.newest_first = true;
+  filter.type = label("type");
+  filter.name_has = label("name");
+  filter.reason_has = fields.word("reason").value_or("");
+  if (filter.reason_has.size() > kReasonBytesMax)
+    fields.judge("reason", wrong("it has more than 1,024 bytes"));
+  filter.created_before = ago("olderThan");
+  filter.created_after = ago("newerThan");
+  filter.attempts_min = fields.number("minAttempts", 0, UINT32_MAX).value_or(0);
+  filter.order_key = label("orderKey");
+  filter.fair_key = label("fairKey");
+  filter.parent = fields.task("parent");
+  return filter;
+}
+
+Status list_tasks(Call& call) {
+  const std::string queue = call.fields.queue().value_or("");
+  client::TaskFilter filter = read_filter(call);
+  read_states(call.fields, filter);
+  const Paging paging(call.fields);
+  BATON_RETURN_IF_ERROR(call.fields.check());
+  call.admin().list_tasks(queue, TaskState::kNone, filter, paging.limit, paging.cursor, kAskTimeout,
+                          call.reply.with(write_task_page));
+  return {};
+}
+
+void reply_with_task(const Reply& reply, const client::TaskInfo& task) {
+  JsonWriter json;
+  write_task(json, task);
+  if (!task.has_result) {
+    write_logs(json, task.reason);
+    return reply.exchange->respond(json.response());
+  }
+  reply.cluster.contents->admin().task_result(
+      task.task, kAskTimeout, [reply, json](const Result<client::TaskResult>& found) mutable {
+        std::string_view output;
+        if (found.ok()) {
+          json.bytes("result", found.value().result)
+              .text_if_any("resultType", found.value().content_type);
+          if (is_utf8(found.value().result)) output = found.value().result;
+        } else {  // its manager may be away, and the status is still worth telling
+          Problem{found.status()}.write(json.object("resultError")).end();
+        }
+        write_logs(json, output);
+        reply.exchange->respond(json.response());
+      });
+}
+
+Status show_task(Call& call) {
+  BATON_RETURN_IF_ERROR(call.fields.check());
+  call.admin().task(call.task, kAskTimeout,
+                    [reply = call.reply](const Result<client::TaskInfo>& task) {
+                      if (reply.passes(task.status())) reply_with_task(reply, task.value());
+                    });
+  return {};
+}
+
+Status show_history(Call& call) {
+  const Paging paging(call.fields);
+  BATON_RETURN_IF_ERROR(call.fields.check());
+  call.admin().task_history(call.task, paging.limit, paging.cursor, kAskTimeout,
+                            call.reply.with(write_history));
+  return {};
+}
+
+Status explain_task(Call& call) {
+  BATON_RETURN_IF_ERROR(call.fields.check());
+  call.admin().explain_task(call.task, kAskTimeout, call.reply.with(write_explanation));
+  return {};
+}
+
+Status show_result(Call& call) {
+  BATON_RETURN_IF_ERROR(call.fields.check());
+  call.reply.cluster.contents->admin().task_result(
+      call.task, kAskTimeout, [reply = call.reply](Result<client::TaskResult> found) {
+        if (reply.passes(found.status()))
+          reply.exchange->respond(
+              raw_response(std::move(found.value().result), found.value().content_type));
+      });
+  return {};
+}
+
+Status show_payload(Call& call) {
+  BATON_RETURN_IF_ERROR(call.fields.check());
+  call.reply.cluster.contents->admin().task_payload(
+      call.task, kAskTimeout, [reply = call.reply](Result<std::string> found) {
+        if (reply.passes(found.status()))
+          reply.exchange->respond(raw_response(std::move(found).value(), {}));
+      });
+  return {};
+}
+
+}  // namespace baton::http

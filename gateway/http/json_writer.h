@@ -1,0 +1,50 @@
+// JsonWriter: one JSON object, written from left to right, in the forms that the API promises.
+//
+// It builds no tree, since a batch answers for a thousand tasks on the manager's own loop.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "common/base/time.h"
+#include "gateway/http/message.h"
+
+namespace baton::http {
+
+// Appends `text` as a JSON string. What is not UTF-8 becomes U+FFFD.
+void append_json_string(std::string& out, std::string_view text);
+
+// A key is a constant that needs no escaping; inside a list it is empty.
+class JsonWriter {
+ public:
+  using Key = std::string_view;
+
+  JsonWriter& object(Key key = {});
+  JsonWriter& list(Key key);
+  JsonWriter& end();
+
+  JsonWriter& text(Key key, std::string_view value);
+  JsonWriter& number(Key key, std::uint64_t value);
+  JsonWriter& flag(Key key, bool value);
+  JsonWriter& seconds(Key key, Millis value);
+  // UTF-8 as text; other bytes under `key` + "Base64".
+  JsonWriter& bytes(Key key, std::string_view value);
+
+  // These write nothing for what is empty or 0.
+  JsonWriter& text_if_any(Key key, std::string_view value);
+  JsonWriter& id(Key key, std::uint64_t value);  // a string: JavaScript has 53 bits
+  JsonWriter& time(Key key, WallTime value);
+
+  // Each ends what is open, and the writer with it. The text is one line with its line end.
+  std::string finish();
+  Response response(int status = 200) { return {status, kJsonType, finish()}; }
+
+ private:
+  std::string& begin(Key key);
+
+  std::string out_ = "{";
+  std::string closers_ = "}";
+};
+
+}  // namespace baton::http

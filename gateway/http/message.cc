@@ -1,0 +1,75 @@
+#include "gateway/http/message.h"
+
+#include <algorithm>
+#include <charconv>
+
+#include <boost/beast/http/status.hpp>
+
+#include "common/base/utf8.h"
+
+namespace baton::http {
+
+const std::string* Request::find_header(std::string_view name) const {
+  for (const auto& [candidate, value] : headers) {
+    if (candidate == name) return &value;
+  }
+  return nullptr;
+}
+
+std::string_view Request::header(std::string_view name) const {
+  const std::string* value = find_header(name);
+  return value == nullptr ? std::string_view() : *value;
+}
+
+void add_header(std::string& headers, std::string_view name, std::string_view value) {
+  headers.append(name).append(": ");
+  for (const char c : value) headers += static_cast<unsigned char>(c) < ' ' ? ' ' : c;
+  headers += "\r\n";
+}
+
+std::string_view reason_phrase(int status) {
+  return boost::beast::http::obsolete_reason(static_cast<boost::beast::http::status>(status));
+}
+
+std::string lower_case(std::string_view text) {
+  std::string lower(text);
+  for (char& c : lower) {
+    if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
+  }
+  return lower;
+}
+
+std::string_view trimmed(std::string_view text) {
+  constexpr std::string_view kBlank = " \t\r\n";
+  text.remove_prefix(std::min(text.find_first_not_of(kBlank), text.size()));
+  return text.substr(0, text.find_last_not_of(kBlank) + 1);
+}
+
+std::string_view take_until(std::string_view& text, char separator) {
+  const std::string_view taken = text.substr(0, text.find(separator));
+  text.remove_prefix(std::min(taken.size() + 1, text.size()));
+  return taken;
+}
+
+std::string percent_decoded(std::string_view text, bool plus_is_space) {
+  std::string decoded;
+  for (std::size_t at = 0; at < text.size(); ++at) {
+    const char* digits = text.data() + at + 1;
+    unsigned byte = 0;
+    if (text[at] == '%' && at + 2 < text.size() &&
+        std::from_chars(digits, digits + 2, byte, 16).ptr == digits + 2) {
+      decoded += static_cast<char>(byte);
+      at += 2;
+    } else {
+      decoded += plus_is_space && text[at] == '+' ? ' ' : text[at];
+    }
+  }
+  return decoded;
+}
+
+std::string in_quotes(std::string_view text) {
+  const std::string_view shown = utf8_cut(text, 80);
+  return "'" + std::string(shown) + (shown.size() < text.size() ? "...'" : "'");
+}
+
+}  // namespace baton::http

@@ -1,0 +1,52 @@
+// Requests and responses as values, and the little that their texts need.
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+namespace baton::http {
+
+struct Request {
+  std::string method;
+  std::string path;                                          // as it came, percent-encoded
+  std::string query;                                         // the same, without the "?"
+  std::vector<std::pair<std::string, std::string>> headers;  // names in lower case, each once
+  std::string body;
+  bool keep_alive = false;
+  bool old_version = false;  // HTTP/1.0
+
+  // Null when there is none.
+  [[nodiscard]] const std::string* find_header(std::string_view name) const;
+  // Empty when there is none.
+  [[nodiscard]] std::string_view header(std::string_view name) const;
+};
+
+inline constexpr std::string_view kJsonType = "application/json";
+inline constexpr std::string_view kTextType = "text/plain; charset=utf-8";
+inline constexpr std::string_view kBytesType = "application/octet-stream";
+
+struct Response {
+  int status = 200;
+  std::string_view content_type = {};  // always a constant: users never choose it
+  std::string body = {};
+  std::string headers = {};  // lines, made by add_header()
+  std::string_view caching = "no-store";
+  bool gzipped = false;  // the body is compressed already
+};
+
+// Control characters in the value become spaces, so that no text can begin another header.
+void add_header(std::string& headers, std::string_view name, std::string_view value);
+std::string_view reason_phrase(int status);
+
+std::string lower_case(std::string_view text);
+std::string_view trimmed(std::string_view text);
+// Takes what stands before the first `separator` off `text`, and the separator.
+std::string_view take_until(std::string_view& text, char separator);
+// A "%" without two hex digits stays as it is.
+std::string percent_decoded(std::string_view text, bool plus_is_space);
+// Users' text inside a message: in quotes, and cut when it is long.
+std::string in_quotes(std::string_view text);
+
+}  // namespace baton::http

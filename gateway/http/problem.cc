@@ -1,0 +1,73 @@
+#include "gateway/http/problem.h"
+
+#include <utility>
+
+#include "common/base/utf8.h"
+
+namespace baton::http {
+namespace {
+
+constexpr std::size_t kDetailBytesMax = 1024;
+
+struct Usual {
+  int status;
+  std::string_view hint;
+};
+
+Usual usual_of(ErrorCode code) {
+  switch (code) {
+    case ErrorCode::kInvalidArgument:
+      return {400, "Correct the request. /api/v1/openapi.json describes every field."};
+    case ErrorCode::kUnauthenticated:
+    case ErrorCode::kDenied:
+      return {403, "Ask the operator of this manager."};
+    case ErrorCode::kNotFound:
+      return {
+          404,
+          "Check the id or name. A queue keeps of finished tasks what its setting 'keep' says."};
+    case ErrorCode::kConflict:
+      return {409, "Look at how things stand now. The same request will be refused again."};
+    case ErrorCode::kClaimSuperseded:
+      return {409,
+              "Stop working on this task: the claim has ended, and somebody else may have it."};
+    case ErrorCode::kTooLarge:
+      return {413, "Send less at once, or store the data elsewhere and send its address."};
+    case ErrorCode::kRetryLater:
+      return {429, "Nothing was changed. Wait a moment and try again."};
+    case ErrorCode::kUnavailable:
+    case ErrorCode::kNotLeader:
+    case ErrorCode::kDeadlineExceeded:
+      return {503,
+              "Try again, here or at another manager. /readyz?verbose says what this one lacks."};
+    case ErrorCode::kUnsupportedVersion:
+      return {501, "Upgrade the center and the managers to the same version."};
+    default:
+      return {500, "Tell the operator. The logs of the daemons say more."};
+  }
+}
+
+}  // namespace
+
+JsonWriter& Problem::write(JsonWriter& json) const {
+  const Usual usual = usual_of(error.code());
+  const int told = status != 0 ? status : usual.status;
+  return json.text("type", "urn:baton:" + std::string(to_string(error.code())))
+      .text("title", reason_phrase(told))
+      .number("status", static_cast<std::uint64_t>(told))
+      .text("code", to_string(error.code()))
+      .text("detail", utf8_cut(error.message(), kDetailBytesMax))
+      .text("hint", hint.empty() ? usual.hint : hint)
+      .flag("retryable", is_retriable(error.code()));
+}
+
+Response Problem::response() const {
+  JsonWriter json;
+  Response made{status != 0 ? status : usual_of(error.code()).status, "application/problem+json",
+                write(json).finish()};
+  if (is_retriable(error.code())) add_header(made.headers, "Retry-After", "1");
+  return made;
+}
+
+Status wrong(std::string sentence) { return {ErrorCode::kInvalidArgument, std::move(sentence)}; }
+
+}  // namespace baton::http

@@ -1,0 +1,125 @@
+#include "gateway/http/request_reader.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <string>
+#include <utility>
+
+#include <boost/beast/http/basic_parser.hpp>
+
+#include "common/base/duration_text.h"
+
+namespace baton::http {
+
+namespace beast = boost::beast;
+
+class RequestReader::Parser final : public beast::http::basic_parser<true> {
+ public:
+  Request request;
+
+ private:
+  using Text = beast::string_view;
+  using Error = beast::error_code;
+  static constexpr std::size_t kHeadersMax = 128;
+
+  void on_request_impl(beast::http::verb, Text method, Text whole, int version, Error&) override {
+    std::string_view target = whole;
+    // The form that proxies are sent: http://host/path.
+    if (target.starts_with("http://"))
+      target.remove_prefix(std::min(target.find('/', 7), target.size()));
+    request.method = method;
+    request.path = take_until(target, '?');
+    request.query = target;
+    request.old_version = version < 11;
+  }
+
+  void on_field_impl(beast::http::field, Text name, Text value, Error& error) override {
+    if (is_header_done()) return;  // a trailer has no say
+    std::string lower = lower_case(name);
+    for (auto& [known, values] : request.headers) {
+      if (known != lower) continue;
+      values.append(", ").append(value);
+      return;
+    }
+    if (request.headers.size() >= kHeadersMax) error = beast::http::error::header_limit;
+    request.headers.emplace_back(std::move(lower), value);
+  }
+
+  void on_header_impl(Error& error) override {
+    // Beast takes an encoding that it does not know for no body, and a proxy before us might not.
+    const std::string* encoding = request.find_header("transfer-encoding");
+    if (encoding != nullptr && lower_case(*encoding) != "chunked")
+      error = beast::http::error::bad_transfer_encoding;
+  }
+
+  std::size_t on_body_impl(Text body, Error&) override {
+    request.body.append(body);
+    return body.size();
+  }
+  std::size_t on_chunk_body_impl(std::uint64_t, Text body, Error& error) override {
+    return on_body_impl(body, error);
+  }
+
+  void on_response_impl(int, Text, int, Error&) override {}
+  void on_body_init_impl(const boost::optional<std::uint64_t>&, Error&) override {}
+  void on_chunk_header_impl(std::uint64_t, Text, Error&) override {}
+  void on_finish_impl(Error&) override {}
+};
+
+namespace {
+
+Problem header_too_large() {
+  return {{ErrorCode::kTooLarge,
+           "the header has more than 128 fields or " + bytes_text(kHeaderBytesMax)},
+          "Send fewer or shorter headers, and long values in the body.",
+          431};
+}
+
+Problem not_http(std::string why) {
+  return {wrong("this is no HTTP/1.1 request: " + why),
+          "Use http://, not https://, and %20 for a space. The baton program speaks to the port of "
+          "--listen."};
+}
+
+}  // namespace
+
+RequestReader::RequestReader(std::size_t body_bytes_max)
+    : body_bytes_max_(body_bytes_max), parser_(std::make_unique<Parser>()) {
+  parser_->header_limit(kHeaderBytesMax);
+  parser_->body_limit(body_bytes_max);
+}
+
+RequestReader::~RequestReader() = default;
+
+std::optional<Problem> RequestReader::read(std::string_view& bytes) {
+  while (!bytes.empty() && !done()) {
+    const bool in_header = !has_header();
+    beast::error_code error;
+    const std::size_t used =
+        parser_->put(boost::asio::const_buffer(bytes.data(), bytes.size()), error);
+    bytes.remove_prefix(used);
+    // Beast's own limit counts each piece alone, and nothing between the chunks of a body.
+    if (in_header) header_bytes_ += used;
+    const bool needs_more = error == beast::http::error::need_more;
+    if (error == beast::http::error::header_limit ||
+        header_bytes_ + (needs_more ? bytes.size() : 0) > kHeaderBytesMax)
+      return header_too_large();
+    if (error == beast::http::error::body_limit)
+      return Problem{
+          {ErrorCode::kTooLarge, "the body has more than " + bytes_text(body_bytes_max_)}};
+    if (needs_more) {
+      const bool bare_ends = in_header && bytes.ends_with("\n\n");
+      return bare_ends ? std::optional(not_http("its lines end without a carriage return"))
+                       : std::nullopt;
+    }
+    if (error) return not_http(error.message());
+  }
+  if (done()) parser_->request.keep_alive = parser_->keep_alive();
+  return std::nullopt;
+}
+
+bool RequestReader::has_header() const { return parser_->is_header_done(); }
+bool RequestReader::done() const { return parser_->is_done(); }
+Request& RequestReader::request() { return parser_->request; }
+
+}  // namespace baton::http

@@ -1,0 +1,31 @@
+// Site: what a door has at which path: health, metrics, and at a manager the API and the page.
+#pragma once
+
+#include <memory>
+#include <optional>
+
+#include "gateway/http/api/cluster.h"
+#include "gateway/http/door.h"
+#include "gateway/http/exchange.h"
+#include "gateway/http/guard.h"
+#include "gateway/http/page.h"
+
+namespace baton::http {
+
+class Site {
+ public:
+  static Result<std::unique_ptr<Site>> open(Loop& loop, Logger& logger, const DoorOptions& options);
+
+  void serve(const ExchangePtr& exchange, bool draining);
+
+ private:
+  explicit Site(const DoorOptions& options) : options_(options) {}
+  [[nodiscard]] std::optional<Response> health_for(const Request& request, bool draining) const;
+
+  const DoorOptions options_;
+  Guard guard_;
+  Page page_;
+  std::unique_ptr<Cluster> cluster_;  // null at a center
+};
+
+}  // namespace baton::http

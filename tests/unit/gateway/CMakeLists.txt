@@ -1,0 +1,3 @@
+baton_add_test(NAME gateway_test KIND unit
+  SOURCES conversation_test.cc guard_test.cc input_test.cc local_transport_test.cc
+  LIBRARIES baton::http baton::sim_env baton::sim_world)
