@@ -14,4 +14,5 @@ if(TARGET baton::center_core AND TARGET baton::manager_storage AND TARGET baton:
 endif()
 if(TARGET baton::center_service AND TARGET baton::manager_service AND TARGET baton::sim_env)
   add_subdirectory(cluster)
+  add_subdirectory(door)
 endif()

@@ -1,0 +1,117 @@
+// T9: the way of an HTTP request, from its bytes through a real manager and center. Whatever comes,
+// every JSON answer is JSON, none is an error of ours, the connection ends, and the next caller is
+// served.
+//
+//   input: bytes that arrive at once, less one u8 | the stream
+#include <string>
+
+#include <nlohmann/json.hpp>
+
+#include "center/service/center_node.h"
+#include "common/net/local_transport.h"
+#include "gateway/http/door.h"
+#include "manager/service/manager_node.h"
+#include "tests/fuzz/fuzz_input.h"
+#include "tests/fuzz/raw_peer.h"
+#include "tests/support/memory_stream.h"
+#include "tests/support/sim_env.h"
+#include "tests/support/sim_loop.h"
+#include "tests/support/sim_network.h"
+
+namespace baton::fuzz {
+namespace {
+
+using namespace std::chrono_literals;
+
+class DoorWorld {
+ public:
+  DoorWorld() {
+    const auto on_failed = [](const Status& status) { FUZZ_CHECK(false, status.to_string()); };
+    center::CenterOptions center;
+    center.data = "/center";
+    center.listen = {"host", 10000};
+    center_ =
+        center::CenterNode::open({loop_, worker_, transport_, env_, logger_, 1}, center, on_failed)
+            .value();
+    manager::ManagerOptions manager;
+    manager.data = "/manager";
+    manager.listen = {"host", 7101};
+    manager.centers = {center.listen};
+    manager_ = manager::ManagerNode::open({loop_, worker_, transport_, env_, logger_, 2}, manager,
+                                          on_failed)
+                   .value();
+    door_ = http::Door::open(loop_, logger_,
+                             {.manager = http::OwnManager{transport_, manager.listen, 3}})
+                .value();
+    scheduler_.run_for(100ms);
+  }
+  ~DoorWorld() { loop_.kill(); }
+
+  // All that the door says to these bytes.
+  std::string converse(std::string_view bytes, std::size_t at_once) {
+    testing::MemoryCaller caller;
+    door_->accept(caller.stream());
+    for (std::size_t at = 0; at < bytes.size(); at += at_once)
+      caller.send(bytes.substr(at, at_once));
+    std::string heard;
+    const auto listen_for = [&](Duration silence) {
+      std::string more;
+      const auto has_news = [&] { return !(more = caller.receive()).empty() || caller.closed(); };
+      while (scheduler_.run_until(has_news, silence) && !more.empty()) heard += more;
+    };
+    listen_for(500ms);
+    caller.stop_sending();
+    listen_for(30s);
+    FUZZ_CHECK(caller.closed(), "a request hangs");
+    return heard;
+  }
+
+ private:
+  sim::SimScheduler scheduler_{1};
+  sim::SimNetwork network_{scheduler_};
+  QuietLogger logger_;
+  sim::SimEnv env_;
+  sim::SimLoop loop_{scheduler_, "host"};
+  sim::SimWorker worker_{loop_, sim::SimWorker::Mode::kInline};
+  sim::SimTransport outer_{network_, loop_, "host"};
+  LocalTransport transport_{loop_, outer_};
+  std::unique_ptr<center::CenterNode> center_;
+  std::unique_ptr<manager::ManagerNode> manager_;
+  std::unique_ptr<http::Door> door_;
+};
+
+void check_answers(std::string_view heard, bool asked_for_raw) {
+  while (!heard.empty()) {
+    const std::string head(heard.substr(0, heard.find("\r\n\r\n") + 4));
+    heard.remove_prefix(head.size());
+    const auto has = [&](const char* text) { return head.find(text) != std::string::npos; };
+    FUZZ_CHECK(head.starts_with("HTTP/1.1 ") && !head.starts_with("HTTP/1.1 500"), head);
+    FUZZ_CHECK(head[9] < '4' || has("application/problem+json"), head);
+    if (has("text/event-stream")) return;
+    const bool was_head = heard.empty() || heard.starts_with("HTTP/1.1 ");
+    if (was_head && asked_for_raw) return;  // or a payload that looks like a response
+    if (was_head || !has("Content-Length: ")) continue;
+    const std::string_view body =
+        heard.substr(0, std::stoul(head.substr(head.find("Content-Length: ") + 16)));
+    heard.remove_prefix(body.size());
+    if (has("json\r\n") && !has("gzip") && !asked_for_raw)
+      FUZZ_CHECK(nlohmann::json::accept(body), std::string(body));
+  }
+}
+
+}  // namespace
+}  // namespace baton::fuzz
+
+extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+  baton::fuzz::FuzzInput in(data, size);
+  const std::size_t at_once = in.u8() + std::size_t{1};
+  const std::string_view bytes = in.rest();
+  baton::fuzz::DoorWorld world;
+  baton::fuzz::check_answers(
+      world.converse(bytes, at_once),
+      bytes.find("/result") != bytes.npos || bytes.find("/payload") != bytes.npos);
+  const std::string audit =
+      world.converse("GET /api/audit HTTP/1.0\r\nHost: localhost\r\n\r\n", 100);
+  FUZZ_CHECK(audit.find("\"violations\":0") != std::string::npos, audit);
+  return 0;
+}

@@ -1,0 +1,328 @@
+// BearerClaims against a real center and real managers.
+#include "client/bearer_claims.h"
+
+#include <deque>
+#include <optional>
+
+#include <catch2/catch.hpp>
+
+#include "tests/sim/door/door_cluster.h"
+
+namespace baton::sim {
+namespace {
+
+using client::ClaimWish;
+using client::Delivery;
+using client::TaskState;
+
+SimPlan calm_plan() {
+  SimPlan plan;
+  plan.sync_time_max = plan.worker_delay_max = 1ms;
+  plan.stretch_bytes = 20'000;
+  plan.snapshot_log_bytes = 1 << 20;
+  return plan;
+}
+
+// Bearers at the first two managers; tasks come from the last two, answers from the last.
+class BearerWorld {
+ public:
+  using Taken = std::optional<Result<std::vector<Delivery>>>;
+
+  BearerWorld() { run_for(1s); }
+  ~BearerWorld() { CHECK(world.failures.empty()); }
+
+  client::ClientOptions at(std::size_t manager) {
+    return {.managers = {manager_address(DoorCluster::host(manager)).to_string()},
+            .seed = world.scheduler.random().next() | 1};
+  }
+  void run_for(Duration length) { world.scheduler.run_for(length); }
+  template <class T>
+  T await(std::optional<T>& value) {
+    REQUIRE(world.scheduler.run_until([&] { return value.has_value(); }, 1min));
+    return *value;
+  }
+  // What `call` tells the callback that it is given.
+  template <class T, class Call>
+  T answer_of(Call call) {
+    std::optional<T> value;
+    call([&value](T got) { value = std::move(got); });
+    CHECK_FALSE(value.has_value());
+    return await(value);
+  }
+
+  TaskId produce(const std::string& payload = "work", const TaskOptions& options = {}) {
+    std::swap(producer, other_producer);
+    const auto outcome = answer_of<client::ProduceOutcome>(
+        [&](auto done) { producer->produce("jobs", payload, options, done); });
+    REQUIRE(outcome.confirmed());
+    return outcome.task;
+  }
+  Taken& wish(std::uint32_t tasks_max, Duration wait) {
+    Taken& taken = wishes.emplace_back();
+    last_wish = here->take({"ada", "jobs", tasks_max, 3s, wait},
+                           [&taken](auto got) { taken = std::move(got); });
+    return taken;
+  }
+  std::vector<Delivery> tasks_of(Taken& taken) {
+    REQUIRE(await(taken).status().to_string() == "ok");
+    return taken->value();
+  }
+  std::vector<Delivery> take(std::uint32_t tasks_max) { return tasks_of(wish(tasks_max, 0s)); }
+  client::ShownClaim take_one() {
+    const Delivery task = take(1).at(0);
+    return {task.task, task.token};
+  }
+  template <class Call>
+  ErrorCode code_of(Call call) {
+    return answer_of<client::OperationResult>(call).status.code();
+  }
+  ErrorCode ack(client::ShownClaim claim, const std::string& result = "") {
+    return code_of([&](auto done) { there->ack(claim, result, {}, done); });
+  }
+  client::TaskInfo show(TaskId task) {
+    return answer_of<Result<client::TaskInfo>>([&](auto done) { admin.task(task, 5s, done); })
+        .value();
+  }
+  std::uint64_t grants() {
+    return answer_of<Result<client::CenterInfo>>([&](auto done) { admin.center_status(5s, done); })
+        .value()
+        .grants;
+  }
+  std::vector<client::ConsumerInfo> consumers() {
+    return answer_of<Result<client::ConsumerPage>>(
+               [&](auto done) { admin.list_consumers(10, "", 5s, done); })
+        .value()
+        .consumers;
+  }
+
+  SimWorld world{1, calm_plan()};
+  DoorCluster cluster{world};
+  SimLife life{world, "callers", SimClock()};
+  client::EmbeddedContext context{life.loop, life.transport, life.logger};
+  std::unique_ptr<client::BearerClaims> here = client::open_bearer_claims(context, at(0)).value();
+  std::unique_ptr<client::BearerClaims> there = client::open_bearer_claims(context, at(1)).value();
+  std::unique_ptr<client::Client> second = client::open_embedded(context, at(1)).value();
+  std::unique_ptr<client::Client> third = client::open_embedded(context, at(2)).value();
+  std::unique_ptr<client::Producer> producer = second->make_producer();
+  std::unique_ptr<client::Producer> other_producer = third->make_producer();
+  client::Admin& admin = third->admin();
+  std::deque<Taken> wishes;
+  client::BearerClaims::WishId last_wish = 0;
+};
+
+TEST_CASE_METHOD(BearerWorld, "another manager ends a bearer claim whose own is dead") {
+  const TaskId task = produce();
+  const auto claim = take_one();
+  cluster.manager(0).kill(1h);
+  run_for(1s);
+  CHECK(ack({task, claim.token.next()}) == ErrorCode::kClaimSuperseded);
+  CHECK(ack(claim, "the result") == ErrorCode::kOk);
+  CHECK(ack(claim, "a repetition") == ErrorCode::kOk);
+  // The stretch of the result is closed, and collected.
+  for (int i = 0; i < 4; ++i) produce(std::string(20'000, 'x'));
+  cluster.manager(1).kill(1s);
+  run_for(70s);
+  const auto result =
+      answer_of<Result<client::TaskResult>>([&](auto done) { admin.task_result(task, 5s, done); });
+  CHECK(result.value().result == "the result");
+}
+
+TEST_CASE_METHOD(BearerWorld, "a bearer claim lasts as long as its bearer renews it, no longer") {
+  const TaskId task = produce();
+  const auto claim = take_one();
+  CHECK_FALSE(show(task).started);
+  for (int i = 0; i < 8; ++i) {  // beyond the grace of a new center
+    run_for(2s);
+    CHECK(code_of([&](auto done) { there->renew(claim, done); }) == ErrorCode::kOk);
+  }
+  CHECK(show(task).started);
+  // Polling is no heartbeat.
+  CHECK(tasks_of(wish(1, 2s)).empty());
+  CHECK(tasks_of(wish(1, 2500ms)).at(0).expiries == 1);
+  CHECK(ack(claim) == ErrorCode::kClaimSuperseded);
+}
+
+TEST_CASE_METHOD(BearerWorld,
+                 "failed and cut off attempts count together against the bound of all") {
+  const TaskId task = produce("work", {.type = "letter", .name = "May", .max_total_attempts = 2});
+  const auto claim = take_one();
+  there->save(claim, {.checkpoint = "page 4"}, {});
+  CHECK(code_of([&](auto done) { there->nack(claim, "no", {.delay = 0ms}, done); }) ==
+        ErrorCode::kOk);
+  const Delivery again = tasks_of(wish(1, 2s)).at(0);
+  CHECK(again.checkpoint == "page 4");
+  CHECK(again.options.name == "May");
+  run_for(kGraceAfterTermStart + 5s);
+  const client::TaskInfo info = show(task);
+  CHECK(info.state == TaskState::kDead);
+  CHECK(info.type == "letter");
+  CHECK(info.name == "May");
+}
+
+TEST_CASE_METHOD(BearerWorld, "a wish without a wait gets all that was confirmed, at any manager") {
+  CHECK(take(10).empty());
+  for (int i = 0; i < 100; ++i) produce();
+  CHECK(take(1000).size() == 100);
+  // Also what the center hears of late.
+  world.network.block(DoorCluster::host(2), "center");
+  world.scheduler.after(200ms, [this] { world.network.heal(); });
+  produce();
+  produce();
+  CHECK(take(10).size() == 2);
+  CHECK(grants() == 102);
+}
+
+TEST_CASE_METHOD(BearerWorld, "credit that a wish leaves over draws no task") {
+  Taken& many = wish(10, 20s);
+  Taken& one = wish(1, 20s);
+  run_for(1s);
+  produce();
+  CHECK(tasks_of(many).size() == 1);
+  for (int i = 0; i < 5; ++i) produce();
+  CHECK(tasks_of(one).size() == 1);
+  CHECK(take(10).size() == 4);
+  for (int i = 0; i < 5; ++i) produce();
+  CHECK(take(1).size() == 1);
+  CHECK(grants() == 7);
+}
+
+TEST_CASE_METHOD(BearerWorld, "whenever a wish is withdrawn, its task has had no attempt") {
+  take(1);
+  const TaskId task = produce();
+  for (int events = 0;; ++events) {
+    CAPTURE(events);
+    const Taken& taken = wish(2, 20s);
+    for (int i = 0; i < events && !taken; ++i) world.scheduler.step();
+    if (taken) break;
+    here->withdraw(last_wish);
+    run_for(50ms);
+    CHECK_FALSE(taken.has_value());
+    REQUIRE(show(task).state == TaskState::kReady);
+  }
+  CHECK(tasks_of(wishes.back()).at(0).attempt == 1);
+  CHECK(grants() > 1);
+}
+
+TEST_CASE_METHOD(BearerWorld, "an answer has at most 4 MiB, and the next wish draws no more") {
+  for (int i = 0; i < 9; ++i) produce(std::string(1 << 20, 'x'));
+  CHECK(take(100).size() == 4);
+  run_for(500ms);
+  const std::uint64_t before = grants();
+  const auto next = take(100);
+  CHECK(next.size() == 4);
+  CHECK(next.at(0).attempt == 1);
+  CHECK(grants() == before + 4);
+}
+
+TEST_CASE_METHOD(BearerWorld,
+                 "many loops of one consumer go past its window, a grant for each task") {
+  constexpr std::size_t kTasks = 1100;
+  for (std::size_t i = 0; i < kTasks; ++i)
+    producer->produce("jobs", "work", client::ProduceCallback());
+  std::size_t acked = 0;
+  std::function<void()> loop = [&] {
+    here->take({"ada", "jobs", 1, 0s, 20s}, [&](const auto& taken) {
+      const Delivery& task = taken.value().at(0);
+      there->ack({task.task, task.token}, "", {}, [&](const client::OperationResult& result) {
+        acked += result.status.ok() ? 1 : 0;
+        loop();
+      });
+    });
+  };
+  for (int i = 0; i < 64; ++i) loop();
+  REQUIRE(world.scheduler.run_until([&] { return acked == kTasks; }, 10s));
+  CHECK(grants() == kTasks);
+}
+
+TEST_CASE_METHOD(BearerWorld, "who polls is one consumer with its name, also after a break") {
+  produce();
+  CHECK(ack(take_one()) == ErrorCode::kOk);
+  const auto before = consumers();
+  REQUIRE(before.size() == 1);
+  CHECK(before[0].name == "ada");
+  CHECK(before[0].bearer);
+  CHECK(before[0].connected);
+  run_for(70s);
+  CHECK_FALSE(consumers().at(0).connected);
+  produce();
+  CHECK(ack(take_one()) == ErrorCode::kOk);
+  CHECK(consumers().at(0).session == before[0].session);
+}
+
+TEST_CASE_METHOD(BearerWorld,
+                 "bearers are told that the center is away, and go on when it is back") {
+  produce();
+  const auto claim = take_one();
+  CHECK(code_of([&](auto done) { there->renew(claim, done); }) == ErrorCode::kOk);
+  Taken& patient = wish(1, 50s);
+  run_for(100ms);
+  cluster.center().kill(20s);
+  CHECK(await(wish(1, 0s)).status().code() == ErrorCode::kUnavailable);
+  CHECK(ack(claim) == ErrorCode::kUnavailable);
+  const TaskId next = produce();
+  CHECK(tasks_of(patient).at(0).task == next);
+  CHECK(ack(claim) == ErrorCode::kOk);
+}
+
+TEST_CASE_METHOD(BearerWorld, "waits can be ended, and leave nothing that keeps a queue") {
+  const Taken& taken = wish(1, 1h);
+  run_for(1s);
+  here->end_waits();
+  run_for(100ms);
+  REQUIRE(taken.has_value());
+  CHECK(taken->value().empty());
+  const int tasks = GENERATE(1, 20);
+  for (int i = 0; i < tasks; ++i) {
+    produce();
+    ack(take_one());
+  }
+  if (tasks > 1) run_for(200ms);  // a busy consumer keeps its line for a moment
+  CHECK(answer_of<Status>([&](auto done) { admin.remove_queue("jobs", 5s, done); }).ok());
+}
+
+TEST_CASE_METHOD(BearerWorld, "wrong wishes and operations of bearers are refused, and too many") {
+  for (const ClaimWish& wrong : {ClaimWish{"ada", "no queue"},
+                                 {"ada", "jobs", 0},
+                                 {"ada", "jobs", 1025},
+                                 {"ada", "jobs", 1, 1s},
+                                 {"ada", "jobs", 1, 0s, -1s}}) {
+    const auto taken = answer_of<Taken::value_type>([&](auto done) { here->take(wrong, done); });
+    CHECK(taken.status().code() == ErrorCode::kInvalidArgument);
+  }
+  const TaskId task = produce();
+  const auto claim = take_one();
+  CHECK_FALSE(is_retriable(ack({TaskId(task.value() + 100), claim.token})));
+  CHECK(ack(claim, std::string(kResultBytesMax + 1, 'x')) == ErrorCode::kTooLarge);
+  CHECK(ack(claim, std::string(kResultBytesMax, 'x')) == ErrorCode::kOk);
+  for (int i = 0; i < 8192; ++i) wish(1, 20s);
+  CHECK(await(wish(1, 20s)).status().code() == ErrorCode::kRetryLater);
+}
+
+TEST_CASE_METHOD(BearerWorld, "a native claim reports its start, and no bearer can end it") {
+  const TaskId task = produce();
+  std::optional<client::Claim> claim;
+  const auto consumer = third->make_consumer({.queues = {"jobs"}},
+                                             {.on_task = [&](client::Claim got) { claim = got; }});
+  CHECK(ack({task, await(claim).delivery().token}) == ErrorCode::kClaimSuperseded);
+  CHECK(code_of([&](auto done) { claim->report_start(done); }) == ErrorCode::kOk);
+  CHECK(show(task).started);
+  CHECK(code_of([&](auto done) { claim->ack("", done); }) == ErrorCode::kOk);
+}
+
+TEST_CASE_METHOD(BearerWorld,
+                 "beyond 4,096 consumers an idle one makes room, and one that waits does not") {
+  const auto poll = [this](int number) {
+    return here->take({"worker" + std::to_string(number), "jobs", 1, 0s, 1min},
+                      [](const auto&) { FAIL_CHECK("a wait has ended"); });
+  };
+  const auto first = poll(0);
+  for (int i = 1; i < 4096; ++i) poll(i);
+  CHECK(await(wish(1, 0s)).status().code() == ErrorCode::kRetryLater);
+  here->withdraw(first);
+  const Taken& admitted = wish(1, 0s);
+  CHECK(await(wish(0, 0s)).status().code() == ErrorCode::kInvalidArgument);
+  CHECK_FALSE(admitted.has_value());  // its refusal would have come first
+}
+
+}  // namespace
+}  // namespace baton::sim
