@@ -1,11 +1,10 @@
 // baton-center: the task manager center, which holds the ledger.
 
-#include <memory>
 #include <utility>
 
-#include "center/service/center_node.h"
 #include "common/daemon/daemon.h"
 #include "common/daemon/flags.h"
+#include "gateway/node/center_with_door.h"
 
 int main(int argc, char** argv) {
   baton::center::CenterOptions options;
@@ -45,12 +44,7 @@ int main(int argc, char** argv) {
     if (archive_max_flag->count() > 0) options.archive_bytes_max = archive_max;
     options.connections_max = flags.connections_max;
     options.handshakes_max = flags.handshakes_max;
-    BATON_ASSIGN_OR_RETURN(std::unique_ptr<baton::center::CenterNode> opened,
-                           baton::center::CenterNode::open(context, options, std::move(on_failed)));
-    const std::shared_ptr<baton::center::CenterNode> node = std::move(opened);
-    return baton::RunningNode{node, node->address(),
-                              [node](std::function<void()> done) { node->drain(std::move(done)); },
-                              [node] { return log_fields(node->metrics()); }};
+    return baton::node::open_center(context, options, flags.door, std::move(on_failed));
   };
   return baton::run_daemon(argc, argv, spec);
 }

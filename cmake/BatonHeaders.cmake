@@ -42,4 +42,4 @@ baton_share_headers(NAME baton_standard_headers
 baton_share_headers(NAME baton_protocol_headers
   HEADERS ${standard} <proto/broker.pb.h> <proto/center.pb.h> <proto/peer.pb.h>
   LIBRARIES baton::proto
-  FOR baton_net baton_center_storage baton_center_service baton_manager_service baton_client baton_http)
+  FOR baton_net baton_center_storage baton_center_service baton_manager_service baton_client baton_http baton_node)

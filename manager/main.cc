@@ -1,12 +1,11 @@
 // baton-manager: a task manager, which keeps payloads and serves clients.
 
-#include <memory>
 #include <string>
 #include <utility>
 
 #include "common/daemon/daemon.h"
 #include "common/daemon/flags.h"
-#include "manager/service/manager_node.h"
+#include "gateway/node/manager_with_door.h"
 
 int main(int argc, char** argv) {
   baton::manager::ManagerOptions options;
@@ -22,9 +21,11 @@ int main(int argc, char** argv) {
       "consumers.";
   spec.examples =
       "  baton-manager --listen 127.0.0.1:7101 --center 127.0.0.1:10000 --data /var/lib/baton/a\n"
+      "  baton-manager --center 127.0.0.1:10000 --data a --http 127.0.0.1:8080 --drain 5s\n"
       "  baton-manager --config /etc/baton/manager.toml";
   spec.listen_default = options.listen;
   spec.connections_default = options.connections_max;
+  spec.http_serves = "the REST API, the page, health and metrics";
   spec.add_flags = [&](CLI::App& app) {
     baton::add_addresses_flag(app, "--center", options.centers,
                               "Where the center is, HOST:PORT[,HOST:PORT]")
@@ -54,13 +55,7 @@ int main(int argc, char** argv) {
     options.connections_max = flags.connections_max;
     options.handshakes_max = flags.handshakes_max;
     options.payload_bytes_max = static_cast<std::size_t>(payload_max);
-    BATON_ASSIGN_OR_RETURN(
-        std::unique_ptr<baton::manager::ManagerNode> opened,
-        baton::manager::ManagerNode::open(context, options, std::move(on_failed)));
-    const std::shared_ptr<baton::manager::ManagerNode> node = std::move(opened);
-    return baton::RunningNode{node, node->address(),
-                              [node](std::function<void()> done) { node->drain(std::move(done)); },
-                              [node] { return log_fields(node->metrics()); }};
+    return baton::node::open_manager(context, options, flags.door, std::move(on_failed));
   };
   return baton::run_daemon(argc, argv, spec);
 }

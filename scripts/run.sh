@@ -8,7 +8,8 @@
 # and C run sha256sum on each; the results are compared, task by task, with computing them directly.
 #
 #   --limit N   only the first N headers
-#   --keep      leave the cluster running on the default ports, so that `baton` needs no flags
+#   --keep      leave the cluster running on the default ports, so that `baton` needs no flags; its page is at
+#               http://127.0.0.1:8080/, or the next free port
 set -euo pipefail
 if [[ "${1:-}" == -h || "${1:-}" == --help ]]; then
   sed -n '2,/^[^#]/{s/^# \{0,1\}//p}' "$0"

@@ -63,7 +63,7 @@ if(TARGET baton::center_service AND TARGET baton::manager_service)
   add_executable(baton audit.cc dev.cc dev_cluster.cc fsck.cc main.cc)
   target_link_libraries(baton PRIVATE
     baton::commands baton::center_service baton::center_storage baton::manager_service baton::manager_storage
-    baton::warnings)
+    baton::node baton::warnings)
   baton_leave_unoptimised(baton)
   install(TARGETS baton RUNTIME)
   baton_shell_files(baton)

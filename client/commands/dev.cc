@@ -8,6 +8,7 @@
 #include "client/commands/dev_cluster.h"
 #include "client/commands/program.h"
 #include "client/commands/temporary_folder.h"
+#include "common/daemon/flags.h"
 
 namespace baton::commands {
 namespace {
@@ -16,6 +17,7 @@ struct DevFlags {
   DevOptions cluster;
   int port_base = -1;  // not given
   bool verbose = false;
+  bool insecure = false;
 };
 
 std::string joined(const std::vector<Address>& addresses) {
@@ -24,11 +26,40 @@ std::string joined(const std::vector<Address>& addresses) {
   return text;
 }
 
+// What a browser on this machine opens.
+std::string url_of(Address address) {
+  if (address.is_any()) address.host = "127.0.0.1";
+  return "http://" + address.to_string() + "/";
+}
+
+void add_http_flags(CLI::App& command, DevFlags& flags) {
+  const auto take = [&flags](const std::string& text) {
+    flags.cluster.serves_http = text != "off";
+    if (!flags.cluster.serves_http) return;
+    const Result<Address> address = parse_address(text);
+    if (!address.ok()) throw CLI::ValidationError("--http", address.status().message());
+    flags.cluster.http = address.value();
+  };
+  command
+      .add_option_function<std::string>("--http", take,
+                                        "where to serve the page and the REST API, or off "
+                                        "(default: 127.0.0.1:8080, or the next free port)")
+      ->type_name("HOST:PORT");
+  command.add_flag("--insecure", flags.insecure, "allow an --http address that is not loopback");
+}
+
 class DevCommand {
  public:
   DevCommand(Runtime& runtime, DevFlags flags) : runtime_(runtime), flags_(std::move(flags)) {}
 
   void start() {
+    if (flags_.cluster.http) {
+      const Status allowed = check_listen_address(*flags_.cluster.http, flags_.insecure, "--http");
+      if (!allowed.ok()) {
+        print_error(allowed.message());
+        return runtime_.finish(2);
+      }
+    }
     if (flags_.cluster.data.empty()) {
       auto made = TemporaryFolder::make("baton-dev-");
       if (!made.ok()) return runtime_.fail(made.status());
@@ -55,6 +86,10 @@ class DevCommand {
     runtime_.out().flush();
     std::fprintf(stderr, "Baton runs: center %s, managers %s\n",
                  cluster_->center().to_string().c_str(), managers.c_str());
+    if (cluster_->http()) {
+      std::fprintf(stderr, "Page and REST API: %s\nMetrics of the cluster: %smetrics\n",
+                   url_of(*cluster_->http()).c_str(), url_of(*cluster_->center_http()).c_str());
+    }
     std::fprintf(stderr, "Data: %s%s. Ctrl-C stops it.\n", flags_.cluster.data.c_str(),
                  temporary_ ? " (removed at the end)" : "");
     const bool usual = cluster_->managers().front().port == kManagerPortDefault;
@@ -116,6 +151,7 @@ void add_dev(Program& program) {
       .add_option("--port-base", flags->port_base,
                   "port of the center; the managers have the next ones. 0: any free ports")
       ->check(CLI::Range(0, 65000));
+  add_http_flags(command, *flags);
   command.add_flag("-v,--verbose", flags->verbose, "log what the nodes do, on stderr");
 }
 

@@ -7,11 +7,23 @@
 
 #include <leveldb/env.h>
 
+#include "gateway/node/center_with_door.h"
+#include "gateway/node/manager_with_door.h"
+
 namespace baton::commands {
 namespace {
 
 // Of each node; with less some programs will be told to come later.
 constexpr std::size_t kConnectionsExpected = 100;
+constexpr std::uint16_t kHttpPort = 8080;
+constexpr std::uint16_t kCenterHttpPort = 8180;
+
+// The center's door follows the manager's to its host, and to any free port.
+Address center_http_of(const DevOptions& options) {
+  if (!options.http) return {"127.0.0.1", kCenterHttpPort};
+  const bool any_port = options.http->port == 0 || options.http->port == kCenterHttpPort;
+  return {options.http->host, any_port ? std::uint16_t{0} : kCenterHttpPort};
+}
 
 LogOptions log_options(const std::string& name, LogLevel level) {
   LogOptions options;
@@ -42,10 +54,22 @@ NodeContext DevCluster::context_of(Part& part) {
           part.logger, system_seed(), nullptr,        system_boot()};
 }
 
+DoorFlags DevCluster::door_at(const Address& address, bool or_next_port,
+                              std::size_t eighths) const {
+  DoorFlags door;
+  door.listen = address;
+  door.or_next_port = or_next_port;
+  door.connections_max = std::max<std::size_t>(1, files_.door_connections * eighths / 8);
+  door.sockets_max = std::max(door.connections_max + 1, files_.door_sockets * eighths / 8);
+  door.loop = &loop_;
+  return door;
+}
+
 Result<std::unique_ptr<DevCluster>> DevCluster::open(AsioLoop& loop, const DevOptions& options,
                                                      std::function<void(const Status&)> on_failed) {
   const FileBudget files =
-      claim_files(options.managers + 1, manager::ManagerOptions().connections_max);
+      claim_files(options.managers + 1, manager::ManagerOptions().connections_max,
+                  options.serves_http ? DoorFlags().connections_max : 0);
   std::unique_ptr<DevCluster> cluster(new DevCluster(loop, files));
   std::error_code error;
   std::filesystem::create_directories(options.data, error);
@@ -70,9 +94,12 @@ Status DevCluster::open_center(const DevOptions& options,
   center.handshakes_max = files_.handshakes;
   center.listen.port = options.center_port;
   center.data = options.data + "/center";
-  auto opened = center::CenterNode::open(context_of(*center_), center, on_failed);
+  std::optional<DoorFlags> door;
+  if (options.serves_http)
+    door = door_at(center_http_of(options), /*or_next_port=*/true, /*eighths=*/1);
+  auto opened = node::open_center(context_of(*center_), center, door, on_failed);
   if (!opened.ok()) return named("center", opened.status());
-  center_->center = std::move(opened).value();
+  center_->node = std::move(opened).value();
   return {};
 }
 
@@ -90,16 +117,21 @@ Status DevCluster::open_manager(const DevOptions& options, std::size_t number,
   manager.data = options.data + "/" + name;
   // With ports that change from run to run an address would be a poor name.
   if (options.manager_port == 0) manager.name = name;
-  auto opened = manager::ManagerNode::open(context_of(*part), manager, on_failed);
+  std::optional<DoorFlags> door;
+  if (options.serves_http && number == 1) {
+    door = door_at(options.http.value_or(Address{"127.0.0.1", kHttpPort}),
+                   /*or_next_port=*/!options.http, /*eighths=*/7);
+  }
+  auto opened = node::open_manager(context_of(*part), manager, door, on_failed);
   if (!opened.ok()) return named(name, opened.status());
-  part->manager = std::move(opened).value();
+  part->node = std::move(opened).value();
   managers_.push_back(std::move(part));
   return {};
 }
 
 std::vector<Address> DevCluster::managers() const {
   std::vector<Address> addresses;
-  for (const auto& part : managers_) addresses.push_back(part->manager->address());
+  for (const auto& part : managers_) addresses.push_back(part->node.address);
   return addresses;
 }
 
@@ -107,11 +139,10 @@ void DevCluster::drain(std::function<void()> done) { drain_manager(0, std::move(
 
 void DevCluster::drain_manager(std::size_t at, std::function<void()> done) {
   if (at == managers_.size()) {
-    center_->center->drain(std::move(done));
+    center_->node.drain(std::move(done));
     return;
   }
-  managers_[at]->manager->drain(
-      [this, at, done = std::move(done)] { drain_manager(at + 1, done); });
+  managers_[at]->node.drain([this, at, done = std::move(done)] { drain_manager(at + 1, done); });
 }
 
 }  // namespace baton::commands

@@ -6,16 +6,16 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
-#include "center/service/center_node.h"
 #include "common/base/limits.h"
+#include "common/daemon/daemon.h"
 #include "common/daemon/file_budget.h"
 #include "common/daemon/stderr_logger.h"
 #include "common/net/asio_loop.h"
 #include "common/net/asio_transport.h"
-#include "manager/service/manager_node.h"
 
 namespace baton::commands {
 
@@ -26,6 +26,8 @@ struct DevOptions {
   // Of the first; the next ones follow. 0: any free port for each.
   std::uint16_t manager_port = kManagerPortDefault;
   LogLevel log_level = LogLevel::kWarn;
+  bool serves_http = true;      // at the first manager and at the center
+  std::optional<Address> http;  // of that manager; none: port 8080, or the next free one
 };
 
 class DevCluster {
@@ -35,8 +37,10 @@ class DevCluster {
                                                   std::function<void(const Status&)> on_failed);
   ~DevCluster();
 
-  [[nodiscard]] Address center() const { return center_->center->address(); }
+  [[nodiscard]] Address center() const { return center_->node.address; }
   [[nodiscard]] std::vector<Address> managers() const;
+  [[nodiscard]] std::optional<Address> center_http() const { return center_->node.http; }
+  [[nodiscard]] std::optional<Address> http() const { return managers_.front()->node.http; }
   // Managers first, so that they can tell the center what they still have to.
   void drain(std::function<void()> done);
 
@@ -48,8 +52,7 @@ class DevCluster {
     StderrLogger logger;
     AsioWorker worker;
     AsioTransport transport;
-    std::unique_ptr<center::CenterNode> center;
-    std::unique_ptr<manager::ManagerNode> manager;
+    RunningNode node;
   };
 
   DevCluster(AsioLoop& loop, const FileBudget& files) : loop_(loop), files_(files) {}
@@ -58,6 +61,9 @@ class DevCluster {
                      const std::function<void(const Status&)>& on_failed);
   Status open_manager(const DevOptions& options, std::size_t number,
                       const std::function<void(const Status&)>& on_failed);
+  // With so many eighths of what the process has for doors.
+  [[nodiscard]] DoorFlags door_at(const Address& address, bool or_next_port,
+                                  std::size_t eighths) const;
   NodeContext context_of(Part& part);
   void drain_manager(std::size_t at, std::function<void()> done);
 

@@ -27,9 +27,13 @@ constexpr int kExitFailure = 1;
 constexpr int kExitUsage = 2;
 // A drain that hangs must not keep a service manager waiting.
 constexpr Duration kDrainMax = std::chrono::seconds(10);
+constexpr Duration kDoorCloseMax = std::chrono::seconds(3);
+constexpr Millis kNoticeMax = std::chrono::hours(1);
 
 struct CommonFlags {
   DaemonFlags daemon;
+  DoorFlags door;
+  Millis notice{0};  // --drain
   LogOptions log;
   bool insecure = false;
 };
@@ -51,6 +55,28 @@ ManualFacts manual_of(const DaemonSpec& spec) {
   return facts;
 }
 
+void add_door_flags(CLI::App& app, const DaemonSpec& spec, CommonFlags& flags) {
+  CLI::Option* http =
+      add_address_flag(app, "--http", flags.door.listen,
+                       "Where to serve " + spec.http_serves + " over HTTP; by default nowhere")
+          ->default_str("");
+  add_list_flag(app, "--http-name", flags.door.names,
+                "Host names under which it is asked, beside IP addresses and localhost")
+      ->type_name("NAME[,NAME]")
+      ->needs(http);
+  add_list_flag(app, "--http-origin", flags.door.origins,
+                "Other sites whose pages may use it (CORS), such as https://app.example")
+      ->type_name("ORIGIN[,ORIGIN]")
+      ->needs(http);
+  app.add_option("--http-connections-max", flags.door.connections_max, "HTTP connections at once")
+      ->type_name("N")
+      ->check(CLI::Range(std::size_t{1}, std::size_t{1'000'000}))
+      ->capture_default_str()
+      ->needs(http);
+  add_duration_flag(app, "--drain", flags.notice,
+                    "After SIGTERM, go on serving for so long while /readyz says 503");
+}
+
 void add_common_flags(CLI::App& app, const DaemonSpec& spec, CommonFlags& flags) {
   flags.daemon.listen = spec.listen_default;
   flags.daemon.connections_max = spec.connections_default;
@@ -66,12 +92,24 @@ void add_common_flags(CLI::App& app, const DaemonSpec& spec, CommonFlags& flags)
       ->type_name("N")
       ->check(CLI::Range(std::size_t{1}, std::size_t{1'000'000}))
       ->capture_default_str();
+  add_door_flags(app, spec, flags);
   app.add_flag("--insecure", flags.insecure,
-               "Allow a --listen address that is not loopback, without TLS");
+               "Allow a --listen or --http address that is not loopback, without TLS");
   add_log_flags(app, flags.log);
   app.set_config("--config", "", "TOML file whose keys are the names of the flags")
       ->type_name("FILE");
   app.allow_config_extras(CLI::config_extras_mode::error);  // a misspelt key must not go unnoticed
+}
+
+bool has_door(const CommonFlags& flags) { return !flags.door.listen.host.empty(); }
+
+Status check_flags(const CommonFlags& flags) {
+  if (flags.notice > kNoticeMax) {
+    return Status(ErrorCode::kInvalidArgument, "--drain: at most " + to_text(kNoticeMax));
+  }
+  BATON_RETURN_IF_ERROR(check_listen_address(flags.daemon.listen, flags.insecure));
+  if (!has_door(flags)) return {};
+  return check_listen_address(flags.door.listen, flags.insecure, "--http");
 }
 
 // One sentence on stderr, before there is a log or when the log would say less.
@@ -93,13 +131,14 @@ class DaemonRun {
     leave_no_zombies();
     share_files_out();
     const SignalWatch signals(
-        loop_, [this](int signal) { begin_drain(signal); }, [this](int) { stop_at_once(); });
+        loop_, [this](int signal) { announce_drain(signal); }, [this](int) { stop_at_once(); });
     const NodeContext context{loop_,   worker_,       transport_,   *leveldb::Env::Default(),
                               logger_, system_seed(), &background_, system_boot()};
     Result<RunningNode> opened =
         spec_.open(context, flags_.daemon, [this](const Status& status) { on_failed(status); });
     if (!opened.ok()) return refuse_to_start(spec_.name, opened.status());
     node_ = std::move(opened).value();
+    if (node_.http) logger_.info("http", {kv("address", node_.http->to_string())});
     logger_.info("listening",
                  {kv("address", node_.address.to_string()), kv("data", flags_.daemon.data),
                   kv("version", kVersion), kv("commit", kCommit)});
@@ -114,11 +153,26 @@ class DaemonRun {
  private:
   void share_files_out() {
     const std::size_t wanted = flags_.daemon.connections_max;
-    const FileBudget files = claim_files(1, wanted);
+    const FileBudget files =
+        claim_files(1, wanted, has_door(flags_) ? flags_.door.connections_max : 0);
     if (files.connections < wanted) warn_of_few_files(files, wanted, logger_);
     flags_.daemon.connections_max = files.connections;
     flags_.daemon.handshakes_max = files.handshakes;
     transport_.set_sockets_max(files.sockets);
+    if (has_door(flags_)) flags_.daemon.door = door_within(files);
+  }
+
+  DoorFlags door_within(const FileBudget& files) {
+    DoorFlags door = flags_.door;
+    if (files.door_connections < door.connections_max) {
+      logger_.warn("the file limit is below the HTTP connection limit",
+                   {kv("files_max", files.files_max), kv("lowered_to", files.door_connections),
+                    kv("hint", "raise the hard limit or lower --http-connections-max")});
+    }
+    door.connections_max = files.door_connections;
+    door.sockets_max = files.door_sockets;
+    door.loop = &loop_;
+    return door;
   }
 
   void tell_stopped(Duration uptime, const std::vector<LogField>& counts) {
@@ -128,10 +182,16 @@ class DaemonRun {
     logger_.write(LogLevel::kInfo, "stopped", fields);
   }
 
-  void begin_drain(int signal) {
+  void announce_drain(int signal) {
     logger_.info("draining",
                  {kv("signal", ::strsignal(signal)), kv("hint", "a second one stops at once")});
-    loop_.call_after(kDrainMax, [this] {
+    if (node_.announce_drain) node_.announce_drain();
+    if (flags_.notice == Millis(0)) return drain();
+    loop_.call_after(flags_.notice, [this] { drain(); });
+  }
+
+  void drain() {
+    loop_.call_after(node_.http ? kDoorCloseMax + kDrainMax : kDrainMax, [this] {
       logger_.warn("draining took too long");
       exit_code_ = kExitFailure;
       loop_.stop();
@@ -180,8 +240,7 @@ int run_daemon(int argc, char** argv, const DaemonSpec& spec) {
     return refuse_to_start(spec.name, Status(ErrorCode::kInvalidArgument,
                                              config->place_of(error.what()) + error.what()));
   }
-  if (const Status status = check_listen_address(flags.daemon.listen, flags.insecure);
-      !status.ok()) {
+  if (const Status status = check_flags(flags); !status.ok()) {
     return refuse_to_start(spec.name, status);
   }
   return DaemonRun(spec, flags).run();

@@ -8,6 +8,7 @@
 #include <cstddef>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -21,12 +22,26 @@ class App;
 
 namespace baton {
 
+class AsioLoop;
+
+// The HTTP port of a node.
+struct DoorFlags {
+  Address listen;
+  bool or_next_port = false;  // when that one is taken
+  std::vector<std::string> names;
+  std::vector<std::string> origins;
+  std::size_t connections_max = 4096;
+  std::size_t sockets_max = 0;  // FileBudget::door_sockets
+  AsioLoop* loop = nullptr;     // the node's own: sockets need the real one
+};
+
 // The flags that every daemon has.
 struct DaemonFlags {
   Address listen;
   std::string data;
   std::size_t connections_max = 0;  // as many as the files of the process allow, too
   std::size_t handshakes_max = 0;   // unfinished ones beside them
+  std::optional<DoorFlags> door;    // none without --http
 };
 
 // A node that runs. `node` owns it; dropping it stops it at once.
@@ -36,6 +51,9 @@ struct RunningNode {
   std::function<void(std::function<void()> done)> drain;
   // What the last log line tells of its life. May be empty.
   std::function<std::vector<LogField>()> counts = {};
+  std::optional<Address> http = {};
+  // Tells load balancers that drain() is coming. May be empty.
+  std::function<void()> announce_drain = {};
 };
 
 struct DaemonSpec {
@@ -44,6 +62,7 @@ struct DaemonSpec {
   std::string examples;     // lines that begin with two spaces
   Address listen_default;
   std::size_t connections_default = 10'000;
+  std::string http_serves = "health and metrics";  // for --help
   // Adds the daemon's own flags. May be empty.
   std::function<void(CLI::App&)> add_flags;
   // Starts the node. Not ok: the daemon says so and exits (invalid_argument: 2, else 1).

@@ -18,18 +18,35 @@ constexpr std::size_t kLinksOfNode = 8;  // to the center and to peers
 constexpr std::size_t kTablesMax = 500;  // of each node; the table cache of a store keeps no more
 constexpr std::size_t kHandshakesMin = 4;
 constexpr std::size_t kHandshakesMax = 1024;
+constexpr std::size_t kFilesOfDoor = 4;  // listeners, and what is read for the metrics
+constexpr std::size_t kRefusedAtDoor = 64;
 constexpr std::size_t kUnlimited = std::size_t{1} << 24;
 
 std::size_t less(std::size_t from, std::size_t what) { return from - std::min(from, what); }
 
+// Takes the door's share out of budget.sockets.
+void share_with_door(FileBudget& budget, std::size_t nodes, std::size_t connections_wanted,
+                     std::size_t door_wanted) {
+  const std::size_t sockets = less(budget.sockets * nodes, kFilesOfDoor);
+  const std::size_t unused =
+      less(sockets, nodes * (connections_wanted + kLinksOfNode + 2 * kHandshakesMax));
+  const std::size_t room = std::max({sockets / (2 * nodes + 1), unused, std::size_t{2}});
+  const std::size_t refused = std::clamp<std::size_t>(room / 8, 1, kRefusedAtDoor);
+  budget.door_connections = std::min(door_wanted, room - refused);
+  budget.door_sockets = budget.door_connections + refused;
+  budget.sockets = less(sockets, budget.door_sockets) / nodes;
+}
+
 }  // namespace
 
-FileBudget share_files(std::size_t files_max, std::size_t nodes, std::size_t connections_wanted) {
+FileBudget share_files(std::size_t files_max, std::size_t nodes, std::size_t connections_wanted,
+                       std::size_t door_wanted) {
   FileBudget budget;
   budget.files_max = std::min(files_max, kUnlimited);
   budget.tables = std::min(budget.files_max / 8, kTablesMax * nodes);
   budget.sockets =
       less(budget.files_max, kFilesOfProcess + kFilesOfNode * nodes + budget.tables) / nodes;
+  if (door_wanted > 0) share_with_door(budget, nodes, connections_wanted, door_wanted);
   // As many that are closing as are beginning: who is refused still reads why.
   const std::size_t for_clients = less(budget.sockets, kLinksOfNode);
   const std::size_t least = std::clamp(for_clients / 16, kHandshakesMin, kHandshakesMax);
@@ -40,7 +57,7 @@ FileBudget share_files(std::size_t files_max, std::size_t nodes, std::size_t con
   return budget;
 }
 
-FileBudget claim_files(std::size_t nodes, std::size_t connections_wanted) {
+FileBudget claim_files(std::size_t nodes, std::size_t connections_wanted, std::size_t door_wanted) {
   rlimit limit{};
   std::size_t files_max = kUnlimited;
   if (::getrlimit(RLIMIT_NOFILE, &limit) == 0) {
@@ -49,7 +66,7 @@ FileBudget claim_files(std::size_t nodes, std::size_t connections_wanted) {
     if (may_rise && ::setrlimit(RLIMIT_NOFILE, &raised) == 0) limit = raised;
     files_max = std::min<std::size_t>(limit.rlim_cur, kUnlimited);
   }
-  const FileBudget budget = share_files(files_max, nodes, connections_wanted);
+  const FileBudget budget = share_files(files_max, nodes, connections_wanted, door_wanted);
   keep_tables_open(budget.tables);
   return budget;
 }

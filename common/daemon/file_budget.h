@@ -17,13 +17,18 @@ struct FileBudget {
   std::size_t handshakes = 0;   // of each node, unfinished ones
   std::size_t sockets = 0;  // of each node in all, with those that are closing or lead to others
   std::size_t tables = 0;   // that all stores together keep open
+  std::size_t door_connections = 0;  // over HTTP, of the whole process: what was wanted, or less
+  std::size_t door_sockets = 0;      // with those that are being refused; beside `sockets`
 };
 
-FileBudget share_files(std::size_t files_max, std::size_t nodes, std::size_t connections_wanted);
+// `door_wanted` 0: there is no door. Where files are too few for all, it gets half of a node's.
+FileBudget share_files(std::size_t files_max, std::size_t nodes, std::size_t connections_wanted,
+                       std::size_t door_wanted = 0);
 
 // Raises the limit of this process as far as it may, shares it, and tells the stores. Once, before
 // the first store is opened.
-FileBudget claim_files(std::size_t nodes, std::size_t connections_wanted);
+FileBudget claim_files(std::size_t nodes, std::size_t connections_wanted,
+                       std::size_t door_wanted = 0);
 
 // Says what was lowered, and why.
 void warn_of_few_files(const FileBudget& budget, std::size_t connections_wanted, Logger& logger);

@@ -41,6 +41,19 @@ CLI::Option* add_addresses_flag(CLI::App& app, const std::string& names,
                     [](const std::string& text) { return parse_addresses(text); });
 }
 
+CLI::Option* add_list_flag(CLI::App& app, const std::string& names, std::vector<std::string>& value,
+                           const std::string& help) {
+  const auto take = [&value](const CLI::results_t& lists) {
+    for (const std::string& list : lists) {
+      for (std::string& word : CLI::detail::split(list, ',')) {
+        if (!CLI::detail::trim(word).empty()) value.push_back(word);
+      }
+    }
+    return true;
+  };
+  return app.add_option(names, CLI::callback_t(take), help)->take_all();
+}
+
 CLI::Option* add_duration_flag(CLI::App& app, const std::string& names, Millis& value,
                                const std::string& help) {
   return add_parsed(app, names, value, help, "DURATION", to_text(value),
@@ -69,10 +82,10 @@ void add_version_flag(CLI::App& app, const std::string& program) {
   app.set_version_flag("--version", version_text(program));
 }
 
-Status check_listen_address(const Address& listen, bool insecure) {
+Status check_listen_address(const Address& listen, bool insecure, const std::string& flag) {
   if (insecure || listen.is_loopback()) return {};
   return Status(ErrorCode::kDenied,
-                "--listen " + listen.to_string() +
+                flag + " " + listen.to_string() +
                     " is not loopback, and there is no TLS yet: everybody who reaches this port "
                     "may read and change everything; say --insecure if that is what you want");
 }

@@ -20,6 +20,9 @@ CLI::Option* add_address_flag(CLI::App& app, const std::string& names, Address& 
                               const std::string& help);
 CLI::Option* add_addresses_flag(CLI::App& app, const std::string& names,
                                 std::vector<Address>& value, const std::string& help);
+// Words with commas between them; the flag may be repeated.
+CLI::Option* add_list_flag(CLI::App& app, const std::string& names, std::vector<std::string>& value,
+                           const std::string& help);
 CLI::Option* add_duration_flag(CLI::App& app, const std::string& names, Millis& value,
                                const std::string& help);
 CLI::Option* add_bytes_flag(CLI::App& app, const std::string& names, std::uint64_t& value,
@@ -33,6 +36,7 @@ void add_version_flag(CLI::App& app, const std::string& program);
 std::string version_text(const std::string& program);
 
 // Until there is TLS: denied unless `listen` is loopback or the operator insists.
-Status check_listen_address(const Address& listen, bool insecure);
+Status check_listen_address(const Address& listen, bool insecure,
+                            const std::string& flag = "--listen");
 
 }  // namespace baton

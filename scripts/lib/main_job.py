@@ -25,6 +25,8 @@ BIN = Path(os.environ.get("BATON_BIN") or Path(shutil.which("baton") or "/usr/bi
 WAIT_SECONDS = 5  # nothing came for so long: the consumers end
 LISTENING = re.compile(r"\blistening\b.*\baddress=\"?([^\s\"]+)")
 KEPT_PORTS = {"center": 10000, "A": 7101, "B": 7102, "C": 7103}
+HTTP = re.compile(r"\bhttp address=\"?([^\s\"]+)")
+HTTP_PORTS = {"center": 8180, "A": 8080, "B": 8081, "C": 8082}  # or the next free ones
 KEPT_FOLDER = Path(os.environ.get("XDG_STATE_HOME", Path.home() / ".local/state")) / "baton"
 
 
@@ -41,6 +43,11 @@ def taken(ports):
     return found
 
 
+def free_port_from(first):
+    """That port or one of the next hundred; else 0, which is any."""
+    return next((port for port in range(first, first + 100) if not taken([port])), 0)
+
+
 class Cluster:
     """A center and three managers as processes; stopped by pid when the `with` block ends, unless kept."""
 
@@ -51,6 +58,7 @@ class Cluster:
         self.queue = time.strftime("headers-%Y%m%d-%H%M%S") if keep else "headers"
         self.processes = {}
         self.addresses = {}
+        self.urls = {}  # of a kept one
         self._lock = threading.Lock()  # consumers come and go on threads of their own
         self._stopping = False
 
@@ -112,6 +120,8 @@ class Cluster:
     def _start(self, name, command):
         port = KEPT_PORTS[name] if self.keep else 0
         flags = ["--listen", f"127.0.0.1:{port}", "--data", str(self.folder / name)]
+        if self.keep:
+            flags += ["--http", f"127.0.0.1:{free_port_from(HTTP_PORTS[name])}"]
         with open(self.log(name), "wb") as log:
             self.spawn(name, [str(BIN / command[0]), *command[1:], *flags], stdout=log, stderr=log,
                        stdin=subprocess.DEVNULL)
@@ -120,6 +130,8 @@ class Cluster:
             text = self.log(name).read_text(errors="replace")
             if found := LISTENING.search(text):
                 self.addresses[name] = found.group(1)
+                if http := HTTP.search(text):
+                    self.urls[name] = f"http://{http.group(1)}/"
                 self.pid_file(name).write_text(f"{self.processes[name].pid}\n")
                 return
             if self.processes[name].poll() is not None or time.monotonic() > deadline:
@@ -188,7 +200,7 @@ def consume(cluster, manager, outcomes, progress):
 def work(cluster, total):
     """What the consumers at B and C told: {manager: [(id, outcome, result)]}."""
     progress = Progress(total)
-    outcomes = {"B": [], "C": []}
+    outcomes: dict[str, list] = {"B": [], "C": []}
     threads = [threading.Thread(target=consume, args=(cluster, name, outcomes[name], progress)) for name in outcomes]
     for thread in threads:
         thread.start()
@@ -228,7 +240,9 @@ def tell_how_to_go_on(cluster):
           f"  echo hello | {BIN / 'baton'} produce -q mail\n"
           f"  {BIN / 'baton'} consume -q mail -n 1\n"
           f"Stop it:\n"
-          f"  kill $(cat {cluster.folder}/*.pid)")
+          f"  kill $(cat {cluster.folder}/*.pid)", flush=True)
+    print(f"Page and REST API: {cluster.urls['A']}\nMetrics of the cluster: {cluster.urls['center']}metrics",
+          file=sys.stderr)
 
 
 def main():

@@ -17,6 +17,7 @@ from pathlib import Path
 
 BIN = Path(os.environ.get("BATON_BIN", Path(__file__).resolve().parents[2] / "build/release/bin"))
 LISTENING = re.compile(r"\blistening\b.*\baddress=\"?([^\s\"]+)")
+HTTP = re.compile(r"\bhttp address=\"?([^\s\"]+)")
 # Generous, since a sanitized build on a busy machine is slow; nothing waits that long when all is well.
 START_SECONDS = 60
 STOP_SECONDS = 15
@@ -41,7 +42,7 @@ def await_condition(condition, seconds, what):
 class Daemon:
     """One daemon with its data directory, through any number of lives."""
 
-    def __init__(self, folder, program, name, arguments=(), variables=None):
+    def __init__(self, folder, program, name, arguments=(), variables=None, http=False):
         self.folder = Path(folder)
         self.variables = variables or {}  # of its environment, beside ours
         self.program = program
@@ -50,12 +51,14 @@ class Daemon:
         self.data = self.folder / name
         self.log = self.folder / f"{name}.log"
         self.address = None
+        self.http = "127.0.0.1:0" if http else None  # with its port from the first start on
         self.process = None
         self.paused = False
 
     def command(self):
         listen = self.address or "127.0.0.1:0"
-        return [str(BIN / self.program), "--listen", listen, "--data", str(self.data), *self.arguments]
+        http = ["--http", self.http] if self.http else []
+        return [str(BIN / self.program), "--listen", listen, *http, "--data", str(self.data), *self.arguments]
 
     def launch(self):
         """Starts the process and does not wait for it."""
@@ -73,6 +76,8 @@ class Daemon:
             found = LISTENING.search(self.said())
             if found:
                 self.address = found.group(1)
+                if self.http:
+                    self.http = HTTP.search(self.said()).group(1)
                 return self
             if self.process.poll() is not None:
                 raise StartError(self.said())
@@ -118,16 +123,20 @@ class Daemon:
 
 
 class Trio:
-    """with Trio() as trio: a center and `managers` managers that listen; trio.baton(...) runs the program."""
+    """with Trio() as trio: a center and `managers` managers that listen; trio.baton(...) runs the program.
+
+    With http=True each daemon serves HTTP too, at its `.http` ("127.0.0.1:PORT").
+    """
 
     def __init__(self, managers=3, manager_arguments=(), start=True, keep=False, center_arguments=(),
-                 variables_of=None):
+                 variables_of=None, http=False):
         self.folder = Path(tempfile.mkdtemp(prefix="baton-test-"))
         self._variables_of = variables_of or (lambda folder, name: {})  # the environment of a daemon
         self.keep = keep
         # The disk floor is for operators; a test machine may have little room left.
         self.center = Daemon(self.folder, "baton-center", "center", ["--disk-free-min", "16MiB", *center_arguments],
-                             self._variables_of(self.folder, "center"))
+                             self._variables_of(self.folder, "center"), http)
+        self._http = http
         self.managers = []
         self._manager_arguments = list(manager_arguments)
         self._managers_wanted = managers
@@ -163,7 +172,7 @@ class Trio:
     def add_manager(self, name):
         manager = Daemon(self.folder, "baton-manager", name,
                          ["--name", name, "--disk-free-min", "16MiB", "--center", self.center.address or "127.0.0.1:1",
-                          *self._manager_arguments], self._variables_of(self.folder, name))
+                          *self._manager_arguments], self._variables_of(self.folder, name), self._http)
         self.managers.append(manager)
         if self._start:
             manager.start()

@@ -7,6 +7,7 @@ import socket
 import subprocess
 import sys
 import tempfile
+import urllib.request
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
@@ -14,7 +15,8 @@ from trio import BIN, await_condition, run_cases  # noqa: E402  (the path must b
 
 SCRIPTS = Path(__file__).resolve().parents[3] / "scripts"
 # With --keep, but on free ports, since the default ones may be somebody else's.
-KEPT = "import sys, main_job; main_job.KEPT_PORTS.update(center={0}, A={0}, B={0}, C={0}); sys.exit(main_job.run())"
+KEPT = ("import sys, main_job; main_job.KEPT_PORTS.update(center={0}, A={0}, B={0}, C={0}); "
+        "main_job.HTTP_PORTS.update(center=0, A={1}, B=0, C=0); sys.exit(main_job.run())")
 
 
 class Job:
@@ -120,12 +122,17 @@ def ctrl_c_in_a_shell_ends_run_sh_and_leaves_nothing():
 
 
 def what_a_broken_off_kept_run_left_does_not_disturb_the_next():
-    with Job(sys.executable, "-c", KEPT.format(0), "--keep", "--limit", 300) as job:
+    other = socket.create_server(("127.0.0.1", 0))  # has the port of the page
+    with other, Job(sys.executable, "-c", KEPT.format(0, other.getsockname()[1]), "--keep", "--limit", 300) as job:
         job.start().await_consumers().process.send_signal(signal.SIGINT)
         job.finish(130)
         expect((job.daemons(), job.left_over()), ([], ["state"]))
-        out, _ = job.start().finish(0)
-        assert "All there, none twice." in out, out
+        out, err = job.start().finish(0)
+        assert "All there, none twice." in out and "http://" not in out, out
+        page, metrics = re.findall(r"http://127\.0\.0\.1:\d+/\S*", err)
+        direct = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+        assert b"<html" in direct.open(page, timeout=30).read()
+        assert b"baton_tasks_created_total" in direct.open(metrics, timeout=30).read()
         stop = re.search(r"^  (kill .*)$", out, re.M).group(1)
         expect(len(job.daemons()), 4)
         subprocess.run(["sh", "-c", stop], check=True)
@@ -135,7 +142,7 @@ def what_a_broken_off_kept_run_left_does_not_disturb_the_next():
 def taken_ports_are_named_in_one_sentence():
     with socket.create_server(("127.0.0.1", 0)) as other:
         port = other.getsockname()[1]
-        with Job(sys.executable, "-c", KEPT.format(port), "--keep", "--limit", 1) as job:
+        with Job(sys.executable, "-c", KEPT.format(port, 0), "--keep", "--limit", 1) as job:
             out, err = job.start().finish(1)
             expect((out, len(err.splitlines())), ("", 1))
             assert f"listens on {port}" in err, err

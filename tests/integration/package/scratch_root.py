@@ -4,8 +4,8 @@
     scratch_root.py HIDDEN[,HIDDEN...] KEPT PROGRAM [ARGUMENTS...]
 
 The root is this system's, with a layer in memory on top that takes every change; the folders HIDDEN are empty, the
-folder KEPT is the same as here. Its network is a loopback of its own. Ends with the program's exit code, and everything that it started ends with it. 77 with
-"skipped: why" when the machine does not allow it.
+folder KEPT is the same as here. Its network is a loopback of its own. Ends with the program's exit code, and
+everything that it started ends with it. 77 with "skipped: why" when the machine does not allow it.
 """
 import fcntl
 import os

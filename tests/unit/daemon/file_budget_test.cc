@@ -37,5 +37,21 @@ TEST_CASE("a limit that was asked for leaves its room to unfinished handshakes")
   CHECK(few.handshakes > share_files(1024, 1, 10'000).handshakes);
 }
 
+TEST_CASE("a door gets what it wants of many files, a third of few, and none of the store's") {
+  const FileBudget many = share_files(20'000, 1, 10'000, 4096);
+  CHECK(many.connections == 10'000);
+  CHECK(many.door_connections == 4096);
+  for (const std::size_t files : {128U, 256U, 1024U, 4096U, 12000U}) {
+    CAPTURE(files);
+    const FileBudget few = share_files(files, 1, 10'000, 4096);
+    const std::size_t sockets = share_files(files, 1, 10'000).sockets;
+    CHECK(few.sockets + few.door_sockets < sockets);
+    CHECK(few.door_sockets <= sockets / 3);
+    CHECK(few.door_connections > sockets / 4);
+    CHECK(few.door_connections < few.door_sockets);
+    CHECK(few.connections + few.handshakes < few.sockets);
+  }
+}
+
 }  // namespace
 }  // namespace baton

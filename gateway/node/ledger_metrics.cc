@@ -1,0 +1,79 @@
+#include "gateway/node/ledger_metrics.h"
+
+#include <cstdint>
+#include <initializer_list>
+#include <limits>
+#include <utility>
+
+namespace baton::node {
+namespace {
+
+using ByWord = std::initializer_list<std::pair<const char*, std::uint64_t>>;
+
+void add_totals(MetricList& list, const center::Ledger& ledger) {
+  const center::OutcomeTotals outcomes = ledger.outcome_totals();
+  const center::LedgerTotals totals = ledger.totals();
+  list.counter("baton_tasks_created_total", "Tasks that the ledger learned of.", outcomes.created);
+  for (const auto& [outcome, tasks] : ByWord{{"done", outcomes.done},
+                                             {"dead", outcomes.dead},
+                                             {"cancelled", outcomes.cancelled},
+                                             {"quarantined", outcomes.quarantined}}) {
+    list.counter("baton_tasks_finished_total", "Tasks that ended; a redriven one ends again.",
+                 tasks, {{"outcome", outcome}});
+  }
+  list.counter("baton_claims_granted_total", "Claims given to workers.", totals.grants);
+  list.counter("baton_claims_superseded_total", "Operations refused since their claim had ended.",
+               totals.superseded);
+  list.counter("baton_claims_uncertain_total", "Attempts that were cut off.", outcomes.uncertain);
+  list.gauge("baton_ledger_memory_bytes", "Memory of the ledger's tables.", totals.memory_bytes);
+}
+
+void add_members(MetricList& list, const center::Ledger& ledger) {
+  const center::ConsumerTotals workers = ledger.consumer_totals();
+  for (const auto& [state, count] :
+       ByWord{{"busy", workers.busy}, {"idle", workers.idle}, {"away", workers.away}}) {
+    list.gauge("baton_workers", "Workers, by state.", count, {{"state", state}});
+  }
+  for (const center::ManagerView& manager : ledger.managers()) {
+    list.gauge("baton_manager_up", "1 while the center hears from the manager.", manager.online,
+               {{"manager", manager.name}});
+  }
+}
+
+void add_queue(MetricList& list, const center::QueueView& queue, Millis since_entry) {
+  const MetricList::Labels::value_type name{"queue", queue.name};
+  for (const auto& [state, tasks] : ByWord{{"ready", queue.ready},
+                                           {"claimed", queue.claimed},
+                                           {"delayed", queue.delayed},
+                                           {"blocked", queue.blocked},
+                                           {"held", queue.held},
+                                           {"dead", queue.dead},
+                                           {"quarantined", queue.quarantined}}) {
+    list.gauge("baton_tasks", "Tasks that are in a state now.", tasks, {name, {"state", state}});
+  }
+  list.counter("baton_queue_created_total", "Tasks that came to the queue.", queue.created, {name});
+  for (const auto& [outcome, tasks] :
+       ByWord{{"done", queue.done}, {"dead", queue.died}, {"cancelled", queue.cancelled}}) {
+    list.counter("baton_queue_finished_total", "Tasks of the queue that ended.", tasks,
+                 {name, {"outcome", outcome}});
+  }
+  list.gauge("baton_queue_oldest_ready_age_seconds", "Since the oldest ready task was stored.",
+             std::chrono::duration<double>(queue.oldest_ready_after(since_entry)).count(), {name});
+  list.gauge("baton_queue_payload_bytes", "Payloads of unfinished tasks.", queue.bytes, {name});
+  list.gauge("baton_queue_paused", "1 while the queue is paused.", queue.paused, {name});
+}
+
+}  // namespace
+
+void LedgerMetrics::add(MetricList& list, const center::Ledger& ledger, Millis since_entry,
+                        MonoTime now) {
+  add_totals(list, ledger);
+  add_members(list, ledger);
+  center::QueuePage all = ledger.list_queues("", "", std::numeric_limits<std::size_t>::max());
+  list.gauge("baton_queues", "Queues, named here or not.", all.queues.size());
+  for (const center::QueueView& queue : top_.choose(std::move(all.queues), now)) {
+    add_queue(list, queue, since_entry);
+  }
+}
+
+}  // namespace baton::node
