@@ -6,3 +6,5 @@ install(PROGRAMS "${PROJECT_SOURCE_DIR}/scripts/lib/main_job.py" DESTINATION "${
   COMPONENT service)
 install(FILES "${PROJECT_SOURCE_DIR}/client/example/count_letters.cc" "${PROJECT_SOURCE_DIR}/client/example/CMakeLists.txt"
   DESTINATION "${CMAKE_INSTALL_DOCDIR}/examples/client" COMPONENT client)
+install(DIRECTORY prometheus grafana DESTINATION "${CMAKE_INSTALL_DOCDIR}/examples" COMPONENT service)
+install(FILES haproxy.cfg DESTINATION "${CMAKE_INSTALL_DOCDIR}/examples" COMPONENT service)

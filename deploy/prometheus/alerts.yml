@@ -1,0 +1,88 @@
+# Alerts for one Baton cluster. The limits are a start: set those of queues to what your work needs.
+groups:
+  - name: baton
+    rules:
+      - alert: BatonCenterDown
+        expr: absent(up{job="baton-center"} == 1)
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The center does not answer"
+          description: "Managers still take tasks, but nothing is claimed or completed. Start the center."
+      - alert: BatonManagerDown
+        expr: baton_manager_up == 0
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "Manager {{ $labels.manager }} is down"
+          description: "Its tasks wait until it is back. Start it with its data directory."
+      - alert: BatonManagerNotScraped
+        expr: up{job="baton-manager"} == 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} gives no metrics"
+          description: "If the manager runs, compare its --http with the target."
+      - alert: BatonNotReady
+        expr: baton_ready{check!="draining"} == 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} fails the check {{ $labels.check }}"
+          description: "Its /readyz?verbose and its log say why."
+      - alert: BatonAuditViolation
+        expr: baton_audit_violations_total > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "The ledger broke a promise"
+          description: "Run baton audit status, and keep a copy of the center's data directory."
+      - alert: BatonTasksQuarantined
+        expr: baton_tasks{state="quarantined"} > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "Payloads of queue {{ $labels.queue }} are damaged or missing"
+          description: "baton task ls --state quarantined names the tasks; check the disks with baton fsck."
+      - alert: BatonTasksHeld
+        expr: baton_tasks{state="held"} > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "Tasks of queue {{ $labels.queue }} wait for a decision"
+          description: "baton task ls --state held names them."
+      - alert: BatonQueueBehind
+        expr: baton_queue_oldest_ready_age_seconds > 900 unless baton_queue_paused == 1
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "Queue {{ $labels.queue }} has a ready task older than 15 minutes"
+          description: "baton task explain says what a task waits for. Often workers are missing."
+      - alert: BatonTasksDying
+        expr: >-
+          sum by (queue) (rate(baton_queue_finished_total{outcome="dead"}[10m]))
+          / sum by (queue) (rate(baton_queue_finished_total{outcome=~"done|dead"}[10m])) > 0.05
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "More than 5% of the tasks of queue {{ $labels.queue }} die"
+          description: "baton dead ls has the reasons."
+      - alert: BatonAttemptsCutOff
+        expr: rate(baton_claims_uncertain_total[10m]) / rate(baton_claims_granted_total[10m]) > 0.05
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "More than 5% of attempts are cut off"
+          description: "Workers die, or leases or timeouts are too short. Work may be done twice."
+      - alert: BatonDiskFilling
+        expr: baton_disk_free_bytes / baton_disk_size_bytes < 0.15
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "The disk of {{ $labels.instance }} has less than 15% free"
+          description: "Below --disk-free-min no new tasks are taken. Make room, or work tasks off."
+      - alert: BatonSyncSlow
+        expr: histogram_quantile(0.99, rate(baton_sync_seconds_bucket[5m])) > 0.25
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "Syncs of {{ $labels.instance }} take more than 250 ms"
+          description: "Every confirmation and claim waits for one. See what else uses the disk."

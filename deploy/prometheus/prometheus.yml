@@ -1,0 +1,16 @@
+# Scrapes one Baton cluster. The targets are the --http addresses of its daemons, never a load balancer.
+# alerts.yml and the dashboard know the two jobs by these names.
+global:
+  scrape_interval: 15s
+  evaluation_interval: 15s
+
+rule_files:
+  - alerts.yml
+
+scrape_configs:
+  - job_name: baton-center
+    static_configs:
+      - targets: ["127.0.0.1:8180"]
+  - job_name: baton-manager
+    static_configs:
+      - targets: ["127.0.0.1:8080", "127.0.0.1:8081", "127.0.0.1:8082"]

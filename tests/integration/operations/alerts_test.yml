@@ -1,0 +1,34 @@
+# For `promtool test rules`: half an hour in which all is well and no alert begins, then everything goes wrong.
+rule_files:
+  - ../../../deploy/prometheus/alerts.yml
+tests:
+  - interval: 1m
+    input_series:
+      - {series: 'up{job="baton-center"}', values: '1x30 0x40'}
+      - {series: 'up{job="baton-manager"}', values: '1x30 0x40'}
+      - {series: 'baton_manager_up', values: '1x30 0x40'}
+      - {series: 'baton_ready{check="disk"}', values: '1x30 0x40'}
+      - {series: 'baton_ready{check="draining"}', values: '0x70'}
+      - {series: 'baton_audit_violations_total', values: '0x30 1x40'}
+      - {series: 'baton_tasks{state="quarantined"}', values: '0x30 1x40'}
+      - {series: 'baton_tasks{state="held"}', values: '0x30 1x40'}
+      - {series: 'baton_queue_oldest_ready_age_seconds{queue="a"}', values: '5x30 1000x40'}
+      - {series: 'baton_queue_paused{queue="a"}', values: '0x70'}
+      - {series: 'baton_queue_oldest_ready_age_seconds{queue="paused"}', values: '1000x70'}
+      - {series: 'baton_queue_paused{queue="paused"}', values: '1x70'}
+      - {series: 'baton_queue_finished_total{queue="a",outcome="done"}', values: '0+100x70'}
+      - {series: 'baton_queue_finished_total{queue="a",outcome="dead"}', values: '0+1x30 40+10x40'}
+      - {series: 'baton_claims_granted_total', values: '0+100x70'}
+      - {series: 'baton_claims_uncertain_total', values: '0+1x30 40+10x40'}
+      - {series: 'baton_disk_size_bytes', values: '100x70'}
+      - {series: 'baton_disk_free_bytes', values: '50x30 10x40'}
+      - {series: 'baton_sync_seconds_bucket{le="0.1"}', values: '0+100x30 3000x40'}
+      - {series: 'baton_sync_seconds_bucket{le="1"}', values: '0+100x70'}
+      - {series: 'baton_sync_seconds_bucket{le="+Inf"}', values: '0+100x70'}
+    promql_expr_test:
+      - expr: ALERTS
+        eval_time: 30m
+        exp_samples: []
+      - expr: count(count by (alertname) (ALERTS{alertstate="firing"}))
+        eval_time: 60m
+        exp_samples: [{labels: '{}', value: 12}]

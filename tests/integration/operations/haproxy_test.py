@@ -1,0 +1,98 @@
+#!/usr/bin/python3
+"""deploy/haproxy.cfg in a real HAProxy: a manager stops under load, and no request fails."""
+import contextlib
+import json
+import subprocess
+import threading
+from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
+from typing import Any
+
+from operator_tools import DEPLOY, PATIENCE, ask_on, connect, expect, metrics, post, running
+from proxy import HAPROXY, proxy_for
+from trio import Trio, await_condition, run_cases
+
+
+class Load:
+    """Makes, claims and completes tasks on connections that are kept alive, and repeats no request."""
+
+    def __init__(self, address: str) -> None:
+        self.address = address
+        self.made: list[str] = []
+        self.done: list[str] = []
+        self.making = True
+        self.stop = threading.Event()
+
+    def run(self) -> None:
+        def send(path: str, body: object) -> Any:
+            status, text = ask_on(connection, "/api/v1" + path, body)
+            assert status in (200, 201), f"{path}: {status} {text}"
+            return json.loads(text)
+
+        with contextlib.closing(connect(self.address)) as connection:
+            while not self.stop.is_set():
+                if self.making:
+                    self.made.append(send("/tasks", {"queue": "web", "payload": "x"})["taskId"])
+                for claim in send("/queues/web/claims?wait=1&max=2", {})["claims"]:
+                    send(f"/tasks/{claim['taskId']}/claims/{claim['token']}/complete", {})
+                    self.done.append(claim["taskId"])
+
+    def await_more(self) -> None:
+        wanted = len(self.done) + 30
+        await_condition(lambda: len(self.done) >= wanted, PATIENCE, "work goes on")
+
+
+@contextlib.contextmanager
+def load_on(address: str) -> Iterator[Load]:
+    load = Load(address)
+    with ThreadPoolExecutor(3) as pool:
+        clients = [pool.submit(load.run) for _ in range(3)]
+        try:
+            yield load
+        finally:
+            load.stop.set()
+            for client in clients:
+                client.result()
+
+
+def haproxy_accepts_the_file_without_a_warning() -> None:
+    subprocess.run([HAPROXY, "-c", "-dW", "-f", DEPLOY / "haproxy.cfg"], stdout=subprocess.DEVNULL, check=True)
+
+
+def a_manager_drains_and_comes_back_without_a_failed_request() -> None:
+    with Trio(http=True, manager_arguments=["--drain", "5s"]) as trio, proxy_for(trio) as proxy:
+        first = trio.managers[0]
+        command = trio.command("produce", "-q", "frames", managers=proxy.frames)
+        with running(command, trio.folder / "produce.log", stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as native:
+            print("before", file=native.stdin, flush=True)
+            await_condition(lambda: metrics(first.http)["baton_produce_confirmed_total"] == 1, PATIENCE,
+                            "the first connection for frames leads to the first manager")
+            with load_on(proxy.http) as load:
+                await_condition(lambda: all(metrics(manager.http)["baton_deliveries_total"] for manager in trio.managers),
+                                PATIENCE, "all managers get work")
+                expect(first.terminate(), 0)
+                proxy.await_in_use("b", "c")
+                ids = native.communicate("after\n", PATIENCE)[0].split()
+                expect((native.returncode, len(ids)), (0, 2))
+                load.await_more()
+                first.start()
+                proxy.await_in_use("a", "b", "c")
+                load.await_more()
+                load.making = False
+                await_condition(lambda: sorted(load.made) == sorted(load.done), PATIENCE, "each task is done, once")
+        expect(sorted(row["id"] for row in trio.consume("frames", 2, managers=proxy.frames)), sorted(ids))
+
+
+def without_a_center_tasks_are_still_taken() -> None:
+    with Trio(http=True) as trio, proxy_for(trio) as proxy:
+        trio.center.kill()
+        proxy.await_in_use()
+        ids = [post(proxy.http, "/tasks", {"queue": "q", "payload": "x"})["taskId"],
+               *trio.produce("q", ["y"], managers=proxy.frames)]
+        trio.center.start()
+        expect(sorted(row["id"] for row in trio.consume("q", 2, managers=proxy.frames)), sorted(ids))
+
+
+if __name__ == "__main__":
+    run_cases([haproxy_accepts_the_file_without_a_warning, a_manager_drains_and_comes_back_without_a_failed_request,
+               without_a_center_tasks_are_still_taken])

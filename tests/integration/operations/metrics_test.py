@@ -1,0 +1,142 @@
+#!/usr/bin/python3
+"""/metrics tells what happened, once; promtool and a running Prometheus agree with deploy/prometheus and the dashboard."""
+import json
+import math
+import re
+import shutil
+import subprocess
+import urllib.parse
+from pathlib import Path
+
+from operator_tools import (DEPLOY, PATIENCE, ask, await_metrics, await_ready, expect, metrics, post, program, running,
+                            with_addresses)
+from trio import Trio, await_condition, run_cases
+
+PROMTOOL, PROMETHEUS = program("promtool"), program("prometheus")
+ALERTS = DEPLOY / "prometheus/alerts.yml"
+METRIC = re.compile(r"\b(?:baton|process)_[a-z_]+")
+
+
+def promtool(*arguments: object, stdin: str = "") -> None:
+    done = subprocess.run([PROMTOOL, *map(str, arguments)], input=stdin, capture_output=True, text=True, timeout=PATIENCE,
+                          check=False)
+    assert done.returncode == 0, done.stdout + done.stderr
+
+
+def claimed(address: str, queue: str, **options: object) -> str:
+    """Makes a task and claims it: the path of the claim."""
+    post(address, "/tasks", {"queue": queue, "payload": "x", **options})
+    (claim,) = post(address, f"/queues/{queue}/claims?wait=30&lease=10m&worker=w", {})["claims"]
+    return f"/tasks/{claim['taskId']}/claims/{claim['token']}"
+
+
+def the_center_counts_what_became_of_tasks() -> None:
+    with Trio(managers=2, http=True) as trio:
+        await_ready(*trio.daemons())
+        a, b = (manager.http for manager in trio.managers)
+        for _ in range(2):
+            post(a, claimed(a, "mail") + "/complete", {})
+        post(a, claimed(a, "mail") + "/fail", {"dead": True})
+        late = claimed(a, "slow")
+        post(b, late.split("/claims/")[0] + "/cancel", {})
+        claimed(a, "mail")
+        tasks = [post(b, "/tasks", {"queue": "mail", "payload": "x", **more}) for more in ({}, {}, {}, {"delay": "1h"})]
+        post(b, f"/tasks/{tasks[0]['taskId']}/cancel", {})
+        await_metrics(trio.center, {"baton_claims_uncertain_total": 1})
+        expect(ask(a, f"/api/v1{late}/complete", {})[0], 409)
+        lasting = {
+            "baton_tasks_created_total": 9, "baton_claims_granted_total": 5, "baton_claims_superseded_total": 1,
+            "baton_audit_violations_total": 0, 'baton_queue_created_total{queue="mail"}': 8,
+            'baton_queue_finished_total{queue="mail",outcome="dead"}': 1,
+            **{f'baton_tasks_finished_total{{outcome="{outcome}"}}': count
+               for outcome, count in (("done", 2), ("dead", 1), ("cancelled", 2))},
+            **{f'baton_tasks{{queue="mail",state="{state}"}}': count
+               for state, count in (("ready", 2), ("claimed", 1), ("delayed", 1), ("dead", 1))}}
+        await_metrics(trio.center, {**lasting, "baton_task_wait_seconds_count": 5, "baton_task_run_seconds_count": 4,
+                                    'baton_workers{state="busy"}': 1})
+        age = 'baton_queue_oldest_ready_age_seconds{queue="mail"}'
+        await_condition(lambda: 0.5 < metrics(trio.center.http)[age] < 300, PATIENCE, "ready tasks age, in seconds")
+        for manager, count in zip(trio.managers, (5, 4)):
+            await_metrics(manager, {"baton_produce_confirmed_total": count, "baton_produce_confirm_seconds_count": count})
+            expect([name for name in metrics(manager.http) if re.match("baton_(task|queue|claims|workers|audit)", name)], [])
+        for daemon in trio.daemons():
+            found = metrics(daemon.http)
+            for name in ("baton_store_bytes", "baton_sync_seconds_sum", "process_resident_memory_bytes", "process_open_fds"):
+                assert found[name] > 0, f"{name} of {daemon.name}"
+        trio.managers[1].kill()
+        await_metrics(trio.center.restart(), {**lasting, "baton_task_wait_seconds_count": 0,
+                                              'baton_manager_up{manager="m1"}': 1, 'baton_manager_up{manager="m2"}': 0})
+
+
+def of_many_queues_the_busiest_are_named_and_the_rest_summed() -> None:
+    with Trio(managers=1, http=True) as trio:
+        await_ready(*trio.daemons())
+        queues = [f"q{number}" for number in range(109)] + ["z:busy/+"] * 20
+        post(trio.managers[0].http, "/tasks", [{"queue": queue, "payload": "x"} for queue in queues])
+        await_metrics(trio.center, {"baton_queues": 110, 'baton_tasks{queue="z:busy/+",state="ready"}': 20,
+                                    'baton_tasks{queue="(other)",state="ready"}': 10})
+        ready = [value for name, value in metrics(trio.center.http).items() if 'state="ready"' in name]
+        expect((len(ready), sum(ready)), (101, len(queues)))
+
+
+def promtool_accepts_metrics_and_rules_and_the_manual_names_each() -> None:
+    promtool("check", "config", DEPLOY / "prometheus/prometheus.yml")
+    promtool("test", "rules", Path(__file__).with_name("alerts_test.yml"))
+    manual = (DEPLOY.parent / "docs/operations.md").read_text()
+    with Trio(managers=1, http=True) as trio:
+        await_ready(*trio.daemons())
+        texts = [ask(daemon.http, "/metrics")[1] for daemon in trio.daemons()]
+    for text in texts:
+        promtool("check", "metrics", stdin=text)
+    expect(set(re.findall(r"^# TYPE (\w+)", "".join(texts), re.M)) ^ set(METRIC.findall(manual)), set())
+    expect(set(METRIC.findall(ALERTS.read_text())) - set(METRIC.findall("".join(texts))), set())
+
+
+def dashboard_queries() -> set[str]:
+    """With the values that Grafana would put in."""
+    dashboard = json.loads((DEPLOY / "grafana/baton.json").read_text())
+    assert "Success rate" in [panel["title"] for panel in dashboard["panels"]]
+    queries = {target["expr"] for panel in dashboard["panels"] for target in panel["targets"]}
+    queries |= {re.sub(r"label_values\((\w+), (\w+)\)", r'\1{\2!=""}', variable["query"])
+                for variable in dashboard["templating"]["list"] if variable["type"] == "query"}
+    return {query.replace("$__rate_interval", "1m").replace("$__range", "1h").replace("$queue", ".*") for query in queries}
+
+
+def numbers(prometheus: str, query: str) -> list[float]:
+    """0 divided by 0 is none."""
+    status, text = ask(prometheus, "/api/v1/query?" + urllib.parse.urlencode({"query": query}))
+    assert status == 200, f"{query}: {text}"
+    return list(filter(math.isfinite, (float(series["value"][1]) for series in json.loads(text)["data"]["result"])))
+
+
+def every_query_of_the_dashboard_has_data_in_prometheus() -> None:
+    with Trio(http=True) as trio:
+        await_ready(*trio.daemons())
+        ours = dict(zip((8180, 8080, 8081, 8082), (daemon.http for daemon in trio.daemons())))
+        config, log = trio.folder / "prometheus.yml", trio.folder / "prometheus.log"
+        config.write_text(with_addresses(DEPLOY / "prometheus/prometheus.yml", ours).replace("15s", "1s"))
+        shutil.copy(ALERTS, trio.folder)
+        with running([PROMETHEUS, f"--config.file={config}", f"--storage.tsdb.path={trio.folder}/series",
+                      "--web.listen-address=127.0.0.1:0"], log):
+            address = await_condition(lambda: re.search(r'"Listening on" address=(\S+)\n', log.read_text()), PATIENCE,
+                                      "Prometheus listens")[1]
+            await_condition(lambda: ask(address, "/-/ready")[0] == 200 and numbers(address, "up") == [1] * 4, PATIENCE,
+                            "all daemons are scraped")
+            without_data = dashboard_queries()
+
+            def work_and_ask() -> bool:
+                manager = trio.managers[0].http
+                post(manager, claimed(manager, "mail") + "/complete", {})
+                without_data.difference_update([query for query in without_data if numbers(address, query)])
+                return not without_data
+
+            await_condition(work_and_ask, PATIENCE, without_data)
+            trio.managers[2].kill()
+            await_condition(lambda: numbers(address, 'ALERTS{alertname="BatonManagerDown",manager="m3"}'), PATIENCE,
+                            "an alert is on its way")
+
+
+if __name__ == "__main__":
+    run_cases([the_center_counts_what_became_of_tasks, of_many_queues_the_busiest_are_named_and_the_rest_summed,
+               promtool_accepts_metrics_and_rules_and_the_manual_names_each,
+               every_query_of_the_dashboard_has_data_in_prometheus])

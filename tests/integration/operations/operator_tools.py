@@ -1,0 +1,106 @@
+"""What the tests of this folder share: HTTP requests, metrics, and other people's programs with our files."""
+import contextlib
+import http.client
+import json
+import os
+import re
+import shutil
+import subprocess
+import sys
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Any
+
+from trio import Daemon, await_condition
+
+DEPLOY = Path(__file__).resolve().parents[3] / "deploy"
+PATIENCE = 60  # seconds; nothing waits that long when all is well
+
+
+def expect(actual: object, wanted: object) -> None:
+    assert actual == wanted, f"{actual!r} instead of {wanted!r}"
+
+
+def connect(address: str) -> http.client.HTTPConnection:
+    return http.client.HTTPConnection(address, timeout=PATIENCE)
+
+
+def ask_on(connection: http.client.HTTPConnection, path: str, body: object = None, **headers: str) -> tuple[int, str]:
+    """Status and text of a GET, or of a POST of `body` as JSON."""
+    if body is None:
+        connection.request("GET", path, headers=headers)
+    else:
+        connection.request("POST", path, json.dumps(body), {"Content-Type": "application/json", **headers})
+    response = connection.getresponse()
+    return response.status, response.read().decode()
+
+
+def ask(address: str, path: str, body: object = None, **headers: str) -> tuple[int, str]:
+    with contextlib.closing(connect(address)) as connection:
+        return ask_on(connection, path, body, **headers)
+
+
+def post(address: str, path: str, body: object) -> Any:
+    """The answer of the API to a request that must succeed."""
+    status, text = ask(address, "/api/v1" + path, body)
+    assert status in (200, 201), f"{path}: {status} {text}"
+    return json.loads(text)
+
+
+def failed_checks(daemon: Daemon) -> set[str]:
+    status, text = ask(daemon.http, "/readyz?verbose")
+    failed = set(re.findall(r"^\[-\](\w+)", text, re.M))
+    expect(status, 503 if failed else 200)
+    return failed
+
+
+def await_ready(*daemons: Daemon) -> None:
+    await_condition(lambda: not any(map(failed_checks, daemons)), PATIENCE, "all are ready")
+
+
+def metrics(address: str) -> dict[str, float]:
+    """By name with labels, as they are written."""
+    status, text = ask(address, "/metrics")
+    expect(status, 200)
+    return {name: float(value) for name, value in re.findall(r"^([^#].*) (\S+)$", text, re.M)}
+
+
+def await_metrics(daemon: Daemon, wanted: dict[str, float]) -> None:
+    wrong: dict[str, float | None] = {}
+
+    def all_there() -> bool:
+        found = metrics(daemon.http)
+        wrong.clear()
+        wrong.update({name: found.get(name) for name in wanted if found.get(name) != wanted[name]})
+        return not wrong
+
+    await_condition(all_there, PATIENCE, wrong)
+
+
+def program(name: str) -> str:
+    """Its path; without it the test is skipped."""
+    path = shutil.which(name, path=os.environ["PATH"] + ":/usr/sbin")
+    if path is None:
+        print(f"skipped: needs {name}")
+        sys.exit(77)
+    return path
+
+
+def with_addresses(file: Path, ours: dict[int, str]) -> str:
+    """The text of `file` with one of the test's own addresses for each of its ports. KeyError when one is left over."""
+    return re.sub(r"127\.0\.0\.1:(\d+)", lambda found: ours[int(found[1])], file.read_text())
+
+
+@contextlib.contextmanager
+def running(command: list[str], log: Path, **options: Any) -> Iterator[subprocess.Popen]:
+    """A process for the time of the block. Its output goes to `log`, and is shown when the block fails."""
+    with open(log, "wb") as output:
+        process = subprocess.Popen(command, **{"stdout": output, "stderr": output, **options})
+    try:
+        yield process
+    except BaseException:
+        print(f"---- last words of {command[0]}", log.read_text()[-3000:], sep="\n", file=sys.stderr)
+        raise
+    finally:
+        process.kill()
+        process.wait()

@@ -1,0 +1,46 @@
+"""deploy/haproxy.cfg in a real HAProxy, in front of a trio."""
+import contextlib
+import csv
+import socket
+from collections.abc import Iterator
+from dataclasses import dataclass
+
+from operator_tools import DEPLOY, PATIENCE, ask, await_ready, program, running, with_addresses
+from trio import Trio, await_condition
+
+HAPROXY = program("haproxy")
+
+
+@dataclass
+class Proxy:
+    http: str
+    frames: str
+    stats: str
+
+    def await_in_use(self, *managers: str) -> None:
+        def in_use(backend: str) -> list[str]:
+            rows = csv.DictReader(ask(self.stats, "/;csv")[1].splitlines())
+            return [row["svname"] for row in rows
+                    if row["# pxname"] == backend and row["svname"] != "BACKEND" and row["status"].startswith("UP")]
+
+        await_condition(lambda: in_use("http_ready") == in_use("frames_ready") == list(managers), PATIENCE,
+                        f"HAProxy uses {managers}")
+
+
+@contextlib.contextmanager
+def proxy_for(trio: Trio) -> Iterator[Proxy]:
+    """It inherits its sockets, so that nobody can take their ports meanwhile."""
+    await_ready(*trio.daemons())
+    with contextlib.ExitStack() as stack:
+        fronts = {port: stack.enter_context(socket.create_server(("127.0.0.1", 0))) for port in (8000, 7100, 8404)}
+        ours = {port: f"fd@{front.fileno()}" for port, front in fronts.items()}
+        for number in range(3):  # with fewer managers some stand there twice
+            manager = trio.managers[number % len(trio.managers)]
+            ours |= {7101 + number: manager.address, 8080 + number: manager.http}
+        config = trio.folder / "haproxy.cfg"
+        config.write_text(with_addresses(DEPLOY / "haproxy.cfg", ours))
+        stack.enter_context(running([HAPROXY, "-db", "-n", "400", "-f", str(config)], trio.folder / "haproxy.log",
+                                    pass_fds=[front.fileno() for front in fronts.values()]))
+        proxy = Proxy(*(f"127.0.0.1:{front.getsockname()[1]}" for front in fronts.values()))
+        proxy.await_in_use("a", "b", "c")
+        yield proxy
