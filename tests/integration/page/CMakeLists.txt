@@ -1,0 +1,9 @@
+# The page: its sources, its build, and what it does in a real browser against real daemons.
+set(tools --tools "${CMAKE_CURRENT_BINARY_DIR}/tools")
+baton_add_script_test(NAME page_sources SCRIPT run.py TIMEOUT 300 ARGUMENTS ${tools} check)
+baton_add_script_test(NAME page_filter SCRIPT run.py TIMEOUT 300 ARGUMENTS ${tools} filter.test)
+baton_add_script_test(NAME page_build SCRIPT build_test.py ARGUMENTS "${CMAKE_COMMAND}" "${CMAKE_CXX_COMPILER}")
+foreach(name live acting views)
+  baton_add_script_test(NAME page_${name} SCRIPT run.py TIMEOUT 400 ARGUMENTS ${tools} ${name}.test)
+  set_tests_properties(integration/page_${name} PROPERTIES RESOURCE_LOCK browser)
+endforeach()

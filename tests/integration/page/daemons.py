@@ -1,0 +1,48 @@
+#!/usr/bin/python3
+"""The real processes behind cluster.ts: a center, three managers and consumers, until standard input ends.
+
+Prints the HTTP address of m1. Then takes one order a line, as a JSON list, and answers each with a line:
+["kill", NAME], ["start", NAME] of a daemon, ["baton", NAME, MANAGER, ARGUMENT...] in the background.
+"""
+import json
+import os
+import subprocess
+import sys
+
+from trio import Trio, await_condition
+
+
+def serve(trio: Trio, programs: dict[str, subprocess.Popen]) -> None:
+    daemons = {daemon.name: daemon for daemon in trio.daemons()}
+    await_condition(lambda: len(trio.rows("manager", "ls", code=None)) == 3, 60, "all managers have registered")
+    print(f"http://{daemons['m1'].http}", flush=True)
+    for line in sys.stdin:
+        match json.loads(line):
+            case ["kill", name]:
+                (daemons | programs)[name].kill()
+            case ["start", name]:
+                daemons[name].start()
+            case ["baton", name, manager, *arguments]:
+                programs[name] = subprocess.Popen(
+                    trio.command(*arguments, managers=daemons[manager].address), stdin=subprocess.DEVNULL,
+                    stdout=subprocess.DEVNULL, env={**os.environ, "TMPDIR": str(trio.folder)})
+            case order:
+                raise ValueError(f"no such order: {order}")
+        print("done", flush=True)
+    for daemon in daemons.values():
+        assert daemon.alive(), f"{daemon.name} has ended"
+
+
+def main() -> None:
+    programs: dict[str, subprocess.Popen] = {}
+    with Trio(http=True) as trio:
+        try:
+            serve(trio, programs)
+        finally:
+            for program in programs.values():
+                program.kill()
+                program.wait()
+
+
+if __name__ == "__main__":
+    main()

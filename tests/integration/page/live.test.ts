@@ -1,0 +1,160 @@
+// What happens in the cluster is seen on the page without a reload, and looking costs little.
+import assert from "node:assert/strict";
+import type { Page, Request } from "playwright-core";
+import { until } from "./cluster";
+import { cluster, open, press, region, row, sees, stateIs, suite, test } from "./suite";
+
+/** The states of the marks that have travelled through the picture, by task. */
+async function recordTrips(page: Page): Promise<Map<string, string[]>> {
+  const trips = new Map<string, string[]>();
+  page.on("console", (message) => {
+    const [word, task = "", state = ""] = message.text().split(" ");
+    if (word === "trip") trips.set(task, [...(trips.get(task) ?? []), state]);
+  });
+  await page.addInitScript(() =>
+    new MutationObserver((changes) => {
+      for (const node of changes.flatMap((change) => [...change.addedNodes])) {
+        if (!(node instanceof HTMLElement && node.matches(".traveller"))) continue;
+        console.log("trip", node.dataset.task, node.querySelector("svg")?.dataset.state);
+      }
+    }).observe(document, { childList: true, subtree: true }),
+  );
+  return trips;
+}
+
+/** A tab of a headless browser is never hidden, so the page is told what the browser would tell it. */
+const setHidden = (page: Page, hidden: boolean) =>
+  page.evaluate((value) => {
+    Object.defineProperty(document, "hidden", { value, configurable: true });
+    document.dispatchEvent(new Event("visibilitychange"));
+  }, hidden);
+
+suite("the live page", () => {
+  test("a task from the form is seen created, claimed and done", async (page) => {
+    const trips = await recordTrips(page);
+    await open(page, "new");
+    await sees(page, "Manager m1");
+    await press(page, "Create task");
+    const made = region(page, "Your tasks");
+    await stateIs(made, "ready");
+
+    const claim = await cluster.claim("default", "ada");
+    await stateIs(made, "claimed");
+    await sees(page.locator(".node", { hasText: "ada" }), "1 claimed");
+    await cluster.report(claim, "complete", { result: "hello yourself" });
+    await stateIs(made, "done");
+    await until("three trips", () => trips.get(claim.taskId)?.length === 3);
+    assert.deepEqual([...trips], [[claim.taskId, ["ready", "claimed", "done"]]]);
+
+    await made.getByRole("link").click();
+    await sees(region(page, "Payload"), '"hello": "world"');
+    await sees(region(page, "Result"), "hello yourself");
+    await sees(row(page, "ada"), "completed");
+    assert.equal(await row(page, "ada").locator("code").innerText(), claim.token);
+  });
+
+  test("the task of a killed consumer is taken up by another", async (page) => {
+    const [id] = await cluster.create("relay");
+    await open(page, "workers");
+    await cluster.order("baton", "first", "m2", "consume", "-q", "relay", "--lease", "3s", "--exec", "sleep 600");
+    await sees(row(page, id), /for \d+ s, lease/);
+    await page.getByRole("link", { name: id }).click();
+    await stateIs(page.locator("h1"), "claimed");
+
+    await cluster.order("kill", "first");
+    await cluster.order("baton", "second", "m3", "consume", "-q", "relay", "-n", "1", "--exec", "echo taken up");
+    await stateIs(page.locator("h1"), "done");
+    await sees(region(page, "Result"), "taken up");
+    const tokenOf = async (outcome: string) => BigInt(await row(page, outcome).locator("code").first().innerText());
+    assert.ok((await tokenOf("lease ran out")) < (await tokenOf("completed")));
+  });
+
+  test("rows keep their place, and new ones wait to be let in", async (page) => {
+    const [first] = await cluster.create("steady");
+    await open(page, "tasks?q=queue:steady");
+    const [second] = await cluster.create("steady");
+    await cluster.claim("steady");
+    await stateIs(row(page, first), "claimed");
+    await sees(page, "1 new");
+    assert.deepEqual(await page.locator("tbody .id").allInnerTexts(), [first]);
+    await page.keyboard.press("n");
+    await sees(page, second);
+    assert.deepEqual(await page.locator("tbody .id").allInnerTexts(), [second, first]);
+  });
+
+  test("events are filtered, can be paused, and a flood of them is counted", async (page) => {
+    await open(page, "events?queue=flood");
+    await cluster.create("other");
+    const [first] = await cluster.create("flood");
+    await sees(row(page, first), "created");
+    await press(page, "Pause");
+    await cluster.create("flood", 500);
+    await sees(page, "500 new");
+    assert.equal(await page.locator("tbody tr").count(), 1);
+    await press(page, "Resume");
+    await sees(page, /\d+ more events/);
+  });
+
+  test("with reduced motion nothing travels, and the event is told in words", async (page) => {
+    await page.emulateMedia({ reducedMotion: "reduce" });
+    const trips = await recordTrips(page);
+    await open(page, "overview");
+    const [id] = await cluster.create("still");
+    await sees(region(page, "The system now"), `${id} created`);
+    assert.equal(trips.size, 0);
+  });
+
+  test("a hidden tab closes its stream and asks nothing", async (page) => {
+    const underWay = new Set<Request>();
+    let requests = 0;
+    page.on("request", (request) => {
+      underWay.add(request);
+      requests++;
+    });
+    page.on("requestfinished", (request) => underWay.delete(request));
+    page.on("requestfailed", (request) => underWay.delete(request));
+    const streams = () =>
+      [...underWay].filter((request) => request.resourceType() === "eventsource").map((request) => request.url());
+    await page.clock.install();
+    await open(page, "overview");
+    assert.deepEqual(streams(), [`${cluster.address}/api/v1/events?rate=20`]);
+
+    await setHidden(page, true);
+    await until("all requests have ended", () => underWay.size === 0);
+    const before = requests;
+    await page.clock.runFor("10:00");
+    await cluster.createDead("unseen", 1, "while nobody looked");
+    assert.equal(requests, before);
+
+    await setHidden(page, false);
+    await sees(page, "while nobody looked");
+    assert.equal(streams().length, 1);
+  });
+
+  test("a manager that is away is told, and so is its return", async (page) => {
+    await open(page, "overview");
+    await cluster.order("kill", "m3");
+    await sees(region(page, "What needs you"), /Manager m3 has been away for \d+ s/);
+    await sees(page.locator(".node.away"), "Manager m3");
+    await cluster.order("start", "m3");
+    await sees(page.locator(".node.up"), "Manager m3");
+    await open(page, "events");
+    await sees(page, "Manager m3 is gone");
+  });
+
+  test("a lost manager or center is told, and the page finds back by itself", async (page) => {
+    await open(page, "events");
+    for (const [daemon, sentence] of [
+      ["m1", "The manager does not answer."],
+      ["center", "The center does not answer."],
+    ] as const) {
+      await cluster.order("kill", daemon);
+      await sees(page.getByRole("alert"), sentence);
+      await sees(page, /last news .* ago/);
+      await cluster.order("start", daemon);
+      await sees(page.getByRole("banner"), "live");
+    }
+    const [id] = await cluster.create("back");
+    await sees(row(page, id), "created");
+  });
+});

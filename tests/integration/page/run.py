@@ -1,0 +1,88 @@
+#!/usr/bin/python3
+"""Runs a TypeScript program of this folder, or checks the page's sources, and leaves nothing in the source tree.
+
+  run.py check            tsc and Biome over web/ and this folder
+  run.py NAME [ARGUMENT]  runs NAME.ts, for example `live.test` or `measure http://127.0.0.1:8080`
+
+Exits 77, skipped, without npm or without chromium.
+"""
+import argparse
+import fcntl
+import hashlib
+import os
+import shutil
+import subprocess
+import sys
+import tempfile
+from pathlib import Path
+
+HERE = Path(__file__).resolve().parent
+ROOT = HERE.parents[2]
+TESTS = HERE.relative_to(ROOT)
+WITHOUT_BROWSER = ("check", "filter.test")
+
+
+def need(program: str) -> str:
+    found = shutil.which(program)
+    if not found:
+        print(f"skipped: no {program} on PATH")
+        sys.exit(77)
+    return found
+
+
+def install(tools: Path) -> Path:
+    """Installs all packages of the lock file, once for the tests that share `tools`; returns their folder."""
+    modules = tools / "node_modules"
+    installed = modules / f".installed-{hashlib.sha256((ROOT / 'web/package-lock.json').read_bytes()).hexdigest()}"
+    tools.mkdir(parents=True, exist_ok=True)
+    with open(tools / "lock", "w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        if not installed.exists():
+            for name in (".npmrc", "package.json", "package-lock.json"):
+                shutil.copyfile(ROOT / "web" / name, tools / name)
+            subprocess.run([need("npm"), "ci", "--include=dev", "--prefer-offline"], cwd=tools, check=True)
+            installed.touch()
+    return modules
+
+
+def check(scratch: Path) -> None:
+    """Works on a copy, since tsc looks for packages only above the sources."""
+    for folder in ("web", TESTS):
+        shutil.copytree(ROOT / folder, scratch / folder, ignore=shutil.ignore_patterns("node_modules", "dist"))
+        subprocess.run(["node_modules/.bin/tsc", "--project", folder], cwd=scratch, check=True)
+    subprocess.run(["../node_modules/.bin/biome", "ci", "--error-on-warnings", "--colors=off", "--config-path=.", ".",
+                    scratch / TESTS], cwd=scratch / "web", check=True)
+
+
+def run(scratch: Path, name: str, arguments: list[str]) -> None:
+    program = scratch / f"{name}.mjs"
+    subprocess.run([scratch / "node_modules/.bin/esbuild", HERE / f"{name}.ts", "--bundle", "--format=esm",
+                    "--packages=external", "--sourcemap", "--log-level=warning", f"--outfile={program}"], check=True)
+    variables = {"BATON_DAEMONS": str(HERE / "daemons.py"), "PYTHONPATH": str(HERE.parent),
+                 "PYTHONDONTWRITEBYTECODE": "1"}
+    subprocess.run([need("node"), "--enable-source-maps", "--test-reporter=spec", program, *arguments],
+                   env={**os.environ, **variables}, check=True)
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("--tools", type=Path, default=ROOT / "build/page-tools", help="where npm installs")
+    parser.add_argument("name")
+    parser.add_argument("arguments", nargs="*")
+    wanted = parser.parse_args()
+    if wanted.name not in WITHOUT_BROWSER:
+        os.environ["BATON_CHROMIUM"] = need(os.environ.get("BATON_CHROMIUM", "chromium"))
+    with tempfile.TemporaryDirectory(prefix="baton-test-") as folder:
+        scratch = Path(folder)
+        (scratch / "node_modules").symlink_to(install(wanted.tools.resolve()))
+        if wanted.name == "check":
+            check(scratch)
+        else:
+            run(scratch, wanted.name, wanted.arguments)
+
+
+if __name__ == "__main__":
+    try:
+        main()
+    except subprocess.CalledProcessError as error:
+        sys.exit(f"failed: {Path(error.cmd[0]).name} ended with {error.returncode}")
