@@ -1,0 +1,294 @@
+#!/usr/bin/python3
+"""The REST API of a healthy cluster does what openapi.json says, and all that it says is seen."""
+import gzip
+import json
+import re
+from typing import Any
+
+from checked_api import DOCUMENT, OPERATIONS, SEEN, Api, Events, check, expect, fields_of
+from trio import Trio, await_condition, run_cases
+
+NOBODY = str((1 << 44) + 10**9)
+
+
+def await_state(task: str, state: str) -> Any:
+    return await_condition(lambda: (found := A(f"GET /tasks/{task}"))["state"] == state and found, 60, state)
+
+
+def listed(query: str) -> list[str]:
+    return [task["taskId"] for task in B(f"GET /tasks?{query}")["tasks"]]
+
+
+def filled(name: str, task: str = NOBODY) -> str:
+    return name.format(id=task, token=1 << 60, queue="nowhere", name="nobody")
+
+
+def a_task_goes_through_its_statuses_at_any_manager() -> None:
+    made = A("POST /api/tasks", {"taskName": "Résumé", "taskType": "mail", "payload": {"b": 1, "a": [2]}}, 201)
+    task = made["taskId"]
+    expect([made["status"], A.headers["Location"]], ["PENDING", f"/api/v1/tasks/{task}"])
+    expect(B(f"GET /tasks/{task}"), {"status": "PENDING", "queue": "default", "taskName": "Résumé", "logs": []})
+    assert B(f"GET /tasks/{task}/explain")["sentence"].startswith("no worker waits")
+    claim = B.claim("default", worker="ada")
+    expect(claim, {"taskId": task, "payload": '{"b":1,"a":[2]}', "taskType": "mail", "attempt": 1})
+    expect(A(f"GET /tasks/{task}"), {"status": "DISPATCHED", "worker": "ada"})
+    expect([listed("status=DISPATCHED"), listed("status=running")], [[task], []])
+    A(f"POST {claim['url']}/heartbeat")
+    expect(A(f"GET /tasks/{task}"), {"status": "RUNNING"})
+    A(f"POST {claim['url']}/progress", {"percent": "40.5", "text": "page 7"})
+    expect(A(f"GET /tasks/{task}"), {"progress": {"percent": 40, "text": "page 7"}})
+    worker, = A("GET /workers")["workers"]
+    expect([worker["name"], worker["state"], worker["tasks"][0]["taskId"]], ["ada", "busy", task])
+    for api in (A, B):
+        api(f"POST {claim['url']}/complete", {"result": "<b>\r\ntwo\n", "resultType": "text/html"})
+    expect(B(f"GET /tasks/{task}"), {"status": "SUCCESS", "attempts": 1, "logs": ["<b>", "two"]})
+    expect([B(f"GET /tasks/{task}/result"), B.headers.get_content_type()], [b"<b>\r\ntwo\n", "text/plain"])
+    expect([event["cause"] for event in B(f"GET /tasks/{task}/history")["events"]], ["created", "granted", "ack"])
+    assert "next" in B(f"GET /tasks/{task}/history?limit=1")
+    for name, operation in OPERATIONS.items():
+        if "{id}" in name and "409" in operation["responses"] and "retry" not in name:
+            body = {"percent": 1} if "progress" in name else {"checkpoint": ""} if "checkpoint" in name else None
+            expect(A(filled(name, task), body, 409)["code"], "claim_superseded" if "token" in name else "conflict")
+
+
+def what_was_cancelled_or_had_no_output_can_be_retried() -> None:
+    task = A.make("default", payload="again", taskName="n")
+    A(f"POST /tasks/{task}/retry", status=409)
+    expect(B(f"DELETE /tasks/{task}", status=202), {"message": "Cancel request accepted."})
+    for _ in ("cancelled", "done"):
+        copy = B(f"POST /tasks/{task}/retry", status=201, Idempotency_Key=task)["newTaskId"]
+        expect(A(f"POST /tasks/{task}/retry", Idempotency_Key=task), {"newTaskId": copy})
+        expect(A(f"GET /tasks/{copy}"), {"retryOf": task})
+        claim = A.claim("default")
+        expect(claim, {"taskId": copy, "payload": "again", "taskName": "n"})
+        A(f"POST {claim['url']}/complete")
+        task = copy
+
+
+def a_key_makes_one_task_and_a_list_has_one_outcome_each() -> None:
+    task = A.make("keys", payload="x", requestId="k")
+    expect(B("POST /tasks", {"queue": "keys", "payload": "x"}, Idempotency_Key='"k"'),
+           {"taskId": task, "duplicate": True})
+    B("POST /tasks", {"queue": "keys", "payload": "y"}, 409, Idempotency_Key="k")
+    B("POST /tasks", {"queue": "keys", "payload": "x", "taskType": "other"}, 409, Idempotency_Key="k")
+    B("POST /tasks?queue=keys", status=400)
+    items = [{"payload": 1}, {"paylod": 2}, {"payload": "x" * (2**20 + 1)}, {"delay": "5m"}]
+    first, second = (api("POST /tasks?queue=keys", items, Idempotency_Key="all")["tasks"] for api in (A, B))
+    expect([one.get("status") or one["error"]["code"] for one in first],
+           ["PENDING", "invalid_argument", "too_large", "SCHEDULED"])
+    expect([one.get("taskId") for one in second], [one.get("taskId") for one in first])
+    A("POST /tasks", [{}] * 1025, 413)
+
+
+def a_completion_claims_the_next_task_unless_it_is_refused() -> None:
+    tasks = [A.make("chain") for _ in range(2)]
+    claim = A.claim("chain")
+    B(f"POST {claim['url']}0/complete?next=chain&lease=1h", status=409)
+    claim, = A(f"POST {claim['url']}/complete?next=chain&wait=50")["claims"]
+    expect(claim, {"taskId": tasks[1], "attempt": 1})
+    expect(A(f"POST {claim['url']}/complete?next=chain"), {"claims": []})
+    expect(sorted(A(f"GET /tasks/{tasks[0]}")), ["logs", "state", "status", "taskId"])  # its queue keeps no more
+
+
+def prefer_wait_answers_with_the_result() -> None:
+    asked = A.send("POST /tasks", {"queue": "waited", "payload": "abc"}, Prefer="wait=50")
+    TRIO.consume("waited", 1, "--exec", "tr a-z A-Z")
+    expect(A.answer("POST /tasks", asked), {"status": "SUCCESS", "result": "ABC"})
+    expect(A("POST /tasks", {"queue": "waited"}, 202, Prefer='respond-async, wait="0.1"'), {"status": "PENDING"})
+
+
+def bytes_and_checkpoints_reach_the_next_attempt() -> None:
+    task = A.make("a/b", payloadBase64="/wA=")
+    expect(B(f"GET /tasks/{task}/payload"), b"\xff\0")
+    claim = B.claim("a%2Fb")
+    for saved in ({"checkpoint": "page 7"}, {"checkpointBase64": "/w=="}):
+        A(f"POST {claim['url']}/checkpoint", {"percent": 5, **saved})
+        B(f"POST {claim['url']}/release", {"started": False})
+        assert A(f"GET /tasks/{task}")["checkpointBytes"]
+        claim = B.claim("a%2Fb")
+        expect(claim, {"payloadBase64": "/wA=", "attempt": 1, **saved})
+    A(f"POST {claim['url']}/complete", {"result": "x" * (2**20 + 1)}, 413)
+    A(f"POST {claim['url']}/complete", {"resultBase64": "/w=="})
+    expect(A(f"GET /tasks/{task}"), {"resultBase64": "/w=="})
+
+
+def options_reach_the_ledger_and_lists_find_them() -> None:
+    first = A.make("opts", orderKey="o", fairKey="f", priority="9", totalTimeout="1h", taskType="t")
+    later = A.make("opts", runAt="2100-01-01 01:00+01:00", taskName="new year")
+    behind = A.make("opts", after=[first])
+    child = A.make("opts", parent=first, parentToken=A.claim("opts")["token"])
+    expect(A(f"GET /tasks/{first}"), {"priority": 9, "childrenOpen": 1})
+    expect(A(f"GET /tasks/{later}"), {"status": "SCHEDULED", "runAt": "2100-01-01T00:00:00.000Z"})
+    expect(A(f"GET /tasks/{behind}/explain"), {"waitsFor": first})
+    for query, wanted in {"orderKey=o": [first], "fairKey=f": [first], "type=t": [first], "minAttempts=1": [first],
+                          "name=w+y": [later], f"parent={first}": [child], "status=SCHEDULED": [behind, later],
+                          "state=ready,claimed&newerThan=1h": [child, first], "olderThan=1h": []}.items():
+        expect(listed(f"queue=opts&{query}"), wanted)
+    page = A("GET /tasks?limit=2")
+    expect([task["taskId"] for task in page["tasks"]] + listed(f"limit=2&cursor={page['next']}"),
+           [child, behind, later, first])
+
+
+def dead_tasks_are_grouped_redriven_and_discarded() -> None:
+    tasks = [A.make("dying", retryCount=0) for _ in range(4)]
+    for reason in ("timeout", "timeout", "timeout again", ""):
+        A(f"POST {A.claim('dying')['url']}/fail", {"reason": reason})
+    expect(A(f"GET /tasks/{tasks[0]}"), {"status": "FAILED", "logs": ["timeout"]})
+    expect(A(f"GET /tasks/{tasks[0]}/history")["events"][-1], {"reason": "timeout"})
+    expect(B("GET /dead/reasons")["reasons"][0], {"queue": "dying", "reason": "timeout", "count": 2})
+    expect(B("POST /dead/redrive?dryRun", {"reason": "timeout"}), {"matched": 3, "changed": 0})
+    B("POST /dead/discard?queue=", status=400)
+    expect(B("POST /dead/redrive", {"exactReason": "timeout"}), {"matched": 2, "changed": 2})
+    for dry_run in (True, False):
+        acted = A("POST /actions", {"action": "discard", "taskIds": tasks[1:3], "dryRun": dry_run})["tasks"]
+        expect(["error" in one for one in acted], [True, False])
+    expect([task["taskId"] for task in A("GET /dead")["tasks"]], tasks[3:])
+    expect([A(f"POST /tasks/{tasks[3]}/{act}")["state"] for act in ("redrive", "kill", "discard")],
+           ["ready", "dead", "cancelled"])
+    expect(A(f"POST /tasks/{tasks[0]}/cancel"), {"status": "CANCELLED"})
+
+
+def more_dead_tasks_than_one_request_takes_have_a_cursor() -> None:
+    for _ in range(10):
+        made = json.load(A.send("POST /tasks?queue=many", [{"payload": ""}] * 1024).getresponse())["tasks"]
+        A.send("POST /actions", {"action": "kill", "taskIds": [one["taskId"] for one in made]}).getresponse().read()
+    parts = [A("POST /dead/discard?queue=many")]
+    while "next" in parts[-1]:
+        parts.append(A("POST /dead/discard?queue=many", {"cursor": parts[-1]["next"]}))
+    expect([len(parts) > 1, sum(part["changed"] for part in parts)], [True, 10240])
+
+
+def queues_are_set_paused_purged_and_removed() -> None:
+    settings = A("PATCH /queues/q", {"lease": 45, "keepAge": "2h", "keep": "ALL", "maxBytes": "1MiB"})["settings"]
+    expect(settings, {"lease": 45, "keepAge": 7200, "keep": "all", "maxBytes": 2**20})
+    expect(B("PATCH /queues/same", settings)["settings"], settings)
+    B("DELETE /queues/same", status=204)
+    A.make("q")
+    assert "pausedUntil" in A("POST /queues/q/pause", {"for": "1h"})["settings"]
+    expect(B("POST /queues/q/claims"), {"claims": []})
+    expect(A("POST /queues/q/resume"), {"paused": False})
+    B("DELETE /queues/q", status=409)
+    expect([B(f"POST /queues/q/purge?dryRun={dry}")["tasks"] for dry in ("true", "false", "true")], [1, 1, 0])
+    expect(A("GET /queues/q"), {"cancelled": 1})
+    assert "next" in A("GET /queues?limit=1") and "next" in A("GET /workers?limit=1")
+
+
+def events_go_on_without_a_gap_at_another_manager() -> None:
+    events, few, everything = Events(A, "queue=told&type=t"), Events(A, "queue=told&rate=2"), Events(B)
+    A.make("told", taskType="other")
+    tasks = [one["taskId"] for one in A("POST /tasks?queue=told", [{"taskType": "t"}] * 50)["tasks"]]
+    told = events.until(taskId=tasks[20])
+    told += Events(B, "queue=told&type=t&from=1", Last_Event_ID=events.last_id).until(taskId=tasks[-1])
+    expect([event["taskId"] for event in told], tasks)
+    assert few.until(event="skipped")[-1]["byState"]["ready"] > 0
+    claim = A.claim("told", worker="new")
+    A(f"POST {claim['url']}/heartbeat")
+    A(f"POST {claim['url']}/complete")
+    everything.until(event="worker", worker="new", change="up")
+    past = Events(B, f"task={claim['taskId']}&from=2020-01-01T00:00Z").until(state="done")
+    expect([event["status"] for event in past], ["PENDING", "DISPATCHED", "RUNNING", "SUCCESS"])
+
+
+def attempts_that_fail_or_are_cut_off_count_together() -> None:
+    A("PATCH /queues/held", {"onUncertain": "hold", "lease": 3})
+    held = [A.make("held"), A.make("held")]
+    A.claim("held"), A.claim("held")
+    task = A.make("cut", retryCount=1, executionTimeout=1)
+    A(f"POST {A.claim('cut')['url']}/fail", {"delay": 0, "reason": "first\n" + "é\n" * 900 + "last"})
+    logs = A(f"GET /tasks/{task}")["logs"]
+    expect([logs[0], "[...]" in logs, logs[-1]], ["first", True, "last"])
+    late = A.claim("cut", lease="1h")
+    expect(await_state(task, "dead"), {"attempts": 2, "failures": 1, "expiries": 1})
+    expect(B(f"POST {late['url']}/complete", status=409), {"code": "claim_superseded"})
+    for one, act, state in zip(held, ("resume", "complete"), ("ready", "done")):
+        expect(await_state(one, "held"), {"status": "PENDING"})
+        expect(A(f"POST /tasks/{one}/{act}"), {"state": state})
+
+
+def the_cluster_is_shown_and_a_lost_manager_removed() -> None:
+    events = Events(A)
+    third = TRIO.add_manager("m3")
+    events.until(event="manager", manager="m3", change="up")
+    task = A.make("far")
+    Api(third.http)(f"POST {A.claim('far')['url']}/complete", {"result": "kept at m3"})
+    A("DELETE /managers/m3", status=409)
+    third.kill()
+    events.until(event="manager", manager="m3", change="down")
+    expect([manager["up"] for manager in A("GET /managers")["managers"]], [True, True, False])
+    assert A(f"GET /tasks/{task}")["resultError"]["retryable"]
+    A("DELETE /managers/m3", status=204)
+    expect([A("GET /center")["auditViolations"], A("GET /audit")["violations"]], [0, 0])
+    expect(A("GET /info"), {"payloadBytesMax": 2**20})
+
+
+def other_sites_are_kept_out() -> None:
+    A("GET /info", status=403, Host="other.example")
+    A("POST /tasks", {"payload": ""}, 403, Origin="http://other.example")
+    A("GET /info", Origin="http://other.example")
+    assert "Access-Control-Allow-Origin" not in A.headers
+
+
+def the_server_has_the_paths_methods_and_fields_of_the_document() -> None:
+    expect(A("GET /openapi.json"), DOCUMENT)
+    expect(json.load(gzip.open(A.send("GET /openapi.json", Accept_Encoding="gzip").getresponse())), DOCUMENT)
+    expect(sorted(A("GET /")["routes"]), sorted(OPERATIONS))
+    for path, methods in DOCUMENT["paths"].items():
+        allowed = {method.upper() for method in methods} | {"OPTIONS"} | ({"HEAD"} if "get" in methods else set())
+        for method, status in (("OPTIONS", 204), ("PUT", 405)):
+            response = A.send(filled(f"{method} {path}")).getresponse()
+            expect([response.status, set(response.headers["Allow"].split(", "))], [status, allowed])
+    for name, operation in OPERATIONS.items():
+        described = {one["name"] for one in operation.get("parameters", []) if one["in"] == "query"}
+        if "requestBody" in operation:
+            schema = operation["requestBody"]["content"]["application/json"]["schema"]
+            described |= set(schema.get("oneOf", [schema])[0]["properties"])
+        known = A(filled(name) + "?zzz=1", status=400)["detail"].partition("Known:")[2]
+        expect([name, set(re.findall(r"\w+", known))], [name, described])
+        if "404" in operation["responses"]:
+            query = "percent=1" if "progress" in name else "checkpoint=" if "checkpoint" in name else ""
+            A(f"{filled(name)}?{query}", status=404)
+
+
+def every_status_and_field_of_the_document_was_seen() -> None:
+    described = set()
+    for name, operation in OPERATIONS.items():
+        for status, response in operation["responses"].items():
+            described |= set() if status == "default" else {f"{name} {status}"}
+            for content in response.get("content", {}).values():
+                for schema in [content.get("schema", {}), *content.get("x-events", {}).values()]:
+                    described |= set(fields_of(schema, name))
+    # These two need a broken ledger, and an archive that has dropped its oldest part.
+    expect(described - SEEN, {"GET /audit.firstViolation", "GET /events.keptFrom"})
+
+
+def the_check_notices_a_field_too_many_too_few_or_of_another_type() -> None:
+    schema = OPERATIONS["GET /"]["responses"]["200"]["content"]["application/json"]["schema"]
+    for value in ({"routes": [], "more": 1}, {}, {"routes": [1]}):
+        try:
+            check(schema, "", value)
+        except AssertionError:
+            continue
+        raise AssertionError(f"{value} passed")
+
+
+with Trio(managers=2, http=True) as TRIO:
+    A, B = (Api(manager.http) for manager in TRIO.managers)
+    run_cases([
+        a_task_goes_through_its_statuses_at_any_manager,
+        what_was_cancelled_or_had_no_output_can_be_retried,
+        a_key_makes_one_task_and_a_list_has_one_outcome_each,
+        a_completion_claims_the_next_task_unless_it_is_refused,
+        prefer_wait_answers_with_the_result,
+        bytes_and_checkpoints_reach_the_next_attempt,
+        options_reach_the_ledger_and_lists_find_them,
+        dead_tasks_are_grouped_redriven_and_discarded,
+        more_dead_tasks_than_one_request_takes_have_a_cursor,
+        queues_are_set_paused_purged_and_removed,
+        events_go_on_without_a_gap_at_another_manager,
+        attempts_that_fail_or_are_cut_off_count_together,
+        the_cluster_is_shown_and_a_lost_manager_removed,
+        other_sites_are_kept_out,
+        the_server_has_the_paths_methods_and_fields_of_the_document,
+        every_status_and_field_of_the_document_was_seen,
+        the_check_notices_a_field_too_many_too_few_or_of_another_type,
+    ])

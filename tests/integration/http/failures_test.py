@@ -1,0 +1,122 @@
+#!/usr/bin/python3
+"""HTTP while managers, the center and callers go away."""
+import socket
+import subprocess
+import sys
+from concurrent.futures import ThreadPoolExecutor
+
+from checked_api import ROOT, Api, Events, expect
+from trio import Trio, await_condition, run_cases
+
+
+def await_waiting(api: Api, queue: str, workers: int) -> None:
+    await_condition(lambda: api(f"PATCH /queues/{queue}")["waitingWorkers"] == workers, 30, f"{workers} wait")
+
+
+def a_claim_outlives_the_manager_that_handed_it_out() -> None:
+    with Trio(managers=2, http=True) as trio:
+        dying, other = (Api(manager.http) for manager in trio.managers)
+        tasks = [other.make("q") for _ in range(3)]
+        claims = [dying.claim("q", lease="5m") for _ in tasks]
+        events = Events(other)
+        trio.managers[0].kill()
+        events.until(event="manager", change="down")
+        for claim, end in zip(claims, ("complete", "fail?dead", "release")):
+            for step in ("heartbeat", "checkpoint?checkpoint=7", end):
+                other(f"POST {claim['url']}/{step}")
+        expect([other(f"GET /tasks/{task}")["state"] for task in tasks], ["done", "dead", "ready"])
+
+
+def the_urllib_example_survives_kill_9() -> None:
+    count = 200
+    with Trio(managers=2, http=True) as trio:
+        other = Api(trio.managers[1].http)
+        other("PATCH /queues/squares", {"lease": 3})
+        events = Events(other, "queue=squares")
+        example = [sys.executable, str(ROOT / "docs/examples/squares.py"), ",".join(one.http for one in trio.managers)]
+        with subprocess.Popen([*example, "work"]) as worker:
+            try:
+                with subprocess.Popen([*example, "produce"], stdin=subprocess.PIPE, stdout=subprocess.PIPE,
+                                      text=True, bufsize=1) as producer:
+                    print(*range(count - 10), sep="\n", file=producer.stdin)
+                    events.until(state="done")
+                    trio.managers[0].kill()
+                    tasks = producer.communicate("\n".join(map(str, range(count - 10, count))), 120)[0].split()
+                events.until(state="done", taskId=tasks[-1])
+                trio.managers[0].start()  # it has payloads and results
+                await_condition(lambda: other("GET /queues/squares")["done"] == count, 90, "all are done")
+            finally:
+                worker.kill()
+        expect([other(f"GET /tasks/{task}")["result"] for task in tasks], [str(n * n) for n in range(count)])
+        expect(other("GET /queues/squares"), {"done": count, "ready": 0, "claimed": 0})
+
+
+def without_a_center_plain_tasks_are_confirmed_and_streams_go_on_afterwards() -> None:
+    with Trio(managers=1, http=True) as trio:
+        api = Api(trio.managers[0].http)
+        api.make("q")
+        events = Events(api)
+        trio.center.kill()
+        events.until(event="center", change="down")
+        asked = {request: api.send(request) for request in
+                 ("GET /tasks", "POST /queues/q/claims", "POST /tasks?payload=x&queue=q&requestId=k")}
+        task = api.make("q")
+        for request, connection in asked.items():
+            assert api.answer(request, connection, 503)["retryable"] and api.headers["Retry-After"]
+        trio.center.start()
+        assert any(event.get("change") == "up" for event in events.until(taskId=task))
+        api.claim("q")
+
+
+def a_caller_who_hangs_up_holds_nothing_and_sigterm_answers_who_waits() -> None:
+    with Trio(managers=1, http=True) as trio:
+        api = Api(trio.managers[0].http)
+        poll = api.send("POST /queues/q/claims?wait=5m&lease=1h")
+        await_waiting(api, "q", 1)
+        poll.close()
+        task = api.make("q")
+        expect(api.claim("q", worker="next"), {"taskId": task, "attempt": 1})
+        poll = api.send("POST /queues/empty/claims?wait=5m")
+        waited = api.send("POST /tasks?payload=x&queue=q", Prefer="wait=300")
+        await_waiting(api, "empty", 1)
+        Events(api, "from=1").until(taskId=str(int(task) + 1))
+        expect(trio.managers[0].terminate(), 0)
+        expect(api.answer("POST /queues/empty/claims", poll), {"claims": []})
+        api.answer("POST /tasks", waited, 202)
+
+
+def a_full_queue_holds_up_no_other() -> None:
+    with Trio(managers=1, http=True) as trio:
+        api = Api(trio.managers[0].http)
+        api("PATCH /queues/full", {"maxTasks": 1})
+        api.make("full")
+        refused = api.send("POST /tasks", {"queue": "full"})
+        api.make("other")
+        expect(api.answer("POST /tasks", refused, 429), {"code": "retry_later"})
+
+
+def large_results_reach_many_callers_at_once() -> None:
+    with Trio(managers=1, http=True) as trio:
+        api = Api(trio.managers[0].http)
+        task = api.make("q")
+        api(f"POST {api.claim('q')['url']}/complete", {"result": "x" * 2**20})
+        with ThreadPoolExecutor(24) as pool:
+            expect(set(pool.map(lambda _: len(api(f"GET /tasks/{task}/result")), range(24))), {2**20})
+
+
+def one_connection_too_many_is_told_so() -> None:
+    with Trio(managers=1, http=True, manager_arguments=["--http-connections-max", "2"]) as trio:
+        host, port = trio.managers[0].http.split(":")
+        with socket.create_connection((host, int(port))), socket.create_connection((host, int(port))):
+            expect(Api(trio.managers[0].http)("GET /info", status=503), {"code": "retry_later"})
+
+
+run_cases([
+    a_claim_outlives_the_manager_that_handed_it_out,
+    the_urllib_example_survives_kill_9,
+    without_a_center_plain_tasks_are_confirmed_and_streams_go_on_afterwards,
+    a_caller_who_hangs_up_holds_nothing_and_sigterm_answers_who_waits,
+    a_full_queue_holds_up_no_other,
+    large_results_reach_many_callers_at_once,
+    one_connection_too_many_is_told_so,
+])
