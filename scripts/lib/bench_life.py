@@ -22,7 +22,7 @@ def cycle(trio, seconds, flags):
 
 
 def median_rates(trio, seconds, cycles):
-    rates = {name: [] for name in cycles}
+    rates: dict[str, list[float]] = {name: [] for name in cycles}
     for _ in range(ROUNDS):
         for name, flags in cycles.items():
             rates[name].append(cycle(trio, seconds, flags))

@@ -24,6 +24,7 @@ def main():
         # Started with the daemons: it finds them as soon as they are there.
         consumer = subprocess.Popen(trio.command("consume", "-q", QUEUE, "-n", 1, "--wait", "300s", "-o", "jsonl"),
                                     stdout=subprocess.PIPE)
+        assert consumer.stdout
         consumer.stdout.readline()
         first_task = time.monotonic() - began
         consumer.communicate()

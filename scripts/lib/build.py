@@ -121,7 +121,8 @@ def build(folder: Path, targets: list[str]) -> int:
     cores = len(os.sched_getaffinity(0))
     remaining = Remaining(steps, cores)
     line = Line(len(steps))
-    ninja = subprocess.Popen(["ninja", "-C", folder, "-j", str(cores), *targets], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
+    ninja = subprocess.Popen(["ninja", "-C", folder, "-j", str(cores), *targets],
+                             stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
                              errors="replace", env={**os.environ, "NINJA_STATUS": MARK})
     lines: queue.Queue = queue.Queue()
     threading.Thread(target=read_lines, args=(ninja.stdout, lines), daemon=True).start()

@@ -20,6 +20,7 @@ def herd(options):
     with Trio(managers=1) as trio:
         command = [str(BIN / "herd"), trio.addresses(), str(options.consumers), "120"]
         with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as program:
+            assert program.stdin and program.stdout
             assert program.stdout.readline() == "holding\n", "not every consumer got a task"
             manager = trio.managers[0]
             manager.kill()

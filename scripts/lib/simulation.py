@@ -23,8 +23,8 @@ class Sum:
     """What all pieces did together."""
 
     def __init__(self):
-        self.numbers = collections.Counter()
-        self.sometimes = collections.Counter()
+        self.numbers: collections.Counter[str] = collections.Counter()
+        self.sometimes: collections.Counter[str] = collections.Counter()
         self.never = None  # names that no piece has seen
         self.violations = 0
         self.began = time.monotonic()

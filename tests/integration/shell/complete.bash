@@ -1,5 +1,6 @@
 # Usage: bash complete.bash SCRIPT WORD...: what SCRIPT offers for the last word, one a line. The words are cut at
 # '=' and ':' as Readline does it.
+# shellcheck source=/dev/null
 source "$1"
 shift
 COMP_WORDS=() piece=''
@@ -9,7 +10,7 @@ for word in "$@"; do
     [[ -z $piece ]] || COMP_WORDS+=("$piece")
     COMP_WORDS+=("${BASH_REMATCH[2]}")
     word="${BASH_REMATCH[3]}"
-    piece=cut
+    piece='cut'
   done
   [[ -z $word && $piece == cut ]] || COMP_WORDS+=("$word")
   piece=''
