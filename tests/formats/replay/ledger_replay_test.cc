@@ -123,6 +123,15 @@ TEST_CASE("the entries of version 2 do what they did, also after their snapshots
   }
 }
 
+TEST_CASE("the entries of version 3 do what they did, also after their snapshots") {
+  REQUIRE(recordings_of("entries-3").size() >= 26);
+  for (const NamedRecording& recording : recordings_of("entries-3")) {
+    INFO(recording.name);
+    CHECK(recording.entries.front().bytes.front() == 3);
+    CHECK(replay(recording.entries) == "");
+  }
+}
+
 TEST_CASE("the recordings of 0.1.0 have all of its commands and causes") {
   std::set<std::string> used;
   for (const NamedRecording& recording : recordings_of("0.1.0")) {
