@@ -23,7 +23,7 @@ Status stopping() { return Status(ErrorCode::kUnavailable, "this center is stopp
 }  // namespace
 
 // What the center knows of a connection.
-struct ChannelService::ManagerChannel final : Peer::Data {
+struct ChannelService::ManagerChannel final : ServerConnection::Data {
   std::string name;
   StoreId store;
   Incarnation incarnation;           // bound to; none before its register
@@ -105,12 +105,12 @@ void ChannelService::stop(const Status& reason) {
   queries_.stop();
   context_.loop.cancel(std::exchange(liveness_timer_, 0));
   proposer_.stop();
-  server_->for_each([&reason](Peer& peer) { peer.close(reason); });
+  server_->for_each([&reason](ServerConnection& peer) { peer.close(reason); });
 }
 
 // ---- connections ----
 
-Result<v1::HelloOk> ChannelService::on_hello(Peer& peer, const v1::Hello& hello) {
+Result<v1::HelloOk> ChannelService::on_hello(ServerConnection& peer, const v1::Hello& hello) {
   const LedgerPosition position{options_.cluster, host_.ledger().generation(),
                                 host_.log().last_index()};
   // What a manager saw before this center started was in the log then, or the log went back: new
@@ -151,12 +151,12 @@ Result<v1::HelloOk> ChannelService::on_hello(Peer& peer, const v1::Hello& hello)
   return answer;
 }
 
-void ChannelService::on_open(Peer& peer) {
+void ChannelService::on_open(ServerConnection& peer) {
   context_.logger.info("manager connected",
                        {kv("manager", peer.hello().name()), kv("address", peer.address())});
 }
 
-void ChannelService::on_closed(Peer& peer, const Status& reason) {
+void ChannelService::on_closed(ServerConnection& peer, const Status& reason) {
   host_.feed().cancel_all(peer.id());
   const auto* channel = peer.data<ManagerChannel>();
   context_.logger.info("manager disconnected",
@@ -165,14 +165,14 @@ void ChannelService::on_closed(Peer& peer, const Status& reason) {
   if (bound != bound_.end() && bound->second == peer.id()) bound_.erase(bound);
 }
 
-Status ChannelService::on_frame(Peer& peer, const Frame& frame) {
+Status ChannelService::on_frame(ServerConnection& peer, const Frame& frame) {
   if (phase_ == Phase::kServing) return handle(peer, frame);
   if (phase_ == Phase::kStarting) hold(peer, frame);
   return Status();  // stopped: the peer is closing
 }
 
 // A manager that finds the center while it replays its log need not go away and come back later.
-void ChannelService::hold(Peer& peer, const Frame& frame) {
+void ChannelService::hold(ServerConnection& peer, const Frame& frame) {
   auto* channel = peer.data<ManagerChannel>();
   channel->held_bytes += frame.metadata.size() + sizeof(ManagerChannel::Held);
   if (channel->held_bytes > kHeldBytesMax) {
@@ -183,10 +183,10 @@ void ChannelService::hold(Peer& peer, const Frame& frame) {
 }
 
 void ChannelService::release_held() {
-  std::vector<PeerId> peers;
-  server_->for_each([&peers](Peer& peer) { peers.push_back(peer.id()); });
-  for (const PeerId id : peers) {
-    Peer* peer = server_->find(id);
+  std::vector<ConnectionId> peers;
+  server_->for_each([&peers](ServerConnection& peer) { peers.push_back(peer.id()); });
+  for (const ConnectionId id : peers) {
+    ServerConnection* peer = server_->find(id);
     if (peer == nullptr) continue;
     for (const auto& held : std::exchange(peer->data<ManagerChannel>()->held, {})) {
       const Status status = handle(*peer, {held.type, held.request_id, held.metadata, {}});
@@ -196,7 +196,7 @@ void ChannelService::release_held() {
   }
 }
 
-Status ChannelService::handle(Peer& peer, const Frame& frame) {
+Status ChannelService::handle(ServerConnection& peer, const Frame& frame) {
   if (const Incarnation incarnation = peer.data<ManagerChannel>()->incarnation) {
     liveness_.heard(incarnation, context_.loop.now());
   }
@@ -217,7 +217,7 @@ Status ChannelService::handle(Peer& peer, const Frame& frame) {
 
 // ---- frames ----
 
-Status ChannelService::on_commands(Peer& peer, const Frame& frame) {
+Status ChannelService::on_commands(ServerConnection& peer, const Frame& frame) {
   v1::ChannelCommands request;
   BATON_RETURN_IF_ERROR(parse_metadata(frame.metadata, request));
   metrics_.commands += static_cast<std::uint64_t>(request.command_size());
@@ -266,7 +266,7 @@ Status ChannelService::on_commands(Peer& peer, const Frame& frame) {
 
 // A dead incarnation is told so without an entry. The ledger decides again when the entry is
 // applied.
-Status ChannelService::check_incarnation(Peer& peer, Incarnation incarnation) {
+Status ChannelService::check_incarnation(ServerConnection& peer, Incarnation incarnation) {
   if (!incarnation) return Status();
   if (peer.data<ManagerChannel>()->incarnation == incarnation && bound_[incarnation] == peer.id()) {
     return Status();
@@ -307,13 +307,13 @@ Status ChannelService::admit(const ManagerChannel& channel, Incarnation incarnat
 }
 
 // One connection per incarnation: the one that speaks last.
-void ChannelService::bind(Peer& peer, Incarnation incarnation) {
+void ChannelService::bind(ServerConnection& peer, Incarnation incarnation) {
   auto* channel = peer.data<ManagerChannel>();
   if (channel->incarnation && channel->incarnation != incarnation)
     bound_.erase(channel->incarnation);
   channel->incarnation = incarnation;
-  const PeerId other = std::exchange(bound_[incarnation], peer.id());
-  if (Peer* old = other == peer.id() ? nullptr : server_->find(other)) {
+  const ConnectionId other = std::exchange(bound_[incarnation], peer.id());
+  if (ServerConnection* old = other == peer.id() ? nullptr : server_->find(other)) {
     old->close(Status(ErrorCode::kConflict, "the manager has another connection"));
   }
   liveness_.heard(incarnation, context_.loop.now());
@@ -322,7 +322,7 @@ void ChannelService::bind(Peer& peer, Incarnation incarnation) {
 
 FreshView::Asked ChannelService::ask(Incarnation manager, std::uint64_t number) {
   const auto bound = bound_.find(manager);
-  Peer* peer = bound == bound_.end() ? nullptr : server_->find(bound->second);
+  ServerConnection* peer = bound == bound_.end() ? nullptr : server_->find(bound->second);
   if (peer == nullptr) return FreshView::Asked::kAway;
   const auto& features = peer->hello().feature();
   if (std::find(features.begin(), features.end(), kBeatsWhenAsked) == features.end())
@@ -334,7 +334,8 @@ FreshView::Asked ChannelService::ask(Incarnation manager, std::uint64_t number) 
   return FreshView::Asked::kYes;
 }
 
-void ChannelService::refuse_frame(Peer& peer, std::uint64_t request_id, const Status& status) {
+void ChannelService::refuse_frame(ServerConnection& peer, std::uint64_t request_id,
+                                  const Status& status) {
   v1::ChannelOutcomes refusal;
   set_status(status, &refusal);
   refusal.set_index(host_.ledger().index().value());
@@ -342,14 +343,14 @@ void ChannelService::refuse_frame(Peer& peer, std::uint64_t request_id, const St
   peer.send(v1::CHANNEL_OUTCOMES, request_id, refusal);
 }
 
-Status ChannelService::on_query(Peer& peer, const Frame& frame) {
+Status ChannelService::on_query(ServerConnection& peer, const Frame& frame) {
   v1::ChannelQuery query;
   BATON_RETURN_IF_ERROR(parse_metadata(frame.metadata, query));
   ++metrics_.queries;
   queries_.answer(
       peer.data<ManagerChannel>()->incarnation, std::move(query),
       [this, id = peer.id(), request = frame.request_id](const v1::ChannelAnswer& answer) {
-        Peer* asker = server_->find(id);
+        ServerConnection* asker = server_->find(id);
         if (asker == nullptr) return;
         if (answer.ByteSizeLong() <= options_.server.frame_bytes_max) {
           return asker->send(v1::CHANNEL_ANSWER, request, answer);
@@ -361,23 +362,23 @@ Status ChannelService::on_query(Peer& peer, const Frame& frame) {
   return Status();
 }
 
-Status ChannelService::on_follow(Peer& peer, const Frame& frame) {
+Status ChannelService::on_follow(ServerConnection& peer, const Frame& frame) {
   v1::Follow follow;
   BATON_RETURN_IF_ERROR(parse_metadata(frame.metadata, follow));
-  const PeerId id = peer.id();
+  const ConnectionId id = peer.id();
   const std::uint64_t request = frame.request_id;
   if (follow.cancel() != 0) {
     host_.feed().cancel({id, follow.cancel()});
     return Status();
   }
   const auto answer = [this, id, request](const Result<v1::Events>& events) {
-    Peer* asker = server_->find(id);
+    ServerConnection* asker = server_->find(id);
     if (asker == nullptr) return;
     if (!events.ok()) return asker->send_error(request, events.status());
     asker->send(v1::EVENTS, request, events.value());
   };
   const auto has_room = [this, id] {
-    const Peer* asker = server_->find(id);
+    const ServerConnection* asker = server_->find(id);
     return asker == nullptr || asker->bytes_queued() < kEventsQueuedMax;
   };
   // What a client got wrong is not held against its manager.
@@ -386,7 +387,7 @@ Status ChannelService::on_follow(Peer& peer, const Frame& frame) {
   return Status();
 }
 
-Status ChannelService::on_beat(Peer& peer, const Frame& frame) {
+Status ChannelService::on_beat(ServerConnection& peer, const Frame& frame) {
   v1::ChannelBeat beat;
   BATON_RETURN_IF_ERROR(parse_metadata(frame.metadata, beat));
   const Incarnation incarnation(beat.incarnation());
@@ -418,7 +419,7 @@ void ChannelService::entry_applied(const MergedEntry& merged, Lsn index, const E
 void ChannelService::answer_share(const MergedEntry::Share& share, Lsn index,
                                   const BatchEffects& effects) {
   CommandFrame& frame = *share.frame;
-  Peer* peer = server_->find(frame.peer);
+  ServerConnection* peer = server_->find(frame.peer);
   if (!effects.status.ok()) {
     set_status(effects.status, &frame.answer);
   } else {
@@ -441,7 +442,7 @@ void ChannelService::answer_share(const MergedEntry::Share& share, Lsn index,
 }
 
 void ChannelService::answer_frame(CommandFrame& frame) {
-  Peer* peer = server_->find(frame.peer);
+  ServerConnection* peer = server_->find(frame.peer);
   if (peer == nullptr) return;
   frame.answer.set_generation(host_.ledger().generation().value());
   if (frame.answer.code() != v1::OK) frame.answer.clear_outcome();
@@ -466,7 +467,7 @@ void ChannelService::send_pushes(Lsn index, const Effects& effects) {
 
 void ChannelService::push(Incarnation manager, Lsn index, v1::ChannelGrants& frame) {
   const auto bound = bound_.find(manager);
-  Peer* peer = bound == bound_.end() ? nullptr : server_->find(bound->second);
+  ServerConnection* peer = bound == bound_.end() ? nullptr : server_->find(bound->second);
   if (peer == nullptr) {
     metrics_.grants_unrouted += static_cast<std::uint64_t>(frame.grant_size());
     return;
@@ -561,7 +562,7 @@ void ChannelService::check_liveness() {
   for (const ManagerView& manager : managers) {
     const auto bound = bound_.find(manager.incarnation);
     if (manager.online || bound == bound_.end()) continue;
-    if (Peer* peer = server_->find(bound->second)) {
+    if (ServerConnection* peer = server_->find(bound->second)) {
       peer->close(
           Status(ErrorCode::kUnavailable, "declared offline after silence: register again"));
     }

@@ -68,10 +68,10 @@ class ChannelService final : public ServerHandler {
   [[nodiscard]] Address address() const { return server_->address(); }
   [[nodiscard]] const CenterMetrics& metrics() const { return metrics_; }
 
-  Result<v1::HelloOk> on_hello(Peer& peer, const v1::Hello& hello) override;
-  void on_open(Peer& peer) override;
-  Status on_frame(Peer& peer, const Frame& frame) override;
-  void on_closed(Peer& peer, const Status& reason) override;
+  Result<v1::HelloOk> on_hello(ServerConnection& peer, const v1::Hello& hello) override;
+  void on_open(ServerConnection& peer) override;
+  Status on_frame(ServerConnection& peer, const Frame& frame) override;
+  void on_closed(ServerConnection& peer, const Status& reason) override;
 
  private:
   struct ManagerChannel;
@@ -81,20 +81,20 @@ class ChannelService final : public ServerHandler {
   enum class Phase : std::uint8_t { kStarting, kServing, kStopped };
 
   // ---- frames ----
-  Status handle(Peer& peer, const Frame& frame);
-  void hold(Peer& peer, const Frame& frame);
+  Status handle(ServerConnection& peer, const Frame& frame);
+  void hold(ServerConnection& peer, const Frame& frame);
   void release_held();
-  Status on_commands(Peer& peer, const Frame& frame);
-  Status on_query(Peer& peer, const Frame& frame);
-  Status on_follow(Peer& peer, const Frame& frame);
-  Status on_beat(Peer& peer, const Frame& frame);
-  Status check_incarnation(Peer& peer, Incarnation incarnation);
+  Status on_commands(ServerConnection& peer, const Frame& frame);
+  Status on_query(ServerConnection& peer, const Frame& frame);
+  Status on_follow(ServerConnection& peer, const Frame& frame);
+  Status on_beat(ServerConnection& peer, const Frame& frame);
+  Status check_incarnation(ServerConnection& peer, Incarnation incarnation);
   [[nodiscard]] Status admit(const ManagerChannel& channel, Incarnation incarnation,
                              const v1::Command& command);
-  void bind(Peer& peer, Incarnation incarnation);
+  void bind(ServerConnection& peer, Incarnation incarnation);
   FreshView::Asked ask(Incarnation manager, std::uint64_t number);
   void answer_frame(CommandFrame& frame);
-  void refuse_frame(Peer& peer, std::uint64_t request_id, const Status& status);
+  void refuse_frame(ServerConnection& peer, std::uint64_t request_id, const Status& status);
 
   // ---- entries ----
   void entry_applied(const MergedEntry& merged, Lsn index, const Effects& effects);
@@ -131,7 +131,7 @@ class ChannelService final : public ServerHandler {
   bool continue_in_flight_ = false;
   std::string disk_low_;  // why reports of new tasks are postponed; empty: they are not
 
-  std::map<Incarnation, PeerId> bound_;
+  std::map<Incarnation, ConnectionId> bound_;
   std::function<void()> drained_;  // set while draining
   bool closing_ = false;           // draining, and nothing is in flight any more
   MonoTime drain_deadline_{};

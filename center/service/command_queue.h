@@ -25,7 +25,7 @@ namespace baton::center {
 
 // One frame of commands on its way through the ledger, and its answer as it comes together.
 struct CommandFrame {
-  PeerId peer = 0;
+  ConnectionId peer = 0;
   std::uint64_t request_id = 0;
   Incarnation incarnation;
   google::protobuf::RepeatedPtrField<v1::Command> commands;  // those that may enter the ledger

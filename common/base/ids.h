@@ -48,6 +48,7 @@ using Generation = StrongId<struct GenerationTag, std::uint32_t>;
 using Incarnation = StrongId<struct IncarnationTag>;
 // One connection of a session.
 using ConnEpoch = StrongId<struct ConnEpochTag>;
+using ConnectionId = std::uint64_t;  // an accepted connection; never reused in a process, 0 is none
 // Fencing token: generation (12) . grant counter (52).
 using Token = StrongId<struct TokenTag>;
 // A wait of a session for tasks of one queue.

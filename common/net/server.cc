@@ -81,14 +81,14 @@ class FrameServer final : public Server {
   [[nodiscard]] Address address() const override { return address_; }
   [[nodiscard]] const ServerCounters& counters() const override { return counters_; }
 
-  [[nodiscard]] Peer* find(PeerId id) override {
+  [[nodiscard]] ServerConnection* find(ConnectionId id) override {
     const auto found = peers_.find(id);
     const bool usable =
         found != peers_.end() && found->second->is_open() && !found->second->closing();
     return usable ? found->second.get() : nullptr;
   }
 
-  void for_each(const std::function<void(Peer&)>& visit) override {
+  void for_each(const std::function<void(ServerConnection&)>& visit) override {
     for (const auto& [id, peer] : peers_) {
       if (peer->is_open() && !peer->closing()) visit(*peer);
     }
@@ -112,7 +112,7 @@ class FrameServer final : public Server {
   Status on_ping(ServerPeer& peer, const Frame& frame);
   Status serve(ServerPeer& peer, const Frame& frame);
   void on_writable(ServerPeer& peer);
-  void on_closed(PeerId id, const Status& reason);
+  void on_closed(ConnectionId id, const Status& reason);
 
   void arm_sweep();
   void sweep();
@@ -126,9 +126,9 @@ class FrameServer final : public Server {
   std::unique_ptr<Listener> listener_;
   Address address_;
 
-  PeerId last_id_ = 0;
-  std::map<PeerId, PeerPtr> peers_;  // every connection that is not closed; ids grow with age
-  std::set<PeerId> handshaking_;     // those of them without a HELLO, so the oldest is the first
+  ConnectionId last_id_ = 0;
+  std::map<ConnectionId, PeerPtr> peers_;  // every connection that is not closed; ids grow with age
+  std::set<ConnectionId> handshaking_;  // those of them without a HELLO, so the oldest is the first
   Loop::TimerId handshake_timer_ = 0;
   Loop::TimerId sweep_timer_ = 0;
   Loop::TimerId drain_timer_ = 0;
@@ -141,7 +141,7 @@ class FrameServer final : public Server {
 void FrameServer::accept(ConnectionPtr connection) {
   ++counters_.accepted;
   make_room_for_handshake();
-  const PeerId id = ++last_id_;
+  const ConnectionId id = ++last_id_;
   const PeerPtr peer =
       std::make_shared<ServerPeer>(id, std::move(connection), options_, counters_, loop_.now());
   peers_.emplace(id, peer);
@@ -283,7 +283,7 @@ void FrameServer::on_writable(ServerPeer& peer) {
   if (peer.resume_if_drained()) handler_.on_drained(peer);
 }
 
-void FrameServer::on_closed(PeerId id, const Status& reason) {
+void FrameServer::on_closed(ConnectionId id, const Status& reason) {
   const auto found = peers_.find(id);
   const PeerPtr peer = found->second;
   peers_.erase(found);

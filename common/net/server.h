@@ -15,6 +15,7 @@
 #include <string>
 #include <string_view>
 
+#include "common/base/ids.h"
 #include "common/base/limits.h"
 #include "common/base/logger.h"
 #include "common/base/loop.h"
@@ -73,20 +74,18 @@ struct ServerCounters {
   std::uint64_t unparsable_requests = 0;
 };
 
-using PeerId = std::uint64_t;  // never reused within a process; 0 is none
-
 // One connection with a finished handshake. Owned by the server; a handler that answers later keeps
 // the id and asks Server::find.
-class Peer {
+class ServerConnection {
  public:
   // What the handler keeps with a connection.
   struct Data {
     virtual ~Data() = default;
   };
 
-  virtual ~Peer() = default;
+  virtual ~ServerConnection() = default;
 
-  [[nodiscard]] virtual PeerId id() const = 0;
+  [[nodiscard]] virtual ConnectionId id() const = 0;
   [[nodiscard]] virtual v1::Role role() const = 0;
   [[nodiscard]] virtual const v1::Hello& hello() const = 0;
   [[nodiscard]] virtual std::string address() const = 0;  // HOST:PORT of the other end, for logs
@@ -125,22 +124,22 @@ class ServerHandler {
   // A peer introduced itself with a version we speak. The answer's version, software and limits are
   // filled in by the server where left empty. Not ok: the peer gets that error and is closed;
   // on_closed does not follow.
-  virtual Result<v1::HelloOk> on_hello(Peer& peer, const v1::Hello& hello) = 0;
+  virtual Result<v1::HelloOk> on_hello(ServerConnection& peer, const v1::Hello& hello) = 0;
 
   // HELLO_OK is on its way: frames may be sent from now on.
-  virtual void on_open(Peer&) {}
+  virtual void on_open(ServerConnection&) {}
 
   // Any frame but HELLO and PING. Not ok means that the request could not be understood (the status
   // of parse_metadata and its like): the server answers with it and closes the peer after the
   // third. What is understood but fails is answered by the handler itself.
-  virtual Status on_frame(Peer& peer, const Frame& frame) = 0;
+  virtual Status on_frame(ServerConnection& peer, const Frame& frame) = 0;
 
-  // The peer is no longer behind (Peer::is_behind). Whoever pushes large things stops when it is
+  // The peer is no longer behind (ServerConnection::is_behind). Whoever pushes large things stops when it is
   // and goes on here, or in on_closed; a peer beyond the hard limit is cut off.
-  virtual void on_drained(Peer&) {}
+  virtual void on_drained(ServerConnection&) {}
 
   // The last word about a peer that on_hello let in.
-  virtual void on_closed(Peer& peer, const Status& reason) = 0;
+  virtual void on_closed(ServerConnection& peer, const Status& reason) = 0;
 };
 
 class Server {
@@ -153,10 +152,10 @@ class Server {
 
   [[nodiscard]] virtual Address address() const = 0;
   // Null when the peer is gone or closing.
-  [[nodiscard]] virtual Peer* find(PeerId id) = 0;
+  [[nodiscard]] virtual ServerConnection* find(ConnectionId id) = 0;
   // Every open peer, in the order they came. `visit` must not close peers other than the one it is
   // given.
-  virtual void for_each(const std::function<void(Peer&)>& visit) = 0;
+  virtual void for_each(const std::function<void(ServerConnection&)>& visit) = 0;
   [[nodiscard]] virtual const ServerCounters& counters() const = 0;
 
   // Stops accepting and tells every peer GOODBYE; they can still send and be answered. Once.

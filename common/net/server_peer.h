@@ -29,9 +29,9 @@ enum class CloseCause : std::uint8_t {
   kDraining,
 };
 
-class ServerPeer final : public Peer {
+class ServerPeer final : public ServerConnection {
  public:
-  ServerPeer(PeerId id, ConnectionPtr connection, const ServerOptions& options,
+  ServerPeer(ConnectionId id, ConnectionPtr connection, const ServerOptions& options,
              ServerCounters& counters, MonoTime accepted_at)
       : id_(id),
         connection_(std::move(connection)),
@@ -40,7 +40,7 @@ class ServerPeer final : public Peer {
         address_(connection_->peer()),
         accepted_at_(accepted_at) {}
 
-  [[nodiscard]] PeerId id() const override { return id_; }
+  [[nodiscard]] ConnectionId id() const override { return id_; }
   [[nodiscard]] v1::Role role() const override { return hello_.role(); }
   [[nodiscard]] const v1::Hello& hello() const override { return hello_; }
   [[nodiscard]] std::string address() const override { return address_; }
@@ -77,7 +77,7 @@ class ServerPeer final : public Peer {
  private:
   void check_queue();
 
-  const PeerId id_;
+  const ConnectionId id_;
   const ConnectionPtr connection_;
   const ServerOptions& options_;
   ServerCounters& counters_;

@@ -17,8 +17,7 @@
 
 namespace baton::manager {
 
-using ConnectionId = std::uint64_t;  // of a client's connection, never reused within a process
-using CommandId = std::uint64_t;     // of a forwarded command, from 1
+using CommandId = std::uint64_t;  // of a forwarded command, from 1
 
 // ---- towards the ledger -------------------------------------------------------------------------
 
@@ -141,7 +140,7 @@ struct LostClaim {
   LostCause cause = LostCause::kLease;
 };
 
-struct OperationResult {
+struct OperationOutcome {
   OpSeq seq;
   ErrorCode code = ErrorCode::kOk;
   std::string message;
@@ -182,7 +181,7 @@ struct TellWaitEnded {
 struct TellOperationsDone {
   ConnectionId connection = 0;
   std::uint64_t request = 0;
-  std::vector<OperationResult> outcomes;
+  std::vector<OperationOutcome> outcomes;
 };
 
 struct TellHeartbeatDone {

@@ -415,7 +415,7 @@ void SessionRelay::attach_answered(CommandId id, const Status& status, ConnEpoch
   finish(id);
 }
 
-void SessionRelay::operations_answered(CommandId id, std::vector<OperationResult> outcomes) {
+void SessionRelay::operations_answered(CommandId id, std::vector<OperationOutcome> outcomes) {
   Pending* pending = find_pending(id);
   if (pending == nullptr) return;
   if (pending->connection != 0) {
@@ -439,7 +439,7 @@ void SessionRelay::operations_answered(CommandId id, std::vector<OperationResult
 // total has grown.
 bool SessionRelay::note_anticipated(Session& session,
                                     const std::vector<SessionOperation>& operations,
-                                    const std::vector<OperationResult>& outcomes) {
+                                    const std::vector<OperationOutcome>& outcomes) {
   const std::uint64_t before = session.credit_total;
   for (std::size_t i = 0; i < outcomes.size() && i < operations.size(); ++i) {
     const SessionOperation& operation = operations[i];

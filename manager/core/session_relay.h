@@ -65,7 +65,7 @@ class SessionRelay {
   // Answers, by the kind of command. Unknown ids (answered already) are ignored.
   void attach_answered(CommandId id, const Status& status, ConnEpoch conn_epoch,
                        std::vector<Token> kept);
-  void operations_answered(CommandId id, std::vector<OperationResult> outcomes);
+  void operations_answered(CommandId id, std::vector<OperationOutcome> outcomes);
   void heartbeat_answered(CommandId id, const Status& status, std::vector<Token> lost);
   void answered(CommandId id, const Status& status);  // all others
 
@@ -132,7 +132,7 @@ class SessionRelay {
   void demand_refused(const DemandCommand& demand, ConnectionId connection, std::uint64_t request,
                       const Status& status);
   static bool note_anticipated(Session& session, const std::vector<SessionOperation>& operations,
-                               const std::vector<OperationResult>& outcomes);
+                               const std::vector<OperationOutcome>& outcomes);
   void mark_lines(SessionId id, Session& session);
   void flush_lines();
   void receive(Session& session, const SessionGrant& grant);

@@ -4,7 +4,7 @@ if(TARGET baton::manager_storage)
     act_service.cc
     center_link.cc
     courier.cc
-    created_lane.cc
+    created_sender.cc
     damage_reports.cc
     disk_watch.cc
     event_relay.cc

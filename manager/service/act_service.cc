@@ -32,7 +32,7 @@ bool same(const v1::ActedRun& run, const v1::ActedItem& item) {
 
 }  // namespace
 
-Status ActService::on_act(Peer& peer, const Frame& frame) {
+Status ActService::on_act(ServerConnection& peer, const Frame& frame) {
   auto acting = std::make_shared<Acting>();
   BATON_RETURN_IF_ERROR(parse_metadata(frame.metadata, acting->wire));
   BATON_RETURN_IF_ERROR(check_items("task", acting->wire.task_size(), kBatchItemsMax));
@@ -148,7 +148,7 @@ void ActService::fail_open(Acting& acting, ErrorCode code, const std::string& wh
 }
 
 void ActService::answer(const Acting& acting) {
-  Peer* peer = server_->find(acting.peer);
+  ServerConnection* peer = server_->find(acting.peer);
   if (peer == nullptr) return;
   v1::Acted acted;
   for (const v1::ActedItem& item : acting.items) {

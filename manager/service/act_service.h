@@ -36,13 +36,13 @@ class ActService {
   void set_server(Server& server) { server_ = &server; }
 
   // Not ok: not understood (see ServerHandler::on_frame).
-  Status on_act(Peer& peer, const Frame& frame);
+  Status on_act(ServerConnection& peer, const Frame& frame);
   // What waits is answered as unavailable, and so is what comes.
   void drain() { draining_ = true; }
 
  private:
   struct Acting {
-    PeerId peer = 0;
+    ConnectionId peer = 0;
     std::uint64_t request = 0;
     v1::Act wire;
     std::vector<v1::ActedItem> items;  // outcomes, in order

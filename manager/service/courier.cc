@@ -39,7 +39,7 @@ void Courier::lost(const std::set<Token>& tokens) {
 void Courier::pump() {
   // A connection that is gone needs no payload, but its grants must be given back: they go on too.
   const auto may_deliver = [this](ConnectionId connection) {
-    const Peer* peer = server_->find(connection);
+    const ServerConnection* peer = server_->find(connection);
     if (peer == nullptr) return true;
     return !peer->is_behind() && !unread_.contains(connection);
   };
@@ -159,7 +159,7 @@ void Courier::deliver(ConnectionId connection, std::deque<Parcel> parcels) {
 }
 
 void Courier::hand_over(ConnectionId connection, std::deque<Parcel>& parcels) {
-  Peer* peer = server_->find(connection);
+  ServerConnection* peer = server_->find(connection);
   // The session of the grant, not only the connection: it may have attached another one meanwhile.
   if (peer == nullptr || relay_.session_of(connection) != parcels.front().delivery.grant.session) {
     for (const Parcel& parcel : parcels) give_back(parcel.delivery, GiveBackReason::kUndelivered);
@@ -179,7 +179,7 @@ void Courier::hand_over(ConnectionId connection, std::deque<Parcel>& parcels) {
   }
 }
 
-void Courier::send(Peer& peer, const std::vector<Parcel>& parcels) {
+void Courier::send(ServerConnection& peer, const std::vector<Parcel>& parcels) {
   tasks_.Clear();
   pieces_.clear();
   tasks_.set_conn_epoch(parcels.front().delivery.grant.conn_epoch.value());

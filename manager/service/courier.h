@@ -64,7 +64,7 @@ class Courier {
   void deliver(ConnectionId connection, std::deque<Parcel> parcels);
   // Sends parcels until the client is behind; what is left waits in unread_.
   void hand_over(ConnectionId connection, std::deque<Parcel>& parcels);
-  void send(Peer& peer, const std::vector<Parcel>& parcels);
+  void send(ServerConnection& peer, const std::vector<Parcel>& parcels);
   // True: its claim was lost, and the client was told that its number died.
   bool drop_if_lost(const Deliver& delivery);
   void give_back(const Deliver& delivery, GiveBackReason reason);

@@ -12,7 +12,7 @@ constexpr std::size_t kFollowBytesMax = 2048;
 
 Status relay_stopping() { return Status(ErrorCode::kUnavailable, "the manager is stopping"); }
 
-void send_events(Peer& peer, std::uint64_t request, std::string_view metadata) {
+void send_events(ServerConnection& peer, std::uint64_t request, std::string_view metadata) {
   v1::Events events;
   if (const Status status = parse_metadata(metadata, events); !status.ok())
     return peer.send_error(request, Status(ErrorCode::kInternal, status.message()));
@@ -21,7 +21,7 @@ void send_events(Peer& peer, std::uint64_t request, std::string_view metadata) {
 
 }  // namespace
 
-Status EventRelay::on_follow(Peer& peer, const Frame& frame) {
+Status EventRelay::on_follow(ServerConnection& peer, const Frame& frame) {
   if (frame.metadata.size() > kFollowBytesMax)
     return Status(ErrorCode::kInvalidArgument, "a FOLLOW has at most 2,048 bytes");
   v1::Follow follow;
@@ -58,7 +58,7 @@ Status EventRelay::admit(const Key& key) const {
 }
 
 void EventRelay::on_answer(const Key& key, const Status& status, std::string_view events) {
-  Peer* peer = server_.find(key.first);
+  ServerConnection* peer = server_.find(key.first);
   if (peer != nullptr && status.ok() && peer->is_behind()) {
     questions_.at(key).answer = events;
     return;
@@ -68,7 +68,7 @@ void EventRelay::on_answer(const Key& key, const Status& status, std::string_vie
   status.ok() ? send_events(*peer, key.second, events) : peer->send_error(key.second, status);
 }
 
-void EventRelay::on_drained(Peer& peer) {
+void EventRelay::on_drained(ServerConnection& peer) {
   auto next = questions_.lower_bound({peer.id(), 0});
   while (next != questions_.end() && next->first.first == peer.id() && !peer.is_behind()) {
     const auto question = next++;
@@ -78,7 +78,7 @@ void EventRelay::on_drained(Peer& peer) {
   }
 }
 
-void EventRelay::on_closed(PeerId peer) {
+void EventRelay::on_closed(ConnectionId peer) {
   auto next = questions_.lower_bound({peer, 0});
   while (next != questions_.end() && next->first.first == peer) next = forget(next);
 }
@@ -86,7 +86,7 @@ void EventRelay::on_closed(PeerId peer) {
 void EventRelay::drain() {
   draining_ = true;
   for (auto next = questions_.begin(); next != questions_.end(); next = forget(next)) {
-    if (Peer* peer = server_.find(next->first.first))
+    if (ServerConnection* peer = server_.find(next->first.first))
       peer->send_error(next->first.second, relay_stopping());
   }
 }

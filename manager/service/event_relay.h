@@ -24,14 +24,14 @@ class EventRelay {
   EventRelay(Server& server, CenterLink& link) : server_(server), link_(link) {}
 
   // Not ok: not understood (see ServerHandler::on_frame).
-  Status on_follow(Peer& peer, const Frame& frame);
-  void on_drained(Peer& peer);
-  void on_closed(PeerId peer);
+  Status on_follow(ServerConnection& peer, const Frame& frame);
+  void on_drained(ServerConnection& peer);
+  void on_closed(ConnectionId peer);
   // What waits is answered as unavailable, and so is what comes.
   void drain();
 
  private:
-  using Key = std::pair<PeerId, std::uint64_t>;  // with the client's request id
+  using Key = std::pair<ConnectionId, std::uint64_t>;  // with the client's request id
   struct Question {
     std::uint64_t at_center = 0;        // its request id there
     std::optional<std::string> answer;  // the metadata of EVENTS, until the client has room

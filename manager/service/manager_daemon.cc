@@ -136,16 +136,16 @@ void ManagerDaemon::build_parts() {
   registrar_events.on_failed = [this](const Status& status) { fail(status); };
   registrar_ = std::make_unique<Registrar>(context_, *link_, *logs_, std::move(registrar_events));
 
-  CreatedLane::Events lane_events;
+  CreatedSender::Events lane_events;
   lane_events.on_reported = [this](ShardId shard, Offset created_hi,
-                                   const std::vector<MovedWinner>& winners) {
+                                   const std::vector<LedgerVerdict>& winners) {
     collector_->set_created_hi(shard, created_hi);
     rules_->reported(created_hi);
     produce_->reported(shard, created_hi, winners);
   };
   lane_events.on_stuck = [this] { register_again(); };
   lane_events.on_failed = [this](const Status& status) { fail(status); };
-  lane_ = std::make_unique<CreatedLane>(context_, *link_, std::move(lane_events));
+  lane_ = std::make_unique<CreatedSender>(context_, *link_, std::move(lane_events));
   sealed_ = std::make_unique<SealedShards>(context_, *logs_, *link_);
   damage_ = std::make_unique<DamageReports>(context_, *logs_, *sealed_, *link_);
 
@@ -191,7 +191,7 @@ void ManagerDaemon::fail(const Status& status) {
 
 // ---- peers and clients --------------------------------------------------------------------------
 
-Result<v1::HelloOk> ManagerDaemon::on_hello(Peer&, const v1::Hello& hello) {
+Result<v1::HelloOk> ManagerDaemon::on_hello(ServerConnection&, const v1::Hello& hello) {
   const Identity& identity = logs_->identity();
   if (hello.role() == v1::ROLE_MANAGER) {
     if (!identity.cluster || ClusterId(from_wire(hello.cluster())) != identity.cluster) {
@@ -213,12 +213,12 @@ Result<v1::HelloOk> ManagerDaemon::on_hello(Peer&, const v1::Hello& hello) {
   return ok;
 }
 
-Status ManagerDaemon::on_frame(Peer& peer, const Frame& frame) {
+Status ManagerDaemon::on_frame(ServerConnection& peer, const Frame& frame) {
   return peer.role() == v1::ROLE_MANAGER ? on_manager_frame(peer, frame)
                                          : on_client_frame(peer, frame);
 }
 
-Status ManagerDaemon::on_client_frame(Peer& peer, const Frame& frame) {
+Status ManagerDaemon::on_client_frame(ServerConnection& peer, const Frame& frame) {
   switch (frame.type) {
     case v1::PRODUCE:
       return produce_->on_produce(peer, frame);
@@ -246,7 +246,7 @@ Status ManagerDaemon::on_client_frame(Peer& peer, const Frame& frame) {
   }
 }
 
-Status ManagerDaemon::on_manager_frame(Peer& peer, const Frame& frame) {
+Status ManagerDaemon::on_manager_frame(ServerConnection& peer, const Frame& frame) {
   switch (frame.type) {
     case v1::PEER_FETCH:
       return peers_->on_fetch(peer, frame);
@@ -259,7 +259,7 @@ Status ManagerDaemon::on_manager_frame(Peer& peer, const Frame& frame) {
 }
 
 // The producer needs no answer, and forgetting late does no harm: nothing repeats it.
-Status ManagerDaemon::on_producer_resolved(Peer& peer, const Frame& frame) {
+Status ManagerDaemon::on_producer_resolved(ServerConnection& peer, const Frame& frame) {
   v1::ProducerResolved resolved;
   BATON_RETURN_IF_ERROR(parse_metadata(frame.metadata, resolved));
   const ProducerId producer(from_wire(resolved.producer()));
@@ -274,7 +274,7 @@ Status ManagerDaemon::on_producer_resolved(Peer& peer, const Frame& frame) {
   return {};
 }
 
-void ManagerDaemon::on_closed(Peer& peer, const Status&) {
+void ManagerDaemon::on_closed(ServerConnection& peer, const Status&) {
   if (peer.role() != v1::ROLE_CLIENT) return peers_->on_closed(peer);
   produce_->on_closed(peer.id());
   sessions_->on_closed(peer.id());
@@ -282,7 +282,7 @@ void ManagerDaemon::on_closed(Peer& peer, const Status&) {
   courier_->go_on(peer.id());
 }
 
-void ManagerDaemon::on_drained(Peer& peer) {
+void ManagerDaemon::on_drained(ServerConnection& peer) {
   if (peer.role() != v1::ROLE_CLIENT) return;
   courier_->go_on(peer.id());
   events_->on_drained(peer);

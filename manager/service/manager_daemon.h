@@ -1,6 +1,6 @@
 // ManagerDaemon: what a ManagerNode is made of, and who is told what.
 //
-//   Server ──► ProduceService ──► ShardLogs        ──durable──► CreatedLane ──┐
+//   Server ──► ProduceService ──► ShardLogs        ──durable──► CreatedSender ──┐
 //          ──► SessionService ──► SessionRelay     ─────────────────────────► CenterLink ──► center
 //          ──► QueryService, ActService, EventRelay ──────────────────────────┘  │
 //          ──► PeerService    ──► ShardLogs                   Registrar ─────────┘
@@ -18,7 +18,7 @@
 #include "manager/service/act_service.h"
 #include "manager/service/center_link.h"
 #include "manager/service/courier.h"
-#include "manager/service/created_lane.h"
+#include "manager/service/created_sender.h"
 #include "manager/service/damage_reports.h"
 #include "manager/service/disk_watch.h"
 #include "manager/service/event_relay.h"
@@ -60,13 +60,13 @@ class ManagerDaemon final : public ManagerNode, private ServerHandler {
 
  private:
   // ServerHandler
-  Result<v1::HelloOk> on_hello(Peer& peer, const v1::Hello& hello) override;
-  Status on_frame(Peer& peer, const Frame& frame) override;
-  void on_closed(Peer& peer, const Status& reason) override;
-  void on_drained(Peer& peer) override;
-  Status on_client_frame(Peer& peer, const Frame& frame);
-  Status on_manager_frame(Peer& peer, const Frame& frame);
-  Status on_producer_resolved(Peer& peer, const Frame& frame);
+  Result<v1::HelloOk> on_hello(ServerConnection& peer, const v1::Hello& hello) override;
+  Status on_frame(ServerConnection& peer, const Frame& frame) override;
+  void on_closed(ServerConnection& peer, const Status& reason) override;
+  void on_drained(ServerConnection& peer) override;
+  Status on_client_frame(ServerConnection& peer, const Frame& frame);
+  Status on_manager_frame(ServerConnection& peer, const Frame& frame);
+  Status on_producer_resolved(ServerConnection& peer, const Frame& frame);
 
   Status open_server();
   [[nodiscard]] AddressFacts address_facts() const;
@@ -105,7 +105,7 @@ class ManagerDaemon final : public ManagerNode, private ServerHandler {
   Members members_;
   std::unique_ptr<CenterLink> link_;
   std::unique_ptr<Registrar> registrar_;
-  std::unique_ptr<CreatedLane> lane_;
+  std::unique_ptr<CreatedSender> lane_;
   std::unique_ptr<SealedShards> sealed_;
   std::unique_ptr<DamageReports> damage_;
   std::unique_ptr<QueueRules> rules_;

@@ -17,7 +17,7 @@ Status not_here() { return Status(ErrorCode::kRetryLater, "this manager does not
 
 }  // namespace
 
-Status PeerService::on_fetch(Peer& peer, const Frame& frame) {
+Status PeerService::on_fetch(ServerConnection& peer, const Frame& frame) {
   v1::PeerFetch request;
   BATON_RETURN_IF_ERROR(parse_metadata(frame.metadata, request));
   BATON_RETURN_IF_ERROR(
@@ -92,7 +92,7 @@ void PeerService::finish(const std::shared_ptr<Fetch>& fetch) {
 
 // Cut short where the frame is full: the rest is retry_later, the peer asks for it again.
 void PeerService::answer(const Fetch& fetch) {
-  Peer* peer = server_->find(fetch.peer);
+  ServerConnection* peer = server_->find(fetch.peer);
   if (peer == nullptr) return;
   v1::PeerFetched answer;
   std::vector<std::string_view> payload;
@@ -126,7 +126,7 @@ bool PeerService::is_full(const std::string& name) const {
                      [&name](const auto& full) { return full.second == name; });
 }
 
-Status PeerService::on_beat(Peer& peer, const Frame& frame) {
+Status PeerService::on_beat(ServerConnection& peer, const Frame& frame) {
   v1::PeerBeat beat;
   BATON_RETURN_IF_ERROR(parse_metadata(frame.metadata, beat));
   if (beat.full()) {

@@ -25,9 +25,9 @@ class PeerService {
   void set_server(Server& server) { server_ = &server; }
 
   // Not ok: not understood (see ServerHandler::on_frame).
-  Status on_fetch(Peer& peer, const Frame& frame);
-  Status on_beat(Peer& peer, const Frame& frame);
-  void on_closed(const Peer& peer) { full_.erase(peer.id()); }
+  Status on_fetch(ServerConnection& peer, const Frame& frame);
+  Status on_beat(ServerConnection& peer, const Frame& frame);
+  void on_closed(const ServerConnection& peer) { full_.erase(peer.id()); }
 
   // Whether the manager of this name says that its disk takes no new tasks.
   [[nodiscard]] bool is_full(const std::string& name) const;
@@ -44,7 +44,7 @@ class PeerService {
     std::string content_type;
   };
   struct Fetch {
-    PeerId peer = 0;
+    ConnectionId peer = 0;
     std::uint64_t request = 0;
     std::vector<Result<Record>> items;
     std::size_t open = 0;  // reads without an answer
@@ -60,7 +60,8 @@ class PeerService {
   const std::size_t frame_bytes_max_;
   Server* server_ = nullptr;
   std::map<ShardId, Offset> ends_;
-  std::map<PeerId, std::string> full_;  // connections of managers without room, and their names
+  std::map<ConnectionId, std::string>
+      full_;  // connections of managers without room, and their names
 };
 
 }  // namespace baton::manager

@@ -38,7 +38,7 @@ std::string refusal_text(ErrorCode code, bool keyed) {
 
 }  // namespace
 
-ProduceService::ProduceService(ServiceContext& context, CreatedLane& lane, QueueRules& rules,
+ProduceService::ProduceService(ServiceContext& context, CreatedSender& lane, QueueRules& rules,
                                TaskCopies& copies, DiskWatch& disk,
                                std::function<bool()> may_append, Options options)
     : context_(context),
@@ -73,7 +73,7 @@ Status ProduceService::open(LogStore& log) {
 
 // ---- understanding ------------------------------------------------------------------------------
 
-Status ProduceService::on_produce(Peer& peer, const Frame& frame) {
+Status ProduceService::on_produce(ServerConnection& peer, const Frame& frame) {
   v1::Produce& wire = request_.wire;
   BATON_RETURN_IF_ERROR(parse_metadata(frame.metadata, wire));
   BATON_RETURN_IF_ERROR(check_items("length", wire.length_size(), kBatchItemsMax));
@@ -239,7 +239,7 @@ void ProduceService::on_copied(const std::shared_ptr<Copying>& copying, std::siz
   ask_for_copies(copying);
 }
 
-void ProduceService::on_closed(PeerId peer) {
+void ProduceService::on_closed(ConnectionId peer) {
   order_.forget(peer);
   for (const std::shared_ptr<Copying>& copying : copying_) {
     if (copying->request.peer == peer) copying->closed = true;
@@ -322,7 +322,7 @@ void ProduceService::store(Request& request) {
   if (!admitted.ok()) {
     const bool again = is_retriable(admitted.status().code());
     if (again) close_gate(request);
-    if (Peer* peer = server_->find(request.peer); peer != nullptr) {
+    if (ServerConnection* peer = server_->find(request.peer); peer != nullptr) {
       peer->send_error(request.id, admitted.status(), Millis(again ? kRetryAfterMs : 0));
     }
     return;
@@ -501,9 +501,9 @@ void ProduceService::on_durable(Lsn lsn, const Status& status) {
   lane_.pump();
 }
 
-void ProduceService::reply(PeerId peer_id, std::uint64_t request, MonoTime came,
+void ProduceService::reply(ConnectionId peer_id, std::uint64_t request, MonoTime came,
                            std::span<const Run> runs, ShardId shard) {
-  Peer* peer = server_->find(peer_id);
+  ServerConnection* peer = server_->find(peer_id);
   if (peer == nullptr) return;
   const Duration took = context_.loop.now() - came;
   answer_.Clear();
@@ -566,9 +566,9 @@ void ProduceService::wait_for_ledger(const Request& request, WhenDurable& stored
 }
 
 void ProduceService::reported(ShardId shard, Offset created_hi,
-                              const std::vector<MovedWinner>& winners) {
+                              const std::vector<LedgerVerdict>& winners) {
   if (log_ == nullptr || shard != log_->shard()) return;
-  for (const MovedWinner& winner : winners) {
+  for (const LedgerVerdict& winner : winners) {
     const auto found = waiting_items_.find(winner.offset);
     if (found == waiting_items_.end()) continue;
     const WaitingItem where = found->second;
@@ -622,7 +622,7 @@ void ProduceService::answer_waiting(std::uint64_t id, ErrorCode rest, const char
   reply(waiting.peer, waiting.request, waiting.came, waiting.items, waiting.shard);
 }
 
-void ProduceService::resolve(PeerId peer, ProducerId producer, ProducerSeq below) {
+void ProduceService::resolve(ConnectionId peer, ProducerId producer, ProducerSeq below) {
   dedup_->resolve(producer, below);
   order_.resolved(peer, producer, below);
 }

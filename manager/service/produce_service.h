@@ -27,7 +27,7 @@
 #include "manager/core/dedup_table.h"
 #include "manager/core/order_gate.h"
 #include "manager/core/produce_admission.h"
-#include "manager/service/created_lane.h"
+#include "manager/service/created_sender.h"
 #include "manager/service/disk_watch.h"
 #include "manager/service/queue_rules.h"
 #include "manager/service/service_context.h"
@@ -47,8 +47,9 @@ class ProduceService {
   };
 
   // `may_append`: whether the active shard was registered in this life.
-  ProduceService(ServiceContext& context, CreatedLane& lane, QueueRules& rules, TaskCopies& copies,
-                 DiskWatch& disk, std::function<bool()> may_append, Options options);
+  ProduceService(ServiceContext& context, CreatedSender& lane, QueueRules& rules,
+                 TaskCopies& copies, DiskWatch& disk, std::function<bool()> may_append,
+                 Options options);
 
   void set_server(Server& server) { server_ = &server; }
   // The active log is another one now: its dedup table is rebuilt from its plain records. Not ok:
@@ -56,11 +57,11 @@ class ProduceService {
   Status open(LogStore& log);
 
   // Not ok: the request could not be understood (see ServerHandler::on_frame).
-  Status on_produce(Peer& peer, const Frame& frame);
-  void on_closed(PeerId peer);
+  Status on_produce(ServerConnection& peer, const Frame& frame);
+  void on_closed(ConnectionId peer);
   // Of the lane.
-  void reported(ShardId shard, Offset created_hi, const std::vector<MovedWinner>& winners);
-  void resolve(PeerId peer, ProducerId producer, ProducerSeq below);
+  void reported(ShardId shard, Offset created_hi, const std::vector<LedgerVerdict>& winners);
+  void resolve(ConnectionId peer, ProducerId producer, ProducerSeq below);
 
   // Refuses everything new; what waits for the ledger is answered as unavailable.
   void drain();
@@ -80,7 +81,7 @@ class ProduceService {
   };
   // What is asked, once it was understood. `wrong` has the final refusals of single items.
   struct Request {
-    PeerId peer = 0;
+    ConnectionId peer = 0;
     std::uint64_t id = 0;
     v1::Produce wire;
     MachineTime taken;  // when it came: delays begin
@@ -118,7 +119,7 @@ class ProduceService {
   // What happens when a batch is durable, in order of lsn.
   struct WhenDurable {
     Lsn lsn{};
-    PeerId peer = 0;  // 0: no reply
+    ConnectionId peer = 0;  // 0: no reply
     std::uint64_t request = 0;
     MonoTime came{};
     std::uint64_t waiting = 0;  // not 0: these plain items are durable now
@@ -128,7 +129,7 @@ class ProduceService {
   };
   // A request with items that wait for the ledger: all are answered together.
   struct Waiting {
-    PeerId peer = 0;
+    ConnectionId peer = 0;
     std::uint64_t request = 0;
     MonoTime came{};
     ShardId shard{};
@@ -172,12 +173,12 @@ class ProduceService {
   void answer_waiting(std::uint64_t waiting, ErrorCode rest, const char* message);
   void enqueue(WhenDurable waiting);
   void on_durable(Lsn lsn, const Status& status);
-  void reply(PeerId peer, std::uint64_t request, MonoTime came, std::span<const Run> runs,
+  void reply(ConnectionId peer, std::uint64_t request, MonoTime came, std::span<const Run> runs,
              ShardId shard);
   [[nodiscard]] Duration timeout_of(const Request& request) const;
 
   ServiceContext& context_;
-  CreatedLane& lane_;
+  CreatedSender& lane_;
   QueueRules& rules_;
   TaskCopies& copies_;
   DiskWatch& disk_;

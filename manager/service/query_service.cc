@@ -85,7 +85,7 @@ QueryService::QueryService(ServiceContext& context, ShardLogs& logs, CenterLink&
                            RecordSource& records, const Members& members)
     : context_(context), logs_(logs), link_(link), records_(records), members_(members) {}
 
-Status QueryService::on_query(Peer& peer, const Frame& frame) {
+Status QueryService::on_query(ServerConnection& peer, const Frame& frame) {
   auto question = std::make_shared<Question>();
   BATON_RETURN_IF_ERROR(parse_metadata(frame.metadata, question->query));
   question->peer = peer.id();
@@ -317,7 +317,7 @@ void QueryService::send(Question& question, const v1::Answer& answer, std::strin
   if (const auto open = open_.find(question.peer); question.counted && --open->second == 0)
     open_.erase(open);
   context_.loop.cancel(std::exchange(question.timer, 0));
-  Peer* peer = server_->find(question.peer);
+  ServerConnection* peer = server_->find(question.peer);
   if (peer == nullptr) return;
   if (payload.empty()) return peer->send(v1::ANSWER, question.request, answer);
   peer->send(v1::ANSWER, question.request, answer, {&payload, 1});

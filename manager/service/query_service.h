@@ -32,13 +32,13 @@ class QueryService {
   void set_server(Server& server) { server_ = &server; }
 
   // Not ok: not understood (see ServerHandler::on_frame).
-  Status on_query(Peer& peer, const Frame& frame);
+  Status on_query(ServerConnection& peer, const Frame& frame);
   // Questions that wait are answered as unavailable, new ones too.
   void drain() { draining_ = true; }
 
  private:
   struct Question {
-    PeerId peer = 0;
+    ConnectionId peer = 0;
     std::uint64_t request = 0;
     v1::Query query;
     MonoTime deadline{};
@@ -75,7 +75,8 @@ class QueryService {
   const Members& members_;
   Server* server_ = nullptr;
   bool draining_ = false;
-  std::map<PeerId, std::size_t> open_;  // questions of each connection that are not answered yet
+  std::map<ConnectionId, std::size_t>
+      open_;  // questions of each connection that are not answered yet
 };
 
 }  // namespace baton::manager

@@ -56,24 +56,24 @@ void SealedShards::on_known(LogStore& log, Offset created_hi, Epoch epoch) {
   open_lane(log, epoch).registered(created_hi);
 }
 
-CreatedLane& SealedShards::open_lane(LogStore& log, Epoch epoch) {
-  std::unique_ptr<CreatedLane>& lane = lanes_[log.shard()];
+CreatedSender& SealedShards::open_lane(LogStore& log, Epoch epoch) {
+  std::unique_ptr<CreatedSender>& lane = lanes_[log.shard()];
   if (lane != nullptr) return *lane;
-  CreatedLane::Events events;
-  events.on_reported = [](ShardId, Offset, const std::vector<MovedWinner>&) {};
+  CreatedSender::Events events;
+  events.on_reported = [](ShardId, Offset, const std::vector<LedgerVerdict>&) {};
   // The ledger does not take them: the store that the shard was sealed for ended before.
   events.on_stuck = [this, &log] {
     give_up(log, Status(ErrorCode::kConflict, "the center does not take them"));
   };
   events.on_failed = [this, &log](const Status& status) { give_up(log, status); };
-  lane = std::make_unique<CreatedLane>(context_, link_, std::move(events));
+  lane = std::make_unique<CreatedSender>(context_, link_, std::move(events));
   lane->open(log, epoch);
   return *lane;
 }
 
 // Until the next registration. The shard that is appended to goes on.
 void SealedShards::give_up(LogStore& log, const Status& why) {
-  CreatedLane& lane = *lanes_.at(log.shard());
+  CreatedSender& lane = *lanes_.at(log.shard());
   context_.logger.error("confirmed tasks of a sealed shard are not reported",
                         {kv("shard", log.shard()), kv("from", lane.reporter()->created_hi()),
                          kv("to", log.next_offset()), kv("status", why)});

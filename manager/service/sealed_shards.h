@@ -13,7 +13,7 @@
 
 #include "common/base/ids.h"
 #include "manager/service/center_link.h"
-#include "manager/service/created_lane.h"
+#include "manager/service/created_sender.h"
 #include "manager/service/service_context.h"
 #include "manager/service/shard_logs.h"
 
@@ -33,14 +33,14 @@ class SealedShards {
  private:
   void ask(LogStore& log);
   void on_known(LogStore& log, Offset created_hi, Epoch epoch);
-  CreatedLane& open_lane(LogStore& log, Epoch epoch);
+  CreatedSender& open_lane(LogStore& log, Epoch epoch);
   void give_up(LogStore& log, const Status& why);
 
   ServiceContext& context_;
   ShardLogs& logs_;
   CenterLink& link_;
   std::map<ShardId, Epoch> epochs_;
-  std::map<ShardId, std::unique_ptr<CreatedLane>>
+  std::map<ShardId, std::unique_ptr<CreatedSender>>
       lanes_;                  // only of shards with something to report
   std::uint64_t channel_ = 0;  // raised by every registration and loss of the channel
 };

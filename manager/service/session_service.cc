@@ -122,7 +122,7 @@ SessionService::SessionService(ServiceContext& context, ShardLogs& logs, CenterL
 
 // ---- frames of clients --------------------------------------------------------------------------
 
-Status SessionService::on_attach(Peer& peer, const Frame& frame) {
+Status SessionService::on_attach(ServerConnection& peer, const Frame& frame) {
   v1::Attach attach;
   BATON_RETURN_IF_ERROR(parse_metadata(frame.metadata, attach));
   BATON_RETURN_IF_ERROR(check_items("held", attach.held_size(), kHeldMax));
@@ -152,7 +152,7 @@ Status SessionService::on_attach(Peer& peer, const Frame& frame) {
   return {};
 }
 
-Status SessionService::on_demand(Peer& peer, const Frame& frame) {
+Status SessionService::on_demand(ServerConnection& peer, const Frame& frame) {
   v1::Demand demand;
   BATON_RETURN_IF_ERROR(parse_metadata(frame.metadata, demand));
   Status status = validate_queue_name(demand.queue());
@@ -176,7 +176,7 @@ Status SessionService::on_demand(Peer& peer, const Frame& frame) {
   return {};
 }
 
-Status SessionService::on_end_wait(Peer& peer, const Frame& frame) {
+Status SessionService::on_end_wait(ServerConnection& peer, const Frame& frame) {
   v1::EndWait end_wait;
   BATON_RETURN_IF_ERROR(parse_metadata(frame.metadata, end_wait));
   relay_.end_wait(peer.id(), frame.request_id, LineId(end_wait.line()));
@@ -184,7 +184,7 @@ Status SessionService::on_end_wait(Peer& peer, const Frame& frame) {
   return {};
 }
 
-Status SessionService::on_heartbeat(Peer& peer, const Frame& frame) {
+Status SessionService::on_heartbeat(ServerConnection& peer, const Frame& frame) {
   v1::Heartbeat heartbeat;
   BATON_RETURN_IF_ERROR(parse_metadata(frame.metadata, heartbeat));
   BATON_RETURN_IF_ERROR(check_items("token", heartbeat.token_size(), kBatchItemsMax));
@@ -197,7 +197,7 @@ Status SessionService::on_heartbeat(Peer& peer, const Frame& frame) {
   return {};
 }
 
-Status SessionService::on_operations(Peer& peer, const Frame& frame) {
+Status SessionService::on_operations(ServerConnection& peer, const Frame& frame) {
   BATON_RETURN_IF_ERROR(parse_metadata(frame.metadata, operations_));
   BATON_RETURN_IF_ERROR(check_items("operation", operations_.operation_size(), kBatchItemsMax));
   std::vector<std::uint32_t> lengths;
@@ -231,7 +231,7 @@ Status SessionService::on_operations(Peer& peer, const Frame& frame) {
 
 // `last_lsn`: of its records; none: it has none.
 void SessionService::take_turn(Request request, Lsn last_lsn) {
-  const PeerId peer = request.peer;
+  const ConnectionId peer = request.peer;
   const auto turn = std::make_shared<Turn>(Turn{std::move(request), !last_lsn});
   turns_[peer].push_back(turn);
   ++writing_;
@@ -246,7 +246,7 @@ void SessionService::take_turn(Request request, Lsn last_lsn) {
   }));
 }
 
-void SessionService::forward_durable(PeerId peer) {
+void SessionService::forward_durable(ConnectionId peer) {
   while (true) {
     const auto turns = turns_.find(peer);
     if (turns == turns_.end() || !turns->second.front()->durable) return;
@@ -260,7 +260,7 @@ void SessionService::forward_durable(PeerId peer) {
 
 void SessionService::check_operation(const v1::Operation& wire, std::string_view payload,
                                      Request& request, Lsn& last_lsn) {
-  OperationResult verdict = judge(wire);
+  OperationOutcome verdict = judge(wire);
   SessionOperation operation;
   if (verdict.code == ErrorCode::kOk) {
     operation = from_wire(wire);
@@ -279,8 +279,8 @@ void SessionService::check_operation(const v1::Operation& wire, std::string_view
   }
 }
 
-OperationResult SessionService::judge(const v1::Operation& operation) const {
-  OperationResult verdict{OpSeq(operation.seq()), ErrorCode::kOk, "", false};
+OperationOutcome SessionService::judge(const v1::Operation& operation) const {
+  OperationOutcome verdict{OpSeq(operation.seq()), ErrorCode::kOk, "", false};
   const auto refuse = [&verdict](ErrorCode code, std::string why) {
     verdict.code = code;
     verdict.message = std::move(why);
@@ -351,7 +351,7 @@ void SessionService::forget_results(const std::vector<SessionOperation>& operati
   }
 }
 
-void SessionService::on_closed(PeerId peer) {
+void SessionService::on_closed(ConnectionId peer) {
   relay_.closed(peer);
   decided_.erase(decided_.lower_bound({peer, 0}), decided_.lower_bound({peer + 1, 0}));
   changed();
@@ -471,7 +471,7 @@ void SessionService::on_outcome(CommandId id, const v1::Outcome& outcome) {
       return;
     }
     case v1::Outcome::kOperations: {
-      std::vector<OperationResult> results;
+      std::vector<OperationOutcome> results;
       for (const v1::OperationOutcome& one : outcome.operations().outcome()) {
         results.push_back(from_wire(one));
       }
@@ -514,7 +514,7 @@ void SessionService::flush() {
 }
 
 void SessionService::tell(TellAttached& effect) {
-  Peer* peer = server_->find(effect.connection);
+  ServerConnection* peer = server_->find(effect.connection);
   if (peer == nullptr) return;
   v1::Attached attached;
   attached.set_code(to_wire(effect.status.code()));
@@ -525,7 +525,7 @@ void SessionService::tell(TellAttached& effect) {
 }
 
 void SessionService::tell(TellWaitEnded& effect) {
-  Peer* peer = server_->find(effect.connection);
+  ServerConnection* peer = server_->find(effect.connection);
   if (peer == nullptr) return;
   v1::WaitEnded ended;
   ended.set_line(effect.line.value());
@@ -538,17 +538,17 @@ void SessionService::tell(TellOperationsDone& effect) {
     std::move(decided->second.begin(), decided->second.end(), std::back_inserter(effect.outcomes));
     decided_.erase(decided);
   }
-  Peer* peer = server_->find(effect.connection);
+  ServerConnection* peer = server_->find(effect.connection);
   if (peer == nullptr) return;
   operations_done_.Clear();
-  for (const OperationResult& outcome : effect.outcomes) {
+  for (const OperationOutcome& outcome : effect.outcomes) {
     to_wire(outcome, *operations_done_.add_outcome());
   }
   peer->send(v1::OPERATIONS_DONE, effect.request, operations_done_);
 }
 
 void SessionService::tell(TellHeartbeatDone& effect) {
-  Peer* peer = server_->find(effect.connection);
+  ServerConnection* peer = server_->find(effect.connection);
   if (peer == nullptr) return;
   v1::HeartbeatDone done;
   done.set_code(to_wire(effect.status.code()));
@@ -558,13 +558,13 @@ void SessionService::tell(TellHeartbeatDone& effect) {
 }
 
 void SessionService::tell(TellError& effect) {
-  if (Peer* peer = server_->find(effect.connection); peer != nullptr) {
+  if (ServerConnection* peer = server_->find(effect.connection); peer != nullptr) {
     peer->send_error(effect.request, effect.status);
   }
 }
 
 void SessionService::tell(TellDied& effect) {
-  Peer* peer = server_->find(effect.connection);
+  ServerConnection* peer = server_->find(effect.connection);
   if (peer == nullptr) return;
   v1::Tasks tasks;
   tasks.set_conn_epoch(effect.conn_epoch.value());
@@ -576,7 +576,7 @@ void SessionService::tell(TellLost& effect) {
   std::set<Token> tokens;
   for (const LostClaim& claim : effect.claims) tokens.insert(claim.token);
   courier_->lost(tokens);
-  Peer* peer = server_->find(effect.connection);
+  ServerConnection* peer = server_->find(effect.connection);
   if (peer == nullptr) return;
   for (std::size_t at = 0; at < effect.claims.size(); at += kBatchItemsMax) {
     v1::ClaimsLost lost;
@@ -587,7 +587,8 @@ void SessionService::tell(TellLost& effect) {
 }
 
 void SessionService::tell(TellClose& effect) {
-  if (Peer* peer = server_->find(effect.connection); peer != nullptr) peer->close(effect.status);
+  if (ServerConnection* peer = server_->find(effect.connection); peer != nullptr)
+    peer->close(effect.status);
 }
 
 void SessionService::tell(Deliver& effect) { courier_->add(std::move(effect)); }

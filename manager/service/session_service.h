@@ -34,12 +34,12 @@ class SessionService {
   void set_server(Server& server) { server_ = &server; }
 
   // Frames of a client. Not ok: not understood (see ServerHandler::on_frame).
-  Status on_attach(Peer& peer, const Frame& frame);
-  Status on_demand(Peer& peer, const Frame& frame);
-  Status on_end_wait(Peer& peer, const Frame& frame);
-  Status on_operations(Peer& peer, const Frame& frame);
-  Status on_heartbeat(Peer& peer, const Frame& frame);
-  void on_closed(PeerId peer);
+  Status on_attach(ServerConnection& peer, const Frame& frame);
+  Status on_demand(ServerConnection& peer, const Frame& frame);
+  Status on_end_wait(ServerConnection& peer, const Frame& frame);
+  Status on_operations(ServerConnection& peer, const Frame& frame);
+  Status on_heartbeat(ServerConnection& peer, const Frame& frame);
+  void on_closed(ConnectionId peer);
 
   // Of the channel, once registered.
   void channel_up();
@@ -56,12 +56,12 @@ class SessionService {
 
  private:
   struct Request {
-    PeerId peer = 0;
+    ConnectionId peer = 0;
     std::uint64_t request = 0;
     SessionId session{};
     OpSeq answered_through{};
     std::vector<SessionOperation> operations{};
-    std::vector<OperationResult> decided{};  // refused here
+    std::vector<OperationOutcome> decided{};  // refused here
   };
 
   // A request whose records are not durable yet, or one behind it: those of a connection are passed on
@@ -72,11 +72,11 @@ class SessionService {
   };
 
   void take_turn(Request request, Lsn last_lsn);
-  void forward_durable(PeerId peer);
+  void forward_durable(ConnectionId peer);
   void check_operation(const v1::Operation& wire, std::string_view payload, Request& request,
                        Lsn& last_lsn);
   // A sentence when the operation is wrong; empty when it may go on.
-  [[nodiscard]] OperationResult judge(const v1::Operation& operation) const;
+  [[nodiscard]] OperationOutcome judge(const v1::Operation& operation) const;
   bool store_record(std::string_view bytes, const std::string& content_type,
                     SessionOperation& operation, Lsn& last_lsn);
   void forward(Request request);
@@ -110,10 +110,10 @@ class SessionService {
   Server* server_ = nullptr;
   bool flush_planned_ = false;
   std::size_t writing_ = 0;  // requests that wait for their turn
-  std::map<PeerId, std::deque<std::shared_ptr<Turn>>> turns_;
+  std::map<ConnectionId, std::deque<std::shared_ptr<Turn>>> turns_;
   std::uint64_t channel_ = 0;  // raised by every channel_up and channel_down
   // Outcomes decided here, to be merged with the ledger's.
-  std::map<std::pair<PeerId, std::uint64_t>, std::vector<OperationResult>> decided_;
+  std::map<std::pair<ConnectionId, std::uint64_t>, std::vector<OperationOutcome>> decided_;
 
   v1::Operations operations_;  // reused
   v1::OperationsDone operations_done_;

@@ -162,7 +162,7 @@ LostClaim from_wire(const v1::SessionLostClaim& lost) {
           Token(claim.token()), enum_from_wire<LostCause>(static_cast<int>(claim.cause()))};
 }
 
-OperationResult from_wire(const v1::OperationOutcome& outcome) {
+OperationOutcome from_wire(const v1::OperationOutcome& outcome) {
   return {OpSeq(outcome.seq()), from_wire(outcome.code()), outcome.message(),
           outcome.finished_unknown()};
 }
@@ -214,7 +214,7 @@ SessionOperation from_wire(const v1::Operation& operation) {
   return value;
 }
 
-void to_wire(const OperationResult& outcome, v1::OperationOutcome& out) {
+void to_wire(const OperationOutcome& outcome, v1::OperationOutcome& out) {
   out.set_seq(outcome.seq.value());
   out.set_code(to_wire(outcome.code));
   out.set_message(outcome.message);

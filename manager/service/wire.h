@@ -39,13 +39,13 @@ void to_wire(const CreatedBatch& batch, const CreatedReporter& reporter, const M
              bool takes_delays, v1::Created& out);
 
 SessionGrant from_wire(const v1::Grant& grant);
-OperationResult from_wire(const v1::OperationOutcome& outcome);
+OperationOutcome from_wire(const v1::OperationOutcome& outcome);
 ResyncResult from_wire(const v1::ResyncState& state);
 RegisterAnswer from_wire(const v1::RegisterOutcome& outcome);
 // Without its result place and reason, which travel beside it. kind must be one of the known ones.
 SessionOperation from_wire(const v1::Operation& operation);
 
-void to_wire(const OperationResult& outcome, v1::OperationOutcome& out);
+void to_wire(const OperationOutcome& outcome, v1::OperationOutcome& out);
 void to_wire(const SessionGrant& grant, std::size_t bytes, v1::Delivery& out);
 void to_delivery_options(const TaskOptions& options, v1::Delivery& out);
 LostClaim from_wire(const v1::SessionLostClaim& lost);

@@ -8,7 +8,7 @@ endif()
 baton_cheap_test_code()
 
 # Whole nodes, and the little that speaks with them.
-add_library(baton_fuzz_nodes STATIC raw_peer.cc manager_world.cc ../unit/manager/service/fake_center.cc)
+add_library(baton_fuzz_nodes STATIC raw_connection.cc manager_world.cc ../unit/manager/service/fake_center.cc)
 target_link_libraries(baton_fuzz_nodes
   PUBLIC baton::center_service baton::manager_service baton::sim_env baton::sim_world PRIVATE baton::warnings)
 
@@ -41,7 +41,7 @@ baton_add_fuzz_target(session_ledger relay_node.cc LIBRARIES baton_small_sim bat
 baton_add_fuzz_target(recovery_readers LIBRARIES baton::manager_storage baton::sim_env)             # T4
 baton_add_fuzz_target(ledger_bytes LIBRARIES baton_ledger_model baton::center_storage baton::sim_env)  # T5
 baton_add_fuzz_target(typed_texts LIBRARIES baton::commands baton::storage)                         # T6
-baton_add_fuzz_target(client_library raw_peer.cc LIBRARIES baton::client baton::sim_world)          # T7
+baton_add_fuzz_target(client_library raw_connection.cc LIBRARIES baton::client baton::sim_world)          # T7
 baton_add_fuzz_target(center_channel LIBRARIES baton_fuzz_nodes)                                    # T8
 baton_add_fuzz_target(manager_links LIBRARIES baton_fuzz_nodes)                                     # T8
 baton_add_fuzz_target(http_requests LIBRARIES baton_fuzz_nodes baton::http nlohmann_json::nlohmann_json)  # T9

@@ -3,7 +3,7 @@
 // something into the log that the center cannot replay.
 //
 //   input: steps, each an u8 and what it needs:
-//     0-5 a frame of the current manager (raw_peer.h)
+//     0-5 a frame of the current manager (raw_connection.h)
 //     6-8 commands: request u8 | ChannelCommands sized, sent with the manager's own incarnation
 //     9 it enrolls and registers as it should | 10 time passes, u8 x 5 ms
 //     11 the next manager, connected when it is not | 12 it hangs up | 13 it reads, or not, u8
@@ -17,7 +17,7 @@
 #include "proto/center.pb.h"
 
 #include "center/service/center_node.h"
-#include "tests/fuzz/raw_peer.h"
+#include "tests/fuzz/raw_connection.h"
 #include "tests/support/sim_env.h"
 
 namespace baton::fuzz {
@@ -236,7 +236,7 @@ class Manager {
   std::uint32_t shard_ = 0;
   std::uint64_t epoch_ = 0;
   std::uint64_t incarnation_ = 0;
-  RawPeer peer_;  // last: it is destroyed before what its frames need
+  RawConnection peer_;  // last: it is destroyed before what its frames need
 };
 
 class Story {

@@ -14,7 +14,7 @@
 #include <vector>
 
 #include "client/embedded.h"
-#include "tests/fuzz/raw_peer.h"
+#include "tests/fuzz/raw_connection.h"
 
 namespace baton::fuzz {
 namespace {

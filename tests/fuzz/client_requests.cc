@@ -3,7 +3,7 @@
 // center what the center could not read.
 //
 //   input: steps, each an u8 and what it needs:
-//     0-6 a frame of the current client (raw_peer.h) | 7 the last claim granted is lost
+//     0-6 a frame of the current client (raw_connection.h) | 7 the last claim granted is lost
 //     8 the rules of its queue change, u8: ordered, limits of tasks, of bytes | 9 time passes, u8 x 5 ms
 //     10 the next client, connected when it is not | 11 it hangs up | 12 it reads, or not, u8
 //     13 the center grants the last task stored to the last line opened | 14 the same, of any task
@@ -109,7 +109,7 @@ class Client {
   ManagerWorld& world_;
   std::map<std::uint64_t, Asked> asked_;
   std::uint64_t last_task_ = 0;
-  RawPeer peer_;  // last: it is destroyed before what its frames need
+  RawConnection peer_;  // last: it is destroyed before what its frames need
 };
 
 class Story {

@@ -12,7 +12,7 @@
 #include "gateway/http/door.h"
 #include "manager/service/manager_node.h"
 #include "tests/fuzz/fuzz_input.h"
-#include "tests/fuzz/raw_peer.h"
+#include "tests/fuzz/raw_connection.h"
 #include "tests/support/memory_stream.h"
 #include "tests/support/sim_env.h"
 #include "tests/support/sim_loop.h"

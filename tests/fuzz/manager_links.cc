@@ -200,7 +200,7 @@ class HonestClient {
   std::uint32_t line_ = 0;
   std::uint64_t next_seq_ = 1;
   std::uint64_t next_op_ = 0;
-  RawPeer peer_;  // last: it is destroyed before what its frames need
+  RawConnection peer_;  // last: it is destroyed before what its frames need
 };
 
 // Another manager, that answers fetches with what the story says.
@@ -219,13 +219,13 @@ class HostilePeer final : private ServerHandler {
   std::optional<RawFrame> next_answer;  // to the next fetch
 
  private:
-  Result<v1::HelloOk> on_hello(Peer&, const v1::Hello&) override {
+  Result<v1::HelloOk> on_hello(ServerConnection&, const v1::Hello&) override {
     v1::HelloOk ok;
     ok.mutable_cluster()->set_hi(kCluster.hi);
     ok.mutable_cluster()->set_lo(kCluster.lo);
     return ok;
   }
-  Status on_frame(Peer& peer, const Frame& frame) override {
+  Status on_frame(ServerConnection& peer, const Frame& frame) override {
     if (!next_answer) return {};
     const std::string_view payload = next_answer->payload;
     peer.send(next_answer->type, frame.request_id, RawMetadata(next_answer->metadata),
@@ -233,7 +233,7 @@ class HostilePeer final : private ServerHandler {
     next_answer.reset();
     return {};
   }
-  void on_closed(Peer&, const Status&) override {}
+  void on_closed(ServerConnection&, const Status&) override {}
 
   sim::SimLoop loop_;
   sim::SimTransport transport_;
@@ -440,7 +440,7 @@ class Story {
     std::vector<std::uint64_t> tasks;
     for (const auto& [task, payload] : client_.stored()) tasks.push_back(task);
     bool answered = tasks.empty();
-    RawPeer reader(world_.scheduler, world_.network, "reader", [&](const RawFrame& frame) {
+    RawConnection reader(world_.scheduler, world_.network, "reader", [&](const RawFrame& frame) {
       if (frame.type != v1::PEER_FETCHED) return;
       check_fetched(tasks, frame);
       answered = true;
@@ -474,7 +474,7 @@ class Story {
   ManagerWorld world_;
   HostilePeer hostile_{world_};
   HonestClient client_{world_};
-  RawPeer peer_{world_.scheduler, world_.network, "other", [](const RawFrame&) {}};
+  RawConnection peer_{world_.scheduler, world_.network, "other", [](const RawFrame&) {}};
   std::uint64_t grants_ = 0;
 };
 

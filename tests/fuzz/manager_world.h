@@ -7,7 +7,7 @@
 
 #include "common/base/status.h"
 #include "manager/service/manager_node.h"
-#include "tests/fuzz/raw_peer.h"
+#include "tests/fuzz/raw_connection.h"
 #include "tests/support/sim_env.h"
 #include "tests/support/sim_loop.h"
 #include "tests/support/sim_network.h"

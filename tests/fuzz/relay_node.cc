@@ -164,7 +164,7 @@ void RelayNode::answer(manager::CommandId id, const center::Outcome& outcome) {
     return relay_.attach_answered(id, attach->status, attach->conn_epoch, attach->kept);
   }
   if (const auto* operations = std::get_if<center::OperationsOutcome>(&outcome)) {
-    std::vector<manager::OperationResult> results;
+    std::vector<manager::OperationOutcome> results;
     for (const center::OperationOutcome& one : operations->outcomes) {
       results.push_back({one.seq, one.code, one.message, one.finished_unknown});
     }

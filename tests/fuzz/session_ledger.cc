@@ -40,7 +40,7 @@ struct Client {
   SessionId session;
   std::uint64_t process = 0;  // in the history
   std::size_t node = 0;
-  manager::ConnectionId connection = 0;  // 0: none
+  ConnectionId connection = 0;  // 0: none
   ConnEpoch conn_epoch;
   bool attached = false;
   LineId line;
@@ -259,7 +259,7 @@ class Story {
 
   // ---- clients ----
 
-  Client* client_of(manager::ConnectionId connection) {
+  Client* client_of(ConnectionId connection) {
     for (Client& client : clients_) {
       if (connection != 0 && client.connection == connection) return &client;
     }
@@ -393,7 +393,7 @@ class Story {
       --lose_answers_;
       return;
     }
-    for (const manager::OperationResult& result : told.outcomes) {
+    for (const manager::OperationOutcome& result : told.outcomes) {
       const auto sent = client->unanswered.find(result.seq);
       if (sent == client->unanswered.end()) continue;  // of a repetition
       if (result.code == ErrorCode::kRetryLater || result.code == ErrorCode::kUnavailable) continue;
@@ -485,7 +485,7 @@ class Story {
   std::array<Client, kClients> clients_;
   std::vector<Claim> granted_;  // ever, to whomever
   std::vector<TaskId> confirmed_;
-  manager::ConnectionId connections_ = 0;
+  ConnectionId connections_ = 0;
   std::uint64_t request_ = 0;
   std::uint64_t produced_ = 0;
   std::uint64_t answered_ = 0;

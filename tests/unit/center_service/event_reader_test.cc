@@ -56,8 +56,8 @@ struct PlainDaemon final : ServerHandler {
     server = Server::open(loop, transport, logger, *this, options).value();
     hello.mutable_cluster()->set_lo(1);
   }
-  Result<v1::HelloOk> on_hello(Peer&, const v1::Hello&) override { return hello; }
-  Status on_frame(Peer& peer, const Frame& frame) override {
+  Result<v1::HelloOk> on_hello(ServerConnection&, const v1::Hello&) override { return hello; }
+  Status on_frame(ServerConnection& peer, const Frame& frame) override {
     v1::Follow follow;
     if (frame.type != v1::FOLLOW || !parse_metadata(frame.metadata, follow).ok()) return {};
     v1::Events events;
@@ -66,7 +66,7 @@ struct PlainDaemon final : ServerHandler {
     peer.send(v1::EVENTS, frame.request_id, events);
     return {};
   }
-  void on_closed(Peer&, const Status&) override {}
+  void on_closed(ServerConnection&, const Status&) override {}
 
   center::testing::CapturingLogger logger;
   v1::HelloOk hello;

@@ -431,12 +431,14 @@ TEST_CASE("a destroyed channel leaves nothing that runs") {
 
 class SilentHandler final : public ServerHandler {
  public:
-  Result<v1::HelloOk> on_hello(Peer&, const v1::Hello&) override { return v1::HelloOk(); }
-  Status on_frame(Peer& peer, const Frame& frame) override {
+  Result<v1::HelloOk> on_hello(ServerConnection&, const v1::Hello&) override {
+    return v1::HelloOk();
+  }
+  Status on_frame(ServerConnection& peer, const Frame& frame) override {
     peer.send(v1::PRODUCED, frame.request_id, v1::Produced());
     return {};
   }
-  void on_closed(Peer&, const Status&) override {}
+  void on_closed(ServerConnection&, const Status&) override {}
 };
 
 TEST_CASE(

@@ -23,7 +23,7 @@ using testing::RawClient;
 // `flood` bytes.
 class EchoHandler final : public ServerHandler {
  public:
-  Result<v1::HelloOk> on_hello(Peer& peer, const v1::Hello& hello) override {
+  Result<v1::HelloOk> on_hello(ServerConnection& peer, const v1::Hello& hello) override {
     REQUIRE(peer.role() == hello.role());  // known before it is let in
     if (hello.name() == "refused") return Status(ErrorCode::kDenied, "not you");
     peer.set_data(std::make_unique<Name>(hello.name()));
@@ -31,8 +31,8 @@ class EchoHandler final : public ServerHandler {
     answer.set_name("echo");
     return answer;
   }
-  void on_open(Peer& peer) override { opened.push_back(peer.id()); }
-  Status on_frame(Peer& peer, const Frame& frame) override {
+  void on_open(ServerConnection& peer) override { opened.push_back(peer.id()); }
+  Status on_frame(ServerConnection& peer, const Frame& frame) override {
     switch (frame.type) {
       case v1::PRODUCE: {
         v1::Produce request;
@@ -54,15 +54,15 @@ class EchoHandler final : public ServerHandler {
         return {};
     }
   }
-  void on_drained(Peer& peer) override {
+  void on_drained(ServerConnection& peer) override {
     CHECK_FALSE(peer.is_behind());
     ++drained;
   }
-  void on_closed(Peer& peer, const Status& reason) override {
+  void on_closed(ServerConnection& peer, const Status& reason) override {
     closed.push_back(peer.data<Name>()->text + ": " + reason.to_string());
   }
 
-  struct Name : Peer::Data {
+  struct Name : ServerConnection::Data {
     explicit Name(std::string in) : text(std::move(in)) {}
     std::string text;
   };
@@ -70,7 +70,7 @@ class EchoHandler final : public ServerHandler {
   std::size_t queued = 0;  // right behind the flood
   bool behind = false;
   int drained = 0;
-  std::vector<PeerId> opened;
+  std::vector<ConnectionId> opened;
   std::vector<std::string> closed;
 };
 
@@ -199,7 +199,7 @@ TEST_CASE("the handler hears of every open and close, with the peer's own data")
     client.write(frame_bytes(v1::HELLO, 1, hello));
     REQUIRE(world.wait_frames(client, 1));
     REQUIRE(world.handler.opened.size() == 1);
-    Peer* peer = world.server->find(world.handler.opened[0]);
+    ServerConnection* peer = world.server->find(world.handler.opened[0]);
     REQUIRE(peer != nullptr);
     CHECK(peer->role() == v1::ROLE_MANAGER);
     CHECK(peer->hello().name() == "m1");
@@ -527,7 +527,7 @@ TEST_CASE("beyond the hard limit, a peer that does not read is cut off") {
   ServerWorld world;
   world.handler.flood = std::size_t{1} << 20;
   const auto client = world.enter(4096);
-  Peer* peer = world.server->find(world.handler.opened[0]);
+  ServerConnection* peer = world.server->find(world.handler.opened[0]);
   REQUIRE(peer != nullptr);
   const std::string bytes(std::size_t{1} << 20, 'x');
   const std::string_view payload[] = {bytes};
@@ -568,7 +568,7 @@ TEST_CASE("a flood of requests is served in bounded memory") {
   REQUIRE(world.wait([&] {
     if (sent < total)
       sent += client->write_some(std::string_view(burst).substr(sent % burst.size(), 1 << 18));
-    if (Peer* peer = world.server->find(world.handler.opened[0])) {
+    if (ServerConnection* peer = world.server->find(world.handler.opened[0])) {
       queued_max = std::max(queued_max, peer->bytes_queued());
     }
     if (queued_max > 0 || sent > (2 << 20)) client->read();

@@ -47,22 +47,24 @@ void FakeCenter::grant(const v1::Grant& grant) {
 }
 
 void FakeCenter::push(const v1::ChannelGrants& grants) {
-  server_->for_each([&grants](Peer& peer) { peer.send(v1::CHANNEL_GRANTS, 0, grants); });
+  server_->for_each(
+      [&grants](ServerConnection& peer) { peer.send(v1::CHANNEL_GRANTS, 0, grants); });
 }
 
 void FakeCenter::say(v1::FrameType type) { say(type, 0, v1::Ping()); }
 
 void FakeCenter::say(v1::FrameType type, std::uint64_t request,
                      const google::protobuf::MessageLite& message) {
-  server_->for_each([&](Peer& peer) { peer.send(type, request, message); });
+  server_->for_each([&](ServerConnection& peer) { peer.send(type, request, message); });
 }
 
 void FakeCenter::drop_connections() {
-  server_->for_each(
-      [](Peer& peer) { peer.close(Status(ErrorCode::kUnavailable, "dropped by the test")); });
+  server_->for_each([](ServerConnection& peer) {
+    peer.close(Status(ErrorCode::kUnavailable, "dropped by the test"));
+  });
 }
 
-Result<v1::HelloOk> FakeCenter::on_hello(Peer& peer, const v1::Hello& hello) {
+Result<v1::HelloOk> FakeCenter::on_hello(ServerConnection& peer, const v1::Hello& hello) {
   BATON_RETURN_IF_ERROR(refusal);
   if (checks_hello) {
     BATON_RETURN_IF_ERROR(
@@ -83,7 +85,7 @@ Result<v1::HelloOk> FakeCenter::on_hello(Peer& peer, const v1::Hello& hello) {
   return ok;
 }
 
-Status FakeCenter::on_frame(Peer& peer, const Frame& frame) {
+Status FakeCenter::on_frame(ServerConnection& peer, const Frame& frame) {
   if (frame.type == v1::CHANNEL_COMMANDS) on_commands(peer, frame);
   if (frame.type == v1::CHANNEL_QUERY) on_question(peer, frame);
   if (frame.type == v1::CHANNEL_BEAT) {
@@ -92,7 +94,7 @@ Status FakeCenter::on_frame(Peer& peer, const Frame& frame) {
   return {};
 }
 
-void FakeCenter::on_commands(Peer& peer, const Frame& frame) {
+void FakeCenter::on_commands(ServerConnection& peer, const Frame& frame) {
   v1::ChannelCommands sent;
   BATON_CHECK(parse_metadata(frame.metadata, sent).ok());
   v1::ChannelOutcomes outcomes;
@@ -223,7 +225,7 @@ void FakeCenter::answer_created(const v1::Created& created, v1::CreatedOutcome& 
   out.set_created_hi(known);
 }
 
-void FakeCenter::on_question(Peer& peer, const Frame& frame) {
+void FakeCenter::on_question(ServerConnection& peer, const Frame& frame) {
   v1::ChannelQuery query;
   BATON_CHECK(parse_metadata(frame.metadata, query).ok());
   v1::ChannelAnswer answer;

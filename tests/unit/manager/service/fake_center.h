@@ -88,11 +88,11 @@ class FakeCenter final : private ServerHandler {
   void drop_connections();
 
  private:
-  Result<v1::HelloOk> on_hello(Peer& peer, const v1::Hello& hello) override;
-  Status on_frame(Peer& peer, const Frame& frame) override;
-  void on_closed(Peer&, const Status&) override {}
-  void on_commands(Peer& peer, const Frame& frame);
-  void on_question(Peer& peer, const Frame& frame);
+  Result<v1::HelloOk> on_hello(ServerConnection& peer, const v1::Hello& hello) override;
+  Status on_frame(ServerConnection& peer, const Frame& frame) override;
+  void on_closed(ServerConnection&, const Status&) override {}
+  void on_commands(ServerConnection& peer, const Frame& frame);
+  void on_question(ServerConnection& peer, const Frame& frame);
   void answer(const v1::Command& command, v1::Outcome& out);
   void answer_created(const v1::Created& created, v1::CreatedOutcome& out);
   void answer_act(const v1::ActOn& act, v1::ActOutcome& out);

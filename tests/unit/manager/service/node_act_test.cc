@@ -29,7 +29,7 @@ class ActWorld : public NodeWorld {
     person->say(v1::ACT, ++request_, act);
     return person->await_message<v1::Error>(v1::ERROR, request_).code();
   }
-  FakePeer::Heard ask(const v1::Query& query) {
+  ScriptedConnection::Heard ask(const v1::Query& query) {
     person->say(v1::QUERY, ++request_, query);
     return person->await(v1::ANSWER, request_);
   }
@@ -45,7 +45,7 @@ class ActWorld : public NodeWorld {
     return item;
   }
 
-  std::unique_ptr<FakePeer> person;
+  std::unique_ptr<ScriptedConnection> person;
 
  private:
   std::uint64_t request_ = 100;
@@ -159,7 +159,7 @@ TEST_CASE_METHOD(ActWorld, "a payload is asked for with its task, and follows th
   };
   v1::Query query;
   query.mutable_task_payload()->set_task(task(2).value());
-  const FakePeer::Heard heard = ask(query);
+  const ScriptedConnection::Heard heard = ask(query);
   CHECK(heard.payload == "second");
   v1::Answer told;
   REQUIRE(parse_metadata(heard.metadata, told).ok());

@@ -50,14 +50,14 @@ class ConsumeWorld : public NodeWorld {
     return query;
   }
 
-  std::unique_ptr<FakePeer> consumer;
+  std::unique_ptr<ScriptedConnection> consumer;
   const TaskId at_peer{ShardId(9), Offset(3)};
 };
 
 TEST_CASE_METHOD(ConsumeWorld, "a grant is delivered with its payload from the local log") {
   consume(*consumer);
   center.grant(grant(1, task(2)));
-  const FakePeer::Heard heard = consumer->await(v1::TASKS);
+  const ScriptedConnection::Heard heard = consumer->await(v1::TASKS);
   v1::Tasks tasks;
   REQUIRE(parse_metadata(heard.metadata, tasks).ok());
   REQUIRE(tasks.delivery_size() == 1);
@@ -195,7 +195,7 @@ TEST_CASE_METHOD(
   v1::Query query;
   query.mutable_task_result()->set_task(task(1).value());
   consumer->say(v1::QUERY, 61, query);
-  const FakePeer::Heard answer = consumer->await(v1::ANSWER, 61);
+  const ScriptedConnection::Heard answer = consumer->await(v1::ANSWER, 61);
   CHECK(answer.payload == "done");
 }
 
@@ -291,7 +291,7 @@ TEST_CASE_METHOD(ConsumeWorld,
   std::vector<std::uint64_t> died;
   std::string payload;
   while (died.size() < 2 || payload.empty()) {
-    const FakePeer::Heard heard = consumer->await(v1::TASKS);
+    const ScriptedConnection::Heard heard = consumer->await(v1::TASKS);
     v1::Tasks tasks;
     REQUIRE(parse_metadata(heard.metadata, tasks).ok());
     died.insert(died.end(), tasks.died().begin(), tasks.died().end());
@@ -321,7 +321,7 @@ TEST_CASE_METHOD(ConsumeWorld,
   std::size_t delivered = 0;
   std::size_t bytes = 0;
   while (delivered < 30) {
-    const FakePeer::Heard heard = consumer->await(v1::TASKS);
+    const ScriptedConnection::Heard heard = consumer->await(v1::TASKS);
     v1::Tasks tasks;
     REQUIRE(parse_metadata(heard.metadata, tasks).ok());
     REQUIRE(tasks.died_size() == 0);
@@ -366,7 +366,7 @@ TEST_CASE_METHOD(ConsumeWorld, "a manager serves its payloads to peers of its ow
   fetch.add_task(task(99).value());
   fetch.add_task(at_peer.value());
   peer->say(v1::PEER_FETCH, 65, fetch);
-  const FakePeer::Heard heard = peer->await(v1::PEER_FETCHED, 65);
+  const ScriptedConnection::Heard heard = peer->await(v1::PEER_FETCHED, 65);
   v1::PeerFetched fetched;
   REQUIRE(parse_metadata(heard.metadata, fetched).ok());
   REQUIRE(fetched.item_size() == 3);
@@ -375,7 +375,7 @@ TEST_CASE_METHOD(ConsumeWorld, "a manager serves its payloads to peers of its ow
   CHECK(fetched.item(1).code() == v1::NOT_FOUND);
   CHECK(fetched.item(2).code() == v1::RETRY_LATER);
 
-  FakePeer stranger(scheduler, network, "stranger");
+  ScriptedConnection stranger(scheduler, network, "stranger");
   stranger.connect({"m1", 7101});
   v1::Hello hello;
   hello.set_version_min(1);

@@ -42,7 +42,7 @@ class GarbageWorld : public NodeWorld {
     return worker->await(v1::TASKS).payload;
   }
 
-  std::unique_ptr<FakePeer> worker;
+  std::unique_ptr<ScriptedConnection> worker;
 };
 
 TEST_CASE_METHOD(GarbageWorld,

@@ -43,7 +43,7 @@ class LimitsWorld : public NodeWorld {
     run_for(std::chrono::milliseconds(50));
   }
 
-  std::unique_ptr<FakePeer> producer;
+  std::unique_ptr<ScriptedConnection> producer;
 };
 
 // ---- limits ----

@@ -62,17 +62,17 @@ class OperationsWorld : public NodeWorld {
     place.set_kind(kind);
     return place;
   }
-  FakePeer::Heard delivered(const v1::Grant& grant) {
+  ScriptedConnection::Heard delivered(const v1::Grant& grant) {
     center.grant(grant);
     return consumer->await(v1::TASKS);
   }
-  static v1::Delivery delivery_of(const FakePeer::Heard& heard) {
+  static v1::Delivery delivery_of(const ScriptedConnection::Heard& heard) {
     v1::Tasks tasks;
     REQUIRE(parse_metadata(heard.metadata, tasks).ok());
     REQUIRE(tasks.delivery_size() == 1);
     return tasks.delivery(0);
   }
-  std::unique_ptr<FakePeer> consumer;
+  std::unique_ptr<ScriptedConnection> consumer;
 
  private:
   std::uint64_t seq_ = 0;
@@ -121,7 +121,7 @@ TEST_CASE_METHOD(OperationsWorld, "a result comes back with the content type tha
   v1::Query query;
   query.mutable_task_result()->set_task(task(1).value());
   consumer->say(v1::QUERY, 5, query);
-  const FakePeer::Heard heard = consumer->await(v1::ANSWER, 5);
+  const ScriptedConnection::Heard heard = consumer->await(v1::ANSWER, 5);
   v1::Answer answer;
   REQUIRE(parse_metadata(heard.metadata, answer).ok());
   CHECK(answer.result().content_type() == "application/json");
@@ -285,7 +285,7 @@ TEST_CASE_METHOD(OperationsWorld, "the checkpoint of an earlier attempt follows 
   v1::Grant given = grant(1, task(1));
   *given.mutable_checkpoint() = place(forwarded(), v1::RECORD_CHECKPOINT);
 
-  const FakePeer::Heard heard = delivered(given);
+  const ScriptedConnection::Heard heard = delivered(given);
 
   CHECK(heard.payload == "firsthalf");
   CHECK(delivery_of(heard).length() == 5);
@@ -303,7 +303,7 @@ TEST_CASE_METHOD(OperationsWorld, "a payload and a checkpoint of the largest siz
   v1::Grant given = grant(1, task(3));
   *given.mutable_checkpoint() = place(forwarded(), v1::RECORD_CHECKPOINT);
 
-  const FakePeer::Heard heard = delivered(given);
+  const ScriptedConnection::Heard heard = delivered(given);
 
   CHECK(heard.payload == payload + checkpoint);
   CHECK(heard.payload.size() + heard.metadata.size() <= consumer->hello_ok.frame_bytes_max());
@@ -346,7 +346,7 @@ TEST_CASE_METHOD(OperationsWorld,
   place.set_shard(kShard);
   place.set_lsn(1);
 
-  const FakePeer::Heard heard = delivered(given);
+  const ScriptedConnection::Heard heard = delivered(given);
 
   CHECK(heard.payload == "first");
   CHECK(delivery_of(heard).checkpoint_length() == 0);
@@ -468,7 +468,7 @@ TEST_CASE_METHOD(OperationsWorld, "peers are given options and content types wit
   result.set_kind(v1::RECORD_RESULT);
   peer->say(v1::PEER_FETCH, 4, fetch);
 
-  const FakePeer::Heard heard = peer->await(v1::PEER_FETCHED, 4);
+  const ScriptedConnection::Heard heard = peer->await(v1::PEER_FETCHED, 4);
   v1::PeerFetched fetched;
   REQUIRE(parse_metadata(heard.metadata, fetched).ok());
   REQUIRE(fetched.item_size() == 3);

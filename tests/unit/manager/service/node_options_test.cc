@@ -34,7 +34,7 @@ class OptionsWorld : public NodeWorld {
     return created_runs().at(offset);
   }
 
-  std::unique_ptr<FakePeer> producer;
+  std::unique_ptr<ScriptedConnection> producer;
 };
 
 v1::TaskOptions with_key(const std::string& key) {
@@ -571,7 +571,7 @@ TEST_CASE_METHOD(CopyWorld, "a copy of an ended task has its payload and its opt
   CHECK(run.payload_bytes(0) == 11);
   consume(*producer);
   center.grant(grant(1, task(2)));
-  const FakePeer::Heard heard = producer->await(v1::TASKS);
+  const ScriptedConnection::Heard heard = producer->await(v1::TASKS);
   CHECK(heard.payload == "the payload");
   v1::Tasks tasks;
   REQUIRE(parse_metadata(heard.metadata, tasks).ok());

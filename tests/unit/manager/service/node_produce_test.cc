@@ -37,7 +37,7 @@ class FullWorld : public NodeWorld {
     env.set_capacity(env.disk().used_bytes() + bytes);
     run_for(std::chrono::milliseconds(300));
   }
-  v1::ProducedRun produce_one(FakePeer& producer, std::uint64_t seq) {
+  v1::ProducedRun produce_one(ScriptedConnection& producer, std::uint64_t seq) {
     return produce(producer, seq, {"x"}).run(0);
   }
 };
@@ -175,7 +175,7 @@ TEST_CASE_METHOD(NodeWorld, "the same number with another payload is a conflict"
 }
 
 // A produce of one task that may be stored elsewhere; request 50.
-void say_moved(FakePeer& producer, std::uint32_t timeout_ms = 0) {
+void say_moved(ScriptedConnection& producer, std::uint32_t timeout_ms = 0) {
   v1::Produce request = NodeWorld::produce_request(1, {"a"});
   request.set_moved(true);
   if (timeout_ms > 0) request.set_timeout_ms(timeout_ms);

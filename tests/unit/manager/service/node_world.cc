@@ -37,21 +37,22 @@ std::ptrdiff_t LineLogger::count(std::string_view event) const {
                        [event](const std::string& line) { return line.starts_with(event); });
 }
 
-// ---- FakePeer -----------------------------------------------------------------------------------
+// ---- ScriptedConnection -----------------------------------------------------------------------------------
 
-FakePeer::FakePeer(sim::SimScheduler& scheduler, sim::SimNetwork& network, const std::string& host)
+ScriptedConnection::ScriptedConnection(sim::SimScheduler& scheduler, sim::SimNetwork& network,
+                                       const std::string& host)
     : scheduler_(scheduler),
       network_(network),
       host_(host),
       loop_(scheduler, host),
       transport_(network, loop_, host) {}
 
-FakePeer::~FakePeer() {
+ScriptedConnection::~ScriptedConnection() {
   loop_.kill();
   network_.crash(host_, sim::Death::kProcess);
 }
 
-void FakePeer::connect(const Address& to) {
+void ScriptedConnection::connect(const Address& to) {
   bool failed = false;
   transport_.connect(to, std::chrono::seconds(1), [this, &failed](Result<ConnectionPtr> result) {
     failed = !result.ok();
@@ -70,17 +71,17 @@ void FakePeer::connect(const Address& to) {
   REQUIRE_FALSE(failed);
 }
 
-void FakePeer::say(v1::FrameType type, std::uint64_t request,
-                   const google::protobuf::MessageLite& message,
-                   std::span<const std::string_view> payload) {
+void ScriptedConnection::say(v1::FrameType type, std::uint64_t request,
+                             const google::protobuf::MessageLite& message,
+                             std::span<const std::string_view> payload) {
   connection_->send(type, request, message, payload);
 }
 
-void FakePeer::hang_up() {
+void ScriptedConnection::hang_up() {
   connection_->close(Status(ErrorCode::kUnavailable, "the test hangs up"));
 }
 
-FakePeer::Heard FakePeer::await(v1::FrameType type, std::uint64_t request) {
+ScriptedConnection::Heard ScriptedConnection::await(v1::FrameType type, std::uint64_t request) {
   Heard found;
   INFO("waiting for frame " << v1::FrameType_Name(type) << " of request " << request);
   REQUIRE(
@@ -88,7 +89,7 @@ FakePeer::Heard FakePeer::await(v1::FrameType type, std::uint64_t request) {
   return found;
 }
 
-bool FakePeer::take(v1::FrameType type, std::uint64_t request, Heard& out) {
+bool ScriptedConnection::take(v1::FrameType type, std::uint64_t request, Heard& out) {
   const auto found = std::find_if(heard_.begin(), heard_.end(), [&](const Heard& heard) {
     return heard.type == type && (request == 0 || heard.request == request);
   });
@@ -98,12 +99,12 @@ bool FakePeer::take(v1::FrameType type, std::uint64_t request, Heard& out) {
   return true;
 }
 
-bool FakePeer::has(v1::FrameType type) const {
+bool ScriptedConnection::has(v1::FrameType type) const {
   return std::any_of(heard_.begin(), heard_.end(),
                      [type](const Heard& heard) { return heard.type == type; });
 }
 
-bool FakePeer::await_close() {
+bool ScriptedConnection::await_close() {
   return scheduler_.run_until([this] { return closed_; }, std::chrono::seconds(3));
 }
 
@@ -121,7 +122,7 @@ FakeManager::FakeManager(sim::SimScheduler& scheduler, sim::SimNetwork& network,
 
 FakeManager::~FakeManager() { loop_.kill(); }
 
-Result<v1::HelloOk> FakeManager::on_hello(Peer&, const v1::Hello&) {
+Result<v1::HelloOk> FakeManager::on_hello(ServerConnection&, const v1::Hello&) {
   v1::HelloOk ok;
   ok.set_name(name);
   ok.mutable_cluster()->set_hi(cluster_.hi);
@@ -129,7 +130,7 @@ Result<v1::HelloOk> FakeManager::on_hello(Peer&, const v1::Hello&) {
   return ok;
 }
 
-Status FakeManager::on_frame(Peer& peer, const Frame& frame) {
+Status FakeManager::on_frame(ServerConnection& peer, const Frame& frame) {
   if (frame.type == v1::PEER_BEAT) return parse_metadata(frame.metadata, beats.emplace_back());
   if (frame.type != v1::PEER_FETCH) return {};
   ++fetches;
@@ -263,8 +264,9 @@ void NodeWorld::until(const std::function<bool()>& done, Duration limit) {
   REQUIRE(scheduler.run_until(done, limit));
 }
 
-std::unique_ptr<FakePeer> NodeWorld::client(v1::Role role, const std::string& name) {
-  auto peer = std::make_unique<FakePeer>(scheduler, network, "client" + std::to_string(++clients_));
+std::unique_ptr<ScriptedConnection> NodeWorld::client(v1::Role role, const std::string& name) {
+  auto peer = std::make_unique<ScriptedConnection>(scheduler, network,
+                                                   "client" + std::to_string(++clients_));
   peer->connect({"m1", 7101});
   peer->say(v1::HELLO, 1, hello(role, name));
   peer->hello_ok = peer->await_message<v1::HelloOk>(v1::HELLO_OK);
@@ -285,14 +287,14 @@ v1::Produce NodeWorld::produce_request(std::uint64_t seq,
   return request;
 }
 
-v1::Produced NodeWorld::produce(FakePeer& client, std::uint64_t seq,
+v1::Produced NodeWorld::produce(ScriptedConnection& client, std::uint64_t seq,
                                 const std::vector<std::string>& payloads) {
   const std::vector<std::string_view> pieces(payloads.begin(), payloads.end());
   client.say(v1::PRODUCE, 1000 + seq, produce_request(seq, payloads), pieces);
   return client.await_message<v1::Produced>(v1::PRODUCED, 1000 + seq);
 }
 
-v1::Produced NodeWorld::produce(FakePeer& client, v1::Produce request,
+v1::Produced NodeWorld::produce(ScriptedConnection& client, v1::Produce request,
                                 const std::vector<std::string>& payloads) {
   const std::vector<std::string_view> pieces(payloads.begin(), payloads.end());
   const std::uint64_t id = 5000 + ++requests_;
@@ -313,7 +315,7 @@ std::map<std::uint64_t, v1::CreatedRun> NodeWorld::created_runs() const {
   return runs;
 }
 
-v1::Attached NodeWorld::attach(FakePeer& client, std::uint64_t conn_epoch) {
+v1::Attached NodeWorld::attach(ScriptedConnection& client, std::uint64_t conn_epoch) {
   v1::Attach attach;
   attach.mutable_session()->set_hi(kSession.hi);
   attach.mutable_session()->set_lo(kSession.lo);
@@ -322,7 +324,7 @@ v1::Attached NodeWorld::attach(FakePeer& client, std::uint64_t conn_epoch) {
   return client.await_message<v1::Attached>(v1::ATTACHED, 2000);
 }
 
-void NodeWorld::consume(FakePeer& client) {
+void NodeWorld::consume(ScriptedConnection& client) {
   REQUIRE(attach(client).code() == v1::OK);
   v1::Demand demand;
   demand.set_line(1);

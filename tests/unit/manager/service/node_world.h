@@ -34,7 +34,7 @@ class LineLogger final : public Logger {
 };
 
 // A connection on which the test says and hears every frame.
-class FakePeer {
+class ScriptedConnection {
  public:
   struct Heard {
     v1::FrameType type;
@@ -43,8 +43,9 @@ class FakePeer {
     std::string payload;
   };
 
-  FakePeer(sim::SimScheduler& scheduler, sim::SimNetwork& network, const std::string& host);
-  ~FakePeer();
+  ScriptedConnection(sim::SimScheduler& scheduler, sim::SimNetwork& network,
+                     const std::string& host);
+  ~ScriptedConnection();
 
   void connect(const Address& to);
   void say(v1::FrameType type, std::uint64_t request, const google::protobuf::MessageLite& message,
@@ -100,9 +101,9 @@ class FakeManager final : private ServerHandler {
   std::vector<v1::PeerBeat> beats;
 
  private:
-  Result<v1::HelloOk> on_hello(Peer&, const v1::Hello&) override;
-  Status on_frame(Peer& peer, const Frame& frame) override;
-  void on_closed(Peer&, const Status&) override {}
+  Result<v1::HelloOk> on_hello(ServerConnection&, const v1::Hello&) override;
+  Status on_frame(ServerConnection& peer, const Frame& frame) override;
+  void on_closed(ServerConnection&, const Status&) override {}
 
   const Uuid cluster_;
   sim::SimLoop loop_;
@@ -137,18 +138,19 @@ class NodeWorld {
   void until(const std::function<bool()>& done, Duration limit = std::chrono::seconds(5));
   void run_for(Duration length) { scheduler.run_for(length); }
 
-  std::unique_ptr<FakePeer> client(v1::Role role = v1::ROLE_CLIENT, const std::string& name = "");
+  std::unique_ptr<ScriptedConnection> client(v1::Role role = v1::ROLE_CLIENT,
+                                             const std::string& name = "");
   // The answer to `request`, with these payloads.
-  v1::Produced produce(FakePeer& client, v1::Produce request,
+  v1::Produced produce(ScriptedConnection& client, v1::Produce request,
                        const std::vector<std::string>& payloads);
   // All runs that were reported, by the offset of their first task.
   [[nodiscard]] std::map<std::uint64_t, v1::CreatedRun> created_runs() const;
   static v1::Produce produce_request(std::uint64_t seq, const std::vector<std::string>& payloads);
-  v1::Produced produce(FakePeer& client, std::uint64_t seq,
+  v1::Produced produce(ScriptedConnection& client, std::uint64_t seq,
                        const std::vector<std::string>& payloads);
-  v1::Attached attach(FakePeer& client, std::uint64_t conn_epoch = 1);
+  v1::Attached attach(ScriptedConnection& client, std::uint64_t conn_epoch = 1);
   // Attaches and opens line 1.
-  void consume(FakePeer& client);
+  void consume(ScriptedConnection& client);
   static v1::Grant grant(std::uint64_t number, TaskId task, std::uint64_t conn_epoch = 1);
   static TaskId task(std::uint64_t offset) { return {ShardId(kShard), Offset(offset)}; }
 

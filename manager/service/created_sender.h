@@ -1,4 +1,4 @@
-// CreatedLane: runs the CreatedReporter of the active shard over the link (R1, R3).
+// CreatedSender: runs the CreatedReporter of the active shard over the link (R1, R3).
 #pragma once
 
 #include <functional>
@@ -13,7 +13,7 @@
 namespace baton::manager {
 
 // The ledger's word about a record that waited for it.
-struct MovedWinner {
+struct LedgerVerdict {
   Offset offset;
   TaskId task;  // none: refused with `code`
   ErrorCode code = ErrorCode::kOk;
@@ -21,12 +21,12 @@ struct MovedWinner {
   v1::TaskState state = v1::STATE_NONE;
 };
 
-class CreatedLane {
+class CreatedSender {
  public:
   struct Events {
     // created_hi moved: every record below that waited and is not among the winners of this call or
     // an earlier one has an unknown outcome.
-    std::function<void(ShardId, Offset created_hi, const std::vector<MovedWinner>&)> on_reported;
+    std::function<void(ShardId, Offset created_hi, const std::vector<LedgerVerdict>&)> on_reported;
     // The ledger refuses again and again: the shard must be registered anew.
     std::function<void()> on_stuck;
     // Tasks that were confirmed and that the ledger has not heard of cannot be read, and not for
@@ -34,7 +34,7 @@ class CreatedLane {
     std::function<void(const Status&)> on_failed;
   };
 
-  CreatedLane(ServiceContext& context, CenterLink& link, Events events);
+  CreatedSender(ServiceContext& context, CenterLink& link, Events events);
 
   // The log whose tasks are reported from now on. REQUIRES: nothing was appended to it in this
   // life.

@@ -1,4 +1,4 @@
-// RawPeer: a connection of the simulated network on which a fuzz case says whatever it likes.
+// RawConnection: a connection of the simulated network on which a fuzz case says whatever it likes.
 //
 // And the few other things that targets with whole nodes share.
 #pragma once
@@ -64,15 +64,15 @@ struct RawFrame {
   }
 };
 
-class RawPeer {
+class RawConnection {
  public:
   using OnFrame = std::function<void(const RawFrame&)>;
 
-  RawPeer(sim::SimScheduler& scheduler, sim::SimNetwork& network, const std::string& host,
-          OnFrame on_frame);
-  ~RawPeer();
-  RawPeer(const RawPeer&) = delete;
-  RawPeer& operator=(const RawPeer&) = delete;
+  RawConnection(sim::SimScheduler& scheduler, sim::SimNetwork& network, const std::string& host,
+                OnFrame on_frame);
+  ~RawConnection();
+  RawConnection(const RawConnection&) = delete;
+  RawConnection& operator=(const RawConnection&) = delete;
 
   // Closes what is open, connects anew and says HELLO. False: nobody listens, or HELLO was refused.
   bool connect(const Address& to, const v1::Hello& hello);

@@ -1,4 +1,4 @@
-#include "manager/service/created_lane.h"
+#include "manager/service/created_sender.h"
 
 #include <algorithm>
 #include <utility>
@@ -41,17 +41,17 @@ void drop_labels(CreatedBatch& batch) {
 
 }  // namespace
 
-CreatedLane::CreatedLane(ServiceContext& context, CenterLink& link, Events events)
+CreatedSender::CreatedSender(ServiceContext& context, CenterLink& link, Events events)
     : context_(context), link_(link), events_(std::move(events)) {}
 
-void CreatedLane::open(LogStore& log, Epoch epoch) {
+void CreatedSender::open(LogStore& log, Epoch epoch) {
   ++turn_;
   log_ = &log;
   epoch_ = epoch;
   reporter_ = std::make_unique<CreatedReporter>(log.next_offset());
 }
 
-void CreatedLane::registered(Offset created_hi) {
+void CreatedSender::registered(Offset created_hi) {
   ++turn_;
   // The answer to a repeated register may be the first one's: what was confirmed since then stays
   // so.
@@ -60,20 +60,20 @@ void CreatedLane::registered(Offset created_hi) {
   pump();
 }
 
-void CreatedLane::channel_closed() {
+void CreatedSender::channel_closed() {
   ++turn_;
   if (reporter_) reporter_->stop();
 }
 
-Status CreatedLane::check_options(const TaskOptions& options) const {
+Status CreatedSender::check_options(const TaskOptions& options) const {
   BATON_RETURN_IF_ERROR(validate_task_options(options));
   if (!options.needs_task_search() || link_.center_has(kTaskSearch)) return {};
   return center_too_old("the options name and max_total_attempts");
 }
 
-void CreatedLane::stored(ReportRun run) { reporter_->stored(std::move(run)); }
+void CreatedSender::stored(ReportRun run) { reporter_->stored(std::move(run)); }
 
-void CreatedLane::pump() {
+void CreatedSender::pump() {
   if (!reporter_) return;
   while (auto batch = reporter_->next_batch()) {
     if (!link_.center_has(kTaskSearch)) drop_labels(*batch);
@@ -82,7 +82,7 @@ void CreatedLane::pump() {
   scan();
 }
 
-void CreatedLane::send(const CreatedBatch& batch) {
+void CreatedSender::send(const CreatedBatch& batch) {
   commands_.Clear();
   v1::Created& created = *commands_.add_command()->mutable_created();
   created.set_shard(log_->shard().value());
@@ -94,8 +94,8 @@ void CreatedLane::send(const CreatedBatch& batch) {
   });
 }
 
-void CreatedLane::on_outcome(std::uint64_t batch, Offset end, const Status& status,
-                             const v1::ChannelOutcomes& outcomes) {
+void CreatedSender::on_outcome(std::uint64_t batch, Offset end, const Status& status,
+                               const v1::ChannelOutcomes& outcomes) {
   if (status.ok() && outcomes.outcome_size() == 1) {
     on_created(batch, outcomes.outcome(0).created());
   } else if (status.code() == ErrorCode::kDenied) {
@@ -106,7 +106,7 @@ void CreatedLane::on_outcome(std::uint64_t batch, Offset end, const Status& stat
   }
 }
 
-void CreatedLane::on_created(std::uint64_t batch, const v1::CreatedOutcome& outcome) {
+void CreatedSender::on_created(std::uint64_t batch, const v1::CreatedOutcome& outcome) {
   for (const v1::QueueIdentity& queue : outcome.queue()) {
     reporter_->learn_queue(queue.name(), QueueId(queue.id()));
   }
@@ -129,7 +129,7 @@ void CreatedLane::on_created(std::uint64_t batch, const v1::CreatedOutcome& outc
   if (reporter_->stuck()) return events_.on_stuck();
   context_.metrics.tasks_reported += reporter_->created_hi().value() - before.value();
 
-  std::vector<MovedWinner> winners;
+  std::vector<LedgerVerdict> winners;
   for (const v1::Winner& winner : outcome.winner()) {
     winners.push_back({Offset(winner.offset()), TaskId(winner.task()), from_wire(winner.code()),
                        winner.duplicate(), winner.state()});
@@ -138,7 +138,7 @@ void CreatedLane::on_created(std::uint64_t batch, const v1::CreatedOutcome& outc
   pump();
 }
 
-void CreatedLane::scan() {
+void CreatedSender::scan() {
   const auto wanted = reporter_->next_scan();
   if (!wanted) return;
   log_->scan(wanted->from, wanted->tasks_max,
@@ -148,7 +148,7 @@ void CreatedLane::scan() {
                  }));
 }
 
-void CreatedLane::on_scanned(Offset from, Result<std::vector<StoredRun>> found) {
+void CreatedSender::on_scanned(Offset from, Result<std::vector<StoredRun>> found) {
   const Status status = found.ok() && found.value().empty()
                             ? Status(ErrorCode::kDataLoss, "the log has none of them")
                             : found.status();
@@ -177,13 +177,13 @@ void CreatedLane::on_scanned(Offset from, Result<std::vector<StoredRun>> found) 
 }
 
 // Confirmed tasks that were lost before anybody but their producer knew of them.
-void CreatedLane::alarm_unreadable(const StoredRun& run) {
+void CreatedSender::alarm_unreadable(const StoredRun& run) {
   context_.logger.error("records damaged before they were reported",
                         {kv("shard", log_->shard()), kv("from", run.first), kv("tasks", run.count),
                          kv("queue", kLostAndFoundQueue)});
 }
 
-void CreatedLane::pause() {
+void CreatedSender::pause() {
   ++turn_;
   reporter_->stop();
   context_.call_after(kPauseAfterRefusal, [this, turn = turn_] {

@@ -1,4 +1,4 @@
-#include "tests/fuzz/raw_peer.h"
+#include "tests/fuzz/raw_connection.h"
 
 #include <chrono>
 #include <utility>
@@ -14,8 +14,8 @@ RawFrame RawFrame::read(FuzzInput& in) {
   return frame;
 }
 
-RawPeer::RawPeer(sim::SimScheduler& scheduler, sim::SimNetwork& network, const std::string& host,
-                 OnFrame on_frame)
+RawConnection::RawConnection(sim::SimScheduler& scheduler, sim::SimNetwork& network,
+                             const std::string& host, OnFrame on_frame)
     : scheduler_(scheduler),
       network_(network),
       host_(host),
@@ -23,12 +23,12 @@ RawPeer::RawPeer(sim::SimScheduler& scheduler, sim::SimNetwork& network, const s
       transport_(network, loop_, host),
       on_frame_(std::move(on_frame)) {}
 
-RawPeer::~RawPeer() {
+RawConnection::~RawConnection() {
   loop_.kill();
   network_.crash(host_, sim::Death::kProcess);
 }
 
-bool RawPeer::connect(const Address& to, const v1::Hello& hello) {
+bool RawConnection::connect(const Address& to, const v1::Hello& hello) {
   hang_up();
   const std::uint64_t number = ++connections_;
   bool answered = false;
@@ -52,27 +52,27 @@ bool RawPeer::connect(const Address& to, const v1::Hello& hello) {
   return greeted_ && !closed_;
 }
 
-void RawPeer::hang_up() {
+void RawConnection::hang_up() {
   if (connection_ == nullptr) return;
   connection_->close(Status(ErrorCode::kUnavailable, "the story says so"));
   connection_ = nullptr;
 }
 
-void RawPeer::send(const RawFrame& frame) {
+void RawConnection::send(const RawFrame& frame) {
   send(frame.type, frame.request, RawMetadata(frame.metadata), frame.payload);
 }
 
-void RawPeer::send(v1::FrameType type, std::uint64_t request,
-                   const google::protobuf::MessageLite& message, std::string_view payload) {
+void RawConnection::send(v1::FrameType type, std::uint64_t request,
+                         const google::protobuf::MessageLite& message, std::string_view payload) {
   if (is_open()) connection_->send(type, request, message, std::span(&payload, 1));
 }
 
-void RawPeer::set_reading(bool reading) {
+void RawConnection::set_reading(bool reading) {
   if (!is_open()) return;
   reading ? connection_->resume_reading() : connection_->pause_reading();
 }
 
-void RawPeer::hear(const Frame& frame) {
+void RawConnection::hear(const Frame& frame) {
   if (frame.type == v1::HELLO_OK) greeted_ = true;
   on_frame_(
       {frame.type, frame.request_id, std::string(frame.metadata), std::string(frame.payload)});
