@@ -1,5 +1,5 @@
-// AsyncOutput: writes to an Output off the loop, so that a slow reader of our standard output never
-// stops heartbeats.
+// AsyncOutput: writes to an Output on a worker thread, so that a slow reader never delays
+// heartbeats.
 #pragma once
 
 #include <cstddef>
@@ -14,20 +14,20 @@ namespace baton::commands {
 
 class AsyncOutput {
  public:
-  // `loop` and `output` outlive this.
+  // `loop` and `output` must outlive this object.
   AsyncOutput(AsioLoop& loop, Output& output) : loop_(loop), output_(output) {}
 
-  // Writes and flushes after what was written before, then calls `done(ok)` on the loop. Not ok:
-  // the reader has gone, here and from now on.
+  // Writes and flushes in call order, then calls `done` on the loop. Once the reader is gone, `ok`
+  // is false for every write.
   void write(std::string bytes, std::function<void(bool ok)> done);
-  // Something was written whose `done` has not been called.
+  // Returns true while a write is waiting for its `done`.
   [[nodiscard]] bool busy() const { return busy_ > 0; }
 
  private:
   AsioLoop& loop_;
   Output& output_;
   std::size_t busy_ = 0;
-  std::unique_ptr<AsioWorker> worker_;  // started by the first write
+  std::unique_ptr<AsioWorker> worker_;  // Started by the first write.
 };
 
 }  // namespace baton::commands

@@ -21,14 +21,13 @@
 namespace baton::commands {
 namespace {
 
-// More than a line of progress can be.
+// Longer than any valid progress line.
 constexpr std::size_t kProgressBytesMax = 4096;
 
-// How long those who clear folders of temporary files leave alone what was used is days.
+// Cleaners of temporary folders only remove files that have been unused for days.
 constexpr Duration kFreshFor = std::chrono::hours(1);
 
-// The bytes of a file, at most one more than `max`. What is no regular file is empty: a pipe would be
-// waited for.
+// Reads at most `max` + 1 bytes. Anything but a regular file reads as empty: a pipe would block.
 std::string read_file(const std::string& path, std::size_t max) {
   std::error_code error;
   if (!std::filesystem::is_regular_file(path, error)) return "";
@@ -39,14 +38,13 @@ std::string read_file(const std::string& path, std::size_t max) {
   return bytes;
 }
 
-// Used now, but not changed.
+// Updates the access time only.
 void touch(const std::string& path) {
   const std::array<timespec, 2> times{{{0, UTIME_NOW}, {0, UTIME_OMIT}}};
   ::utimensat(AT_FDCWD, path.c_str(), times.data(), 0);
 }
 
-// Its time is a little before now, so that a change that follows at once does not look the same to a
-// clock that ticks slowly.
+// Backdates the file by a second, so that an immediate change is noticed despite coarse timestamps.
 Status write_file(const std::string& path, const std::string& bytes) {
   std::ofstream file(path, std::ios::binary);
   file.write(bytes.data(), static_cast<std::streamsize>(bytes.size()));
@@ -58,7 +56,7 @@ Status write_file(const std::string& path, const std::string& bytes) {
   return {};
 }
 
-// At most 200 bytes that are UTF-8; empty when it is not UTF-8 at all.
+// Cuts `text` to 200 bytes. Returns an empty string if it is not UTF-8.
 std::string short_text(std::string_view text) {
   text = utf8_cut(text, kTaskTextBytesMax);
   return is_utf8(text) ? std::string(text) : "";
@@ -108,7 +106,7 @@ ChildFiles::Paths ChildFiles::open(const client::Delivery& task, std::string& co
   Entry entry{{base + ".checkpoint", base + ".progress", base + ".nack"}, {}, {}};
   if (const Status filled = fill(entry, task); !filled.ok()) {
     complain = "it begins without what attempts before saved: " + filled.message();
-    // Half a checkpoint would be worse than none. What is kept with the task stays as it is.
+    // Half a checkpoint would be worse than none. The copy stored with the task is unaffected.
     ::unlink(entry.paths.checkpoint.c_str());
     ::unlink(entry.paths.progress.c_str());
     entry.checkpoint = {};
@@ -126,8 +124,8 @@ Status ChildFiles::fill(Entry& entry, const client::Delivery& task) {
   return entry.progress.empty() ? Status() : write_file(entry.paths.progress, entry.progress);
 }
 
-// Whoever cleared it away took files that no command has removed; what commands write from now on has a
-// place again.
+// Recreates the folder if it was removed. The commands did not delete their files themselves, so
+// the loss must not be saved as a change.
 bool ChildFiles::folder_was_removed() {
   if (!folder_->restore()) return false;
   for (auto& [token, entry] : entries_) {

@@ -1,13 +1,13 @@
-// ChildFiles: how a command of `baton consume --exec` keeps progress and a checkpoint with its task,
-// and says what is to become of it, without a client of its own: it writes files. Baton looks at the
-// first two now and then.
+// ChildFiles: the files through which a command saves progress and a checkpoint, and describes a
+// failure, without needing a client of its own. The first two are polled while it runs.
 //
-//   BATON_CHECKPOINT_FILE  there when an attempt before left one; what the command puts in its place
-//                          is saved for the next attempt (write another file, then mv it here)
-//   BATON_PROGRESS_FILE    its first line, "PERCENT TEXT" or "TEXT", is shown by `baton task show`;
-//                          there when an attempt before said something, and saved again only when
-//                          it says something else
-//   BATON_NACK_FILE        read when the command has failed: nack_wish.h
+// BATON_CHECKPOINT_FILE exists if an earlier attempt saved a checkpoint. New content is saved for
+// the next attempt. Commands should write another file and rename it to this one.
+//
+// BATON_PROGRESS_FILE exists if an earlier attempt reported progress. Its first line, "PERCENT
+// TEXT" or "TEXT", is saved whenever it changes and shown by `baton task show`.
+//
+// BATON_NACK_FILE is read after the command has failed; see nack_wish.h.
 #pragma once
 
 #include <cstdint>
@@ -24,7 +24,7 @@ namespace baton::commands {
 
 class ChildFiles {
  public:
-  // unavailable: there is no place for them.
+  // Returns unavailable if no temporary folder can be created.
   static Result<std::unique_ptr<ChildFiles>> make();
 
   struct Paths {
@@ -32,26 +32,24 @@ class ChildFiles {
     std::string progress;
     std::string nack;
   };
-  // For a claim that is worked on from now on; with what attempts before saved, as far as that can be
-  // written: `complain` gets a sentence about what cannot.
+  // Sets up the files of a new claim with what earlier attempts saved. If they cannot be written,
+  // sets `complain` to a warning and still returns the paths.
   Paths open(const client::Delivery& task, std::string& complain);
-  // What the command has changed since the last look; nothing when nothing. `complain` gets a
-  // sentence about what cannot be saved.
+  // Returns the changes since the last call, if any. Sets `complain` if a change cannot be saved.
   std::optional<client::Progress> look(Token token, std::string& complain);
-  // Keeps them from those who clear away what has not been used for days. Call it often; it does
-  // something once an hour.
+  // Touches the files so that cleaners of temporary folders leave them alone. Cheap to call often:
+  // it acts once an hour.
   void keep_fresh(MonoTime now);
-  // What the command wants its failure to mean.
+  // Reads and parses the command's nack file.
   [[nodiscard]] NackWish nack_wish(Token token) const;
-  // The claim is over: its files go.
+  // Removes the files of a claim that has ended.
   void close(Token token);
-  // Where they all are.
   [[nodiscard]] const std::string& folder() const { return folder_->path(); }
 
  private:
-  // What tells one content of a file from another without reading it.
+  // Detects changes of a file without reading it.
   struct Stamp {
-    std::uint64_t inode = 0;  // 0: no such file
+    std::uint64_t inode = 0;  // 0 if the file does not exist.
     std::uint64_t size = 0;
     std::int64_t changed_ns = 0;
     friend bool operator==(const Stamp&, const Stamp&) = default;
@@ -59,7 +57,8 @@ class ChildFiles {
   struct Entry {
     Paths paths;
     Stamp checkpoint;
-    std::string progress;  // its content at the last look: it is short, and often of equal size
+    // The last content seen. A stamp could miss a change, since the size often stays the same.
+    std::string progress;
   };
 
   explicit ChildFiles(std::unique_ptr<TemporaryFolder> folder) : folder_(std::move(folder)) {}
@@ -72,9 +71,10 @@ class ChildFiles {
   MonoTime fresh_until_{};
 };
 
-// "40 page 4" is 40 percent and a text; what begins otherwise is text alone, cut at 200 bytes.
+// Parses "40 page 4" as 40 percent and a text. The percentage is optional; text is cut at 200
+// bytes.
 client::Progress parse_progress(std::string_view line);
-// The line that says this; empty when it says nothing.
+// The inverse of parse_progress(). Returns an empty string if there is neither percent nor text.
 std::string progress_line(std::optional<std::uint32_t> percent, const std::string& text);
 
 }  // namespace baton::commands

@@ -13,7 +13,8 @@
 namespace baton::commands {
 namespace {
 
-// What a grandchild in the background writes after its parent has ended is nobody's result.
+// How long to keep reading after the command exits. A background process may hold the pipe open,
+// but its later output is not part of the result.
 constexpr Duration kOutputGrace = std::chrono::seconds(1);
 constexpr std::size_t kReadBytes = std::size_t{64} << 10;
 
@@ -103,7 +104,7 @@ void ChildProcess::write_input() {
   input_.async_write_some(
       boost::asio::buffer(spec_.input.data() + written_, spec_.input.size() - written_),
       [self = shared_from_this()](const boost::system::error_code& error, std::size_t bytes) {
-        // A command need not read its input: a broken pipe ends the writing, not the task.
+        // A command need not read its input, so a broken pipe is not a failure.
         self->written_ = error ? self->spec_.input.size() : self->written_ + bytes;
         self->write_input();
       });

@@ -1,4 +1,4 @@
-// ChildProcess: one command that the guardian runs, fed on stdin, its stdout collected.
+// ChildProcess: one command run by the guardian. Feeds its stdin and collects its stdout.
 #pragma once
 
 #include <cstddef>
@@ -17,9 +17,9 @@
 namespace baton::commands {
 
 struct ChildExit {
-  int code = -1;   // exit code, or -1 when a signal ended it
-  int signal = 0;  // that ended it
-  Status start;    // unavailable: it was never started, and all else says nothing
+  int code = -1;   // The exit code, or -1 if a signal killed the command.
+  int signal = 0;  // The signal that killed it, or 0.
+  Status start;    // If not ok, the command never started and the other fields are meaningless.
   KeptOutput output;
 
   [[nodiscard]] bool ok() const { return code == 0; }
@@ -30,17 +30,16 @@ class ChildProcess : public std::enable_shared_from_this<ChildProcess> {
  public:
   struct Spec {
     std::string input;
-    std::vector<std::string> environment;  // NAME=VALUE, added to ours
+    std::vector<std::string> environment;  // NAME=VALUE, added to this process's environment.
   };
   using Done = std::function<void(ChildExit)>;
 
-  // Starts it; `done` follows once, on the loop, when it has ended. unavailable: it could not be
-  // started. `guardian` outlives it.
+  // Starts the command and calls `done` once, on the loop, when it has ended. Returns unavailable
+  // if it cannot be started. `guardian` must outlive the child.
   static Result<std::shared_ptr<ChildProcess>> start(AsioLoop& loop, Guardian& guardian, Spec spec,
                                                      Done done);
 
-  // SIGTERM to it and everything that belongs to it, and SIGKILL after `grace`. Once is enough; more
-  // changes nothing.
+  // Sends SIGTERM to the command and its descendants, then SIGKILL after `grace`. Idempotent.
   void terminate(Duration grace);
 
   ChildProcess(AsioLoop& loop, Guardian& guardian, Spec spec, Done done);

@@ -1,4 +1,4 @@
-// What `baton consume` says about a claim, on stderr and as its outcome.
+// Messages about a claim, for stderr and for the reported outcome of its task.
 #pragma once
 
 #include <string>
@@ -7,14 +7,14 @@
 
 namespace baton::commands {
 
-// "task ID: what"
+// Prints "task ID: what" to stderr.
 void say(const client::Claim& claim, const std::string& what);
 
-// That an operator cancelled a task is no fault of ours, and no exit code.
+// Returns true if an operator cancelled the task, which is not a failure of the consumer.
 bool cancelled(const client::Claim& claim);
-// The outcome of a claim that was lost: "cancelled" or "superseded".
+// Returns the outcome of a lost claim: "cancelled" or "superseded".
 std::string lost_word(const client::Claim& claim);
-// Why it was lost, in a sentence.
+// Returns a sentence that explains why the claim was lost.
 std::string cause_of(const client::Claim& claim);
 
 }  // namespace baton::commands

@@ -12,11 +12,11 @@ namespace baton::commands {
 namespace {
 
 constexpr Duration kKillAfter = std::chrono::seconds(10);  // SIGTERM to SIGKILL
-// How often the files of the commands are looked at for progress and checkpoints.
+// How often to check the commands' files for new progress and checkpoints.
 constexpr Duration kLookAtFilesEvery = std::chrono::seconds(1);
 
 constexpr Duration kStartPause = std::chrono::seconds(1);
-// A command that ends sooner is not worth the ledger entry that says that it runs.
+// Reporting a start costs a ledger entry, so skip it for commands that finish sooner than this.
 constexpr Duration kReportStartAfter = std::chrono::milliseconds(200);
 
 // An environment variable ends at the first NUL.
@@ -41,7 +41,7 @@ Result<CommandSupport> CommandSupport::make(const std::string& command) {
   auto files = ChildFiles::make();
   if (files.ok()) {
     support.files = std::move(files).value();
-  } else {  // the work itself needs none
+  } else {  // Commands can run without these files.
     std::fprintf(stderr, "progress and checkpoints are not kept: %s\n",
                  files.status().to_string().c_str());
   }
@@ -90,13 +90,13 @@ void CommandRunner::report_start_later(Token token) {
   });
 }
 
-// What keeps one command from starting (too many processes, say) keeps the next one, too: not at once.
+// Release after a pause: the cause (too many processes, say) would make the next start fail too.
 void CommandRunner::not_started(const client::Claim& claim, const Status& why) {
   print_error(why);
   loop_.call_after(kStartPause, [claim] { claim.release(false); });
 }
 
-// Where they cannot be written (a full disk, say) the command does its work without them.
+// If the files cannot be written (a full disk, say), the command runs without them.
 ChildFiles::Paths CommandRunner::files_of(const client::Claim& claim) {
   if (!support_.files) return {};
   std::string complaint;
@@ -107,7 +107,7 @@ ChildFiles::Paths CommandRunner::files_of(const client::Claim& claim) {
 
 std::vector<std::string> CommandRunner::environment_of(const client::Delivery& task,
                                                        const ChildFiles::Paths& files) const {
-  // All of them always, so that none is inherited from a command around us.
+  // Set every variable, even if empty, so that none is inherited from an enclosing command.
   return {"BATON_TASK_ID=" + to_string(task.task),
           "BATON_TOKEN=" + std::to_string(task.token.value()),
           "BATON_ATTEMPT=" + std::to_string(task.attempt),
@@ -162,7 +162,8 @@ void CommandRunner::end_all() {
 void CommandRunner::on_exit(const client::Claim& claim, ChildExit exit) {
   const Token token = claim.delivery().token;
   children_.erase(token);
-  if (exit.start.ok() && !exit.ok() && !claim.superseded()) save_changes(claim);  // before the nack
+  // Save before the nack ends the claim.
+  if (exit.start.ok() && !exit.ok() && !claim.superseded()) save_changes(claim);
   NackWish wish = wish_of(claim, exit);
   if (support_.files) support_.files->close(token);
   if (!exit.start.ok()) {
@@ -176,7 +177,7 @@ void CommandRunner::on_exit(const client::Claim& claim, ChildExit exit) {
   }
 }
 
-// Of a command that failed by itself; what a signal ended had no say in that.
+// Only a command that exited with an error has a wish. One killed by a signal is nacked as usual.
 NackWish CommandRunner::wish_of(const client::Claim& claim, const ChildExit& exit) const {
   if (exit.code <= 0) return {};
   NackWish wish = support_.files ? support_.files->nack_wish(claim.delivery().token) : NackWish{};
@@ -202,7 +203,7 @@ void CommandRunner::succeed(const client::Claim& claim, KeptOutput output) {
 void CommandRunner::ack(const client::Claim& claim, const KeptOutput& output,
                         std::size_t bytes_max) {
   KeptOutput::Cut cut = output.cut(bytes_max);
-  if (cut.left_out > 0 && bytes_max > 0) {  // 0: its queue wants none
+  if (cut.left_out > 0 && bytes_max > 0) {  // A limit of 0 discards output on purpose.
     say(claim, "its output of " + std::to_string(output.size()) + " bytes is more than the " +
                    std::to_string(bytes_max) +
                    " that its queue keeps: " + std::to_string(cut.left_out) + " are left out");
@@ -217,7 +218,8 @@ void CommandRunner::ack(const client::Claim& claim, const KeptOutput& output,
 }
 
 void CommandRunner::nack(const client::Claim& claim, const ChildExit& exit, NackWish wish) {
-  if (!claim.superseded()) say_failed(claim, exit, wish);  // else we have ended it
+  // If the claim was lost, we terminated the command ourselves.
+  if (!claim.superseded()) say_failed(claim, exit, wish);
   claim.nack(wish.reason ? std::move(*wish.reason) : exit.to_string(), wish.options,
              [this, claim](const client::OperationResult& result) {
                events_.ended(claim, events_.answered(claim, result) ? "nacked" : lost_word(claim),

@@ -1,8 +1,7 @@
-// CommandRunner: runs the command of `baton consume --exec` on each task, and ends the claim by how it
-// ended.
+// CommandRunner: runs a shell command for each claim, and acks or nacks by its exit status.
 //
-// Success is success: a command that exits 0 makes its task done, whatever of its output, progress or
-// checkpoint cannot be kept. What we have ended ourselves is neither done nor failed, and is released.
+// Exit code 0 always acks, even if the output, progress or checkpoint cannot be saved. A command
+// that end_all() terminated has neither succeeded nor failed, so its task is released.
 #pragma once
 
 #include <cstddef>
@@ -24,38 +23,39 @@
 
 namespace baton::commands {
 
-// What commands need before there is a loop: made first, while this process is small.
+// The resources needed to run commands. Creating them forks, so do it before the loop starts, while
+// this process is still small.
 struct CommandSupport {
-  // Says on stderr what is missing. unavailable: commands cannot be run at all.
+  // Warns on stderr if the files cannot be created. Returns unavailable if commands cannot be run.
   static Result<CommandSupport> make(const std::string& command);
 
-  std::unique_ptr<ChildFiles> files;  // none: there is no place for them
+  std::unique_ptr<ChildFiles> files;  // Null if there is no temporary folder.
   std::unique_ptr<Guardian> guardian;
 };
 
 class CommandRunner {
  public:
   struct Options {
-    std::string managers;  // as BATON_MANAGER has them
+    std::string managers;  // The value of BATON_MANAGER.
     std::string result_type;
     ExitCodes dead_on;
   };
   struct Events {
-    // An operation that ended a claim was answered; whether it was accepted.
+    // Called with the answer to an ack, nack or release. Must return true if it was accepted.
     std::function<bool(const client::Claim&, const client::OperationResult&)> answered;
-    // What became of a task, with the result that was kept of it.
+    // Called with the outcome of each task and the part of its output that became the result.
     std::function<void(const client::Claim&, const std::string& outcome, const KeptOutput::Cut&)>
         ended;
-    // The guardian was killed: all commands are dead, and no more can be run.
+    // Called if the guardian was killed. All commands are dead, and no more can be run.
     std::function<void()> broken;
   };
   CommandRunner(AsioLoop& loop, client::Admin& admin, CommandSupport support, Options options,
                 Events events);
 
   void run(client::Claim claim);
-  // A claim was lost: its command ends.
+  // Terminates the command of a lost claim.
   void lose(const client::Claim& claim);
-  // All commands end, and their tasks are released.
+  // Terminates all commands and releases their tasks.
   void end_all();
   [[nodiscard]] std::size_t running() const { return children_.size(); }
 
@@ -84,9 +84,9 @@ class CommandRunner {
   const Events events_;
   CommandSupport support_;
   OutputLimits limits_;
-  std::map<Token, Child> children_;  // by the token of the claim they work on
-  bool looking_ = false;             // a look at their files is planned
-  bool ending_ = false;              // we end them
+  std::map<Token, Child> children_;  // Keyed by the claim's token.
+  bool looking_ = false;             // A check of the files is scheduled.
+  bool ending_ = false;              // All commands are being terminated.
 };
 
 }  // namespace baton::commands

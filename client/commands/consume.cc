@@ -1,4 +1,4 @@
-// baton consume: claims tasks of one or several queues, prints them or runs a command on each, and acks them.
+// The flags and help of `baton consume`. ConsumeCommand does the work.
 
 #include <memory>
 #include <optional>
@@ -18,7 +18,7 @@ namespace {
 
 struct ConsumeFlags : ConsumeOptions {
   Millis wait_value{0};
-  const CLI::Option* wait_flag = nullptr;  // not given: waits for ever
+  const CLI::Option* wait_flag = nullptr;  // If the flag is not given, wait forever.
 };
 
 int consume(ConsumeFlags& options, CommonOptions common) {

@@ -13,13 +13,13 @@ namespace {
 constexpr int kSuperseded = 4;
 constexpr int kUnavailable = 5;
 constexpr int kTimedOutOrEmpty = 6;
-// After Ctrl-C, for a reader of ours that is stuck.
+// How long to wait for a stuck reader of our output after Ctrl-C.
 constexpr Duration kPrintPatience = std::chrono::seconds(1);
 constexpr std::size_t kPrefetchMax = 256;
-// For answers to what our tasks ended with, when we are told to stop.
+// How long to wait for answers to acks, nacks and releases when stopping.
 constexpr Duration kStopPatience = std::chrono::seconds(5);
 
-// What most tasks have not is there only when it says something.
+// Omits fields with default values.
 void put_options(Json& object, const client::Delivery& task) {
   const TaskOptions& options = task.options;
   if (options.priority != kPriorityDefault) object["priority"] = options.priority;
@@ -55,12 +55,12 @@ void ConsumeCommand::start() {
   consumer.queues = options_.queues;
   consumer.lease = options_.lease;
   consumer.concurrency = options_.concurrency;
-  // A command may take long: what it has not begun belongs to others (R12).
+  // Commands can take long, so do not prefetch tasks that other consumers could start sooner.
   consumer.prefetch_max = support_ ? 0 : kPrefetchMax;
   consumer.tasks_max = options_.tasks_max;
   if (options_.wait) consumer.wait_max = *options_.wait;
   consumer.pick = options_.pick;
-  // Only a command may take long enough for it to matter.
+  // Only a command runs long enough for the cut-off policy to matter.
   consumer.cut_off = support_ ? options_.cut_off : CutOff::kStop;
   if (!options_.task.empty()) {
     auto task = parse_task_id(options_.task);
@@ -86,7 +86,7 @@ void ConsumeCommand::start() {
                  [this](const client::Claim& claim) { on_superseded(claim); },
                  [this](const client::ConsumerSummary& summary) { on_end(summary); },
                  [this](const Status& why) {
-                   // Waiting for ever must not look like an empty queue when nobody is there.
+                   // An unreachable cluster must not look like an empty queue.
                    std::fprintf(stderr, "no manager can be reached, trying on: %s (%s)\n",
                                 managers(" ").c_str(),
                                 why.ok() ? "no answer" : why.to_string().c_str());
@@ -119,7 +119,7 @@ void ConsumeCommand::on_task(client::Claim claim) {
 void ConsumeCommand::print_then_ack(const client::Claim& claim) {
   std::string text =
       jsonl() ? json_text(task_json(claim.delivery())) + "\n" : claim.delivery().payload + "\n";
-  // The ack follows the flush: a task that nobody could read was not consumed.
+  // Ack only after the flush: a task that nobody could read was not consumed.
   print(std::move(text), [this, claim](bool ok) {
     if (!ok) {
       claim.release(false);
@@ -165,7 +165,7 @@ void ConsumeCommand::on_superseded(const client::Claim& claim) {
   if (runner_) runner_->lose(claim);
 }
 
-// True when the operation was accepted. Anything else is said once a task.
+// Returns true if the operation was accepted. Otherwise prints why, once per task.
 bool ConsumeCommand::check_answer(const client::Claim& claim,
                                   const client::OperationResult& result) {
   if (result.status.ok()) return true;
@@ -194,7 +194,7 @@ void ConsumeCommand::on_runner_broken() {
 void ConsumeCommand::interrupt(int signal) {
   interrupted_ = signal;
   const bool draining = runner_ && options_.drain > Millis(0) && runner_->running() > 0;
-  // What has finished while we drain is told the cluster as patiently.
+  // Keep trying to report finished tasks for the whole drain period.
   if (!ended_) {
     consumer_->stop(client::Consumer::StopMode::kFinish,
                     std::max<Duration>(kStopPatience, draining ? options_.drain : Millis(0)));

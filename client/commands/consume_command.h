@@ -1,5 +1,5 @@
-// ConsumeCommand: what `baton consume` does with the tasks that it claims: print each and ack it, or
-// hand it to a CommandRunner; and how it ends.
+// ConsumeCommand: one run of `baton consume`. Prints and acks each task or passes it to a
+// CommandRunner, handles interrupts, and chooses the exit code.
 #pragma once
 
 #include <cstddef>
@@ -22,8 +22,8 @@ namespace baton::commands {
 struct ConsumeOptions {
   std::vector<std::string> queues;
   std::uint64_t tasks_max = 0;
-  std::optional<Millis> wait;  // not set: waits for ever
-  Millis lease{0};             // the queue's
+  std::optional<Millis> wait;  // If unset, wait forever.
+  Millis lease{0};             // 0 uses the queue's setting.
   std::size_t concurrency = 1;
   client::Pick pick = client::Pick::kStay;
   std::string task;
@@ -31,12 +31,12 @@ struct ConsumeOptions {
   std::string result_type;
   ExitCodes dead_on;
   Millis drain{0};
-  std::optional<CutOff> cut_off;  // not set: as the queue says
+  std::optional<CutOff> cut_off;  // If unset, use the queue's setting.
 };
 
 class ConsumeCommand {
  public:
-  // All outlive this. `support` is there when there is a command to run.
+  // `runtime` and `options` must outlive this object. `support` is set only with --exec.
   ConsumeCommand(Runtime& runtime, const ConsumeOptions& options,
                  std::optional<CommandSupport> support);
 
@@ -63,19 +63,19 @@ class ConsumeCommand {
 
   Runtime& runtime_;
   const ConsumeOptions& options_;
-  std::optional<CommandSupport> support_;  // until the runner has it
+  std::optional<CommandSupport> support_;  // Moved into the runner by start().
   std::unique_ptr<client::Client> client_;
   std::unique_ptr<client::Consumer> consumer_;
-  std::unique_ptr<CommandRunner> runner_;  // with --exec
-  std::set<Token> superseded_;             // claims that were lost
+  std::unique_ptr<CommandRunner> runner_;  // Null without --exec.
+  std::set<Token> superseded_;             // Lost claims, except the cancelled ones.
   std::set<Token> cancelled_;
-  Status unanswered_;  // an operation that ended otherwise
+  Status unanswered_;  // The last error of an operation, other than a lost claim.
   std::uint64_t prints_ = 0;
   bool output_closed_ = false;
-  bool broken_ = false;  // commands cannot be run any more
-  int interrupted_ = 0;  // the signal
+  bool broken_ = false;  // The guardian was killed.
+  int interrupted_ = 0;  // The signal number, or 0.
   bool ended_ = false;
-  bool hurrying_ = false;  // interrupted, and only a reader of our output is waited for
+  bool hurrying_ = false;  // Interrupted, and waiting only for the reader of our output.
   client::ConsumerSummary summary_;
 };
 

@@ -39,7 +39,7 @@ Status start_fence_keeper(const FenceFile& fence) {
   const ProcessWatch holder(::getpid());
   std::array<int, 2> ready{};
   if (::pipe2(ready.data(), O_CLOEXEC) != 0) return failed("cannot make a pipe");
-  // Its parent ends at once, so that the command does not find a child that it did not start.
+  // Fork twice, so that the command does not inherit a child that it did not start.
   const pid_t parent = ::fork();
   if (parent == 0) {
     const pid_t keeper = ::fork();

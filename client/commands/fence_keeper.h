@@ -1,5 +1,5 @@
-// A keeper: a small process that holds a fence for as long as this one, and the program that it is
-// about to become, runs, whatever files that closes.
+// The fence keeper: a small process that holds a fence until this process ends, even if the program
+// that it execs closes all inherited descriptors.
 #pragma once
 
 #include "common/base/status.h"
@@ -7,8 +7,8 @@
 
 namespace baton::commands {
 
-// It is nobody's child that this process would have to wait for, has none of its streams, and ends by
-// itself. When this returns, it holds. unavailable: it cannot be started.
+// Returns once the keeper holds the fence, or unavailable if it cannot be started. The keeper is
+// not a child of this process, shares none of its streams, and exits by itself.
 Status start_fence_keeper(const FenceFile& fence);
 
 }  // namespace baton::commands

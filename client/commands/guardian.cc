@@ -24,7 +24,8 @@ Status failed(const std::string& what, int error = errno) {
   return {ErrorCode::kUnavailable, what + ": " + std::strerror(error)};
 }
 
-// 0, or errno; EAGAIN: there is no room now. An order with files brings our standard error, too.
+// Returns 0 or errno (EAGAIN if the socket is full). Appends our stderr to `files` if there are
+// any.
 int send(int line, const GuardianOrder& order, std::string& text, std::vector<int> files) {
   GuardianOrder head = order;
   if (!files.empty() && ::fcntl(STDERR_FILENO, F_GETFD) >= 0) files.push_back(STDERR_FILENO);
@@ -58,7 +59,7 @@ struct Guardian::Waiting {
   Waiting(const Waiting&) = delete;
   Waiting& operator=(const Waiting&) = delete;
 
-  // Copies of the caller's, who closes his. 0, or errno.
+  // Duplicates the descriptors, since the caller closes its own. Returns 0 or errno.
   int keep(const std::vector<int>& theirs) {
     for (const int file : theirs) {
       const int copy = ::fcntl(file, F_DUPFD_CLOEXEC, 0);
@@ -101,7 +102,7 @@ void Guardian::attach(AsioLoop& loop, std::function<void()> on_lost) {
   on_lost_ = std::move(on_lost);
   line_ = std::make_unique<boost::asio::posix::stream_descriptor>(loop.context(),
                                                                   std::exchange(line_number_, -1));
-  // If the guardian is killed, what it has started becomes ours, and can be found.
+  // Adopt the guardian's children if it is killed, so that on_gone() can find them.
   ::prctl(PR_SET_CHILD_SUBREAPER, 1);
   await_reports();
 }
@@ -125,7 +126,7 @@ void Guardian::end(Command command, Duration grace) {
   const auto ms = std::chrono::duration_cast<Millis>(grace).count();
   const int error =
       tell({.kind = GuardianOrderKind::kEnd, .command = command, .grace_ms = ms}, "", {});
-  // It is gone, which we are about to hear.
+  // An error means that the guardian has died; on_gone() will follow.
   if (error != 0) std::fprintf(stderr, "%s\n", failed(kNotTold, error).message().c_str());
 }
 
@@ -144,7 +145,7 @@ int Guardian::tell(const GuardianOrder& order, std::string text, const std::vect
   return 0;
 }
 
-// When there is room.
+// Sends the queued orders once the socket is writable.
 void Guardian::send_waiting() {
   line_->async_wait(boost::asio::posix::stream_descriptor::wait_write,
                     [this, alive = alive_](const boost::system::error_code& failed) {
@@ -155,7 +156,7 @@ void Guardian::send_waiting() {
                             send(line_->native_handle(), next.order, next.text, next.files);
                         if (error == EAGAIN) return send_waiting();
                         if (error == EPIPE || error == ECONNRESET)
-                          return;  // it is gone, which we hear next
+                          return;  // The guardian has died; on_gone() will follow.
                         const GuardianOrder order = next.order;
                         waiting_.pop_front();
                         if (error != 0 && order.kind == GuardianOrderKind::kBegin)
@@ -189,7 +190,7 @@ void Guardian::on_report(Command command, int error, int status) {
 }
 
 void Guardian::on_gone() {
-  // What it was the parent of is ours now.
+  // We have adopted the guardian's children.
   for (const auto& [pid, row] : below(::getpid(), running_processes())) ::kill(pid, SIGKILL);
   waiting_.clear();
   const auto running = std::exchange(running_, {});

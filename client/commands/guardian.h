@@ -1,10 +1,10 @@
-// Guardian: a small process beside a consumer that runs its commands, so that none outlives it.
+// Guardian: a small helper process that runs a consumer's commands, so that none outlives the
+// consumer.
 //
-// It is the parent of every command, and hears when the consumer has gone, however that came about
-// (kill -9 included). Then it ends what still runs: the command, its session, and whatever these have
-// started. What a command that has ended by itself left in the background is left alone. It also
-// waits for those whose parents have gone, so that they never stay as zombies, also where the consumer
-// is process 1.
+// The guardian is the parent of every command and notices when the consumer dies, even by kill -9.
+// It then terminates each running command with its session and descendants. Background processes of
+// commands that have already finished are left alone. It also reaps orphans, so that no zombies
+// remain even if the consumer is process 1.
 #pragma once
 
 #include <cstdint>
@@ -26,45 +26,47 @@ namespace baton::commands {
 
 class Guardian {
  public:
-  // Forks it. Best before there are threads, connections and much memory. unavailable: it cannot.
+  // Forks the guardian, or returns unavailable. Call it before this process has threads,
+  // connections or much memory.
   static Result<std::unique_ptr<Guardian>> start(const GuardianSetup& setup);
-  // Ends what still runs, and returns when it has ended.
+  // Terminates the commands that still run, and waits for them.
   ~Guardian();
   Guardian(const Guardian&) = delete;
   Guardian& operator=(const Guardian&) = delete;
 
-  // From now on its reports are heard; `loop` outlives this. `on_lost` is called when somebody has
-  // killed it; its commands are dead, too, and are reported so right after that.
+  // Starts receiving reports on `loop`, which must outlive this object. If the guardian is killed,
+  // its commands are killed too: `on_lost` is called, then the Done callback of each.
   void attach(AsioLoop& loop, std::function<void()> on_lost);
 
   using Command = std::uint64_t;
-  // Called once, on the loop, never inside begin(): `error` is errno when it could not be started,
-  // else 0, and `status` what waitpid(2) says.
+  // Called once, on the loop, never inside begin(). `error` is errno if the command could not be
+  // started, otherwise 0. `status` comes from waitpid(2).
   using Done = std::function<void(int error, int status)>;
-  // Starts the command with these two streams, which stay the caller's, and our standard error.
-  // REQUIRES: attached. unavailable: the guardian does not listen, or there is no room for more files.
+  // Starts the command with `input`, `output` and our stderr. The caller keeps ownership of the
+  // descriptors. Returns unavailable if the guardian is gone or descriptors have run out.
+  // REQUIRES: attach() was called.
   Result<Command> begin(const std::vector<std::string>& environment, int input, int output,
                         Done done);
-  // SIGTERM to the command and all that belongs to it, SIGKILL after `grace` to what is left. Done
-  // follows when nothing is left.
+  // Sends SIGTERM to the command and its descendants, then SIGKILL after `grace`. Done is called
+  // when all of them have ended.
   void end(Command command, Duration grace);
 
  private:
   Guardian(int line, pid_t pid);
-  // 0, or errno. What there is no room for on the line waits, in order, and is no error.
+  // Sends an order, or queues it if the socket is full. Returns 0 or errno.
   int tell(const GuardianOrder& order, std::string text, const std::vector<int>& files);
   void send_waiting();
   void await_reports();
   void on_report(Command command, int error, int status);
   void on_gone();
 
-  int line_number_;  // -1: line_ has it
+  int line_number_;  // -1 once socket_ owns it.
   const pid_t pid_;
   std::unique_ptr<boost::asio::posix::stream_descriptor> line_;
   std::function<void()> on_lost_;
   Command next_ = 1;
   std::map<Command, Done> running_;
-  // Orders that the guardian has no room for yet: at most to begin and to end what runs.
+  // Orders that did not fit into the socket: at most one begin and one end per command.
   struct Waiting;
   std::list<Waiting> waiting_;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);

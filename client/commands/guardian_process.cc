@@ -29,14 +29,14 @@
 namespace baton::commands {
 namespace {
 
-// The consumer has gone without a word, and with the shortest lease the next attempt may begin 2 s
-// after that.
+// Time from SIGTERM to SIGKILL after the consumer has died. With the shortest lease, the next
+// attempt can start 2 s later.
 constexpr Duration kOrphanGrace = std::chrono::seconds(1);
-// How often those that are to end are looked for: soon, then less and less often, since that reads of
-// every process of the machine.
+// How often to check on terminating commands. The interval grows, since each check reads the whole
+// process table.
 constexpr Duration kLookFirst = std::chrono::milliseconds(20);
 constexpr Duration kLookLast = std::chrono::milliseconds(200);
-// What SIGKILL does not end hangs in the kernel: it acts no more, and nobody can wait for it.
+// A process that survives SIGKILL this long is stuck in the kernel. It cannot act, so stop waiting.
 constexpr Duration kKillPatience = std::chrono::seconds(5);
 constexpr std::size_t kFilesMax = 3;
 
@@ -46,7 +46,7 @@ struct Order {
   std::vector<int> files;
 };
 
-// Nothing: there is none now. A kind of 0: the line is closed.
+// Returns nullopt if no order is waiting, and an order of kind 0 if the socket is closed.
 std::optional<Order> receive(int line, std::vector<char>& buffer) {
   Order order;
   std::array<iovec, 2> parts{{{&order.head, sizeof order.head}, {buffer.data(), buffer.size()}}};
@@ -70,7 +70,7 @@ std::optional<Order> receive(int line, std::vector<char>& buffer) {
   return order;
 }
 
-// `added`, and what is ours and not replaced by it. The pointers are into `added` and environ.
+// Returns our environment, overridden by `added`. The result points into `added` and environ.
 std::vector<char*> environment_with(std::string& added) {
   std::vector<char*> all;
   const auto name_of = [](std::string_view variable) {
@@ -90,11 +90,12 @@ std::vector<char*> environment_with(std::string& added) {
   return all;
 }
 
-// In the child of a vfork, which shares our memory until it has become the shell: only system calls.
+// Runs in the child of a vfork, which shares our memory until exec, so it may only make system
+// calls.
 [[noreturn]] void become_shell(const std::array<int, kFilesMax>& streams, char* const* arguments,
                                char* const* environment, pid_t guardian, volatile int& error) {
-  ::setsid();  // no terminal: reading from one would stop it for ever
-  // A guardian that is killed takes at least the shell with it.
+  ::setsid();  // Drop the terminal: reading from it would stop the command forever.
+  // If the guardian is killed, at least the shell dies with it.
   ::prctl(PR_SET_PDEATHSIG, SIGKILL);
   if (::getppid() != guardian) ::_exit(0);
   for (std::size_t i = 0; i < streams.size(); ++i) ::dup2(streams[i], static_cast<int>(i));
@@ -106,10 +107,11 @@ std::vector<char*> environment_with(std::string& added) {
   ::_exit(127);
 }
 
-// By groups, none of which reaches beyond a session, so that nobody escapes by forking meanwhile.
+// Signals whole process groups, so that no process escapes by forking. A group never spans
+// sessions.
 void signal_all(const std::set<pid_t>& groups, int signal) {
   for (const pid_t group : groups) {
-    if (group > 1) ::kill(-group, signal);  // 0: of another container
+    if (group > 1) ::kill(-group, signal);  // Group 0 lies in another container.
   }
 }
 
@@ -134,14 +136,14 @@ class GuardianProcess {
 
  private:
   struct Command {
-    pid_t pid = 0;  // also the number of its session
+    pid_t pid = 0;  // Also its session id.
     bool exited = false;
     int status = 0;
     bool ending = false;
-    bool told = false;  // SIGTERM was sent
+    bool told = false;  // SIGTERM was sent.
     MonoTime kill_at{};
-    ProcessSet members{};    // while it ends
-    bool group_left = true;  // its own group, whose number nobody else has until it is empty
+    ProcessSet members{};    // Its processes, tracked while `ending`.
+    bool group_left = true;  // Its process group still exists, so the id has not been reused.
   };
 
   // ---- orders ----------------------------------------------------------------------------------
@@ -167,8 +169,8 @@ class GuardianProcess {
   }
 
   void begin(Order& order) {
-    // The system passes on only as many as we may open. Without its streams it would read nothing, write
-    // nowhere, and seem to have done well.
+    // The kernel drops descriptors beyond our file limit. Without its streams the command would
+    // read nothing, write nowhere, and appear to succeed.
     if (order.files.size() < 2) return report(order.head.command, EMFILE, 0);
     std::array<int, kFilesMax> streams{STDIN_FILENO, STDOUT_FILENO, STDERR_FILENO};
     std::copy_n(order.files.begin(), std::min(order.files.size(), kFilesMax), streams.begin());
@@ -191,7 +193,8 @@ class GuardianProcess {
   void report(std::uint64_t command, int error, int status) {
     const GuardianReport report{command, error, status};
     while (::send(line_.native_handle(), &report, sizeof report, MSG_NOSIGNAL) < 0) {
-      // The consumer never waits for us, so there will be room; or it has gone, and nobody is interested.
+      // Blocking is safe because the consumer never waits for us. Other errors mean that it is
+      // gone.
       if (errno != EAGAIN && errno != EINTR) return;
       pollfd room{.fd = line_.native_handle(), .events = POLLOUT, .revents = 0};
       ::poll(&room, 1, -1);
@@ -211,7 +214,7 @@ class GuardianProcess {
                        });
   }
 
-  // Also what commands have left behind, whose parent we have become.
+  // Reaps commands and the orphans that we have adopted.
   void reap() {
     int status = 0;
     while (true) {
@@ -224,7 +227,7 @@ class GuardianProcess {
       Command& command = commands_.at(id);
       command.exited = true;
       command.status = status;
-      if (command.ending) continue;  // until all that belongs to it has ended, too
+      if (command.ending) continue;  // look() reports it once its descendants have ended too.
       report(id, 0, status);
       commands_.erase(id);
     }
@@ -237,7 +240,7 @@ class GuardianProcess {
     command.kill_at = command.ending ? std::min(command.kill_at, kill_at) : kill_at;
     command.ending = true;
     look_pause_ = kLookFirst;
-    look_after(Duration(0));  // at all that end now together
+    look_after(Duration(0));  // One check covers all commands ended in this turn.
   }
 
   void look_after(Duration delay) {
@@ -245,7 +248,7 @@ class GuardianProcess {
     next_look_ = loop_.call_after(delay, [this] { look(); });
   }
 
-  // Who is to end, and still there?
+  // Signals the terminating commands and reports those that have ended.
   void look() {
     next_look_ = 0;
     const bool any = std::any_of(commands_.begin(), commands_.end(),
@@ -272,15 +275,15 @@ class GuardianProcess {
     command.members = belonging_to(command.pid, command.members, rows);
     std::set<pid_t> groups;
     for (const auto& [pid, row] : command.members) groups.insert(row.group);
-    // Also where the system does not tell what runs.
+    // The command's own group can be reached even without a process table.
     if (command.exited && ::kill(-command.pid, 0) != 0) command.group_left = false;
     if (command.group_left) groups.insert(command.pid);
     const MonoTime now = loop_.now();
     if (!std::exchange(command.told, true)) {
       signal_all(groups, SIGTERM);
-      signal_all(groups, SIGCONT);  // what is stopped hears of it only then
+      signal_all(groups, SIGCONT);  // A stopped process only sees SIGTERM once it continues.
     }
-    // Again and again, since it may have forked.
+    // Repeat SIGKILL on every check, since a process may have forked.
     if (now >= command.kill_at) signal_all(groups, SIGKILL);
     const bool given_up = now >= command.kill_at + kKillPatience;
     const bool any_left = rows.empty() ? command.group_left : !command.members.empty();
@@ -308,10 +311,10 @@ class GuardianProcess {
   boost::asio::posix::stream_descriptor deaths_;
   std::vector<char> buffer_;
   std::map<std::uint64_t, Command> commands_;
-  std::map<pid_t, std::uint64_t> by_pid_;  // those that have not exited
+  std::map<pid_t, std::uint64_t> by_pid_;  // Commands that have not exited.
   Loop::TimerId next_look_ = 0;
-  Duration look_pause_ = kLookFirst;  // until the look behind it
-  bool orphaned_ = false;             // the consumer has gone
+  Duration look_pause_ = kLookFirst;  // The delay that follows the next check.
+  bool orphaned_ = false;             // The consumer is gone.
 };
 
 }  // namespace
@@ -321,7 +324,7 @@ void be_guardian(int line, const GuardianSetup& setup) {
       "task-guardian: ends the commands of process " + std::to_string(::getppid()) + " with it";
   std::vector<int> files{line};
   step_aside("task-guardian", title, files);
-  // What a command leaves behind comes to us, and not to a process 1 that may wait for nobody.
+  // Adopt the commands' orphans, since process 1 might not reap them.
   ::prctl(PR_SET_CHILD_SUBREAPER, 1);
   GuardianProcess(files.front(), setup).run();
   ::_exit(1);

@@ -1,7 +1,8 @@
-// What the guardian of commands does in its own process, and what is said between the two
-// (guardian.h). Messages are packets of one of these structs; an order to begin has the environment
-// behind it, each NAME=VALUE ended by a NUL, and brings two or three files: standard input, output and
-// error.
+// The main function of the guardian process, and its protocol with the consumer (see guardian.h).
+//
+// Each packet holds one of the structs below. A kBegin order is followed by the environment, as
+// NUL-terminated NAME=VALUE strings, and carries descriptors for stdin, stdout and optionally
+// stderr.
 #pragma once
 
 #include <cstdint>
@@ -16,26 +17,26 @@ struct GuardianOrder {
   GuardianOrderKind kind = GuardianOrderKind::kBegin;
   std::uint32_t unused = 0;
   std::uint64_t command = 0;
-  std::int64_t grace_ms = 0;  // of kEnd: from SIGTERM to SIGKILL
+  std::int64_t grace_ms = 0;  // For kEnd: the time from SIGTERM to SIGKILL.
 };
 
 struct GuardianReport {
   std::uint64_t command = 0;
-  std::int32_t error = 0;   // errno: it could not be started
-  std::int32_t status = 0;  // as of waitpid(2)
+  std::int32_t error = 0;   // errno if the command could not be started.
+  std::int32_t status = 0;  // From waitpid(2).
 };
 
-// Room for the environment of one command.
+// The maximum size of the environment in one order.
 inline constexpr std::size_t kGuardianTextMax = std::size_t{128} << 10;
 
-// What it knows from the beginning: the consumer has a lot of it, and it never changes.
+// Settings shared by all commands. The guardian inherits them through the fork.
 struct GuardianSetup {
-  std::string command;              // for `sh -c`
-  std::string folder;               // removed at the end; empty: none
-  std::string processes = "/proc";  // as running_processes() takes it
+  std::string command;              // Passed to `sh -c`.
+  std::string folder;               // If set, removed when the guardian exits.
+  std::string processes = "/proc";  // Passed to running_processes().
 };
 
-// Runs commands until `line` is closed, then ends what is left of them and exits.
+// Runs commands until `socket` is closed, then terminates the remaining ones and exits.
 [[noreturn]] void be_guardian(int line, const GuardianSetup& setup);
 
 }  // namespace baton::commands

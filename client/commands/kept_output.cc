@@ -13,10 +13,10 @@ std::string note(std::uint64_t left_out) {
   return "\n[baton: " + std::to_string(left_out) + " bytes left out]\n";
 }
 
-// Whether a character of UTF-8 goes on here.
+// Returns true for a UTF-8 continuation byte.
 bool goes_on(char byte) { return (static_cast<unsigned char>(byte) & 0xC0U) == 0x80U; }
 
-// The last `size` bytes, or a few less.
+// Returns the last `size` bytes, or a few less to start at a character boundary.
 std::string_view last(std::string_view text, std::size_t size) {
   if (size >= text.size()) return text;
   text.remove_prefix(text.size() - size);
@@ -38,7 +38,7 @@ void KeptOutput::add(std::string_view bytes) {
 }
 
 KeptOutput::Cut KeptOutput::cut(std::size_t bytes_max) const {
-  // With a gap where the two meet, which is in the middle of what is left out.
+  // Bytes may be missing between the two halves, but only within the part that is cut out.
   std::string all = begin_ + end_;
   if (size_ <= bytes_max) return {std::move(all), 0};
   const std::size_t room = bytes_max - std::min(bytes_max, note(size_).size());

@@ -1,5 +1,5 @@
-// KeptOutput: what a command prints, of which its beginning and its end are kept when it is more than
-// a result may have.
+// KeptOutput: collects a command's output. If it is too large for a result, keeps the beginning and
+// the end.
 #pragma once
 
 #include <cstddef>
@@ -14,23 +14,24 @@ namespace baton::commands {
 class KeptOutput {
  public:
   void add(std::string_view bytes);
-  // Ever added.
+  // Returns the total number of bytes added.
   [[nodiscard]] std::uint64_t size() const { return size_; }
 
   struct Cut {
     std::string bytes;
-    std::uint64_t left_out = 0;  // so many bytes of the output are not in it
+    std::uint64_t left_out = 0;  // The number of output bytes omitted from `bytes`.
   };
-  // At most `bytes_max` bytes: everything, or its beginning, a line that says how many bytes are
-  // missing, and its end. No character of UTF-8 is cut in two. Where there is no room for the line
-  // and something around it, only the beginning. REQUIRES: bytes_max <= kResultBytesMax.
+  // Returns the output, cut to `bytes_max`. The middle is replaced by a line that states how many
+  // bytes are missing; if that does not fit, only the beginning is returned. Never splits a UTF-8
+  // character.
+  // REQUIRES: bytes_max <= kResultBytesMax.
   [[nodiscard]] Cut cut(std::size_t bytes_max) const;
 
  private:
   static constexpr std::size_t kHalf = kResultBytesMax / 2;
 
-  std::string begin_;  // the first kHalf bytes
-  std::string end_;    // the last ones behind those, at least kHalf of them
+  std::string begin_;  // The first kHalf bytes.
+  std::string end_;    // The rest, trimmed now and then to its last kHalf bytes.
   std::uint64_t size_ = 0;
 };
 

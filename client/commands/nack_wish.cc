@@ -17,7 +17,7 @@ std::string quoted(std::string_view line) {
   return "'" + std::string(utf8_cut(line, kQuotedBytesMax)) + (cut ? "...'" : "'");
 }
 
-// What comes before `separator`, and `text` begins behind it.
+// Returns the text before `separator` and advances `text` past the separator.
 std::string_view take_until(std::string_view& text, char separator) {
   const std::size_t end = std::min(text.find(separator), text.size());
   const std::string_view taken = text.substr(0, end);

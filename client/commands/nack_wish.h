@@ -1,11 +1,9 @@
-// NackWish: what a command of `baton consume --exec` wants to become of its task when it fails, from
-// the file BATON_NACK_FILE. One wish a line; of two of the same kind the last one counts:
+// NackWish: how a failed command wants its task to be nacked, parsed from BATON_NACK_FILE. The file
+// has one instruction per line; if one is repeated, the last wins.
 //
-//   reason TEXT     why, for people, instead of "exit code N"; cut at 1,024 bytes
-//   delay DURATION  runs again after this, instead of the queue's backoff
-//   dead            dead at once: trying again makes no sense
-//
-// And which exit codes say the last one by themselves.
+// "reason TEXT" replaces "exit code N" as the reason. It is cut at 1,024 bytes.
+// "delay DURATION" replaces the queue's backoff.
+// "dead" makes the task dead at once, without further attempts.
 #pragma once
 
 #include <bitset>
@@ -18,19 +16,19 @@
 
 namespace baton::commands {
 
-// What is read of such a file.
+// The rest of a longer file is ignored.
 inline constexpr std::size_t kNackFileBytesMax = std::size_t{64} << 10;
 
 struct NackWish {
   std::optional<std::string> reason;
   client::NackOptions options;
-  // A sentence for each line that says nothing, which is passed over.
+  // A warning for each invalid line, which is skipped.
   std::vector<std::string> complaints;
 };
 
 NackWish parse_nack_wish(std::string_view text);
 
-// "3,4": exit codes from 1 to 255. invalid_argument says what is none.
+// Parses a list such as "3,4". Returns invalid_argument unless every code is between 1 and 255.
 using ExitCodes = std::bitset<256>;
 Result<ExitCodes> parse_exit_codes(std::string_view text);
 

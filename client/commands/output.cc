@@ -11,7 +11,7 @@ namespace {
 
 constexpr std::size_t kRowsOfPart = 10'000;
 
-// Control characters in a name or reason must not move the reader's cursor.
+// Blanks control characters, so that a name or reason cannot move the terminal's cursor.
 std::string visible(std::string text) {
   for (char& c : text) {
     if (static_cast<unsigned char>(c) < 0x20 || c == 0x7f) c = ' ';

@@ -1,4 +1,4 @@
-// What a command prints: data on stdout, in the format that -o chose. Everything else goes to
+// Prints a command's data to stdout, in the format chosen with -o. Everything else belongs on
 // stderr.
 #pragma once
 
@@ -14,12 +14,12 @@ namespace baton::commands {
 
 enum class OutputFormat { kTable, kJson, kJsonLines };
 
-// Standard output as a stream that notices when its reader has gone.
+// An output stream that notices when its reader is gone.
 class Output {
  public:
   explicit Output(std::FILE* file) : file_(file) {}
 
-  // Both are false once any write has failed; nothing is written after that.
+  // Both return false once any write has failed. Nothing is written after that.
   bool write(std::string_view bytes);
   bool flush();
   [[nodiscard]] bool ok() const { return ok_; }
@@ -35,8 +35,8 @@ struct Column {
   std::string title;
 };
 
-// Rows of one kind: an aligned table with titles, one JSON array, or one JSON object a line. A
-// table is printed in parts of 10,000 rows, since its widths need them; the other two row by row.
+// Prints rows as an aligned table, a JSON array or JSON lines. A table is buffered 10,000 rows at a
+// time to compute its column widths; JSON is written row by row.
 class RowWriter {
  public:
   RowWriter(Output& output, OutputFormat format, std::vector<Column> columns);
@@ -55,18 +55,17 @@ class RowWriter {
   bool first_ = true;
 };
 
-// One object: "key  value" lines, or JSON.
+// Prints one object as "key  value" lines or as JSON.
 bool print_object(Output& output, OutputFormat format, const Json& object);
 
-// A JSON value as people read it: text without quotes, yes and no, "-" for nothing, lists with
-// commas.
+// Formats a value for people: unquoted text, yes or no, comma-separated lists, and "-" if empty.
 std::string plain_text(const Json& value);
 
-// Bytes as one field of a line: the last newline is a command's habit, the other ones, tabs and
-// backslashes become \n, \t and \\.
+// Formats bytes as one field of a line: drops a trailing newline and escapes newlines, tabs and
+// backslashes.
 std::string one_line(std::string_view bytes);
 
-// JSON text; bytes that are no UTF-8 (names and reasons should be) are replaced, never thrown over.
+// Serializes `value`. Replaces invalid UTF-8 instead of throwing.
 std::string json_text(const Json& value, int indent = -1);
 
 }  // namespace baton::commands

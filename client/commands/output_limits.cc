@@ -37,7 +37,7 @@ void OutputLimits::with_limit(const std::string& queue, Then then) {
 void OutputLimits::settle(const std::string& queue) {
   Entry& entry = entries_[queue];
   entry.known = true;
-  const std::size_t bytes_max = entry.bytes_max;  // whoever waited may change the entries
+  const std::size_t bytes_max = entry.bytes_max;  // A copy, since callbacks may change the entries.
   for (const Then& then : std::exchange(entry.waiting, {})) then(bytes_max);
 }
 

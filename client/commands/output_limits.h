@@ -1,5 +1,5 @@
-// OutputLimits: how much of a command's output its queue wants to keep (its setting `output_bytes`),
-// asked now and then and never waited for for long.
+// OutputLimits: caches each queue's `output_bytes` setting, which limits how much of a command's
+// output is kept.
 #pragma once
 
 #include <cstddef>
@@ -17,24 +17,25 @@ namespace baton::commands {
 
 class OutputLimits {
  public:
-  // Both outlive this.
+  // `loop` and `admin` must outlive this object.
   OutputLimits(AsioLoop& loop, client::Admin& admin) : loop_(loop), admin_(admin) {}
   ~OutputLimits();
   OutputLimits(const OutputLimits&) = delete;
   OutputLimits& operator=(const OutputLimits&) = delete;
 
-  // Work of this queue has begun: asks what holds, when the last answer is 10 s old. So a change
-  // holds after that time, and a queue costs one question in it.
+  // Call when a task of `queue` starts. Queries the setting at most once in 10 s, so a change can
+  // take that long to apply.
   void refresh(const std::string& queue);
-  // Calls `then` with the limit: at once when there was any answer. Before the first one it waits for
-  // it, at most 2 s; then, or when nobody can say, it is the default. REQUIRES: refresh() of it.
+  // Calls `then` with the limit, immediately if it is cached. Otherwise waits up to 2 s for the
+  // first answer and falls back to the default.
+  // REQUIRES: refresh(queue) was called.
   using Then = std::function<void(std::size_t bytes_max)>;
   void with_limit(const std::string& queue, Then then);
 
  private:
   struct Entry {
     std::size_t bytes_max = kResultBytesMax;
-    bool known = false;  // or waited for long enough
+    bool known = false;  // The first query was answered or has failed.
     MonoTime asked_at{};
     std::vector<Then> waiting;
   };

@@ -11,8 +11,8 @@
 namespace baton::commands {
 namespace {
 
-// "PID (NAME) STATE PARENT GROUP SESSION ...", the time of its start is the 22nd. A name may hold
-// anything, also ")".
+// Parses "PID (NAME) STATE PARENT GROUP SESSION ...". Field 22 is the start time. NAME may contain
+// any character, including ")".
 std::optional<ProcessRow> row_of(const std::string& folder, pid_t pid) {
   std::ifstream file(folder + "/" + std::to_string(pid) + "/stat");
   std::string line;

@@ -1,4 +1,4 @@
-// What runs on this machine, as far as ending a command with all that it has started needs it.
+// Reads the process table, to find all the processes that a command has started.
 #pragma once
 
 #include <cstdint>
@@ -15,20 +15,20 @@ struct ProcessRow {
   pid_t parent = 0;
   pid_t group = 0;
   pid_t session = 0;
-  std::uint64_t began = 0;  // with the pid it names one process for ever
+  std::uint64_t began = 0;  // The start time, which tells apart processes with a reused pid.
 };
 
-// All that run now, without those that have ended and are only waited for. `folder`: where the system
-// tells of them. None: it does not, since at least who asks runs.
+// Returns all processes except zombies. `folder` is where procfs is mounted. An empty result means
+// that it is unreadable, since at least the caller is running.
 std::vector<ProcessRow> running_processes(const std::string& folder = "/proc");
 
-using ProcessSet = std::map<pid_t, ProcessRow>;  // by pid
+using ProcessSet = std::map<pid_t, ProcessRow>;
 
-// Of `rows`: those of the session, those of `known` that still run, and everything below any of them.
-// So what has left the session is found while what started it runs, and afterwards when it was known.
+// Returns the members of `session`, the processes in `known` that still run, and the descendants of
+// both. A process that left the session is thus found while its parent runs, and later via `known`.
 ProcessSet belonging_to(pid_t session, const ProcessSet& known,
                         const std::vector<ProcessRow>& rows);
-// Everything that `parent` has started, and what that has.
+// Returns all descendants of `parent`.
 ProcessSet below(pid_t parent, const std::vector<ProcessRow>& rows);
 
 }  // namespace baton::commands

@@ -12,12 +12,12 @@ namespace {
 LogOptions log_options(bool verbose) {
   LogOptions options;
   options.component = "baton";
-  // Without --verbose a command says itself what went wrong, once.
+  // Commands report their own errors; without --verbose the log should not repeat them.
   options.level = verbose ? LogLevel::kDebug : LogLevel::kError;
   return options;
 }
 
-// What the user can do about it; empty where the message says it all.
+// Returns a hint for the user, or an empty string if the error message is enough.
 std::string_view next_step(ErrorCode code, bool reached) {
   switch (code) {
     case ErrorCode::kUnavailable:
@@ -68,7 +68,7 @@ Runtime::~Runtime() = default;
 std::unique_ptr<client::Client> Runtime::make_client(std::vector<std::string> managers) {
   client::ClientOptions options;
   options.managers = std::move(managers);
-  options.seed = system_seed() | 1U;  // 0 has a meaning of its own
+  options.seed = system_seed() | 1U;  // Avoid 0, which means "unset".
   auto opened = client::open_embedded({loop_, transport_, logger_}, std::move(options));
   if (opened.ok()) return std::move(opened).value();
   fail(opened.status());
@@ -78,7 +78,7 @@ std::unique_ptr<client::Client> Runtime::make_client(std::vector<std::string> ma
 int Runtime::run(const std::function<void()>& start) {
   loop_.post(start);
   loop_.run();
-  // Nobody reads what we print: waiting for that, with signals no longer heard, would hang.
+  // A write is blocked on its reader. Joining the worker would hang with signals unhandled.
   if (async_out_.busy()) std::_Exit(exit_code_);
   return exit_code_;
 }

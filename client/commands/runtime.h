@@ -1,8 +1,7 @@
-// Runtime: the world of one run of the `baton` program: its loop, its client, its signals, its
-// output.
+// Runtime: the loop, clients, signal handling and output of one run of the `baton` program.
 //
-// Everything of a command runs on this loop. A command starts what it has to do, then something of
-// it calls finish() with the exit code.
+// A command runs entirely on this loop. It starts its work and eventually calls finish() with the
+// exit code.
 #pragma once
 
 #include <functional>
@@ -20,7 +19,7 @@
 
 namespace baton::commands {
 
-// What the flags that every command has say.
+// The values of the flags that all commands share.
 struct CommonOptions {
   std::vector<std::string> managers;
   Millis timeout{0};
@@ -40,22 +39,22 @@ class Runtime {
   [[nodiscard]] AsioTransport& transport() { return transport_; }
   [[nodiscard]] Logger& logger() { return logger_; }
   [[nodiscard]] Output& out() { return out_; }
-  // The same standard output for commands that must not wait for its reader.
+  // Standard output for commands that must not block on its reader.
   [[nodiscard]] AsyncOutput& async_out() { return async_out_; }
 
-  // Another client of the same cluster, or of these managers. Null after printing the error and
-  // finishing when an address is none.
+  // Creates a client of the configured or the given managers. If an address is invalid, calls
+  // fail() and returns null.
   std::unique_ptr<client::Client> make_client() { return make_client(options_.managers); }
   std::unique_ptr<client::Client> make_client(std::vector<std::string> managers);
 
-  // Runs `start` on the loop, then the loop until finish(); returns the exit code.
+  // Runs the loop, beginning with `start`, until finish() is called. Returns the exit code.
   int run(const std::function<void()>& start);
   void finish(int exit_code);
-  // Prints "error: ..." with what to do next, and finishes with the code that goes with it.
+  // Calls print_error() and finishes with the matching exit code.
   void fail(const Status& status, bool reached = false);
 
-  // Replaces what the first SIGINT or SIGTERM does: finish with 128 + its number. The second always
-  // ends the process at once.
+  // Sets the handler of the first SIGINT or SIGTERM. The default finishes with 128 + the signal. A
+  // second signal always exits immediately.
   void set_on_interrupt(std::function<void(int signal)> on_interrupt) {
     on_interrupt_ = std::move(on_interrupt);
   }
@@ -73,25 +72,24 @@ class Runtime {
   bool finished_ = false;
 };
 
-// "error: what and why", then a line with the next step where there is one. `reached`: a manager has
-// answered, so that nobody need be told to start the cluster.
+// Prints "error: ..." and a hint, if there is one. Set `reached` if a manager has answered, so that
+// the hint does not suggest starting the cluster.
 void print_error(const Status& status, bool reached = false);
 void print_error(const std::string& text);
 
-// A wrong combination of flags, which only the command itself can see: says so like the parser, and
-// returns the exit code 2. `command`: "produce", "queue set".
+// Reports a usage error that the parser cannot detect, in the parser's format, and returns exit
+// code 2. `command` is a name such as "queue set".
 int usage_error(const std::string& command, const std::string& what);
 
-// Exit codes that commands choose by what they did; exit_code() has those of errors.
-inline constexpr int kFailed = 1;      // what was waited for ended otherwise
-inline constexpr int kTimedOut = 6;    // it has not ended in time
-inline constexpr int kPartlyDone = 8;  // some of what was asked for was done
+// Exit codes for outcomes. For errors, see exit_code().
+inline constexpr int kFailed = 1;      // The awaited work did not succeed.
+inline constexpr int kTimedOut = 6;    // It did not finish in time.
+inline constexpr int kPartlyDone = 8;  // Only part of the request was carried out.
 
-// The exit code for a request that was tried until its time was over: a deadline that ran out while
-// nobody answered means that the cluster is unavailable.
+// Returns the exit code for a failed request. Requests are retried until their deadline, so a
+// timeout counts as an unavailable cluster.
 int exit_code_of_request(const Status& status);
 
-// True when standard error is a terminal that people watch.
 bool stderr_is_terminal();
 
 }  // namespace baton::commands

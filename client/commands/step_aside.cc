@@ -15,7 +15,7 @@
 namespace baton::commands {
 namespace {
 
-// Fields of /proc/PID/stat behind the name: where the words of the command line begin and end.
+// Indexes of arg_start and arg_end among the fields after the name in /proc/PID/stat.
 constexpr std::size_t kWordsBegin = 45;
 constexpr std::size_t kWordsEnd = 46;
 
@@ -30,12 +30,12 @@ void rename(const std::string& name, const std::string& title) {
   const auto begin = static_cast<std::uintptr_t>(std::stoull(fields[kWordsBegin]));
   const auto end = static_cast<std::uintptr_t>(std::stoull(fields[kWordsEnd]));
   if (begin == 0 || end <= begin) return;
-  auto* words = reinterpret_cast<char*>(begin);  // ours: the fork has a copy
+  auto* words = reinterpret_cast<char*>(begin);  // Safe to overwrite: the fork has its own copy.
   std::memset(words, 0, end - begin);
   std::memcpy(words, title.data(), std::min<std::size_t>(title.size(), end - begin - 1));
 }
 
-// From here on a command that is started begins with default signals, whatever was ignored around us.
+// Blocks all signals and resets their handlers, so that commands do not inherit ignored signals.
 void default_signals() {
   sigset_t all;
   sigfillset(&all);
@@ -48,7 +48,7 @@ void default_signals() {
 void keep_only(std::vector<int>& files) {
   const int first = STDERR_FILENO + 1;
   const int past = first + static_cast<int>(files.size());
-  // Out of the way first, so that none is overwritten.
+  // Move the descriptors above the target range first, so that none is overwritten.
   for (int& file : files) file = ::fcntl(file, F_DUPFD_CLOEXEC, past);
   for (std::size_t i = 0; i < files.size(); ++i) {
     files[i] = ::dup3(files[i], first + static_cast<int>(i), O_CLOEXEC);

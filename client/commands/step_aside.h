@@ -1,5 +1,4 @@
-// step_aside(): for a process that we fork to watch over another one, and that must outlive whatever
-// ends that one.
+// Detaches a forked helper, so that it survives whatever kills the process it watches.
 #pragma once
 
 #include <string>
@@ -7,10 +6,10 @@
 
 namespace baton::commands {
 
-// This process, a fork without other threads, leaves its terminal and session, hears no signal but
-// SIGKILL, and lets go of all files but `files`, which get new numbers and are closed on exec. Its
-// standard streams lead nowhere. In ps it is `name` (at most 15 bytes) with `title`, so that a pkill
-// that means the program does not mean this one.
+// Starts a new session, blocks all signals, redirects the standard streams to /dev/null and closes
+// all descriptors except `files`, which are renumbered and made close-on-exec. Renames the process
+// to `name` (at most 15 bytes) and `title`, so that a pkill of the main program misses it.
+// REQUIRES: this process is a fork with a single thread.
 void step_aside(const std::string& name, const std::string& title, std::vector<int>& files);
 
 }  // namespace baton::commands

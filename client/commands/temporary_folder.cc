@@ -29,7 +29,7 @@ TemporaryFolder::~TemporaryFolder() {
   unlock();
 }
 
-// Nobody else can have made a folder of its name: mkdir fails when there is one.
+// mkdir fails if the name exists, so this never takes over somebody else's folder.
 bool TemporaryFolder::restore() {
   if (::mkdir(path_.c_str(), S_IRWXU) != 0) return false;
   unlock();
@@ -37,7 +37,7 @@ bool TemporaryFolder::restore() {
   return true;
 }
 
-// It is how tmpfiles.d(5) lets one ask for it. Without the lock the folder is as good.
+// systemd-tmpfiles skips locked folders; see tmpfiles.d(5). The folder is usable without the lock.
 void TemporaryFolder::lock() {
   lock_ = ::open(path_.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
   if (lock_ >= 0) ::flock(lock_, LOCK_SH | LOCK_NB);

@@ -1,5 +1,5 @@
-// TemporaryFolder: a folder that is removed with everything in it when this goes. systemd-tmpfiles,
-// which clears away what was not used for days, passes it over meanwhile.
+// TemporaryFolder: a folder that the destructor removes with its contents. Until then it is
+// protected from systemd-tmpfiles, which deletes files that have been unused for days.
 #pragma once
 
 #include <memory>
@@ -12,13 +12,13 @@ namespace baton::commands {
 
 class TemporaryFolder {
  public:
-  // unavailable: none can be made.
+  // Returns unavailable if the folder cannot be created.
   static Result<std::unique_ptr<TemporaryFolder>> make(const std::string& prefix);
   ~TemporaryFolder();
   TemporaryFolder(const TemporaryFolder&) = delete;
   TemporaryFolder& operator=(const TemporaryFolder&) = delete;
   [[nodiscard]] const std::string& path() const { return path_; }
-  // Makes it again when somebody has removed it; whether that was so.
+  // Recreates the folder if it was removed, and returns true in that case.
   bool restore();
 
  private:
