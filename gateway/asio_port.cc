@@ -14,7 +14,7 @@ using boost::system::error_code;
 
 constexpr std::size_t kKeptBufferBytes = std::size_t{16} << 10;
 
-// Lives for as long as Asio has a handler of it, which may be longer than its owner holds it.
+// Pending Asio handlers keep the socket alive, possibly after its owner has dropped it.
 class Socket final : public ByteStream, public std::enable_shared_from_this<Socket> {
  public:
   Socket(std::shared_ptr<AsioShared> shared, tcp::socket socket)
@@ -43,8 +43,8 @@ class Socket final : public ByteStream, public std::enable_shared_from_this<Sock
     await_bytes();
   }
 
-  // Reading goes on meanwhile: bytes left unread would reset the connection, and the other side
-  // would lose the last answer.
+  // Keep reading while closing: unread bytes would reset the connection, and the other end would
+  // lose the last response.
   void close() override {
     if (std::exchange(closing_, true)) return;
     close_timer_ = shared_->loop.call_after(shared_->options.close_flush,
@@ -127,13 +127,13 @@ class Socket final : public ByteStream, public std::enable_shared_from_this<Sock
   std::string host_;
   Events events_;
   std::string out_;
-  std::size_t written_ = 0;  // of out_
+  std::size_t written_ = 0;  // bytes of out_ that were sent
   Loop::TimerId close_timer_ = 0;
   bool awaiting_ = false;
   bool flushing_ = false;
   bool paused_ = false;
-  bool ended_ = false;    // the other side sends no more
-  bool closing_ = false;  // the owner hears no more
+  bool ended_ = false;    // the other end has stopped sending
+  bool closing_ = false;  // no more callbacks run
 };
 
 }  // namespace

@@ -12,8 +12,8 @@
 
 namespace baton {
 
-// While `sockets_max` connections have a socket, more wait with the system. unavailable: the port is
-// taken, or the address is not ours.
+// Beyond `sockets_max` open sockets, new connections wait in the kernel's backlog. Returns
+// unavailable if the port is taken or the address is not local.
 Result<std::unique_ptr<Listener>> open_port(
     AsioLoop& loop, Logger& logger, const Address& address, std::size_t sockets_max,
     std::function<void(std::shared_ptr<ByteStream>)> on_accept);

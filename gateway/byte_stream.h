@@ -15,20 +15,20 @@ class ByteStream {
  public:
   struct Events {
     std::function<void(std::string_view)> on_bytes;
-    std::function<void()> on_end;       // the other side sends no more; it may still read
+    std::function<void()> on_end;       // the other end stopped sending; it may still read
     std::function<void()> on_writable;  // bytes_queued() has fallen
-    std::function<void()> on_broken;    // nothing follows
+    std::function<void()> on_broken;    // the last callback
   };
 
   virtual ~ByteStream() = default;
 
-  // Called once, first.
+  // Call once, before any other method.
   virtual void start(Events events) = 0;
-  // All that a loop turn queued leaves in one write.
+  // Bytes queued in one turn of the loop are sent in one write.
   virtual void write(std::string_view bytes) = 0;
   [[nodiscard]] virtual std::size_t bytes_queued() const = 0;
   virtual void set_reading(bool reading) = 0;
-  // Sends what is queued, as far as that is quick, then closes. No callback follows.
+  // Tries briefly to send the queued bytes, then closes. No callback follows.
   virtual void close() = 0;
 
   [[nodiscard]] virtual const std::string& remote_host() const = 0;

@@ -12,9 +12,9 @@ namespace baton::http {
 namespace {
 
 constexpr Duration kRequestTimeout = std::chrono::seconds(10);
-// Each so many bytes of a body earn it another second: a slow line gets through, a trickle does not.
+// This many body bytes extend the deadline by a second: a slow link succeeds, a trickle does not.
 constexpr std::size_t kBodyBytesPerSecond = std::size_t{32} << 10;
-// Longer than the minute of most proxies, so that they close first.
+// Longer than the 60 s timeout of most proxies, so that they close first.
 constexpr Duration kIdleTimeout = std::chrono::seconds(75);
 constexpr Duration kUnreadTimeout = std::chrono::seconds(30);
 constexpr std::size_t kBacklogBytesMax = std::size_t{64} << 10;  // in each direction
@@ -98,10 +98,10 @@ void Conversation::advance() {
   stream_->set_reading(unread_.size() <= kBacklogBytesMax);
 }
 
-// True when a whole request is there.
+// Returns true when a request is complete.
 bool Conversation::read_request(std::string_view& bytes) {
   if (!reader_) {
-    // Some clients end a body with a line end that they do not count.
+    // Some clients send a line end after the body without counting it.
     bytes.remove_prefix(std::min(bytes.find_first_not_of("\r\n"), bytes.size()));
     if (bytes.empty()) return false;
     reader_.emplace(server_.body_bytes_max);
@@ -216,7 +216,7 @@ Exchange::Hooks Conversation::detach() {
   return std::exchange(exchange->hooks, {});
 }
 
-// A copy runs, since a hook that ends the exchange drops the original.
+// Runs a copy, because a hook that ends the exchange destroys the original.
 void Conversation::run_hook(Closure Exchange::Hooks::* hook) {
   if (const Closure copy = exchange_ ? exchange_->hooks.*hook : nullptr) copy();
 }
@@ -225,7 +225,7 @@ void Conversation::run_hook(Closure Exchange::Hooks::* hook) {
 
 void Conversation::check_deadlines() {
   if (!stream_) return;
-  if (hung_up()) return abort();  // before its handler began to wait
+  if (hung_up()) return abort();  // the caller left before the handler began to wait
   const MonoTime now = server_.loop.now();
   if (stream_->bytes_queued() > 0) {
     if (now - written_at_ > kUnreadTimeout) abort();

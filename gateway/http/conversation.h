@@ -1,7 +1,7 @@
 // Conversation: the requests and responses of one connection.
 //
-// Requests are handled one at a time, so pipelined ones take effect and are answered in their order.
-// Nothing more is read from a caller who does not read.
+// Requests are handled one at a time, so pipelined requests take effect and are answered in order.
+// Reading pauses while the caller does not read its responses.
 #pragma once
 
 #include <cstddef>
@@ -18,16 +18,16 @@
 
 namespace baton::http {
 
-// What the conversations of one door have in common. It outlives them.
+// State shared by the conversations of one door. It outlives them.
 struct ServerState {
   Loop& loop;
   std::size_t body_bytes_max;
   std::function<void(const ExchangePtr&)> handle;
   bool draining = false;       // every response closes its connection
-  std::size_t body_bytes = 0;  // of all requests that have no answer yet
+  std::size_t body_bytes = 0;  // total over all unanswered requests
   std::uint64_t responses[5] = {};
   std::int64_t date_second = -1;
-  std::string date = {};  // the header's value in that second
+  std::string date = {};  // the Date header for that second
 };
 
 class Conversation : public std::enable_shared_from_this<Conversation> {
@@ -37,11 +37,11 @@ class Conversation : public std::enable_shared_from_this<Conversation> {
   ~Conversation();
 
   void start();
-  // Answers whatever is coming with this, and closes.
+  // Responds with this problem and closes.
   void refuse(const Problem& problem);
   // To be called about once a second.
   void check_deadlines();
-  // The door closes: ends when what was asked is answered.
+  // Closes the conversation once the current request is answered.
   void wind_up();
   void abort();
 
@@ -63,14 +63,14 @@ class Conversation : public std::enable_shared_from_this<Conversation> {
   [[nodiscard]] bool hung_up() const;
 
   ServerState& server_;
-  std::shared_ptr<ByteStream> stream_;  // null: over
+  std::shared_ptr<ByteStream> stream_;  // null once the conversation is over
   const Closure on_over_;
   std::string unread_;
   std::optional<RequestReader> reader_;  // while a request is coming
   ExchangePtr exchange_;                 // while it is being answered
   std::size_t body_bytes_ = 0;
-  MonoTime since_;       // idle, or reading this request
-  MonoTime written_at_;  // the caller last took bytes, or had none to take
+  MonoTime since_;       // when the idle time or the current request began
+  MonoTime written_at_;  // when the caller last read bytes or had none waiting
   bool ended_ = false;   // the caller sends no more
   bool last_ = false;    // no further request is read
   bool winding_up_ = false;

@@ -97,7 +97,7 @@ class OpenDoor final : public Door {
     });
   }
 
-  // Goes through a copy, since each may end on hearing it.
+  // Iterates over a copy, because the call may end a conversation.
   void tell_all(void (Conversation::*what)()) {
     for (const auto& [number, conversation] : std::map(conversations_)) (*conversation.*what)();
   }
@@ -106,7 +106,8 @@ class OpenDoor final : public Door {
   const std::size_t connections_max_;
   const std::unique_ptr<Site> site_;
   ServerState server_;
-  std::map<std::uint64_t, std::shared_ptr<Conversation>> conversations_;  // go before the site
+  // Destroyed before the site.
+  std::map<std::uint64_t, std::shared_ptr<Conversation>> conversations_;
   std::uint64_t accepted_ = 0;
   Loop::TimerId deadline_timer_ = 0;
   Loop::TimerId close_timer_ = 0;

@@ -17,18 +17,19 @@ class Exchange {
  public:
   // For handlers that wait long. All are dropped when the exchange is over.
   struct Hooks {
-    Closure on_gone =
-        {};  // the caller has hung up. Without it, one that only stops sending is answered
+    // The caller hung up. If unset, a caller that only stops sending is still answered.
+    Closure on_gone = {};
     Closure on_closing = {};   // the door closes: answer now
     Closure on_writable = {};  // the caller is not behind()
   };
 
   Request request;
   std::string remote_host;
-  std::string headers;  // for whichever response it gets
+  std::string headers;  // added to any response
   Hooks hooks;
 
-  // Answered, or nobody listens any more: the calls below do nothing, and the door may be gone.
+  // True once the response is sent or the caller is gone. The calls below then do nothing, and the
+  // door may have been destroyed.
   [[nodiscard]] bool over() const { return conversation_ == nullptr; }
 
   void respond(Response response);
@@ -38,7 +39,7 @@ class Exchange {
   void begin_stream(Response head);
   void write(std::string_view piece);
   void end_stream();
-  [[nodiscard]] bool behind() const;  // much of what was written is unread
+  [[nodiscard]] bool behind() const;  // the caller has much unread data
 
  private:
   friend class Conversation;

@@ -7,7 +7,8 @@
 namespace baton::http {
 namespace {
 
-// HOST or HOST:PORT of an origin, without the port that its scheme has anyway. Empty: it is none.
+// Returns HOST or HOST:PORT of an origin, without the scheme's default port. Empty if the origin is
+// malformed.
 std::string_view authority_of(std::string_view origin) {
   const bool secure = origin.starts_with("https://");
   if (!secure && !origin.starts_with("http://")) return {};

@@ -1,8 +1,7 @@
-// Guard: keeps the pages of other sites from using a door through the browser of somebody who can
-// reach it.
+// Guard: stops other sites from using a door through a visitor's browser.
 //
-// Such a page can send writes, which its Origin gives away. Or it can point its own name at our
-// address (DNS rebinding), which its Host gives away.
+// The Origin header reveals a write from another site. The Host header reveals a site that points
+// its own name at our address (DNS rebinding).
 #pragma once
 
 #include <optional>
@@ -15,11 +14,11 @@ namespace baton::http {
 
 class Guard {
  public:
-  // invalid_argument: a name or an origin that no browser would ever send.
+  // Returns invalid_argument for a name or an origin that no browser would send.
   static Result<Guard> make(const std::vector<std::string>& names,
                             const std::vector<std::string>& origins);
 
-  // Why the request is refused, if it is. For an origin that was named it adds the headers of CORS.
+  // Returns a problem if the request is refused. Adds CORS headers for an allowed origin.
   std::optional<Problem> admit(Exchange& exchange) const;
 
  private:

@@ -12,7 +12,7 @@
 
 namespace baton::http {
 
-// Appends `text` as a JSON string. What is not UTF-8 becomes U+FFFD.
+// Appends `text` as a JSON string. Invalid UTF-8 becomes U+FFFD.
 void append_json_string(std::string& out, std::string_view text);
 
 // A key is a constant that needs no escaping; inside a list it is empty.
@@ -31,12 +31,13 @@ class JsonWriter {
   // UTF-8 as text; other bytes under `key` + "Base64".
   JsonWriter& bytes(Key key, std::string_view value);
 
-  // These write nothing for what is empty or 0.
+  // These omit a value that is empty or 0.
   JsonWriter& text_if_any(Key key, std::string_view value);
   JsonWriter& id(Key key, std::uint64_t value);  // a string: JavaScript has 53 bits
   JsonWriter& time(Key key, WallTime value);
 
-  // Each ends what is open, and the writer with it. The text is one line with its line end.
+  // Both close all open objects and lists and consume the writer. The text is one line with a line
+  // end.
   std::string finish();
   Response response(int status = 200) { return {status, kJsonType, finish()}; }
 

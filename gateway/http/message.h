@@ -1,4 +1,4 @@
-// Requests and responses as values, and the little that their texts need.
+// Requests and responses as values, with a few text helpers.
 #pragma once
 
 #include <string>
@@ -42,11 +42,11 @@ std::string_view reason_phrase(int status);
 
 std::string lower_case(std::string_view text);
 std::string_view trimmed(std::string_view text);
-// Takes what stands before the first `separator` off `text`, and the separator.
+// Removes and returns the text before the first `separator`. The separator is removed too.
 std::string_view take_until(std::string_view& text, char separator);
 // A "%" without two hex digits stays as it is.
 std::string percent_decoded(std::string_view text, bool plus_is_space);
-// Users' text inside a message: in quotes, and cut when it is long.
+// Quotes a user's text for a message, and shortens it if it is long.
 std::string in_quotes(std::string_view text);
 
 }  // namespace baton::http

@@ -12,7 +12,7 @@ namespace baton::http {
 
 class Page {
  public:
-  // Nothing when there is no such file.
+  // Returns nullopt if there is no such file.
   std::optional<Response> file_for(const Request& request);
 
  private:

@@ -11,7 +11,7 @@ struct PageFile {
   std::string_view bytes;
 };
 
-// Always has "/index.html": without npm one that says what is missing.
+// Always contains "/index.html". In a build without npm, that file explains what is missing.
 std::span<const PageFile> page_files();
 
 }  // namespace baton::http

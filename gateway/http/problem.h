@@ -1,4 +1,4 @@
-// Problem: an error as HTTP tells it (RFC 9457), with one of our codes and what to do about it.
+// Problem: an HTTP error (RFC 9457) with one of our error codes and a hint.
 #pragma once
 
 #include <string>
@@ -10,10 +10,10 @@ namespace baton::http {
 
 struct Problem {
   Status error;
-  std::string hint = {};  // empty: the usual one of its code
-  int status = 0;         // 0: the same
+  std::string hint = {};  // if empty, the default hint of the code
+  int status = 0;         // if 0, the default status of the code
 
-  // Its members, into the object that is open.
+  // Writes the members into the open object.
   JsonWriter& write(JsonWriter& json) const;
   [[nodiscard]] Response response() const;
 };

@@ -24,7 +24,7 @@ class RequestReader::Parser final : public beast::http::basic_parser<true> {
 
   void on_request_impl(beast::http::verb, Text method, Text whole, int version, Error&) override {
     std::string_view target = whole;
-    // The form that proxies are sent: http://host/path.
+    // Requests to proxies use the absolute form: http://host/path.
     if (target.starts_with("http://"))
       target.remove_prefix(std::min(target.find('/', 7), target.size()));
     request.method = method;
@@ -34,7 +34,7 @@ class RequestReader::Parser final : public beast::http::basic_parser<true> {
   }
 
   void on_field_impl(beast::http::field, Text name, Text value, Error& error) override {
-    if (is_header_done()) return;  // a trailer has no say
+    if (is_header_done()) return;  // ignore trailers
     std::string lower = lower_case(name);
     for (auto& [known, values] : request.headers) {
       if (known != lower) continue;
@@ -46,7 +46,7 @@ class RequestReader::Parser final : public beast::http::basic_parser<true> {
   }
 
   void on_header_impl(Error& error) override {
-    // Beast takes an encoding that it does not know for no body, and a proxy before us might not.
+    // Beast treats an unknown encoding as "no body", but a proxy in front of us might not.
     const std::string* encoding = request.find_header("transfer-encoding");
     if (encoding != nullptr && lower_case(*encoding) != "chunked")
       error = beast::http::error::bad_transfer_encoding;
@@ -98,7 +98,7 @@ std::optional<Problem> RequestReader::read(std::string_view& bytes) {
     const std::size_t used =
         parser_->put(boost::asio::const_buffer(bytes.data(), bytes.size()), error);
     bytes.remove_prefix(used);
-    // Beast's own limit counts each piece alone, and nothing between the chunks of a body.
+    // Beast's limit applies to each piece separately and ignores bytes between chunks.
     if (in_header) header_bytes_ += used;
     const bool needs_more = error == beast::http::error::need_more;
     if (error == beast::http::error::header_limit ||

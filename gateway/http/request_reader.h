@@ -18,13 +18,13 @@ class RequestReader {
   explicit RequestReader(std::size_t body_bytes_max);
   ~RequestReader();
 
-  // Takes what it can use off the front of `bytes`; the rest is to be shown again, with more behind
-  // it. After a problem nobody can know where the next request begins.
+  // Consumes the front of `bytes`. Pass the rest again when more has arrived. After a problem the
+  // start of the next request is unknown.
   std::optional<Problem> read(std::string_view& bytes);
 
   [[nodiscard]] bool has_header() const;
   [[nodiscard]] bool done() const;
-  [[nodiscard]] Request& request();  // as far as it has come
+  [[nodiscard]] Request& request();  // may be incomplete
 
  private:
   class Parser;

@@ -8,7 +8,7 @@
 namespace baton::http {
 namespace {
 
-// In the form that Kubernetes uses for its own.
+// Uses the format of the Kubernetes /readyz endpoint.
 Response readiness_of(const std::vector<ReadyCheck>& checks, bool verbose) {
   Response response{200, kTextType};
   for (const ReadyCheck& check : checks) {

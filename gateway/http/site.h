@@ -1,4 +1,4 @@
-// Site: what a door has at which path: health, metrics, and at a manager the API and the page.
+// Site: maps paths to health checks and metrics and, at a manager, to the API and the page.
 #pragma once
 
 #include <memory>

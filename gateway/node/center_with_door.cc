@@ -24,7 +24,7 @@ std::vector<http::ReadyCheck> checks_of(const center::CenterState& state) {
 void add_center_metrics(MetricList& list, CenterParts& parts, MonoTime now) {
   const center::CenterState state = parts.node->state();
   const center::CenterMetrics counts = parts.node->metrics();
-  // A ledger that replays has old counts, and Prometheus would take their fall for a new start.
+  // During replay the counts are old, and Prometheus would treat the drop as a counter reset.
   if (state.serving) parts.ledger_metrics.add(list, state.ledger, state.since_entry, now);
   list.counter("baton_audit_violations_total", "Promises that the auditor saw broken.",
                counts.audit_violations);

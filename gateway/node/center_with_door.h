@@ -9,7 +9,7 @@
 
 namespace baton::node {
 
-// CenterNode::open, and then its door if there is to be one.
+// Opens a CenterNode and, if configured, its door.
 Result<RunningNode> open_center(NodeContext context, const center::CenterOptions& options,
                                 const std::optional<DoorFlags>& door,
                                 std::function<void(const Status&)> on_failed);

@@ -9,7 +9,7 @@
 
 namespace baton::node {
 
-// ManagerNode::open, and then its door if there is to be one.
+// Opens a ManagerNode and, if configured, its door.
 Result<RunningNode> open_manager(NodeContext context, const manager::ManagerOptions& options,
                                  const std::optional<DoorFlags>& door,
                                  std::function<void(const Status&)> on_failed);

@@ -1,4 +1,4 @@
-// MetricList: the answer to one scrape while it is put together. prometheus-cpp writes its text.
+// MetricList: collects the response to one scrape. prometheus-cpp formats it.
 #pragma once
 
 #include <cstdint>

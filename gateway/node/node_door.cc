@@ -12,8 +12,8 @@ namespace baton::node {
 namespace {
 
 constexpr int kNextPortsTried = 100;  // then any free one
-// A scrape runs on the node's loop. With very many queues or files it takes a while: then its answer
-// is given again for so many times as long, whoever asks however often.
+// A scrape runs on the node's loop and is slow with very many queues or files. The response of a
+// slow scrape is cached for a multiple of the time that it took.
 constexpr Duration kSlowScrape = std::chrono::milliseconds(20);
 constexpr int kRestAfterSlowScrape = 20;
 constexpr Duration kRestMax = std::chrono::seconds(10);

@@ -15,7 +15,7 @@ namespace baton::node {
 
 inline constexpr const char* kDiskIsLow = "the disk is nearly full: no new tasks are taken";
 
-// What a door asks of the node behind it.
+// The information that a door needs from its node.
 struct NodeBehind {
   std::string role;  // "center", "manager"
   std::string data;  // its directory
@@ -26,8 +26,8 @@ struct NodeBehind {
 
 class NodeDoor {
  public:
-  // Listens, and makes `running` tell the door of a drain and close it first. The node outlives the
-  // door, and the door every call of `running`.
+  // Starts listening and changes `running`, so that a drain notifies the door and closes it first.
+  // The node must outlive the door, and the door every call of `running`.
   static Result<std::unique_ptr<NodeDoor>> open(Logger& logger, const DoorFlags& flags,
                                                 NodeBehind node, RunningNode& running);
 
@@ -46,7 +46,7 @@ class NodeDoor {
   std::string scraped_;
   MonoTime scrape_again_at_{};
   std::unique_ptr<http::Door> door_;
-  std::unique_ptr<Listener> port_;  // the last: it calls the door
+  std::unique_ptr<Listener> port_;  // declared last, because it calls the door
 };
 
 }  // namespace baton::node

@@ -1,4 +1,4 @@
-// The metrics that the operating system knows. What it does not tell is left out.
+// Metrics from the operating system. Those that cannot be read are omitted.
 #pragma once
 
 #include <string>

@@ -20,8 +20,8 @@ class TopQueues {
 
   explicit TopQueues(std::size_t named_max) : named_max_(named_max) {}
 
-  // Takes all queues; returns the named ones and, last, kOthers. Its counts of "ever" grow by what
-  // happened to the others since the last call, so they never fall when a queue gets a name or goes.
+  // Takes all queues and returns the named ones, followed by kOthers. The totals of kOthers grow by
+  // the activity since the last call, so they never fall when a queue is named or removed.
   std::vector<center::QueueView> choose(std::vector<center::QueueView> queues, MonoTime now);
 
  private:

@@ -1,4 +1,4 @@
-// What an operator does with tasks that are named by their ids.
+// Handlers for an operator's actions on tasks that are named by id.
 
 #include <memory>
 
@@ -20,8 +20,8 @@ void write_outcomes(JsonWriter& json, const Outcomes& outcomes) {
   }
 }
 
-// Says of each task whether the action would be refused. Looks at a few at a time, so that other
-// callers' questions find room.
+// Reports for each task whether the action would be refused. Queries a few tasks at a time to leave
+// room for other callers.
 class DryRun : public std::enable_shared_from_this<DryRun> {
  public:
   DryRun(const Reply& reply, TaskAction action, const std::vector<TaskId>& tasks)
@@ -72,7 +72,7 @@ Status act_on_one(Call& call, TaskAction action, Response (*answer)(const client
 
 }  // namespace
 
-// 202, since a worker that has the task stops only when it hears of it.
+// Answers 202, because a worker that runs the task stops only after it is notified.
 Status delete_task(Call& call) {
   return act_on_one(call, TaskAction::kCancel, [](const client::ActOutcome&) {
     return JsonWriter().text("message", "Cancel request accepted.").response(202);

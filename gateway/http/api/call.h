@@ -1,7 +1,7 @@
-// Call: one request to the API as its handler sees it, and the handlers that there are.
+// Call: one API request as its handler sees it. This file also declares all handlers.
 //
-// A handler reads its fields and asks the cluster. It returns what is wrong with the request, or ok
-// and answers through the Reply, which its callbacks keep.
+// A handler reads its fields and queries the cluster. It either returns an error about the request,
+// or returns ok and answers later through the Reply that its callbacks keep.
 #pragma once
 
 #include <cstdint>
@@ -20,13 +20,14 @@ struct Reply {
   Cluster& cluster;  // may be gone once the exchange is over
   ExchangePtr exchange;
 
-  // Whether to go on: somebody still listens, and `status` is ok. An error is answered.
+  // True if the caller is still there and `status` is ok. Sends an error as the response.
   [[nodiscard]] bool passes(const Status& status) const {
     if (!status.ok()) exchange->refuse({status});
     return !exchange->over();
   }
 
-  // A callback for the client library that answers with the object that `write(json, value)` fills.
+  // Makes a callback for the client library. It responds with the object that `write(json, value)`
+  // fills.
   template <class Write>
   auto with(Write write) const {
     return [reply = *this, write](const auto& result) {
@@ -79,7 +80,7 @@ Status show_result(Call& call);
 Status show_payload(Call& call);
 // Answers with the task and its result.
 void reply_with_task(const Reply& reply, const client::TaskInfo& task);
-// All filters of a list but those for queue and state.
+// Reads every filter of a list except queue and state.
 client::TaskFilter read_filter(Call& call);
 
 // acts.cc

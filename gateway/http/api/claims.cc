@@ -1,4 +1,5 @@
-// Working over HTTP alone. The door keeps nothing of a claim: whoever shows task and token has it.
+// Handlers for workers that use only HTTP. The door keeps no state for a claim: task id and token
+// are enough to use it.
 
 #include "common/base/utf8.h"
 #include "gateway/http/api/call.h"
@@ -34,7 +35,7 @@ client::Progress read_progress(Fields& fields) {
   return {fields.rounded("percent", 100), checked_label(fields, "text", fields.text("text"))};
 }
 
-// A stack trace has its cause at one end or the other.
+// Cuts out the middle, because a stack trace has its cause at the start or at the end.
 std::string shortened(const std::string& reason) {
   if (reason.size() <= kReasonBytesMax) return reason;
   constexpr std::size_t kEachEnd = kReasonBytesMax / 2 - 8;
@@ -85,7 +86,7 @@ class Handover : public std::enable_shared_from_this<Handover> {
         claim_, std::move(result), std::move(options),
         [self](const client::OperationResult& done) { self->on_completed(verdict_of(done)); });
     wish_ = claims_.take(std::move(wish), [self](Result<Deliveries> taken) {
-      // The completion counts also when nothing can be claimed.
+      // The completion stands even if the next claim fails.
       self->next_ = taken.ok() ? std::move(taken).value() : Deliveries();
       self->answer_if_whole();
     });

@@ -5,7 +5,7 @@
 namespace baton::http {
 namespace {
 
-// That connections inside the process come and go is no news for an operator.
+// Keeps the opening and closing of in-process connections out of the log.
 class InnerLogger final : public Logger {
  public:
   explicit InnerLogger(Logger& outer) : outer_(outer) {}
@@ -19,8 +19,8 @@ class InnerLogger final : public Logger {
   Logger& outer_;
 };
 
-// The ledger compares only the payload of a duplicate. For callers its type and name are content too,
-// and are compared here for as long as the task is kept.
+// The ledger compares only the payload of a duplicate. This also compares type and name, as long as
+// the first task is kept.
 client::ProduceCallback comparing_labels(client::Admin& admin, const TaskOptions& options,
                                          client::ProduceCallback done) {
   return [&admin, type = options.type, name = options.name,

@@ -14,7 +14,7 @@ namespace baton::http {
 
 // How long the cluster may take to answer a question.
 inline constexpr Duration kAskTimeout = std::chrono::seconds(5);
-// How long a caller may ask to be kept waiting.
+// The longest wait that a caller may request.
 inline constexpr Millis kWaitMax = std::chrono::minutes(5);
 
 struct NewTask {
@@ -34,11 +34,11 @@ struct Cluster {
   std::size_t payload_bytes_max;
   std::unique_ptr<Logger> logger;
   std::unique_ptr<client::Client> main = {};
-  // An Admin backs off with all its questions when one must be repeated. So payloads and results,
-  // whose manager may be away, are asked for apart.
+  // When an Admin retries one query, it delays all of them. Payloads and results may be on a
+  // manager that is down, so they have a client of their own.
   std::unique_ptr<client::Client> contents = {};
   std::unique_ptr<client::BearerClaims> claims = {};
-  // Apart for the same reason: while the center is away, plain tasks are still confirmed.
+  // Separate producers, so that plain tasks are still confirmed while the center is down.
   std::optional<client::QueueProducers> plain_producers = {};
   std::optional<client::QueueProducers> ledger_producers = {};
   std::size_t event_streams = 0;

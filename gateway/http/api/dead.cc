@@ -1,4 +1,4 @@
-// Dead tasks by the thousand: listed, counted by reason, redriven or discarded by a filter.
+// Handlers that list, count, redrive and discard dead tasks in bulk.
 
 #include <algorithm>
 #include <map>
@@ -10,7 +10,7 @@
 namespace baton::http {
 namespace {
 
-// Goes through the dead tasks that pass the filters, newest first, for as long as one request may.
+// Visits the dead tasks that match the filters, newest first, until the request's budget is spent.
 class DeadWalk : public std::enable_shared_from_this<DeadWalk> {
  public:
   explicit DeadWalk(Call& call)
@@ -32,7 +32,7 @@ class DeadWalk : public std::enable_shared_from_this<DeadWalk> {
   }
 
  protected:
-  // Calls go_on() when it is done with them.
+  // Must call go_on() when it has finished with the tasks.
   virtual void visit(const std::vector<client::TaskInfo>& tasks) = 0;
   virtual Response summary() = 0;
 
@@ -55,7 +55,7 @@ class DeadWalk : public std::enable_shared_from_this<DeadWalk> {
   std::size_t seen_ = 0;
 };
 
-// A reason as a caller sees it: one that is not UTF-8 can only be named in that form.
+// The reason as the API shows it. Callers can filter a reason that is not UTF-8 only in this form.
 std::string as_shown(std::string_view reason) {
   std::string shown;
   append_json_string(shown, reason);

@@ -1,5 +1,5 @@
-// The event feed as server-sent events. Each stream is a reader of its own, which pauses while its
-// caller does not read.
+// The event feed as server-sent events. Each stream has its own reader, which pauses while the
+// caller is not reading.
 
 #include "client/events.h"
 
@@ -13,7 +13,7 @@ namespace baton::http {
 namespace {
 
 constexpr std::size_t kEventStreamsMax = 1000;
-// Proxies close what is silent, and a caller that is gone shows only when it is written to.
+// Proxies close idle connections, and only a write reveals that a caller is gone.
 constexpr Duration kSignOfLifeEvery = std::chrono::seconds(15);
 
 void append_event(std::string& out, std::string_view name, JsonWriter& data,
@@ -26,7 +26,7 @@ void append_event(std::string& out, const client::Event& event) {
   // In the order of EventKind.
   constexpr std::string_view kNames[] = {"task", "worker", "manager", "center"};
   const auto kind = static_cast<std::size_t>(event.kind);
-  if (kind >= std::size(kNames)) return;  // of a newer center
+  if (kind >= std::size(kNames)) return;  // a kind from a newer center
   const std::string cursor = to_string(event.cursor);
   JsonWriter json;
   json.text("cursor", cursor).time("time", event.time);
@@ -55,7 +55,7 @@ void append_skipped(std::string& out, const client::EventBatch& batch) {
   append_event(out, "skipped", json.end().number("total", total), to_string(batch.cursor));
 }
 
-// The hooks of its exchange own it, so it ends with the exchange.
+// Owned by the hooks of its exchange, so it ends with the exchange.
 class EventStream : public std::enable_shared_from_this<EventStream> {
  public:
   explicit EventStream(const Reply& reply) : cluster_(reply.cluster), exchange_(reply.exchange) {
@@ -103,9 +103,9 @@ class EventStream : public std::enable_shared_from_this<EventStream> {
     if (exchange_->behind() && !std::exchange(paused_, true)) reader_->pause();
   }
 
-  // A center that is gone writes no entry about it, so this event has no cursor.
+  // The loss of the center is not in the ledger, so this event has no cursor.
   void tell_link(const Status& link) {
-    if (link.code() == ErrorCode::kRetryLater) return refuse(link);  // it is there, but full
+    if (link.code() == ErrorCode::kRetryLater) return refuse(link);  // the center is up but full
     std::string out;
     append_event(out, "center",
                  JsonWriter()
@@ -122,7 +122,8 @@ class EventStream : public std::enable_shared_from_this<EventStream> {
     end_with(out);
   }
 
-  // An id without an event: a reader whose filter lets little pass need not go far back.
+  // Sends an id without an event, so that a reader with a narrow filter resumes from a recent
+  // place.
   [[nodiscard]] std::string position() const {
     return cursor_ ? "id: " + to_string(*cursor_) + "\n\n" : "\n";
   }
@@ -168,7 +169,7 @@ Status stream_events(Call& call) {
   options.task = fields.task("task");
   options.rate_max = fields.number("rate", 1, 1'000'000).value_or(0);
   const auto from = fields.word("from");
-  // A browser that connects again sends the address that it began with, and where it is now.
+  // A browser reconnects with its original URL, so Last-Event-ID overrides the query.
   if (const std::string_view last = call.request().header("last-event-id"); !last.empty()) {
     options.after = fields.judged("Last-Event-ID", client::parse_event_cursor(last));
   } else if (from && from->find('-') == std::string::npos) {

@@ -17,13 +17,13 @@ namespace {
 
 std::optional<std::uint64_t> whole_number(std::string_view text) {
   text = trimmed(text);
-  if (text.ends_with(".0")) text.remove_suffix(2);  // of languages that have only floats
+  if (text.ends_with(".0")) text.remove_suffix(2);  // some languages have only floats
   std::uint64_t value = 0;
   const auto [end, error] = std::from_chars(text.begin(), text.end(), value);
   return error == std::errc() && end == text.end() ? std::optional(value) : std::nullopt;
 }
 
-// Any number of JSON from 0 to `max`.
+// Parses a JSON number between 0 and `max`.
 std::optional<double> real_number(std::string_view text, double max) {
   text = trimmed(text);
   double value = 0;
@@ -45,7 +45,7 @@ std::string spelled_plainly(std::string_view name) {
   return plain;
 }
 
-// What the command line and other queues call our fields.
+// Maps the names used by the command line and by other queues to our field names.
 std::string in_our_words(const std::string& plain) {
   if (plain == "retries" || plain == "maxretries" || plain == "attempts") return "retrycount";
   if (plain == "key" || plain == "idempotencykey") return "requestid";
@@ -56,7 +56,7 @@ std::string in_our_words(const std::string& plain) {
 
 Result<Millis> parse_typed_duration(std::string_view text) {
   if (const auto seconds = real_number(text, 1e12)) {
-    // Never down to 0, which means "none".
+    // Never round down to 0, which means "none".
     return Millis(std::max(std::llround(*seconds * 1000), *seconds > 0 ? 1LL : 0LL));
   }
   if (trimmed(text).ends_with('M'))
@@ -188,7 +188,7 @@ std::vector<std::string> Fields::list(Name name, std::size_t max) {
   Field* field = find(name);
   if (field == nullptr) return items;
   if (field->text.empty()) judge(name, wrong("it is empty: give a value, or leave it out"));
-  // Items are ids and words, which have none of these.
+  // Items are ids and words, so they contain no brackets or quotes.
   std::erase_if(field->text, [](char c) { return c == '[' || c == ']' || c == '"'; });
   std::string_view rest = field->text;
   while (!rest.empty() && items.size() < max) items.emplace_back(trimmed(take_until(rest, ',')));
@@ -202,7 +202,7 @@ std::optional<std::string> Fields::queue(Name name) {
   return given;
 }
 
-// What no frame could carry would cost the connection that all callers share.
+// Refuses a cursor that no frame could carry: it would break the connection that all callers share.
 std::string Fields::cursor() {
   std::string given = text("cursor").value_or("");
   if (given.size() > kFrameMetadataBytesMax / 4 || !is_utf8(given))

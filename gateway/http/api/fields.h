@@ -1,8 +1,8 @@
-// Fields: the named values of a request, from its query or its body, read as people write them.
+// Fields: the named values of a request, from its query or its body.
 //
-// Every value is kept as text, so a number may come as a string and a list as "a,b". A handler asks
-// for each field that it knows and then calls check(), which tells the first value that was wrong,
-// or a field that nobody asked for.
+// Every value is kept as text, so a number may come as a string and a list as "a,b". A handler
+// reads each field that it knows and then calls check(), which reports the first invalid value or
+// unknown field.
 #pragma once
 
 #include <array>
@@ -23,14 +23,14 @@ namespace baton::http {
 
 struct Field {
   std::string name;
-  std::string text;   // of a string its content, of everything else its JSON
-  bool json = false;  // it was no string
+  std::string text;   // the content of a string, or the JSON of any other value
+  bool json = false;  // the value was not a string
   bool asked = false;
 };
 
 // "30", "1.5" (seconds), "30s", "2 H".
 Result<Millis> parse_typed_duration(std::string_view text);
-// RFC 3339, also with spaces, without seconds, with "UTC" or "+0100". Never without a zone.
+// Parses RFC 3339. Also accepts spaces, missing seconds, "UTC" and "+0100". A zone is required.
 Result<WallTime> parse_typed_time(std::string_view text);
 
 class Fields {
@@ -41,10 +41,11 @@ class Fields {
   Fields() = default;
   explicit Fields(std::vector<Field> fields) : fields_(std::move(fields)) {}
 
-  // Null, or nothing, when the request does not have it, or has null.
+  // These return null or nullopt if the field is missing or null.
   Field* find(Name name);
   std::optional<std::string> text(Name name);
-  // Refuses what is empty: mostly a variable that was not set, and it must not mean "all" or "none".
+  // Refuses an empty value: it usually comes from an unset variable and must not mean "all" or
+  // "none".
   std::optional<std::string> word(Name name);
   std::optional<std::string> bytes(Name name, Name base64_name);
   std::optional<std::uint32_t> number(Name name, std::uint32_t min, std::uint32_t max);
@@ -52,7 +53,7 @@ class Fields {
   std::optional<bool> flag(Name name);
   std::optional<Millis> duration(Name name, Millis max);
   std::optional<WallTime> time(Name name);
-  // Which of `words` it is, in any letter case.
+  // Returns the index of the value in `words`, ignoring letter case.
   std::optional<std::size_t> choice(Name name, std::span<const std::string_view> words);
   std::vector<std::string> list(Name name, std::size_t max);
   std::optional<std::string> queue(Name name = "queue");

@@ -29,8 +29,8 @@ Status read_form(std::string_view text, std::vector<Field>& fields) {
   return {};
 }
 
-// Hears the parser's events. What lies inside a field goes straight back into text: no depth costs
-// stack, keys keep their order, and numbers keep every digit.
+// Receives the parser's events and turns nested values straight back into text. That way nesting
+// uses no stack, keys keep their order, and numbers keep every digit.
 class FieldCollector {
  public:
   explicit FieldCollector(Input& input) : input_(input), fields_(&input.fields) {}
@@ -86,7 +86,7 @@ class FieldCollector {
 
   bool parse_error(std::size_t, const std::string&, const nlohmann::json::exception& error) {
     std::string_view what = error.what();
-    take_until(what, ' ');  // the library's own number for it
+    take_until(what, ' ');  // drop the library's error number
     std::string sentence = "the body is not JSON: " + std::string(what.substr(0, 240));
     if (what.find("unexpected '}'") != what.npos || what.find("unexpected ']'") != what.npos)
       sentence += ". Is there a comma before it?";
@@ -140,7 +140,7 @@ class FieldCollector {
   Input& input_;
   std::vector<Field>* fields_;
   bool in_object_ = false;
-  std::size_t depth_ = 0;  // inside the value of a field
+  std::size_t depth_ = 0;  // nesting depth inside a field's value
   Status status_;
 };
 

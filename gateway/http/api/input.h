@@ -1,7 +1,7 @@
 // Input: the query and the body of a request, as fields.
 //
-// A body is JSON whatever its Content-Type says, since `curl -d` calls everything a form; a real form
-// is read too. A byte order mark and UTF-16 are understood. An empty body has no fields.
+// A body is read as JSON regardless of Content-Type, because `curl -d` labels everything as a form.
+// Real forms, a byte order mark and UTF-16 are accepted too. An empty body has no fields.
 #pragma once
 
 #include <optional>
@@ -13,11 +13,11 @@
 namespace baton::http {
 
 struct Input {
-  std::vector<Field> fields;  // of the query, and of a body that is one object
+  std::vector<Field> fields;  // from the query, and from a body that is one object
   std::optional<std::vector<std::vector<Field>>> list;  // a body that is a list of objects
 };
 
-// invalid_argument says what is wrong and where. too_large: more than 1,024 objects.
+// Returns invalid_argument with the cause and position, or too_large for over 1,024 objects.
 Result<Input> read_input(const Request& request);
 
 }  // namespace baton::http

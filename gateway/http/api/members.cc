@@ -1,4 +1,4 @@
-// Who makes up the cluster: workers, managers, and the center with its auditor.
+// Handlers for the members of the cluster: workers, managers, and the center with its auditor.
 
 #include "gateway/http/api/call.h"
 
@@ -6,7 +6,7 @@ namespace baton::http {
 namespace {
 
 std::string_view state_of(const client::ConsumerInfo& worker) {
-  // Over HTTP nobody needs a connection to be at work.
+  // An HTTP worker can be busy without a connection.
   if (worker.claims > 0 && (worker.connected || worker.bearer)) return "busy";
   return worker.connected ? "idle" : "away";
 }

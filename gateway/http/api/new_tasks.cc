@@ -1,4 +1,4 @@
-// Making tasks: one, a list of them, or a copy of one that has ended.
+// Handlers that create one task, a list of tasks, or a copy of a task that has ended.
 
 #include <algorithm>
 #include <memory>
@@ -13,7 +13,7 @@ namespace {
 using client::ProduceOutcome;
 using client::TaskState;
 
-// The values of headers may stand in quotes.
+// Header values may be quoted.
 std::string_view unquoted(std::string_view text) {
   const bool quoted = text.size() >= 2 && text.starts_with('"') && text.ends_with('"');
   return quoted ? text.substr(1, text.size() - 2) : text;
@@ -35,7 +35,7 @@ Status take_header_key(const Request& request, TaskOptions& options) {
              : wrong("Idempotency-Key and requestId differ: give one of them");
 }
 
-// Prefer: wait=30 (RFC 7240). 0: not asked for.
+// Reads "Prefer: wait=30" (RFC 7240). Returns 0 if it is absent.
 Result<Millis> preferred_wait_of(const Request& request) {
   for (std::string_view rest = request.header("prefer"); !rest.empty();) {
     std::string_view preference = take_until(rest, ',');
@@ -58,7 +58,7 @@ Result<NewTask> read_new_task(Fields& fields, std::string_view usual_queue) {
   return task;
 }
 
-// A task is confirmed before the ledger knows of it, so this goes by what it asks for.
+// Derives the state from the options, because a task is confirmed before the ledger knows it.
 TaskState first_state_of(const TaskOptions& options, WallTime now) {
   const bool later = options.delay > Millis(0) || options.not_before > now ||
                      !options.after.empty() || options.with_completion;
@@ -79,7 +79,7 @@ JsonWriter& write_made(JsonWriter& json, JsonWriter::Key id_key, const ProduceOu
   return outcome.duplicate ? json.flag("duplicate", true) : json;
 }
 
-// In short waits, since none can be withdrawn when the caller hangs up.
+// Waits in short steps, because a wait cannot be cancelled when the caller hangs up.
 void await_end(const Reply& reply, TaskId task, MonoTime deadline, const Closure& give_up) {
   const Duration left = deadline - reply.cluster.loop.now();
   if (left <= Duration(0)) return give_up();
@@ -94,7 +94,7 @@ void await_end(const Reply& reply, TaskId task, MonoTime deadline, const Closure
       });
 }
 
-// Whatever goes wrong while waiting, the task exists: the caller gets its id, with 202.
+// The task exists even if the wait fails, so the caller then gets 202 with the id.
 void reply_at_end(const Reply& reply, TaskId task, Millis wait, Response made) {
   made.status = 202;
   const auto give_up = [reply, made] { reply.exchange->respond(made); };
@@ -117,7 +117,7 @@ void produce_one(const Reply& reply, NewTask task, JsonWriter::Key id_key, Milli
       });
 }
 
-// The outcomes of a list, answered when the last one is there.
+// Collects the outcomes of a list and responds when the last one arrives.
 struct Batch {
   struct Item {
     ProduceOutcome outcome;
@@ -177,7 +177,7 @@ Status create_batch(Call& call) {
 Status create_tasks(Call& call) {
   if (call.list) return create_batch(call);
   BATON_ASSIGN_OR_RETURN(NewTask task, read_new_task(call.fields, "default"));
-  // As `curl -d "$UNSET"` sends it.
+  // `curl -d "$UNSET"` sends an empty body.
   if (task.payload.empty() && trimmed(call.request().body).empty())
     return wrong("the body is empty: send an object such as {\"payload\": \"hello\"}");
   BATON_RETURN_IF_ERROR(take_header_key(call.request(), task.options));

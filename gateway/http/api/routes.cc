@@ -39,7 +39,7 @@ struct Route {
   Status (*handle)(Call&);
 };
 
-// The busy ones stand first.
+// The most frequent routes come first.
 constexpr Route kRoutes[] = {
     {"POST", "/tasks", create_tasks},
     {"POST", "/queues/{queue}/claims", claim_tasks},

@@ -8,10 +8,10 @@
 
 namespace baton::http {
 
-// False, and nothing was answered, when the path is none of the API's.
+// Returns false without responding if the path is not part of the API.
 bool serve_api(Cluster& cluster, const ExchangePtr& exchange);
 
-// For a method that a path has no handler of: 204 to OPTIONS, 405 to any other.
+// The response to a method that the path does not support: 204 for OPTIONS, otherwise 405.
 Response other_method(std::string_view method, std::string_view allowed);
 
 }  // namespace baton::http

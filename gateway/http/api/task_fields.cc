@@ -37,7 +37,7 @@ TaskOptions read_task_options(Fields& fields) {
       fields.number("priority", kPriorityMin, kPriorityMax).value_or(kPriorityDefault);
   options.attempt_timeout = span("executionTimeout");
   if (const auto retries = fields.number("retryCount", 0, kMaxAttemptsMax - 1)) {
-    // All three, or a lower limit of the queue would end it sooner.
+    // Set all three limits, or a lower limit of the queue would end the task sooner.
     options.max_total_attempts = options.max_attempts = options.max_expiries = *retries + 1;
   }
   options.delay = span("delay");

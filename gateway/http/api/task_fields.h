@@ -1,4 +1,4 @@
-// The options of a task under the names that the API has for them.
+// Reads the options of a task from their API fields.
 #pragma once
 
 #include "common/base/task_options.h"
@@ -6,7 +6,7 @@
 
 namespace baton::http {
 
-// What is wrong is noted in `fields`.
+// Errors are recorded in `fields`.
 TaskOptions read_task_options(Fields& fields);
 FailurePolicy read_policy(Fields& fields, Fields::Name name);
 // A key, a type or a name: UTF-8 of at most 200 bytes. Empty when there is none.

@@ -52,7 +52,7 @@ JsonWriter& write_progress(JsonWriter& json, std::uint32_t percent, std::string_
 
 JsonWriter& write_task(JsonWriter& json, const client::TaskInfo& task) {
   write_state(json, task.task, task.state, task.started);
-  if (task.queue.empty()) return json;  // nothing else is kept of it
+  if (task.queue.empty()) return json;  // the ledger has dropped the task's row
   json.text("queue", task.queue)
       .text_if_any("taskName", task.name)
       .text_if_any("taskType", task.type)

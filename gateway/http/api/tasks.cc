@@ -1,4 +1,4 @@
-// Looking at tasks.
+// Handlers that list and show tasks.
 
 #include <algorithm>
 
@@ -15,7 +15,7 @@ using client::TaskState;
 constexpr std::size_t kStatesMax = 16;
 constexpr std::ptrdiff_t kLogLinesMax = 1000;
 
-// The last lines of what the task has said.
+// Writes the last lines of the task's output.
 void write_logs(JsonWriter& json, std::string_view output) {
   if (output.ends_with('\n')) output.remove_suffix(1);
   json.list("logs");
@@ -81,7 +81,7 @@ void write_history(JsonWriter& json, const client::HistoryPage& page) {
   json.end().text_if_any("next", page.next).text("keptFrom", std::to_string(page.kept_from));
 }
 
-// Only at the start: further on the word may be part of a name.
+// Replaces only at the start of the sentence: later the word may be part of a name.
 std::string in_api_words(std::string sentence) {
   constexpr std::string_view kWord = "consumer ";
   const std::size_t at = sentence.starts_with("no ") ? 3 : 0;
@@ -148,7 +148,7 @@ void reply_with_task(const Reply& reply, const client::TaskInfo& task) {
           json.bytes("result", found.value().result)
               .text_if_any("resultType", found.value().content_type);
           if (is_utf8(found.value().result)) output = found.value().result;
-        } else {  // its manager may be away, and the status is still worth telling
+        } else {  // the result's manager may be down; still report the status
           Problem{found.status()}.write(json.object("resultError")).end();
         }
         write_logs(json, output);
