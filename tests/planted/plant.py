@@ -6,7 +6,7 @@ tests/planted/NAME.patch is one bug: what it is, what it breaks, who finds it, a
 it touches are copied and patched, compiled with the commands of an existing build and linked into a program of their
 own; the tree itself is never changed.
 
-Run: tests/planted/plant.py [--build build/release] [--kept | --update] [NAME ...]
+Run: tests/planted/plant.py [--build build/release] [--mend] [--kept] [--update] [NAME ...]
 Needs a build directory in which the target baton_sim is up to date. Exits 1 when a bug was not found.
 """
 import argparse
@@ -20,6 +20,8 @@ import sys
 import tempfile
 import threading
 from pathlib import Path
+
+from mending import CannotMend, mend
 
 FOLDER = Path(__file__).resolve().parent
 ROOT = FOLDER.parent.parent
@@ -72,20 +74,31 @@ class Bug:
             yield f"does not begin with the lines {', '.join(HEAD)}"
             return
         if self.head["Seed"] != "none" and self.seed is None:
-            yield f"'{self.head['Seed']}' is no seed: a number or none"
+            yield f"'{self.head['Seed']}' is not a seed: a number or none"
         elif self.is_simulated and self.seed is None:
             yield "nothing is known to find it: no seed, no program"
         body = self.text.split("\n--- a/", 1)[0].split("\n\n", 1)
         if len(body) < 2 or not body[1].strip():
-            yield "does not say in words what it does"
+            yield "has no description"
         if not self.files:
             yield "changes no file"
         for file in self.files:
             if not file.endswith((".cc", ".h")) or file.startswith("tests/"):
-                yield f"changes {file}, which is no product code"
+                yield f"changes {file}, which is not product code"
         applied = git_apply(ROOT, self.path, "--check")
         if applied:
             yield f"does not apply: {applied}"
+
+    def mended(self) -> "Bug":
+        """Rewrites the patch if it does not apply and its code can be found."""
+        if not git_apply(ROOT, self.path, "--check"):
+            return self
+        try:
+            self.path.write_text(self.text.split("\n--- a/", 1)[0] + "\n" + mend(ROOT, self.text))
+            print(f"{self.name}: mended")
+        except CannotMend as why:
+            print(f"{self.name}: mend by hand: {why}")
+        return Bug(self.path)
 
     def keep(self, seed, finders):
         """Writes down which seed finds it."""
@@ -391,11 +404,11 @@ def parse_arguments():
     parser.add_argument("--jobs", type=int, default=2, help="bugs at once (2)")
     parser.add_argument("--ignore", action="append", default=[], metavar="CHECKER",
                         help="a checker, for instance C5, whose word counts for nothing")
+    parser.add_argument("--mend", action="store_true", help="first fit outdated patches to the tree")
     parser.add_argument("--check", action="store_true", help="only see whether the patches are whole and apply")
-    parser.add_argument("--folder", type=Path, default=FOLDER, help=argparse.SUPPRESS)
     parser.add_argument("names", nargs="*", metavar="NAME", help="default: all")
     options = parser.parse_args()
-    bugs = [Bug(path) for path in sorted(options.folder.glob("*.patch"))]
+    bugs = [Bug(path) for path in sorted(FOLDER.glob("*.patch"))]
     for name in options.names:
         if name not in (bug.name for bug in bugs):
             parser.error(f"no bug is called {name}")
@@ -404,8 +417,11 @@ def parse_arguments():
 
 def main():
     options, bugs = parse_arguments()
+    if options.mend:
+        bugs = [bug.mended() for bug in bugs]
+    malformed = check(bugs)
     if options.check:
-        return check(bugs)
+        return malformed
     build = Build(Path(options.build).resolve())
     with tempfile.TemporaryDirectory(prefix="baton-planted-") as scratch:
         pool = concurrent.futures.ThreadPoolExecutor(options.jobs)
@@ -421,7 +437,7 @@ def main():
     found = [(find.seconds, bug.name) for find, bug in zip(finds, bugs) if find is not None and find.lines]
     slowest = f"; slowest: {max(found)[1]}, {max(found)[0]:.1f} s" if found else ""
     print(f"{len(found)} of {len(bugs)} planted bugs found{slowest}")
-    return 0 if len(found) == len(bugs) else 1
+    return malformed if len(found) == len(bugs) else 1
 
 
 def interrupt(*_):

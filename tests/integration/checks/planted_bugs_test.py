@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Every planted bug still applies to the tree, and a patch that is out of date would be seen."""
+"""The campaign of planted bugs refuses a malformed patch and mends an outdated one. Uses a tiny tree of its own."""
 import shutil
 import subprocess
 import sys
@@ -8,58 +8,79 @@ import unittest
 from pathlib import Path
 
 PLANTED = Path(__file__).resolve().parents[2] / "planted"
-GOOD = "no_fence.patch"
+SOURCE = "bool accept(Row row, int token) {\n  if (row.token != token) return false;\n  return true;\n}\n"
+PATCH = """Bug: tokens are not compared
+Breaks: I1
+Found by: C1
+Seed: 7
 
+Any token is accepted.
 
-def check(folder):
-    done = subprocess.run([PLANTED / "plant.py", "--check", "--folder", folder], capture_output=True, text=True, check=False)
-    return done.returncode, done.stdout + done.stderr
+--- a/center/a.cc
++++ b/center/a.cc
+@@ -1,4 +1,3 @@
+ bool accept(Row row, int token) {
+-  if (row.token != token) return false;
+   return true;
+ }
+"""
 
 
 class PlantedBugs(unittest.TestCase):
-    def setUp(self):
-        folder = tempfile.TemporaryDirectory(prefix="baton_planted_")
-        self.addCleanup(folder.cleanup)
-        self.folder = Path(folder.name)
-        self.good = (PLANTED / GOOD).read_text()
+    def setUp(self) -> None:
+        self.root = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="baton_planted_")))
+        shutil.copytree(PLANTED, self.root / "tests/planted", ignore=shutil.ignore_patterns("*.patch"))
+        self.write("docs/models/README.md", "")
+        self.write("center/a.cc", SOURCE)
 
-    def assert_refused(self, text, because):
-        (self.folder / "bad.patch").write_text(text)
-        status, said = check(self.folder)
-        self.assertEqual(status, 1, said)
-        self.assertIn("bad.patch: " + because, said)
+    def write(self, name: str, text: str) -> None:
+        (self.root / name).parent.mkdir(parents=True, exist_ok=True)
+        (self.root / name).write_text(text)
 
-    def test_every_patch_is_whole_and_applies(self):
-        status, said = check(PLANTED)
-        self.assertEqual(status, 0, said)
-        # An empty folder would apply as well.
-        self.assertGreaterEqual(len(list(PLANTED.glob("*.patch"))), 35)
+    def check(self, patch: str, status: int, *options: str) -> str:
+        self.write("tests/planted/bug.patch", patch)
+        done = subprocess.run([self.root / "tests/planted/plant.py", "--check", *options], capture_output=True, text=True)
+        self.assertEqual(done.returncode, status, done.stdout + done.stderr)
+        return done.stdout
 
-    def test_a_patch_whose_lines_are_gone_is_refused(self):
-        self.assert_refused(self.good.replace(".token != token", ".token != a_name_of_long_ago"), "does not apply")
+    def mended(self, patch: str, file: str) -> str:
+        self.check(patch, 0, "--mend")
+        subprocess.run(["git", "apply", "tests/planted/bug.patch"], cwd=self.root, check=True)
+        return (self.root / file).read_text()
 
-    def test_a_patch_without_its_head_is_refused(self):
-        self.assert_refused(self.good.replace("Breaks: ", "It breaks ", 1), "does not begin with the lines")
+    def test_a_good_patch_is_accepted(self) -> None:
+        self.assertIn("1 planted bugs apply", self.check(PATCH, 0))
 
-    def test_a_patch_with_a_strange_seed_is_refused(self):
-        lines = ["Seed: about 7" if line.startswith("Seed: ") else line for line in self.good.splitlines()]
-        self.assert_refused("\n".join(lines) + "\n", "'about 7' is no seed")
+    def test_a_malformed_patch_is_refused_with_the_cause(self) -> None:
+        for old, new, cause in (("!= token", "!= gone", "does not apply"), ("Breaks: ", "It breaks ", "does not begin with the lines"),
+                                ("Seed: 7", "Seed: about 7", "'about 7' is not a seed"), ("center/", "tests/", "is not product code"),
+                                ("Any token is accepted.\n\n", "", "has no description")):
+            with self.subTest(cause):
+                self.assertIn(cause, self.check(PATCH.replace(old, new), 1))
 
-    def test_a_patch_of_a_test_is_refused(self):
-        self.assert_refused(self.good.replace("center/core/apply_operations.cc", "tests/sim/cluster/sim_run.cc"),
-                            "changes tests/sim/cluster/sim_run.cc, which is no product code")
+    def test_two_patches_of_one_bug_are_refused(self) -> None:
+        self.write("tests/planted/also.patch", PATCH)
+        self.assertIn("is the bug of also.patch", self.check(PATCH, 1))
 
-    def test_a_patch_without_words_is_refused(self):
-        head, diff = self.good.split("\n--- a/", 1)
-        self.assert_refused(head.split("\n\n", 1)[0] + "\n\n--- a/" + diff, "does not say in words")
+    def test_a_patch_follows_code_that_was_moved_and_reformatted(self) -> None:
+        self.write("center/a.cc", "int other;\n")
+        self.write("center/b.cc", "bool fits() {\n  if (row.token != token)  // fenced\n    return false;\n  return true;\n}\n")
+        self.assertEqual(self.mended(PATCH, "center/b.cc"), "bool fits() {\n  return true;\n}\n")
 
-    def test_two_patches_of_one_bug_are_refused(self):
-        shutil.copy(PLANTED / GOOD, self.folder / "also.patch")
-        self.assert_refused(self.good, "is the bug of also.patch")
+    def test_an_insertion_is_placed_by_its_context(self) -> None:
+        self.write("center/a.cc", SOURCE.replace("accept", "fits"))
+        patch = PATCH.replace("+1,3", "+1,5").replace("-  if", "+  token = row.token;\n   if")
+        self.assertIn("token) {\n  token = row.token;\n  if", self.mended(patch, "center/a.cc"))
+
+    def test_code_that_is_gone_or_there_twice_is_left_to_a_person(self) -> None:
+        for source in ("int other;\n", 2 * SOURCE.replace("accept", "fits")):
+            self.write("center/a.cc", source)
+            self.assertIn("mend by hand", self.check(PATCH, 1, "--mend"))
+            self.assertEqual((self.root / "tests/planted/bug.patch").read_text(), PATCH)
 
 
 if __name__ == "__main__":
     if shutil.which("git") is None:
-        print("skipped: git is not installed, which applies the patches")
+        print("skipped: needs git to apply patches")
         sys.exit(77)
     unittest.main()
