@@ -81,13 +81,13 @@ class BearerEngine final : public BearerClaims {
     operate(claim, nack_operation(std::move(reason), options, std::move(done)));
   }
   void release(ShownClaim claim, bool started, OperationCallback done) override {
-    operate(claim, {.kind = OperationKind::kRelease, .started = started, .done = std::move(done)});
+    operate(claim, {{.kind = OperationKind::kRelease, .started = started}, std::move(done)});
   }
   void save(ShownClaim claim, Progress progress, OperationCallback done) override {
     operate(claim, save_operation(std::move(progress), std::move(done)));
   }
   void renew(ShownClaim claim, OperationCallback done) override {
-    operate(claim, {.kind = OperationKind::kRenew, .done = std::move(done)});
+    operate(claim, {{.kind = OperationKind::kRenew}, std::move(done)});
   }
 
  private:
@@ -97,7 +97,7 @@ class BearerEngine final : public BearerClaims {
     std::optional<Taken> taken;        // the answer, until its callback runs
   };
 
-  void operate(ShownClaim claim, Operation operation) {
+  void operate(ShownClaim claim, PendingOperation operation) {
     operation.task = claim.task;
     operation.token = claim.token;
     operations_.submit(std::move(operation));

@@ -24,7 +24,7 @@ BearerOperations::BearerOperations(BearerEnvironment& environment, Answered answ
       session_(env_.random.uuid()),
       turns_(env_.loop, [this] { turn(); }) {}
 
-void BearerOperations::submit(Operation operation) {
+void BearerOperations::submit(PendingOperation operation) {
   Status status = check_operation(operation);
   const bool full = deadlines_.size() >= kOpenOperationsMax ||
                     bytes_ + operation.bytes.size() > kOpenOperationBytesMax;
@@ -38,7 +38,7 @@ void BearerOperations::submit(Operation operation) {
 }
 
 void BearerOperations::give_back(const Delivery& delivery) {
-  queue_.add({.kind = OperationKind::kRelease, .task = delivery.task, .token = delivery.token});
+  queue_.add({{.kind = OperationKind::kRelease, .task = delivery.task, .token = delivery.token}});
   turns_.soon();
 }
 
@@ -81,7 +81,7 @@ Status BearerOperations::on_frame(const Frame& frame) {
 
 void BearerOperations::finish(OpSeq seq, OperationResult result) {
   if (queue_.find(seq) == nullptr) return;
-  Operation operation = queue_.take_answered(seq);
+  PendingOperation operation = queue_.take_answered(seq);
   bytes_ -= operation.bytes.size();
   answered_(std::move(operation.done), std::move(result));
 }
@@ -123,7 +123,7 @@ void BearerOperations::send(MonoTime now) {
     message.set_answered_through(queue_.answered_through().value());
     std::vector<std::string_view> payload;
     Request request{{}, now};
-    for (const Operation* operation : batch) {
+    for (const PendingOperation* operation : batch) {
       write_operation(*operation, message.add_operation());
       payload.push_back(operation->bytes);
       request.seqs.push_back(operation->seq);

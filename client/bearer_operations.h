@@ -27,7 +27,7 @@ class BearerOperations {
   BearerOperations(BearerEnvironment& environment, Answered answered);
 
   // retry_later: too many have no answer yet. unavailable: none came within 10 s.
-  void submit(Operation operation);
+  void submit(PendingOperation operation);
   // Nobody has seen it. This is tried for as long as it takes.
   void give_back(const Delivery& delivery);
 

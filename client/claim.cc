@@ -8,22 +8,22 @@ namespace baton::client {
 
 Claim::State::~State() {
   if (!ended_.set()) return;
-  post(Operation{.kind = OperationKind::kRelease,
-                 .task = delivery_.task,
-                 .token = delivery_.token,
-                 .started = true});
+  post(PendingOperation{{.kind = OperationKind::kRelease,
+                         .task = delivery_.task,
+                         .token = delivery_.token,
+                         .started = true}});
 }
 
-void Claim::State::post(Operation operation) const {
+void Claim::State::post(PendingOperation operation) const {
   home_->post([consumer = consumer_, operation = std::move(operation)]() mutable {
     if (const auto engine = consumer.lock()) engine->operate(std::move(operation));
   });
 }
 
-void Claim::State::operate(Operation operation) {
+void Claim::State::operate(PendingOperation operation) {
   Status refused = check_operation(operation);
   if (refused.ok()) {
-    const bool free = ends_claim(operation.kind) ? ended_.set() : !ended_.is_set();
+    const bool free = operation.ends_claim() ? ended_.set() : !ended_.is_set();
     if (!free) refused = Status(ErrorCode::kConflict, "the claim was ended before");
   }
   if (!refused.ok()) {
@@ -57,12 +57,12 @@ void Claim::nack(std::string reason, NackOptions options, OperationCallback done
 
 void Claim::release(bool started, OperationCallback done) const {
   state_->operate(
-      Operation{.kind = OperationKind::kRelease, .started = started, .done = std::move(done)});
+      PendingOperation{{.kind = OperationKind::kRelease, .started = started}, std::move(done)});
 }
 
 void Claim::extend(Millis lease, OperationCallback done) const {
   state_->operate(
-      Operation{.kind = OperationKind::kExtend, .lease = lease, .done = std::move(done)});
+      PendingOperation{{.kind = OperationKind::kExtend, .lease = lease}, std::move(done)});
 }
 
 void Claim::save(Progress progress, OperationCallback done) const {
@@ -70,7 +70,7 @@ void Claim::save(Progress progress, OperationCallback done) const {
 }
 
 void Claim::report_start(OperationCallback done) const {
-  state_->operate(Operation{.kind = OperationKind::kRenew, .done = std::move(done)});
+  state_->operate(PendingOperation{{.kind = OperationKind::kRenew}, std::move(done)});
 }
 
 bool Claim::superseded() const { return state_->superseded(); }

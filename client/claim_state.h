@@ -1,5 +1,5 @@
-// Claim::State: what the copies of a Claim share. Used by any thread; the consumer lives on its
-// loop.
+// Claim::State: the state that all copies of a Claim share. Any thread may use it; operations are
+// posted to the consumer's loop.
 #pragma once
 
 #include <memory>
@@ -17,20 +17,20 @@ class Claim::State {
  public:
   State(Delivery delivery, std::shared_ptr<Home> home, std::weak_ptr<ConsumerEngine> consumer)
       : delivery_(std::move(delivery)), home_(std::move(home)), consumer_(std::move(consumer)) {}
-  // Releases the claim if nobody ended it.
+  // Releases the claim if it is still open.
   ~State();
   State(const State&) = delete;
   State& operator=(const State&) = delete;
 
   [[nodiscard]] const Delivery& delivery() const { return delivery_; }
 
-  // Passes an operation to the consumer, with task and token filled in; a second final one gets
-  // conflict.
-  void operate(Operation operation);
+  // Fills in task and token and passes the operation to the consumer. The operation fails with
+  // conflict if the claim has already ended.
+  void operate(PendingOperation operation);
 
-  // By the consumer: the handler may not end it any more. False when it has done so already.
+  // Lets the consumer end the claim in place of the handler. Returns false if it has already ended.
   bool end() { return ended_.set(); }
-  // The first call decides; no cause: nobody said.
+  // Marks the claim as lost. The first known cause is kept.
   void set_superseded(std::optional<LostCause> cause) {
     if (cause) cause_.set(static_cast<int>(*cause));
     superseded_.set();
@@ -42,7 +42,7 @@ class Claim::State {
   }
 
  private:
-  void post(Operation operation) const;
+  void post(PendingOperation operation) const;
 
   const Delivery delivery_;
   const std::shared_ptr<Home> home_;

@@ -258,7 +258,7 @@ void ConsumerEngine::hand_over() {
   if (enough() && !ending_) begin_end(ConsumerEnd::kTasksMax, kOwnEndPatience);
 }
 
-void ConsumerEngine::operate(Operation operation) {
+void ConsumerEngine::operate(PendingOperation operation) {
   if (stopped_) return;
   if (ended_) {  // refused for good while the handler was still at work: the sessions are gone
     if (!operation.done) return;
@@ -285,8 +285,8 @@ void ConsumerEngine::operate(Operation operation) {
         });
       }
       // The handler is done with it: now the slot can be had back.
-      if (ends_claim(operation.kind)) give_back(operation.token, held, true);
-    } else if (ends_claim(operation.kind)) {
+      if (operation.ends_claim()) give_back(operation.token, held, true);
+    } else if (operation.ends_claim()) {
       end_claim(operation.token, held, std::move(operation));
     } else if (operation.kind != OperationKind::kRenew ||
                places_[held.session].session->takes_renew()) {
@@ -301,13 +301,14 @@ void ConsumerEngine::operate(Operation operation) {
 }
 
 void ConsumerEngine::give_back(Token token, Held& held, bool started) {
-  end_claim(
-      token, held,
-      Operation{
-          .kind = OperationKind::kRelease, .task = held.task, .token = token, .started = started});
+  end_claim(token, held,
+            PendingOperation{{.kind = OperationKind::kRelease,
+                              .task = held.task,
+                              .token = token,
+                              .started = started}});
 }
 
-void ConsumerEngine::end_claim(Token token, Held& held, Operation operation) {
+void ConsumerEngine::end_claim(Token token, Held& held, PendingOperation operation) {
   BATON_CHECK(held.stage != Stage::kEnding);
   if (held.stage == Stage::kRunning) {
     --running_;

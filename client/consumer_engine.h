@@ -1,9 +1,10 @@
-// ConsumerEngine: the consumer itself, on the loop: how many tasks it wants, where it pulls them,
-// what the handler gets, and when it ends. The protocol of each session is session.h's business.
+// ConsumerEngine: implements Consumer. It decides how many tasks to request from which manager,
+// when the handler gets them, and when the consumer ends. Session (session.h) speaks the protocol.
+// Use it only on the loop.
 //
-// Slots: a slot is one claim that the consumer may hold. Each slot is placed at one session, where
-// it is either free (credit: a task may come) or taken by a claim until the claim's end is
-// answered; then it is placed anew, at the session that the pick policy names.
+// A slot is room for one claim and is assigned to one session. A free slot is credit for a task. A
+// claim occupies its slot until its ack, nack or release is answered; the slot is then reassigned
+// according to ConsumerOptions::pick.
 #pragma once
 
 #include <cstdint>
@@ -22,7 +23,7 @@
 
 namespace baton::client {
 
-// invalid_argument names what is out of its range.
+// Returns invalid_argument if an option is out of range.
 Status validate(const ConsumerOptions& options);
 
 class ConsumerEngine : public std::enable_shared_from_this<ConsumerEngine> {
@@ -33,12 +34,12 @@ class ConsumerEngine : public std::enable_shared_from_this<ConsumerEngine> {
   ConsumerEngine& operator=(const ConsumerEngine&) = delete;
 
   void start();
-  // Drops everything; no handler is called any more.
+  // Stops immediately. No handler runs afterwards.
   void shutdown();
   void stop(Consumer::StopMode mode, Duration patience);
 
-  // An operation of a claim's handler. A final one comes at most once per claim (Claim::State).
-  void operate(Operation operation);
+  // Takes an operation from the handler. Claim::State passes at most one final operation per claim.
+  void operate(PendingOperation operation);
 
  private:
   enum class Stage : std::uint8_t { kBuffered, kRunning, kEnding };
@@ -47,7 +48,7 @@ class ConsumerEngine : public std::enable_shared_from_this<ConsumerEngine> {
     std::size_t session = 0;
     TaskId task;
     bool wanted_next = false;
-    std::weak_ptr<Claim::State> state;  // the handler's copies own it
+    std::weak_ptr<Claim::State> state;  // owned by buffer_ or the handler's Claim objects
   };
   struct Place {
     std::shared_ptr<Session> session;
@@ -73,14 +74,15 @@ class ConsumerEngine : public std::enable_shared_from_this<ConsumerEngine> {
   // ---- claims ---------------------------------------------------------------------------------
   void hand_over();
   void give_back(Token token, Held& held, bool started);
-  void end_claim(Token token, Held& held, Operation operation);
+  void end_claim(Token token, Held& held, PendingOperation operation);
   void drop_buffer();
 
   // ---- ending ---------------------------------------------------------------------------------
   void begin_end(ConsumerEnd end, Duration patience);
   void check_end();
   void finish();
-  void settle();  // after anything: fill, hand over, end, call the handlers, set the timer
+  // Runs after every event: hands over tasks, fills slots, calls handlers and sets the timer.
+  void settle();
   void schedule_settle();
   void arm();
   void on_timer();
@@ -96,15 +98,15 @@ class ConsumerEngine : public std::enable_shared_from_this<ConsumerEngine> {
 
   std::vector<Place> places_;
   std::size_t next_place_ = 0;
-  std::map<Token, Held> held_;                        // until their end is answered
-  std::deque<std::shared_ptr<Claim::State>> buffer_;  // not yet handed over, in order of arrival
+  std::map<Token, Held> held_;                        // claims whose end is not answered yet
+  std::deque<std::shared_ptr<Claim::State>> buffer_;  // waiting for the handler, oldest first
   std::size_t running_ = 0;
-  std::size_t anticipated_ = 0;  // unanswered operations that wanted the next task
+  std::size_t anticipated_ = 0;  // unanswered operations with `wants_next`
   std::uint64_t accepted_ = 0;   // deliveries that count towards tasks_max
   std::uint64_t handled_ = 0;
-  std::deque<MonoTime> finished_at_;  // of the last ones, at most prefetch_max
-  MonoTime idle_since_{};             // since when a task could have come and none did
-  MonoTime cut_off_since_{};          // since when no session is attached; max(): one is
+  std::deque<MonoTime> finished_at_;  // when the last claims ended; at most prefetch_max entries
+  MonoTime idle_since_{};             // start of the current wait for a task
+  MonoTime cut_off_since_{};          // start of the current outage; max() while attached
   bool cut_off_told_ = false;
 
   bool ending_ = false;
@@ -113,7 +115,7 @@ class ConsumerEngine : public std::enable_shared_from_this<ConsumerEngine> {
   Duration patience_{0};
   MonoTime give_up_at_ = MonoTime::max();
 
-  std::vector<std::function<void()>> calls_;  // of handlers, run last in every event
+  std::vector<std::function<void()>> calls_;  // handler calls, deferred to the end of settle()
   bool settling_ = false;
   bool settle_scheduled_ = false;
   bool stopped_ = false;

@@ -5,60 +5,41 @@
 #pragma once
 
 #include <cstddef>
-#include <cstdint>
 #include <deque>
-#include <optional>
 #include <set>
 #include <string>
 #include <vector>
 
 #include "client/consumer.h"
 #include "common/base/ids.h"
-#include "common/base/protocol_enums.h"
-#include "common/base/task_options.h"
+#include "common/base/operation.h"
 #include "common/base/time.h"
 
 namespace baton::client {
 
-inline bool ends_claim(OperationKind kind) {
-  return kind == OperationKind::kAck || kind == OperationKind::kNack ||
-         kind == OperationKind::kRelease;
-}
-
-struct Operation {
-  OpSeq seq{};
-  OperationKind kind = OperationKind::kAck;
-  TaskId task{};
-  Token token{};
-  std::string bytes{};            // ack: result; nack: reason; save: checkpoint
-  std::string text{};             // ack: content type; save: progress in words
-  Millis lease{0};                // extend
-  std::optional<Millis> delay{};  // nack
-  bool dead = false;              // nack
-  FailurePolicy on_failed_child = FailurePolicy::kDefault;  // ack
-  std::optional<std::uint32_t> percent{};                   // save
-  bool checkpoint = false;                                  // save: `bytes` is one
-  bool started = false;
-  bool wants_next = false;
+// An operation, with everything that the client keeps until it is answered.
+struct PendingOperation : Operation {
   OperationCallback done{};
-  Status instead{};  // told in place of OK
+  std::string bytes{};  // The payload: an ack's result, a nack's reason or a save's checkpoint.
+  std::string content_type{};  // Describes an ack's result.
+  Status instead{};            // If set, `done` receives this error in place of success.
 
   bool answered = false;
-  bool sent = false;         // ever
-  bool anticipated = false;  // the ledger raises our credit itself when it accepts this
-  MonoTime sent_at{};        // the last time
+  bool sent = false;         // It was sent at least once.
+  bool anticipated = false;  // The ledger will raise our credit when it accepts this operation.
+  MonoTime sent_at{};        // When it was last sent.
 };
 
 class OperationQueue {
  public:
   // Gives it the next number.
-  Operation& add(Operation operation);
+  PendingOperation& add(PendingOperation operation);
 
   // Null when it is answered, or was never there.
-  [[nodiscard]] Operation* find(OpSeq seq);
+  [[nodiscard]] PendingOperation* find(OpSeq seq);
 
   // Marks it answered and moves answered_through() on. References to it end.
-  Operation take_answered(OpSeq seq);
+  PendingOperation take_answered(OpSeq seq);
 
   // A new connection: everything without an answer is to be sent again. Returns how many of those
   // had been sent before.
@@ -68,7 +49,8 @@ class OperationQueue {
 
   // The next ones to send, in order, at most `items_max` and, from the second on, within
   // `bytes_max` of payload and what a frame's metadata may have. They count as sent from now on.
-  std::vector<Operation*> take_to_send(std::size_t items_max, std::size_t bytes_max, MonoTime now);
+  std::vector<PendingOperation*> take_to_send(std::size_t items_max, std::size_t bytes_max,
+                                              MonoTime now);
   [[nodiscard]] bool has_to_send() const { return !to_send_.empty(); }
 
   // We have the answers of all up to this one.
@@ -85,8 +67,8 @@ class OperationQueue {
   std::vector<OperationCallback> abandon();
 
  private:
-  OpSeq first_{1};                    // of operations_.front()
-  std::deque<Operation> operations_;  // dense from first_; the front has no answer
+  OpSeq first_{1};                           // of operations_.front()
+  std::deque<PendingOperation> operations_;  // dense from first_; the front has no answer
   std::set<OpSeq> to_send_;
 };
 

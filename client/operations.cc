@@ -22,38 +22,35 @@ Status check_text(const char* what, const std::string& text) {
 
 }  // namespace
 
-Operation ack_operation(std::string result, AckOptions options, OperationCallback done) {
-  return {.kind = OperationKind::kAck,
-          .bytes = std::move(result),
-          .text = std::move(options.content_type),
-          .on_failed_child = options.on_failed_child,
-          .done = std::move(done)};
+PendingOperation ack_operation(std::string result, AckOptions options, OperationCallback done) {
+  return {{.kind = OperationKind::kAck, .on_failed_child = options.on_failed_child},
+          std::move(done),
+          std::move(result),
+          std::move(options.content_type)};
 }
 
-Operation nack_operation(std::string reason, NackOptions options, OperationCallback done) {
+PendingOperation nack_operation(std::string reason, NackOptions options, OperationCallback done) {
   reason.resize(utf8_cut(reason, kReasonBytesMax).size());
-  return {.kind = OperationKind::kNack,
-          .bytes = std::move(reason),
-          .delay = options.delay,
-          .dead = options.dead,
-          .done = std::move(done)};
+  return {{.kind = OperationKind::kNack, .delay = options.delay, .dead = options.dead},
+          std::move(done),
+          std::move(reason)};
 }
 
-Operation save_operation(Progress progress, OperationCallback done) {
-  Operation operation{.kind = OperationKind::kSave,
-                      .text = std::move(progress.text),
-                      .percent = progress.percent,
-                      .checkpoint = progress.checkpoint.has_value(),
-                      .done = std::move(done)};
+PendingOperation save_operation(Progress progress, OperationCallback done) {
+  PendingOperation operation{{.kind = OperationKind::kSave,
+                              .percent = progress.percent,
+                              .progress = std::move(progress.text),
+                              .checkpoint = progress.checkpoint.has_value()},
+                             std::move(done)};
   if (progress.checkpoint) operation.bytes = std::move(*progress.checkpoint);
   return operation;
 }
 
-Status check_operation(const Operation& operation) {
+Status check_operation(const PendingOperation& operation) {
   switch (operation.kind) {
     case OperationKind::kAck:
       BATON_RETURN_IF_ERROR(check_size("result", operation.bytes.size(), kResultBytesMax));
-      return check_text("content type", operation.text);
+      return check_text("content type", operation.content_type);
     case OperationKind::kNack:
       if (!operation.delay || (*operation.delay >= Millis(0) && *operation.delay <= kTaskSpanMax))
         return Status();
@@ -62,11 +59,11 @@ Status check_operation(const Operation& operation) {
       return validate_lease(operation.lease);
     case OperationKind::kSave:
       BATON_RETURN_IF_ERROR(check_size("checkpoint", operation.bytes.size(), kResultBytesMax));
-      if (!operation.percent && !operation.checkpoint && operation.text.empty())
+      if (!operation.percent && !operation.checkpoint && operation.progress.empty())
         return Status(ErrorCode::kInvalidArgument, "there is nothing to save");
       if (operation.percent.value_or(0) > 100)
         return Status(ErrorCode::kInvalidArgument, "progress is outside 0 to 100 percent");
-      return check_text("progress", operation.text);
+      return check_text("progress", operation.progress);
     case OperationKind::kRelease:
     case OperationKind::kRenew:
       return Status();

@@ -9,11 +9,11 @@
 namespace baton::client {
 
 // Task and token are left for the caller to fill in.
-Operation ack_operation(std::string result, AckOptions options, OperationCallback done);
-Operation nack_operation(std::string reason, NackOptions options, OperationCallback done);
-Operation save_operation(Progress progress, OperationCallback done);
+PendingOperation ack_operation(std::string result, AckOptions options, OperationCallback done);
+PendingOperation nack_operation(std::string reason, NackOptions options, OperationCallback done);
+PendingOperation save_operation(Progress progress, OperationCallback done);
 
 // invalid_argument or too_large, with what is over its limit.
-Status check_operation(const Operation& operation);
+Status check_operation(const PendingOperation& operation);
 
 }  // namespace baton::client

@@ -2,27 +2,16 @@
 
 #include <algorithm>
 
+#include "common/base/wire_operation.h"
 #include "common/base/wire_options.h"
 #include "common/net/frame.h"
 
 namespace baton::client {
 
-void write_operation(const Operation& from, v1::Operation* to) {
-  const bool saves = from.kind == OperationKind::kSave;
-  to->set_seq(from.seq.value());
-  to->set_kind(static_cast<v1::OperationKind>(from.kind));
-  to->set_task(from.task.value());
-  to->set_token(from.token.value());
-  to->set_wants_next(from.wants_next);
+void write_operation(const PendingOperation& from, v1::Operation* to) {
+  to_wire(from, to);
   to->set_length(static_cast<std::uint32_t>(from.bytes.size()));
-  to->set_lease_ms(static_cast<std::uint32_t>(from.lease.count()));
-  to->set_started(from.started);
-  if (from.delay) to->set_delay_ms(static_cast<std::uint64_t>(from.delay->count()));
-  to->set_dead(from.dead);
-  (saves ? to->mutable_progress() : to->mutable_content_type())->assign(from.text);
-  to->set_on_failed_child(static_cast<v1::FailurePolicy>(from.on_failed_child));
-  if (from.percent) to->set_percent(*from.percent);
-  to->set_checkpoint(from.checkpoint);
+  if (!from.content_type.empty()) to->set_content_type(from.content_type);
 }
 
 Result<std::vector<std::string_view>> cut_deliveries(const v1::Tasks& tasks,

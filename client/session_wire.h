@@ -13,7 +13,7 @@
 namespace baton::client {
 
 // Everything but the payload piece.
-void write_operation(const Operation& from, v1::Operation* to);
+void write_operation(const PendingOperation& from, v1::Operation* to);
 
 // Two pieces for each delivery: its payload and its checkpoint.
 Result<std::vector<std::string_view>> cut_deliveries(const v1::Tasks& tasks,

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "common/base/ids.h"
+#include "common/base/ledger_values.h"
 #include "common/base/limits.h"
 #include "common/base/protocol_enums.h"
 #include "common/base/queue_settings.h"
@@ -71,85 +72,6 @@ struct Created {
   WallTime wall;
 };
 
-struct AttachSession {
-  SessionId session;
-  ConnEpoch conn_epoch;
-  std::vector<Token> held;
-  std::string consumer;
-  bool bearer = false;  // the first attach decides
-};
-
-struct SessionDemand {
-  SessionId session;
-  ConnEpoch conn_epoch;
-  LineId line;
-  std::string queue;
-  Millis lease{0};
-  std::uint64_t total = 0;
-  TaskId task;  // set: only this task
-};
-
-struct SessionEndWait {
-  SessionId session;
-  ConnEpoch conn_epoch;
-  LineId line;
-};
-
-struct SessionClosed {
-  SessionId session;
-  ConnEpoch conn_epoch;
-};
-
-// Where a result record is.
-struct ResultPlace {
-  ShardId shard;
-  Lsn lsn;
-  std::uint32_t bytes = 0;
-
-  explicit operator bool() const { return static_cast<bool>(lsn); }
-  friend bool operator==(const ResultPlace&, const ResultPlace&) = default;
-};
-
-struct Operation {
-  OpSeq seq;
-  OperationKind kind = OperationKind::kAck;
-  TaskId task;
-  Token token;
-  bool wants_next = false;
-  bool started = false;
-  Millis lease{0};
-  ResultPlace result;  // ack: of the result; save: of the checkpoint
-  std::string reason;
-  std::optional<Millis> delay;                              // nack: instead of the queue's backoff
-  bool dead = false;                                        // nack: at once
-  FailurePolicy on_failed_child = FailurePolicy::kDefault;  // ack
-  std::optional<std::uint32_t> percent;                     // save
-  std::string progress;                                     // save
-  bool checkpoint = false;  // save: `result` is the checkpoint; no place: none any more
-
-  [[nodiscard]] bool ends_claim() const {
-    return kind == OperationKind::kAck || kind == OperationKind::kNack ||
-           kind == OperationKind::kRelease;
-  }
-};
-
-struct SessionOperations {
-  SessionId session;
-  OpSeq answered_through;
-  std::vector<Operation> operations;
-};
-
-struct SessionHeartbeat {
-  SessionId session;
-  std::vector<Token> tokens;
-};
-
-struct GiveBack {
-  TaskId task;
-  Token token;
-  GiveBackReason reason = GiveBackReason::kUndelivered;
-};
-
 struct Report {
   ShardId shard;
   Offset durable_end;
@@ -203,12 +125,6 @@ struct Quarantine {
 struct SetQueue {
   std::string queue;
   QueueChange change;
-};
-
-struct ActOn {
-  TaskAction action = TaskAction::kCancel;
-  std::vector<TaskId> tasks;
-  std::string reason;
 };
 
 struct Purge {

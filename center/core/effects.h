@@ -8,24 +8,11 @@
 #include <vector>
 
 #include "center/core/command.h"
+#include "common/base/task_state.h"
 
 namespace baton::center {
 
-enum class TaskState : std::uint8_t {
-  kNone = 0,  // not known (yet), or finished and forgotten: Ledger::find tells which
-  kDelayed = 1,
-  kReady = 2,
-  kClaimed = 3,
-  kDone = 4,
-  kDead = 5,
-  kCancelled = 6,
-  kQuarantined = 7,
-  kHeld = 8,
-  kBlocked = 9,
-  kPending = 10,
-  kVoid = 11,
-};
-std::string_view to_string(TaskState state);
+using client::TaskState;
 
 struct SimpleOutcome {
   Status status;
@@ -62,28 +49,6 @@ struct CreatedOutcome {
   std::vector<std::pair<std::string, QueueId>> queues;
 };
 
-struct AttachOutcome {
-  Status status;
-  ConnEpoch conn_epoch;
-  std::vector<Token> kept;
-};
-
-struct OperationOutcome {
-  OpSeq seq;
-  ErrorCode code = ErrorCode::kOk;
-  std::string message;
-  bool finished_unknown = false;
-};
-
-struct OperationsOutcome {
-  std::vector<OperationOutcome> outcomes;
-};
-
-struct HeartbeatOutcome {
-  Status status;
-  std::vector<Token> lost;
-};
-
 struct ActedItem {
   Status status;
   TaskState state = TaskState::kNone;  // of the task afterwards
@@ -98,16 +63,6 @@ struct PurgeOutcome {
   std::uint64_t tasks = 0;
 };
 
-// What a manager must know of a queue before it confirms.
-struct QueueRule {
-  std::string queue;
-  bool ordered = false;
-  bool limits_tasks = false;
-  std::uint64_t max_bytes = 0;  // 0: no limit
-
-  friend bool operator==(const QueueRule&, const QueueRule&) = default;
-};
-
 struct BorrowOutcome {
   Status status;
   std::uint64_t tasks = 0;  // what the manager has now
@@ -118,35 +73,6 @@ struct BorrowOutcome {
 using Outcome =
     std::variant<SimpleOutcome, EnrollOutcome, RegisterOutcome, CreatedOutcome, AttachOutcome,
                  OperationsOutcome, HeartbeatOutcome, ActOutcome, PurgeOutcome, BorrowOutcome>;
-
-// A claim that the entry gave to a session; the service sends it to the session's manager.
-struct Grant {
-  SessionId session;
-  Incarnation manager;  // where the session is attached
-  ConnEpoch conn_epoch;
-  GrantNumber number;
-  LineId line;
-  TaskId task;
-  Token token;
-  std::uint32_t attempt = 0;
-  Millis lease{0};
-  std::uint32_t expiries = 0;
-  // Of an attempt before, saved under `checkpoint_token`; none when there is no place.
-  ResultPlace checkpoint;
-  Token checkpoint_token;
-  std::uint32_t percent = 0;  // progress that an attempt before saved last
-  std::string progress;
-};
-
-// A claim that its session lost without its own doing.
-struct LostClaim {
-  SessionId session;
-  Incarnation manager;  // where the session is attached
-  ConnEpoch conn_epoch;
-  TaskId task;
-  Token token;
-  LostCause cause = LostCause::kLease;
-};
 
 enum class Cause : std::uint8_t {
   kCreated = 1,

@@ -5,6 +5,7 @@
 #include "center/storage/command_codec.h"
 #include "center/storage/wire_values.h"
 #include "common/base/limits.h"
+#include "common/base/wire_ledger.h"
 #include "common/base/wire_options.h"
 
 namespace baton::center {
@@ -154,21 +155,13 @@ Status check_tokens(const google::protobuf::RepeatedField<std::uint64_t>& tokens
   return check(tokens.size() <= static_cast<int>(max), too_many);
 }
 
-std::vector<Token> decode_tokens(const google::protobuf::RepeatedField<std::uint64_t>& wire) {
-  std::vector<Token> tokens;
-  tokens.reserve(static_cast<std::size_t>(wire.size()));
-  for (const std::uint64_t token : wire) tokens.emplace_back(token);
-  return tokens;
-}
-
 Result<Command> decode(const v1::AttachSession& wire) {
   BATON_RETURN_IF_ERROR(check(is_uuid(wire.session()), "attach: no session"));
   BATON_RETURN_IF_ERROR(check(wire.conn_epoch() >= 1, "attach: no conn_epoch"));
   BATON_RETURN_IF_ERROR(check_tokens(wire.held(), kHeldMax, "attach: more than 5120 tokens held"));
   BATON_RETURN_IF_ERROR(
       check(wire.consumer().size() <= kConsumerNameBytesMax, "attach: consumer name too long"));
-  return Command(AttachSession{SessionId(from_wire(wire.session())), ConnEpoch(wire.conn_epoch()),
-                               decode_tokens(wire.held()), wire.consumer(), wire.bearer()});
+  return Command(attach_from_wire(wire));
 }
 
 Result<Command> decode(const v1::SessionDemand& wire) {
@@ -178,30 +171,23 @@ Result<Command> decode(const v1::SessionDemand& wire) {
   BATON_RETURN_IF_ERROR(validate_queue_name(wire.queue()));
   if (wire.lease_ms() != 0) BATON_RETURN_IF_ERROR(validate_lease(Millis(wire.lease_ms())));
   BATON_RETURN_IF_ERROR(check(wire.task() == 0 || is_task(wire.task()), "demand: no such task id"));
-  return Command(SessionDemand{.session = SessionId(from_wire(wire.session())),
-                               .conn_epoch = ConnEpoch(wire.conn_epoch()),
-                               .line = LineId(wire.line()),
-                               .queue = wire.queue(),
-                               .lease = Millis(wire.lease_ms()),
-                               .total = wire.total(),
-                               .task = TaskId(wire.task())});
+  return Command(demand_from_wire(wire));
 }
 
 Result<Command> decode(const v1::SessionEndWait& wire) {
   BATON_RETURN_IF_ERROR(check(is_uuid(wire.session()), "end_wait: no session"));
   BATON_RETURN_IF_ERROR(check(wire.conn_epoch() >= 1, "end_wait: no conn_epoch"));
   BATON_RETURN_IF_ERROR(check(wire.line() >= 1, "end_wait: no line"));
-  return Command(SessionEndWait{SessionId(from_wire(wire.session())), ConnEpoch(wire.conn_epoch()),
-                                LineId(wire.line())});
+  return Command(end_wait_from_wire(wire));
 }
 
 Result<Command> decode(const v1::SessionClosed& wire) {
   BATON_RETURN_IF_ERROR(check(is_uuid(wire.session()), "session_closed: no session"));
   BATON_RETURN_IF_ERROR(check(wire.conn_epoch() >= 1, "session_closed: no conn_epoch"));
-  return Command(SessionClosed{SessionId(from_wire(wire.session())), ConnEpoch(wire.conn_epoch())});
+  return Command(session_closed_from_wire(wire));
 }
 
-Result<Operation> decode_operation(const v1::LedgerOperation& wire) {
+Status check_operation(const v1::LedgerOperation& wire) {
   BATON_RETURN_IF_ERROR(check(wire.seq() >= 1, "operation: no seq"));
   BATON_RETURN_IF_ERROR(
       check(wire.kind() >= v1::ACK && wire.kind() <= v1::RENEW, "operation: unknown kind"));
@@ -222,54 +208,30 @@ Result<Operation> decode_operation(const v1::LedgerOperation& wire) {
   BATON_RETURN_IF_ERROR(check(wire.percent() <= 100, "operation: percent over 100"));
   BATON_RETURN_IF_ERROR(
       check(wire.progress().size() <= kTaskTextBytesMax, "operation: progress too long"));
-  return Operation{.seq = OpSeq(wire.seq()),
-                   .kind = static_cast<OperationKind>(wire.kind()),
-                   .task = TaskId(wire.task()),
-                   .token = Token(wire.token()),
-                   .wants_next = wire.wants_next(),
-                   .started = wire.started(),
-                   .lease = Millis(wire.lease_ms()),
-                   .result = wire.result_lsn() == 0
-                                 ? ResultPlace{}
-                                 : ResultPlace{ShardId(wire.result_shard()), Lsn(wire.result_lsn()),
-                                               wire.result_bytes()},
-                   .reason = wire.reason(),
-                   .delay = wire.has_delay_ms() ? std::optional(delay) : std::nullopt,
-                   .dead = wire.dead(),
-                   .on_failed_child = enum_from_wire<FailurePolicy>(wire.on_failed_child()),
-                   .percent = wire.has_percent() ? std::optional(wire.percent()) : std::nullopt,
-                   .progress = wire.progress(),
-                   .checkpoint = wire.checkpoint()};
+  return {};
 }
 
 Result<Command> decode(const v1::SessionOperations& wire) {
   BATON_RETURN_IF_ERROR(check(is_uuid(wire.session()), "operations: no session"));
   BATON_RETURN_IF_ERROR(check(wire.operation_size() <= static_cast<int>(kBatchItemsMax),
                               "operations: more than 1024"));
-  SessionOperations operations{
-      SessionId(from_wire(wire.session())), OpSeq(wire.answered_through()), {}};
-  operations.operations.reserve(static_cast<std::size_t>(wire.operation_size()));
-  for (const v1::LedgerOperation& operation : wire.operation()) {
-    BATON_ASSIGN_OR_RETURN(Operation decoded, decode_operation(operation));
-    operations.operations.push_back(std::move(decoded));
-  }
-  return Command(std::move(operations));
+  for (const v1::LedgerOperation& operation : wire.operation())
+    BATON_RETURN_IF_ERROR(check_operation(operation));
+  return Command(operations_from_wire(wire));
 }
 
 Result<Command> decode(const v1::SessionHeartbeat& wire) {
   BATON_RETURN_IF_ERROR(check(is_uuid(wire.session()), "heartbeat: no session"));
   BATON_RETURN_IF_ERROR(
       check_tokens(wire.token(), kBatchItemsMax, "heartbeat: more than 1024 tokens"));
-  return Command(
-      SessionHeartbeat{SessionId(from_wire(wire.session())), decode_tokens(wire.token())});
+  return Command(heartbeat_from_wire(wire));
 }
 
 Result<Command> decode(const v1::GiveBack& wire) {
   BATON_RETURN_IF_ERROR(check(is_task(wire.task()), "give_back: no such task id"));
   BATON_RETURN_IF_ERROR(check(wire.reason() >= v1::UNDELIVERED && wire.reason() <= v1::DAMAGED,
                               "give_back: unknown reason"));
-  return Command(GiveBack{TaskId(wire.task()), Token(wire.token()),
-                          static_cast<GiveBackReason>(wire.reason())});
+  return Command(give_back_from_wire(wire));
 }
 
 Result<Command> decode(const v1::Report& wire) {
@@ -345,9 +307,7 @@ Result<Command> decode(const v1::ActOn& wire) {
       check(wire.task_size() >= 1 && wire.task_size() <= static_cast<int>(kBatchItemsMax),
             "act_on: 1 to 1024 tasks"));
   BATON_RETURN_IF_ERROR(check(wire.reason().size() <= kReasonBytesMax, "act_on: reason too long"));
-  ActOn act{static_cast<TaskAction>(wire.action()), {}, wire.reason()};
-  for (const std::uint64_t task : wire.task()) act.tasks.emplace_back(task);
-  return Command(std::move(act));
+  return Command(act_from_wire(wire));
 }
 
 Result<Command> decode(const v1::Purge& wire) {

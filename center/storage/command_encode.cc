@@ -1,15 +1,10 @@
 #include "center/storage/command_codec.h"
 #include "center/storage/wire_values.h"
+#include "common/base/wire_ledger.h"
 #include "common/base/wire_options.h"
 
 namespace baton::center {
 namespace {
-
-template <class To, class From>
-void encode_numbers(const std::vector<From>& from, To* to) {
-  to->Reserve(static_cast<int>(from.size()));
-  for (const From& number : from) to->Add(number.value());
-}
 
 std::uint32_t wire_ms(Millis duration) { return static_cast<std::uint32_t>(duration.count()); }
 
@@ -45,7 +40,7 @@ void encode_run(const CreatedRun& run, v1::CreatedRun* wire) {
   wire->set_is_void(run.is_void);
   wire->set_unreadable(run.unreadable);
   wire->set_wall_ms(run.stored.ms);
-  encode_numbers(run.maybe_at, wire->mutable_maybe_at());
+  ids_to_wire(run.maybe_at, wire->mutable_maybe_at());
   if (run.options != TaskOptions()) to_wire(run.options, wire->mutable_options());
   for (const Uuid& hash : run.key_hash) {
     wire->add_key_hash(hash.hi);
@@ -67,78 +62,10 @@ void encode(const Created& command, v1::Command* out) {
   wire->set_wall_ms(command.wall.ms);
 }
 
-void encode(const AttachSession& command, v1::Command* out) {
-  v1::AttachSession* wire = out->mutable_attach();
-  to_wire(command.session, wire->mutable_session());
-  wire->set_conn_epoch(command.conn_epoch.value());
-  encode_numbers(command.held, wire->mutable_held());
-  wire->set_consumer(command.consumer);
-  wire->set_bearer(command.bearer);
-}
-
-void encode(const SessionDemand& command, v1::Command* out) {
-  v1::SessionDemand* wire = out->mutable_demand();
-  to_wire(command.session, wire->mutable_session());
-  wire->set_conn_epoch(command.conn_epoch.value());
-  wire->set_line(command.line.value());
-  wire->set_queue(command.queue);
-  wire->set_lease_ms(wire_ms(command.lease));
-  wire->set_total(command.total);
-  wire->set_task(command.task.value());
-}
-
-void encode(const SessionEndWait& command, v1::Command* out) {
-  v1::SessionEndWait* wire = out->mutable_end_wait();
-  to_wire(command.session, wire->mutable_session());
-  wire->set_conn_epoch(command.conn_epoch.value());
-  wire->set_line(command.line.value());
-}
-
-void encode(const SessionClosed& command, v1::Command* out) {
-  v1::SessionClosed* wire = out->mutable_session_closed();
-  to_wire(command.session, wire->mutable_session());
-  wire->set_conn_epoch(command.conn_epoch.value());
-}
-
-void encode(const SessionOperations& command, v1::Command* out) {
-  v1::SessionOperations* wire = out->mutable_operations();
-  to_wire(command.session, wire->mutable_session());
-  wire->set_answered_through(command.answered_through.value());
-  for (const Operation& operation : command.operations) {
-    v1::LedgerOperation* item = wire->add_operation();
-    item->set_seq(operation.seq.value());
-    item->set_kind(static_cast<v1::OperationKind>(operation.kind));
-    item->set_task(operation.task.value());
-    item->set_token(operation.token.value());
-    item->set_wants_next(operation.wants_next);
-    item->set_started(operation.started);
-    item->set_lease_ms(wire_ms(operation.lease));
-    item->set_result_shard(operation.result.shard.value());
-    item->set_result_lsn(operation.result.lsn.value());
-    item->set_result_bytes(operation.result.bytes);
-    item->set_reason(operation.reason);
-    if (operation.delay) {
-      item->set_delay_ms(static_cast<std::uint64_t>(operation.delay->count()));
-    }
-    item->set_dead(operation.dead);
-    item->set_on_failed_child(static_cast<v1::FailurePolicy>(operation.on_failed_child));
-    if (operation.percent) item->set_percent(*operation.percent);
-    item->set_progress(operation.progress);
-    item->set_checkpoint(operation.checkpoint);
-  }
-}
-
-void encode(const SessionHeartbeat& command, v1::Command* out) {
-  v1::SessionHeartbeat* wire = out->mutable_heartbeat();
-  to_wire(command.session, wire->mutable_session());
-  encode_numbers(command.tokens, wire->mutable_token());
-}
-
-void encode(const GiveBack& command, v1::Command* out) {
-  v1::GiveBack* wire = out->mutable_give_back();
-  wire->set_task(command.task.value());
-  wire->set_token(command.token.value());
-  wire->set_reason(static_cast<v1::GiveBackReason>(command.reason));
+// Encodes any command of common/base/ledger_values.h.
+template <class Shared>
+void encode(const Shared& command, v1::Command* out) {
+  to_wire(command, command_field(command, out));
 }
 
 void encode(const Report& command, v1::Command* out) {
@@ -188,7 +115,7 @@ void encode(const Quarantine& command, v1::Command* out) {
   v1::Quarantine* wire = out->mutable_quarantine();
   wire->set_shard(command.shard.value());
   wire->set_epoch(command.epoch.value());
-  encode_numbers(command.offsets, wire->mutable_offset());
+  ids_to_wire(command.offsets, wire->mutable_offset());
 }
 
 void encode(const Continue&, v1::Command* out) { out->mutable_continue_(); }
@@ -196,13 +123,6 @@ void encode(const Continue&, v1::Command* out) { out->mutable_continue_(); }
 void encode(const SetQueue& command, v1::Command* out) {
   out->mutable_set_queue()->set_queue(command.queue);
   to_wire(command.change, out->mutable_set_queue()->mutable_settings());
-}
-
-void encode(const ActOn& command, v1::Command* out) {
-  v1::ActOn* wire = out->mutable_act_on();
-  wire->set_action(static_cast<v1::TaskAction>(command.action));
-  encode_numbers(command.tasks, wire->mutable_task());
-  wire->set_reason(command.reason);
 }
 
 void encode(const Purge& command, v1::Command* out) {

@@ -5,12 +5,6 @@
 namespace baton::center {
 namespace {
 
-void encode_tokens(const std::vector<Token>& from,
-                   google::protobuf::RepeatedField<std::uint64_t>* to) {
-  to->Reserve(static_cast<int>(from.size()));
-  for (const Token token : from) to->Add(token.value());
-}
-
 void encode(const SimpleOutcome& outcome, v1::Outcome* out) {
   set_status(outcome.status, out->mutable_simple());
 }
@@ -53,26 +47,15 @@ void encode(const CreatedOutcome& outcome, v1::Outcome* out) {
 }
 
 void encode(const AttachOutcome& outcome, v1::Outcome* out) {
-  v1::AttachOutcome* wire = out->mutable_attach();
-  set_status(outcome.status, wire);
-  wire->set_conn_epoch(outcome.conn_epoch.value());
-  encode_tokens(outcome.kept, wire->mutable_kept());
+  to_wire(outcome, out->mutable_attach());
 }
 
 void encode(const OperationsOutcome& outcome, v1::Outcome* out) {
-  v1::OperationsOutcome* wire = out->mutable_operations();
-  for (const OperationOutcome& from : outcome.outcomes) {
-    v1::OperationOutcome* item = wire->add_outcome();
-    item->set_seq(from.seq.value());
-    item->set_code(to_wire(from.code));
-    item->set_message(from.message);
-    item->set_finished_unknown(from.finished_unknown);
-  }
+  to_wire(outcome, out->mutable_operations());
 }
 
 void encode(const HeartbeatOutcome& outcome, v1::Outcome* out) {
-  set_status(outcome.status, out->mutable_heartbeat());
-  encode_tokens(outcome.lost, out->mutable_heartbeat()->mutable_lost());
+  to_wire(outcome, out->mutable_heartbeat());
 }
 
 void encode(const ActOutcome& outcome, v1::Outcome* out) {
@@ -94,7 +77,7 @@ void encode(const BorrowOutcome& outcome, v1::Outcome* out) {
   set_status(outcome.status, wire);
   wire->set_tasks(outcome.tasks);
   wire->set_bytes(outcome.bytes);
-  encode_rule(outcome.rule, wire->mutable_rule());
+  to_wire(outcome.rule, wire->mutable_rule());
 }
 
 template <class T>
@@ -109,43 +92,6 @@ T refused(const Status& status) {
 void encode_outcome(const Outcome& outcome, v1::Outcome* wire) {
   wire->Clear();
   std::visit([wire](const auto& kind) { encode(kind, wire); }, outcome);
-}
-
-void encode_grant(const Grant& grant, v1::Grant* wire) {
-  to_wire(grant.session, wire->mutable_session());
-  wire->set_conn_epoch(grant.conn_epoch.value());
-  wire->set_number(grant.number.value());
-  wire->set_line(grant.line.value());
-  wire->set_task(grant.task.value());
-  wire->set_token(grant.token.value());
-  wire->set_attempt(grant.attempt);
-  wire->set_lease_ms(static_cast<std::uint32_t>(grant.lease.count()));
-  wire->set_expiries(grant.expiries);
-  wire->set_percent(grant.percent);
-  wire->set_progress(grant.progress);
-  if (!grant.checkpoint) return;
-  v1::ResultPlace* checkpoint = wire->mutable_checkpoint();
-  checkpoint->set_task(grant.task.value());
-  checkpoint->set_token(grant.checkpoint_token.value());
-  checkpoint->set_shard(grant.checkpoint.shard.value());
-  checkpoint->set_lsn(grant.checkpoint.lsn.value());
-  checkpoint->set_length(grant.checkpoint.bytes);
-  checkpoint->set_kind(v1::RECORD_CHECKPOINT);
-}
-
-void encode_lost(const LostClaim& lost, v1::SessionLostClaim* wire) {
-  to_wire(lost.session, wire->mutable_session());
-  wire->set_conn_epoch(lost.conn_epoch.value());
-  wire->mutable_claim()->set_task(lost.task.value());
-  wire->mutable_claim()->set_token(lost.token.value());
-  wire->mutable_claim()->set_cause(static_cast<v1::LostCause>(lost.cause));
-}
-
-void encode_rule(const QueueRule& rule, v1::QueueRule* wire) {
-  wire->set_queue(rule.queue);
-  wire->set_ordered(rule.ordered);
-  wire->set_limits_tasks(rule.limits_tasks);
-  wire->set_max_bytes(rule.max_bytes);
 }
 
 void encode_refusal(const v1::Command& command, const Status& status, v1::Outcome* wire) {

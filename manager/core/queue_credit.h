@@ -21,20 +21,10 @@
 #include <vector>
 
 #include "common/base/ids.h"
+#include "common/base/ledger_values.h"
 #include "common/base/time.h"
 
 namespace baton::manager {
-
-struct QueueRule {
-  std::string queue;
-  bool ordered = false;  // what is produced waits for the ledger
-  bool limits_tasks = false;
-  std::uint64_t max_bytes = 0;  // 0: no limit
-
-  [[nodiscard]] bool limits_bytes() const { return max_bytes != 0; }
-  [[nodiscard]] bool limited() const { return limits_tasks || limits_bytes(); }
-  friend bool operator==(const QueueRule&, const QueueRule&) = default;
-};
 
 // Tasks and bytes of their payloads.
 struct CreditAmount {

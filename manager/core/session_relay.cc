@@ -28,7 +28,7 @@ Status not_attached() {
 
 // ---- clients ------------------------------------------------------------------------------------
 
-void SessionRelay::attach(ConnectionId connection, std::uint64_t request, AttachCommand attach) {
+void SessionRelay::attach(ConnectionId connection, std::uint64_t request, AttachSession attach) {
   if (connections_.contains(connection)) {
     tell(TellAttached{connection,
                       request,
@@ -64,7 +64,7 @@ void SessionRelay::attach(ConnectionId connection, std::uint64_t request, Attach
   enqueue(std::move(attach), connection, request);
 }
 
-void SessionRelay::leave(ConnectionId connection, std::uint64_t request, AttachCommand attach) {
+void SessionRelay::leave(ConnectionId connection, std::uint64_t request, AttachSession attach) {
   const Session* session = find(connection);
   if (session == nullptr || session_of(connection) != attach.session ||
       attach.conn_epoch <= session->conn_epoch) {
@@ -76,9 +76,9 @@ void SessionRelay::leave(ConnectionId connection, std::uint64_t request, AttachC
         {}});
   }
   end_session(attach.session);
-  const ClosedCommand closed{attach.session, attach.conn_epoch};
-  attach.leaving = true;
+  const SessionClosed closed{attach.session, attach.conn_epoch};
   enqueue(std::move(attach), connection, request);
+  pending_.back().leaving = true;
   enqueue(closed, 0, 0);
 }
 
@@ -87,7 +87,7 @@ SessionId SessionRelay::session_of(ConnectionId connection) const {
   return found == connections_.end() ? SessionId() : found->second;
 }
 
-void SessionRelay::demand(ConnectionId connection, std::uint64_t request, DemandCommand demand) {
+void SessionRelay::demand(ConnectionId connection, std::uint64_t request, SessionDemand demand) {
   Session* session = find(connection);
   if (session == nullptr) return tell(TellError{connection, request, not_attached()});
   const auto found = session->lines.find(demand.line);
@@ -143,7 +143,7 @@ void SessionRelay::end_wait(ConnectionId connection, std::uint64_t request, Line
 }
 
 void SessionRelay::operations(ConnectionId connection, std::uint64_t request,
-                              OpSeq answered_through, std::vector<SessionOperation> operations) {
+                              OpSeq answered_through, std::vector<Operation> operations) {
   Session* session = find(connection);
   if (session == nullptr) {
     tell(TellError{connection, request, not_attached()});
@@ -151,7 +151,7 @@ void SessionRelay::operations(ConnectionId connection, std::uint64_t request,
   }
   if (session->operations_open + operations.size() > kSessionOutcomesMax) {
     TellOperationsDone refused{connection, request, {}};
-    for (const SessionOperation& operation : operations) {
+    for (const Operation& operation : operations) {
       refused.outcomes.push_back(
           {operation.seq, ErrorCode::kRetryLater, "too many operations are unanswered", false});
     }
@@ -162,7 +162,7 @@ void SessionRelay::operations(ConnectionId connection, std::uint64_t request,
   // In the client's order: the credit that these operations raise comes on top of what was stated
   // before them. Behind them the ledger would take the larger of the two, and one would be lost.
   if (up_ && session->lines_dirty) flush_lines();
-  enqueue(OperationsCommand{session_of(connection), answered_through, std::move(operations)},
+  enqueue(SessionOperations{session_of(connection), answered_through, std::move(operations)},
           connection, request);
 }
 
@@ -170,21 +170,21 @@ void SessionRelay::heartbeat(ConnectionId connection, std::uint64_t request,
                              std::vector<Token> tokens) {
   if (find(connection) == nullptr) return tell(TellError{connection, request, not_attached()});
   if (!up_) return tell(TellHeartbeatDone{connection, request, center_away(), {}});
-  enqueue(HeartbeatCommand{session_of(connection), std::move(tokens)}, connection, request);
+  enqueue(SessionHeartbeat{session_of(connection), std::move(tokens)}, connection, request);
 }
 
 void SessionRelay::drain() {
   draining_ = true;
   for (auto& [id, session] : sessions_) {
     session.lines.clear();
-    enqueue(ClosedCommand{id, session.conn_epoch}, 0, 0);
+    enqueue(SessionClosed{id, session.conn_epoch}, 0, 0);
   }
 }
 
 void SessionRelay::closed(ConnectionId connection) {
   Session* session = find(connection);
   if (session == nullptr) return;
-  const ClosedCommand closed{session_of(connection), session->conn_epoch};
+  const SessionClosed closed{session_of(connection), session->conn_epoch};
   if (session->resyncing && session->credit_total > 0) {
     orphan(*session);
   } else {
@@ -226,18 +226,18 @@ void SessionRelay::channel_down() {
   for (std::size_t i = 0; i < pending_.size(); ++i) {
     Pending& pending = pending_[i];
     if (!pending.open) continue;
-    if (std::holds_alternative<HeartbeatCommand>(pending.command)) {
+    if (std::holds_alternative<SessionHeartbeat>(pending.command)) {
       tell(TellHeartbeatDone{pending.connection, pending.request, center_away(), {}});
       pending.open = false;
       --unanswered_;
-    } else if (const auto* attach = std::get_if<AttachCommand>(&pending.command);
-               attach != nullptr && !attach->leaving) {
+    } else if (const auto* attach = std::get_if<AttachSession>(&pending.command);
+               attach != nullptr && !pending.leaving) {
       tell(TellAttached{pending.connection, pending.request, center_away(), ConnEpoch(), {}});
       attaching.push_back(attach->session);
       pending.open = false;
       --unanswered_;
-    } else if (std::holds_alternative<DemandCommand>(pending.command) ||
-               std::holds_alternative<EndWaitCommand>(pending.command)) {
+    } else if (std::holds_alternative<SessionDemand>(pending.command) ||
+               std::holds_alternative<SessionEndWait>(pending.command)) {
       pending.open = false;  // channel_up() marks its line again
       --unanswered_;
     }
@@ -280,11 +280,11 @@ void SessionRelay::resynced(std::vector<ResyncResult> results) {
 // the stream. A number of the first kind without a claim has died, even if its grant did arrive.
 void SessionRelay::resync_session(Session& session, ResyncResult& result) {
   session.resyncing = false;
-  std::vector<SessionGrant> held_back = std::move(session.held_back);
+  std::vector<Grant> held_back = std::move(session.held_back);
   session.held_back.clear();
   std::sort(result.claims.begin(), result.claims.end(),
-            [](const SessionGrant& a, const SessionGrant& b) { return a.number < b.number; });
-  for (const SessionGrant& claim : result.claims) receive(session, claim);
+            [](const Grant& a, const Grant& b) { return a.number < b.number; });
+  for (const Grant& claim : result.claims) receive(session, claim);
   if (session.last_number < result.grants) {
     std::vector<GrantNumber> died;
     for (GrantNumber n = session.last_number.next(); n <= result.grants; n = n.next())
@@ -292,17 +292,17 @@ void SessionRelay::resync_session(Session& session, ResyncResult& result) {
     session.last_number = result.grants;
     announce_died(session, std::move(died));
   }
-  for (const SessionGrant& grant : held_back) receive(session, grant);
+  for (const Grant& grant : held_back) receive(session, grant);
   std::vector<LineId> ending;
   for (const auto& [line, state] : session.ending) ending.push_back(line);
   for (const LineId line : ending) settle_line(session, line);
 }
 
-void SessionRelay::granted(std::span<const SessionGrant> grants) {
-  for (const SessionGrant& grant : grants) {
+void SessionRelay::granted(std::span<const Grant> grants) {
+  for (const Grant& grant : grants) {
     Session* session = find(grant.session, grant.conn_epoch);
     if (session == nullptr) {
-      enqueue(GiveBackCommand{grant.task, grant.token, GiveBackReason::kUndelivered}, 0, 0);
+      enqueue(GiveBack{grant.task, grant.token, GiveBackReason::kUndelivered}, 0, 0);
     } else if (session->resyncing) {
       session->held_back.push_back(grant);
     } else {
@@ -317,7 +317,7 @@ void SessionRelay::lost(std::span<const LostClaim> claims) {
     Session* session = find(claim.session, claim.conn_epoch);
     if (session == nullptr) continue;
     by_connection[session->connection].push_back(claim);
-    for (SessionGrant& grant : session->held_back) {
+    for (Grant& grant : session->held_back) {
       if (grant.token == claim.token) grant.token = Token();  // it died before it could be told
     }
   }
@@ -325,11 +325,11 @@ void SessionRelay::lost(std::span<const LostClaim> claims) {
 }
 
 // Numbers come in order; those jumped over have died (R10), those not above the last were seen.
-void SessionRelay::receive(Session& session, const SessionGrant& grant) {
+void SessionRelay::receive(Session& session, const Grant& grant) {
   if (grant.number <= session.last_number) return;
   if (is_far_ahead(grant.number, session.last_number)) {
     return static_cast<void>(
-        enqueue(GiveBackCommand{grant.task, grant.token, GiveBackReason::kUndelivered}, 0, 0));
+        enqueue(GiveBack{grant.task, grant.token, GiveBackReason::kUndelivered}, 0, 0));
   }
   std::vector<GrantNumber> died;
   for (GrantNumber n = session.last_number.next(); n < grant.number; n = n.next())
@@ -385,13 +385,13 @@ void SessionRelay::flush_lines() {
     for (auto& [line_id, line] : session.lines) {
       if (!std::exchange(line.dirty, false)) continue;
       line.known = true;
-      DemandCommand demand = line.demand;
+      SessionDemand demand = line.demand;
       demand.total = session.credit_total;
       enqueue(std::move(demand), session.connection, line.request);
     }
     for (auto& [line_id, ending] : session.ending) {
       if (std::exchange(ending.forwarded, true)) continue;
-      enqueue(EndWaitCommand{id, session.conn_epoch, line_id}, session.connection, ending.request);
+      enqueue(SessionEndWait{id, session.conn_epoch, line_id}, session.connection, ending.request);
     }
   }
 }
@@ -400,7 +400,7 @@ void SessionRelay::attach_answered(CommandId id, const Status& status, ConnEpoch
                                    std::vector<Token> kept) {
   Pending* pending = find_pending(id);
   if (pending == nullptr) return;
-  const auto& attach = std::get<AttachCommand>(pending->command);
+  const auto& attach = std::get<AttachSession>(pending->command);
   if (pending->connection != 0) {
     tell(TellAttached{pending->connection, pending->request, status, conn_epoch, std::move(kept)});
     if (Session* session = find(attach.session, attach.conn_epoch); session != nullptr) {
@@ -419,7 +419,7 @@ void SessionRelay::operations_answered(CommandId id, std::vector<OperationOutcom
   Pending* pending = find_pending(id);
   if (pending == nullptr) return;
   if (pending->connection != 0) {
-    const auto& command = std::get<OperationsCommand>(pending->command);
+    const auto& command = std::get<SessionOperations>(pending->command);
     if (Session* session = find(pending->connection); session != nullptr) {
       session->operations_open -= command.operations.size();
       const bool raised = note_anticipated(*session, command.operations, outcomes);
@@ -437,12 +437,11 @@ void SessionRelay::operations_answered(CommandId id, std::vector<OperationOutcom
 // The ledger has raised the credit itself (R10). It forgets that when it declares this manager
 // offline, and the client, which states no total that is known, would not tell it again. True: the
 // total has grown.
-bool SessionRelay::note_anticipated(Session& session,
-                                    const std::vector<SessionOperation>& operations,
+bool SessionRelay::note_anticipated(Session& session, const std::vector<Operation>& operations,
                                     const std::vector<OperationOutcome>& outcomes) {
   const std::uint64_t before = session.credit_total;
   for (std::size_t i = 0; i < outcomes.size() && i < operations.size(); ++i) {
-    const SessionOperation& operation = operations[i];
+    const Operation& operation = operations[i];
     const bool done = outcomes[i].seq == operation.seq && outcomes[i].code == ErrorCode::kOk;
     // A repeated operation counts once; one that was overtaken not at all: less is safe.
     if (!done || operation.seq <= session.raised_through) continue;
@@ -464,7 +463,7 @@ void SessionRelay::heartbeat_answered(CommandId id, const Status& status, std::v
 void SessionRelay::answered(CommandId id, const Status& status) {
   Pending* pending = find_pending(id);
   if (pending == nullptr) return;
-  if (const auto* end_wait = std::get_if<EndWaitCommand>(&pending->command)) {
+  if (const auto* end_wait = std::get_if<SessionEndWait>(&pending->command)) {
     if (Session* session = find(end_wait->session, end_wait->conn_epoch); session != nullptr) {
       // Refused means that the ledger has no such line: it has ended either way.
       if (const auto line = session->ending.find(end_wait->line); line != session->ending.end()) {
@@ -472,13 +471,13 @@ void SessionRelay::answered(CommandId id, const Status& status) {
         settle_line(*session, end_wait->line);
       }
     }
-  } else if (const auto* demand = std::get_if<DemandCommand>(&pending->command)) {
+  } else if (const auto* demand = std::get_if<SessionDemand>(&pending->command)) {
     if (!status.ok()) demand_refused(*demand, pending->connection, pending->request, status);
   }
   finish(id);
 }
 
-void SessionRelay::demand_refused(const DemandCommand& demand, ConnectionId connection,
+void SessionRelay::demand_refused(const SessionDemand& demand, ConnectionId connection,
                                   std::uint64_t request, const Status& status) {
   if (Session* session = find(demand.session, demand.conn_epoch); session != nullptr) {
     const auto line = session->lines.find(demand.line);
@@ -489,17 +488,17 @@ void SessionRelay::demand_refused(const DemandCommand& demand, ConnectionId conn
 
 // ---- delivery -----------------------------------------------------------------------------------
 
-void SessionRelay::delivered(const SessionGrant& grant) {
+void SessionRelay::delivered(const Grant& grant) {
   Session* session = find(grant.session, grant.conn_epoch);
   if (session != nullptr) delivery_over(*session, grant.line);
 }
 
-void SessionRelay::undeliverable(const SessionGrant& grant, GiveBackReason reason) {
-  enqueue(GiveBackCommand{grant.task, grant.token, reason}, 0, 0);
+void SessionRelay::undeliverable(const Grant& grant, GiveBackReason reason) {
+  enqueue(GiveBack{grant.task, grant.token, reason}, 0, 0);
   lost_undelivered(grant);
 }
 
-void SessionRelay::lost_undelivered(const SessionGrant& grant) {
+void SessionRelay::lost_undelivered(const Grant& grant) {
   // Not by the connection: another session may be attached to it by now.
   Session* session = find(grant.session, grant.conn_epoch);
   if (session == nullptr) return;
@@ -572,7 +571,7 @@ void SessionRelay::forget_requests(ConnectionId connection) {
     if (up_) continue;
     pending.open = false;
     --unanswered_;
-    if (auto* command = std::get_if<OperationsCommand>(&pending.command)) {
+    if (auto* command = std::get_if<SessionOperations>(&pending.command)) {
       tell(Forgotten{std::move(command->operations)});
     }
   }
@@ -582,13 +581,13 @@ void SessionRelay::end_session(SessionId session) {
   const auto found = sessions_.find(session);
   if (found == sessions_.end()) return;
   // Grants that waited for the resync were never delivered.
-  std::vector<SessionGrant> held_back = std::move(found->second.held_back);
+  std::vector<Grant> held_back = std::move(found->second.held_back);
   const ConnectionId connection = found->second.connection;
   connections_.erase(connection);
   sessions_.erase(found);
   if (connection != 0) forget_requests(connection);
-  for (const SessionGrant& grant : held_back) {
-    enqueue(GiveBackCommand{grant.task, grant.token, GiveBackReason::kUndelivered}, 0, 0);
+  for (const Grant& grant : held_back) {
+    enqueue(GiveBack{grant.task, grant.token, GiveBackReason::kUndelivered}, 0, 0);
   }
 }
 

@@ -28,17 +28,17 @@ namespace baton::manager {
 class SessionRelay {
  public:
   // ---- clients; values are validated by the service before ----
-  void attach(ConnectionId connection, std::uint64_t request, AttachCommand attach);
+  void attach(ConnectionId connection, std::uint64_t request, AttachSession attach);
   // The connection's session ends. `attach` tells the ledger what its client has seen, also when the
   // center is away now; the rest is given back.
-  void leave(ConnectionId connection, std::uint64_t request, AttachCommand attach);
+  void leave(ConnectionId connection, std::uint64_t request, AttachSession attach);
   // The session of an attached (or attaching) connection; the other calls fill it in themselves.
   [[nodiscard]] SessionId session_of(ConnectionId connection) const;
   // `demand.session` and `conn_epoch` are ignored, as in the calls below.
-  void demand(ConnectionId connection, std::uint64_t request, DemandCommand demand);
+  void demand(ConnectionId connection, std::uint64_t request, SessionDemand demand);
   void end_wait(ConnectionId connection, std::uint64_t request, LineId line);
   void operations(ConnectionId connection, std::uint64_t request, OpSeq answered_through,
-                  std::vector<SessionOperation> operations);
+                  std::vector<Operation> operations);
   void heartbeat(ConnectionId connection, std::uint64_t request, std::vector<Token> tokens);
   void closed(ConnectionId connection);
   // The daemon stops: no new sessions and lines; the open lines end, claims and operations go on.
@@ -53,7 +53,7 @@ class SessionRelay {
   // Sessions whose grants are not compared yet.
   [[nodiscard]] std::vector<ResyncItem> resync_items() const;
   void resynced(std::vector<ResyncResult> results);
-  void granted(std::span<const SessionGrant> grants);
+  void granted(std::span<const Grant> grants);
   // Told to the connections that still have these sessions, with the same conn_epoch.
   void lost(std::span<const LostClaim> claims);
 
@@ -70,11 +70,11 @@ class SessionRelay {
   void answered(CommandId id, const Status& status);  // all others
 
   // ---- delivery ----
-  void delivered(const SessionGrant& grant);
+  void delivered(const Grant& grant);
   // Its claim was lost before it was delivered: the client learns that the number died.
-  void lost_undelivered(const SessionGrant& grant);
+  void lost_undelivered(const Grant& grant);
   // Gives the grant back; the client, if it is still there, learns that the number died.
-  void undeliverable(const SessionGrant& grant, GiveBackReason reason);
+  void undeliverable(const Grant& grant, GiveBackReason reason);
 
   // What to tell clients, in order.
   std::vector<RelayEffect> take_effects();
@@ -85,7 +85,7 @@ class SessionRelay {
 
  private:
   struct Line {
-    DemandCommand demand;
+    SessionDemand demand;
     std::uint64_t request = 0;
     bool dirty = true;     // its newest total was not forwarded on this channel
     bool known = false;    // was forwarded at all: the ledger may have the line
@@ -112,8 +112,8 @@ class SessionRelay {
                                      // what the client allows
     OpSeq raised_through;            // operations up to here have raised it, if they were to
     GrantNumber last_number;
-    bool lines_dirty = false;             // listed in dirty_
-    std::vector<SessionGrant> held_back;  // arrived while resyncing
+    bool lines_dirty = false;      // listed in dirty_
+    std::vector<Grant> held_back;  // arrived while resyncing
     std::size_t operations_open = 0;
   };
   struct Pending {
@@ -121,6 +121,7 @@ class SessionRelay {
     ConnectionId connection = 0;  // 0: nobody waits for the answer
     std::uint64_t request = 0;
     bool open = true;
+    bool leaving = false;
   };
 
   Session* find(ConnectionId connection);
@@ -129,13 +130,13 @@ class SessionRelay {
   Pending* find_pending(CommandId id);
   void finish(CommandId id);
   void forget_requests(ConnectionId connection);
-  void demand_refused(const DemandCommand& demand, ConnectionId connection, std::uint64_t request,
+  void demand_refused(const SessionDemand& demand, ConnectionId connection, std::uint64_t request,
                       const Status& status);
-  static bool note_anticipated(Session& session, const std::vector<SessionOperation>& operations,
+  static bool note_anticipated(Session& session, const std::vector<Operation>& operations,
                                const std::vector<OperationOutcome>& outcomes);
   void mark_lines(SessionId id, Session& session);
   void flush_lines();
-  void receive(Session& session, const SessionGrant& grant);
+  void receive(Session& session, const Grant& grant);
   void resync_session(Session& session, ResyncResult& result);
   void announce_died(const Session& session, std::vector<GrantNumber> numbers);
   void settle_line(Session& session, LineId line);

@@ -117,9 +117,9 @@ void Courier::on_tasks(std::uint64_t fetch, bool local, LogStore::Tasks tasks) {
 
 void Courier::fetch_checkpoint(Parcel parcel) {
   ++checkpoints_;
-  const SessionGrant& grant = parcel.delivery.grant;
+  const Grant& grant = parcel.delivery.grant;
   const ShardId shard = grant.checkpoint.shard;
-  const ResultRecordId id{grant.task, grant.checkpoint.token, RecordKind::kCheckpoint,
+  const ResultRecordId id{grant.task, grant.checkpoint_token, RecordKind::kCheckpoint,
                           grant.checkpoint.lsn};
   auto waiting = std::make_shared<Parcel>(std::move(parcel));
   without_checkpoint_.insert(waiting);
@@ -185,7 +185,8 @@ void Courier::send(ServerConnection& peer, const std::vector<Parcel>& parcels) {
   tasks_.set_conn_epoch(parcels.front().delivery.grant.conn_epoch.value());
   for (const Parcel& parcel : parcels) {
     v1::Delivery& delivery = *tasks_.add_delivery();
-    to_wire(parcel.delivery.grant, parcel.task.payload.size(), delivery);
+    to_wire(parcel.delivery.grant, &delivery);
+    delivery.set_length(static_cast<std::uint32_t>(parcel.task.payload.size()));
     to_delivery_options(parcel.task.options, delivery);
     delivery.set_checkpoint_length(static_cast<std::uint32_t>(parcel.checkpoint.size()));
     pieces_.push_back(parcel.task.payload);

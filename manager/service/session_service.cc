@@ -23,24 +23,24 @@ constexpr std::size_t kFrameTasksMax = kEntryTasksMax;
 Status invalid(const char* why) { return Status(ErrorCode::kInvalidArgument, why); }
 
 // REQUIRES: the operation has a record.
-ResultKey result_key(const SessionOperation& operation) {
-  return {operation.task, operation.token, operation.record_kind(), operation.result_shard,
-          operation.result_lsn};
+ResultKey result_key(const Operation& operation) {
+  return {operation.task, operation.token, operation.record_kind(), operation.result.shard,
+          operation.result.lsn};
 }
 
 // Whether this is how a command of this kind is answered.
 bool answers(const v1::Outcome& outcome, const RelayCommand& command) {
   switch (outcome.kind_case()) {
     case v1::Outcome::kAttach:
-      return std::holds_alternative<AttachCommand>(command);
+      return std::holds_alternative<AttachSession>(command);
     case v1::Outcome::kOperations:
-      return std::holds_alternative<OperationsCommand>(command);
+      return std::holds_alternative<SessionOperations>(command);
     case v1::Outcome::kHeartbeat:
-      return std::holds_alternative<HeartbeatCommand>(command);
+      return std::holds_alternative<SessionHeartbeat>(command);
     case v1::Outcome::kSimple:
-      return !std::holds_alternative<AttachCommand>(command) &&
-             !std::holds_alternative<OperationsCommand>(command) &&
-             !std::holds_alternative<HeartbeatCommand>(command);
+      return !std::holds_alternative<AttachSession>(command) &&
+             !std::holds_alternative<SessionOperations>(command) &&
+             !std::holds_alternative<SessionHeartbeat>(command);
     default:
       return false;
   }
@@ -98,12 +98,12 @@ Status check_operation_fields(const v1::Operation& operation) {
 }
 
 std::size_t tasks_of(const RelayCommand& command) {
-  if (const auto* operations = std::get_if<OperationsCommand>(&command)) {
+  if (const auto* operations = std::get_if<SessionOperations>(&command)) {
     return 2 * operations->operations.size();  // each may end one claim and begin another
   }
-  if (const auto* heartbeat = std::get_if<HeartbeatCommand>(&command))
+  if (const auto* heartbeat = std::get_if<SessionHeartbeat>(&command))
     return heartbeat->tokens.size();
-  if (const auto* attach = std::get_if<AttachCommand>(&command))
+  if (const auto* attach = std::get_if<AttachSession>(&command))
     return kSessionWindowMax + attach->held.size();
   return 1;
 }
@@ -137,7 +137,7 @@ Status SessionService::on_attach(ServerConnection& peer, const Frame& frame) {
     peer.send_error(frame.request_id, status);
     return {};
   }
-  AttachCommand command{SessionId(from_wire(attach.session())),
+  AttachSession command{SessionId(from_wire(attach.session())),
                         ConnEpoch(attach.conn_epoch()),
                         {},
                         attach.consumer()};
@@ -165,7 +165,7 @@ Status SessionService::on_demand(ServerConnection& peer, const Frame& frame) {
     peer.send_error(frame.request_id, status);
     return {};
   }
-  DemandCommand command;
+  SessionDemand command;
   command.line = LineId(demand.line());
   command.queue = demand.queue();
   command.lease = Millis(demand.lease_ms());
@@ -261,9 +261,10 @@ void SessionService::forward_durable(ConnectionId peer) {
 void SessionService::check_operation(const v1::Operation& wire, std::string_view payload,
                                      Request& request, Lsn& last_lsn) {
   OperationOutcome verdict = judge(wire);
-  SessionOperation operation;
+  Operation operation;
   if (verdict.code == ErrorCode::kOk) {
-    operation = from_wire(wire);
+    operation = operation_from_wire(wire);
+    operation.clear_unused_options();
     if (operation.kind == OperationKind::kNack) operation.reason = payload;
     const bool has_record = !payload.empty() && (operation.kind == OperationKind::kAck ||
                                                  operation.kind == OperationKind::kSave);
@@ -315,15 +316,15 @@ OperationOutcome SessionService::judge(const v1::Operation& operation) const {
 
 // Synced before the ack or save is proposed (R16). False: nothing may be appended now.
 bool SessionService::store_record(std::string_view bytes, const std::string& content_type,
-                                  SessionOperation& operation, Lsn& last_lsn) {
+                                  Operation& operation, Lsn& last_lsn) {
   LogStore* log = logs_.active();
   if (log == nullptr || !may_append_()) return false;
-  operation.result_shard = log->shard();
+  operation.result.shard = log->shard();
   ResultRecord record{operation.task, operation.token, operation.record_kind(), std::string(bytes)};
   if (operation.kind == OperationKind::kAck) record.content_type = content_type;
-  operation.result_lsn = log->append_result(record);
-  operation.result_bytes = static_cast<std::uint32_t>(bytes.size());
-  last_lsn = std::max(last_lsn, operation.result_lsn);
+  operation.result.lsn = log->append_result(record);
+  operation.result.bytes = static_cast<std::uint32_t>(bytes.size());
+  last_lsn = std::max(last_lsn, operation.result.lsn);
   results_.written(result_key(operation), context_.loop.now());
   return true;
 }
@@ -344,9 +345,9 @@ void SessionService::forward(Request request) {
   changed();
 }
 
-void SessionService::forget_results(const std::vector<SessionOperation>& operations) {
-  for (const SessionOperation& operation : operations) {
-    if (!operation.result_lsn) continue;
+void SessionService::forget_results(const std::vector<Operation>& operations) {
+  for (const Operation& operation : operations) {
+    if (!operation.result.lsn) continue;
     results_.abandoned(result_key(operation));
   }
 }
@@ -373,13 +374,14 @@ void SessionService::channel_down() {
 }
 
 void SessionService::on_grants(const v1::ChannelGrants& grants) {
-  std::vector<SessionGrant> values;
+  std::vector<Grant> values;
   values.reserve(static_cast<std::size_t>(grants.grant_size()));
-  for (const v1::Grant& grant : grants.grant()) values.push_back(from_wire(grant));
+  for (const v1::Grant& grant : grants.grant()) values.push_back(grant_from_wire(grant));
   relay_.granted(values);
   std::vector<LostClaim> lost;
   lost.reserve(static_cast<std::size_t>(grants.lost_size()));
-  for (const v1::SessionLostClaim& claim : grants.lost()) lost.push_back(from_wire(claim));
+  for (const v1::SessionLostClaim& claim : grants.lost())
+    lost.push_back(lost_claim_from_wire(claim));
   relay_.lost(lost);
   // Not at the end of the turn: a grant is what somebody waits for.
   flush();
@@ -473,11 +475,11 @@ void SessionService::on_outcome(CommandId id, const v1::Outcome& outcome) {
     case v1::Outcome::kOperations: {
       std::vector<OperationOutcome> results;
       for (const v1::OperationOutcome& one : outcome.operations().outcome()) {
-        results.push_back(from_wire(one));
+        results.push_back(operation_outcome_from_wire(one));
       }
-      for (const SessionOperation& operation :
-           std::get<OperationsCommand>(relay_.command(id)).operations) {
-        if (operation.result_lsn) results_.answered(result_key(operation));
+      for (const Operation& operation :
+           std::get<SessionOperations>(relay_.command(id)).operations) {
+        if (operation.result.lsn) results_.answered(result_key(operation));
       }
       relay_.operations_answered(id, std::move(results));
       return;
@@ -542,7 +544,7 @@ void SessionService::tell(TellOperationsDone& effect) {
   if (peer == nullptr) return;
   operations_done_.Clear();
   for (const OperationOutcome& outcome : effect.outcomes) {
-    to_wire(outcome, *operations_done_.add_outcome());
+    to_wire(outcome, operations_done_.add_outcome());
   }
   peer->send(v1::OPERATIONS_DONE, effect.request, operations_done_);
 }
@@ -581,7 +583,7 @@ void SessionService::tell(TellLost& effect) {
   for (std::size_t at = 0; at < effect.claims.size(); at += kBatchItemsMax) {
     v1::ClaimsLost lost;
     const std::size_t end = std::min(effect.claims.size(), at + kBatchItemsMax);
-    for (std::size_t i = at; i < end; ++i) to_wire(effect.claims[i], *lost.add_claim());
+    for (std::size_t i = at; i < end; ++i) to_wire(effect.claims[i], lost.add_claim());
     peer->send(v1::CLAIMS_LOST, 0, lost);
   }
 }

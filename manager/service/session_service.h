@@ -60,7 +60,7 @@ class SessionService {
     std::uint64_t request = 0;
     SessionId session{};
     OpSeq answered_through{};
-    std::vector<SessionOperation> operations{};
+    std::vector<Operation> operations{};
     std::vector<OperationOutcome> decided{};  // refused here
   };
 
@@ -77,10 +77,10 @@ class SessionService {
                        Lsn& last_lsn);
   // A sentence when the operation is wrong; empty when it may go on.
   [[nodiscard]] OperationOutcome judge(const v1::Operation& operation) const;
-  bool store_record(std::string_view bytes, const std::string& content_type,
-                    SessionOperation& operation, Lsn& last_lsn);
+  bool store_record(std::string_view bytes, const std::string& content_type, Operation& operation,
+                    Lsn& last_lsn);
   void forward(Request request);
-  void forget_results(const std::vector<SessionOperation>& operations);
+  void forget_results(const std::vector<Operation>& operations);
 
   void flush();
   void tell(TellAttached& effect);

@@ -7,6 +7,7 @@
 #include "common/base/ids.h"
 #include "common/base/record_kind.h"
 #include "common/base/status.h"
+#include "common/base/wire_ledger.h"
 #include "common/base/wire_options.h"
 #include "common/base/wire_uuid.h"
 #include "manager/core/created_reporter.h"
@@ -16,6 +17,7 @@
 namespace baton::manager {
 
 using baton::from_wire;
+using baton::status_from_wire;
 using baton::to_wire;
 
 inline v1::ErrorCode to_wire(ErrorCode code) { return static_cast<v1::ErrorCode>(code); }
@@ -38,17 +40,9 @@ void to_wire(const RelayCommand& command, v1::Command& out);
 void to_wire(const CreatedBatch& batch, const CreatedReporter& reporter, const MachineTime& now,
              bool takes_delays, v1::Created& out);
 
-SessionGrant from_wire(const v1::Grant& grant);
-OperationOutcome from_wire(const v1::OperationOutcome& outcome);
 ResyncResult from_wire(const v1::ResyncState& state);
 RegisterAnswer from_wire(const v1::RegisterOutcome& outcome);
-// Without its result place and reason, which travel beside it. kind must be one of the known ones.
-SessionOperation from_wire(const v1::Operation& operation);
 
-void to_wire(const OperationOutcome& outcome, v1::OperationOutcome& out);
-void to_wire(const SessionGrant& grant, std::size_t bytes, v1::Delivery& out);
 void to_delivery_options(const TaskOptions& options, v1::Delivery& out);
-LostClaim from_wire(const v1::SessionLostClaim& lost);
-void to_wire(const LostClaim& claim, v1::LostClaim& out);
 
 }  // namespace baton::manager

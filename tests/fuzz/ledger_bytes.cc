@@ -226,11 +226,10 @@ void live_on(Ledger& ledger) {
   const auto managers = ledger.managers();
   for (const center::ManagerView& manager : managers) {
     const SessionId session(Uuid{1, manager.incarnation.value()});
-    apply(manager.incarnation, center::AttachSession{session, ConnEpoch(1000), {}, "late"});
+    apply(manager.incarnation, AttachSession{session, ConnEpoch(1000), {}, "late"});
     for (const char* queue : {"a", "b", "mail"}) {
-      apply(
-          manager.incarnation,
-          center::SessionDemand{session, ConnEpoch(1000), LineId(1), queue, Millis(3000), 100, {}});
+      apply(manager.incarnation,
+            SessionDemand{session, ConnEpoch(1000), LineId(1), queue, Millis(3000), 100, {}});
     }
     for (const center::ShardView& shard : manager.shards) {
       apply({}, center::ShardOffline{shard.shard, shard.epoch, shard.life});

@@ -6,58 +6,6 @@
 #include "tests/fuzz/fuzz_input.h"
 
 namespace baton::fuzz {
-namespace {
-
-manager::SessionGrant to_relay(const center::Grant& grant) {
-  return {grant.session, grant.conn_epoch, grant.number,  grant.line,
-          grant.task,    grant.token,      grant.attempt, grant.lease};
-}
-
-struct ToLedger {
-  center::Command operator()(const manager::AttachCommand& from) const {
-    return center::AttachSession{from.session, from.conn_epoch, from.held, from.consumer};
-  }
-  center::Command operator()(const manager::DemandCommand& from) const {
-    return center::SessionDemand{from.session, from.conn_epoch, from.line, from.queue,
-                                 from.lease,   from.total,      from.task};
-  }
-  center::Command operator()(const manager::EndWaitCommand& from) const {
-    return center::SessionEndWait{from.session, from.conn_epoch, from.line};
-  }
-  center::Command operator()(const manager::ClosedCommand& from) const {
-    return center::SessionClosed{from.session, from.conn_epoch};
-  }
-  center::Command operator()(const manager::OperationsCommand& from) const {
-    center::SessionOperations to{from.session, from.answered_through, {}};
-    for (const manager::SessionOperation& one : from.operations) {
-      center::Operation operation;
-      operation.seq = one.seq;
-      operation.kind = one.kind;
-      operation.task = one.task;
-      operation.token = one.token;
-      operation.wants_next = one.wants_next;
-      operation.started = one.started;
-      operation.lease = one.lease;
-      operation.reason = one.reason;
-      operation.delay = one.delay;
-      operation.dead = one.dead;
-      operation.on_failed_child = one.on_failed_child;
-      operation.percent = one.percent;
-      operation.progress = one.progress;
-      operation.checkpoint = one.checkpoint;
-      to.operations.push_back(std::move(operation));
-    }
-    return to;
-  }
-  center::Command operator()(const manager::HeartbeatCommand& from) const {
-    return center::SessionHeartbeat{from.session, from.tokens};
-  }
-  center::Command operator()(const manager::GiveBackCommand& from) const {
-    return center::GiveBack{from.task, from.token, from.reason};
-  }
-};
-
-}  // namespace
 
 RelayNode::RelayNode(sim::SimScheduler& scheduler, sim::TinyCenter& center, const std::string& name,
                      RelayEvents events)
@@ -103,8 +51,8 @@ void RelayNode::channel_up() {
   resync();
 }
 
-void RelayNode::granted(const center::Grant& grant) {
-  if (up() && relay_.is_up()) granted_.push_back(to_relay(grant));
+void RelayNode::granted(const Grant& grant) {
+  if (up() && relay_.is_up()) granted_.push_back(grant);
 }
 
 void RelayNode::pump() {
@@ -132,9 +80,7 @@ void RelayNode::resync() {
   for (const manager::ResyncItem& item : relay_.resync_items()) {
     const center::SessionView view = center_.ledger().resync(
         item.session, item.conn_epoch, manager_.incarnation(), item.last_number);
-    manager::ResyncResult result{item.session, view.status, view.conn_epoch, view.grants, {}};
-    for (const center::Grant& claim : view.claims) result.claims.push_back(to_relay(claim));
-    results.push_back(std::move(result));
+    results.push_back({item.session, view.status, view.conn_epoch, view.grants, view.claims});
   }
   if (!results.empty()) relay_.resynced(std::move(results));
 }
@@ -145,7 +91,8 @@ bool RelayNode::send_some() {
   if (ids.empty()) return false;
   center::Batch batch{manager_.incarnation(), {}};
   for (const manager::CommandId id : ids) {
-    batch.commands.push_back(std::visit(ToLedger(), relay_.command(id)));
+    std::visit([&](const auto& command) { batch.commands.emplace_back(command); },
+               relay_.command(id));
   }
   const center::Effects effects = center_.apply({std::move(batch)});
   events_.applied(effects);
@@ -160,17 +107,13 @@ bool RelayNode::send_some() {
 }
 
 void RelayNode::answer(manager::CommandId id, const center::Outcome& outcome) {
-  if (const auto* attach = std::get_if<center::AttachOutcome>(&outcome)) {
+  if (const auto* attach = std::get_if<AttachOutcome>(&outcome)) {
     return relay_.attach_answered(id, attach->status, attach->conn_epoch, attach->kept);
   }
-  if (const auto* operations = std::get_if<center::OperationsOutcome>(&outcome)) {
-    std::vector<manager::OperationOutcome> results;
-    for (const center::OperationOutcome& one : operations->outcomes) {
-      results.push_back({one.seq, one.code, one.message, one.finished_unknown});
-    }
-    return relay_.operations_answered(id, std::move(results));
+  if (const auto* operations = std::get_if<OperationsOutcome>(&outcome)) {
+    return relay_.operations_answered(id, operations->outcomes);
   }
-  if (const auto* heartbeat = std::get_if<center::HeartbeatOutcome>(&outcome)) {
+  if (const auto* heartbeat = std::get_if<HeartbeatOutcome>(&outcome)) {
     return relay_.heartbeat_answered(id, heartbeat->status, heartbeat->lost);
   }
   relay_.answered(id, std::get<center::SimpleOutcome>(outcome).status);

@@ -46,7 +46,7 @@ class RelayNode {
   [[nodiscard]] manager::SessionRelay& relay() { return relay_; }
 
   // The ledger's grants to this life of this manager. They wait until pump().
-  void granted(const center::Grant& grant);
+  void granted(const Grant& grant);
   // Sends what the relay has to send and tells what it has to tell, until there is nothing.
   void pump();
 
@@ -59,7 +59,7 @@ class RelayNode {
   sim::TinyManager manager_;
   const RelayEvents events_;
   manager::SessionRelay relay_;
-  std::vector<manager::SessionGrant> granted_;
+  std::vector<Grant> granted_;
 };
 
 }  // namespace baton::fuzz

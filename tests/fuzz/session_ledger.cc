@@ -48,7 +48,7 @@ struct Client {
   std::set<Claim> held;
   // Operations without an answer, to be repeated on the next connection.
   struct Sent {
-    manager::SessionOperation operation;
+    Operation operation;
     std::uint64_t noted = 0;  // in the history
   };
   std::map<OpSeq, Sent> unanswered;
@@ -234,7 +234,7 @@ class Story {
   // ---- the ledger ----
 
   void applied(const center::Effects& effects) {
-    for (const center::Grant& grant : effects.grants) {
+    for (const Grant& grant : effects.grants) {
       std::uint64_t process = 0;
       for (const Client& client : clients_) {
         if (client.session == grant.session) process = client.process;
@@ -281,7 +281,7 @@ class Story {
     client.line = {};
     client.conn_epoch = client.conn_epoch.next();
     if ((how & 12) == 12) client.held.clear();  // its process has lost everything
-    manager::AttachCommand attach{client.session, client.conn_epoch, {}, "fuzz"};
+    AttachSession attach{client.session, client.conn_epoch, {}, "fuzz"};
     for (const Claim& claim : client.held) attach.held.push_back(claim.token);
     // What has no answer yet counts as held.
     for (const auto& [seq, sent] : client.unanswered) attach.held.push_back(sent.operation.token);
@@ -294,7 +294,7 @@ class Story {
   void demand(std::size_t who) {
     Client& client = client_at(who);
     const std::uint8_t how = in_.u8();
-    manager::DemandCommand demand;
+    SessionDemand demand;
     if ((how & 1) != 0 || !client.line) client.line = client.line.next();
     demand.line = client.line;
     demand.queue = queue(how >> 1);
@@ -336,7 +336,7 @@ class Story {
     } else {
       claim = {TaskId(ShardId(1), Offset(1)), Token(in_.odd_number())};
     }
-    manager::SessionOperation operation;
+    Operation operation;
     operation.kind =
         (how & 128) == 0 ? OperationKind::kAck : static_cast<OperationKind>(1 + ((how >> 2) & 3));
     if ((how & 192) == 192) {  // progress, of a claim that goes on
@@ -360,12 +360,12 @@ class Story {
   // What was not answered.
   void repeat(std::size_t who) {
     Client& client = client_at(who);
-    std::vector<manager::SessionOperation> operations;
+    std::vector<Operation> operations;
     for (const auto& [seq, sent] : client.unanswered) operations.push_back(sent.operation);
     send(client, std::move(operations));
   }
 
-  void send(Client& client, std::vector<manager::SessionOperation> operations) {
+  void send(Client& client, std::vector<Operation> operations) {
     manager::SessionRelay* relay = relay_of(client);
     if (relay == nullptr || !client.attached || operations.empty()) return;
     relay->operations(client.connection, ++request_, client.answered_through(),
@@ -393,7 +393,7 @@ class Story {
       --lose_answers_;
       return;
     }
-    for (const manager::OperationOutcome& result : told.outcomes) {
+    for (const OperationOutcome& result : told.outcomes) {
       const auto sent = client->unanswered.find(result.seq);
       if (sent == client->unanswered.end()) continue;  // of a repetition
       if (result.code == ErrorCode::kRetryLater || result.code == ErrorCode::kUnavailable) continue;

@@ -231,15 +231,15 @@ void LedgerMachine::join() {
     settle();
   }
   if (host_->ledger().totals().sessions == 0) {
-    propose(center::AttachSession{kSession, kConnection, {}, "consumer"});
+    propose(AttachSession{kSession, kConnection, {}, "consumer"});
     settle();
   }
   require(incarnation() && host_->ledger().totals().sessions == 1, "the script could not join");
 }
 
 void LedgerMachine::demand(std::uint64_t total) {
-  propose(center::SessionDemand{
-      kSession, kConnection, LineId(1), kQueue, std::chrono::seconds(30), total, {}});
+  propose(
+      SessionDemand{kSession, kConnection, LineId(1), kQueue, std::chrono::seconds(30), total, {}});
 }
 
 void LedgerMachine::report(int entries, int tasks) {
@@ -271,12 +271,12 @@ void LedgerMachine::ack() {
   const auto before = host_->ledger().totals().completions;
   const auto session = host_->ledger().resync(kSession, kConnection, incarnation(), GrantNumber(0));
   require(!session.claims.empty(), "the script has nothing to ack");
-  for (const center::Grant& claim : session.claims) {
-    center::Operation operation;
+  for (const Grant& claim : session.claims) {
+    Operation operation;
     operation.seq = OpSeq(book_.next_operation++);
     operation.task = claim.task;
     operation.token = claim.token;
-    propose(center::SessionOperations{kSession, OpSeq(operation.seq.value() - 1), {operation}});
+    propose(SessionOperations{kSession, OpSeq(operation.seq.value() - 1), {operation}});
   }
   settle();
   require(host_->ledger().totals().completions == before + session.claims.size(),
@@ -321,7 +321,7 @@ void LedgerMachine::compare_with_reference() const {
       if (transition.to == center::TaskState::kDone)
         require(done.insert(transition.first).second, "a task was completed twice");
     }
-    for (const center::Grant& grant : effects.grants)
+    for (const Grant& grant : effects.grants)
       require(!done.contains(grant.task), "a finished task was granted");
   }
   const Ledger& ledger = host_->ledger();

@@ -200,7 +200,7 @@ class SmallSim {
     for (const center::Transition& transition : effects.transitions) {
       if (transition.cause == center::Cause::kExpired) sometimes_.happened("lease expired");
     }
-    for (const center::Grant& grant : effects.grants) {
+    for (const Grant& grant : effects.grants) {
       granted_.push_back({grant.task, grant.token});
       for (const auto& session : sessions_) {
         if (session->id() == grant.session) deliver_to(*session, grant);
@@ -208,7 +208,7 @@ class SmallSim {
     }
   }
 
-  void deliver_to(TinySession& session, const center::Grant& grant) {
+  void deliver_to(TinySession& session, const Grant& grant) {
     check::Event event = claim_event(check::Action::kGrant, scheduler_.now(), session.process(),
                                      grant.task, grant.token);
     event.attempt = grant.attempt;

@@ -20,7 +20,7 @@ void TinySession::attach(Incarnation manager, bool keep, center::Effects& effect
   manager_ = manager;
   conn_epoch_ = conn_epoch_.next();
   if (!keep) held_.clear();
-  center::AttachSession command{id_, conn_epoch_, {}, "tiny"};
+  AttachSession command{id_, conn_epoch_, {}, "tiny"};
   for (const auto& [token, task] : held_) command.held.push_back(token);
   held_at_attach_ = held_.size();
   answered_ = 0;
@@ -31,7 +31,7 @@ void TinySession::attach(Incarnation manager, bool keep, center::Effects& effect
 void TinySession::demand(const std::string& queue, std::size_t window, center::Effects& effects) {
   if (!conn_epoch_ || held_at_attach_ > window + answered_) return;
   line_ = line_.next();
-  center::SessionDemand command;
+  SessionDemand command;
   command.session = id_;
   command.conn_epoch = conn_epoch_;
   command.line = line_;
@@ -42,10 +42,10 @@ void TinySession::demand(const std::string& queue, std::size_t window, center::E
 }
 
 void TinySession::heartbeat(center::Effects& effects) {
-  center::SessionHeartbeat command{id_, {}};
+  SessionHeartbeat command{id_, {}};
   for (const auto& [token, task] : held_) command.tokens.push_back(token);
   const auto outcome = center_.apply_one(manager_, std::move(command), effects);
-  if (const auto* answer = std::get_if<center::HeartbeatOutcome>(&outcome)) {
+  if (const auto* answer = std::get_if<HeartbeatOutcome>(&outcome)) {
     for (const Token lost : answer->lost) held_.erase(lost);
   }
 }
@@ -54,7 +54,7 @@ void TinySession::operate(OperationKind kind, bool wants_next, center::Effects& 
   if (held_.empty()) return;
   const auto chosen = std::next(
       held_.begin(), static_cast<std::ptrdiff_t>(scheduler_.random().below(held_.size())));
-  center::Operation operation;
+  Operation operation;
   operation.seq = last_seq_ = last_seq_.next();
   operation.kind = kind;
   operation.task = chosen->second;
@@ -74,7 +74,7 @@ void TinySession::operate(OperationKind kind, bool wants_next, center::Effects& 
 
 void TinySession::lie(const TinyClaim& claim, center::Effects& effects) {
   if (held_.contains(claim.token)) return;
-  center::Operation operation;
+  Operation operation;
   operation.seq = last_seq_ = last_seq_.next();
   operation.kind = OperationKind::kAck;
   operation.task = claim.task;
@@ -95,7 +95,7 @@ void TinySession::repeat_last(center::Effects& effects) {
                         std::string(to_string(again)));
 }
 
-ErrorCode TinySession::send_noted(const center::Operation& operation, center::Effects& effects) {
+ErrorCode TinySession::send_noted(const Operation& operation, center::Effects& effects) {
   const std::uint64_t noted = history_.invoke(claim_event(
       action_of(operation.kind), scheduler_.now(), process_, operation.task, operation.token));
   const ErrorCode code = send(operation, effects);
@@ -103,12 +103,12 @@ ErrorCode TinySession::send_noted(const center::Operation& operation, center::Ef
   return code;
 }
 
-ErrorCode TinySession::send(const center::Operation& operation, center::Effects& effects) {
-  center::SessionOperations command{id_, {}, {operation}};
+ErrorCode TinySession::send(const Operation& operation, center::Effects& effects) {
+  SessionOperations command{id_, {}, {operation}};
   // Everything before the last operation was answered for good.
   if (operation.seq.value() > 1) command.answered_through = OpSeq(operation.seq.value() - 1);
   const auto outcome = center_.apply_one(manager_, std::move(command), effects);
-  const auto* answer = std::get_if<center::OperationsOutcome>(&outcome);
+  const auto* answer = std::get_if<OperationsOutcome>(&outcome);
   if (answer == nullptr)
     return ErrorCode::kUnavailable;  // the manager is not the session's any more
   if (answer->outcomes.size() != 1 || answer->outcomes[0].seq != operation.seq) {

@@ -40,7 +40,7 @@ class TinySession {
   void demand(const std::string& queue, std::size_t window, center::Effects& effects);
   void heartbeat(center::Effects& effects);
   // The delivery reached the session.
-  void take(const center::Grant& grant) { held_[grant.token] = grant.task; }
+  void take(const Grant& grant) { held_[grant.token] = grant.task; }
 
   // One operation on a claim that it holds.
   void operate(OperationKind kind, bool wants_next, center::Effects& effects);
@@ -52,11 +52,11 @@ class TinySession {
 
  private:
   struct Sent {
-    center::Operation operation;
+    Operation operation;
     ErrorCode code;
   };
-  ErrorCode send(const center::Operation& operation, center::Effects& effects);
-  ErrorCode send_noted(const center::Operation& operation, center::Effects& effects);
+  ErrorCode send(const Operation& operation, center::Effects& effects);
+  ErrorCode send_noted(const Operation& operation, center::Effects& effects);
 
   SimScheduler& scheduler_;
   TinyCenter& center_;

@@ -241,8 +241,9 @@ TEST_CASE("a lease is lost once") {
   CHECK(leases.deadline() == MonoTime::max());
 }
 
-Operation ack(std::uint64_t token, std::string result = {}) {
-  return Operation{.kind = OperationKind::kAck, .token = Token(token), .bytes = std::move(result)};
+PendingOperation ack(std::uint64_t token, std::string result = {}) {
+  return PendingOperation{
+      {.kind = OperationKind::kAck, .token = Token(token)}, {}, std::move(result)};
 }
 
 TEST_CASE("operations are numbered from 1 and answered_through follows the gapless answers") {
@@ -271,10 +272,10 @@ TEST_CASE("after a reconnect everything without an answer is sent again, in orde
 
 TEST_CASE("a repetition is not anticipated, since its first sending may have raised the credit") {
   OperationQueue queue;
-  Operation& first = queue.add(ack(1));
+  PendingOperation& first = queue.add(ack(1));
   first.anticipated = true;
   queue.take_to_send(1, 100, kStart);
-  Operation& second = queue.add(ack(2));
+  PendingOperation& second = queue.add(ack(2));
   second.anticipated = true;
   queue.send_all_again();
   CHECK_FALSE(queue.find(OpSeq(1))->anticipated);
@@ -306,9 +307,7 @@ TEST_CASE("no more operations are on the way than the ledger remembers") {
 TEST_CASE("what operations say beside their payload fits a frame's metadata") {
   OperationQueue queue;
   for (std::uint64_t token = 1; token <= 400; ++token) {
-    queue.add(Operation{.kind = OperationKind::kAck,
-                        .token = Token(token),
-                        .text = std::string(kTaskTextBytesMax, 't')});
+    queue.add(ack(token)).content_type = std::string(kTaskTextBytesMax, 't');
   }
   const std::size_t first = queue.take_to_send(kBatchItemsMax, 1, kStart).size();
   CHECK(first * kTaskTextBytesMax < kFrameMetadataBytesMax);

@@ -10,7 +10,7 @@ namespace {
 const auto kAnyone = [](ConnectionId) { return true; };
 
 Deliver grant_of(std::uint32_t shard, std::uint64_t offset, ConnectionId connection = 1) {
-  SessionGrant grant;
+  Grant grant;
   grant.task = TaskId(ShardId(shard), Offset(offset));
   return {connection, grant};
 }

@@ -37,22 +37,23 @@ class RelayTest {
   }
 
   void attach(std::uint64_t conn_epoch = 1, ConnectionId connection = kConnection) {
-    relay.attach(connection, 1, AttachCommand{kSession, ConnEpoch(conn_epoch), {}, "test"});
-    const auto commands = sent<AttachCommand>();
+    relay.attach(connection, 1, AttachSession{kSession, ConnEpoch(conn_epoch), {}, "test"});
+    const auto commands = sent<AttachSession>();
     REQUIRE(commands.size() == 1);
     relay.attach_answered(commands[0].first, Status(), ConnEpoch(conn_epoch), {});
     REQUIRE(take<TellAttached>().at(0).status.ok());
   }
   void demand(std::uint32_t line, std::uint64_t total, std::uint64_t request = 2) {
-    DemandCommand command;
+    SessionDemand command;
     command.line = LineId(line);
     command.queue = "mail";
     command.lease = Millis(30'000);
     command.total = total;
     relay.demand(kConnection, request, command);
   }
-  SessionGrant grant(std::uint64_t number, std::uint32_t line = 1) const {
+  Grant grant(std::uint64_t number, std::uint32_t line = 1) const {
     return {kSession,
+            Incarnation(),
             ConnEpoch(1),
             GrantNumber(number),
             LineId(line),
@@ -62,16 +63,16 @@ class RelayTest {
             Millis(30'000)};
   }
   void give(std::uint64_t number, std::uint32_t line = 1) {
-    const SessionGrant value = grant(number, line);
+    const Grant value = grant(number, line);
     relay.granted({&value, 1});
   }
-  void resync(std::uint64_t grants, std::vector<SessionGrant> claims, Status status = {}) {
+  void resync(std::uint64_t grants, std::vector<Grant> claims, Status status = {}) {
     relay.resynced({{kSession, status, ConnEpoch(1), GrantNumber(grants), std::move(claims)}});
   }
 };
 
-std::vector<SessionOperation> one_ack(std::uint64_t seq) {
-  SessionOperation operation;
+std::vector<Operation> one_ack(std::uint64_t seq) {
+  Operation operation;
   operation.seq = OpSeq(seq);
   operation.task = TaskId(ShardId(1), Offset(seq));
   operation.token = Token(100 + seq);
@@ -79,8 +80,8 @@ std::vector<SessionOperation> one_ack(std::uint64_t seq) {
 }
 
 TEST_CASE_METHOD(RelayTest, "attach is forwarded and answered once") {
-  relay.attach(kConnection, 11, AttachCommand{kSession, ConnEpoch(3), {Token(9)}, "worker"});
-  const auto commands = sent<AttachCommand>();
+  relay.attach(kConnection, 11, AttachSession{kSession, ConnEpoch(3), {Token(9)}, "worker"});
+  const auto commands = sent<AttachSession>();
   REQUIRE(commands.size() == 1);
   CHECK(commands[0].second.held == std::vector{Token(9)});
 
@@ -95,15 +96,15 @@ TEST_CASE_METHOD(RelayTest, "attach is forwarded and answered once") {
 }
 
 TEST_CASE_METHOD(RelayTest, "each line of a bearer reaches the ledger with a total of its own") {
-  AttachCommand bearer{kSession, ConnEpoch(1), {}, "ada"};
+  AttachSession bearer{kSession, ConnEpoch(1), {}, "ada"};
   bearer.bearer = true;
   relay.attach(kConnection, 1, bearer);
-  relay.attach_answered(sent<AttachCommand>().at(0).first, Status(), ConnEpoch(1), {});
+  relay.attach_answered(sent<AttachSession>().at(0).first, Status(), ConnEpoch(1), {});
   demand(1, 10);
   relay.end_wait(kConnection, 3, LineId(1));
   demand(2, 1);
 
-  const auto demands = sent<DemandCommand>();
+  const auto demands = sent<SessionDemand>();
   REQUIRE(demands.size() == 2);
   CHECK(demands[0].second.total == 10);
   CHECK(demands[1].second.total == 1);
@@ -112,17 +113,17 @@ TEST_CASE_METHOD(RelayTest, "each line of a bearer reaches the ledger with a tot
 
 TEST_CASE_METHOD(RelayTest, "a second session on one connection is refused") {
   attach();
-  relay.attach(kConnection, 4, AttachCommand{SessionId(Uuid{6, 6}), ConnEpoch(1), {}, ""});
+  relay.attach(kConnection, 4, AttachSession{SessionId(Uuid{6, 6}), ConnEpoch(1), {}, ""});
   CHECK(take<TellAttached>().at(0).status.code() == ErrorCode::kInvalidArgument);
 }
 
 TEST_CASE_METHOD(RelayTest,
                  "a later connection takes the session over and the older one is closed") {
   attach(1);
-  relay.attach(71, 4, AttachCommand{kSession, ConnEpoch(1), {}, ""});
+  relay.attach(71, 4, AttachSession{kSession, ConnEpoch(1), {}, ""});
   CHECK(take<TellAttached>().at(0).status.code() == ErrorCode::kConflict);
 
-  relay.attach(71, 5, AttachCommand{kSession, ConnEpoch(2), {}, ""});
+  relay.attach(71, 5, AttachSession{kSession, ConnEpoch(2), {}, ""});
   const auto closed = take<TellClose>();
   REQUIRE(closed.size() == 1);
   CHECK(closed[0].connection == kConnection);
@@ -133,7 +134,7 @@ TEST_CASE_METHOD(RelayTest,
 TEST_CASE_METHOD(RelayTest,
                  "who leaves tells the ledger what it holds, also when the center is away") {
   attach();
-  const AttachCommand leave{kSession, ConnEpoch(2), {Token(101)}, "test"};
+  const AttachSession leave{kSession, ConnEpoch(2), {Token(101)}, "test"};
   relay.channel_down();
   relay.leave(kConnection, 9, leave);
   CHECK_FALSE(relay.session_of(kConnection));
@@ -142,19 +143,19 @@ TEST_CASE_METHOD(RelayTest,
     relay.channel_up();
     const std::vector<CommandId> ids = relay.take_unsent();
     REQUIRE(ids.size() == 2);
-    const auto& told = std::get<AttachCommand>(relay.command(ids[0]));
+    const auto& told = std::get<AttachSession>(relay.command(ids[0]));
     CHECK(told.conn_epoch == ConnEpoch(2));
     CHECK(told.held == std::vector<Token>{Token(101)});
-    CHECK(std::get<ClosedCommand>(relay.command(ids[1])).conn_epoch == ConnEpoch(2));
+    CHECK(std::get<SessionClosed>(relay.command(ids[1])).conn_epoch == ConnEpoch(2));
     relay.channel_down();
   }
 }
 
 TEST_CASE_METHOD(RelayTest, "only its own connection, with a higher number, lets a session leave") {
   attach(2);
-  relay.leave(kConnection, 8, AttachCommand{kSession, ConnEpoch(2), {}, ""});
-  relay.leave(kConnection, 9, AttachCommand{SessionId(Uuid{6, 6}), ConnEpoch(3), {}, ""});
-  relay.leave(kConnection + 1, 10, AttachCommand{kSession, ConnEpoch(3), {}, ""});
+  relay.leave(kConnection, 8, AttachSession{kSession, ConnEpoch(2), {}, ""});
+  relay.leave(kConnection, 9, AttachSession{SessionId(Uuid{6, 6}), ConnEpoch(3), {}, ""});
+  relay.leave(kConnection + 1, 10, AttachSession{kSession, ConnEpoch(3), {}, ""});
   const auto told = take<TellAttached>();
   REQUIRE(told.size() == 3);
   for (const TellAttached& answer : told)
@@ -164,8 +165,8 @@ TEST_CASE_METHOD(RelayTest, "only its own connection, with a higher number, lets
 }
 
 TEST_CASE_METHOD(RelayTest, "an attach that the ledger refuses leaves no session") {
-  relay.attach(kConnection, 11, AttachCommand{kSession, ConnEpoch(3), {}, ""});
-  relay.attach_answered(sent<AttachCommand>()[0].first, Status(ErrorCode::kConflict, "later"),
+  relay.attach(kConnection, 11, AttachSession{kSession, ConnEpoch(3), {}, ""});
+  relay.attach_answered(sent<AttachSession>()[0].first, Status(ErrorCode::kConflict, "later"),
                         ConnEpoch(4), {});
   const auto told = take<TellAttached>();
   CHECK(told.at(0).status.code() == ErrorCode::kConflict);
@@ -178,39 +179,39 @@ TEST_CASE_METHOD(RelayTest, "demand is one command per line with the newest tota
   demand(1, 4);
   demand(1, 9);
   demand(1, 7);
-  const auto commands = sent<DemandCommand>();
+  const auto commands = sent<SessionDemand>();
   REQUIRE(commands.size() == 1);
   CHECK(commands[0].second.total == 9);
   CHECK(commands[0].second.session == kSession);
   demand(1, 9);
-  CHECK(sent<DemandCommand>().empty());
+  CHECK(sent<SessionDemand>().empty());
 }
 
 TEST_CASE_METHOD(RelayTest,
                  "a demand that the ledger refused is forwarded when it is stated again") {
   attach();
   demand(1, 4, 11);
-  const auto refused = sent<DemandCommand>();
+  const auto refused = sent<SessionDemand>();
   REQUIRE(refused.size() == 1);
   relay.answered(refused[0].first, Status(ErrorCode::kRetryLater, "too many queues"));
   CHECK(take<TellError>().at(0).request == 11);
 
   demand(1, 4, 12);
-  const auto again = sent<DemandCommand>();
+  const auto again = sent<SessionDemand>();
   REQUIRE(again.size() == 1);
   CHECK(again[0].second.total == 4);
   relay.answered(again[0].first, Status());
   demand(1, 4, 13);
-  CHECK(sent<DemandCommand>().empty());
+  CHECK(sent<SessionDemand>().empty());
 }
 
 TEST_CASE_METHOD(RelayTest, "demand that came before the attach was answered leaves after it") {
-  relay.attach(kConnection, 1, AttachCommand{kSession, ConnEpoch(1), {}, ""});
+  relay.attach(kConnection, 1, AttachSession{kSession, ConnEpoch(1), {}, ""});
   demand(1, 4);
   const auto ids = relay.take_unsent();
   REQUIRE(ids.size() == 1);
   relay.attach_answered(ids[0], Status(), ConnEpoch(1), {});
-  CHECK(sent<DemandCommand>().size() == 1);
+  CHECK(sent<SessionDemand>().size() == 1);
 }
 
 TEST_CASE_METHOD(RelayTest,
@@ -222,16 +223,16 @@ TEST_CASE_METHOD(RelayTest,
 
   relay.end_wait(kConnection, 3, LineId(5));
   demand(5, 100);
-  for (const auto& [id, command] : sent<DemandCommand>()) CHECK(command.line != LineId(5));
+  for (const auto& [id, command] : sent<SessionDemand>()) CHECK(command.line != LineId(5));
 }
 
 TEST_CASE_METHOD(RelayTest, "the end of a wait is told after the last delivery of its line") {
   attach();
   demand(1, 4);
-  sent<DemandCommand>();
+  sent<SessionDemand>();
   give(1);
   relay.end_wait(kConnection, 33, LineId(1));
-  const auto commands = sent<EndWaitCommand>();
+  const auto commands = sent<SessionEndWait>();
   REQUIRE(commands.size() == 1);
   give(2);  // crossed it
   CHECK(take<Deliver>().size() == 2);
@@ -257,7 +258,7 @@ TEST_CASE_METHOD(RelayTest,
   CHECK(take<TellWaitEnded>().at(0).request == 33);
   const std::vector<CommandId> ids = relay.take_unsent();
   REQUIRE(ids.size() == 1);
-  const auto& command = std::get<DemandCommand>(relay.command(ids[0]));
+  const auto& command = std::get<SessionDemand>(relay.command(ids[0]));
   CHECK(command.line == LineId(1));
   CHECK(command.total == 2);  // the session's, though line 2 told it
 }
@@ -266,14 +267,14 @@ TEST_CASE_METHOD(RelayTest, "what an ended line had demanded is told again by an
   attach();
   demand(1, 1);
   demand(2, 2);
-  REQUIRE(sent<DemandCommand>().size() == 2);
+  REQUIRE(sent<SessionDemand>().size() == 2);
   const bool ends_before_the_loss = GENERATE(false, true);
   if (ends_before_the_loss) relay.end_wait(kConnection, 33, LineId(2));
   relay.channel_down();  // the ledger may not have heard of any, or has voided the credit since
   if (!ends_before_the_loss) relay.end_wait(kConnection, 33, LineId(2));
   relay.channel_up();
 
-  const auto demands = sent<DemandCommand>();
+  const auto demands = sent<SessionDemand>();
 
   REQUIRE(demands.size() == 1);
   CHECK(demands[0].second.line == LineId(1));
@@ -283,7 +284,7 @@ TEST_CASE_METHOD(RelayTest, "what an ended line had demanded is told again by an
 TEST_CASE_METHOD(RelayTest, "the demand of a lower line goes before the end of a higher one") {
   attach();
   demand(2, 1);
-  const auto second = sent<DemandCommand>();
+  const auto second = sent<SessionDemand>();
   REQUIRE(second.size() == 1);
   relay.answered(second[0].first, Status());
   demand(3, 2);
@@ -298,15 +299,15 @@ TEST_CASE_METHOD(RelayTest, "the demand of a lower line goes before the end of a
   const std::vector<CommandId> ids = relay.take_unsent();
 
   REQUIRE(ids.size() == 2);
-  CHECK(std::get<DemandCommand>(relay.command(ids[0])).line == LineId(3));
-  CHECK(std::get<EndWaitCommand>(relay.command(ids[1])).line == LineId(2));
+  CHECK(std::get<SessionDemand>(relay.command(ids[0])).line == LineId(3));
+  CHECK(std::get<SessionEndWait>(relay.command(ids[1])).line == LineId(2));
   relay.answered(ids[1], Status());
   if (channel_lost) resync(0, {});
   CHECK(take<TellWaitEnded>().at(0).line == LineId(2));
 }
 
 TEST_CASE_METHOD(RelayTest, "a wait that ends before the session is attached is not sent") {
-  relay.attach(kConnection, 1, AttachCommand{kSession, ConnEpoch(1), {}, "test"});
+  relay.attach(kConnection, 1, AttachSession{kSession, ConnEpoch(1), {}, "test"});
   demand(1, 1);
   relay.end_wait(kConnection, 33, LineId(1));
   CHECK(take<TellWaitEnded>().size() == 1);
@@ -320,7 +321,7 @@ TEST_CASE_METHOD(RelayTest, "operations that are refused here are told as forgot
   relay.operations(kConnection, 4, OpSeq(), one_ack(1));
   CHECK(take<Forgotten>().at(0).operations.at(0).seq == OpSeq(1));
   attach();
-  relay.operations(kConnection, 5, OpSeq(), std::vector<SessionOperation>(kSessionOutcomesMax));
+  relay.operations(kConnection, 5, OpSeq(), std::vector<Operation>(kSessionOutcomesMax));
   relay.operations(kConnection, 6, OpSeq(), one_ack(2));
   CHECK(take<Forgotten>().at(0).operations.at(0).seq == OpSeq(2));
 }
@@ -341,7 +342,7 @@ TEST_CASE_METHOD(RelayTest,
 TEST_CASE_METHOD(RelayTest, "a grant of a session or connection that is not here is given back") {
   attach(2);
   give(1);  // of conn_epoch 1
-  const auto commands = sent<GiveBackCommand>();
+  const auto commands = sent<GiveBack>();
   REQUIRE(commands.size() == 1);
   CHECK(commands[0].second.reason == GiveBackReason::kUndelivered);
   CHECK(commands[0].second.token == Token(101));
@@ -353,21 +354,21 @@ TEST_CASE_METHOD(RelayTest,
   attach();
   give(1);
   relay.undeliverable(grant(1), GiveBackReason::kUnreachable);
-  CHECK(sent<GiveBackCommand>().at(0).second.reason == GiveBackReason::kUnreachable);
+  CHECK(sent<GiveBack>().at(0).second.reason == GiveBackReason::kUnreachable);
   CHECK(take<TellDied>().at(0).numbers == std::vector{GrantNumber(1)});
 }
 
 TEST_CASE_METHOD(RelayTest, "a total that was stated before operations goes before them") {
   attach();
   demand(1, 4);
-  sent<DemandCommand>();
+  sent<SessionDemand>();
   demand(1, 6);
   relay.operations(kConnection, 5, OpSeq(), one_ack(1));
   const std::vector<CommandId> ids = relay.take_unsent();
   REQUIRE(ids.size() == 2);
-  REQUIRE(std::holds_alternative<DemandCommand>(relay.command(ids[0])));
-  CHECK(std::get<DemandCommand>(relay.command(ids[0])).total == 6);
-  CHECK(std::holds_alternative<OperationsCommand>(relay.command(ids[1])));
+  REQUIRE(std::holds_alternative<SessionDemand>(relay.command(ids[0])));
+  CHECK(std::get<SessionDemand>(relay.command(ids[0])).total == 6);
+  CHECK(std::holds_alternative<SessionOperations>(relay.command(ids[1])));
 }
 
 TEST_CASE_METHOD(RelayTest,
@@ -375,8 +376,8 @@ TEST_CASE_METHOD(RelayTest,
   attach();
   give(1);
   attach(2, 71);  // the session goes to another connection, and another one comes to its own
-  relay.attach(kConnection, 4, AttachCommand{SessionId(Uuid{6, 6}), ConnEpoch(1), {}, ""});
-  relay.attach_answered(sent<AttachCommand>().at(0).first, Status(), ConnEpoch(1), {});
+  relay.attach(kConnection, 4, AttachSession{SessionId(Uuid{6, 6}), ConnEpoch(1), {}, ""});
+  relay.attach_answered(sent<AttachSession>().at(0).first, Status(), ConnEpoch(1), {});
   relay.take_effects();
   relay.lost_undelivered(grant(1));
   relay.undeliverable(grant(1), GiveBackReason::kUnreachable);
@@ -389,7 +390,7 @@ TEST_CASE_METHOD(
   demand(1, 4);
   relay.operations(kConnection, 5, OpSeq(), one_ack(1));
   relay.operations(kConnection, 6, OpSeq(), one_ack(2));
-  const auto first = sent<OperationsCommand>();
+  const auto first = sent<SessionOperations>();
   REQUIRE(first.size() == 2);
   relay.operations_answered(first[0].first, {{OpSeq(1), ErrorCode::kOk, "", false}});
   REQUIRE(take<TellOperationsDone>().size() == 1);
@@ -402,10 +403,10 @@ TEST_CASE_METHOD(
   std::vector<std::uint64_t> seqs;
   std::size_t demands = 0;
   for (const CommandId id : relay.take_unsent()) {
-    if (const auto* operations = std::get_if<OperationsCommand>(&relay.command(id))) {
+    if (const auto* operations = std::get_if<SessionOperations>(&relay.command(id))) {
       seqs.push_back(operations->operations.at(0).seq.value());
     }
-    if (std::holds_alternative<DemandCommand>(relay.command(id))) ++demands;
+    if (std::holds_alternative<SessionDemand>(relay.command(id))) ++demands;
   }
   CHECK(seqs == std::vector<std::uint64_t>{2, 3});
   CHECK(demands == 1);
@@ -415,31 +416,31 @@ TEST_CASE_METHOD(RelayTest, "without the center heartbeats, attaches and new lin
   attach();
   demand(1, 4);
   relay.heartbeat(kConnection, 8, {Token(1)});
-  sent<HeartbeatCommand>();
+  sent<SessionHeartbeat>();
 
   relay.channel_down();
   CHECK(take<TellHeartbeatDone>().at(0).status.code() == ErrorCode::kUnavailable);
   relay.heartbeat(kConnection, 9, {Token(1)});
   CHECK(take<TellHeartbeatDone>().at(0).request == 9);
-  relay.attach(71, 10, AttachCommand{SessionId(Uuid{6, 6}), ConnEpoch(1), {}, ""});
+  relay.attach(71, 10, AttachSession{SessionId(Uuid{6, 6}), ConnEpoch(1), {}, ""});
   CHECK(take<TellAttached>().at(0).status.code() == ErrorCode::kUnavailable);
   demand(2, 8, 12);
   CHECK(take<TellError>().at(0).request == 12);
   demand(1, 8);  // more credit for a line that is open is no claim of its own
   CHECK(take<TellError>().empty());
   relay.channel_up();
-  CHECK(sent<DemandCommand>().at(0).second.total == 8);
+  CHECK(sent<SessionDemand>().at(0).second.total == 8);
 }
 
 TEST_CASE_METHOD(RelayTest,
                  "an attach in flight fails with the channel and the connection may try again") {
-  relay.attach(kConnection, 1, AttachCommand{kSession, ConnEpoch(1), {}, ""});
-  sent<AttachCommand>();
+  relay.attach(kConnection, 1, AttachSession{kSession, ConnEpoch(1), {}, ""});
+  sent<AttachSession>();
   relay.channel_down();
   CHECK(take<TellAttached>().at(0).status.code() == ErrorCode::kUnavailable);
   relay.channel_up();
-  relay.attach(kConnection, 2, AttachCommand{kSession, ConnEpoch(2), {}, ""});
-  CHECK(sent<AttachCommand>().size() == 1);
+  relay.attach(kConnection, 2, AttachSession{kSession, ConnEpoch(2), {}, ""});
+  CHECK(sent<AttachSession>().size() == 1);
 }
 
 TEST_CASE_METHOD(RelayTest,
@@ -474,7 +475,7 @@ TEST_CASE_METHOD(RelayTest, "what was granted while channel and client were lost
   relay.closed(kConnection);
   CHECK_FALSE(relay.session_of(kConnection));
   relay.channel_up();
-  CHECK(sent<DemandCommand>().empty());
+  CHECK(sent<SessionDemand>().empty());
   REQUIRE(relay.resync_items().size() == 1);
 
   resync(2, {grant(2)});
@@ -485,7 +486,7 @@ TEST_CASE_METHOD(RelayTest, "what was granted while channel and client were lost
   CHECK(deliveries[0].grant.token == Token(102));
   CHECK(relay.sessions() == 0);
   relay.undeliverable(deliveries[0].grant, GiveBackReason::kUndelivered);
-  CHECK(sent<GiveBackCommand>().size() == 1);
+  CHECK(sent<GiveBack>().size() == 1);
 }
 
 TEST_CASE_METHOD(RelayTest, "grants that arrive before the resync answer wait for it") {
@@ -520,8 +521,8 @@ TEST_CASE_METHOD(RelayTest, "a grant that waits for the resync and is lost meanw
   relay.channel_up();
   give(1);
   give(2);
-  const LostClaim lost{kSession, ConnEpoch(1), grant(1).task, grant(1).token,
-                       LostCause::kCancelled};
+  const LostClaim lost{kSession,      Incarnation(),  ConnEpoch(1),
+                       grant(1).task, grant(1).token, LostCause::kCancelled};
   relay.lost(std::span(&lost, 1));
   resync(0, {});
   std::vector<GrantNumber> died;
@@ -553,7 +554,7 @@ TEST_CASE_METHOD(RelayTest, "a session that the ledger gave to another manager i
   resync(0, {}, Status(ErrorCode::kConflict, "attached elsewhere"));
   CHECK(take<TellClose>().at(0).connection == kConnection);
   CHECK(relay.sessions() == 0);
-  CHECK(sent<GiveBackCommand>().size() == 1);
+  CHECK(sent<GiveBack>().size() == 1);
 }
 
 TEST_CASE_METHOD(RelayTest,
@@ -563,7 +564,7 @@ TEST_CASE_METHOD(RelayTest,
   relay.closed(kConnection);
   CHECK(relay.sessions() == 0);
   relay.channel_up();
-  const auto closed = sent<ClosedCommand>();
+  const auto closed = sent<SessionClosed>();
   REQUIRE(closed.size() == 1);
   CHECK(closed[0].second.conn_epoch == ConnEpoch(1));
 }
@@ -576,11 +577,11 @@ TEST_CASE_METHOD(RelayTest,
   relay.closed(kConnection);
   CHECK(take<Forgotten>().at(0).operations.at(0).seq == OpSeq(1));
   relay.channel_up();
-  CHECK(sent<OperationsCommand>().empty());
+  CHECK(sent<SessionOperations>().empty());
 }
 
-std::vector<SessionOperation> one_ack_and_next(std::uint64_t seq) {
-  std::vector<SessionOperation> operations = one_ack(seq);
+std::vector<Operation> one_ack_and_next(std::uint64_t seq) {
+  std::vector<Operation> operations = one_ack(seq);
   operations[0].wants_next = true;
   return operations;
 }
@@ -589,42 +590,42 @@ TEST_CASE_METHOD(RelayTest,
                  "a raise that came with an operation is stated again on a new channel") {
   attach();
   demand(1, 2);
-  sent<DemandCommand>();
+  sent<SessionDemand>();
   for (const std::uint64_t seq : {1U, 2U, 2U}) {  // a repetition raises nothing
     relay.operations(kConnection, 5, OpSeq(), one_ack_and_next(seq));
-    const auto ops = sent<OperationsCommand>();
+    const auto ops = sent<SessionOperations>();
     relay.operations_answered(ops.at(0).first, {{OpSeq(seq), ErrorCode::kOk, "", false}});
   }
   relay.operations(kConnection, 5, OpSeq(), one_ack_and_next(3));
-  relay.operations_answered(sent<OperationsCommand>().at(0).first,
+  relay.operations_answered(sent<SessionOperations>().at(0).first,
                             {{OpSeq(3), ErrorCode::kClaimSuperseded, "", false}});
 
   relay.channel_down();
   relay.channel_up();
 
   CHECK(relay.resync_items().at(0).credit_total == 4);
-  CHECK(sent<DemandCommand>().at(0).second.total == 4);
+  CHECK(sent<SessionDemand>().at(0).second.total == 4);
 }
 
 TEST_CASE_METHOD(RelayTest, "an operation answered on a later channel states its raise again") {
   attach();
   demand(1, 2);
-  sent<DemandCommand>();
+  sent<SessionDemand>();
   relay.operations(kConnection, 5, OpSeq(), one_ack_and_next(1));
-  sent<OperationsCommand>();  // executed, and its raise void, while the channel was gone
+  sent<SessionOperations>();  // executed, and its raise void, while the channel was gone
   relay.channel_down();
   relay.channel_up();
-  const auto first = sent<OperationsCommand>();
-  CHECK(sent<DemandCommand>().empty());
+  const auto first = sent<SessionOperations>();
+  CHECK(sent<SessionDemand>().empty());
 
   relay.operations_answered(first.at(0).first, {{OpSeq(1), ErrorCode::kOk, "", false}});
 
-  CHECK(sent<DemandCommand>().at(0).second.total == 3);
+  CHECK(sent<SessionDemand>().at(0).second.total == 3);
 }
 
 TEST_CASE_METHOD(RelayTest, "a session has at most 4,096 unanswered operations") {
   attach();
-  relay.operations(kConnection, 5, OpSeq(), std::vector<SessionOperation>(kSessionOutcomesMax));
+  relay.operations(kConnection, 5, OpSeq(), std::vector<Operation>(kSessionOutcomesMax));
   relay.operations(kConnection, 6, OpSeq(), one_ack(9));
   const auto refused = take<TellOperationsDone>();
   REQUIRE(refused.size() == 1);
@@ -635,13 +636,13 @@ TEST_CASE_METHOD(RelayTest,
                  "a draining manager ends lines, takes no new ones and still forwards operations") {
   attach();
   demand(1, 4);
-  sent<DemandCommand>();
+  sent<SessionDemand>();
   relay.drain();
-  CHECK(sent<ClosedCommand>().size() == 1);
+  CHECK(sent<SessionClosed>().size() == 1);
   demand(2, 8);
   CHECK(take<TellError>().at(0).status.code() == ErrorCode::kUnavailable);
   relay.operations(kConnection, 5, OpSeq(), one_ack(1));
-  CHECK(sent<OperationsCommand>().size() == 1);
+  CHECK(sent<SessionOperations>().size() == 1);
   CHECK(relay.unanswered() > 0);
 }
 
@@ -658,24 +659,25 @@ TEST_CASE_METHOD(RelayTest, "requests of a connection without a session are refu
 TEST_CASE_METHOD(RelayTest, "saving progress raises no credit, whatever it wants next") {
   attach();
   demand(1, 4);
-  const auto demands = sent<DemandCommand>();
+  const auto demands = sent<SessionDemand>();
   relay.answered(demands.at(0).first, Status());
-  std::vector<SessionOperation> save = one_ack(1);
+  std::vector<Operation> save = one_ack(1);
   save[0].kind = OperationKind::kSave;
   save[0].wants_next = true;
   relay.operations(kConnection, 5, OpSeq(0), save);
-  const auto operations = sent<OperationsCommand>();
+  const auto operations = sent<SessionOperations>();
   relay.channel_down();
   relay.channel_up();
   resync(0, {});
   relay.operations_answered(operations.at(0).first, {{OpSeq(1), ErrorCode::kOk, "", false}});
 
-  for (const auto& [id, command] : sent<DemandCommand>()) CHECK(command.total == 4);
+  for (const auto& [id, command] : sent<SessionDemand>()) CHECK(command.total == 4);
 }
 
 LostClaim lost_claim(std::uint64_t token, std::uint64_t conn_epoch = 1) {
-  return {kSession, ConnEpoch(conn_epoch), TaskId(ShardId(1), Offset(token)), Token(token),
-          LostCause::kCancelled};
+  return {
+      kSession,     Incarnation(),        ConnEpoch(conn_epoch), TaskId(ShardId(1), Offset(token)),
+      Token(token), LostCause::kCancelled};
 }
 
 TEST_CASE_METHOD(RelayTest, "lost claims are told to the connection of their session, together") {

@@ -1,0 +1,139 @@
+// The commands, outcomes and notifications that a manager and the ledger both work with.
+// wire_ledger.h converts them to and from their messages.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "common/base/ids.h"
+#include "common/base/ledger_enums.h"
+#include "common/base/operation.h"
+#include "common/base/protocol_enums.h"
+#include "common/base/status.h"
+#include "common/base/time.h"
+
+namespace baton {
+
+// ---- commands -----------------------------------------------------------------------------------
+
+// Binds a session to a new connection.
+struct AttachSession {
+  SessionId session;
+  ConnEpoch conn_epoch;
+  std::vector<Token> held;  // The claims that the client knows it holds.
+  std::string consumer;
+  // Anyone who presents task and token may use the session's claims. Fixed by the first attach.
+  bool bearer = false;
+};
+
+// Opens a line, or raises the session's credit.
+struct SessionDemand {
+  SessionId session;
+  ConnEpoch conn_epoch;
+  LineId line;
+  std::string queue;
+  Millis lease{0};          // 0 means the queue's lease.
+  std::uint64_t total = 0;  // An absolute number of grants, so repeating it is harmless.
+  TaskId task;              // If set, only this task may be granted.
+};
+
+struct SessionEndWait {
+  SessionId session;
+  ConnEpoch conn_epoch;
+  LineId line;
+};
+
+// The session's connection has closed. Its lines end, but it keeps its claims.
+struct SessionClosed {
+  SessionId session;
+  ConnEpoch conn_epoch;
+};
+
+struct SessionOperations {
+  SessionId session;
+  OpSeq answered_through;  // The client has all outcomes up to here, so the ledger may drop them.
+  std::vector<Operation> operations;
+};
+
+struct SessionHeartbeat {
+  SessionId session;
+  std::vector<Token> tokens;
+};
+
+// Returns a grant that the manager could not deliver.
+struct GiveBack {
+  TaskId task;
+  Token token;
+  GiveBackReason reason = GiveBackReason::kUndelivered;
+};
+
+// An operator's action on a list of tasks.
+struct ActOn {
+  TaskAction action = TaskAction::kCancel;
+  std::vector<TaskId> tasks;
+  std::string reason;
+};
+
+// ---- outcomes -----------------------------------------------------------------------------------
+
+struct AttachOutcome {
+  Status status;
+  ConnEpoch conn_epoch{};
+  std::vector<Token> kept{};  // The held claims that are still valid.
+};
+
+struct OperationsOutcome {
+  std::vector<OperationOutcome> outcomes;
+};
+
+struct HeartbeatOutcome {
+  Status status;
+  std::vector<Token> lost{};
+};
+
+// ---- notifications ------------------------------------------------------------------------------
+
+// A claim that the ledger has given to a session.
+struct Grant {
+  SessionId session;
+  Incarnation manager;  // The manager that the center sends this to. Not part of the message.
+  ConnEpoch conn_epoch;
+  GrantNumber number;
+  LineId line;
+  TaskId task;
+  Token token;
+  std::uint32_t attempt = 0;
+  Millis lease{0};
+  std::uint32_t expiries = 0;
+
+  // What earlier attempts saved last, if anything.
+  ResultPlace checkpoint{};
+  Token checkpoint_token{};  // The claim that saved the checkpoint.
+  std::uint32_t percent = 0;
+  std::string progress{};
+};
+
+// A claim that was taken away from its session.
+struct LostClaim {
+  SessionId session;
+  Incarnation manager;  // As in Grant.
+  ConnEpoch conn_epoch;
+  TaskId task;
+  Token token;
+  LostCause cause = LostCause::kLease;
+};
+
+// The settings of a queue that a manager must enforce before it confirms a task.
+struct QueueRule {
+  std::string queue;
+  bool ordered = false;  // Only the ledger can confirm this queue's tasks.
+  bool limits_tasks = false;
+  std::uint64_t max_bytes = 0;  // 0 means no limit.
+
+  [[nodiscard]] bool limits_bytes() const { return max_bytes != 0; }
+  [[nodiscard]] bool limited() const { return limits_tasks || limits_bytes(); }
+  friend bool operator==(const QueueRule&, const QueueRule&) = default;
+};
+
+}  // namespace baton

@@ -1,0 +1,80 @@
+// Operation: what a consumer does with a claim. The client, the manager and the ledger share this
+// struct; wire_operation.h converts it to and from its messages.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "common/base/ids.h"
+#include "common/base/ledger_enums.h"
+#include "common/base/record_kind.h"
+#include "common/base/status.h"
+#include "common/base/task_options.h"
+#include "common/base/time.h"
+
+namespace baton {
+
+// The location of a result or checkpoint record. Converts to false if there is no record.
+struct ResultPlace {
+  ShardId shard;
+  Lsn lsn;
+  std::uint32_t bytes = 0;
+
+  explicit operator bool() const { return static_cast<bool>(lsn); }
+  friend bool operator==(const ResultPlace&, const ResultPlace&) = default;
+};
+
+struct Operation {
+  OpSeq seq{};  // Counts from 1 within the session, without gaps.
+  OperationKind kind = OperationKind::kAck;
+  TaskId task{};
+  Token token{};
+  bool wants_next = false;  // Ack, nack, release: raise the session's credit by one.
+  bool started = false;     // Release: the handler had begun to work.
+  Millis lease{0};          // Extend: the new lease.
+
+  // The manager fills these two in from the payload that the client sends with the operation.
+  ResultPlace result{};  // Ack: the stored result. Save: the stored checkpoint.
+  std::string reason{};  // Nack.
+
+  std::optional<Millis> delay{};                            // Nack: replaces the queue's backoff.
+  bool dead = false;                                        // Nack: do not retry the task.
+  FailurePolicy on_failed_child = FailurePolicy::kDefault;  // Ack.
+  std::optional<std::uint32_t> percent{};                   // Save.
+  std::string progress{};                                   // Save.
+  bool checkpoint = false;  // Save: replace the checkpoint with `result`, even if that is unset.
+
+  [[nodiscard]] bool ends_claim() const {
+    return kind == OperationKind::kAck || kind == OperationKind::kNack ||
+           kind == OperationKind::kRelease;
+  }
+  // Returns the kind of the record that `result` points to.
+  [[nodiscard]] RecordKind record_kind() const {
+    return kind == OperationKind::kSave ? RecordKind::kCheckpoint : RecordKind::kResult;
+  }
+  // Resets options that belong to other kinds. A manager validates only the options of the given
+  // kind, so it must not forward the others.
+  void clear_unused_options() {
+    if (!ends_claim()) wants_next = false;
+    if (kind != OperationKind::kAck) on_failed_child = FailurePolicy::kDefault;
+    if (kind != OperationKind::kNack) {
+      delay.reset();
+      dead = false;
+    }
+    if (kind != OperationKind::kSave) {
+      percent.reset();
+      progress.clear();
+      checkpoint = false;
+    }
+  }
+};
+
+struct OperationOutcome {
+  OpSeq seq{};
+  ErrorCode code = ErrorCode::kOk;
+  std::string message{};
+  bool finished_unknown = false;  // The task has finished, but the ledger cannot tell by whom.
+};
+
+}  // namespace baton
