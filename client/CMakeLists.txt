@@ -1,6 +1,8 @@
 # The client library. Public headers: baton.h and what it includes; embedded.h is for this tree only.
 add_library(baton_client STATIC
   admin.cc
+  admin_answers.cc
+  admin_facade.cc
   bearer_claims.cc
   bearer_link.cc
   bearer_operations.cc
@@ -21,7 +23,6 @@ add_library(baton_client STATIC
   session.cc
   session_lines.cc
   session_wire.cc
-  task_state.cc
   threads.cc)
 add_library(baton::client ALIAS baton_client)
 target_link_libraries(baton_client PUBLIC baton::base baton::net baton::proto PRIVATE baton::warnings)
@@ -33,5 +34,6 @@ if(NOT PROJECT_IS_TOP_LEVEL)
 endif()
 
 include(install.cmake)
+add_subdirectory(exec)
 add_subdirectory(commands)
 baton_compile_alone(session.cc query_engine.cc)

@@ -1,0 +1,30 @@
+// Converts the answers to queries and acts from protocol messages to the values that Admin returns.
+#pragma once
+
+#include <string_view>
+#include <vector>
+
+#include "proto/broker.pb.h"
+
+#include "client/admin_values.h"
+#include "common/base/wire_lists.h"
+
+namespace baton::client {
+
+Explanation read_explanation(const v1::Explanation& from);
+QueueDetail read_queue_detail(const v1::QueueDetail& from);
+CenterInfo read_center(const v1::CenterInfo& from);
+AuditInfo read_audit(const v1::AuditInfo& from);
+TaskResult read_task_result(const v1::ResultInfo& from, std::string_view payload);
+
+TaskPage read_task_page(const v1::Answer& answer);
+QueuePage read_queue_page(const v1::Answer& answer);
+ConsumerPage read_consumer_page(const v1::Answer& answer);
+std::vector<ManagerInfo> read_managers(const v1::Answer& answer);
+HistoryPage read_history_page(const v1::Answer& answer);
+
+// REQUIRES: `runs` has one element per task.
+std::vector<ActOutcome> read_act_outcomes(const std::vector<TaskId>& tasks,
+                                          const std::vector<v1::ActedRun>& runs);
+
+}  // namespace baton::client
