@@ -124,7 +124,7 @@ void ProducerEngine::shutdown() {
   stopped_ = true;
   env_.loop.cancel(timer_);
   items_.clear();
-  window_.clear();
+  window_ = {};
   ring_.clear();
   queues_.clear();
   settled_now_.clear();
@@ -202,13 +202,13 @@ void ProducerEngine::on_closed(const Status& reason) {
   if (!finished_) ++env_.metrics.connections_lost;
   for (const auto& [id, request] : in_flight_) {
     for (std::uint64_t seq = request.seq; seq < request.seq + request.count; ++seq) {
-      Item* item = find(seq);
+      Item* item = window_.find(seq);
       if (item == nullptr) continue;
       if (std::ranges::find(item->maybe_at, shard_) == item->maybe_at.end()) {
         item->maybe_at.push_back(shard_);
       }
       item->last_error = reason;
-      repeats_.insert(seq);
+      window_.mark_for_resend(seq);
     }
   }
   in_flight_.clear();
@@ -244,7 +244,7 @@ void ProducerEngine::on_produced(const Frame& frame) {
   std::uint64_t seq = request.seq;
   for (const v1::ProducedRun& run : produced.run()) {
     for (std::uint32_t i = 0; i < run.count(); ++i, ++seq) {
-      if (Item* item = find(seq)) answered(*item, run, i, true);
+      if (Item* item = window_.find(seq)) answered(*item, run, i, true);
     }
     const ErrorCode code = error_code_from_wire(run.code());
     if (code == ErrorCode::kOk) refusals_ = 0;
@@ -269,7 +269,7 @@ void ProducerEngine::on_error(const Frame& frame) {
   in_flight_.erase(found);
   in_flight_bytes_ -= request.bytes;
   for (std::uint64_t seq = request.seq; seq < request.seq + request.count; ++seq) {
-    if (Item* item = find(seq)) answered(*item, run, 0, false);
+    if (Item* item = window_.find(seq)) answered(*item, run, 0, false);
   }
   const ErrorCode code = error_code_from_wire(run.code());
   if (!is_refusal(code)) refused(Status(code, run.message()), run.retry_after_ms());
@@ -301,7 +301,7 @@ void ProducerEngine::flush() {
   if (channel_->is_open()) channel_->set_outstanding(!in_flight_.empty());
   if (!window_.empty()) {
     tell_resolved_at_ = MonoTime::max();
-  } else if (resolved_told_ < base_ && tell_resolved_at_ == MonoTime::max()) {
+  } else if (resolved_told_ < window_.resolved_below() && tell_resolved_at_ == MonoTime::max()) {
     tell_resolved_at_ = env_.loop.now() + kIdleBeforeResolved;
   }
 }
@@ -347,17 +347,17 @@ Status ProducerEngine::check_for_manager(const Item& item) const {
 }
 
 void ProducerEngine::send_repeats() {
-  while (may_send() && !repeats_.empty()) {
+  while (may_send() && window_.has_resends()) {
     Batch batch;
-    while (!repeats_.empty()) {
-      Item& item = *find(*repeats_.begin());
+    while (window_.has_resends()) {
+      Item& item = window_.next_resend();
       if (Status unfit = check_for_manager(item); !unfit.ok()) {
         if (!batch.items.empty()) break;
         give_up(item, std::move(unfit));
         continue;
       }
       if (!add_to(batch, item)) break;
-      repeats_.erase(repeats_.begin());
+      window_.pop_resend();
     }
     if (batch.items.empty()) return;
     env_.metrics.produce_repeats += batch.items.size();
@@ -366,11 +366,11 @@ void ProducerEngine::send_repeats() {
 }
 
 void ProducerEngine::send_fresh() {
-  while (may_send() && !ring_.empty() && window_.size() < kProducerWindow) {
+  while (may_send() && !ring_.empty() && !window_.full()) {
     Queue& queue = *ring_.front();
     ring_.pop_front();
     Batch batch;
-    while (!queue.waiting.empty() && window_.size() < kProducerWindow) {
+    while (!queue.waiting.empty() && !window_.full()) {
       Item& item = *queue.waiting.front();
       if (Status unfit = check_for_manager(item); !unfit.ok()) {
         queue.waiting.pop_front();
@@ -379,12 +379,12 @@ void ProducerEngine::send_fresh() {
         if (last) break;
         continue;
       }
-      item.seq = base_ + window_.size();
+      item.seq = window_.next_seq();
       if (!add_to(batch, item)) {
         item.seq = 0;
         break;
       }
-      window_.push_back(&item);
+      window_.add(item);
       queue.waiting.pop_front();
     }
     if (batch.items.empty()) continue;
@@ -400,7 +400,7 @@ void ProducerEngine::send(Batch& batch) {
   v1::Produce produce;
   to_wire(producer_, produce.mutable_producer());
   produce.set_seq(first.seq);
-  produce.set_resolved_below(base_);
+  produce.set_resolved_below(window_.resolved_below());
   produce.set_queue(first.queue->name);
   produce.set_moved(first.moved);
   MonoTime deadline = first.deadline;
@@ -427,12 +427,12 @@ void ProducerEngine::send(Batch& batch) {
 
 void ProducerEngine::send_resolved() {
   tell_resolved_at_ = MonoTime::max();
-  if (!channel_->is_open() || resolved_told_ == base_) return;
+  if (!channel_->is_open() || resolved_told_ == window_.resolved_below()) return;
   v1::ProducerResolved resolved;
   to_wire(producer_, resolved.mutable_producer());
-  resolved.set_resolved_below(base_);
+  resolved.set_resolved_below(window_.resolved_below());
   channel_->send(v1::PRODUCER_RESOLVED, 0, resolved);
-  resolved_told_ = base_;
+  resolved_told_ = window_.resolved_below();
 }
 
 // ---- outcomes -------------------------------------------------------------------------------
@@ -441,10 +441,6 @@ void ProducerEngine::send_resolved() {
 // another one, or its parent's claim is over.
 bool ProducerEngine::decided_by_ledger(const Item& item, ErrorCode code) {
   return item.waits && (code == ErrorCode::kConflict || code == ErrorCode::kClaimSuperseded);
-}
-
-ProducerEngine::Item* ProducerEngine::find(std::uint64_t seq) {
-  return seq >= base_ && seq - base_ < window_.size() ? window_[seq - base_] : nullptr;
 }
 
 void ProducerEngine::answered(Item& item, const v1::ProducedRun& run, std::uint32_t index,
@@ -471,7 +467,7 @@ void ProducerEngine::answered(Item& item, const v1::ProducedRun& run, std::uint3
     item.maybe_at.push_back(shard_);
   }
   item.last_error = Status(code, run.message());
-  repeats_.insert(item.seq);
+  window_.mark_for_resend(item.seq);
 }
 
 void ProducerEngine::refused(const Status& status, std::uint32_t retry_after_ms) {
@@ -504,14 +500,7 @@ void ProducerEngine::settle(Item& item, ProduceOutcome outcome) {
   }
   settled_now_.emplace_back(std::move(item.done), std::move(outcome));
   settled_bytes_ += item.payload.size();
-  if (item.seq != 0) {
-    repeats_.erase(item.seq);
-    window_[item.seq - base_] = nullptr;
-    while (!window_.empty() && window_.front() == nullptr) {
-      window_.pop_front();
-      ++base_;
-    }
-  }
+  if (item.seq != 0) window_.resolve(item.seq);
   if (--item.queue->unsettled == 0) {
     const std::string name = item.queue->name;
     queues_.erase(name);
@@ -519,8 +508,8 @@ void ProducerEngine::settle(Item& item, ProduceOutcome outcome) {
   items_.erase(item.self);
 }
 
-void ProducerEngine::give_up(Item& item, Status status, bool on_the_way) {
-  const bool maybe_stored = on_the_way || !item.maybe_at.empty();
+void ProducerEngine::give_up(Item& item, Status status, bool in_flight) {
+  const bool maybe_stored = in_flight || !item.maybe_at.empty();
   settle(item, {maybe_stored ? ProduceState::kUnknown : ProduceState::kFailed, TaskId(),
                 std::move(status)});
 }
@@ -554,12 +543,12 @@ void ProducerEngine::expire(MonoTime now) {
       queue.waiting.pop_front();
       if (queue.waiting.empty()) std::erase(ring_, &queue);
     }
-    const bool on_the_way = item.seq != 0 && !repeats_.contains(item.seq);
+    const bool in_flight = window_.in_flight(item.seq);
     Status why = item.last_error;
     if (why.ok() && !channel_->is_open()) why = channel_->last_error();
-    if (why.ok() && !on_the_way && now < pause_until_) why = pause_reason_;
+    if (why.ok() && !in_flight && now < pause_until_) why = pause_reason_;
     if (why.ok()) why = Status(ErrorCode::kDeadlineExceeded, "no answer in time");
-    give_up(item, std::move(why), on_the_way);
+    give_up(item, std::move(why), in_flight);
   }
 }
 
@@ -584,7 +573,7 @@ MonoTime ProducerEngine::answer_due() const {
 void ProducerEngine::arm() {
   MonoTime next = std::min(tell_resolved_at_, answer_due());
   if (!items_.empty()) next = std::min(next, items_.front().deadline);
-  const bool paused = pause_until_ > env_.loop.now() && !(repeats_.empty() && ring_.empty());
+  const bool paused = pause_until_ > env_.loop.now() && (window_.has_resends() || !ring_.empty());
   if (paused) next = std::min(next, pause_until_);
   // A timer that fires too early only looks again; moving it each time would cost more.
   if (timer_ != 0 && timer_at_ <= next) return;

@@ -17,13 +17,13 @@
 #include <list>
 #include <map>
 #include <memory>
-#include <set>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "client/environment.h"
 #include "client/producer.h"
+#include "client/producer_window.h"
 #include "common/base/random.h"
 #include "common/net/channel.h"
 
@@ -103,7 +103,7 @@ class ProducerEngine : public std::enable_shared_from_this<ProducerEngine> {
   void answered(Item& item, const v1::ProducedRun& run, std::uint32_t index, bool per_item);
   void settle(Item& item, ProduceOutcome outcome);
   // Of an item that cannot succeed any more: failed, or unknown when it may be stored somewhere.
-  void give_up(Item& item, Status status, bool on_the_way = false);
+  void give_up(Item& item, Status status, bool in_flight = false);
   [[nodiscard]] static bool decided_by_ledger(const Item& item, ErrorCode code);
   void refused(const Status& status, std::uint32_t retry_after_ms);
   void deliver();  // runs the callbacks of what was settled
@@ -114,7 +114,6 @@ class ProducerEngine : public std::enable_shared_from_this<ProducerEngine> {
   void on_timer();
   [[nodiscard]] MonoTime answer_due() const;
 
-  [[nodiscard]] Item* find(std::uint64_t seq);
   template <class Event>
   void event(Event&& run);
 
@@ -128,9 +127,7 @@ class ProducerEngine : public std::enable_shared_from_this<ProducerEngine> {
   std::list<Item> items_;                // without an outcome, in order of arrival (= of deadline)
   std::map<std::string, Queue> queues_;  // of items_
   std::deque<Queue*> ring_;              // queues with waiting items, next to send first
-  std::deque<Item*> window_;             // by number from base_ on; null: has its outcome
-  std::uint64_t base_ = 1;
-  std::set<std::uint64_t> repeats_;             // numbers to send again
+  ProducerWindow<Item> window_;
   std::map<std::uint64_t, Request> in_flight_;  // by request id, so in order of sending
   std::size_t in_flight_bytes_ = 0;
 
