@@ -12,136 +12,116 @@ v1::WaitEnded wait_ended(const Received& end) {
   return ended;
 }
 
-// Answers the next operation with OK and returns it.
-v1::Operation take_operation(FakeManager& manager) {
-  const Received operations = manager.expect(v1::OPERATIONS);
-  operations.answer(v1::OPERATIONS_DONE, done(operations));
-  return operations.as<v1::Operations>().operation(0);
+ConsumerOptions one_task_only() {
+  ConsumerOptions options = options_for(1);
+  options.tasks_max = 1;
+  return options;
 }
 
-// A bounded consumer at work on its only task, whose wait nobody has ended yet.
-struct LastTask {
-  LastTask() {
-    ConsumerOptions options = options_for(1);
-    options.tasks_max = 1;
-    consumer = consume(world, handler, options);
-    greeted = attach(world.manager());
-    world.manager().expect(v1::DEMAND);
-    deliver(greeted, 1, {{1, 71}});
-    world.run_until([&] { return handler.claims.size() == 1; });
-  }
-
-  ClientWorld world;
-  Handler handler;
-  std::unique_ptr<Consumer> consumer;
-  Received greeted;
-};
-
 TEST_CASE("a task that comes after the last one is given back unstarted before the consumer ends") {
-  LastTask rig;
-  FakeManager& manager = rig.world.manager();
-  rig.handler.claims[0].ack();
-  CHECK(take_operation(manager).token() == 71);
-  rig.world.run_for(100ms);
-  CHECK_FALSE(rig.handler.summary);  // the ledger may have granted one more
+  ConsumerWorld world;
+  world.start_with_task(one_task_only());
+  FakeManager& manager = world.manager();
+  world.claim().ack();
+  CHECK(answer_operation(manager).token() == 71);
+  world.run_for(100ms);
+  CHECK_FALSE(world.handler.summary);  // the ledger may have granted one more
 
-  deliver(rig.greeted, 1, {{2, 72}});
-  const v1::Operation release = take_operation(manager);
+  deliver(world.greeted, 1, {{2, 72}});
+  const v1::Operation release = answer_operation(manager);
   CHECK(release.kind() == v1::RELEASE);
   CHECK(release.token() == 72);
   CHECK_FALSE(release.started());
-  rig.world.run_for(100ms);
-  CHECK_FALSE(rig.handler.summary);
+  world.run_for(100ms);
+  CHECK_FALSE(world.handler.summary);
 
   const Received end = manager.expect(v1::END_WAIT);
   end.answer(v1::WAIT_ENDED, wait_ended(end));
-  rig.world.run_until([&] { return rig.handler.summary.has_value(); }, 1s);
-  CHECK(rig.handler.summary->end == ConsumerEnd::kTasksMax);
-  CHECK(rig.handler.claims.size() == 1);
+  world.await_end(1s);
+  CHECK(world.handler.summary->end == ConsumerEnd::kTasksMax);
+  CHECK(world.handler.claims.size() == 1);
 }
 
 TEST_CASE("no more tasks are handed out than were asked for, however many come") {
-  ClientWorld world;
-  Handler handler;
+  ConsumerWorld world;
   ConsumerOptions options = options_for(4);
   options.tasks_max = 2;
-  const auto consumer = consume(world, handler, options);
-  const Received greeted = attach(world.manager());
+  world.start_attached(options);
   world.manager().expect(v1::DEMAND);
-  deliver(greeted, 1, {{1, 71}, {2, 72}, {3, 73}});
-  const v1::Operation release = take_operation(world.manager());
+  deliver(world.greeted, 1, {{1, 71}, {2, 72}, {3, 73}});
+  const v1::Operation release = answer_operation(world.manager());
   CHECK(release.token() == 73);
   CHECK(release.kind() == v1::RELEASE);
   CHECK_FALSE(release.started());
-  CHECK(handler.claims.size() == 2);
+  CHECK(world.handler.claims.size() == 2);
 }
 
 TEST_CASE("a consumer whose connection is lost at its end attaches again before it is gone") {
-  LastTask rig;
-  FakeManager& manager = rig.world.manager();
-  rig.handler.claims[0].ack();
-  take_operation(manager);
+  ConsumerWorld world;
+  world.start_with_task(one_task_only());
+  FakeManager& manager = world.manager();
+  world.claim().ack();
+  answer_operation(manager);
 
   manager.drop_connections();
 
   const Received again = manager.expect(v1::ATTACH);
   CHECK(held(again).empty());  // what else was granted is free with this
-  CHECK_FALSE(rig.handler.summary);
+  CHECK_FALSE(world.handler.summary);
   again.answer(v1::ATTACHED, attached(again));
-  rig.world.run_until([&] { return rig.handler.summary.has_value(); }, 1s);
-  CHECK(rig.handler.summary->end == ConsumerEnd::kTasksMax);
+  world.await_end(1s);
+  CHECK(world.handler.summary->end == ConsumerEnd::kTasksMax);
   CHECK_FALSE(manager.has(v1::DEMAND));
 }
 
 TEST_CASE("a consumer that is done does not wait long for managers that are gone") {
-  LastTask rig;
-  rig.handler.claims[0].ack();
-  take_operation(rig.world.manager());
-  rig.world.manager().stop_listening();
-  rig.world.manager().drop_connections();
-  const MonoTime before = rig.world.now();
-  rig.world.run_until([&] { return rig.handler.summary.has_value(); });
-  CHECK(rig.world.now() - before < 1500ms);
-  CHECK(rig.handler.summary->status.ok());
+  ConsumerWorld world;
+  world.start_with_task(one_task_only());
+  world.claim().ack();
+  answer_operation(world.manager());
+  world.manager().stop_listening();
+  world.manager().drop_connections();
+  const MonoTime before = world.now();
+  world.await_end();
+  CHECK(world.now() - before < 1500ms);
+  CHECK(world.handler.summary->status.ok());
 }
 
 TEST_CASE("when nobody ends its wait, a consumer that is done leaves after 5 s and says so") {
-  LastTask rig;
-  rig.handler.claims[0].ack();
-  take_operation(rig.world.manager());
-  const MonoTime before = rig.world.now();
-  rig.world.run_until([&] { return rig.handler.summary.has_value(); });
-  CHECK(rig.world.now() - before < 6s);
-  const auto leave = rig.world.manager().expect(v1::ATTACH).as<v1::Attach>();
+  ConsumerWorld world;
+  world.start_with_task(one_task_only());
+  world.claim().ack();
+  answer_operation(world.manager());
+  const MonoTime before = world.now();
+  world.await_end();
+  CHECK(world.now() - before < 6s);
+  const auto leave = world.manager().expect(v1::ATTACH).as<v1::Attach>();
   CHECK(leave.leaving());
   CHECK(leave.conn_epoch() == 2);
   CHECK(leave.held().empty());
 }
 
 TEST_CASE("a consumer that is destroyed keeps what its handler has, and gives back the rest") {
-  ClientWorld world;
-  Handler handler;
+  ConsumerWorld world;
   ConsumerOptions options = options_for(1);
   options.prefetch_max = 1;
-  auto consumer = consume(world, handler, options);
-  const Received greeted = attach(world.manager());
-  deliver(greeted, 1, {{1, 71}, {2, 72}});  // the second waits for the handler
-  world.run_until([&] { return handler.claims.size() == 1; });
+  world.start_attached(options);
+  deliver(world.greeted, 1, {{1, 71}, {2, 72}});  // the second waits for the handler
+  world.await_claims(1);
 
-  consumer.reset();
+  world.consumer.reset();
 
   const Received leave = world.manager().expect(v1::ATTACH);
   CHECK(leave.as<v1::Attach>().leaving());
-  CHECK(leave.connection == greeted.connection);
+  CHECK(leave.connection == world.greeted.connection);
   CHECK(held(leave) == std::vector<std::uint64_t>{71});
 }
 
 TEST_CASE("a consumer that never asked for a task has nothing to give back when it is destroyed") {
-  ClientWorld world;
-  Handler handler;
-  auto consumer = consume(world, handler, options_for(1));
+  ConsumerWorld world;
+  world.start();
   world.manager().expect(v1::ATTACH);
-  consumer.reset();
+  world.consumer.reset();
   world.run_for(1s);
   CHECK_FALSE(world.manager().has(v1::ATTACH));
 }
@@ -206,26 +186,25 @@ TEST_CASE("a consumer never allows more tasks than it will take, however they co
   constexpr std::uint64_t kTasks = 10;
   for (std::uint64_t seed = 1; seed <= 200; ++seed) {
     INFO("seed " << seed);
-    ClientWorld world(1, seed);
-    Handler handler;
+    ConsumerWorld world(1, seed);
     ConsumerOptions options = options_for(1 + seed % 5);
     options.prefetch_max = 256;
     options.tasks_max = kTasks;
-    const auto consumer = consume(world, handler, options);
+    world.start(options);
     Granting ledger(world, seed);
     Random random(seed);
     std::size_t acked = 0;
-    for (int turn = 0; turn < 10'000 && !handler.summary; ++turn) {
+    for (int turn = 0; turn < 10'000 && !world.handler.summary; ++turn) {
       world.run_for(std::chrono::milliseconds(random.below(random.below(4) == 0 ? 150U : 5U)));
       ledger.turn();
       // In bursts, as a reader of what is printed makes them.
       const std::size_t burst = random.below(5);
-      for (std::size_t i = 0; i < burst && acked < handler.claims.size(); ++i) {
-        handler.claims[acked++].ack();
+      for (std::size_t i = 0; i < burst && acked < world.handler.claims.size(); ++i) {
+        world.handler.claims[acked++].ack();
       }
     }
-    REQUIRE(handler.summary);
-    CHECK(handler.summary->handled == kTasks);
+    REQUIRE(world.handler.summary);
+    CHECK(world.handler.summary->handled == kTasks);
     CHECK(ledger.credit() == kTasks);
   }
 }

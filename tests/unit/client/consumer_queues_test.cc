@@ -98,10 +98,8 @@ class TurnLedger {
 };
 
 TEST_CASE("a consumer opens a line for each of its queues, and says which queue a task is of") {
-  ClientWorld world;
-  Handler handler;
-  const auto consumer = consume(world, handler, options_of({"mail", "bulk", "news"}, 4));
-  const Received greeted = attach(world.manager());
+  ConsumerWorld world;
+  world.start_attached(options_of({"mail", "bulk", "news"}, 4));
   const auto opened = demands(world.manager(), 3);
   std::set<std::uint32_t> lines;
   for (const auto& [queue, demand] : opened) {
@@ -111,23 +109,21 @@ TEST_CASE("a consumer opens a line for each of its queues, and says which queue 
   CHECK(lines == std::set<std::uint32_t>{1, 2, 3});
 
   deliver(
-      greeted, 1,
+      world.greeted, 1,
       {{1, 71, "a letter", line(opened.at("mail"))}, {2, 72, "an issue", line(opened.at("news"))}});
-  world.run_until([&] { return handler.claims.size() == 2; });
-  CHECK(handler.claims[0].delivery().queue == "mail");
-  CHECK(handler.claims[1].delivery().queue == "news");
+  world.await_claims(2);
+  CHECK(world.claim(0).delivery().queue == "mail");
+  CHECK(world.claim(1).delivery().queue == "news");
 }
 
 TEST_CASE("credit that has grown is stated once, for all lines") {
-  ClientWorld world;
-  Handler handler;
-  const auto consumer = consume(world, handler, options_of({"mail", "bulk"}, 2));
-  const Received greeted = attach(world.manager());
+  ConsumerWorld world;
+  world.start_attached(options_of({"mail", "bulk"}, 2));
   demands(world.manager(), 2);
   v1::Tasks tasks;
   tasks.set_conn_epoch(1);
   tasks.add_died(1);
-  greeted.push(v1::TASKS, tasks);
+  world.greeted.push(v1::TASKS, tasks);
   const Received grown = world.manager().expect(v1::DEMAND);
   CHECK(total(grown) == 3);
   world.run_for(1s);
@@ -137,10 +133,9 @@ TEST_CASE("credit that has grown is stated once, for all lines") {
 TEST_CASE("over several queues no more is held than the concurrency, whatever is lost on the way") {
   const std::uint64_t seed = 11;
   INFO("seed " << seed);
-  ClientWorld world(1, seed);
+  ConsumerWorld world(1, seed);
   Random random(seed);
-  Handler handler;
-  const auto consumer = consume(world, handler, options_of({"mail", "bulk", "news"}, 3));
+  world.start(options_of({"mail", "bulk", "news"}, 3));
   TurnLedger ledger(world.manager());
   ledger.attach();
   std::map<std::string, int> served;
@@ -148,16 +143,16 @@ TEST_CASE("over several queues no more is held than the concurrency, whatever is
     world.run_for(1ms);
     ledger.pump();
     REQUIRE(ledger.peak() <= 3);
-    REQUIRE(handler.claims.size() <= 3);
+    REQUIRE(world.handler.claims.size() <= 3);
     if (random.one_in(100)) {
       world.manager().drop_connections();
       ledger.attach();
     }
-    if (handler.claims.empty() || !random.one_in(2)) continue;
-    const auto at =
-        handler.claims.begin() + static_cast<std::ptrdiff_t>(random.below(handler.claims.size()));
+    if (world.handler.claims.empty() || !random.one_in(2)) continue;
+    const auto at = world.handler.claims.begin() +
+                    static_cast<std::ptrdiff_t>(random.below(world.handler.claims.size()));
     const Claim claim = *at;
-    handler.claims.erase(at);
+    world.handler.claims.erase(at);
     CHECK(claim.delivery().queue == claim.delivery().payload);  // as the ledger says
     ++served[claim.delivery().queue];
     if (random.one_in(4)) {
@@ -170,17 +165,15 @@ TEST_CASE("over several queues no more is held than the concurrency, whatever is
   CHECK(ledger.finished() > 500);
   CHECK(served.size() == 3);
   for (const auto& [queue, count] : served) CHECK(count > 100);
-  CHECK(handler.superseded.empty());
+  CHECK(world.handler.superseded.empty());
 }
 
 TEST_CASE("after a lost connection all lines are opened anew, with what is held taken off") {
-  ClientWorld world;
-  Handler handler;
-  const auto consumer = consume(world, handler, options_of({"mail", "bulk"}, 3));
-  const Received first = attach(world.manager());
+  ConsumerWorld world;
+  world.start_attached(options_of({"mail", "bulk"}, 3));
   const auto before = demands(world.manager(), 2);
-  deliver(first, 1, {{1, 71, "x", line(before.at("bulk"))}});
-  world.run_until([&] { return handler.claims.size() == 1; });
+  deliver(world.greeted, 1, {{1, 71, "x", line(before.at("bulk"))}});
+  world.await_claims(1);
   world.manager().drop_connections();
 
   const Received second = attach(world.manager(), {71});
@@ -191,36 +184,31 @@ TEST_CASE("after a lost connection all lines are opened anew, with what is held 
     CHECK(line(demand) == line(before.at(queue)));  // numbers count anew with the connection
   }
   deliver(second, 2, {{1, 72, "x", line(after.at("mail"))}});
-  world.run_until([&] { return handler.claims.size() == 2; });
-  CHECK(handler.claims[1].delivery().queue == "mail");
-  CHECK(handler.superseded.empty());
+  world.await_claims(2);
+  CHECK(world.claim(1).delivery().queue == "mail");
+  CHECK(world.handler.superseded.empty());
 }
 
 TEST_CASE("with every slot held no line is opened, and all of them are once an answer comes") {
-  ClientWorld world;
-  Handler handler;
-  const auto consumer = consume(world, handler, options_of({"mail", "bulk"}, 1));
-  const Received first = attach(world.manager());
+  ConsumerWorld world;
+  world.start_attached(options_of({"mail", "bulk"}, 1));
   demands(world.manager(), 2);
-  deliver(first, 1, {{1, 71}});
-  world.run_until([&] { return handler.claims.size() == 1; });
+  deliver(world.greeted, 1, {{1, 71}});
+  world.await_claims(1);
   world.manager().drop_connections();
   attach(world.manager(), {71});
   world.run_for(1s);
   CHECK_FALSE(world.manager().has(v1::DEMAND));
 
-  handler.claims[0].ack();
-  const Received operations = world.manager().expect(v1::OPERATIONS);
-  operations.answer(v1::OPERATIONS_DONE, done(operations));
+  world.claim().ack();
+  answer_operation(world.manager());
   for (const auto& [queue, demand] : demands(world.manager(), 2)) CHECK(total(demand) == 1);
 }
 
 TEST_CASE(
     "a line that is refused for now is opened later under a higher number; the others go on") {
-  ClientWorld world;
-  Handler handler;
-  const auto consumer = consume(world, handler, options_of({"new", "mail"}, 1));
-  const Received greeted = attach(world.manager());
+  ConsumerWorld world;
+  world.start_attached(options_of({"new", "mail"}, 1));
   auto opened = demands(world.manager(), 2);
   opened.at("new").refuse(v1::RETRY_LATER);
   // The manager may know the line although its ledger does not.
@@ -235,10 +223,10 @@ TEST_CASE(
     highest = line(again.at("new"));
     // Meanwhile the other queue is served without delay.
     const auto count = static_cast<std::uint64_t>(times) + 1;
-    deliver(greeted, 1, {{count, 70 + count, "x", 2}});
-    world.run_until([&] { return handler.claims.size() == count; });
+    deliver(world.greeted, 1, {{count, 70 + count, "x", 2}});
+    world.await_claims(count);
     const MonoTime before = world.now();
-    handler.claims.back().ack();
+    world.handler.claims.back().ack();
     const Received operations = world.manager().expect(v1::OPERATIONS);
     CHECK(world.now() - before < 20ms);
     operations.answer(v1::OPERATIONS_DONE, done(operations));
@@ -248,22 +236,20 @@ TEST_CASE(
 
   const auto last = demands(world.manager(), 2);
   CHECK(line(last.at("new")) > highest);
-  deliver(greeted, 1, {{9, 99, "x", line(last.at("new"))}});
-  world.run_until([&] { return handler.claims.size() == 9; });
-  CHECK(handler.claims.back().delivery().queue == "new");
+  deliver(world.greeted, 1, {{9, 99, "x", line(last.at("new"))}});
+  world.await_claims(9);
+  CHECK(world.handler.claims.back().delivery().queue == "new");
   CHECK(world.manager().greeted() == 1);
 }
 
 TEST_CASE("a refused growth costs the line that stated it, which is opened anew") {
-  ClientWorld world;
-  Handler handler;
-  const auto consumer = consume(world, handler, options_of({"mail", "bulk"}, 1));
-  const Received greeted = attach(world.manager());
+  ConsumerWorld world;
+  world.start_attached(options_of({"mail", "bulk"}, 1));
   demands(world.manager(), 2);
   v1::Tasks tasks;
   tasks.set_conn_epoch(1);
   tasks.add_died(1);
-  greeted.push(v1::TASKS, tasks);
+  world.greeted.push(v1::TASKS, tasks);
   const Received grown = world.manager().expect(v1::DEMAND);
   CHECK(line(grown) == 1);
   grown.refuse(v1::UNAVAILABLE);
@@ -275,34 +261,28 @@ TEST_CASE("a refused growth costs the line that stated it, which is opened anew"
 }
 
 TEST_CASE("a line that is refused for good ends the consumer, with the reason") {
-  ClientWorld world;
-  Handler handler;
-  const auto consumer = consume(world, handler, options_of({"mail", "bulk"}, 1));
-  attach(world.manager());
+  ConsumerWorld world;
+  world.start_attached(options_of({"mail", "bulk"}, 1));
   demands(world.manager(), 2).at("bulk").refuse(v1::INVALID_ARGUMENT);
-  world.run_until([&] { return handler.summary.has_value(); });
-  CHECK(handler.summary->end == ConsumerEnd::kRefused);
-  CHECK(handler.summary->status.code() == ErrorCode::kInvalidArgument);
+  world.await_end();
+  CHECK(world.handler.summary->end == ConsumerEnd::kRefused);
+  CHECK(world.handler.summary->status.code() == ErrorCode::kInvalidArgument);
 }
 
 TEST_CASE("a task of a line that was never opened is no task: the manager is left") {
-  ClientWorld world;
-  Handler handler;
-  const auto consumer = consume(world, handler, options_of({"mail", "bulk"}, 1));
-  const Received greeted = attach(world.manager());
+  ConsumerWorld world;
+  world.start_attached(options_of({"mail", "bulk"}, 1));
   demands(world.manager(), 2);
-  deliver(greeted, 1, {{1, 71, "x", 3}});
+  deliver(world.greeted, 1, {{1, 71, "x", 3}});
   CHECK(world.manager().expect(v1::ATTACH).as<v1::Attach>().conn_epoch() == 2);
-  CHECK(handler.claims.empty());
+  CHECK(world.handler.claims.empty());
 }
 
 TEST_CASE("every line is ended, and the consumer ends with the last of them") {
-  ClientWorld world;
-  Handler handler;
-  const auto consumer = consume(world, handler, options_of({"mail", "bulk", "news"}, 1));
-  const Received greeted = attach(world.manager());
+  ConsumerWorld world;
+  world.start_attached(options_of({"mail", "bulk", "news"}, 1));
   const auto opened = demands(world.manager(), 3);
-  consumer->stop(Consumer::StopMode::kFinish);
+  world.consumer->stop(Consumer::StopMode::kFinish);
   std::vector<Received> ends;
   std::set<std::uint32_t> lines;
   for (int i = 0; i < 3; ++i) {
@@ -318,72 +298,65 @@ TEST_CASE("every line is ended, and the consumer ends with the last of them") {
   wait_ended(ends[0]);
   wait_ended(ends[2]);
   world.run_for(100ms);
-  CHECK_FALSE(handler.summary.has_value());
+  CHECK_FALSE(world.handler.summary.has_value());
   // What crossed the end of the last line is given back.
-  deliver(greeted, 1, {{1, 71, "x", line(opened.at("bulk"))}});
+  deliver(world.greeted, 1, {{1, 71, "x", line(opened.at("bulk"))}});
   const Received released = world.manager().expect(v1::OPERATIONS);
   CHECK(released.as<v1::Operations>().operation(0).kind() == v1::RELEASE);
   released.answer(v1::OPERATIONS_DONE, done(released));
   wait_ended(ends[1]);
-  world.run_until([&] { return handler.summary.has_value(); });
-  CHECK(handler.summary->end == ConsumerEnd::kStopped);
-  CHECK(handler.claims.empty());
+  world.await_end();
+  CHECK(world.handler.summary->end == ConsumerEnd::kStopped);
+  CHECK(world.handler.claims.empty());
 }
 
 TEST_CASE("an end of a wait that is refused for now is asked for again") {
-  ClientWorld world;
-  Handler handler;
-  const auto consumer = consume(world, handler, options_of({"mail", "bulk"}, 1));
-  attach(world.manager());
+  ConsumerWorld world;
+  world.start_attached(options_of({"mail", "bulk"}, 1));
   demands(world.manager(), 2);
-  consumer->stop(Consumer::StopMode::kFinish);
+  world.consumer->stop(Consumer::StopMode::kFinish);
   const Received first = world.manager().expect(v1::END_WAIT);
   world.manager().expect(v1::END_WAIT).answer(v1::WAIT_ENDED, v1::WaitEnded());
   first.refuse(v1::UNAVAILABLE);
   const Received again = world.manager().expect(v1::END_WAIT);
   CHECK(again.as<v1::EndWait>().line() == first.as<v1::EndWait>().line());
   again.answer(v1::WAIT_ENDED, v1::WaitEnded());
-  world.run_until([&] { return handler.summary.has_value(); });
+  world.await_end();
 }
 
 TEST_CASE("tasks_max counts the tasks of all queues") {
-  ClientWorld world;
-  Handler handler;
+  ConsumerWorld world;
   ConsumerOptions options = options_of({"mail", "bulk"}, 1);
   options.tasks_max = 3;
-  const auto consumer = consume(world, handler, options);
-  const Received greeted = attach(world.manager());
+  world.start_attached(options);
   const auto opened = demands(world.manager(), 2);
   for (const char* queue : {"mail", "bulk", "mail"}) {
-    const auto count = handler.claims.size() + 1;
-    deliver(greeted, 1, {{count, 70 + count, "x", line(opened.at(queue))}});
-    world.run_until([&] { return handler.claims.size() == count; });
-    handler.claims.back().ack();
+    const auto count = world.handler.claims.size() + 1;
+    deliver(world.greeted, 1, {{count, 70 + count, "x", line(opened.at(queue))}});
+    world.await_claims(count);
+    world.handler.claims.back().ack();
     const Received operations = world.manager().expect(v1::OPERATIONS);
     CHECK(operations.as<v1::Operations>().operation(0).wants_next() == (count < 3));
     operations.answer(v1::OPERATIONS_DONE, done(operations));
   }
-  world.run_until([&] { return handler.summary.has_value(); });
-  CHECK(handler.summary->end == ConsumerEnd::kTasksMax);
-  CHECK(handler.summary->handled == 3);
+  world.await_end();
+  CHECK(world.handler.summary->end == ConsumerEnd::kTasksMax);
+  CHECK(world.handler.summary->handled == 3);
 }
 
 TEST_CASE("a wait is over when for so long nothing came of any queue") {
-  ClientWorld world;
-  Handler handler;
+  ConsumerWorld world;
   ConsumerOptions options = options_of({"mail", "bulk"}, 1);
   options.wait_max = 2s;
-  const auto consumer = consume(world, handler, options);
-  const Received greeted = attach(world.manager());
+  world.start_attached(options);
   const auto opened = demands(world.manager(), 2);
   for (const char* queue : {"mail", "bulk", "mail"}) {
     world.run_for(1500ms);  // whichever of them it is, the wait begins anew
-    const auto count = handler.claims.size() + 1;
-    deliver(greeted, 1, {{count, 70 + count, "x", line(opened.at(queue))}});
-    world.run_until([&] { return handler.claims.size() == count; });
-    handler.claims.back().ack();
-    const Received operations = world.manager().expect(v1::OPERATIONS);
-    operations.answer(v1::OPERATIONS_DONE, done(operations));
+    const auto count = world.handler.claims.size() + 1;
+    deliver(world.greeted, 1, {{count, 70 + count, "x", line(opened.at(queue))}});
+    world.await_claims(count);
+    world.handler.claims.back().ack();
+    answer_operation(world.manager());
   }
   const MonoTime free = world.now();
   const Received first = world.manager().expect(v1::END_WAIT);
@@ -391,9 +364,9 @@ TEST_CASE("a wait is over when for so long nothing came of any queue") {
   CHECK(world.now() - free < 2500ms);
   first.answer(v1::WAIT_ENDED, v1::WaitEnded());
   world.manager().expect(v1::END_WAIT).answer(v1::WAIT_ENDED, v1::WaitEnded());
-  world.run_until([&] { return handler.summary.has_value(); });
-  CHECK(handler.summary->end == ConsumerEnd::kNothingCame);
-  CHECK(handler.summary->handled == 3);
+  world.await_end();
+  CHECK(world.handler.summary->end == ConsumerEnd::kNothingCame);
+  CHECK(world.handler.summary->handled == 3);
 }
 
 TEST_CASE("a consumer names 1 to 64 queues, each once, and one when it waits for one task") {

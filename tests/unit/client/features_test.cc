@@ -47,16 +47,14 @@ TEST_CASE("a task fails rather than lose its name or its bound of attempts at an
 }
 
 TEST_CASE("an old manager hears of no start, and the claim goes on") {
-  ClientWorld world;
-  Handler handler;
-  const auto consumer = consume(world, handler, options_for(1));
-  attach(world.manager());
+  ConsumerWorld world;
+  world.start_attached();
   deliver(world.manager().expect(v1::DEMAND), 1, {{1, 7}});
-  world.run_until([&] { return !handler.claims.empty(); });
-  handler.claims[0].report_start(handler.keep());
-  handler.claims[0].ack();
+  world.run_until([&] { return !world.handler.claims.empty(); });
+  world.claim().report_start(world.handler.keep());
+  world.claim().ack();
   CHECK(world.manager().expect(v1::OPERATIONS).as<v1::Operations>().operation(0).kind() == v1::ACK);
-  CHECK(handler.answers.at(0).status.code() == ErrorCode::kUnsupportedVersion);
+  CHECK(world.handler.answers.at(0).status.code() == ErrorCode::kUnsupportedVersion);
 }
 
 TEST_CASE("an old manager gets no bearer session, which it would take for a native one") {
