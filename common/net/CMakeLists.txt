@@ -13,8 +13,9 @@ add_library(baton_net STATIC
   local_transport.cc
   own_hosts.cc
   reconnect_policy.cc
+  reply.cc
   server.cc
-  server_peer.cc)
+  server_connection.cc)
 add_library(baton::net ALIAS baton_net)
 target_link_libraries(baton_net PUBLIC baton::base baton::proto Boost::headers Threads::Threads PRIVATE baton::warnings)
 

@@ -209,7 +209,7 @@ TEST_CASE("the handler hears of every open and close, with the peer's own data")
   CHECK(world.handler.closed[0] == "m1: unavailable: the peer closed the connection");
   CHECK(world.server->find(world.handler.opened[0]) == nullptr);
   CHECK(world.counters().open == 0);
-  CHECK(world.counters().closed_by_peer == 1);
+  CHECK(world.counters().closed_by_other_end == 1);
 }
 
 // ---- bytes that are no frames -------------------------------------------------------------------

@@ -1,0 +1,32 @@
+// The frame type of each message that a service sends.
+#pragma once
+
+#include "proto/broker.pb.h"
+
+namespace baton {
+
+namespace v1 {
+class ChannelAnswer;
+class ChannelGrants;
+class ChannelOutcomes;
+class Events;
+class PeerFetched;
+}  // namespace v1
+
+constexpr v1::FrameType frame_type_of(const v1::Error&) { return v1::ERROR; }
+constexpr v1::FrameType frame_type_of(const v1::Produced&) { return v1::PRODUCED; }
+constexpr v1::FrameType frame_type_of(const v1::Attached&) { return v1::ATTACHED; }
+constexpr v1::FrameType frame_type_of(const v1::WaitEnded&) { return v1::WAIT_ENDED; }
+constexpr v1::FrameType frame_type_of(const v1::Tasks&) { return v1::TASKS; }
+constexpr v1::FrameType frame_type_of(const v1::ClaimsLost&) { return v1::CLAIMS_LOST; }
+constexpr v1::FrameType frame_type_of(const v1::OperationsDone&) { return v1::OPERATIONS_DONE; }
+constexpr v1::FrameType frame_type_of(const v1::HeartbeatDone&) { return v1::HEARTBEAT_DONE; }
+constexpr v1::FrameType frame_type_of(const v1::Acted&) { return v1::ACTED; }
+constexpr v1::FrameType frame_type_of(const v1::Answer&) { return v1::ANSWER; }
+constexpr v1::FrameType frame_type_of(const v1::Events&) { return v1::EVENTS; }
+constexpr v1::FrameType frame_type_of(const v1::ChannelOutcomes&) { return v1::CHANNEL_OUTCOMES; }
+constexpr v1::FrameType frame_type_of(const v1::ChannelGrants&) { return v1::CHANNEL_GRANTS; }
+constexpr v1::FrameType frame_type_of(const v1::ChannelAnswer&) { return v1::CHANNEL_ANSWER; }
+constexpr v1::FrameType frame_type_of(const v1::PeerFetched&) { return v1::PEER_FETCHED; }
+
+}  // namespace baton

@@ -1,0 +1,121 @@
+// ServerConnection: one accepted connection of a Server, from accept to close.
+//
+// It enforces the limits on unread output (see ServerOptions). The server owns it: to answer later,
+// keep a Reply or the id, never a reference.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <span>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "common/base/ids.h"
+#include "common/net/frame.h"
+#include "common/net/server_options.h"
+
+namespace baton {
+
+// Why the server closed a connection; kNone if it has not.
+enum class CloseCause : std::uint8_t {
+  kNone,
+  kHelloTimeout,
+  kHandshakesFull,
+  kConnectionsFull,
+  kBeforeHello,
+  kSecondHello,
+  kVersion,
+  kRefused,
+  kUnparsable,
+  kSlowReader,
+  kHandler,
+  kDraining,
+};
+
+class ServerConnection {
+ public:
+  // Base class for state that the handler attaches to a connection.
+  struct Data {
+    virtual ~Data() = default;
+  };
+
+  ServerConnection(ConnectionId id, ConnectionPtr wire, const ServerOptions& options,
+                   ServerCounters& counters, MonoTime accepted_at)
+      : id_(id),
+        wire_(std::move(wire)),
+        options_(options),
+        counters_(counters),
+        address_(wire_->remote_address()),
+        accepted_at_(accepted_at) {}
+
+  [[nodiscard]] ConnectionId id() const { return id_; }
+  [[nodiscard]] v1::Role role() const { return hello_.role(); }
+  [[nodiscard]] const v1::Hello& hello() const { return hello_; }
+  // Returns HOST:PORT of the other end.
+  [[nodiscard]] std::string address() const { return address_; }
+  [[nodiscard]] std::size_t bytes_queued() const { return wire_->bytes_queued(); }
+  // Returns true from the moment unread output exceeds the soft limit until on_drained().
+  [[nodiscard]] bool is_behind() const { return paused_; }
+
+  // Does nothing once the connection is closing.
+  void send(v1::FrameType type, std::uint64_t request_id,
+            const google::protobuf::MessageLite& metadata,
+            std::span<const std::string_view> payload = {});
+  // Answers with ERROR. A nonzero `retry_after` asks the client to wait at least that long.
+  void send_error(std::uint64_t request_id, const Status& status, Millis retry_after = Millis(0));
+  // Answers a frame whose type the handler does not serve. The connection stays open.
+  void refuse_type(const Frame& frame);
+  // Sends the queued output and an ERROR with request id 0, then closes. The handler's on_closed()
+  // is called later, never inside this call.
+  void close(Status reason) { close_for(CloseCause::kHandler, std::move(reason)); }
+
+  void set_data(std::unique_ptr<Data> data) { data_ = std::move(data); }
+  template <class T>
+  T* data() const {
+    return static_cast<T*>(data_.get());
+  }
+
+ private:
+  friend class Server;
+
+  // Like close(), but sends `error` instead of `reason` if it is not null.
+  void close_for(CloseCause cause, Status reason, const v1::Error* error = nullptr);
+  // Answers a malformed request, and closes the connection if there were too many.
+  void refuse_unparsable(std::uint64_t request_id, const Status& status);
+
+  void set_hello(v1::Hello hello) { hello_ = std::move(hello); }
+  // Ends the handshake and allows frames of full size.
+  void open();
+  [[nodiscard]] bool is_open() const { return open_; }
+  [[nodiscard]] bool closing() const { return cause_ != CloseCause::kNone; }
+  [[nodiscard]] CloseCause cause() const { return cause_; }
+  [[nodiscard]] MonoTime accepted_at() const { return accepted_at_; }
+  [[nodiscard]] Connection& wire() { return *wire_; }
+
+  // Resumes reading if enough output has been consumed. Returns true if that ended a pause.
+  bool resume_if_drained();
+  // Called periodically. Closes the connection after `sweeps_max` calls in a row without progress.
+  void sweep(int sweeps_max);
+  void check_queue();
+
+  std::unique_ptr<Data> data_;
+  const ConnectionId id_;
+  const ConnectionPtr wire_;
+  const ServerOptions& options_;
+  ServerCounters& counters_;
+  const std::string address_;
+  const MonoTime accepted_at_;
+  v1::Hello hello_;
+  bool open_ = false;
+  CloseCause cause_ = CloseCause::kNone;
+  int unparsable_ = 0;
+
+  bool paused_ = false;
+  std::uint64_t bytes_sent_ = 0;     // Passed to the transport.
+  std::uint64_t bytes_drained_ = 0;  // Taken by the kernel, as of the last sweep.
+  int sweeps_without_progress_ = 0;
+};
+
+}  // namespace baton
