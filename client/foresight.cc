@@ -6,7 +6,7 @@
 namespace baton::client {
 namespace {
 
-// What the ledger says of a parent that is dead because of its children.
+// The reason that the ledger stores when a parent dies because of a child.
 constexpr char kDeadOfChildren[] = "one of its children failed";
 constexpr char kAnotherFailed[] = "a task that it waits for has failed";
 
@@ -31,7 +31,7 @@ bool allowed(TaskAction action, TaskState state) {
       return state == TaskState::kDead || state == TaskState::kQuarantined;
     case TaskAction::kResume:
     case TaskAction::kComplete:
-      return held;  // a blocked one depends on more
+      return held;  // blocked tasks are decided in on_explained()
     case TaskAction::kKill:
       return held || waits || state == TaskState::kDead;
   }
@@ -43,7 +43,7 @@ Foreseen by_state(TaskAction action, TaskState state) {
   return {refused("the task is " + std::string(to_string(state))), state, ""};
 }
 
-// Its own work is done, and it waits for its children, or for a person because of them.
+// Returns true if the task was acked and waits for its children, or for a decision about them.
 bool waits_for_children(const Explanation& why) {
   return why.because == ExplainCode::kChildren ||
          (why.because == ExplainCode::kDecision && why.task.blocked_on == 0);
@@ -81,7 +81,7 @@ void Foresight::on_task(const TaskInfo& task, Done done) {
   look_at_payload(std::make_shared<Dead>(Dead{task, "", std::move(done)}));
 }
 
-// ---- what is blocked --------------------------------------------------------------------------
+// ---- blocked tasks --------------------------------------------------------------------------
 
 void Foresight::explain(TaskId task, Done done) {
   admin_.explain_task(task, timeout_,
@@ -108,7 +108,7 @@ void Foresight::on_explained(const Explanation& why, Done done) {
   done({refused("the task is blocked, but not by one that failed"), state, ""});
 }
 
-// Of those that it runs after, the explanation names one that failed before all others.
+// If any task that this one runs after has failed, the explanation names a failed one.
 void Foresight::look_at_other(const Explanation& why, Done done) {
   admin_.task(why.other, timeout_, [done = std::move(done)](const Result<TaskInfo>& other) {
     const TaskState state = TaskState::kBlocked;
@@ -118,9 +118,10 @@ void Foresight::look_at_other(const Explanation& why, Done done) {
   });
 }
 
-// ---- what is dead -----------------------------------------------------------------------------
+// ---- dead tasks -----------------------------------------------------------------------------
 
-// Where a store was replaced or removed, payloads are missing; elsewhere none is asked for.
+// A payload can be missing only if its store was replaced or removed. Other payloads are not
+// fetched.
 bool Foresight::may_lack_payload(TaskId task) const {
   if (managers_.empty()) return false;
   const auto owner = std::ranges::find_if(managers_, [&](const ManagerInfo& manager) {
@@ -163,6 +164,11 @@ void Foresight::look_at_parent(const DeadPtr& dead) {
 
 void Foresight::end(const DeadPtr& dead, Status status) {
   dead->done({std::move(status), TaskState::kDead, dead->only_if});
+}
+
+std::uint64_t foresee_purge(const QueueInfo& queue) {
+  // Acked tasks that wait for their children count as blocked, but are never purged.
+  return queue.ready + queue.delayed + queue.blocked - std::min(queue.acked, queue.blocked);
 }
 
 }  // namespace baton::client

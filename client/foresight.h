@@ -1,4 +1,4 @@
-// Foresight: what the ledger would do with a task that is acted on, without acting: for dry runs.
+// Foresight: predicts how the ledger would answer an action on a task, for dry runs.
 #pragma once
 
 #include <functional>
@@ -13,26 +13,26 @@
 namespace baton::client {
 
 struct Foreseen {
-  Status status;                       // not ok: it would be refused, and why
-  TaskState state = TaskState::kNone;  // that the task is in now
-  std::string only_if;  // ok, if this holds too, which cannot be asked: "its parent is not at work"
+  Status status;                       // the error that the action would fail with, or ok
+  TaskState state = TaskState::kNone;  // the task's current state
+  std::string only_if;  // a further condition for success that cannot be queried, in words
 };
 
-// An answer is true for the moment in which the cluster was asked: nothing holds the task.
+// A prediction is not a reservation: the task may change right after it was queried.
 class Foresight {
  public:
   Foresight(Loop& loop, Admin& admin, Duration timeout, TaskAction action)
       : loop_(loop), admin_(admin), timeout_(timeout), action_(action) {}
 
-  // What has to be known before the first look; `ready` runs on the loop, never inside this call.
+  // Fetches what look() needs. `ready` runs on the loop, never inside this call.
   void begin(std::function<void()> ready);
 
   using Done = std::function<void(Foreseen)>;
-  // After begin(). Any number at once.
+  // Predicts the outcome for one task. Calls may overlap. REQUIRES: begin() has finished.
   void look(TaskId task, Done done);
 
  private:
-  // A dead task that is to run again, while it is looked at.
+  // The state of a prediction for the redrive of a dead task.
   struct Dead {
     TaskInfo task;
     std::string only_if;
@@ -53,7 +53,10 @@ class Foresight {
   Admin& admin_;
   const Duration timeout_;
   const TaskAction action_;
-  std::vector<ManagerInfo> managers_;  // for a redrive; empty: not known
+  std::vector<ManagerInfo> managers_;  // fetched for a redrive; empty if unknown
 };
+
+// Returns how many tasks a purge of `queue` would cancel.
+std::uint64_t foresee_purge(const QueueInfo& queue);
 
 }  // namespace baton::client

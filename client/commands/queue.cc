@@ -13,6 +13,7 @@
 #include "client/commands/program.h"
 #include "client/commands/query.h"
 #include "client/commands/setting_flags.h"
+#include "client/foresight.h"
 #include "common/base/time_text.h"
 #include "common/daemon/arguments.h"
 
@@ -267,17 +268,12 @@ void print_purge(Query& query, const std::string& name, std::uint64_t tasks, boo
   query.print_and_finish(Json{{"name", name}, {done ? "cancelled" : "would_be_cancelled", tasks}});
 }
 
-// Those that have done their own work and wait for their children are blocked, but never purged.
-std::uint64_t purged_of(const client::QueueInfo& queue) {
-  return queue.ready + queue.delayed + queue.blocked - std::min(queue.acked, queue.blocked);
-}
-
 void count_purge(Query& query, const std::string& name) {
-  query.admin().show_queue(name, query.timeout(),
-                           [&query, name](Result<client::QueueDetail> queue) {
-                             if (!queue.ok()) return query.fail(queue.status());
-                             print_purge(query, name, purged_of(queue.value().info), false);
-                           });
+  query.admin().show_queue(
+      name, query.timeout(), [&query, name](Result<client::QueueDetail> queue) {
+        if (!queue.ok()) return query.fail(queue.status());
+        print_purge(query, name, client::foresee_purge(queue.value().info), false);
+      });
 }
 
 int purge(CommonOptions common, const PurgeOptions& options) {

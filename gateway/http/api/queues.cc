@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <type_traits>
 
+#include "client/foresight.h"
 #include "common/base/duration_text.h"
 #include "common/base/setting_text.h"
 #include "common/base/time_text.h"
@@ -177,9 +178,7 @@ Status purge_queue(Call& call) {
   call.admin().show_queue(
       call.name, kAskTimeout,
       call.reply.with([write_count](JsonWriter& json, const client::QueueDetail& detail) {
-        const client::QueueInfo& queue = detail.info;
-        write_count(json, queue.ready + queue.delayed + queue.blocked -
-                              std::min(queue.acked, queue.blocked));
+        write_count(json, client::foresee_purge(detail.info));
       }));
   return {};
 }
