@@ -38,7 +38,7 @@ baton_share_headers(NAME baton_flag_headers UNOPTIMISED
   FOR baton_daemon baton_commands baton baton_center baton_manager)
 baton_share_headers(NAME baton_standard_headers
   HEADERS ${standard}
-  FOR baton_base baton_history baton_storage baton_log baton_center_core baton_manager_core baton_manager_storage)
+  FOR baton_base baton_history baton_storage baton_log baton_center_core baton_manager_core baton_manager_storage baton_exec)
 baton_share_headers(NAME baton_protocol_headers
   HEADERS ${standard} <proto/broker.pb.h> <proto/center.pb.h> <proto/peer.pb.h>
   LIBRARIES baton::proto

@@ -1,4 +1,4 @@
-# The `baton` program. All but `baton dev`, `fsck` and `audit` is a library that knows no daemon, so that tests can use the parts.
+# The `baton` program. Everything except `dev`, `fsck` and `audit` is a library that tests can link without the daemons.
 add_library(baton_commands STATIC
   async_output.cc
   bench.cc
@@ -7,10 +7,6 @@ add_library(baton_commands STATIC
   bench_workload.cc
   bulk.cc
   center.cc
-  child_files.cc
-  child_process.cc
-  claim_words.cc
-  command_runner.cc
   completion.cc
   confirm.cc
   consume.cc
@@ -20,22 +16,16 @@ add_library(baton_commands STATIC
   events.cc
   fence.cc
   fence_keeper.cc
-  guardian.cc
-  guardian_process.cc
   info_json.cc
   input_reader.cc
   input_rest.cc
-  kept_output.cc
   known_key.cc
   list_flags.cc
   listed_actions.cc
   manager.cc
-  nack_wish.cc
   output.cc
-  output_limits.cc
   own_trio.cc
   payload_json.cc
-  process_table.cc
   produce.cc
   produce_run.cc
   program.cc
@@ -44,18 +34,16 @@ add_library(baton_commands STATIC
   result_waiter.cc
   runtime.cc
   setting_flags.cc
-  step_aside.cc
   task.cc
   task_actions.cc
   task_flags.cc
   task_history.cc
   task_ids.cc
   task_retry.cc
-  task_source.cc
-  temporary_folder.cc)
+  task_source.cc)
 add_library(baton::commands ALIAS baton_commands)
 target_link_libraries(baton_commands
-  PUBLIC baton::client baton::daemon baton::history CLI11::CLI11 nlohmann_json::nlohmann_json
+  PUBLIC baton::client baton::daemon baton::exec baton::history CLI11::CLI11 nlohmann_json::nlohmann_json
   PRIVATE baton::warnings)
 baton_leave_unoptimised(baton_commands)
 

@@ -23,9 +23,9 @@ struct ConsumeFlags : ConsumeOptions {
 
 int consume(ConsumeFlags& options, CommonOptions common) {
   if (options.wait_flag->count() > 0) options.wait = options.wait_value;
-  std::optional<CommandSupport> support;
+  std::optional<exec::CommandSupport> support;
   if (!options.exec.empty()) {
-    auto made = CommandSupport::make(options.exec);
+    auto made = exec::CommandSupport::make(options.exec);
     if (!made.ok()) {
       print_error(made.status());
       return exit_code(made.status().code());
@@ -36,6 +36,86 @@ int consume(ConsumeFlags& options, CommonOptions common) {
   Runtime runtime(std::move(common));
   ConsumeCommand command(runtime, options, std::move(support));
   return runtime.run([&] { command.start(); });
+}
+
+// Adds the flags that choose which tasks to claim, and how.
+void add_claim_flags(CLI::App& command, const std::shared_ptr<ConsumeFlags>& options) {
+  command
+      .add_option("-q,--queue", options->queues,
+                  "a queue, up to 64 of them; waits for it when it does not exist yet")
+      ->required()
+      ->allow_extra_args(false)
+      ->check([](const std::string& name) { return validate_queue_name(name).message(); });
+  command
+      .add_option("-n", options->tasks_max,
+                  "end after this many tasks were handed out, whatever became of them")
+      ->check(at_least_one());
+  options->wait_flag =
+      add_duration_flag(command, "--wait", options->wait_value,
+                        "end when nothing came for this long, 0s: after what is there now\n"
+                        "(default: wait for ever)")
+          ->default_str("");
+  add_duration_flag(command, "--lease", options->lease,
+                    "how long a claim outlives a consumer that was cut off: 3s to 12h\n"
+                    "(default: the queue's)")
+      ->default_str("")
+      ->check([](const std::string& text) {
+        const auto lease = parse_duration(text);
+        return lease.ok() ? validate_lease(lease.value()).message() : lease.status().message();
+      });
+  command.add_option("-j", options->concurrency, "tasks at once")
+      ->check(CLI::Range(1, 256))
+      ->capture_default_str();
+  command
+      .add_option_function<std::string>(
+          "--pick",
+          [options](const std::string& text) {
+            options->pick = text == "random" ? client::Pick::kRandom : client::Pick::kRoundRobin;
+          },
+          "pull each task through the next of the managers, or a random one (default: stay with "
+          "one)")
+      ->check(CLI::IsMember({"round-robin", "random"}));
+  command.add_option("--task", options->task, "only the task with this id");
+}
+
+// Adds --exec and the flags that require it.
+void add_exec_flags(CLI::App& command, const std::shared_ptr<ConsumeFlags>& options) {
+  CLI::Option* exec =
+      command.add_option("--exec", options->exec, "run `sh -c CMD` on each task")->type_name("CMD");
+  command
+      .add_option("--result-type", options->result_type,
+                  "content type of the results, such as application/json")
+      ->needs(exec)
+      ->check([](const std::string& text) {
+        return text.size() <= kTaskTextBytesMax && is_utf8(text) ? ""
+                                                                 : "at most 200 bytes of UTF-8";
+      });
+  command
+      .add_option_function<std::string>(
+          "--dead-on",
+          [options](const std::string& text) {
+            const auto codes = exec::parse_exit_codes(text);
+            if (!codes.ok()) throw CLI::ValidationError("--dead-on", codes.status().message());
+            options->dead_on = codes.value();
+          },
+          "exit codes (1 to 255) that make the task dead at once: trying again makes no sense")
+      ->type_name("CODE[,CODE...]")
+      ->needs(exec);
+  command
+      .add_option_function<std::string>(
+          "--cut-off",
+          [options](const std::string& text) {
+            options->cut_off = text == "finish" ? CutOff::kFinish : CutOff::kStop;
+          },
+          "when nobody has answered for longer than the lease: stop the command, or let it\n"
+          "finish unless somebody else got its task (default: the queue's)")
+      ->check(CLI::IsMember({"stop", "finish"}))
+      ->needs(exec);
+  add_duration_flag(command, "--drain", options->drain,
+                    "when told to stop, claim nothing new and let what runs go on for so long\n"
+                    "(default: end it at once)")
+      ->default_str("")
+      ->needs(exec);
 }
 
 }  // namespace
@@ -78,78 +158,8 @@ void add_consume(Program& program) {
        .formats = {"table", "jsonl"},
        .has_timeout = false},
       [options](CommonOptions common) { return consume(*options, std::move(common)); });
-  command
-      .add_option("-q,--queue", options->queues,
-                  "a queue, up to 64 of them; waits for it when it does not exist yet")
-      ->required()
-      ->allow_extra_args(false)
-      ->check([](const std::string& name) { return validate_queue_name(name).message(); });
-  command
-      .add_option("-n", options->tasks_max,
-                  "end after this many tasks were handed out, whatever became of them")
-      ->check(at_least_one());
-  options->wait_flag =
-      add_duration_flag(command, "--wait", options->wait_value,
-                        "end when nothing came for this long, 0s: after what is there now\n"
-                        "(default: wait for ever)")
-          ->default_str("");
-  add_duration_flag(command, "--lease", options->lease,
-                    "how long a claim outlives a consumer that was cut off: 3s to 12h\n"
-                    "(default: the queue's)")
-      ->default_str("")
-      ->check([](const std::string& text) {
-        const auto lease = parse_duration(text);
-        return lease.ok() ? validate_lease(lease.value()).message() : lease.status().message();
-      });
-  command.add_option("-j", options->concurrency, "tasks at once")
-      ->check(CLI::Range(1, 256))
-      ->capture_default_str();
-  command
-      .add_option_function<std::string>(
-          "--pick",
-          [options](const std::string& text) {
-            options->pick = text == "random" ? client::Pick::kRandom : client::Pick::kRoundRobin;
-          },
-          "pull each task through the next of the managers, or a random one (default: stay with "
-          "one)")
-      ->check(CLI::IsMember({"round-robin", "random"}));
-  command.add_option("--task", options->task, "only the task with this id");
-  CLI::Option* exec =
-      command.add_option("--exec", options->exec, "run `sh -c CMD` on each task")->type_name("CMD");
-  command
-      .add_option("--result-type", options->result_type,
-                  "content type of the results, such as application/json")
-      ->needs(exec)
-      ->check([](const std::string& text) {
-        return text.size() <= kTaskTextBytesMax && is_utf8(text) ? ""
-                                                                 : "at most 200 bytes of UTF-8";
-      });
-  command
-      .add_option_function<std::string>(
-          "--dead-on",
-          [options](const std::string& text) {
-            const auto codes = parse_exit_codes(text);
-            if (!codes.ok()) throw CLI::ValidationError("--dead-on", codes.status().message());
-            options->dead_on = codes.value();
-          },
-          "exit codes (1 to 255) that make the task dead at once: trying again makes no sense")
-      ->type_name("CODE[,CODE...]")
-      ->needs(exec);
-  command
-      .add_option_function<std::string>(
-          "--cut-off",
-          [options](const std::string& text) {
-            options->cut_off = text == "finish" ? CutOff::kFinish : CutOff::kStop;
-          },
-          "when nobody has answered for longer than the lease: stop the command, or let it\n"
-          "finish unless somebody else got its task (default: the queue's)")
-      ->check(CLI::IsMember({"stop", "finish"}))
-      ->needs(exec);
-  add_duration_flag(command, "--drain", options->drain,
-                    "when told to stop, claim nothing new and let what runs go on for so long\n"
-                    "(default: end it at once)")
-      ->default_str("")
-      ->needs(exec);
+  add_claim_flags(command, options);
+  add_exec_flags(command, options);
 }
 
 }  // namespace baton::commands

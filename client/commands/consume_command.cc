@@ -4,7 +4,7 @@
 #include <cstdio>
 #include <utility>
 
-#include "client/commands/claim_words.h"
+#include "client/exec/claim_words.h"
 #include "common/base/duration_text.h"
 
 namespace baton::commands {
@@ -47,7 +47,7 @@ Json task_json(const client::Delivery& task) {
 }  // namespace
 
 ConsumeCommand::ConsumeCommand(Runtime& runtime, const ConsumeOptions& options,
-                               std::optional<CommandSupport> support)
+                               std::optional<exec::CommandSupport> support)
     : runtime_(runtime), options_(options), support_(std::move(support)) {}
 
 void ConsumeCommand::start() {
@@ -70,17 +70,7 @@ void ConsumeCommand::start() {
   }
   client_ = runtime_.make_client();
   if (!client_) return;
-  if (support_) {
-    runner_ = std::make_unique<CommandRunner>(
-        runtime_.loop(), client_->admin(), *std::exchange(support_, std::nullopt),
-        CommandRunner::Options{managers(","), options_.result_type, options_.dead_on},
-        CommandRunner::Events{
-            [this](const auto& claim, const auto& answer) { return check_answer(claim, answer); },
-            [this](const auto& claim, const auto& outcome, const auto& result) {
-              report(claim, outcome, result);
-            },
-            [this] { on_runner_broken(); }});
-  }
+  if (support_) start_runner();
   auto made = client_->make_consumer(
       consumer, {[this](client::Claim claim) { on_task(std::move(claim)); },
                  [this](const client::Claim& claim) { on_superseded(claim); },
@@ -92,11 +82,23 @@ void ConsumeCommand::start() {
                                 why.ok() ? "no answer" : why.to_string().c_str());
                  },
                  [](const client::Claim& claim) {
-                   say(claim, "nobody answers, its lease may be over: the command goes on");
+                   exec::say(claim, "nobody answers, its lease may be over: the command goes on");
                  }});
   if (!made.ok()) return runtime_.fail(made.status());
   consumer_ = std::move(made).value();
   runtime_.set_on_interrupt([this](int signal) { interrupt(signal); });
+}
+
+void ConsumeCommand::start_runner() {
+  runner_ = std::make_unique<exec::CommandRunner>(
+      runtime_.loop(), client_->admin(), *std::exchange(support_, std::nullopt),
+      exec::CommandRunner::Options{managers(","), options_.result_type, options_.dead_on},
+      exec::CommandRunner::Events{
+          [this](const auto& claim, const auto& answer) { return check_answer(claim, answer); },
+          [this](const auto& claim, const auto& outcome, const auto& result) {
+            report(claim, outcome, result);
+          },
+          [this] { on_runner_broken(); }, [](const Status& why) { print_error(why); }});
 }
 
 std::string ConsumeCommand::managers(const char* separator) const {
@@ -145,7 +147,7 @@ void ConsumeCommand::print(std::string text, std::function<void(bool)> done) {
 }
 
 void ConsumeCommand::report(const client::Claim& claim, const std::string& outcome,
-                            const KeptOutput::Cut& result) {
+                            const exec::KeptOutput::Cut& result) {
   const client::Delivery& task = claim.delivery();
   if (!jsonl()) {
     print(to_string(task.task) + "\t" + outcome + "\t" + one_line(result.bytes) + "\n", {});
@@ -161,7 +163,7 @@ void ConsumeCommand::report(const client::Claim& claim, const std::string& outco
 // ---- losing a claim ----------------------------------------------------------------------------
 
 void ConsumeCommand::on_superseded(const client::Claim& claim) {
-  note_lost(claim, cause_of(claim));
+  note_lost(claim, exec::cause_of(claim));
   if (runner_) runner_->lose(claim);
 }
 
@@ -170,17 +172,18 @@ bool ConsumeCommand::check_answer(const client::Claim& claim,
                                   const client::OperationResult& result) {
   if (result.status.ok()) return true;
   if (result.status.code() == ErrorCode::kClaimSuperseded) {
-    note_lost(claim, claim.lost_cause() ? cause_of(claim) : result.status.message());
+    note_lost(claim, claim.lost_cause() ? exec::cause_of(claim) : result.status.message());
   } else {
-    say(claim, result.status.to_string());
+    exec::say(claim, result.status.to_string());
     unanswered_ = result.status;
   }
   return false;
 }
 
 void ConsumeCommand::note_lost(const client::Claim& claim, const std::string& why) {
-  auto& told = cancelled(claim) ? cancelled_ : superseded_;
-  if (told.insert(claim.delivery().token).second) say(claim, lost_word(claim) + ": " + why);
+  auto& told = exec::cancelled(claim) ? cancelled_ : superseded_;
+  if (told.insert(claim.delivery().token).second)
+    exec::say(claim, exec::lost_word(claim) + ": " + why);
 }
 
 void ConsumeCommand::on_runner_broken() {

@@ -12,10 +12,10 @@
 #include <vector>
 
 #include "client/client.h"
-#include "client/commands/command_runner.h"
-#include "client/commands/nack_wish.h"
 #include "client/commands/runtime.h"
 #include "client/consumer.h"
+#include "client/exec/command_runner.h"
+#include "client/exec/nack_wish.h"
 
 namespace baton::commands {
 
@@ -29,7 +29,7 @@ struct ConsumeOptions {
   std::string task;
   std::string exec;
   std::string result_type;
-  ExitCodes dead_on;
+  exec::ExitCodes dead_on;
   Millis drain{0};
   std::optional<CutOff> cut_off;  // If unset, use the queue's setting.
 };
@@ -38,16 +38,17 @@ class ConsumeCommand {
  public:
   // `runtime` and `options` must outlive this object. `support` is set only with --exec.
   ConsumeCommand(Runtime& runtime, const ConsumeOptions& options,
-                 std::optional<CommandSupport> support);
+                 std::optional<exec::CommandSupport> support);
 
   void start();
 
  private:
+  void start_runner();
   void on_task(client::Claim claim);
   void print_then_ack(const client::Claim& claim);
   void print(std::string text, std::function<void(bool)> done);
   void report(const client::Claim& claim, const std::string& outcome,
-              const KeptOutput::Cut& result);
+              const exec::KeptOutput::Cut& result);
   void on_superseded(const client::Claim& claim);
   bool check_answer(const client::Claim& claim, const client::OperationResult& result);
   void note_lost(const client::Claim& claim, const std::string& why);
@@ -63,11 +64,11 @@ class ConsumeCommand {
 
   Runtime& runtime_;
   const ConsumeOptions& options_;
-  std::optional<CommandSupport> support_;  // Moved into the runner by start().
+  std::optional<exec::CommandSupport> support_;  // Moved into the runner by start().
   std::unique_ptr<client::Client> client_;
   std::unique_ptr<client::Consumer> consumer_;
-  std::unique_ptr<CommandRunner> runner_;  // Null without --exec.
-  std::set<Token> superseded_;             // Lost claims, except the cancelled ones.
+  std::unique_ptr<exec::CommandRunner> runner_;  // Null without --exec.
+  std::set<Token> superseded_;                   // Lost claims, except the cancelled ones.
   std::set<Token> cancelled_;
   Status unanswered_;  // The last error of an operation, other than a lost claim.
   std::uint64_t prints_ = 0;

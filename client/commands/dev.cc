@@ -7,7 +7,7 @@
 
 #include "client/commands/dev_cluster.h"
 #include "client/commands/program.h"
-#include "client/commands/temporary_folder.h"
+#include "client/exec/temporary_folder.h"
 #include "common/daemon/flags.h"
 
 namespace baton::commands {
@@ -61,7 +61,7 @@ class DevCommand {
       }
     }
     if (flags_.cluster.data.empty()) {
-      auto made = TemporaryFolder::make("baton-dev-");
+      auto made = exec::TemporaryFolder::make("baton-dev-");
       if (!made.ok()) return runtime_.fail(made.status());
       temporary_ = std::move(made).value();
       flags_.cluster.data = temporary_->path();
@@ -107,7 +107,7 @@ class DevCommand {
 
   Runtime& runtime_;
   DevFlags flags_;
-  std::unique_ptr<TemporaryFolder> temporary_;
+  std::unique_ptr<exec::TemporaryFolder> temporary_;
   std::unique_ptr<DevCluster> cluster_;
 };
 

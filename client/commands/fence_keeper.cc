@@ -10,7 +10,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "client/commands/step_aside.h"
+#include "client/exec/step_aside.h"
 #include "common/storage/fence_holder.h"
 
 namespace baton::commands {
@@ -24,7 +24,8 @@ Status failed(const std::string& what) {
   std::vector<int> files{fence.descriptor(), ready};
   if (holder.descriptor() >= 0) files.push_back(holder.descriptor());
   const std::string pid = std::to_string(holder.pid());
-  step_aside("fence-keeper", "fence-keeper: holds a file until process " + pid + " ends", files);
+  exec::step_aside("fence-keeper", "fence-keeper: holds a file until process " + pid + " ends",
+                   files);
   mark_fence_holder(files[0], holder.pid());
   const char yes = 1;
   if (::write(files[1], &yes, 1) != 1) ::_exit(1);

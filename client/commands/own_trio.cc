@@ -93,7 +93,7 @@ Status OwnTrio::spawn(const std::string& name, const std::string& program,
 }
 
 void OwnTrio::start(std::size_t managers, Done done) {
-  auto made = TemporaryFolder::make("baton-bench-");
+  auto made = exec::TemporaryFolder::make("baton-bench-");
   if (!made.ok()) return done(made.status());
   folder_ = std::move(made).value();
   if (Status status = spawn("center", "baton-center", {"--log-level", "info"}); !status.ok())

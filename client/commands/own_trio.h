@@ -9,7 +9,7 @@
 
 #include <sys/types.h>
 
-#include "client/commands/temporary_folder.h"
+#include "client/exec/temporary_folder.h"
 #include "common/base/status.h"
 #include "common/net/asio_loop.h"
 
@@ -48,7 +48,7 @@ class OwnTrio {
   void collect(std::size_t next, std::vector<std::string> addresses, Done done);
 
   AsioLoop& loop_;
-  std::unique_ptr<TemporaryFolder> folder_;
+  std::unique_ptr<exec::TemporaryFolder> folder_;
   std::vector<Process> processes_;  // the center first
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };

@@ -1,24 +1,26 @@
-baton_add_test(NAME commands_test KIND unit ALONE LIBRARIES baton::commands
+baton_add_test(NAME commands_test KIND unit LIBRARIES baton::commands
   SOURCES
     async_output_test.cc
     bench_history_test.cc
     bench_workload_test.cc
-    child_files_test.cc
-    child_process_test.cc
-    cluster_commands_test.cc
     confirm_test.cc
+    consume_test.cc
     fake_cluster.cc
     input_reader_test.cc
     input_rest_test.cc
-    kept_output_test.cc
     latency_histogram_test.cc
-    nack_wish_test.cc
     operator_commands_test.cc
     output_test.cc
     payload_json_test.cc
     produce_input_test.cc
+    produce_test.cc
     program_test.cc
+    queue_test.cc
     setting_flags_test.cc
+    task_actions_test.cc
     task_flags_test.cc
+    task_queries_test.cc
     task_source_test.cc
+    usage_test.cc
     wrong_flags_test.cc)
+baton_compile_alone(bench_workload_test.cc input_reader_test.cc task_flags_test.cc wrong_flags_test.cc)

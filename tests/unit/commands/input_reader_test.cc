@@ -8,7 +8,7 @@
 #include <fcntl.h>
 #include <unistd.h>
 
-#include "client/commands/temporary_folder.h"
+#include "client/exec/temporary_folder.h"
 
 using namespace baton;
 using namespace baton::commands;
@@ -29,7 +29,7 @@ std::string read_once(AsioLoop& loop, InputReader& reader) {
 
 TEST_CASE("a file is read to its end") {
   AsioLoop loop;
-  auto folder = TemporaryFolder::make("baton-test-").value();
+  auto folder = exec::TemporaryFolder::make("baton-test-").value();
   const std::string path = folder->path() + "/file";
   std::ofstream(path) << "text";
 
@@ -40,7 +40,7 @@ TEST_CASE("a file is read to its end") {
 
 TEST_CASE("a file that is not there, may not be read or is a folder is told apart") {
   AsioLoop loop;
-  auto folder = TemporaryFolder::make("baton-test-").value();
+  auto folder = exec::TemporaryFolder::make("baton-test-").value();
 
   CHECK(InputReader::open(loop, folder->path() + "/none").status().code() == ErrorCode::kNotFound);
   auto reader = InputReader::open(loop, folder->path()).value();

@@ -6,6 +6,7 @@
 #include "client/commands/dead_show.h"
 #include "client/commands/output.h"
 #include "common/base/wire_options.h"
+#include "tests/unit/commands/fake_answers.h"
 #include "tests/unit/commands/fake_cluster.h"
 #include "tests/unit/commands/printed_text.h"
 
@@ -14,7 +15,6 @@ namespace {
 
 using namespace std::chrono_literals;
 
-const std::string kTask = "17592186044417";
 constexpr std::uint64_t kOther = FakeCluster::kFirstTask + 1;
 
 v1::Answer error(v1::ErrorCode code, const std::string& message) {

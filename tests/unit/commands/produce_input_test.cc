@@ -5,7 +5,7 @@
 
 #include <catch2/catch.hpp>
 
-#include "client/commands/temporary_folder.h"
+#include "client/exec/temporary_folder.h"
 #include "tests/unit/commands/fake_cluster.h"
 #include "tests/unit/commands/printed_text.h"
 
@@ -16,7 +16,8 @@ namespace {
 
 struct File {
   explicit File(const std::string& text) { std::ofstream(path) << text; }
-  std::unique_ptr<TemporaryFolder> folder = TemporaryFolder::make("baton-test-").value();
+  std::unique_ptr<exec::TemporaryFolder> folder =
+      exec::TemporaryFolder::make("baton-test-").value();
   std::string path = folder->path() + "/tasks";
 };
 

@@ -8,7 +8,7 @@
 
 #include <catch2/catch.hpp>
 
-#include "client/commands/temporary_folder.h"
+#include "client/exec/temporary_folder.h"
 
 using namespace baton;
 using namespace baton::commands;
@@ -143,7 +143,7 @@ TEST_CASE("help and version are exit code 0") {
 }
 
 TEST_CASE("the manual page names the signals that end a command, as --help does") {
-  const auto folder = TemporaryFolder::make("baton-test-").value();
+  const auto folder = exec::TemporaryFolder::make("baton-test-").value();
   Calls calls;
   CHECK(calls.run({"--shell-files", folder->path()}) == 0);
   std::ifstream file(folder->path() + "/man/man1/baton.1");

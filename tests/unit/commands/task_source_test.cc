@@ -6,7 +6,7 @@
 
 #include <catch2/catch.hpp>
 
-#include "client/commands/temporary_folder.h"
+#include "client/exec/temporary_folder.h"
 
 using namespace baton;
 using namespace baton::commands;
@@ -63,7 +63,8 @@ struct Files {
   std::string doubt;
   std::vector<std::string> before_failure;
   AsioLoop loop;
-  std::unique_ptr<TemporaryFolder> folder = TemporaryFolder::make("baton-test-").value();
+  std::unique_ptr<exec::TemporaryFolder> folder =
+      exec::TemporaryFolder::make("baton-test-").value();
 };
 
 using Payloads = std::vector<std::string>;

@@ -1,0 +1,17 @@
+# Runs and guards child processes for claims. Independent of the command line; start at command_runner.h.
+add_library(baton_exec STATIC
+  child_files.cc
+  child_process.cc
+  claim_words.cc
+  command_runner.cc
+  guardian.cc
+  guardian_process.cc
+  kept_output.cc
+  nack_wish.cc
+  output_limits.cc
+  process_table.cc
+  step_aside.cc
+  temporary_folder.cc)
+add_library(baton::exec ALIAS baton_exec)
+target_link_libraries(baton_exec PUBLIC baton::client PRIVATE baton::warnings)
+set_target_properties(baton_exec PROPERTIES UNITY_BUILD_BATCH_SIZE 0)  # one unit, so that Asio is parsed once

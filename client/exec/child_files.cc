@@ -1,0 +1,186 @@
+#include "client/exec/child_files.h"
+
+#include <algorithm>
+#include <array>
+#include <charconv>
+#include <chrono>
+#include <filesystem>
+#include <fstream>
+#include <iterator>
+#include <string_view>
+#include <system_error>
+#include <utility>
+
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "common/base/limits.h"
+#include "common/base/utf8.h"
+
+namespace baton::exec {
+namespace {
+
+// Longer than any valid progress line.
+constexpr std::size_t kProgressBytesMax = 4096;
+
+// Cleaners of temporary folders only remove files that have been unused for days.
+constexpr Duration kFreshFor = std::chrono::hours(1);
+
+// Reads at most `max` + 1 bytes. Anything but a regular file reads as empty: a pipe would block.
+std::string read_file(const std::string& path, std::size_t max) {
+  std::error_code error;
+  if (!std::filesystem::is_regular_file(path, error)) return "";
+  std::ifstream file(path, std::ios::binary);
+  std::string bytes(max + 1, '\0');
+  file.read(bytes.data(), static_cast<std::streamsize>(bytes.size()));
+  bytes.resize(static_cast<std::size_t>(file.gcount()));
+  return bytes;
+}
+
+// Updates the access time only.
+void touch(const std::string& path) {
+  const std::array<timespec, 2> times{{{0, UTIME_NOW}, {0, UTIME_OMIT}}};
+  ::utimensat(AT_FDCWD, path.c_str(), times.data(), 0);
+}
+
+// Backdates the file by a second, so that an immediate change is noticed despite coarse timestamps.
+Status write_file(const std::string& path, const std::string& bytes) {
+  std::ofstream file(path, std::ios::binary);
+  file.write(bytes.data(), static_cast<std::streamsize>(bytes.size()));
+  file.close();
+  if (!file) return {ErrorCode::kUnavailable, "cannot write " + path};
+  std::error_code ignored;
+  const auto written = std::filesystem::last_write_time(path, ignored);
+  std::filesystem::last_write_time(path, written - std::chrono::seconds(1), ignored);
+  return {};
+}
+
+// Cuts `text` to 200 bytes. Returns an empty string if it is not UTF-8.
+std::string short_text(std::string_view text) {
+  text = utf8_cut(text, kTaskTextBytesMax);
+  return is_utf8(text) ? std::string(text) : "";
+}
+
+}  // namespace
+
+client::Progress parse_progress(std::string_view line) {
+  line = line.substr(0, line.find_first_of("\r\n"));
+  client::Progress progress;
+  std::uint32_t percent = 0;
+  const char* end = line.data() + line.size();
+  auto [stopped, error] = std::from_chars(line.data(), end, percent);
+  const bool percent_sign = error == std::errc() && stopped != end && *stopped == '%';
+  if (percent_sign) ++stopped;
+  if (error == std::errc() && percent <= 100 && (stopped == end || *stopped == ' ')) {
+    progress.percent = percent;
+    line.remove_prefix(static_cast<std::size_t>(stopped - line.data()));
+    line.remove_prefix(std::min(line.find_first_not_of(' '), line.size()));
+  }
+  progress.text = short_text(line);
+  return progress;
+}
+
+std::string progress_line(std::optional<std::uint32_t> percent, const std::string& text) {
+  std::string line = percent ? std::to_string(*percent) : "";
+  if (!line.empty() && !text.empty()) line += ' ';
+  line += text;
+  return line.empty() ? "" : line + "\n";
+}
+
+Result<std::unique_ptr<ChildFiles>> ChildFiles::make() {
+  BATON_ASSIGN_OR_RETURN(auto folder, TemporaryFolder::make("baton-consume-"));
+  return std::unique_ptr<ChildFiles>(new ChildFiles(std::move(folder)));
+}
+
+ChildFiles::Stamp ChildFiles::stamp_of(const std::string& path) {
+  struct stat found{};
+  if (::stat(path.c_str(), &found) != 0) return {};
+  return {found.st_ino, static_cast<std::uint64_t>(found.st_size),
+          found.st_mtim.tv_sec * 1'000'000'000 + found.st_mtim.tv_nsec};
+}
+
+ChildFiles::Paths ChildFiles::open(const client::Delivery& task, std::string& complain) {
+  folder_was_removed();
+  const std::string base = folder_->path() + "/" + std::to_string(task.token.value());
+  Entry entry{{base + ".checkpoint", base + ".progress", base + ".nack"}, {}, {}};
+  if (const Status filled = fill(entry, task); !filled.ok()) {
+    complain = "it begins without what attempts before saved: " + filled.message();
+    // Half a checkpoint would be worse than none. The copy stored with the task is unaffected.
+    ::unlink(entry.paths.checkpoint.c_str());
+    ::unlink(entry.paths.progress.c_str());
+    entry.checkpoint = {};
+    entry.progress.clear();
+  }
+  return entries_.insert_or_assign(task.token, std::move(entry)).first->second.paths;
+}
+
+Status ChildFiles::fill(Entry& entry, const client::Delivery& task) {
+  if (!task.checkpoint.empty()) {
+    BATON_RETURN_IF_ERROR(write_file(entry.paths.checkpoint, task.checkpoint));
+    entry.checkpoint = stamp_of(entry.paths.checkpoint);
+  }
+  entry.progress = progress_line(task.percent, task.progress);
+  return entry.progress.empty() ? Status() : write_file(entry.paths.progress, entry.progress);
+}
+
+// Recreates the folder if it was removed. The commands did not delete their files themselves, so
+// the loss must not be saved as a change.
+bool ChildFiles::folder_was_removed() {
+  if (!folder_->restore()) return false;
+  for (auto& [token, entry] : entries_) {
+    entry.checkpoint = {};
+    entry.progress.clear();
+  }
+  return true;
+}
+
+void ChildFiles::keep_fresh(MonoTime now) {
+  if (now < fresh_until_) return;
+  fresh_until_ = now + kFreshFor;
+  touch(folder_->path());
+  for (const auto& [token, entry] : entries_) {
+    for (const std::string& path : {entry.paths.checkpoint, entry.paths.progress, entry.paths.nack})
+      touch(path);
+  }
+}
+
+std::optional<client::Progress> ChildFiles::look(Token token, std::string& complain) {
+  const auto found = entries_.find(token);
+  if (found == entries_.end() || folder_was_removed()) return std::nullopt;
+  Entry& entry = found->second;
+  std::optional<client::Progress> change;
+  if (std::string now = read_file(entry.paths.progress, kProgressBytesMax); now != entry.progress) {
+    client::Progress told = parse_progress(now);
+    entry.progress = std::move(now);
+    if (told.percent || !told.text.empty()) change = std::move(told);
+  }
+  if (const Stamp now = stamp_of(entry.paths.checkpoint); now != entry.checkpoint) {
+    entry.checkpoint = now;
+    std::string bytes = read_file(entry.paths.checkpoint, kResultBytesMax);
+    if (bytes.size() > kResultBytesMax) {
+      complain = "the checkpoint is larger than 1 MiB and was not saved";
+    } else {
+      if (!change) change.emplace();
+      change->checkpoint = std::move(bytes);
+    }
+  }
+  return change;
+}
+
+NackWish ChildFiles::nack_wish(Token token) const {
+  const auto found = entries_.find(token);
+  if (found == entries_.end()) return {};
+  return parse_nack_wish(read_file(found->second.paths.nack, kNackFileBytesMax));
+}
+
+void ChildFiles::close(Token token) {
+  const auto found = entries_.find(token);
+  if (found == entries_.end()) return;
+  ::unlink(found->second.paths.checkpoint.c_str());
+  ::unlink(found->second.paths.progress.c_str());
+  ::unlink(found->second.paths.nack.c_str());
+  entries_.erase(found);
+}
+
+}  // namespace baton::exec

@@ -1,0 +1,71 @@
+// ChildProcess: one command run by the guardian. Feeds its stdin and collects its stdout.
+#pragma once
+
+#include <cstddef>
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include <boost/asio/posix/stream_descriptor.hpp>
+
+#include "client/exec/guardian.h"
+#include "client/exec/kept_output.h"
+#include "common/base/status.h"
+#include "common/net/asio_loop.h"
+
+namespace baton::exec {
+
+struct ChildExit {
+  int code = -1;   // The exit code, or -1 if a signal killed the command.
+  int signal = 0;  // The signal that killed it, or 0.
+  Status start;    // If not ok, the command never started and the other fields are meaningless.
+  KeptOutput output;
+
+  [[nodiscard]] bool ok() const { return code == 0; }
+  [[nodiscard]] std::string to_string() const;  // "exit code 3", "killed by signal 15"
+};
+
+class ChildProcess : public std::enable_shared_from_this<ChildProcess> {
+ public:
+  struct Spec {
+    std::string input;
+    std::vector<std::string> environment;  // NAME=VALUE, added to this process's environment.
+  };
+  using Done = std::function<void(ChildExit)>;
+
+  // Starts the command and calls `done` once, on the loop, when it has ended. Returns unavailable
+  // if it cannot be started. `guardian` must outlive the child.
+  static Result<std::shared_ptr<ChildProcess>> start(AsioLoop& loop, Guardian& guardian, Spec spec,
+                                                     Done done);
+
+  // Sends SIGTERM to the command and its descendants, then SIGKILL after `grace`. Idempotent.
+  void terminate(Duration grace);
+
+  ChildProcess(AsioLoop& loop, Guardian& guardian, Spec spec, Done done);
+  ~ChildProcess();
+
+ private:
+  Status begin();
+  void on_exit(int error, int status);
+  void write_input();
+  void read_output();
+  void finish_if_over();
+
+  AsioLoop& loop_;
+  Guardian& guardian_;
+  Spec spec_;
+  Done done_;
+  boost::asio::posix::stream_descriptor input_;
+  boost::asio::posix::stream_descriptor output_;
+  std::vector<char> buffer_;
+  std::size_t written_ = 0;
+  Guardian::Command command_ = 0;
+  bool exited_ = false;
+  bool output_ended_ = false;
+  bool terminating_ = false;
+  Loop::TimerId output_timer_ = 0;
+  ChildExit exit_;
+};
+
+}  // namespace baton::exec

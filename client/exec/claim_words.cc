@@ -1,0 +1,27 @@
+#include "client/exec/claim_words.h"
+
+#include <cstdio>
+
+namespace baton::exec {
+
+void say(const client::Claim& claim, const std::string& what) {
+  std::fprintf(stderr, "task %s: %s\n", to_string(claim.delivery().task).c_str(), what.c_str());
+}
+
+bool cancelled(const client::Claim& claim) { return claim.lost_cause() == LostCause::kCancelled; }
+
+std::string lost_word(const client::Claim& claim) {
+  return cancelled(claim) ? "cancelled" : "superseded";
+}
+
+std::string cause_of(const client::Claim& claim) {
+  const auto cause = claim.lost_cause();
+  if (cause == LostCause::kCancelled) return "an operator cancelled the task";
+  if (cause == LostCause::kTimeout) return "the time of the task is over";
+  if (cause == LostCause::kDecided) return "an operator or its parent ended the task";
+  if (cause == LostCause::kLease)
+    return "its lease is over: not renewed in time, or the attempt took too long";
+  return "the claim was lost, `baton task history` tells how";
+}
+
+}  // namespace baton::exec

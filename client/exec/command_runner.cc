@@ -1,0 +1,229 @@
+#include "client/exec/command_runner.h"
+
+#include <algorithm>
+#include <cstdio>
+#include <utility>
+
+#include "client/exec/claim_words.h"
+#include "common/base/duration_text.h"
+
+namespace baton::exec {
+namespace {
+
+constexpr Duration kKillAfter = std::chrono::seconds(10);  // SIGTERM to SIGKILL
+// How often to check the commands' files for new progress and checkpoints.
+constexpr Duration kLookAtFilesEvery = std::chrono::seconds(1);
+
+constexpr Duration kStartPause = std::chrono::seconds(1);
+// Reporting a start costs a ledger entry, so skip it for commands that finish sooner than this.
+constexpr Duration kReportStartAfter = std::chrono::milliseconds(200);
+
+// An environment variable ends at the first NUL.
+std::string without_nul(std::string text) {
+  text.resize(std::min(text.find('\0'), text.size()));
+  return text;
+}
+
+void say_failed(const client::Claim& claim, const ChildExit& exit, const NackWish& wish) {
+  for (const std::string& complaint : wish.complaints) say(claim, "BATON_NACK_FILE: " + complaint);
+  std::string what = exit.to_string();
+  if (wish.reason) what += ": " + *wish.reason;
+  if (wish.options.delay) what += "; again in " + to_text(*wish.options.delay);
+  if (wish.options.dead) what += "; it is dead";
+  say(claim, what);
+}
+
+}  // namespace
+
+Result<CommandSupport> CommandSupport::make(const std::string& command) {
+  CommandSupport support;
+  auto files = ChildFiles::make();
+  if (files.ok()) {
+    support.files = std::move(files).value();
+  } else {  // Commands can run without these files.
+    std::fprintf(stderr, "progress and checkpoints are not kept: %s\n",
+                 files.status().to_string().c_str());
+  }
+  BATON_ASSIGN_OR_RETURN(support.guardian,
+                         Guardian::start({.command = command,
+                                          .folder = support.files ? support.files->folder() : ""}));
+  return support;
+}
+
+CommandRunner::CommandRunner(AsioLoop& loop, client::Admin& admin, CommandSupport support,
+                             Options options, Events events)
+    : loop_(loop),
+      options_(std::move(options)),
+      events_(std::move(events)),
+      support_(std::move(support)),
+      limits_(loop, admin) {
+  support_.guardian->attach(loop, [this] {
+    ending_ = true;
+    events_.broken();
+  });
+}
+
+// ---- beginning ---------------------------------------------------------------------------------
+
+void CommandRunner::run(client::Claim claim) {
+  if (ending_) return claim.release(false);
+  const client::Delivery& task = claim.delivery();
+  limits_.refresh(task.queue);
+  auto child = ChildProcess::start(
+      loop_, *support_.guardian,
+      {.input = task.payload, .environment = environment_of(task, files_of(claim))},
+      [this, claim](ChildExit exit) { on_exit(claim, std::move(exit)); });
+  if (child.ok()) {
+    children_.insert_or_assign(task.token, Child{claim, std::move(child).value()});
+    report_start_later(task.token);
+    return look_later();
+  }
+  if (support_.files) support_.files->close(task.token);
+  not_started(claim, child.status());
+}
+
+void CommandRunner::report_start_later(Token token) {
+  loop_.call_after(kReportStartAfter, [this, token] {
+    const auto child = children_.find(token);
+    if (child != children_.end()) child->second.claim.report_start();
+  });
+}
+
+// Release after a pause: the cause (too many processes, say) would make the next start fail too.
+void CommandRunner::not_started(const client::Claim& claim, const Status& why) {
+  events_.not_started(why);
+  loop_.call_after(kStartPause, [claim] { claim.release(false); });
+}
+
+// If the files cannot be written (a full disk, say), the command runs without them.
+ChildFiles::Paths CommandRunner::files_of(const client::Claim& claim) {
+  if (!support_.files) return {};
+  std::string complaint;
+  ChildFiles::Paths paths = support_.files->open(claim.delivery(), complaint);
+  if (!complaint.empty()) say(claim, complaint);
+  return paths;
+}
+
+std::vector<std::string> CommandRunner::environment_of(const client::Delivery& task,
+                                                       const ChildFiles::Paths& files) const {
+  // Set every variable, even if empty, so that none is inherited from an enclosing command.
+  return {"BATON_TASK_ID=" + to_string(task.task),
+          "BATON_TOKEN=" + std::to_string(task.token.value()),
+          "BATON_ATTEMPT=" + std::to_string(task.attempt),
+          "BATON_QUEUE=" + task.queue,
+          "BATON_TASK_TYPE=" + without_nul(task.options.type),
+          "BATON_TASK_NAME=" + without_nul(task.options.name),
+          "BATON_MANAGER=" + options_.managers,
+          "BATON_CHECKPOINT_FILE=" + files.checkpoint,
+          "BATON_PROGRESS_FILE=" + files.progress,
+          "BATON_NACK_FILE=" + files.nack};
+}
+
+// ---- progress and checkpoints ------------------------------------------------------------------
+
+void CommandRunner::look_later() {
+  if (std::exchange(looking_, true)) return;
+  loop_.call_after(kLookAtFilesEvery, [this] {
+    looking_ = false;
+    if (support_.files) support_.files->keep_fresh(loop_.now());
+    for (const auto& [token, child] : children_) {
+      if (!child.claim.superseded()) save_changes(child.claim);
+    }
+    if (!children_.empty()) look_later();
+  });
+}
+
+void CommandRunner::save_changes(const client::Claim& claim) {
+  if (!support_.files) return;
+  std::string complaint;
+  auto changes = support_.files->look(claim.delivery().token, complaint);
+  if (!complaint.empty()) say(claim, complaint);
+  if (!changes) return;
+  claim.save(std::move(*changes), [claim](const client::OperationResult& result) {
+    const bool over = result.status.code() == ErrorCode::kClaimSuperseded ||
+                      result.status.code() == ErrorCode::kConflict;
+    if (!result.status.ok() && !over) say(claim, "not saved: " + result.status.to_string());
+  });
+}
+
+// ---- ending ------------------------------------------------------------------------------------
+
+void CommandRunner::lose(const client::Claim& claim) {
+  const auto child = children_.find(claim.delivery().token);
+  if (child != children_.end()) child->second.process->terminate(kKillAfter);
+}
+
+void CommandRunner::end_all() {
+  ending_ = true;
+  for (const auto& [token, child] : children_) child.process->terminate(kKillAfter);
+}
+
+void CommandRunner::on_exit(const client::Claim& claim, ChildExit exit) {
+  const Token token = claim.delivery().token;
+  children_.erase(token);
+  // Save before the nack ends the claim.
+  if (exit.start.ok() && !exit.ok() && !claim.superseded()) save_changes(claim);
+  NackWish wish = wish_of(claim, exit);
+  if (support_.files) support_.files->close(token);
+  if (!exit.start.ok()) {
+    not_started(claim, exit.start);
+  } else if (exit.ok()) {
+    succeed(claim, std::move(exit.output));
+  } else if (ending_) {
+    release(claim);
+  } else {
+    nack(claim, exit, std::move(wish));
+  }
+}
+
+// Only a command that exited with an error has a wish. One killed by a signal is nacked as usual.
+NackWish CommandRunner::wish_of(const client::Claim& claim, const ChildExit& exit) const {
+  if (exit.code <= 0) return {};
+  NackWish wish = support_.files ? support_.files->nack_wish(claim.delivery().token) : NackWish{};
+  if (options_.dead_on[static_cast<std::size_t>(exit.code)]) {
+    wish.options = {.delay = {}, .dead = true};
+  }
+  return wish;
+}
+
+void CommandRunner::release(const client::Claim& claim) {
+  claim.release(true, [this, claim](const client::OperationResult& result) {
+    events_.ended(claim, events_.answered(claim, result) ? "released" : lost_word(claim), {});
+  });
+}
+
+void CommandRunner::succeed(const client::Claim& claim, KeptOutput output) {
+  if (output.size() == 0) return ack(claim, output, 0);
+  const auto kept = std::make_shared<const KeptOutput>(std::move(output));
+  limits_.with_limit(claim.delivery().queue,
+                     [this, claim, kept](std::size_t bytes_max) { ack(claim, *kept, bytes_max); });
+}
+
+void CommandRunner::ack(const client::Claim& claim, const KeptOutput& output,
+                        std::size_t bytes_max) {
+  KeptOutput::Cut cut = output.cut(bytes_max);
+  if (cut.left_out > 0 && bytes_max > 0) {  // A limit of 0 discards output on purpose.
+    say(claim, "its output of " + std::to_string(output.size()) + " bytes is more than the " +
+                   std::to_string(bytes_max) +
+                   " that its queue keeps: " + std::to_string(cut.left_out) + " are left out");
+  }
+  const std::string result = cut.bytes;
+  claim.ack(result, {.content_type = options_.result_type},
+            [this, claim, cut = std::move(cut)](const client::OperationResult& answer) {
+              const bool accepted = events_.answered(claim, answer);
+              events_.ended(claim, accepted ? "done" : lost_word(claim),
+                            accepted ? cut : KeptOutput::Cut{});
+            });
+}
+
+void CommandRunner::nack(const client::Claim& claim, const ChildExit& exit, NackWish wish) {
+  // If the claim was lost, we terminated the command ourselves.
+  if (!claim.superseded()) say_failed(claim, exit, wish);
+  claim.nack(wish.reason ? std::move(*wish.reason) : exit.to_string(), wish.options,
+             [this, claim](const client::OperationResult& result) {
+               events_.ended(claim, events_.answered(claim, result) ? "nacked" : lost_word(claim),
+                             {});
+             });
+}
+
+}  // namespace baton::exec

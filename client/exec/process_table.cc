@@ -1,0 +1,77 @@
+#include "client/exec/process_table.h"
+
+#include <charconv>
+#include <cstdlib>
+#include <filesystem>
+#include <fstream>
+#include <optional>
+#include <sstream>
+#include <system_error>
+
+namespace baton::exec {
+namespace {
+
+// Parses "PID (NAME) STATE PARENT GROUP SESSION ...". Field 22 is the start time. NAME may contain
+// any character, including ")".
+std::optional<ProcessRow> row_of(const std::string& folder, pid_t pid) {
+  std::ifstream file(folder + "/" + std::to_string(pid) + "/stat");
+  std::string line;
+  if (!std::getline(file, line) || line.rfind(')') == std::string::npos) return std::nullopt;
+  std::istringstream fields(line.substr(line.rfind(')') + 1));
+  ProcessRow row{.pid = pid};
+  char state = 0;
+  std::string skipped;
+  fields >> state >> row.parent >> row.group >> row.session;
+  for (int field = 7; field < 22; ++field) fields >> skipped;
+  fields >> row.began;
+  if (!fields || state == 'Z' || state == 'X') return std::nullopt;
+  return row;
+}
+
+template <class Belongs>
+ProcessSet with_all_below(const Belongs& belongs, const std::vector<ProcessRow>& rows) {
+  ProcessSet found;
+  for (bool grown = true; grown;) {
+    grown = false;
+    for (const ProcessRow& row : rows) {
+      if (!found.contains(row.pid) && (belongs(row) || found.contains(row.parent))) {
+        found.emplace(row.pid, row);
+        grown = true;
+      }
+    }
+  }
+  return found;
+}
+
+}  // namespace
+
+std::vector<ProcessRow> running_processes(const std::string& folder) {
+  std::vector<ProcessRow> rows;
+  std::error_code error;
+  for (std::filesystem::directory_iterator entry(folder, error), end; !error && entry != end;
+       entry.increment(error)) {
+    const std::string name = entry->path().filename().string();
+    pid_t pid = 0;
+    const auto [stopped, bad] = std::from_chars(name.data(), name.data() + name.size(), pid);
+    if (bad != std::errc() || stopped != name.data() + name.size()) continue;
+    if (const auto row = row_of(folder, pid)) rows.push_back(*row);
+  }
+  return rows;
+}
+
+ProcessSet belonging_to(pid_t session, const ProcessSet& known,
+                        const std::vector<ProcessRow>& rows) {
+  return with_all_below(
+      [&](const ProcessRow& row) {
+        const auto before = known.find(row.pid);
+        return row.session == session ||
+               (before != known.end() && before->second.began == row.began);
+      },
+      rows);
+}
+
+ProcessSet below(pid_t parent, const std::vector<ProcessRow>& rows) {
+  return with_all_below([&](const ProcessRow& row) { return row.parent == parent; }, rows);
+}
+
+}  // namespace baton::exec

@@ -1,0 +1,34 @@
+// Reads the process table, to find all the processes that a command has started.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <vector>
+
+#include <sys/types.h>
+
+namespace baton::exec {
+
+struct ProcessRow {
+  pid_t pid = 0;
+  pid_t parent = 0;
+  pid_t group = 0;
+  pid_t session = 0;
+  std::uint64_t began = 0;  // The start time, which tells apart processes with a reused pid.
+};
+
+// Returns all processes except zombies. `folder` is where procfs is mounted. An empty result means
+// that it is unreadable, since at least the caller is running.
+std::vector<ProcessRow> running_processes(const std::string& folder = "/proc");
+
+using ProcessSet = std::map<pid_t, ProcessRow>;
+
+// Returns the members of `session`, the processes in `known` that still run, and the descendants of
+// both. A process that left the session is thus found while its parent runs, and later via `known`.
+ProcessSet belonging_to(pid_t session, const ProcessSet& known,
+                        const std::vector<ProcessRow>& rows);
+// Returns all descendants of `parent`.
+ProcessSet below(pid_t parent, const std::vector<ProcessRow>& rows);
+
+}  // namespace baton::exec

@@ -1,0 +1,6 @@
+baton_add_test(NAME exec_test KIND unit LIBRARIES baton::exec
+  SOURCES
+    child_files_test.cc
+    child_process_test.cc
+    kept_output_test.cc
+    nack_wish_test.cc)
