@@ -17,7 +17,7 @@
 namespace baton::commands {
 namespace {
 
-// Redrawn after so much.
+// Redraw the progress line after this many bytes.
 constexpr std::uint64_t kBytesPerDraw = std::uint64_t{32} << 20;
 
 std::string text(std::uint64_t number) { return std::to_string(number); }
@@ -82,7 +82,8 @@ void print_sentences(Output& out, const center::AuditReport& report, double seco
 }
 
 int verify(const CommonOptions& common, const std::string& data) {
-  DurableEnv env(*leveldb::Env::Default());  // which does not map files that grow
+  // Unlike the default Env, it does not mmap files, which may still be growing.
+  DurableEnv env(*leveldb::Env::Default());
   const std::uint64_t began_us = env.NowMicros();
   std::uint64_t done = 0;
   std::uint64_t drawn_at = 0;

@@ -1,4 +1,4 @@
-// baton bench: how fast, how long, and whether everything came once and unharmed.
+// baton bench: measures throughput and latency, and checks that every task arrives once and intact.
 
 #include <cstdint>
 #include <cstdio>
@@ -31,8 +31,8 @@ const std::map<std::string, BenchMode> kModes = {{"cycle", BenchMode::kCycle},
 struct BenchFlags {
   std::string mode = "cycle";
   BenchOptions run;
-  std::string history;     // file
-  std::size_t window = 0;  // 0: by mode
+  std::string history;     // The path of the history file.
+  std::size_t window = 0;  // 0 uses the mode's default.
   bool self = false;
   std::size_t managers = kSelfManagers;
 };
@@ -81,7 +81,7 @@ class BenchCommand {
                 [this] { report(); });
   }
 
-  // What a waiting task costs, while they wait.
+  // Measures memory and disk use while the whole backlog is waiting.
   void measure_backlog(std::function<void()> next) {
     if (trio_) {
       backlog_["resident_bytes"] = trio_->resident_bytes();
@@ -127,7 +127,8 @@ class BenchCommand {
       json["end_to_end_ms"] = latency_json(work.end_to_end_latency());
     }
     json["confirm_ms"] = latency_json(work.confirm_latency());
-    // By the checkers of docs/testing.md, which know more kinds of mistakes than these.
+    // These counts come from the history checkers (docs/testing.md), which detect other violations
+    // too.
     const check::LostShape lost =
         check::shape_of_lost(run_->history().history(), {.states_asked = emptied});
     json["lost"] = lost.prefix + lost.middle + lost.postfix;
@@ -153,8 +154,8 @@ class BenchCommand {
   Json backlog_ = Json::object();
 };
 
-// What depends on the mode, where no flag said otherwise.
-// False, after a sentence: the flags contradict each other.
+// Fills in the defaults that depend on the mode. Prints an error and returns false if flags
+// conflict.
 bool settle_defaults(BenchFlags& flags) {
   flags.run.mode = kModes.at(flags.mode);
   const bool backlog = flags.run.mode == BenchMode::kBacklog;

@@ -8,7 +8,7 @@ namespace baton::commands {
 namespace {
 
 constexpr std::uint64_t kProducer = 1;
-constexpr std::uint64_t kConsumersFrom = 2;  // process numbers
+constexpr std::uint64_t kConsumersFrom = 2;  // The process number of the first consumer.
 
 std::uint64_t content_of(std::uint64_t number) { return number + 1; }
 
@@ -84,7 +84,8 @@ void BenchHistory::answered(std::uint64_t operation, const client::OperationResu
 
 check::Judgement BenchHistory::judge(bool drained) const {
   check::JudgeOptions options;
-  options.states_asked = drained;  // nobody looks: drained, a task is completed or it is lost
+  // No need to query states: after a drain, a task that was not completed is lost.
+  options.states_asked = drained;
   return check::judge(history_, options);
 }
 

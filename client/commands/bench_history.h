@@ -1,9 +1,8 @@
-// BenchHistory: what a `baton bench` run asked for and was told, for the checkers that judge the
-// simulation too (common/history).
+// BenchHistory: records the requests and answers of a `baton bench` run for the checkers in
+// common/history, which also judge the simulation.
 //
-// Costs some 100 bytes and less than half a microsecond a task. The producer's name is the same for
-// all of a run; an item is a number of BenchWorkload, which compares payloads byte by byte: those
-// that are right are known by their number here.
+// Costs about 100 bytes and under half a microsecond per task. All producers of a run share one
+// name. BenchWorkload verifies the payloads, so this class identifies an intact one by its number.
 #pragma once
 
 #include <cstdint>
@@ -18,19 +17,19 @@ namespace baton::commands {
 
 class BenchHistory {
  public:
-  // Each returns the operation's number, to end it with.
+  // produce(), ack() and nack() return an operation number for produced() or answered().
   std::uint64_t produce(std::uint64_t number, MonoTime now);
   void produced(std::uint64_t operation, const client::ProduceOutcome& outcome, MonoTime now);
-  // `number`: of the item, if the payload is just what was sent.
+  // `number` is the task's number, or unset if the payload differs from what was sent.
   void delivered(const client::Delivery& delivery, std::uint64_t consumer,
                  std::optional<std::uint64_t> number, MonoTime now);
   std::uint64_t ack(const client::Delivery& delivery, std::uint64_t consumer, MonoTime now);
   std::uint64_t nack(const client::Delivery& delivery, std::uint64_t consumer, MonoTime now);
   void answered(std::uint64_t operation, const client::OperationResult& result, MonoTime now);
 
-  // `drained`: consumers had time to complete everything.
+  // Set `drained` if the consumers had time to complete every task.
   [[nodiscard]] check::Judgement judge(bool drained) const;
-  // io error text, or empty. `file` is replaced.
+  // Replaces `file`. Returns unavailable if it cannot be written.
   [[nodiscard]] Status write(const std::string& file) const;
   [[nodiscard]] const check::History& history() const { return history_; }
 

@@ -9,7 +9,7 @@ namespace {
 
 constexpr Duration kPace = std::chrono::milliseconds(1);
 constexpr Duration kLook = std::chrono::milliseconds(50);
-// Longer than a lease: a claim that was lost comes again before this.
+// Longer than a lease, so that the task of a lost claim is redelivered before we give up.
 constexpr Duration kNothingMoreComes = std::chrono::seconds(45);
 constexpr std::size_t kOpenWhilePaced = 4096;
 
@@ -50,7 +50,7 @@ void BenchRun::start(std::function<void(std::function<void()>)> on_filled,
 }
 
 client::Client* BenchRun::make_client(std::size_t number) {
-  // Each begins at another manager, so that all have work.
+  // Start each client at a different manager to spread the load.
   std::vector<std::string> order = managers_;
   std::rotate(order.begin(), order.begin() + static_cast<std::ptrdiff_t>(number % order.size()),
               order.end());
@@ -100,7 +100,7 @@ bool BenchRun::make_consumers() {
 bool BenchRun::wants_more() const {
   if (stopped_producing_) return false;
   if (options_.tasks > 0 && workload_.sent() >= options_.tasks) return false;
-  // One in flight: the next goes when the last was completed, not only confirmed.
+  // In single mode, wait until the previous task is completed, not just confirmed.
   return options_.mode != BenchMode::kSingle || workload_.completed_count() == workload_.sent();
 }
 
@@ -108,7 +108,7 @@ void BenchRun::pump(Source& source) {
   while (source.open < options_.window && wants_more()) produce_one(source);
 }
 
-// As many as are due by now; a cluster that cannot keep up meets a bound, not an endless queue.
+// Produces the tasks that are due. Unanswered ones are capped, in case the cluster cannot keep up.
 void BenchRun::pace() {
   if (stopped_producing_) return;
   const auto due = static_cast<std::uint64_t>(since(began_) * static_cast<double>(options_.rate));
@@ -221,8 +221,7 @@ void BenchRun::watch_drain() {
     completed_seen_ = workload_.completed_count();
     last_progress_ = now;
   }
-  // Tasks whose produce ended unknown may be completed as well, so that the counts alone do not
-  // tell.
+  // Comparing counts is not enough: tasks with an unknown produce outcome may be completed too.
   const bool drained =
       completed_seen_ >= workload_.confirmed_count() && workload_.missing_count() == 0;
   if (drained || now - last_progress_ > kNothingMoreComes) return finish();

@@ -1,5 +1,5 @@
-// BenchRun: drives the load of `baton bench` and measures it. All on one loop, so that the load
-// generator takes one core and leaves the other to the daemons.
+// BenchRun: generates and measures the load of `baton bench`. It runs on one loop, so it uses one
+// core and leaves the rest to the daemons.
 #pragma once
 
 #include <cstddef>
@@ -17,35 +17,35 @@
 namespace baton::commands {
 
 enum class BenchMode {
-  kCycle,    // producers and consumers at once, as fast as their windows allow
-  kBacklog,  // first all in, then all out
-  kSingle,   // one task in flight
-  kPaced,    // a fixed rate
+  kCycle,    // Produce and consume concurrently, as fast as the windows allow.
+  kBacklog,  // Produce all tasks, then consume them.
+  kSingle,   // Keep one task in flight.
+  kPaced,    // Produce at a fixed rate.
 };
 
 struct BenchOptions {
   BenchMode mode = BenchMode::kCycle;
   std::size_t producers = 4;
   std::size_t consumers = 4;
-  std::size_t window = 64;  // unconfirmed tasks of a producer; open claims of a consumer
+  std::size_t window = 64;  // Unconfirmed tasks per producer, and open claims per consumer.
   std::size_t payload_bytes = 256;
-  Millis duration = std::chrono::seconds(10);  // cycle, paced
-  std::uint64_t tasks = 0;                     // backlog, single
-  std::uint64_t rate = 2000;                   // paced, tasks per second
+  Millis duration = std::chrono::seconds(10);  // For kCycle and kPaced.
+  std::uint64_t tasks = 0;                     // For kBacklog and kSingle.
+  std::uint64_t rate = 2000;                   // For kPaced: tasks per second.
   std::string queue;
-  bool drain = true;  // backlog: take them out again
-  // What each task asks for; keys are dealt out one by one. 0: nothing.
+  bool drain = true;  // For kBacklog: consume the tasks afterwards.
+  // The number of distinct keys, assigned to tasks in turn. 0 means no key.
   std::uint64_t order_keys = 0;
   std::uint64_t fair_keys = 0;
-  bool keys = false;  // an idempotency key of its own
+  bool keys = false;  // Give each task its own idempotency key.
   Millis delay{0};
 };
 
-// Times in seconds, all of one run.
+// The durations of one run, in seconds.
 struct BenchTimes {
-  double produce = 0;     // first produce to the last outcome
-  double consume = 0;     // first consumer to the last completion
-  double first_task = 0;  // backlog: first consumer to the first task
+  double produce = 0;     // From the first produce to the last outcome.
+  double consume = 0;     // From starting the consumers to the last completion.
+  double first_task = 0;  // From starting the consumers to the first delivery.
   std::uint64_t completed_while_producing = 0;
 };
 
@@ -54,7 +54,8 @@ class BenchRun {
   BenchRun(Runtime& runtime, const BenchOptions& options, const std::vector<std::string>& managers);
   ~BenchRun();
 
-  // `on_filled(next)`: a backlog lies there, nothing runs; call `next` to go on. `done`: over.
+  // In backlog mode, calls `on_filled` when all tasks are produced and pauses until it calls
+  // `next`. Calls `done` at the end of the run.
   void start(std::function<void(std::function<void()> next)> on_filled, std::function<void()> done);
 
   [[nodiscard]] const BenchWorkload& workload() const { return workload_; }
@@ -65,7 +66,7 @@ class BenchRun {
  private:
   struct Source {
     std::unique_ptr<client::Producer> producer;
-    std::size_t open = 0;  // without an outcome
+    std::size_t open = 0;  // Tasks that have no outcome yet.
   };
 
   client::Client* make_client(std::size_t number);
@@ -102,8 +103,8 @@ class BenchRun {
   MonoTime consuming_since_;
   MonoTime last_completion_;
   std::uint64_t outcomes_ = 0;
-  bool stopped_producing_ = false;  // no new task
-  bool produced_ = false;           // and all have their outcome
+  bool stopped_producing_ = false;  // No more tasks will be sent.
+  bool produced_ = false;           // In addition, every sent task has its outcome.
   bool over_ = false;
   std::uint64_t completed_seen_ = 0;
   MonoTime last_progress_;

@@ -43,7 +43,7 @@ std::string BenchWorkload::make(MonoTime now, std::uint64_t& number) {
 
 void BenchWorkload::confirmed(std::uint64_t number, MonoTime now) {
   Task& task = tasks_[number];
-  BATON_CHECK(!task.confirmed);  // the library promises one outcome
+  BATON_CHECK(!task.confirmed);  // The library reports each outcome once.
   task.confirmed = true;
   ++confirmed_;
   confirm_latency_.add(now - task.sent);

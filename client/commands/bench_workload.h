@@ -1,8 +1,8 @@
-// BenchWorkload: the tasks of one `baton bench` run, each known by number, and how long they took.
+// BenchWorkload: the numbered tasks of one `baton bench` run, and their latencies.
 //
-// The payload of a task says the run and the number and is filled from both, so that a delivery is
-// checked byte by byte, and a task of somebody else in the same queue is seen. What went wrong is
-// told by the run's history (common/history), not here.
+// A payload holds the run id, the task number and bytes derived from both. Deliveries can thus be
+// verified byte by byte, and foreign tasks in the queue are detected. Broken guarantees are
+// reported by BenchHistory.
 #pragma once
 
 #include <cstddef>
@@ -21,13 +21,13 @@ class BenchWorkload {
   // Payloads are at least 16 bytes.
   BenchWorkload(std::uint64_t run, std::size_t payload_bytes);
 
-  // A new task, sent now.
+  // Returns the payload of a new task sent at `now`, and sets `number`.
   std::string make(MonoTime now, std::uint64_t& number);
   void confirmed(std::uint64_t number, MonoTime now);
   void not_confirmed(bool unknown) { ++(unknown ? unknown_ : failed_); }
-  // The number of a delivered task; empty (and counted) when the bytes are not what was sent.
+  // Returns the number of a delivered task. Counts a wrong payload as damaged and returns nullopt.
   std::optional<std::uint64_t> arrived(std::string_view payload, MonoTime now);
-  // Its ack was accepted; again changes nothing.
+  // Records that the task's ack was accepted. Idempotent.
   void completed(std::uint64_t number);
   void superseded() { ++superseded_; }
 
@@ -38,7 +38,7 @@ class BenchWorkload {
   [[nodiscard]] std::uint64_t unknown_count() const { return unknown_; }
   [[nodiscard]] std::uint64_t superseded_count() const { return superseded_; }
   [[nodiscard]] std::uint64_t damaged_count() const { return damaged_; }
-  // Confirmed and not completed: what a drain still waits for.
+  // Returns the number of tasks that are confirmed but not completed.
   [[nodiscard]] std::uint64_t missing_count() const;
   [[nodiscard]] const LatencyHistogram& confirm_latency() const { return confirm_latency_; }
   [[nodiscard]] const LatencyHistogram& end_to_end_latency() const { return end_to_end_latency_; }
@@ -55,8 +55,8 @@ class BenchWorkload {
 
   std::uint64_t run_;
   std::size_t payload_bytes_;
-  std::vector<Task> tasks_;  // by number
-  std::string expected_;     // scratch
+  std::vector<Task> tasks_;  // Indexed by number.
+  std::string expected_;     // A scratch buffer.
   std::uint64_t confirmed_ = 0;
   std::uint64_t completed_ = 0;
   std::uint64_t failed_ = 0;

@@ -9,9 +9,9 @@
 namespace baton::commands {
 namespace {
 
-constexpr std::size_t kPieceMax = 1000;       // what a list gives at once
-constexpr std::size_t kLooksMax = 100;        // questions of a dry run at once
-constexpr std::uint32_t kPiecesASecond = 10;  // of a bounded rate: small ones, evenly
+constexpr std::size_t kPieceMax = 1000;       // The maximum page size of a list.
+constexpr std::size_t kLooksMax = 100;        // Concurrent lookups in a dry run.
+constexpr std::uint32_t kPiecesASecond = 10;  // Small pieces keep a limited rate even.
 
 Json state_or_null(client::TaskState state) {
   return state == client::TaskState::kNone ? Json() : Json(client::to_string(state));
@@ -125,7 +125,7 @@ void BulkAction::add_row(TaskId task, const std::string& outcome, client::TaskSt
 }
 
 void BulkAction::finish() {
-  // Without a row there is no table either when the queue is not there.
+  // Print no empty table after an error such as an unknown queue.
   if (counts_.all() > 0 || broken_.ok()) rows_.finish();
   if (!broken_.ok()) query_.complain(broken_);
   const bool none = counts_.all() == 0;

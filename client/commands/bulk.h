@@ -1,5 +1,4 @@
-// BulkAction: one action on many tasks: in pieces of bounded size, at a bounded rate, with an
-// outcome for each.
+// BulkAction: applies one action to many tasks, in bounded pieces and optionally at a limited rate.
 #pragma once
 
 #include <cstdint>
@@ -18,10 +17,10 @@ namespace baton::commands {
 
 struct BulkPlan {
   TaskAction action = TaskAction::kCancel;
-  std::string done;                   // what the tasks are then: "cancelled"
-  std::string reason;                 // for people
-  std::uint64_t limit = 0;            // tasks at most; 0: all
-  std::optional<std::uint32_t> rate;  // tasks a second
+  std::string done;                   // The outcome to print, such as "cancelled".
+  std::string reason;                 // Stored with the task, for people to read.
+  std::uint64_t limit = 0;            // The maximum number of tasks; 0 means all.
+  std::optional<std::uint32_t> rate;  // Tasks per second.
   bool dry_run = false;
 };
 
@@ -32,7 +31,7 @@ struct BulkFlags {
   void add_to(CLI::App& command);
 };
 
-// "12 cancelled, 1 refused" on stderr, behind `before`.
+// Counts outcomes. print() writes `before` and "12 cancelled, 1 refused" to stderr.
 struct BulkCounts {
   std::uint64_t done = 0;
   std::uint64_t refused = 0;
@@ -40,9 +39,9 @@ struct BulkCounts {
   void print(const char* before, const std::string& what, bool dry_run) const;
 };
 
-// Prints a row for each task and finishes the query: 0 when all were done, 8 when only some were,
-// else the code of the first refusal. A dry run looks at each task and says what would become of it.
-// Interrupted it prints what was done by then.
+// Prints a row per task and finishes the query with 0 if all succeeded, 8 if some did, or else the
+// code of the first refusal. A dry run predicts each outcome instead. If interrupted, prints the
+// outcomes so far.
 class BulkAction {
  public:
   BulkAction(Query& query, BulkPlan plan, std::unique_ptr<TaskIds> ids);
@@ -67,13 +66,13 @@ class BulkAction {
   RowWriter rows_;
   client::Foresight foresight_;
   MonoTime began_;
-  std::vector<client::Foreseen> looks_;  // of a dry run's piece, in order
+  std::vector<client::Foreseen> looks_;  // A dry run's predictions for the current piece, in order.
   std::vector<TaskId> looked_at_;
   std::size_t looks_open_ = 0;
   BulkCounts counts_;
-  std::size_t asked_ = 0;  // without an answer
+  std::size_t asked_ = 0;  // Tasks in the request that is in flight.
   Status first_refusal_;
-  Status broken_;  // what ended it early
+  Status broken_;  // The error that ended the run early.
 };
 
 }  // namespace baton::commands

@@ -1,4 +1,4 @@
-// Asking before something that touches many tasks. Scripts are never asked: they say --yes.
+// Asks for confirmation before a command changes many tasks. Scripts must pass --yes instead.
 #pragma once
 
 #include <cstdio>
@@ -7,12 +7,11 @@
 
 namespace baton::commands {
 
-// Nothing: go on, because `yes` was said or the person at the terminal said so. Else the exit code to
-// end with, after saying why on standard error: 1 when the person said no, 2 when nobody can be
-// asked.
+// Returns nullopt if `yes` is set or the user confirms. Otherwise explains on stderr and returns
+// the exit code: 1 if the user declined, 2 if there is no terminal.
 std::optional<int> refuse_unconfirmed(bool yes, const std::string& question);
 
-// The same for this input, which is a terminal or not.
+// Like the above, but reads the answer from `input`.
 std::optional<int> refuse_unconfirmed(bool yes, const std::string& question, std::FILE* input,
                                       bool terminal);
 

@@ -1,5 +1,4 @@
-// at_least_one: a flag that counts something and may be any number but 0. The parser's own check
-// answers with a range of 300 digits.
+// A validator for positive counts. CLI11's own check prints a 300-digit range in its error.
 #pragma once
 
 #include <charconv>

@@ -13,15 +13,15 @@ namespace baton::commands {
 namespace {
 
 constexpr std::uint32_t kHistoryEvents = 1000;
-// A task that was tried more often than this tells of is told from its beginning only.
+// Only the beginning of a longer history is read.
 constexpr int kHistoryPages = 10;
 
-// The causes that have another name as an outcome.
+// Maps causes to outcomes where their names differ.
 constexpr std::array<std::pair<std::string_view, std::string_view>, 13> kOutcomes = {{
     {"ack", "acked"},
     {"nack", "failed"},
     {"attempts_spent", "failed"},
-    {"killed", "failed"},  // its holder said that trying again makes no sense
+    {"killed", "failed"},  // The consumer nacked the task as dead.
     {"expired", "expired"},
     {"attempt_timeout", "expired"},
     {"expiries_spent", "expired"},
@@ -68,7 +68,7 @@ class DeadShow {
                                 [this](const Result<client::HistoryPage>& page) { on_page(page); });
   }
 
-  // What is known is worth showing without its history, too.
+  // If the history is unavailable, still show the rest.
   void on_page(const Result<client::HistoryPage>& page) {
     if (!page.ok()) {
       shown_["history_error"] = page.status().to_string();
@@ -125,7 +125,8 @@ std::string attempt_outcome(const std::string& cause) {
 
 void AttemptList::add(const client::HistoryEvent& event) {
   using client::TaskState;
-  if (event.from == TaskState::kNone && event.to == TaskState::kNone) return;  // only noted
+  // No change of state.
+  if (event.from == TaskState::kNone && event.to == TaskState::kNone) return;
   if (event.to == TaskState::kClaimed) return begin(event);
   if (event.from == TaskState::kClaimed) end(event);
   if (event.to != TaskState::kDead) return;
@@ -147,7 +148,7 @@ void AttemptList::begin(const client::HistoryEvent& event) {
 }
 
 void AttemptList::end(const client::HistoryEvent& event) {
-  // Of one that began before what is kept there is only this.
+  // The attempt's beginning may be older than the retained history.
   if (attempts_.empty() || attempts_.back().token != event.token) {
     begin(event);
     attempts_.back().began = WallTime();

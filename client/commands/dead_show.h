@@ -1,4 +1,4 @@
-// baton dead show: all about a dead task, with who had it and how each attempt ended.
+// baton dead show: prints a dead task with the consumer and outcome of each attempt.
 #pragma once
 
 #include <cstdint>
@@ -10,31 +10,31 @@
 
 namespace baton::commands {
 
-// One claim of a task, as its history tells it.
+// One claim of a task, reconstructed from its history.
 struct Attempt {
   std::uint32_t number = 0;
   Token token;
   std::string consumer;
   std::string manager;
-  WallTime began;  // 0: before what is kept of the history
-  WallTime ended;  // 0: not known
+  WallTime began;  // 0 if it is older than the retained history.
+  WallTime ended;  // 0 if unknown.
   std::string cause;
-  std::string reason;  // of a nack
+  std::string reason;  // The reason given in a nack.
 };
 
-// "acked", "failed", "expired", "released", ...: how an attempt ended, by the cause of its end.
+// Maps the cause that ended an attempt to "acked", "failed", "expired", "released" and so on.
 std::string attempt_outcome(const std::string& cause);
 
-// The newest attempts of a task, and why it died, out of its history from the oldest event on.
+// Collects a task's latest attempts and its cause of death. Add history events oldest first.
 class AttemptList {
  public:
   static constexpr std::size_t kKept = 20;
 
   void add(const client::HistoryEvent& event);
 
-  [[nodiscard]] const std::deque<Attempt>& attempts() const { return attempts_; }  // oldest first
+  [[nodiscard]] const std::deque<Attempt>& attempts() const { return attempts_; }  // Oldest first.
   [[nodiscard]] std::uint64_t left_out() const { return left_out_; }
-  // Of the last nack that gave one.
+  // Returns the reason of the last nack that had one.
   [[nodiscard]] const std::string& last_error() const { return last_error_; }
   [[nodiscard]] const std::string& death_cause() const { return death_cause_; }
   [[nodiscard]] WallTime died() const { return died_; }

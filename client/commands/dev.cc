@@ -1,4 +1,4 @@
-// baton dev: a center and managers in this process, for a laptop.
+// baton dev: runs a center and managers in this process, for local development.
 
 #include <cstdio>
 #include <memory>
@@ -15,7 +15,7 @@ namespace {
 
 struct DevFlags {
   DevOptions cluster;
-  int port_base = -1;  // not given
+  int port_base = -1;  // -1 if the flag is not given.
   bool verbose = false;
   bool insecure = false;
 };
@@ -26,7 +26,7 @@ std::string joined(const std::vector<Address>& addresses) {
   return text;
 }
 
-// What a browser on this machine opens.
+// Returns the URL for a browser on this machine.
 std::string url_of(Address address) {
   if (address.is_any()) address.host = "127.0.0.1";
   return "http://" + address.to_string() + "/";

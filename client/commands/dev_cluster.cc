@@ -13,12 +13,13 @@
 namespace baton::commands {
 namespace {
 
-// Of each node; with less some programs will be told to come later.
+// Warn if a node can accept fewer connections than this, since clients may be turned away.
 constexpr std::size_t kConnectionsExpected = 100;
 constexpr std::uint16_t kHttpPort = 8080;
 constexpr std::uint16_t kCenterHttpPort = 8180;
 
-// The center's door follows the manager's to its host, and to any free port.
+// The center's door uses the same host as the manager's. It takes any free port if the manager's
+// does, or if the two would collide.
 Address center_http_of(const DevOptions& options) {
   if (!options.http) return {"127.0.0.1", kCenterHttpPort};
   const bool any_port = options.http->port == 0 || options.http->port == kCenterHttpPort;
@@ -115,7 +116,7 @@ Status DevCluster::open_manager(const DevOptions& options, std::size_t number,
                             : static_cast<std::uint16_t>(options.manager_port + number - 1);
   manager.centers = {center()};
   manager.data = options.data + "/" + name;
-  // With ports that change from run to run an address would be a poor name.
+  // The default name is the address, which would change with every run.
   if (options.manager_port == 0) manager.name = name;
   std::optional<DoorFlags> door;
   if (options.serves_http && number == 1) {

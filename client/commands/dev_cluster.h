@@ -1,5 +1,4 @@
-// DevCluster: a center and managers in this process, on loopback: for `baton dev` and for trying
-// things out.
+// DevCluster: the center and managers of `baton dev`, running in this process on loopback.
 #pragma once
 
 #include <cstddef>
@@ -21,18 +20,19 @@ namespace baton::commands {
 
 struct DevOptions {
   std::size_t managers = 3;
-  std::string data;  // a folder per node below it
+  std::string data;  // Contains one folder per node.
   std::uint16_t center_port = kCenterPortDefault;
-  // Of the first; the next ones follow. 0: any free port for each.
+  // The first manager's port; the others use the following ones. 0 picks free ports.
   std::uint16_t manager_port = kManagerPortDefault;
   LogLevel log_level = LogLevel::kWarn;
-  bool serves_http = true;      // at the first manager and at the center
-  std::optional<Address> http;  // of that manager; none: port 8080, or the next free one
+  bool serves_http = true;  // On the first manager and the center.
+  // The manager's HTTP address. Defaults to the first free port from 8080.
+  std::optional<Address> http;
 };
 
 class DevCluster {
  public:
-  // Opens the center, then the managers. Every error is one sentence that names the node.
+  // Opens the center, then the managers. An error names the node that failed.
   static Result<std::unique_ptr<DevCluster>> open(AsioLoop& loop, const DevOptions& options,
                                                   std::function<void(const Status&)> on_failed);
   ~DevCluster();
@@ -41,12 +41,11 @@ class DevCluster {
   [[nodiscard]] std::vector<Address> managers() const;
   [[nodiscard]] std::optional<Address> center_http() const { return center_->node.http; }
   [[nodiscard]] std::optional<Address> http() const { return managers_.front()->node.http; }
-  // Managers first, so that they can tell the center what they still have to.
+  // Drains the managers first, so that they can still report to the center.
   void drain(std::function<void()> done);
 
  private:
-  // What a node needs beside the loop, and the node. A part of its own for each, as in a process of
-  // its own.
+  // A node with its own logger, worker and transport, as if it ran in a separate process.
   struct Part {
     Part(AsioLoop& loop, const std::string& name, LogLevel level);
     StderrLogger logger;
@@ -61,7 +60,7 @@ class DevCluster {
                      const std::function<void(const Status&)>& on_failed);
   Status open_manager(const DevOptions& options, std::size_t number,
                       const std::function<void(const Status&)>& on_failed);
-  // With so many eighths of what the process has for doors.
+  // Returns flags for a door that gets `eighths`/8 of the process's HTTP connections.
   [[nodiscard]] DoorFlags door_at(const Address& address, bool or_next_port,
                                   std::size_t eighths) const;
   NodeContext context_of(Part& part);

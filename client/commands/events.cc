@@ -1,4 +1,4 @@
-// baton events
+// baton events: prints or follows the cluster's event feed.
 
 #include <algorithm>
 #include <cstdio>
@@ -27,7 +27,7 @@ struct EventFlags {
   bool follow = false;
 };
 
-// What --from says: a cursor, a time, or how long ago.
+// Parses --from: a cursor, a time, or a duration before `now`.
 Result<client::EventOptions> events_from(const std::string& text, WallTime now) {
   if (const auto cursor = client::parse_event_cursor(text); cursor.ok())
     return client::EventOptions{.after = cursor.value()};
@@ -60,7 +60,7 @@ Json event_json(const client::Event& event) {
           {"session", event.session ? Json(to_string(event.session)) : Json()}};
 }
 
-// A stream cannot wait for the widths of a table: what every event has, then key=value.
+// Formats the common fields, then key=value pairs. A stream cannot wait to compute column widths.
 std::string event_line(const Json& event) {
   std::string line = plain_text(event["time"]);
   for (const char* key : {"cursor", "kind", "task", "cause"}) {
@@ -87,7 +87,7 @@ class EventPrinter {
     watch_pipe();
     const auto print = [this](const client::EventBatch& batch) { on_batch(batch); };
     if (follow_) return read(options_, print);
-    // The end is where the ledger stands now: a busy one may never be caught up with.
+    // Stop at the ledger's current position: we might never catch up with a busy one.
     read({}, [this, print](const client::EventBatch& now) {
       end_ = now.cursor;
       read(options_, print);
@@ -130,7 +130,7 @@ class EventPrinter {
                                });
   }
 
-  // Once it has begun, --follow waits for the cluster for as long as it takes.
+  // After the first batch, --follow waits for the cluster indefinitely.
   void on_link(const Status& status) {
     if (!status.ok()) trouble_ = status;
     if (follow_ && begun_) {
@@ -151,13 +151,13 @@ class EventPrinter {
     return ::poll(&out, 1, 0) == 1 && (out.revents & (POLLERR | POLLHUP)) != 0;
   }
 
-  // `baton events -f | head -1` ends, too, when nothing more happens.
+  // Polls stdout, so that `baton events -f | head -1` exits even if no more events arrive.
   void watch_pipe() {
     if (pipe_is_closed()) return end_unread();
     runtime_.loop().call_after(kPipeCheckEvery, [this] { watch_pipe(); });
   }
 
-  // A reader that has seen enough is how a stream ends; a full disk is not.
+  // A closed pipe is a normal way to end the stream. Other write errors are failures.
   void end_unread() {
     if (pipe_is_closed()) return runtime_.finish(0);
     print_error("standard output cannot be written");

@@ -1,4 +1,4 @@
-// baton fence: lets a command run only if no larger fencing token has passed before.
+// baton fence: runs a command unless a larger fencing token has already been seen.
 
 #include <cerrno>
 #include <cstdio>
@@ -21,7 +21,7 @@ namespace baton::commands {
 namespace {
 
 constexpr char kTokenEnvironment[] = "BATON_TOKEN";
-// As env(1) and the shells have them.
+// The same exit codes as env(1) and the shells.
 constexpr int kCannotRun = 126;
 constexpr int kNoSuchProgram = 127;
 
@@ -34,7 +34,7 @@ struct FenceOptions {
   std::vector<std::string> command;
 };
 
-// An empty argument is a variable that was not set, and must not turn into another token.
+// An empty argument usually comes from an unset variable, so it must not fall back to BATON_TOKEN.
 Result<Token> token_of(const FenceOptions& options) {
   if (options.token_given->count() > 0) return parse_token(options.token);
   const char* text = std::getenv(kTokenEnvironment);
@@ -48,7 +48,7 @@ int fail(const Status& status) {
   return exit_code(status.code());
 }
 
-// This process becomes the command: its exit code and its signals are then the command's own.
+// Execs the command, so that it receives our signals and its exit code is ours.
 int become(const std::vector<std::string>& command) {
   std::vector<std::string> words = command;
   std::vector<char*> arguments;

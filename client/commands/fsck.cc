@@ -1,4 +1,4 @@
-// baton fsck: what is wrong in a stopped daemon's data directory.
+// baton fsck: checks the data directory of a stopped daemon for damage.
 
 #include <cstdint>
 #include <cstdio>
@@ -17,7 +17,7 @@
 namespace baton::commands {
 namespace {
 
-// Redrawn after so much: a terminal is not the bottleneck.
+// Redraw the progress line only this often, so that the terminal does not slow the check.
 constexpr std::uint64_t kBytesPerDraw = std::uint64_t{64} << 20;
 
 std::string text(std::uint64_t number) { return std::to_string(number); }
@@ -86,7 +86,7 @@ Json to_json(const center::ManagerView& manager, const center::ShardView& shard)
               {"sealed", shard.sealed}};
 }
 
-// "tasks 5..9", with what comes before it when there are any.
+// Returns ", batch 5..9", or an empty string if `first` is 0.
 std::string range(const char* what, std::uint64_t first, std::uint64_t last) {
   if (first == 0) return "";
   return std::string(", ") + what + " " + text(first) + (last > first ? ".." + text(last) : "");
@@ -107,7 +107,7 @@ std::string place_of(const Finding& finding) {
   return place;
 }
 
-// Prints as it goes: sentences for people, or an object for each.
+// Prints each finding immediately, as text or as JSON.
 class Report {
  public:
   Report(Output& output, OutputFormat format)
@@ -124,7 +124,7 @@ class Report {
     format_ == OutputFormat::kTable ? output_.write(sentence + "\n") : rows_.add(row);
   }
 
-  // The exit code.
+  // Prints the verdict and returns the exit code.
   int finish() {
     const std::string verdict = problems_ == 0   ? "clean"
                                 : problems_ == 1 ? "1 problem"
@@ -142,7 +142,7 @@ class Report {
   std::uint64_t problems_ = 0;
 };
 
-// One line on a terminal that overwrites itself.
+// A progress line that is redrawn in place on a terminal.
 class BytesLine {
  public:
   explicit BytesLine(std::uint64_t total) : total_(total) {}
@@ -157,7 +157,7 @@ class BytesLine {
     if (done_ - drawn_at_ < kBytesPerDraw || !stderr_is_terminal()) return;
     drawn_at_ = done_;
     drawn_ = true;
-    // Most bytes are read twice: as blocks, and as what is in them.
+    // Most bytes are read twice: once as blocks and once as records.
     std::fprintf(stderr, "\rexamined %llu MiB of about %llu\033[K",
                  static_cast<unsigned long long>(done_ >> 20),
                  static_cast<unsigned long long>(2 * total_ >> 20));

@@ -1,5 +1,5 @@
-// What the library tells about tasks, queues, managers and the center, as the JSON that -o json
-// prints. Ids and tokens are decimal strings: JavaScript's numbers end at 2^53.
+// Converts the library's information about tasks, queues, managers and the center to JSON. Ids and
+// tokens are decimal strings, because JavaScript numbers are exact only up to 2^53.
 #pragma once
 
 #include "client/admin.h"
@@ -10,13 +10,13 @@ namespace baton::commands {
 Json time_or_null(WallTime time);
 Json text_or_null(const std::string& text);
 
-// Fields that most tasks have no use for are there only when they say something.
+// Omits rarely used fields that have their default values.
 Json to_json(const client::TaskInfo& task);
-// Adds `result` or `result_base64`, and `content_type` where there is one.
+// Adds `result` or `result_base64`, and `content_type` if it is set.
 void put_result(Json& object, const client::TaskResult& result);
 Json to_json(const client::Explanation& explanation);
 Json to_json(const client::QueueInfo& queue);
-// The figures; the settings are setting_flags.h's business.
+// Converts only the counters. For the settings, see setting_flags.h.
 Json to_json(const client::QueueDetail& queue);
 Json to_json(const client::ManagerInfo& manager);
 Json to_json(const client::CenterInfo& center);

@@ -28,7 +28,7 @@ InputReader::InputReader(AsioLoop& loop, int file, std::string path)
   const int poll = ::epoll_create1(EPOLL_CLOEXEC);
   epoll_event event{};
   event.events = EPOLLIN;
-  // Plain files refuse: they are always readable.
+  // epoll rejects regular files, which are always readable.
   waitable_ = poll >= 0 && ::epoll_ctl(poll, EPOLL_CTL_ADD, file, &event) == 0;
   if (waitable_) {
     poll_.assign(poll);

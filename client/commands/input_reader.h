@@ -1,5 +1,5 @@
-// InputReader: reads standard input or files on the loop, without blocking it and without changing
-// the terminal: a file that can be waited for is watched through an epoll of its own.
+// InputReader: reads stdin or a file without blocking the loop. It waits through a private epoll
+// instance, so that it need not switch a shared terminal to non-blocking mode.
 #pragma once
 
 #include <cstddef>
@@ -19,12 +19,12 @@ namespace baton::commands {
 
 class InputReader {
  public:
-  // "-" is standard input. not_found or denied: the file cannot be opened.
+  // Opens `path`, or stdin for "-". Returns not_found or denied if the file cannot be opened.
   static Result<std::unique_ptr<InputReader>> open(AsioLoop& loop, const std::string& path);
   ~InputReader();
 
-  // One chunk: `done(bytes)`, on the loop, never inside the call; empty at the end. Not ok: reading
-  // failed. One call at a time.
+  // Reads one chunk and calls `done` on the loop, never inside this call. An empty chunk marks the
+  // end. Only one read may be pending.
   using Done = std::function<void(Result<std::string>)>;
   void read(Done done);
 
@@ -42,21 +42,21 @@ class InputReader {
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 
-// What is a line of a file.
+// How to split input into lines.
 enum class LineForm : std::uint8_t {
-  kText,   // as programs save text anywhere: TextDecoder, and a carriage return may end it, too
-  kExact,  // all bytes between newlines
+  kText,   // Decode with TextDecoder, and accept CRLF line endings.
+  kExact,  // Keep all bytes between newlines.
 };
 
-// Cuts a stream of bytes into lines. A last line without a newline counts.
+// Splits a byte stream into lines. The last line needs no newline.
 class LineSplitter {
  public:
   explicit LineSplitter(LineForm form = LineForm::kText) : form_(form) {}
 
-  // invalid_argument: the rest cannot be read as text; the lines before it can.
+  // Returns invalid_argument if the input cannot be decoded. Earlier lines remain readable.
   Status add(std::string_view bytes);
   Status end();
-  // False: no whole line yet.
+  // Returns false if no complete line is available.
   bool next(std::string& line);
   [[nodiscard]] std::size_t bytes() const { return rest_.size() - at_; }
 

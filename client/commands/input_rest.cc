@@ -11,7 +11,7 @@ namespace {
 constexpr std::size_t kStretchesMax = 10;
 constexpr std::size_t kFilesNamed = 20;
 
-// `word` as a shell has to be told it.
+// Quotes `word` for a shell if necessary.
 std::string shell_word(const std::string& word) {
   constexpr std::string_view kPlain =
       "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_./:,+@%=";
@@ -19,7 +19,7 @@ std::string shell_word(const std::string& word) {
   return quoted(word);
 }
 
-// " --queue mail --json-lines": the flags of `app` that were given, but for those that choose lines.
+// Returns the flags given to `app`, such as " --queue mail", except --from-line and --to-line.
 std::string given_flags(const CLI::App& app) {
   std::string text;
   for (const CLI::Option* option : app.get_options({})) {
@@ -63,8 +63,8 @@ void InputRest::missed(const InputPlace& place, Why why) {
   open_ = true;
 }
 
-// Whether everything is there before the first that was missed, and nothing behind it: or nothing is
-// made twice in any case.
+// Returns true if rerunning from the first missed task cannot create duplicates: either the run has
+// idempotency keys, or every task from there on is known to have failed.
 bool InputRest::from_one_place_on() const {
   return !input_.run.empty() ||
          (!made_behind_ && std::ranges::all_of(stretches_, [](const Stretch& stretch) {
@@ -106,11 +106,11 @@ std::string InputRest::lines_of(const Stretch& stretch) const {
   return "lines " + first + " to " + std::to_string(stretch.last.line) + " of " + file;
 }
 
-// `to`: the last line of the same file, or behind the last file; none: all that follows, as far as the
-// command itself was to read.
+// `to` is the last line of the same file or, with whole files, the index after the last file. If it
+// is unset, the command reads as far as the original one would have.
 std::string InputRest::command(const InputPlace& from, std::optional<std::uint64_t> to) const {
   const bool files = input_.form == TaskForm::kFiles;
-  if (!to && from.file == 0) to = input_.to_line;  // never there with whole files
+  if (!to && from.file == 0) to = input_.to_line;  // Always unset with whole files.
   std::string text = name_with_parents(command_);
   if (!files && from.line > 1) text += " --from-line " + std::to_string(from.line);
   if (!files && to) text += " --to-line " + std::to_string(*to);

@@ -1,5 +1,5 @@
-// InputRest: what of the input of `baton produce` has not become a task, and the commands that make up
-// for it, so that nothing is made twice and nothing is left out.
+// InputRest: tracks which input of `baton produce` did not become tasks, and suggests commands that
+// produce the rest without duplicates or gaps.
 #pragma once
 
 #include <cstddef>
@@ -17,24 +17,25 @@ namespace baton::commands {
 class InputRest {
  public:
   enum class Why : std::uint8_t {
-    kRefused,  // it will be refused again, as it is
-    kFailed,   // there is no such task
-    kUnknown,  // there may be one
+    kRefused,  // Retrying the same input would be refused again.
+    kFailed,   // The task was not created.
+    kUnknown,  // The task may have been created.
   };
 
-  // `command`: as it was parsed, with its files `input.paths`. Both must outlive it.
+  // `command` is the parsed command line. Both arguments must outlive this object.
   InputRest(const CLI::App& command, const TaskInput& input) : command_(command), input_(input) {}
 
-  // The next task of the input was confirmed, or not. Call one of them for each, in input order.
+  // Call one of these for each task, in input order: made() if it was confirmed, otherwise
+  // missed().
   void made();
   void missed(const InputPlace& place, Why why);
 
-  // What to do, as lines for people; empty when all is done. `next`: where reading ended, if it did so
-  // too early.
+  // Returns instructions for the user, or an empty string if nothing is missing. `next` is where
+  // reading stopped, if it stopped early.
   [[nodiscard]] std::string advice(const std::optional<InputPlace>& next) const;
 
  private:
-  // Tasks behind each other.
+  // Consecutive tasks that were missed for the same reason.
   struct Stretch {
     InputPlace first;
     InputPlace last;
@@ -48,11 +49,11 @@ class InputRest {
 
   const CLI::App& command_;
   const TaskInput& input_;
-  std::vector<Stretch> stretches_;  // the first few
-  std::uint64_t left_out_ = 0;      // tasks beyond those
+  std::vector<Stretch> stretches_;  // Only the first few are kept.
+  std::uint64_t left_out_ = 0;      // Missed tasks that are not in stretches_.
   std::uint64_t made_ = 0;
-  bool open_ = false;         // the last task was missed
-  bool made_behind_ = false;  // a task was made behind one that was missed
+  bool open_ = false;         // The previous task was missed.
+  bool made_behind_ = false;  // A task was created after a missed one.
 };
 
 }  // namespace baton::commands

@@ -1,5 +1,5 @@
-// What is said when an idempotency key names a task that is there already and will not run: who produced
-// again may be waiting for it.
+// Warns when an idempotency key matches an existing task that will not run, since the user may be
+// waiting for it.
 #pragma once
 
 #include <string>
@@ -9,7 +9,7 @@
 
 namespace baton::commands {
 
-// Lines for people; empty when the task will run, runs, or is done.
+// Returns the warning, or an empty string if the task will run, is running or is done.
 std::string why_nothing_runs(TaskId task, client::TaskState state);
 
 }  // namespace baton::commands

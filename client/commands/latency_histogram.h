@@ -1,4 +1,4 @@
-// LatencyHistogram: counts of durations, exact to about 1.6 %, in constant memory.
+// LatencyHistogram: records durations in constant memory, accurate to about 1.6 %.
 #pragma once
 
 #include <algorithm>
@@ -24,7 +24,7 @@ class LatencyHistogram {
   [[nodiscard]] std::uint64_t count() const { return total_; }
   [[nodiscard]] double max_ms() const { return static_cast<double>(max_micros_) / 1000.0; }
 
-  // The smallest value that `share` of all are not above, in milliseconds; 0 of none.
+  // Returns the quantile `share` (0 to 1) in milliseconds, or 0 if the histogram is empty.
   [[nodiscard]] double percentile_ms(double share) const {
     const auto wanted = static_cast<std::uint64_t>(share * static_cast<double>(total_));
     std::uint64_t seen = 0;
@@ -38,7 +38,7 @@ class LatencyHistogram {
   }
 
  private:
-  // 64 buckets for each power of two: below 64 one value each.
+  // Each power of two has 64 buckets. Values below 64 have a bucket each.
   static constexpr unsigned kBits = 6;
   static constexpr std::size_t kStep = std::size_t{1} << kBits;
 

@@ -20,7 +20,7 @@ std::string check_text(const std::string& text) {
   return text.size() <= kTaskTextBytesMax && is_utf8(text) ? "" : "at most 200 bytes of UTF-8";
 }
 
-// Page after page until the limit or the end.
+// Prints tasks page by page, up to the limit.
 class TaskLister {
  public:
   TaskLister(Query& query, TaskListing listing, std::uint64_t rows_max)
@@ -48,7 +48,7 @@ class TaskLister {
 
  private:
   void on_page(const std::string& cursor, const Result<client::TaskPage>& page) {
-    // Tasks with long reasons: fewer at a time.
+    // Long reasons can make a page too large; retry with fewer tasks.
     if (page.status().code() == ErrorCode::kTooLarge && page_tasks_ > 1) {
       page_tasks_ = std::max(1U, page_tasks_ / 4);
       return next_page(cursor);
@@ -91,7 +91,7 @@ void ListFlags::add_to(CLI::App& command, bool queue_required) {
   only_reason->check([](const std::string& text) {
     return text.size() <= kReasonBytesMax ? "" : "at most 1,024 bytes";
   });
-  // Every reason contains nothing: a list may be of all, but what acts on some must not reach all.
+  // An empty filter matches every task. That is harmless in a list, but not in an action.
   if (queue_required) may_be_empty(only_reason);
   add_duration_flag(command, "--older-than", older_than, "only what was created longer ago")
       ->default_str("");
@@ -142,8 +142,7 @@ void show_task(Query& query, TaskId task) {
       return query.print_and_finish(json);
     query.admin().task_result(info.value().task, query.timeout(),
                               [&query, json](Result<client::TaskResult> result) mutable {
-                                // Its manager may be down: what is known is worth showing all the
-                                // same.
+                                // The result's manager may be down; still show the rest.
                                 if (result.ok()) {
                                   put_result(json, result.value());
                                 } else {

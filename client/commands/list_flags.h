@@ -1,4 +1,4 @@
-// What `baton task ls` and the verbs of `baton dead` share: flags that choose tasks of a queue.
+// Flags that select tasks of a queue, shared by `baton task ls` and the verbs of `baton dead`.
 #pragma once
 
 #include <cstdint>
@@ -18,14 +18,14 @@ struct ListFlags {
   std::string order_key;
   std::string fair_key;
 
-  // -q and the filters.
+  // Adds -q and the filters.
   void add_to(CLI::App& command, bool queue_required);
-  // True when any of them was given.
+  // Returns true if any of these flags was given.
   [[nodiscard]] bool given() const;
   [[nodiscard]] TaskListing listing(client::TaskState state, WallTime now) const;
 };
 
-// --limit and --all of a command that lists.
+// The --limit and --all flags of list commands.
 struct PageFlags {
   std::uint64_t limit = 1000;
   bool all = false;
@@ -33,10 +33,10 @@ struct PageFlags {
   [[nodiscard]] std::uint64_t rows_max() const;
 };
 
-// Prints the tasks, of all states when that is kNone, and finishes the query. not_found: none, and
-// there is no such queue.
+// Prints the matching tasks and finishes the query. Fails with not_found if the queue does not
+// exist.
 void list_tasks(Query& query, const TaskListing& listing, const PageFlags& pages);
-// Prints all about one task, with its result, and finishes the query.
+// Prints one task with its result, and finishes the query.
 void show_task(Query& query, TaskId task);
 
 }  // namespace baton::commands

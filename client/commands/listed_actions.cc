@@ -16,7 +16,7 @@ namespace {
 struct Options {
   std::vector<std::string> ids;
   ListFlags flags;
-  std::uint32_t rate = 0;  // 0: no bound
+  std::uint32_t rate = 0;  // 0 means unlimited.
   std::uint64_t limit = 0;
   BulkFlags bulk;
 };

@@ -1,5 +1,4 @@
-// Actions on tasks that are named one by one, or are those of a queue in one state that filters let
-// pass.
+// Commands that act on tasks selected either by id, or by queue, state and filters.
 #pragma once
 
 #include <string>
@@ -11,13 +10,13 @@
 namespace baton::commands {
 
 struct ListedAction {
-  client::TaskState state;  // of those that -q finds
+  client::TaskState state;  // The state of the tasks that -q selects.
   TaskAction action;
   std::string verb;
-  std::string done;  // what the tasks are then
+  std::string done;  // The outcome to print, such as "redriven".
 };
 
-// The command takes ids, or -q with filters, and the flags of bulk actions.
+// Adds a command that takes ids or -q with filters, and the bulk flags.
 void add_listed_action(Program& program, CLI::App& noun, const Program::CommandSpec& command,
                        const ListedAction& action);
 

@@ -19,7 +19,7 @@ namespace {
 
 constexpr Duration kStartTimeout = std::chrono::seconds(30);
 constexpr Duration kLookInterval = std::chrono::milliseconds(20);
-constexpr int kStopPolls = 120;  // of 100 ms: a little more than the 10 s that a daemon may take
+constexpr int kStopPolls = 120;  // 100 ms each: a little more than a daemon's 10 s drain limit.
 constexpr std::string_view kAddressKey = " address=";
 
 std::string text_of(const std::string& path) {
@@ -29,7 +29,7 @@ std::string text_of(const std::string& path) {
   return text.str();
 }
 
-// The address of "... listening ... address=HOST:PORT ..."; empty while there is no such line.
+// Returns the address in the log's "listening" line, or an empty string if it is not there yet.
 std::string listening_address(const std::string& log) {
   const std::size_t event = log.find(" listening");
   if (event == std::string::npos) return "";
@@ -79,7 +79,7 @@ Status OwnTrio::spawn(const std::string& name, const std::string& program,
   posix_spawn_file_actions_adddup2(&actions, STDERR_FILENO, STDOUT_FILENO);
   posix_spawnattr_t attributes;
   posix_spawnattr_init(&attributes);
-  // A group of its own: Ctrl-C is for us, and we end it in order.
+  // Use a separate process group, so that Ctrl-C reaches only us and we stop the daemons cleanly.
   posix_spawnattr_setpgroup(&attributes, 0);
   posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETPGROUP);
   const int failed =
@@ -155,7 +155,7 @@ std::uint64_t OwnTrio::resident_bytes() const {
 std::uint64_t OwnTrio::disk_bytes() const {
   std::uint64_t bytes = 0;
   std::error_code error;
-  // Files come and go while we look.
+  // Files may disappear during the scan.
   for (std::filesystem::recursive_directory_iterator file(folder_->path(), error), end;
        !error && file != end; file.increment(error)) {
     std::error_code gone;

@@ -1,4 +1,4 @@
-// baton produce: its flags, and what they say together.
+// The flags of `baton produce` and their validation. The work is in produce_run.cc.
 
 #include <algorithm>
 #include <cstdlib>
@@ -18,7 +18,7 @@ namespace {
 
 constexpr std::size_t kRunNameMax = 60;
 
-// --child: the task of the command that runs this, as `baton consume --exec` tells it.
+// For --child: reads the parent task and token from the environment of `baton consume --exec`.
 Status take_parent(TaskOptions& options) {
   const char* task = std::getenv("BATON_TASK_ID");
   const char* token = std::getenv("BATON_TOKEN");
@@ -35,7 +35,7 @@ Status take_parent(TaskOptions& options) {
   return {};
 }
 
-// With --resume a file's name and a line's number stand for a task.
+// --resume identifies a task by file name and line, so no file may be given twice.
 Status check_run(const TaskInput& input) {
   if (input.run.empty()) return {};
   std::vector<std::string> paths = input.paths;
@@ -45,10 +45,10 @@ Status check_run(const TaskInput& input) {
   return {ErrorCode::kInvalidArgument, "--resume: " + input_name(*twice) + " is named twice"};
 }
 
-// Prepares what the flags say together; not ok: they contradict each other.
+// Derives the input settings from the flags. Returns an error if flags conflict.
 Status check_together(ProduceOptions& options) {
   if (options.child) BATON_RETURN_IF_ERROR(take_parent(options.task));
-  // With JSON lines they are defaults; each line is checked with what it says itself.
+  // With JSON lines the flags are only defaults; each line is fully checked after merging.
   BATON_RETURN_IF_ERROR(options.json_lines ? validate_task_options(options.task)
                                            : check_task_options(options.task));
   TaskInput& input = options.input;
@@ -64,7 +64,7 @@ Status check_together(ProduceOptions& options) {
   return check_run(input);
 }
 
-// What goes on after an interruption.
+// Adds the flags for continuing an interrupted run.
 void add_line_flags(CLI::App& command, TaskInput& input, CLI::Option& whole) {
   command
       .add_option(

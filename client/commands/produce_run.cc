@@ -20,9 +20,9 @@ namespace baton::commands {
 namespace {
 
 constexpr std::uint64_t kErrorsShown = 10;
-// After an interruption: for what is on the way. A second signal ends at once.
+// How long to wait for tasks in flight after an interrupt. A second signal exits immediately.
 constexpr Duration kAnswersAwaited = std::chrono::seconds(2);
-// With --wait: tasks whose end was not printed yet.
+// With --wait, the maximum number of tasks whose outcome is not printed yet.
 constexpr std::size_t kUnfinishedMax = 16'384;
 
 class ProduceCommand {
@@ -39,7 +39,7 @@ class ProduceCommand {
     if (!client_) return;
     client::ProducerOptions producer;
     producer.timeout = runtime_.options().timeout;
-    producer.backpressure = client::Backpressure::kRefuse;  // waiting would stop the loop
+    producer.backpressure = client::Backpressure::kRefuse;  // Waiting would block the loop.
     producer_ = client_->make_producer(producer);
     if (waits()) {
       waiter_ = std::make_unique<ResultWaiter>(runtime_.loop(), client_->admin(), options_.wait);
@@ -52,12 +52,12 @@ class ProduceCommand {
   struct Slot {
     InputPlace place;
     std::optional<client::ProduceOutcome> outcome;
-    std::optional<TaskEnd> end;  // with --wait
+    std::optional<TaskEnd> end;  // Only with --wait.
   };
 
   [[nodiscard]] bool waits() const { return options_.wait_flag->count() > 0; }
 
-  // One read at a time: outcomes come while one is open.
+  // Does nothing if a read is pending, as it may be when an outcome arrives.
   void read_more() {
     if (std::exchange(reading_, true)) return;
     source_.read([this](Result<std::vector<SourceTask>> tasks) {
@@ -76,7 +76,7 @@ class ProduceCommand {
     });
   }
 
-  // With --key: whether the input is known to be the one task that the key is for.
+  // --key allows only one task. Returns false while more input must be read to check that.
   bool one_task_read() {
     if (options_.task.key.empty() || next_ > 0 || input_ended_) return true;
     if (waiting_.size() <= 1) {
@@ -90,7 +90,7 @@ class ProduceCommand {
     return true;
   }
 
-  // As many as the producer takes now; the others go when outcomes have made room.
+  // Sends as many tasks as the producer has room for. The rest follow as outcomes arrive.
   void produce_waiting() {
     if (!one_task_read()) return;
     while (!waiting_.empty() && producer_->has_room(waiting_.front().payload.size()) &&
@@ -111,7 +111,7 @@ class ProduceCommand {
     }
   }
 
-  // A slot is open until it can be printed. Without --wait the producer bounds them itself.
+  // A task holds a slot until it is printed. Without --wait, the producer's own limit is enough.
   [[nodiscard]] std::size_t slots_max() const {
     return waits() ? kUnfinishedMax : std::numeric_limits<std::size_t>::max();
   }
@@ -145,7 +145,7 @@ class ProduceCommand {
     if (!stopped_) produce_waiting();
   }
 
-  // Counts it; the line to print.
+  // Counts the slot's outcome and returns the line to print.
   std::string account(const Slot& slot) {
     const std::uint64_t item = first_slot_ + 1;
     const client::ProduceOutcome& outcome = *slot.outcome;
@@ -212,7 +212,7 @@ class ProduceCommand {
     runtime_.async_out().write(std::move(text), [this](bool ok) {
       --prints_;
       if (!ok && output_ok_) {
-        // The tasks exist all the same: go on, and say so at the end.
+        // The tasks exist regardless, so continue. The exit code reports the failure.
         output_ok_ = false;
         print_error("standard output was closed: the ids of further tasks are not shown");
       }
@@ -265,7 +265,7 @@ class ProduceCommand {
     std::fputs(rest_.advice(early ? stopped_at_ : std::nullopt).c_str(), stderr);
   }
 
-  // Reads no more. What is on the way has its answer in a moment, if there is somebody to give it.
+  // Stops reading and, if a manager was reached, waits briefly for the tasks in flight.
   void interrupt(int signal) {
     interrupted_ = 128 + signal;
     if (!stopped_at_) {
@@ -283,13 +283,13 @@ class ProduceCommand {
 
   void end_interrupted() {
     if (std::exchange(ended_, true)) return;
-    // Only so many are ever on the way; the others, and all without a connection, do not exist.
+    // At most one window was sent, and nothing without a connection. The other tasks cannot exist.
     const std::uint64_t sent_max = client_->metrics().connections_opened > 0 ? kProducerWindow : 0;
     std::uint64_t maybe = 0;
     std::string text;
     for (; !slots_.empty(); slots_.pop_front(), ++first_slot_) {
       if (slots_.front().outcome) {
-        // With --wait it has no end yet, and is no line of the output.
+        // With --wait, an unfinished task is counted but not printed.
         const std::string line = account(slots_.front());
         if (is_ready(slots_.front())) text += line;
         continue;
@@ -304,7 +304,7 @@ class ProduceCommand {
         static_cast<unsigned long long>(confirmed_), static_cast<unsigned long long>(maybe));
     tell_rest();
     finish_if_over();
-    // Nobody may be reading what we print.
+    // Exit even if nobody reads our output.
     runtime_.loop().call_after(kAnswersAwaited, [this] { runtime_.finish(interrupted_); });
   }
 
@@ -317,19 +317,19 @@ class ProduceCommand {
   Progress progress_;
   std::unique_ptr<client::Client> client_;
   std::unique_ptr<client::Producer> producer_;
-  std::unique_ptr<ResultWaiter> waiter_;  // with --wait
+  std::unique_ptr<ResultWaiter> waiter_;  // Null without --wait.
   EndCount ends_;
 
-  std::deque<SourceTask> waiting_;  // read, not yet produced: at most one chunk of input
-  std::deque<Slot> slots_;          // produced, not yet printed, in input order
-  std::uint64_t first_slot_ = 0;    // number of the first of them
+  std::deque<SourceTask> waiting_;  // Read but not produced; at most one chunk of input.
+  std::deque<Slot> slots_;          // Produced but not printed, in input order.
+  std::uint64_t first_slot_ = 0;    // The number of slots_.front().
   std::uint64_t next_ = 0;
   bool reading_ = false;
   bool input_ended_ = false;
   Status input_error_;
-  std::optional<InputPlace> stopped_at_;  // what was not read, if it was not all
-  int interrupted_ = 0;                   // the exit code, after a signal
-  bool ended_ = false;                    // after a signal, with everything told
+  std::optional<InputPlace> stopped_at_;  // The first unread place, if reading stopped early.
+  int interrupted_ = 0;                   // The exit code after a signal, otherwise 0.
+  bool ended_ = false;                    // The summary of an interrupted run was printed.
   bool stopped_ = false;
   bool closed_ = false;
   std::uint64_t prints_ = 0;
@@ -337,7 +337,7 @@ class ProduceCommand {
 
   std::uint64_t confirmed_ = 0;
   std::uint64_t duplicates_ = 0;
-  std::uint64_t over_ = 0;  // of them, those that will never run
+  std::uint64_t over_ = 0;  // Duplicates whose existing task will not run.
   std::uint64_t failed_ = 0;
   std::uint64_t unknown_ = 0;
   Status worst_;

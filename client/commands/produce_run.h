@@ -1,5 +1,4 @@
-// What `baton produce` does once its flags are read: tasks from the input to the cluster, their ids, in
-// input order, to standard output.
+// Runs `baton produce`: sends the input's tasks to the cluster and prints their ids in input order.
 #pragma once
 
 #include <string>
@@ -17,10 +16,10 @@ struct ProduceOptions {
   bool file_per_task = false;
   bool json_lines = false;
   bool exact_lines = false;
-  TaskOptions task;  // of every task
+  TaskOptions task;  // Applied to every task.
   bool child = false;
   Millis wait{0};
-  const CLI::Option* wait_flag = nullptr;  // not given: does not wait for results
+  const CLI::Option* wait_flag = nullptr;  // Results are awaited only if this flag is given.
   const CLI::App* command = nullptr;
 };
 

@@ -31,7 +31,7 @@ std::vector<std::string> texts_of(const std::vector<Address>& addresses) {
   return texts;
 }
 
-// Why a command does not print in this format; empty when it does.
+// Returns an error message if `format` is unsupported, otherwise an empty string.
 std::string refuse_format(const std::string& format, const std::vector<std::string>& formats) {
   if (std::find(formats.begin(), formats.end(), format) != formats.end()) return "";
   std::string known;
@@ -40,7 +40,7 @@ std::string refuse_format(const std::string& format, const std::vector<std::stri
   return "this prints " + known + ", not '" + format + "'";
 }
 
-// The managers of the environment; a bad list there is a usage error like a bad flag.
+// Reads BATON_MANAGER. An invalid list is a usage error, like an invalid flag.
 std::vector<Address> managers_of_environment() {
   const char* text = std::getenv(kManagerEnvironment);
   if (text == nullptr || *text == '\0') return {Address{"127.0.0.1", kManagerPortDefault}};
@@ -49,7 +49,7 @@ std::vector<Address> managers_of_environment() {
   throw CLI::ValidationError(kManagerEnvironment, parsed.status().message());
 }
 
-// The full name: "baton task show".
+// Returns the full name, such as "baton task show".
 std::string path_of(const CLI::App& app) {
   const CLI::App* parent = app.get_parent();
   return parent == nullptr ? app.get_name() : path_of(*parent) + " " + app.get_name();
@@ -63,7 +63,7 @@ std::vector<std::string> verbs_of(const CLI::App& app) {
   return names;
 }
 
-// Its own, and those of what it belongs to: they may stand before the verb.
+// Includes the flags of parent commands, which may precede the verb.
 std::vector<std::string> long_flags_of(const CLI::App& app) {
   std::vector<std::string> flags;
   for (const CLI::App* at = &app; at != nullptr; at = at->get_parent()) {
@@ -75,12 +75,12 @@ std::vector<std::string> long_flags_of(const CLI::App& app) {
 }
 
 struct UnknownFlag {
-  std::string flag;   // empty: there is none
-  std::string meant;  // empty: nobody knows
+  std::string flag;   // Empty if all flags are known.
+  std::string meant;  // The suggested spelling, if any.
 };
 
-// The first flag of `words` that is none of `known`, and rather one that is nearly one of them. What
-// stands behind -- is a command's.
+// Returns the first unknown flag, preferring one that looks like a typo of a known flag. Ignores
+// the words after --.
 UnknownFlag find_unknown_flag(const std::vector<std::string>& words,
                               const std::vector<std::string>& known) {
   UnknownFlag first;
@@ -103,7 +103,7 @@ bool is(const CLI::ParseError& error, CLI::ExitCodes code) {
   return error.get_exit_code() == static_cast<int>(code);
 }
 
-// The parser lists what it does not know from the last word to the first: here as it was typed.
+// CLI11 lists unexpected arguments in reverse. Returns its message with them in the typed order.
 std::string in_typed_order(const CLI::ParseError& error, const std::vector<std::string>& words) {
   const std::string said = error.what();
   const std::size_t colon = said.find(": ");
@@ -125,7 +125,7 @@ CLI::App* verb_named(CLI::App& app, const std::string& word) {
   return found.empty() ? nullptr : found.front();
 }
 
-// What the definitions do not tell the manual page.
+// Returns the parts of the manual page that cannot be derived from the parser.
 ManualFacts manual_facts() {
   ManualFacts facts;
   facts.version = version_of_build();
@@ -268,7 +268,7 @@ int Program::take_words_behind_dashes(int argc, char** argv) {
     if (word != "--") continue;
     const auto taker = takers_.find(where);
     if (taker == takers_.end()) return argc;
-    // A variable that was not set must not pass for a command that ran.
+    // `-- $UNSET` must not look like a command that succeeded.
     if (i + 1 == argc) throw CLI::ValidationError("COMMAND", "nothing stands behind --");
     taker->second->assign(argv + i + 1, argv + argc);
     return i;
@@ -303,8 +303,8 @@ int Program::explain(const CLI::ParseError& error, const std::vector<std::string
       where = verb;
       continue;
     }
-    // A flag's value also comes here, when the flags stand before the verb; then the parser's words
-    // are better.
+    // The word may be the value of a flag before the verb. The parser's message is better in that
+    // case.
     const std::string meant = suggest(word, verbs_of(*where));
     if (meant.empty() && where->get_subcommands().size() > 0) continue;
     return usage_error("'" + path_of(*where) + "' has no verb '" + word + "'" + did_you_mean(meant),
@@ -315,7 +315,7 @@ int Program::explain(const CLI::ParseError& error, const std::vector<std::string
   if (is(error, CLI::ExitCodes::ExtrasError)) {
     what += did_you_mean(unknown.meant);
   } else if (is(error, CLI::ExitCodes::RequiredError) && !unknown.flag.empty()) {
-    // What is missing was perhaps only mistyped.
+    // The missing flag may just be mistyped.
     what += "; '" + unknown.flag + "' is no flag of this command" + did_you_mean(unknown.meant);
   }
   return usage_error(what, *where);

@@ -1,4 +1,4 @@
-// Program: the `baton` program's command line. One file per verb adds itself with an add_ function.
+// Program: the command line of `baton`. Each verb's file registers it with an add_ function.
 #pragma once
 
 #include <functional>
@@ -13,18 +13,18 @@
 
 namespace baton::commands {
 
-// Flags that may stand before or after the verb. What stands after it wins.
+// Flags that may come before or after the verb. If both are given, the one after it wins.
 class CommonFlags {
  public:
   explicit CommonFlags(Millis timeout_default) : timeout_(timeout_default) {}
 
   void add_manager_flags(CLI::App& app);
   void add_timeout_flag(CLI::App& app);
-  // `formats`: "table|json|jsonl", or fewer.
+  // `formats` is a subset of table, json and jsonl.
   void add_output_flag(CLI::App& app, const std::vector<std::string>& formats);
 
-  // These flags, where one was not given `before`'s, then the environment (BATON_MANAGER), then
-  // defaults. Throws a usage error when `before` has what the command does not know.
+  // Resolves each option from these flags, then `before`, then BATON_MANAGER, then the default.
+  // Throws a usage error if `before` has a flag or format that the command does not support.
   [[nodiscard]] CommonOptions merge(const CommonFlags& before) const;
 
  private:
@@ -42,10 +42,10 @@ class Program {
  public:
   Program();
 
-  // Parses, runs the verb that was named, returns the exit code. Usage errors are 2.
+  // Parses the arguments, runs the verb and returns its exit code, or 2 for a usage error.
   int run(int argc, char** argv);
 
-  // A command: `run` is called after parsing, with the common flags resolved.
+  // Runs a command. Called after parsing, with the common flags resolved.
   using Run = std::function<int(CommonOptions)>;
   struct CommandSpec {
     std::string name;
@@ -56,28 +56,27 @@ class Program {
     bool talks_to_cluster = true;
     bool has_timeout = true;
   };
-  // Adds it below `parent`; the caller adds its own flags to what is returned.
+  // Adds a command under `parent` and returns it, so that the caller can add flags.
   CLI::App& add_command(CLI::App& parent, const CommandSpec& spec, Run run);
-  // A noun whose verbs follow: `task`, `queue`, ...
+  // Adds a group of verbs, such as `task` or `queue`.
   CLI::App& add_noun(const std::string& name, const std::string& summary);
   [[nodiscard]] CLI::App& app() { return app_; }
-  // What comes behind `--` is a program to run with its arguments: `words` gets them as they are,
-  // whatever they begin with; `--` with nothing behind it is wrong usage. Call it after the other
-  // positionals were added.
+  // Lets `command` take a program and its arguments after `--`, stored verbatim in `words`. A
+  // trailing `--` is a usage error. Call this after adding the other positionals.
   void take_command(CLI::App& command, std::vector<std::string>& words, const std::string& help);
 
  private:
-  // How many of `argv` are ours: not those behind `--` of a command that takes them.
+  // Stores the words after `--` if the verb takes a command. Returns the argc left for the parser.
   int take_words_behind_dashes(int argc, char** argv);
   int usage_error(const std::string& what, const CLI::App& where) const;
-  // The first word that names no verb where one was wanted, with the app that wanted it.
+  // Prints a parse error, with a suggestion for a mistyped verb or flag. Returns the exit code.
   int explain(const CLI::ParseError& error, const std::vector<std::string>& words);
 
   CLI::App app_;
   CommonFlags before_;
   std::vector<std::unique_ptr<CommonFlags>> flags_;
   std::map<const CLI::App*, std::vector<std::string>*>
-      takers_;  // by take_command(); never iterated
+      takers_;  // Filled by take_command(); never iterated.
   std::function<int()> chosen_;
 };
 

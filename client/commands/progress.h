@@ -1,5 +1,4 @@
-// Progress: one line on standard error that overwrites itself, only where somebody looks at a
-// terminal.
+// Progress: a progress line on stderr that is redrawn in place.
 #pragma once
 
 #include <cstdint>
@@ -12,9 +11,9 @@ namespace baton::commands {
 
 class Progress {
  public:
-  // Shows nothing unless `enabled` and standard error is a terminal. `total` 0: not known.
+  // Shows nothing unless `enabled` is set and stderr is a terminal. `total` is 0 if unknown.
   Progress(Loop& loop, bool enabled, std::string what, std::uint64_t total = 0);
-  // Wipes the line.
+  // Erases the line.
   ~Progress();
   Progress(const Progress&) = delete;
   Progress& operator=(const Progress&) = delete;
@@ -31,7 +30,7 @@ class Progress {
   std::uint64_t total_;
   std::uint64_t done_ = 0;
   MonoTime began_;
-  Loop::TimerId timer_ = 0;  // 0: not shown
+  Loop::TimerId timer_ = 0;  // 0 if the line is not shown.
 };
 
 }  // namespace baton::commands

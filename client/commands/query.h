@@ -1,4 +1,4 @@
-// Query: the short commands that ask a manager and print the answer.
+// Query: the shared setup of short commands that ask a manager and print the answer.
 #pragma once
 
 #include <functional>
@@ -22,7 +22,7 @@ class Query {
   [[nodiscard]] AsioLoop& loop() { return runtime_.loop(); }
   [[nodiscard]] client::Client& client() { return *client_; }
 
-  // Keeps what works on the answers until the query ends, and no longer than what it works with.
+  // Keeps `part` alive until the query ends, and destroys it before the client.
   template <class T>
   T& own(std::unique_ptr<T> part) {
     T& kept = *part;
@@ -30,25 +30,25 @@ class Query {
     return kept;
   }
 
-  // Says what went wrong, and goes on.
+  // Prints an error without finishing.
   void complain(const Status& status) { print_error(status, reached()); }
   void fail(const Status& status) { runtime_.fail(status, reached()); }
   void print_and_finish(const Json& object) {
     print_object(out(), format(), object);
     finish();
   }
-  // What the first Ctrl-C does (or SIGTERM; `signal` says which) instead of ending at once.
+  // Sets the handler of the first SIGINT or SIGTERM, which by default exits immediately.
   void on_interrupt(std::function<void(int signal)> act) {
     runtime_.set_on_interrupt(std::move(act));
   }
-  // With `code`, or 1 when standard output could not take what was printed.
+  // Finishes with `code`, or with 1 if writing to stdout failed.
   void finish(int code = 0) {
     if (!out().flush()) print_error("standard output was closed");
     runtime_.finish(out().ok() ? code : 1);
   }
 
  private:
-  // Some manager has answered.
+  // Returns true if any manager has answered.
   [[nodiscard]] bool reached() const { return client_->metrics().connections_opened > 0; }
 
   Runtime& runtime_;
@@ -56,7 +56,7 @@ class Query {
   std::vector<std::shared_ptr<void>> parts_;
 };
 
-// Runs `ask` with a query of its own until that finishes or fails; returns the exit code.
+// Calls `ask` with a new query, runs until that finishes, and returns the exit code.
 inline int run_query(CommonOptions common, const std::function<void(Query&)>& ask) {
   Runtime runtime(std::move(common));
   std::unique_ptr<Query> query;

@@ -135,7 +135,7 @@ void add_show(Program& program, CLI::App& noun) {
 
 WallTime clock_now() { return AsioLoop().wall_now(); }
 
-// Changes the settings and says which; nothing on standard output but with -o json.
+// Applies the change and reports it on stderr, or on stdout if the format is JSON.
 void change_queue(Query& query, const std::string& name, const QueueChange& change) {
   query.admin().set_queue(name, change, query.timeout(), [&query, name, change](const Status& set) {
     if (!set.ok()) return query.fail(set);
@@ -151,7 +151,7 @@ void change_queue(Query& query, const std::string& name, const QueueChange& chan
   });
 }
 
-// The same, of a queue that there is: a name that was mistyped makes none.
+// Like change_queue(), but fails if the queue does not exist, so that a typo does not create one.
 void change_known_queue(Query& query, const std::string& name, const QueueChange& change,
                         const std::string& otherwise) {
   query.admin().show_queue(

@@ -11,7 +11,7 @@ namespace baton::commands {
 namespace {
 
 constexpr std::size_t kAskedMax = 256;
-// What has finished already takes a moment to say so, also when its time is over.
+// Even after the deadline, allow enough time to learn that a task has already finished.
 constexpr Duration kPatienceMin = std::chrono::milliseconds(500);
 constexpr Duration kFetchPatience = std::chrono::seconds(10);
 
@@ -50,7 +50,7 @@ void ResultWaiter::on_finished(const Result<client::TaskInfo>& info, TaskId task
   }
   how.outcome = client::to_string(info.value().state);
   if (!how.done()) how.reason = info.value().reason;
-  // The result of a task whose children failed is not given out.
+  // A task that died because of its children has a result, but the cluster does not return it.
   if (how.done() && info.value().has_result) return fetch(std::move(how), done);
   end(done, std::move(how));
 }

@@ -1,5 +1,4 @@
-// ResultWaiter: waits for tasks to finish and fetches what they left, many at once but never more
-// than a bound.
+// ResultWaiter: waits for tasks to finish and fetches their results, with bounded concurrency.
 #pragma once
 
 #include <cstddef>
@@ -17,23 +16,24 @@ namespace baton::commands {
 // How a task ended, as far as we know.
 struct TaskEnd {
   TaskId task;
-  // "done", "dead", "cancelled", ...; "unfinished": not in time; "unknown": `status` says why.
+  // The task's final state, "unfinished" after a timeout, or "unknown" after an error.
   std::string outcome;
-  Status status;  // not ok: unknown, or the result could not be fetched
+  Status status;  // Why the outcome is unknown or the result could not be fetched.
   std::string result;
   std::string content_type;
-  std::string reason;  // of what is not done
+  std::string reason;  // Set only if the task is not done.
 
   [[nodiscard]] bool done() const { return outcome == "done"; }
 };
 
 class ResultWaiter {
  public:
-  // `admin` and `loop` outlive this; dropping it drops the callbacks with `admin`.
+  // `loop` and `admin` must outlive this object. Destroying it does not cancel pending callbacks;
+  // destroying `admin` does.
   ResultWaiter(Loop& loop, client::Admin& admin, Duration patience)
       : loop_(loop), admin_(admin), patience_(patience) {}
 
-  // Waits from now on, for `patience`.
+  // Calls `done` when the task has finished, or after `patience`.
   using Done = std::function<void(TaskEnd)>;
   void wait(TaskId task, Done done);
 
@@ -52,17 +52,17 @@ class ResultWaiter {
   Loop& loop_;
   client::Admin& admin_;
   const Duration patience_;
-  std::deque<Wanted> wanted_;  // not asked yet
+  std::deque<Wanted> wanted_;  // Waits that have not been sent yet.
   std::size_t asked_ = 0;
 };
 
-// "ID<TAB>OUTCOME<TAB>RESULT", with the reason in place of a result that there is not.
+// Returns "ID<TAB>OUTCOME<TAB>RESULT". If the task is not done, the reason replaces the result.
 std::string end_line(const TaskEnd& end);
 // Adds `outcome`, `result`, `content_type`, `reason` and `error`.
 void put_end(Json& object, const TaskEnd& end);
 
-// Of many ends the exit code: 0 all done; 5 and others: one is unknown; 6: one is unfinished; 8: some
-// ended otherwise; 1: all did.
+// Combines outcomes into an exit code. In order of precedence: the code of any error, 6 if a task
+// is unfinished, 0 if all are done, 8 if some are, and 1 if none is.
 class EndCount {
  public:
   void add(const TaskEnd& end);

@@ -66,7 +66,7 @@ std::string flag_of(std::string_view name) {
   return flag == "--time-to-live" ? flag + ",--ttl" : flag;
 }
 
-// "1s..5m"
+// Parses a range such as "1s..5m".
 Status set_backoff(QueueChange& change, std::string_view text) {
   const std::size_t dots = text.find("..");
   if (dots == std::string_view::npos)

@@ -18,14 +18,14 @@
 namespace baton::commands {
 namespace {
 
-// A task id that the user typed; the text of the usage error otherwise.
+// Returns an error message unless `text` is a valid task id.
 std::string check_task_id(const std::string& text) {
   return parse_task_id(text).status().message();
 }
 
 TaskId task_id(const std::string& text) {
   auto parsed = parse_task_id(text);
-  BATON_CHECK(parsed.ok());  // check_task_id saw it
+  BATON_CHECK(parsed.ok());  // Validated by check_task_id().
   return parsed.value();
 }
 
@@ -35,7 +35,7 @@ int show(CommonOptions common, TaskId task) {
   return run_query(std::move(common), [&](Query& query) { show_task(query, task); });
 }
 
-// Bytes as they are, or inside JSON.
+// Prints the raw bytes, or `json` with the bytes under `key`.
 void print_bytes(Query& query, const std::string& bytes, Json json, const std::string& key) {
   if (query.format() == OutputFormat::kTable) {
     query.out().write(bytes);
@@ -79,7 +79,7 @@ int explain(CommonOptions common, TaskId task) {
   });
 }
 
-// A verb about one task.
+// Adds a verb that takes one task id.
 void add_one(Program& program, CLI::App& noun, const Program::CommandSpec& spec,
              int (*run)(CommonOptions, TaskId)) {
   auto id = std::make_shared<std::string>();
@@ -93,7 +93,7 @@ void add_one(Program& program, CLI::App& noun, const Program::CommandSpec& spec,
 
 // ---- waiting ------------------------------------------------------------------------------------
 
-// Waits for the ids piece by piece, all of a piece at once, and prints in their order.
+// Waits for one piece of ids at a time, concurrently, and prints the outcomes in input order.
 class WaitCommand {
  public:
   WaitCommand(Query& query, const std::vector<std::string>& ids)
@@ -145,10 +145,10 @@ class WaitCommand {
   Query& query_;
   const std::unique_ptr<TaskIds> ids_;
   ResultWaiter waiter_;
-  RowWriter rows_;  // of JSON; else each is a line of its own
+  RowWriter rows_;  // Used only for JSON.
   EndCount count_;
-  std::vector<TaskEnd> ends_;  // of this piece
-  std::size_t open_ = 0;       // of them, not ended
+  std::vector<TaskEnd> ends_;  // The outcomes of the current piece.
+  std::size_t open_ = 0;       // The number of outcomes still missing.
 };
 
 void add_wait(Program& program, CLI::App& noun) {
@@ -175,7 +175,7 @@ void add_wait(Program& program, CLI::App& noun) {
       ->check(check_id_word);
 }
 
-// "ready|delayed|...": what --help shows and a shell completes.
+// Returns "delayed|ready|...", for --help and shell completion.
 std::string state_names() {
   std::string names;
   for (auto state = client::TaskState::kDelayed; state <= client::TaskState::kVoid;
@@ -190,7 +190,7 @@ std::string state_names() {
 struct ListOptions {
   ListFlags flags;
   PageFlags pages;
-  client::TaskState state = client::TaskState::kNone;  // all of them
+  client::TaskState state = client::TaskState::kNone;  // kNone lists all states.
 };
 
 void add_list(Program& program, CLI::App& noun) {

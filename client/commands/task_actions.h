@@ -1,4 +1,4 @@
-// The verbs that act on tasks: cancel, resume, complete, kill, and those of `baton dead`.
+// The verbs of `baton task` that change tasks: cancel, resume, complete, kill, discard and retry.
 #pragma once
 
 #include "client/commands/program.h"

@@ -17,7 +17,7 @@ namespace {
 
 Status invalid(std::string text) { return {ErrorCode::kInvalidArgument, std::move(text)}; }
 
-// A whole number of the range.
+// Parses a whole number between `min` and `max`.
 template <class T>
 Status set_number(T& to, std::string_view text, T min, T max) {
   T value{};
@@ -44,7 +44,7 @@ Status set_delay(TaskOptions& options, std::string_view text) {
   return {};
 }
 
-// "+10m" is a delay, by the clock of the manager that takes the task.
+// "+10m" becomes a delay, so that the manager's clock measures it.
 Status set_at(TaskOptions& options, std::string_view text) {
   if (text.starts_with('+')) return set_delay(options, text.substr(1));
   BATON_ASSIGN_OR_RETURN(const WallTime time, parse_rfc3339(text));
@@ -183,7 +183,7 @@ Status unknown_key(const std::string& key) {
                  (meant.empty() ? "" : "; did you mean \"" + meant + "\"?"));
 }
 
-// As the flag would have it; nothing for what no flag can be.
+// Converts a JSON value to the text that the flag would take, or nullopt if there is none.
 std::optional<std::string> flag_text(const Json& value) {
   if (value.is_string()) return value.get<std::string>();
   if (value.is_number_integer()) return value.dump();
@@ -213,7 +213,7 @@ Status set_from_json(TaskOptions& options, const std::string& key, const Json& v
   return set.ok() ? set : invalid("\"" + key + "\": " + set.message());
 }
 
-// Why a line is no JSON object, by what programs and people write in place of one.
+// Explains why a line is not a JSON object, with hints for common mistakes.
 std::string why_no_object(std::string_view line) {
   const std::string wanted = "want an object with \"payload\" or \"payload_base64\"";
   if (line.empty()) return wanted;
@@ -232,10 +232,10 @@ std::string why_no_object(std::string_view line) {
     const Json value = Json::parse(line);
     return wanted + ", not a " + value.type_name();
   } catch (const Json::parse_error& error) {
-    // "[json.exception.parse_error.101] parse error at line 1, column 5: what is wrong"
+    // Skip the start of "[json.exception.parse_error.101] parse error at line 1, column 5: ...".
     const std::string_view text = error.what();
     const std::size_t column = std::min(text.find("column "), text.size());
-    constexpr std::size_t kWordsMax = 160;  // it may quote all of a long line
+    constexpr std::size_t kWordsMax = 160;  // The message may quote a very long line.
     return wanted + "; this is no JSON: " + std::string(text.substr(column, kWordsMax));
   }
 }

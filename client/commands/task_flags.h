@@ -1,5 +1,5 @@
-// What a task may ask for, on the command line: the one table from which come the flags of
-// `baton produce` and `baton task retry`, and the keys of --json-lines.
+// Task options on the command line. One table defines the flags of `baton produce` and `baton task
+// retry`, and the keys of --json-lines.
 #pragma once
 
 #include <compare>
@@ -17,10 +17,11 @@
 namespace baton::commands {
 
 struct TaskOptionSpec {
-  std::string_view name;   // the JSON key; the flag is the same with - in place of _
-  std::string_view value;  // of what kind the value is, for --help; empty: true or false
+  std::string_view name;   // The JSON key. The flag has - instead of _.
+  std::string_view value;  // The value's name in --help; empty for a boolean.
   std::string_view help;
-  // invalid_argument with a sentence that names the value's form or range; then nothing is changed.
+  // Parses `text` into `options`. On error, changes nothing and returns invalid_argument with the
+  // expected form or range.
   Status (*set)(TaskOptions& options, std::string_view text);
 
   [[nodiscard]] std::string flag() const;
@@ -28,28 +29,30 @@ struct TaskOptionSpec {
 
 std::span<const TaskOptionSpec> task_option_specs();
 
-// A flag for each, which fills `options`; those that exclude each other do so.
+// Adds a flag per option that fills `options`.
 void add_task_flags(CLI::App& command, TaskOptions& options);
 
-// invalid_argument: the options contradict each other, or one says nothing without another that is
-// not there. Not for a copy, which has those of what it is made of, too.
+// Returns invalid_argument if options conflict or one requires another that is missing. Do not use
+// it for a copy, which also inherits options from its original.
 Status check_task_options(const TaskOptions& options);
 
-// Where a task stands in what was read.
+// The position of a task in the input.
 struct InputPlace {
-  std::size_t file = 0;    // the how manieth, from 0
-  std::uint64_t line = 1;  // of it
+  std::size_t file = 0;    // The index of the file, from 0.
+  std::uint64_t line = 1;  // The line in that file, from 1.
 
   friend auto operator<=>(const InputPlace&, const InputPlace&) = default;
 };
 
-// A task as one line of JSON: an object with "payload" or "payload_base64", and any of the options
-// above, which go before `defaults`. invalid_argument names what is wrong.
+// A task read from the input.
 struct SourceTask {
   std::string payload;
   std::shared_ptr<const TaskOptions> options;
-  InputPlace place{};  // for who reads files
+  InputPlace place{};  // Set by TaskSource.
 };
+
+// Parses one JSON line: an object with "payload" or "payload_base64" and any task options, which
+// override `defaults`. Returns invalid_argument with an explanation if the line is invalid.
 Result<SourceTask> task_of_json(std::string_view line, const TaskOptions& defaults);
 
 }  // namespace baton::commands

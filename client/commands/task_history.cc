@@ -1,4 +1,3 @@
-// baton task history
 
 #include "client/commands/task_history.h"
 
@@ -18,7 +17,7 @@ namespace {
 
 constexpr std::uint32_t kPageEvents = 1000;
 
-// Page after page until the limit or the end.
+// Prints history events page by page, up to the limit.
 class HistoryLister {
  public:
   HistoryLister(Query& query, TaskId task, std::uint64_t rows_max)

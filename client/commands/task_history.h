@@ -1,4 +1,4 @@
-// baton task history: what became of a task.
+// baton task history: prints the state changes of a task.
 #pragma once
 
 #include "client/commands/program.h"

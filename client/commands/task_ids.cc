@@ -40,7 +40,7 @@ class NamedIds final : public TaskIds {
     if (!ids.ok() || !ids.value().empty()) return answer(std::move(ids), std::move(done));
     if (ended_) {
       reader_.reset();
-      return next(max, std::move(done));  // words may follow
+      return next(max, std::move(done));  // More ids may follow the "-".
     }
     reader_->read([this, max, done = std::move(done)](Result<std::string> bytes) mutable {
       if (!bytes.ok()) return done(bytes.status());
@@ -97,7 +97,7 @@ class ListedIds final : public TaskIds {
 
  private:
   void on_page(const Result<client::TaskPage>& page, std::size_t max, Done done) {
-    // Tasks with long reasons: fewer at a time.
+    // Long reasons can make a page too large; retry with fewer tasks.
     if (page.status().code() == ErrorCode::kTooLarge && max > 1)
       return next(std::max<std::size_t>(1, max / 4), std::move(done));
     if (!page.ok()) return done(page.status());
@@ -105,7 +105,7 @@ class ListedIds final : public TaskIds {
     for (const client::TaskInfo& task : page.value().tasks) ids.push_back(task.task);
     cursor_ = page.value().next;
     ended_ = cursor_.empty();
-    // A page may be empty although others follow: the filter looks at a bounded part of the queue.
+    // An empty page need not be the last: each page scans only a bounded part of the queue.
     if (ids.empty() && !ended_) return next(max, std::move(done));
     if (ids.empty() && !found_) return ask_for_queue(std::move(done));
     found_ = true;
@@ -125,7 +125,7 @@ class ListedIds final : public TaskIds {
   const TaskListing listing_;
   const Duration timeout_;
   std::string cursor_;
-  bool found_ = false;  // a task
+  bool found_ = false;  // At least one task was returned.
   bool ended_ = false;
 };
 

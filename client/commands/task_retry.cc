@@ -1,4 +1,4 @@
-// baton task retry: copies of finished or dead tasks, as new tasks with the same payload.
+// baton task retry: copies finished or dead tasks as new tasks with the same payload.
 
 #include <cstdint>
 #include <cstdio>
@@ -28,7 +28,7 @@ struct RetryOptions {
   BulkFlags flags;
 };
 
-// Whether the state lets it be copied, and its payload is kept.
+// Checks that the task has ended and that its payload is still kept.
 Status check_copyable(const client::TaskInfo& task) {
   using client::TaskState;
   if (task.queue.empty()) return {ErrorCode::kNotFound, "nothing is kept of this task"};
@@ -43,8 +43,8 @@ Status check_copyable(const client::TaskInfo& task) {
                                     std::string(client::to_string(task.state))};
 }
 
-// Piece after piece: looks up where each task was, produces its copy, prints in the order of the
-// ids. A dry run looks whether each could be copied.
+// For one piece of ids at a time, looks up each task's queue, produces the copy, and prints the
+// outcomes in input order. A dry run only checks whether each task could be copied.
 class RetryCommand {
  public:
   RetryCommand(Query& query, const RetryOptions& options)
@@ -150,7 +150,7 @@ class RetryCommand {
 
   void interrupt(int signal) {
     for (const Copy& copy : copies_) {
-      if (open_ > 0 && copy.ended) add_row(copy);  // of a piece that is under way
+      if (open_ > 0 && copy.ended) add_row(copy);  // The current piece is not printed yet.
     }
     rows_.finish();
     counts_.print("interrupted: ", "copied", dry_run());
@@ -164,8 +164,8 @@ class RetryCommand {
   const std::unique_ptr<TaskIds> ids_;
   RowWriter rows_;
   std::unique_ptr<client::Producer> producer_;
-  std::vector<Copy> copies_;  // of this piece
-  std::size_t open_ = 0;      // of them, without an end
+  std::vector<Copy> copies_;  // The current piece.
+  std::size_t open_ = 0;      // Copies that have no outcome yet.
   BulkCounts counts_;
   Status first_refusal_;
   Status broken_;

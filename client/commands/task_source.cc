@@ -10,7 +10,7 @@
 namespace baton::commands {
 namespace {
 
-// Longer ones are in keys as a hash.
+// Longer paths are hashed before they go into an idempotency key.
 constexpr std::size_t kPathInKeyMax = 100;
 
 Status too_long(const std::string& what) {
@@ -120,22 +120,22 @@ Status TaskSource::split(std::vector<SourceTask>& tasks) {
     if (input_.form == TaskForm::kJsonLines && is_blank(line)) continue;
     auto task = task_of(std::move(line));
     if (!task.ok()) {
-      --line_number_;  // as if it had not been read
+      --line_number_;  // Make next_place() point at the invalid line.
       over_ = false;
       return about_line(task.status(), line_number_ + 1);
     }
     tasks.push_back(std::move(task).value());
     empty_lines_ = tasks.back().payload.empty() ? empty_lines_ + 1 : 0;
   }
-  // base64 inside JSON takes more room than the payload it stands for.
+  // Allow twice the limit, since base64 in JSON is larger than the payload.
   if (lines_.bytes() > 2 * kPayloadBytesHardMax)
     return too_long("line " + std::to_string(line_number_ + 1) + " of " +
                     input_name(input_.paths[next_path_ - 1]));
   return {};
 }
 
-// What is easily saved with a file of lines, and is seen by nobody before the tasks run. `last`: what came
-// with the file's end, which is a line without a newline or nothing.
+// Notes mistakes that are hard to see in an editor: CR-only line endings and trailing empty lines.
+// `last` holds the file's last line if it had no newline.
 void TaskSource::doubt_end(const std::vector<SourceTask>& last) {
   if (input_.form != TaskForm::kLines || input_.lines == LineForm::kExact || !doubt_.empty())
     return;

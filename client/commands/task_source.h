@@ -1,4 +1,4 @@
-// TaskSource: where `baton produce` takes its tasks from: lines, JSON lines, or whole files.
+// TaskSource: reads the tasks of `baton produce` from lines, JSON lines or whole files.
 #pragma once
 
 #include <cstdint>
@@ -18,30 +18,30 @@ enum class TaskForm { kLines, kJsonLines, kFiles };
 
 struct TaskInput {
   TaskForm form = TaskForm::kLines;
-  std::vector<std::string> paths;  // "-" is standard input. Read one after the other
+  std::vector<std::string> paths;  // Read in order; "-" is stdin.
   LineForm lines = LineForm::kText;
-  // Of the first file only these lines, counted from 1. After a last one nothing else is read.
+  // The range of lines to read from the first file, counted from 1. Reading stops after `to_line`.
   std::uint64_t from_line = 1;
   std::optional<std::uint64_t> to_line;
-  // Not empty: each task without an idempotency key has one that says the same whenever this run is
-  // repeated: its name, the file and the line.
+  // The name given with --resume. If set, each task without an idempotency key gets one made of
+  // this name, the file and the line, so that repeating the run creates no duplicates.
   std::string run;
 };
 
 class TaskSource {
  public:
-  // `defaults`: what a task asks for unless its line says otherwise.
+  // `defaults` apply to every task unless its JSON line overrides them.
   TaskSource(AsioLoop& loop, TaskInput input, const TaskOptions& defaults = {});
 
-  // Calls `done` on the loop, never inside this call, with at least one task, or with none at the
-  // end. Not ok: a file cannot be read or a line is no task (the text says which); nothing follows, and
-  // all tasks before it were given. Blank JSON lines are no tasks; empty lines of text are empty ones.
+  // Calls `done` on the loop, never inside this call, with the next tasks, or with none at the end.
+  // An unreadable file or invalid line ends the input with an error, after all earlier tasks were
+  // returned. Blank JSON lines are skipped; empty text lines are empty tasks.
   using Done = std::function<void(Result<std::vector<SourceTask>>)>;
   void read(Done done);
 
-  // Behind all tasks that were given; after a failure what it is about.
+  // Returns the position after the last task returned, or the position of the error.
   [[nodiscard]] InputPlace next_place() const;
-  // What may have been meant otherwise than it was read, for people; mostly empty.
+  // Returns a warning about input that looks unintended. Usually empty.
   [[nodiscard]] const std::string& doubt() const { return doubt_; }
 
  private:
@@ -61,15 +61,15 @@ class TaskSource {
   std::size_t next_path_ = 0;
   std::unique_ptr<InputReader> reader_;
   LineSplitter lines_;
-  std::string file_;  // kFiles: what was read of it so far
+  std::string file_;  // For kFiles: the bytes read so far.
   std::uint64_t line_number_ = 0;
-  std::uint64_t empty_lines_ = 0;  // behind each other, up to the last one
-  bool over_ = false;              // the last of the lines that are wanted was read
+  std::uint64_t empty_lines_ = 0;  // The length of the current run of empty lines.
+  bool over_ = false;              // `to_line` was read.
   Status failed_;
   std::string doubt_;
 };
 
-// "a.txt", or "standard input".
+// Returns `path`, or "standard input" for "-".
 std::string input_name(const std::string& path);
 
 }  // namespace baton::commands

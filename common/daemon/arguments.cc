@@ -13,12 +13,12 @@
 namespace baton {
 namespace {
 
-// One of these stands before a value that CLI11 must not look into; a value that begins with one itself
-// gets another. They leave with the first validator of its option.
+// Prefixes that stop CLI11 from interpreting a value. A value that already starts with one gets
+// another. The option's first validator removes the prefix.
 constexpr char kTyped = '\x1f';
 constexpr char kWritten = '\x1e';
 
-// Names of validators, by which an option is known again.
+// Validator names, used to tag options.
 constexpr char kGuard[] = "as it was typed";
 constexpr char kMayBeEmpty[] = "may be empty";
 
@@ -26,7 +26,7 @@ bool is_marked(std::string_view text) {
   return text.starts_with(kTyped) || text.starts_with(kWritten);
 }
 
-// Where the value of "--flag=value" begins; npos for any other word.
+// Returns the position of the value in "--flag=value", or npos for any other word.
 std::size_t value_of_flag(std::string_view word) {
   const std::size_t equals = word.starts_with("--") ? word.find('=') : std::string_view::npos;
   return equals == std::string_view::npos ? equals : equals + 1;
@@ -42,7 +42,7 @@ std::string marked(std::string word) {
   return word;
 }
 
-// For an error's sentence.
+// Removes the prefixes from an error message.
 std::string without_marks(std::string text) {
   std::erase_if(text, [](char c) { return c == kTyped || c == kWritten; });
   return text;
@@ -73,13 +73,13 @@ bool is_there(const std::string& path) {
   return ::lstat(path.c_str(), &found) == 0;
 }
 
-// The text of the refusal; empty: `path` begins with the home now.
+// Expands a leading ~ in `path`. Returns an error message, or an empty string on success.
 std::string expand_home(std::string& path) {
   if (path != "~" && !path.starts_with("~/")) return "";
   const std::string folder = home();
   if (folder.empty()) return "nobody knows where ~ is: HOME is not set";
   const std::string expanded = folder + path.substr(1);
-  // Where ~ was taken for the name of a folder, data may lie in it.
+  // A folder literally named ~ may hold data, which must not be silently abandoned.
   if (is_there(path) && !is_there(expanded)) {
     return "'" + path + "' is " + expanded +
            ", and a folder that is called ~ is here as well: say ./" + path + ", or move it";
@@ -88,19 +88,18 @@ std::string expand_home(std::string& path) {
   return "";
 }
 
-// Whether `word` is a flag of the command, alone or with a value behind `=`.
+// Returns true if `word` is a flag of `app`, with or without "=value".
 bool is_flag_of(const CLI::App& app, const std::string& word) {
   return word.size() > 1 && word.starts_with('-') &&
          app.get_option_no_throw(word.substr(0, word.find('='))) != nullptr;
 }
 
-// Turns what the parser was given for an option into what was typed. The text of the refusal; empty: it
-// is a value.
+// Restores `value` to what was typed and checks it. Returns an error message, or an empty string.
 std::string take_value(const CLI::App& app, CLI::Option& option, std::string& value) {
   const bool written = value.starts_with(kWritten);
   if (is_marked(value)) {
     value.erase(0, 1);
-  } else {  // a word of its own
+  } else {  // The value was a separate word.
     const std::size_t begin = value_of_flag(value);
     if (begin != std::string::npos) value.erase(begin, 1);
     if (!option.get_positional() && is_flag_of(app, value)) {
@@ -118,7 +117,7 @@ std::string take_value(const CLI::App& app, CLI::Option& option, std::string& va
 
 void guard(CLI::App& app) {
   for (CLI::Option* option : app.get_options()) {
-    // Before all others, which see what was typed.
+    // A transform runs first, so the other validators see what was typed.
     option->transform(CLI::Validator(
         [&app, option](std::string& value) { return take_value(app, *option, value); }, "",
         kGuard));
@@ -129,9 +128,9 @@ void guard(CLI::App& app) {
 }  // namespace
 
 void parse_arguments(CLI::App& app, int argc, char** argv) {
-  // Once: an app may parse again.
+  // Install the guards only once, since an app may parse again.
   if (!has_validator(*app.get_options().front(), kGuard)) guard(app);
-  std::vector<std::string> words;  // the last one first, as CLI11 wants them
+  std::vector<std::string> words;  // CLI11 expects reverse order.
   for (int i = argc - 1; i > 0; --i) words.push_back(marked(argv[i]));
   try {
     app.parse(std::move(words));

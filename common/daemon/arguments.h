@@ -1,9 +1,8 @@
-// Arguments: what a person typed, or wrote into a config file, reaches its option as it stands there.
+// Parses arguments so that each option receives exactly what was typed or written in a config file.
 //
-// CLI11 takes the next word when `--flag=` has nothing behind it, and `[x]` for a list of x. Here an
-// empty value is an empty value, and refused unless its option says that it may be; so is a flag of the
-// same command where a value is wanted (`--data $UNSET --insecure`). `~/` at the beginning of a file or
-// folder is the home of who runs it.
+// Plain CLI11 takes the next word as the value of `--flag=`, and reads `[x]` as a list. Here an
+// empty value stays empty and is rejected unless the option allows it. Another flag in place of a
+// value (`--data $UNSET --insecure`) is rejected too. A leading `~/` in a path is expanded.
 #pragma once
 
 #include <string>
@@ -15,15 +14,15 @@ class Option;
 
 namespace baton {
 
-// app.parse() with all of this, for every option of `app` and its verbs. Throws as it does.
-// REQUIRES: `app` has an option, as --help is one, and gets no further ones after the first call.
+// Like app.parse(), with these rules applied to `app` and its verbs. Throws CLI::ParseError.
+// REQUIRES: `app` has at least one option (--help counts), and none is added after the first call.
 void parse_arguments(CLI::App& app, int argc, char** argv);
 
-// An empty value of this option means something.
+// Allows an empty value for `option`.
 CLI::Option* may_be_empty(CLI::Option* option);
 
-// The value of a config file in the form in which its option takes it. What an empty one means there is
-// left to the option, unless that is required.
+// Marks a value from a config file so that it reaches its option unchanged. An empty value is
+// passed on, unless the option is required.
 std::string as_written(const std::string& value);
 
 }  // namespace baton

@@ -21,10 +21,10 @@ std::vector<std::string> split(const std::string& text, char between) {
   return parts;
 }
 
-// CLI11's own names of types, which validators follow behind a colon: "UINT:INT in [1 - 16]".
+// CLI11's built-in type names. A validator may follow after a colon: "UINT:INT in [1 - 16]".
 constexpr std::array<const char*, 5> kPlainTypes{"TEXT", "UINT", "INT", "FLOAT", "BOOLEAN"};
 
-// What --help calls a value, and what a validator of CLI11 says of it.
+// A type name from --help, split from its validator's description.
 struct TypeName {
   std::string name;
   std::string validator;
@@ -38,7 +38,7 @@ TypeName split_type(const std::string& type) {
   return {type, ""};
 }
 
-// "{a,b}" of CLI::IsMember, or "a|b" of ours; empty for anything else.
+// Returns the choices in "{a,b}" (CLI::IsMember) or "a|b", or none for any other type.
 std::vector<std::string> choices_of(const TypeName& type) {
   const std::string& member = type.validator;
   if (member.starts_with('{') && member.ends_with('}')) {
@@ -48,7 +48,7 @@ std::vector<std::string> choices_of(const TypeName& type) {
                                                   : split(type.name, '|');
 }
 
-// "1 to 16" of "INT in [1 - 16]".
+// Turns "INT in [1 - 16]" into "1 to 16".
 std::string limits_of(const std::string& validator) {
   if (validator == "POSITIVE") return "more than 0";
   const std::size_t open = validator.find('[');
@@ -76,7 +76,7 @@ void fill_value(const CLI::Option& option, ArgumentShape& shape) {
                      : type.name == "UINT" || type.name == "INT" ? "N"
                                                                  : type.name;
   shape.value = value_of(shape.value_name);
-  // A positional is called after what it is for, and what it takes may be in its type.
+  // If a positional's name does not give the kind of value, its type name may.
   if (shape.value == ArgumentValue::kText) shape.value = value_of(type.name);
   if (shape.choices.empty()) return;
   shape.value = ArgumentValue::kChoice;
@@ -112,7 +112,7 @@ CommandShape shape_below(const CLI::App& app, std::vector<std::string> path) {
   path.push_back(app.get_name());
   shape.path = path;
   shape.summary = app.get_description();
-  // A command without a footer of its own has its parent's in CLI11.
+  // In CLI11, a command without a footer inherits its parent's.
   const CLI::App* parent = app.get_parent();
   const bool inherited = parent != nullptr && parent->get_footer() == app.get_footer();
   shape.footer = inherited ? "" : app.get_footer();

@@ -1,14 +1,14 @@
-// CommandShape: a command line as a value: its verbs, its flags, and what may follow each.
+// CommandShape: describes a command line: its verbs, its flags and the values that they take.
 //
-// Read from the CLI11 app that parses, so that manual pages and completions know a new verb or flag
-// without being told. What stands after a flag is told by the name of its value, as --help shows it:
+// It is read from the CLI11 parser, so manual pages and completions pick up new verbs and flags
+// automatically. The kind of a value follows from its type name in --help:
 //
-//   a|b|c, or CLI::IsMember    one of these words
-//   FILE, DIR                  a file, a directory
-//   CMD, COMMAND               a program to run
-//   anything else              free text
+// - a|b|c or CLI::IsMember: one of these words
+// - FILE, DIR: a file, a directory
+// - CMD, COMMAND: a program to run
+// - anything else: free text
 //
-// What is in the group "" is hidden, and no part of the shape.
+// Options and verbs in the group "" are hidden and left out.
 #pragma once
 
 #include <string>
@@ -24,7 +24,7 @@ enum class ArgumentValue { kNone, kText, kChoice, kFile, kDirectory, kCommand };
 
 // A flag or a positional.
 struct ArgumentShape {
-  std::vector<std::string> names;  // "-q", "--queue"; of a positional its name, "FILE"
+  std::vector<std::string> names;  // "-q" and "--queue", or a positional's name, such as "FILE".
   ArgumentValue value = ArgumentValue::kText;
   std::string value_name;  // "HOST:PORT"; empty for a flag without a value
   std::vector<std::string> choices;
@@ -44,17 +44,16 @@ struct CommandShape {
   std::vector<ArgumentShape> positionals;
   std::vector<CommandShape> verbs;
 
-  // The last word of the path.
   [[nodiscard]] const std::string& name() const { return path.back(); }
-  // The words of the path with `between` between them.
+  // Joins the words of the path with `between`.
   [[nodiscard]] std::string joined_path(const std::string& between) const;
 };
 
 CommandShape shape_of(const CLI::App& app);
 
-// `text` without line breaks: a paragraph that wraps where it is shown.
+// Returns `text` as a single line, with runs of spaces and newlines collapsed.
 std::string unwrapped(const std::string& text);
-// Up to the first full stop, without it.
+// Returns the first sentence of `text`, without its full stop.
 std::string first_sentence(const std::string& text);
 
 }  // namespace baton

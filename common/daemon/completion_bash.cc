@@ -23,7 +23,7 @@ std::string names_of_flags(const CommandShape& command) {
   return joined(names);
 }
 
-// Written for fill_names().
+// A template for fill_names().
 constexpr const char* kWalk = R"(
 _FUNCTION() {
   local cur="${COMP_WORDS[COMP_CWORD]}" at='PROGRAM' flag='' plain='' count=1 word i

@@ -3,7 +3,7 @@
 namespace baton {
 namespace {
 
-// In fish's single quotes only these two need a backslash.
+// Inside fish's single quotes, only the quote and the backslash need escaping.
 std::string fish_quoted(const std::string& text) {
   std::string result = "'";
   for (const char c : text) {
@@ -21,7 +21,7 @@ std::string words_of(const std::vector<std::string>& choices) {
   return fish_quoted(text);
 }
 
-// What `complete` has to say about the value; files are offered only with -F.
+// Returns the options of `complete` for the value. Files are offered only with -F.
 std::string value_words(const ArgumentShape& argument) {
   switch (argument.value) {
     case ArgumentValue::kNone:
@@ -48,7 +48,7 @@ std::string flag_line(const std::string& begin, const ArgumentShape& flag) {
   return line + after(value_words(flag)) + " -d " + fish_quoted(first_sentence(flag.help)) + "\n";
 }
 
-// A positional is offered wherever no flag wants a value: fish does not count words.
+// fish does not count words, so a positional is offered wherever no flag expects a value.
 std::string positional_line(const std::string& begin, const ArgumentShape& argument) {
   if (argument.value == ArgumentValue::kText) return "";
   if (argument.value == ArgumentValue::kFile) return begin + " -F\n";
@@ -56,8 +56,7 @@ std::string positional_line(const std::string& begin, const ArgumentShape& argum
   return begin + " " + value.replace(0, 2, "-f") + "\n";
 }
 
-// Written for fill_names(). A word that stands where a verb may stand and
-// is none is a flag's value.
+// A template for fill_names(). It skips words that are not verbs, such as values of flags.
 constexpr const char* kWalk = R"(
 # True when the command line so far is in the command that the arguments name.
 function __FUNCTION_at

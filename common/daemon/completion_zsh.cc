@@ -3,7 +3,7 @@
 namespace baton {
 namespace {
 
-// "name:what it is" of _describe, where a colon of a word has to be escaped.
+// Returns "word:description" for _describe, with colons in the word escaped.
 std::string described(const std::string& word, const std::string& what) {
   std::string text;
   for (const char c : word) text += c == ':' ? std::string("\\:") : std::string(1, c);
@@ -24,7 +24,7 @@ std::string array_of_flags(const CommandShape& command) {
   return text;
 }
 
-// Written for fill_names().
+// A template for fill_names().
 constexpr const char* kWalk = R"(
 _FUNCTION() {
   local cur="${words[CURRENT]}" at='PROGRAM' flag='' plain='' count=1 word i kind

@@ -14,10 +14,10 @@ namespace baton {
 namespace {
 
 constexpr std::size_t kBytesMax = std::size_t{1} << 20;
-// What is shorter can be no entry.
+// Shorter lines cannot be entries and are skipped.
 constexpr std::size_t kEntryBytesMin = 3;
 
-// Comes with text from web pages.
+// Common in text pasted from web pages.
 constexpr std::string_view kNoBreakSpace = "\xc2\xa0";
 
 bool is_space(char c) { return c == ' ' || c == '\t' || c == '\v' || c == '\f'; }
@@ -53,24 +53,24 @@ std::string without_quotes(std::string text) {
   return quoted ? text.substr(1, text.size() - 2) : text;
 }
 
-// What is wrong, and in which line.
+// A syntax error and its line.
 struct Mistake {
   std::size_t line;
   std::string text;
 };
 
 struct Entry {
-  std::string name;  // empty: [SECTION], whose name is the value
+  std::string name;  // Empty for a [SECTION] line, whose name is in `value`.
   std::string value;
   std::size_t line;
 };
 
-// The entries of a text, one after the other. Throws Mistake.
+// Reads entries one at a time. Throws Mistake.
 class Reader {
  public:
   explicit Reader(std::string_view text) : text_(text) {}
 
-  // False: the text has ended.
+  // Returns false at the end of the text.
   bool next(Entry& entry) {
     for (; at_ < text_.size(); end_line()) {
       const std::string line = trimmed(rest_of_line());
@@ -106,7 +106,7 @@ class Reader {
     ++at_;
     return true;
   }
-  // Up to one of `ends`, or the end of the line.
+  // Reads up to one of `ends` or the end of the line.
   std::string text_until(std::string_view ends) {
     const std::string_view text = rest_of_line().substr(0, rest_of_line().find_first_of(ends));
     at_ += text.size();
@@ -132,7 +132,7 @@ class Reader {
     return value;
   }
 
-  // One text, in quotes or bare up to one of `ends`.
+  // Reads quoted text, or bare text up to one of `ends`.
   std::string item(std::string_view ends) {
     skip_spaces();
     const char quote = rest_of_line().empty() ? '\0' : rest_of_line().front();
@@ -146,7 +146,7 @@ class Reader {
     throw mistake(std::string("the closing ") + quote + " is missing");
   }
 
-  // "[::1]:7101" is none: something follows the bracket.
+  // An IPv6 address such as "[::1]:7101" is not a list.
   [[nodiscard]] bool is_list() const {
     const std::string_view line = rest_of_line();
     if (!line.starts_with('[')) return false;
@@ -154,7 +154,7 @@ class Reader {
     return close == std::string_view::npos || close + 1 == line.size() || line[close + 1] != ':';
   }
 
-  // Over several lines, too; what flags know as a list has commas.
+  // Reads a list, which may span lines, and joins its items with commas, as flags expect.
   std::string list() {
     const std::size_t begin = line_;
     std::string list;
@@ -176,7 +176,7 @@ class Reader {
   std::size_t line_ = 1;
 };
 
-// Everything, with \n as the only line end.
+// Reads and decodes the whole input, and converts line endings to \n.
 std::string read_text(std::istream& input) {
   std::string bytes(kBytesMax + 1, '\0');
   input.read(bytes.data(), static_cast<std::streamsize>(bytes.size()));
@@ -241,7 +241,7 @@ std::vector<CLI::ConfigItem> ConfigFile::from_config(std::istream& input) const 
       const std::string name = flag.substr(2);
       if (!items.empty() && items.back().name == name)
         throw Mistake{entry.line, "'" + name + "' stands there already"};
-      // Where it is named again, the first one counts; the command line goes before both.
+      // The first occurrence of a name wins, and the command line overrides the file.
       if (app_.get_option(flag)->count() == 0) lines_.emplace(flag, entry.line);
       items.push_back({{}, name, {as_written(entry.value)}});
     }

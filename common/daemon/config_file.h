@@ -1,8 +1,9 @@
-// ConfigFile: the file of --config: `name = value` a line, where a name is that of a flag.
+// ConfigFile: parses the --config file, which has one `name = value` per line, named after flags.
 //
-// TOML as far as flags need it: text in quotes, in which # is a letter; bare text up to a #; lists
-// (`["a", "b"]`, the same as "a,b"); comments, which ; begins as well; a name alone is a flag that is
-// set. Read as text is (TextDecoder), with any line ends. No sections but [default].
+// The syntax is a subset of TOML: quoted text, which may contain #; bare text, which ends at #;
+// lists (`["a", "b"]` equals "a,b"); and comment lines starting with # or ;. A name alone sets a
+// flag. The only section allowed is [default]. Any line ending and any encoding known to
+// TextDecoder is accepted.
 #pragma once
 
 #include <istream>
@@ -16,16 +17,17 @@ namespace baton {
 
 class ConfigFile final : public CLI::Config {
  public:
-  // `app` must outlive it.
+  // `app` must outlive this object.
   explicit ConfigFile(const CLI::App& app) : app_(app) {}
 
-  // Throws CLI::ConfigError with the file, the line and what is wrong there, such as an unknown name.
+  // Throws CLI::ConfigError with the file and line of a syntax error or an unknown name.
   std::vector<CLI::ConfigItem> from_config(std::istream& input) const override;
 
-  // "center.toml:3: " for the refusal of a value that stands there; else empty.
+  // Returns a prefix such as "center.toml:3: " if the error `refusal` concerns a value from the
+  // file, otherwise an empty string.
   [[nodiscard]] std::string place_of(const std::string& refusal) const;
 
-  // Nothing writes such files.
+  // Writing config files is not supported.
   std::string to_config(const CLI::App* /*app*/, bool /*defaults*/, bool /*descriptions*/,
                         std::string /*prefix*/) const override {
     return "";
@@ -36,7 +38,7 @@ class ConfigFile final : public CLI::Config {
   [[nodiscard]] std::string flag_named(const std::string& name, std::size_t line) const;
 
   const CLI::App& app_;
-  mutable std::map<std::string, std::size_t> lines_;  // where each flag got its value
+  mutable std::map<std::string, std::size_t> lines_;  // The line that set each flag.
 };
 
 }  // namespace baton

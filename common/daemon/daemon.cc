@@ -98,7 +98,7 @@ void add_common_flags(CLI::App& app, const DaemonSpec& spec, CommonFlags& flags)
   add_log_flags(app, flags.log);
   app.set_config("--config", "", "TOML file whose keys are the names of the flags")
       ->type_name("FILE");
-  app.allow_config_extras(CLI::config_extras_mode::error);  // a misspelt key must not go unnoticed
+  app.allow_config_extras(CLI::config_extras_mode::error);  // Reject misspelt keys.
 }
 
 bool has_door(const CommonFlags& flags) { return !flags.door.listen.host.empty(); }
@@ -112,7 +112,7 @@ Status check_flags(const CommonFlags& flags) {
   return check_listen_address(flags.door.listen, flags.insecure, "--http");
 }
 
-// One sentence on stderr, before there is a log or when the log would say less.
+// Prints a start-up error as one plain line, not as a log event, and returns the exit code.
 int refuse_to_start(const std::string& name, const Status& status) {
   std::fprintf(stderr, "%s: %s\n", name.c_str(), status.message().c_str());
   const bool usage =
@@ -120,7 +120,7 @@ int refuse_to_start(const std::string& name, const Status& status) {
   return usage ? kExitUsage : kExitFailure;
 }
 
-// One life: from the node's start to the end of the loop.
+// One run of a daemon, from starting the node until the loop stops.
 class DaemonRun {
  public:
   DaemonRun(const DaemonSpec& spec, const CommonFlags& flags)
@@ -217,7 +217,7 @@ class DaemonRun {
   AsioTransport transport_;
   AsioWorker worker_{loop_};
   AsioWorker background_{loop_, "background"};
-  RunningNode node_;  // last: it uses all of the above
+  RunningNode node_;  // Declared last because it uses the members above.
   int exit_code_ = 0;
 };
 

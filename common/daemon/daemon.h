@@ -1,8 +1,8 @@
-// run_daemon: what the main() of every daemon shares.
+// run_daemon: the shared main() of all daemons.
 //
-// Flags, config file, log, files that may be open, loop, transport, signals, exit code. Start-up
-// errors are one line on stderr and a non-zero exit (2 for wrong usage, 1 otherwise). SIGTERM or
-// SIGINT drains, a second one stops at once.
+// Sets up flags, config file, log, file limits, loop, transport and signals. A start-up error
+// prints one line to stderr and exits with 2 for wrong usage, otherwise 1. SIGTERM or SIGINT drains
+// the node; a second signal stops it immediately.
 #pragma once
 
 #include <cstddef>
@@ -27,29 +27,29 @@ class AsioLoop;
 // The HTTP port of a node.
 struct DoorFlags {
   Address listen;
-  bool or_next_port = false;  // when that one is taken
+  bool or_next_port = false;  // Try the following ports if this one is taken.
   std::vector<std::string> names;
   std::vector<std::string> origins;
   std::size_t connections_max = 4096;
-  std::size_t sockets_max = 0;  // FileBudget::door_sockets
-  AsioLoop* loop = nullptr;     // the node's own: sockets need the real one
+  std::size_t sockets_max = 0;  // See FileBudget::door_sockets.
+  AsioLoop* loop = nullptr;     // The node's loop; sockets need the concrete type.
 };
 
 // The flags that every daemon has.
 struct DaemonFlags {
   Address listen;
   std::string data;
-  std::size_t connections_max = 0;  // as many as the files of the process allow, too
-  std::size_t handshakes_max = 0;   // unfinished ones beside them
-  std::optional<DoorFlags> door;    // none without --http
+  std::size_t connections_max = 0;  // Already lowered to fit the file limit.
+  std::size_t handshakes_max = 0;   // Additional connections that are still in their handshake.
+  std::optional<DoorFlags> door;    // Unset without --http.
 };
 
-// A node that runs. `node` owns it; dropping it stops it at once.
+// A running node. Releasing `node` stops it immediately.
 struct RunningNode {
   std::shared_ptr<void> node;
   Address address;
   std::function<void(std::function<void()> done)> drain;
-  // What the last log line tells of its life. May be empty.
+  // Returns counters for the final log line. May be empty.
   std::function<std::vector<LogField>()> counts = {};
   std::optional<Address> http = {};
   // Tells load balancers that drain() is coming. May be empty.
@@ -58,16 +58,16 @@ struct RunningNode {
 
 struct DaemonSpec {
   std::string name;         // "baton-center"
-  std::string description;  // for --help and the manual page
-  std::string examples;     // lines that begin with two spaces
+  std::string description;  // Shown in --help and the manual page.
+  std::string examples;     // Each line starts with two spaces.
   Address listen_default;
   std::size_t connections_default = 10'000;
-  std::string http_serves = "health and metrics";  // for --help
+  std::string http_serves = "health and metrics";  // Shown in the help of --http.
   // Adds the daemon's own flags. May be empty.
   std::function<void(CLI::App&)> add_flags;
-  // Starts the node. Not ok: the daemon says so and exits (invalid_argument: 2, else 1).
-  // `on_failed` is for later: a node that cannot go on (a failed write) calls it once, and the
-  // daemon ends with code 1.
+  // Starts the node. On error the daemon prints it and exits with 2 for invalid_argument or denied,
+  // otherwise 1. A node that later cannot continue (after a failed write, say) calls `on_failed`
+  // once, and the daemon exits with 1.
   std::function<Result<RunningNode>(NodeContext, const DaemonFlags&,
                                     std::function<void(const Status&)> on_failed)>
       open;

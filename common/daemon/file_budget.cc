@@ -9,16 +9,16 @@
 namespace baton {
 namespace {
 
-// Standard streams, the loop, timers, signals, name look-ups.
+// Reserved for the standard streams, the loop, timers, signals and name lookups.
 constexpr std::size_t kFilesOfProcess = 24;
-// Beside tables: locks, logs, the manifest, what is being written, directories that are synced, the
-// archive, snapshots, the listener.
+// Reserved for a node's files other than tables: locks, logs, the manifest, files being written,
+// directories being synced, the archive, snapshots and the listener.
 constexpr std::size_t kFilesOfNode = 14;
-constexpr std::size_t kLinksOfNode = 8;  // to the center and to peers
-constexpr std::size_t kTablesMax = 500;  // of each node; the table cache of a store keeps no more
+constexpr std::size_t kLinksOfNode = 8;  // Connections to the center and to peers.
+constexpr std::size_t kTablesMax = 500;  // Per node; the size of a store's table cache.
 constexpr std::size_t kHandshakesMin = 4;
 constexpr std::size_t kHandshakesMax = 1024;
-constexpr std::size_t kFilesOfDoor = 4;  // listeners, and what is read for the metrics
+constexpr std::size_t kFilesOfDoor = 4;  // Listeners, and files read for metrics.
 constexpr std::size_t kRefusedAtDoor = 64;
 constexpr std::size_t kUnlimited = std::size_t{1} << 24;
 
@@ -47,7 +47,8 @@ FileBudget share_files(std::size_t files_max, std::size_t nodes, std::size_t con
   budget.sockets =
       less(budget.files_max, kFilesOfProcess + kFilesOfNode * nodes + budget.tables) / nodes;
   if (door_wanted > 0) share_with_door(budget, nodes, connections_wanted, door_wanted);
-  // As many that are closing as are beginning: who is refused still reads why.
+  // Reserve as many sockets for closing as for handshakes, so that refused clients can read the
+  // error.
   const std::size_t for_clients = less(budget.sockets, kLinksOfNode);
   const std::size_t least = std::clamp(for_clients / 16, kHandshakesMin, kHandshakesMax);
   budget.connections =

@@ -6,7 +6,7 @@
 namespace baton {
 namespace {
 
-// A flag whose text `parse` turns into `value`, or refuses with a sentence.
+// Adds a flag that sets `value` with `parse`, and reports a failure as a usage error.
 template <class T, class Parse>
 CLI::Option* add_parsed(CLI::App& app, const std::string& names, T& value, const std::string& help,
                         const std::string& type, const std::string& default_text, Parse parse) {

@@ -1,7 +1,7 @@
-// Flags that are written the same everywhere: addresses, durations, sizes, version, log.
+// Flag types shared by all programs: addresses, durations, sizes, version and logging.
 //
-// Each takes the variable that it fills, whose value is the default shown by --help. A value that
-// does not parse is a usage error (exit 2) with the sentence of the parser.
+// Each function takes the variable to fill; --help shows its current value as the default. An
+// invalid value is a usage error (exit code 2) with the parser's message.
 #pragma once
 
 #include <cstdint>
@@ -20,22 +20,22 @@ CLI::Option* add_address_flag(CLI::App& app, const std::string& names, Address& 
                               const std::string& help);
 CLI::Option* add_addresses_flag(CLI::App& app, const std::string& names,
                                 std::vector<Address>& value, const std::string& help);
-// Words with commas between them; the flag may be repeated.
+// Adds a repeatable flag that takes a comma-separated list.
 CLI::Option* add_list_flag(CLI::App& app, const std::string& names, std::vector<std::string>& value,
                            const std::string& help);
 CLI::Option* add_duration_flag(CLI::App& app, const std::string& names, Millis& value,
                                const std::string& help);
 CLI::Option* add_bytes_flag(CLI::App& app, const std::string& names, std::uint64_t& value,
                             const std::string& help);
-// --log-level and --log-format.
+// Adds --log-level and --log-format.
 void add_log_flags(CLI::App& app, LogOptions& options);
-// --version: "baton-center 0.1.0 (commit 0123456789ab)".
+// Adds --version, which prints version_text().
 void add_version_flag(CLI::App& app, const std::string& program);
 
-// What `--version` prints.
+// Returns text such as "baton-center 0.1.0 (commit 0123456789ab)".
 std::string version_text(const std::string& program);
 
-// Until there is TLS: denied unless `listen` is loopback or the operator insists.
+// Returns denied unless `listen` is loopback or `insecure` is set, because there is no TLS.
 Status check_listen_address(const Address& listen, bool insecure,
                             const std::string& flag = "--listen");
 

@@ -14,7 +14,7 @@ void append_escaped_byte(std::string& out, unsigned char byte) {
   out += kDigits[byte & 15];
 }
 
-// With the quotes. A byte that is no UTF-8 becomes the character of its number.
+// Appends `text` as a JSON string. A byte that is invalid UTF-8 becomes \u00XX.
 void append_quoted(std::string& out, std::string_view text) {
   out += '"';
   while (!text.empty()) {
@@ -39,7 +39,7 @@ bool needs_quotes(std::string_view value) {
   if (value.empty()) return true;
   for (const char c : value) {
     if (c <= ' ' || c == '"' || c == '\\' || c == '=' || c == 0x7f)
-      return true;  // bytes over 127 are negative
+      return true;  // Includes bytes over 127 if char is signed.
   }
   return false;
 }

@@ -1,5 +1,5 @@
-// Log lines as text and as JSON, without the time. Values are quoted where they need it, so that a
-// line can always be taken apart again; a JSON line is valid UTF-8 whatever the values are.
+// Formats log lines as text or JSON, without the timestamp. Values are quoted where necessary, so a
+// line can always be parsed. A JSON line is always valid UTF-8.
 #pragma once
 
 #include <cstdint>
@@ -11,7 +11,7 @@
 
 namespace baton {
 
-// "debug", "info", "warn", "error".
+// Returns "debug", "info", "warn" or "error".
 std::string_view to_string(LogLevel level);
 
 struct LogLine {
@@ -19,12 +19,12 @@ struct LogLine {
   std::string_view component;
   std::string_view event;
   std::span<const LogField> fields;
-  std::uint64_t suppressed = 0;  // lines of this event left out before this one
+  std::uint64_t suppressed = 0;  // How many lines of this event were dropped before this one.
 };
 
-// `INFO baton-manager listening address=127.0.0.1:7101 note="two words"`
+// Example: `INFO baton-manager listening address=127.0.0.1:7101 note="two words"`
 std::string text_line(const LogLine& line);
-// The members of a JSON object, without its braces.
+// Returns the members of a JSON object, without the braces.
 std::string json_line(const LogLine& line);
 
 }  // namespace baton

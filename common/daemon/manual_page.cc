@@ -7,13 +7,13 @@
 namespace baton {
 namespace {
 
-// A footer taken apart: lines that begin with two spaces are examples, the rest is prose.
+// A parsed footer. Lines that start with two spaces are examples; the rest is prose.
 struct Footer {
   std::vector<std::string> examples;
   std::vector<std::string> paragraphs;
 };
 
-// The exit codes have their section, and the example's title is the section's.
+// Exit codes and the heading of the examples are covered by sections of their own.
 bool is_told_elsewhere(const std::string& paragraph) {
   return paragraph.starts_with("Exit codes:") || paragraph.ends_with(':');
 }
@@ -39,7 +39,7 @@ Footer parse_footer(const std::string& text) {
 std::string bold(const std::string& text) { return "\\fB" + roff(text) + "\\fR"; }
 std::string italic(const std::string& text) { return "\\fI" + roff(text) + "\\fR"; }
 
-// "\fB-q\fR, \fB--queue\fR \fITEXT\fR"
+// Returns a heading such as "\fB-q\fR, \fB--queue\fR \fITEXT\fR".
 std::string heading_of(const ArgumentShape& argument, bool positional) {
   if (positional) return italic(argument.names.front());
   std::string text;
@@ -57,7 +57,7 @@ std::string with_stop(const std::string& text) {
   return text.empty() || text.ends_with('.') ? text : text + ".";
 }
 
-// What is known of a flag or positional beside its help.
+// Returns the sentences that follow an argument's help: required, limits, default and so on.
 std::string facts_of(const ArgumentShape& argument, bool positional) {
   std::string text;
   if (argument.required) text += " Required.";
@@ -102,7 +102,7 @@ class PageWriter {
     }
   }
 
-  // One line for each verb, on the program's own page.
+  // Lists the verbs on the program's own page.
   void overview(const CommandShape& program) {
     section("COMMANDS");
     for (const CommandShape& command : program.verbs) {
@@ -117,7 +117,7 @@ class PageWriter {
     arguments(command);
   }
 
-  // A noun's verbs, each with its flags.
+  // Writes a noun's verbs, each with its flags.
   void verbs(const CommandShape& noun) {
     section("OPTIONS");
     arguments(noun);
@@ -144,7 +144,7 @@ class PageWriter {
     line(".EE");
   }
 
-  // Last, since what it names depends on the rest of the page.
+  // Call this last: the ENVIRONMENT section depends on the rest of the page.
   std::string finish(const std::vector<std::string>& see_also) {
     const std::string told = out_;
     list("EXIT STATUS", facts_.exit_codes);
@@ -161,7 +161,7 @@ class PageWriter {
 
  private:
   void line(const std::string& request) { out_ += request + "\n"; }
-  // A line that shows something; one that begins like a request must not be one.
+  // Writes a line of text, escaped if it would look like a roff request.
   void text(const std::string& shown) {
     const bool request = shown.starts_with('.') || shown.starts_with('\'');
     out_ += (request ? "\\&" : "") + shown + "\n";

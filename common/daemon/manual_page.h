@@ -1,7 +1,7 @@
-// Manual pages: what `man baton-produce` shows, in roff, from the definitions that parse.
+// Generates manual pages in roff from the parser's definitions.
 //
-// A page for the program and one for each word behind it: a verb has its own (baton-produce), a noun
-// one for all its verbs (baton-task), as people look for them.
+// There is one page for the program, one per top-level verb (baton-produce), and one per noun with
+// all its verbs (baton-task).
 #pragma once
 
 #include <string>
@@ -13,15 +13,16 @@
 
 namespace baton {
 
-// What no command line knows of itself.
+// The content that cannot be derived from the parser.
 struct ManualFacts {
   int section = 1;
   std::string version;
-  // "0" and what it means.
+  // Pairs of exit code and meaning.
   std::vector<std::pair<std::string, std::string>> exit_codes;
-  // A variable and what it means. A page lists those that its text names.
+  // Pairs of variable and meaning. A page lists only the variables that it mentions.
   std::vector<std::pair<std::string, std::string>> environment;
-  std::vector<std::string> see_also;  // "baton-center(8)"; the program's own page comes by itself
+  // Such as "baton-center(8)". The program's own pages are added automatically.
+  std::vector<std::string> see_also;
 };
 
 struct ManualPage {
@@ -31,7 +32,8 @@ struct ManualPage {
 
 std::vector<ManualPage> manual_pages(const CommandShape& program, const ManualFacts& facts);
 
-// `text` so that roff shows it as it is: '-' is the minus that people copy, and nothing is a request.
+// Escapes `text` for roff, so that characters such as '-' stay ASCII and can be copied into a
+// shell.
 std::string roff(std::string_view text);
 
 }  // namespace baton

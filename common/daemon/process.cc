@@ -13,11 +13,11 @@
 namespace baton {
 
 void hold_standard_files() {
-  // The wrong way round: as with a closed file, using it is an error that is seen.
+  // Open stdin and stdout in the wrong direction, so that using them fails as if they were closed.
   constexpr std::array kWays{O_WRONLY, O_RDONLY, O_WRONLY};
   for (int file = 0; file < static_cast<int>(kWays.size()); ++file) {
     if (::fcntl(file, F_GETFD) >= 0 || errno != EBADF) continue;
-    // The lowest free number, which is this one.
+    // open() returns the lowest free descriptor, which is `file`.
     (void)::open("/dev/null", kWays[static_cast<std::size_t>(file)]);
   }
 }
@@ -67,14 +67,14 @@ class SignalWatch::Impl : public std::enable_shared_from_this<SignalWatch::Impl>
   boost::asio::signal_set signals_;
   const Handler on_first_;
   const Handler on_second_;
-  bool asked_ = false;  // by SIGINT or SIGTERM
-  bool told_ = false;   // on_first_ was called
+  bool asked_ = false;  // SIGINT or SIGTERM was received.
+  bool told_ = false;   // on_first_ was called.
 };
 
 SignalWatch::SignalWatch(AsioLoop& loop, Handler on_first, Handler on_second)
     : impl_(std::make_shared<Impl>(loop, std::move(on_first), std::move(on_second))) {
   std::signal(SIGPIPE, SIG_IGN);
-  // A write beyond the limit of file sizes fails then, and the node says so before it ends.
+  // Let a write beyond the file size limit fail, so that the node can log it before exiting.
   std::signal(SIGXFSZ, SIG_IGN);
   impl_->wait();
 }

@@ -1,4 +1,4 @@
-// What a program asks of the operating system once, at start.
+// Process-wide setup that a program does once, at start.
 #pragma once
 
 #include <functional>
@@ -8,25 +8,24 @@
 
 namespace baton {
 
-// Takes the place of standard files (numbers 0 to 2) that were closed when the program was started, so
-// that no file or connection of ours gets their number, and with it what is written to them. Reading
-// standard input fails then, and so does writing to standard output; what is said on standard error is
-// lost. Call it before anything is opened.
+// Opens /dev/null on any of the descriptors 0 to 2 that is closed, so that no file or socket gets
+// that number and receives stray output. Reading such a stdin or writing such a stdout fails;
+// stderr is discarded. Call this before opening anything.
 void hold_standard_files();
 
-// Keeps protobuf from writing its own lines to stderr for what a peer sends; our log says it, with
-// a limit.
+// Stops protobuf from logging malformed messages to stderr. Our own log reports them, rate-limited.
 void silence_protobuf();
 
-// As process 1 of a container this one becomes the parent of every orphan in it (a health check's, say),
-// which would stay as zombies: has the system forget them when they end. Otherwise does nothing.
+// If this is process 1 of a container, makes the kernel reap the orphans that it inherits (from
+// health checks, say). Otherwise does nothing.
 void leave_no_zombies();
 
-// SIGINT and SIGTERM as calls on the loop: the first `on_first`, the second `on_second`, with the
-// signal's number. SIGHUP (the terminal was closed) is a first one too, unless it is ignored, as under
-// nohup; but never a second one, since shell and kernel both send it, and systemd with SIGTERM.
-// `on_first` is called once. SIGPIPE and SIGXFSZ are ignored from now on: what they tell are errors of
-// calls. One at a time per process.
+// Delivers SIGINT and SIGTERM on the loop: the first calls `on_first`, later ones `on_second`.
+//
+// SIGHUP also counts as a first signal unless it is ignored, as under nohup. It never counts
+// towards the second, because the shell and the kernel both send it, and systemd sends it with
+// SIGTERM. SIGPIPE and SIGXFSZ are ignored, so the failing call returns an error instead. Only one
+// SignalWatch may exist at a time.
 class SignalWatch {
  public:
   using Handler = std::function<void(int signal)>;

@@ -1,4 +1,4 @@
-// EventRateLimit: so many lines of one event per second, and a count of the others.
+// EventRateLimit: limits the log lines per event and second, and counts the dropped ones.
 #pragma once
 
 #include <cstddef>
@@ -16,8 +16,8 @@ class EventRateLimit {
  public:
   explicit EventRateLimit(std::uint32_t burst) : burst_(burst) {}
 
-  // Whether a line of `event` may be written at `now`: nothing when not, else how many were
-  // suppressed since the last one that was written. `now` never goes back.
+  // Returns nullopt if the line must be dropped, otherwise the number dropped since the last
+  // admitted line of `event`. `now` must not decrease.
   std::optional<std::uint64_t> admit(std::string_view event, MonoTime now);
 
  private:
@@ -27,7 +27,8 @@ class EventRateLimit {
     std::uint64_t suppressed = 0;
   };
   const std::uint32_t burst_;
-  std::map<std::string, Window, std::less<>> windows_;  // events are phrases of our own code: few
+  // Stays small, since event names are literals in our code.
+  std::map<std::string, Window, std::less<>> windows_;
 };
 
 }  // namespace baton

@@ -1,4 +1,4 @@
-// Shell files: a program's manual pages and completion scripts as files, for `cmake --install`.
+// Writes a program's manual pages and completion scripts to files, for `cmake --install`.
 #pragma once
 
 #include <string>
@@ -12,15 +12,15 @@ class App;
 
 namespace baton {
 
-// Writes them below `folder` as they lie below /usr/share (man/man1, bash-completion/completions,
-// ...); folders are made. unavailable: a file could not be written; others may have been.
+// Writes the files under `folder` in the layout of /usr/share, creating folders as needed. Returns
+// unavailable at the first failure and leaves earlier files in place.
 Status write_shell_files(const CLI::App& app, const ManualFacts& facts, const std::string& folder);
 
-// The version of this build, for ManualFacts.
+// Returns the version for ManualFacts.
 std::string version_of_build();
 
-// The hidden flag --shell-files DIR, which writes them and ends the parsing with success. It stands
-// beside the flags of a whole program; `facts` is copied.
+// Adds the hidden flag --shell-files DIR to the top-level `app`. The flag writes the files and ends
+// parsing with success. Copies `facts`.
 void add_shell_files_flag(CLI::App& app, const ManualFacts& facts);
 
 }  // namespace baton

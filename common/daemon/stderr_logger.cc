@@ -37,7 +37,7 @@ class StderrLogger::Impl {
  public:
   explicit Impl(const LogOptions& options)
       : log_("stderr", std::make_shared<spdlog::sinks::stderr_sink_mt>()), limit_(options.burst) {
-    // spdlog adds the time; the rest of the line is log_line.h's.
+    // spdlog adds only the timestamp; log_line.h formats the rest.
     const char* pattern = options.format == LogFormat::kJson
                               ? R"({"time":"%Y-%m-%dT%H:%M:%S.%eZ",%v})"
                               : "%Y-%m-%dT%H:%M:%S.%eZ %v";
@@ -46,7 +46,7 @@ class StderrLogger::Impl {
     log_.set_level(spdlog::level::trace);
   }
 
-  // Nothing: the line is to be left out.
+  // Returns nullopt if the line must be dropped.
   std::optional<std::uint64_t> admit(std::string_view event) {
     const std::lock_guard lock(mutex_);
     return limit_.admit(event, steady_now());
@@ -59,7 +59,7 @@ class StderrLogger::Impl {
  private:
   spdlog::logger log_;
   std::mutex mutex_;
-  EventRateLimit limit_;  // guarded by mutex_
+  EventRateLimit limit_;  // Guarded by mutex_.
 };
 
 StderrLogger::StderrLogger(LogOptions options)

@@ -22,11 +22,11 @@ enum class LogFormat : std::uint8_t { kText, kJson };
 struct LogOptions {
   LogLevel level = LogLevel::kInfo;
   LogFormat format = LogFormat::kText;
-  std::string component;     // the program, or the node of `baton dev`
-  std::uint32_t burst = 20;  // lines of one event per second
+  std::string component;     // The program's name, or the node's under `baton dev`.
+  std::uint32_t burst = 20;  // The maximum number of lines per event and second.
 };
 
-// debug, info, warn, error; invalid_argument otherwise.
+// Accepts debug, info, warn and error. Returns invalid_argument otherwise.
 Result<LogLevel> parse_log_level(std::string_view text);
 Result<LogFormat> parse_log_format(std::string_view text);
 

@@ -23,7 +23,7 @@ client::Delivery delivery(std::uint64_t task, std::uint64_t token) {
   return delivery;
 }
 
-// Item 0, confirmed as task 11, delivered and completed.
+// Records that item 0 was confirmed as task 11, delivered and completed.
 void complete_one(BenchHistory& history) {
   history.produced(history.produce(0, kStart), confirmed(11), kStart + 1ms);
   const client::Delivery claim = delivery(11, 5);

@@ -93,7 +93,7 @@ TEST_CASE("a command finds the progress of the attempt before, which is not save
     CHECK(has(ran.out, "\tnacked\t"));
     return cluster.operations();
   };
-  // Both looks, the one after a second and the one at the end, find it unchanged.
+  // The file is unchanged at both checks: after one second and at the end.
   const auto left = operations_of(
       "sleep 1.5; test \"$(cat $BATON_PROGRESS_FILE)\" = '40 page 4'; "
       "exit $(($? + 3))");
@@ -128,7 +128,7 @@ TEST_CASE("what a failing command wrote down is saved before its nack") {
 
 namespace {
 
-// The one operation of a command that ran this, and what was said about it.
+// Runs `command` on one task, returns the only operation, and stores stderr in `said`.
 FakeCluster::Operated nack_of(const std::string& command, std::string& said,
                               const std::vector<std::string>& flags = {}) {
   FakeCluster cluster;

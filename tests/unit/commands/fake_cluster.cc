@@ -13,18 +13,18 @@ namespace {
 
 using namespace std::chrono_literals;
 
-// A standard stream that is a file for a while.
+// Temporarily redirects a standard stream to a file.
 class Redirected {
  public:
   Redirected(int descriptor, const std::string& content)
       : descriptor_(descriptor), saved_(::dup(descriptor)), file_(std::tmpfile()) {
-    std::cout.flush();  // what was written before goes where it belongs
+    std::cout.flush();  // Keep earlier output out of the file.
     std::fflush(nullptr);
     std::fwrite(content.data(), 1, content.size(), file_);
     std::rewind(file_);
     ::dup2(::fileno(file_), descriptor);
   }
-  // What was written, and the stream as it was before.
+  // Restores the stream and returns what was written to it.
   std::string restore() {
     std::cout.flush();
     std::fflush(nullptr);
@@ -84,7 +84,7 @@ FakeCluster::FakeCluster() {
 }
 
 FakeCluster::~FakeCluster() {
-  // Posted: a stop before the thread has come to run() would be forgotten there.
+  // Post the stop: a direct call would be lost if the thread has not entered run() yet.
   loop_.post([this] { loop_.stop(); });
   thread_.join();
 }

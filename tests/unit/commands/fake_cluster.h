@@ -1,5 +1,5 @@
-// FakeCluster: one manager on a real port that does what a test tells it to, and run_baton(): the
-// program's commands run against it, with their output caught.
+// FakeCluster is a scriptable manager on a real port. run_baton() runs a command against it and
+// captures the output.
 #pragma once
 
 #include <functional>
@@ -25,16 +25,16 @@ class FakeCluster {
   FakeCluster(const FakeCluster&) = delete;
   FakeCluster& operator=(const FakeCluster&) = delete;
 
-  // What it does; set before anybody connects. By default: what a task asks for is confirmed with
-  // ids from kFirstTask on, actions succeed, queries are not found.
+  // Set these before a client connects. By default, tasks are confirmed with ids from kFirstTask,
+  // actions succeed, and queries return not_found.
   static constexpr std::uint64_t kFirstTask = 17592186044417;
   std::function<v1::Produced(const v1::Produce&)> on_produce;
   std::function<v1::Acted(const v1::Act&)> on_act;
   std::function<v1::Answer(const v1::Query&)> on_query;
   std::string query_payload;
   std::vector<std::string> features;
-  std::function<void(const v1::Operation&)> on_operation;  // on its own thread
-  // Handed out to the first demand, with these payloads (and checkpoints) behind each other.
+  std::function<void(const v1::Operation&)> on_operation;  // Called on the cluster's thread.
+  // Delivered on the first demand. `task_bytes` holds their payloads and checkpoints, concatenated.
   v1::Tasks tasks;
   std::string task_bytes;
   // Pushed 200 ms after the tasks.
@@ -48,7 +48,7 @@ class FakeCluster {
     v1::Operation operation;
     std::string bytes;
   };
-  // What was asked of it.
+  // The requests received so far.
   [[nodiscard]] std::vector<Produced> produced() const { return copy(produced_); }
   [[nodiscard]] std::vector<v1::Act> acts() const { return copy(acts_); }
   [[nodiscard]] std::vector<v1::Query> queries() const { return copy(queries_); }
@@ -103,7 +103,7 @@ struct Ran {
 Ran run_baton(std::vector<std::string> words, const FakeCluster* cluster = nullptr,
               const std::string& input = "");
 
-// Outcomes of an action: all of them this.
+// Returns an answer to `act` with the same outcome for every task.
 v1::Acted all(const v1::Act& act, v1::ErrorCode code, v1::TaskState state);
 
 }  // namespace baton::commands

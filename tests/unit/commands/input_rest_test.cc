@@ -15,7 +15,7 @@ namespace {
 
 using Why = InputRest::Why;
 
-// `baton produce` as far as the advice is about its words.
+// A minimal `baton produce` command line for the advice to repeat.
 struct Given {
   explicit Given(std::vector<std::string> words) {
     app.add_option("--manager", text);

@@ -1,5 +1,4 @@
-// What operators do, against a manager that says what the test tells it to: what a dry run foresees,
-// names that are unknown, dead tasks and their attempts, lists over all states.
+// Operator commands against a fake manager: dry runs, unknown names, dead tasks and lists.
 #include <catch2/catch.hpp>
 
 #include "client/client.h"
@@ -42,12 +41,12 @@ v1::Answer answer_with(const v1::TaskInfo& task) {
 
 // ---- what a dry run foresees ------------------------------------------------------------------
 
-// A task of which the cluster knows this, and why it is where it is.
+// What the fake cluster knows about a task, including the explanation of its state.
 struct Known {
   v1::TaskInfo task;
   v1::ExplainCode because = v1::EXPLAIN_NONE;
-  v1::TaskInfo other;     // that it waits for, or its parent
-  bool replaced = false;  // its manager's store was
+  v1::TaskInfo other;     // The task that it waits for, or its parent.
+  bool replaced = false;  // Its manager's store was replaced.
   v1::ErrorCode payload_code = v1::OK;
 };
 
@@ -179,7 +178,7 @@ TEST_CASE("a dry run of redrive looks whether the parent of a dead task is still
 TEST_CASE("a dry run of redrive looks for payloads where a store was replaced, and only there") {
   Known lost = dead("exit code 3");
   lost.payload_code = v1::NOT_FOUND;
-  check_would(dry_run("dead", "redrive", lost), "redriven");  // not asked for
+  check_would(dry_run("dead", "redrive", lost), "redriven");  // The payload is not queried.
   lost.replaced = true;
   check_refused(dry_run("dead", "redrive", lost), "its payload is gone", 1);
   lost.payload_code = v1::DATA_LOSS;
@@ -341,7 +340,7 @@ v1::HistoryEvent& add_event(v1::Answer& answer, const std::string& cause, v1::Ta
   return event;
 }
 
-// A nack, then an attempt that was cut off for the last time.
+// Returns a history with a nack, then an expiry that makes the task dead.
 v1::Answer two_attempts() {
   v1::Answer answer;
   add_event(answer, "created", v1::STATE_NONE, v1::READY);
@@ -530,7 +529,7 @@ TEST_CASE("the library's blocking list of tasks has the filter of the other one"
   CHECK(list.attempts_min() == 3);
 }
 
-// ---- what is said -----------------------------------------------------------------------------
+// ---- messages ---------------------------------------------------------------------------------
 
 TEST_CASE("who reached a manager is not told to start a cluster") {
   FakeCluster cluster;

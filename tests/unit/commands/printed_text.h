@@ -1,4 +1,4 @@
-// What a command printed, for tests that look into it.
+// Helpers for inspecting a command's output.
 #pragma once
 
 #include <string>
@@ -12,7 +12,7 @@ inline bool has(const std::string& text, const std::string& part) {
   return text.find(part) != std::string::npos;
 }
 
-// Of JSON lines.
+// Parses JSON lines.
 inline std::vector<Json> lines(const std::string& text) {
   std::vector<Json> objects;
   std::size_t at = 0;

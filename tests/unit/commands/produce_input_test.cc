@@ -1,4 +1,4 @@
-// `baton produce` with files as people have them, and after an interruption.
+// `baton produce` with real-world input files, and after an interruption.
 #include <fstream>
 #include <sstream>
 #include <utility>
@@ -34,7 +34,7 @@ v1::Produced one_run(std::uint32_t count) {
   return produced;
 }
 
-// The words of the command that was printed behind `before`.
+// Returns the words of the command that follows `before` in `text`.
 std::vector<std::string> command_behind(const std::string& text, const std::string& before) {
   const std::size_t at = text.find(before);
   REQUIRE(at != std::string::npos);

@@ -16,7 +16,7 @@ using namespace std::chrono_literals;
 
 namespace {
 
-// A program with one plain verb and one noun, and what they were called with.
+// A test program that records the options that its verbs are called with.
 struct Calls {
   explicit Calls(const char* environment = nullptr) {
     if (environment == nullptr) {
@@ -90,7 +90,7 @@ TEST_CASE("a flag that a command does not have is refused before the verb as it 
     CHECK_FALSE(calls.called.has_value());
   }
   Calls calls;
-  CHECK(calls.run({"-o", "json", "consume", "-o", "jsonl"}) == 0);  // what stands after it wins
+  CHECK(calls.run({"-o", "json", "consume", "-o", "jsonl"}) == 0);  // The flag after the verb wins.
   CHECK(calls.called->format == OutputFormat::kJsonLines);
 }
 
@@ -129,8 +129,8 @@ TEST_CASE("what stands behind -- is a command's own, where one is taken") {
   CHECK(calls.run({"guard", "f"}) == 42);
   CHECK(calls.run({"guard", "f", "ls"}) == 2);
   CHECK(calls.run({"guard", "f", "--"}) == 2);
-  CHECK(calls.run({"guard", "--", "ls"}) == 2);  // FILE is not behind it
-  CHECK(calls.run({"produce", "--"}) == 0);      // takes none: as ever
+  CHECK(calls.run({"guard", "--", "ls"}) == 2);  // FILE must come before the --.
+  CHECK(calls.run({"produce", "--"}) == 0);      // produce takes no command.
 }
 
 TEST_CASE("help and version are exit code 0") {

@@ -103,7 +103,7 @@ TEST_CASE("a flag of two values takes every word for them") {
 TEST_CASE("a pause until a time is a pause") {
   QueueChange change = parse({"--paused-until", "+5m"}).value();
   CHECK(change.paused_until == WallTime{kNow.ms + 300'000});
-  CHECK(change.paused_for == Millis(5min));  // what counts, should this machine's clock be wrong
+  CHECK(change.paused_for == Millis(5min));  // Works even if this machine's clock is wrong.
   CHECK(settle_change(change, kNow).ok());
   CHECK(change.paused == true);
 

@@ -105,7 +105,7 @@ TEST_CASE("a dry run acts on nothing and needs no yes") {
   CHECK(lines(ran.out).size() == 3);
   CHECK(lines(ran.out).at(0)["outcome"] == "would be redriven");
   CHECK(cluster.acts().empty());
-  CHECK(cluster.queries()[0].has_manager_list());  // where payloads may be missing
+  CHECK(cluster.queries()[0].has_manager_list());  // To learn where payloads may be missing.
   CHECK(cluster.queries()[1].task_list().reason_has() == "x");
   CHECK(cluster.queries()[1].task_list().state() == v1::DEAD);
 }

@@ -22,7 +22,7 @@ Status set(TaskOptions& options, std::string_view name, std::string_view text) {
   return spec(name).set(options, text);
 }
 
-// The flags of a command line, or why not.
+// Parses `words` as task flags.
 Result<TaskOptions> parse(std::vector<std::string> words) {
   CLI::App app("x", "x");
   TaskOptions options;
@@ -97,7 +97,7 @@ TEST_CASE("every option can be set by its flag") {
   want.delay = 5s;
   want.after = {TaskId(17592186044418), TaskId(17592186044419), TaskId(17592186044420)};
   CHECK(options.value() == want);
-  want.key.clear();  // not together with --with-completion
+  want.key.clear();  // A key conflicts with --with-completion.
   CHECK(validate_task_options(want).ok());
 }
 
@@ -159,7 +159,7 @@ TEST_CASE("every wrong value is refused with a sentence, and changes nothing") {
       CHECK(options == TaskOptions());
     }
   }
-  CHECK(tested.size() == task_option_specs().size());  // none was forgotten
+  CHECK(tested.size() == task_option_specs().size());  // Every option is covered.
 }
 
 TEST_CASE("more tasks than a task may run after are refused") {

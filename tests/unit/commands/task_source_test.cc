@@ -19,7 +19,7 @@ struct Files {
     std::ofstream(folder->path() + "/" + name) << text;
     return folder->path() + "/" + name;
   }
-  // Everything, or why not.
+  // Returns all payloads, or the first error.
   Result<std::vector<std::string>> all(TaskForm form, std::vector<std::string> paths) {
     TaskInput input;
     input.form = form;
@@ -56,7 +56,7 @@ struct Files {
   }
 
   TaskOptions defaults;
-  // Of what all() has read.
+  // Filled by all().
   std::vector<TaskOptions> options;
   std::vector<InputPlace> places;
   InputPlace next;
@@ -175,7 +175,7 @@ TEST_CASE("only some lines of the first file, and then nothing else") {
   input.to_line = 3;
   CHECK(files.all(input).value() == Payloads{"3"});
   input.to_line.reset();
-  input.from_line = 5;  // behind the last one: that much was taken
+  input.from_line = 5;  // Just past the last line: nothing is left to read.
   CHECK(files.all(input).value() == Payloads{"5", "6"});
   input.from_line = 6;
   CHECK(files.all(input).status().message().find("has only 4 lines") != std::string::npos);

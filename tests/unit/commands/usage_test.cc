@@ -81,12 +81,12 @@ TEST_CASE("a flag that is nearly one is named, and so is a verb") {
             "did you mean '--max-attempts'"));
   CHECK(has(run_baton({"task", "cancle", kTask}).err, "did you mean 'cancel'"));
   CHECK_FALSE(has(run_baton({"produce", "-q", "mail", "--nothing-like-it"}).err, "did you mean"));
-  // What is missing was only mistyped.
+  // The required flag is only mistyped.
   CHECK(has(run_baton({"consume", "--quue", "mail"}).err,
             "'--quue' is no flag of this command; did you mean '--queue'"));
   CHECK(has(run_baton({"task", "ls", "--nothing-like-it", "--quue", "mail"}).err,
             "did you mean '--queue'"));
-  // Neither what may stand before the verb nor what a command takes is unknown.
+  // Flags before the verb and flags after -- are not reported as unknown.
   CHECK_FALSE(has(run_baton({"--verbose", "fsck"}).err, "no flag"));
   CHECK_FALSE(has(run_baton({"fence", "--", "ship", "--fast"}).err, "no flag"));
 }

@@ -1,5 +1,5 @@
-// Each flag with values that it does not take, and flags that contradict each other: exit code 2, and
-// a sentence that says what is allowed. Nobody is asked.
+// Invalid values and conflicting flags give exit code 2 and a message that states what is allowed,
+// without contacting the cluster.
 #include <string>
 #include <vector>
 
@@ -16,7 +16,7 @@ const std::string kLong(201, 'x');
 
 struct Wrong {
   std::vector<std::string> words;
-  std::string allowed;  // part of the sentence
+  std::string allowed;  // Expected in the message.
 };
 
 void check_all(const std::vector<std::string>& verb, const std::vector<Wrong>& table) {

@@ -49,7 +49,7 @@ TEST_CASE("a line of progress is a percentage and a text, or one of them") {
   CHECK(parse_progress("4pages").text == "4pages");
   CHECK(parse_progress("").text.empty());
   CHECK(parse_progress("\xff\xfe").text.empty());
-  // A cut never leaves half a letter.
+  // Cutting never splits a character.
   CHECK(parse_progress(std::string(199, 'x') + "\xc3\xa4").text == std::string(199, 'x'));
 }
 
@@ -88,7 +88,7 @@ TEST_CASE("the progress of an attempt before is there, and is saved when it says
   write(paths.progress, "40 page 4\n");
   CHECK_FALSE(files.value()->look(Token(7), complaint).has_value());
 
-  // Of the same size, in the same file, a moment later.
+  // Overwrite the file immediately, keeping its size.
   std::ofstream(paths.progress) << "41 page 5\n";
   const auto change = files.value()->look(Token(7), complaint);
   REQUIRE(change.has_value());
@@ -191,7 +191,7 @@ TEST_CASE("files that are in use do not look unused to who clears old ones away"
   files.value()->keep_fresh(MonoTime(std::chrono::hours(1)));
   CHECK(used_at(paths.checkpoint) > 1'000'000);
   CHECK(used_at(files.value()->folder()) > 1'000'000);
-  CHECK_FALSE(files.value()->look(Token(7), complaint).has_value());  // that is no change
+  CHECK_FALSE(files.value()->look(Token(7), complaint).has_value());  // Not a change.
 }
 
 TEST_CASE("a temporary folder is locked, which keeps systemd-tmpfiles out of it") {
@@ -222,7 +222,7 @@ TEST_CASE("what cannot be written is said, and half of it is not there") {
   std::signal(SIGXFSZ, ignored);
   CHECK(complaint.find("cannot write") != std::string::npos);
   CHECK_FALSE(std::filesystem::exists(paths.checkpoint));
-  CHECK_FALSE(files.value()->look(Token(7), complaint).has_value());  // what is kept stays
+  CHECK_FALSE(files.value()->look(Token(7), complaint).has_value());  // The saved state stays.
 }
 
 TEST_CASE("a pipe in the place of a file is not waited for") {

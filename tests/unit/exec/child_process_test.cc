@@ -50,7 +50,7 @@ struct Child {
   std::shared_ptr<ChildProcess> process;
 };
 
-// A guardian that begins many commands: each does what $DO says.
+// A guardian that runs many commands, each given in $DO.
 struct Many {
   explicit Many(const std::string& processes = "/proc")
       : guardian(Guardian::start({.command = "eval \"$DO\"", .folder = "", .processes = processes})
@@ -80,16 +80,16 @@ struct Many {
 
   AsioLoop loop;
   std::unique_ptr<Guardian> guardian;
-  pid_t pid = 0;  // of the guardian
+  pid_t pid = 0;  // The guardian's pid.
 };
 
-// A folder in which commands leave word.
+// A folder in which commands write their pids.
 struct Place {
   Place() : folder(TemporaryFolder::make("baton-test-").value()) {}
   [[nodiscard]] std::string file(const std::string& name) const {
     return folder->path() + "/" + name;
   }
-  // The pids that a command wrote there, once there are so many.
+  // Waits until `count` pids were written, and returns them.
   std::vector<pid_t> pids(AsioLoop& loop, std::size_t count) const {
     std::vector<pid_t> found;
     REQUIRE(loop.run_until(
@@ -169,7 +169,7 @@ TEST_CASE("terminate reaches everything that the command has started") {
 
 TEST_CASE("a command that ignores SIGTERM is killed after the grace") {
   Child child("trap '' TERM; echo ready; while :; do sleep 0.05; done");
-  // Not before the trap is set: otherwise SIGTERM would do.
+  // Wait until the trap is set; otherwise SIGTERM would be enough.
   child.loop.run_until([] { return false; }, 300ms);
   child.process->terminate(200ms);
   CHECK(child.wait().signal == SIGKILL);
@@ -190,20 +190,20 @@ TEST_CASE("what a command has left in the background goes on after it, and is no
   const pid_t left = place.pids(child.loop, 1).front();
   CHECK(alive(left));
   ::kill(left, SIGKILL);
-  // Its parent is the guardian, which waits for it.
+  // The guardian has adopted the process and reaps it.
   CHECK(child.loop.run_until([&] { return ::kill(left, 0) != 0; }, kPatience));
 }
 
 TEST_CASE("no command outlives its consumer, nor does anything that belongs to it") {
   Place place;
   const std::string pids = place.file("pids");
-  // One in the background, one in a group and one in a session of its own, one that hears no SIGTERM.
+  // Descendants: in the background, in their own group, in their own session, and ignoring SIGTERM.
   Child child("trap '' HUP; echo $$ >> " + pids + "; sleep 1000 & echo $! >> " + pids +
               "; timeout 1000 sh -c 'echo $$ >> " + pids + "; exec sleep 1000' & " +
               "setsid sh -c 'echo $$ >> " + pids + "; exec sleep 1000' & " +
               "(trap '' TERM; exec sleep 1000) & echo $! >> " + pids + "; wait");
   const std::vector<pid_t> all = place.pids(child.loop, 5);
-  child.guardian.reset();  // as when the consumer is killed: its end of the line is closed
+  child.guardian.reset();  // Closes the socket, as killing the consumer would.
   for (const pid_t pid : all) CHECK_FALSE(alive(pid));
 }
 
@@ -268,7 +268,7 @@ TEST_CASE("a command ends also where the system does not tell what runs") {
 
 TEST_CASE("a command whose streams did not arrive is not started") {
   Many many;
-  // The guardian may open only one file more.
+  // Let the guardian open only one more file.
   rlim_t lowest_free = 0;
   const std::string files = "/proc/" + std::to_string(many.pid) + "/fd/";
   while (std::filesystem::is_symlink(files + std::to_string(lowest_free))) ++lowest_free;
