@@ -8,7 +8,7 @@
 namespace baton::client {
 namespace {
 
-// Asks without blocking and waits for the answer.
+// Starts an asynchronous call and blocks until its callback has run.
 template <class T, class Ask>
 Result<T> wait_for(Ask ask) {
   auto promise = std::make_shared<std::promise<Result<T>>>();

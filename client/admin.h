@@ -1,9 +1,11 @@
-// Admin: questions about tasks, queues, managers and the center, and what an operator does with
-// them; each with a deadline of its own.
+// Admin: queries and operator actions for tasks, queues, managers and the center.
 //
-// Every question is asked again at the next manager when one does not answer, until `timeout` is
-// over; then the outcome is the last error, or deadline_exceeded. Callbacks run on the client's
-// thread, once.
+// If a manager does not answer, the call is retried at the next one until `timeout` has passed. It
+// then fails with the last error, or with deadline_exceeded. Each callback runs once, on the
+// client's thread.
+//
+// Calls that return a page take a `limit` of 1 to 1,000 and a `cursor`. Pass an empty cursor for
+// the first page, and then the `next` of the previous page.
 #pragma once
 
 #include <cstdint>
@@ -31,60 +33,66 @@ class Admin {
   Admin(const Admin&) = delete;
   Admin& operator=(const Admin&) = delete;
 
-  // not_found: no such task was ever produced. A finished task is found even when its row is gone.
+  // Returns a task's state and details. A finished task is found even after its details were
+  // dropped. Fails with not_found if the task was never produced.
   virtual void task(TaskId task, Duration timeout, Callback<TaskInfo> done) = 0;
-  // not_found: the task has no result, or it is no longer kept.
+  // Returns the result stored by the ack. Fails with not_found if there is none or it was dropped.
   virtual void task_result(TaskId task, Duration timeout, Callback<TaskResult> done) = 0;
-  // not_found: the payload is no longer kept.
+  // Returns the payload. Fails with not_found if it was dropped.
   virtual void task_payload(TaskId task, Duration timeout, Callback<std::string> done) = 0;
-  // Answered once the task has ended: done, dead, cancelled, quarantined or void. deadline_exceeded: it
-  // has not, in time.
+  // Waits until the task is done, dead, cancelled, quarantined or void. Fails with
+  // deadline_exceeded if that takes longer than `timeout`.
   virtual void wait_task(TaskId task, Duration timeout, Callback<TaskInfo> done) = 0;
+  // Explains why the task is in its current state.
   virtual void explain_task(TaskId task, Duration timeout, Callback<Explanation> done) = 0;
-  // One page of the tasks of a queue in one state, or of all that are kept (kNone). `limit`: 1 to
-  // 1,000. `cursor`: empty, or `next` of the page before.
+  // Returns a page of the queue's tasks in `state`. TaskState::kNone selects all states.
   virtual void list_tasks(std::string queue, TaskState state, TaskFilter filter,
                           std::uint32_t limit, std::string cursor, Duration timeout,
                           Callback<TaskPage> done) = 0;
   void list_tasks(std::string queue, TaskState state, std::uint32_t limit, std::string cursor,
                   Duration timeout, Callback<TaskPage> done);
 
-  // Acts on up to 1,024 tasks; the outcome of each, in their order. `reason` is for people, cut at
-  // 1,024 bytes. Repeating an action does no harm; one that had to be repeated without an answer is
-  // OK when the task stands as it would have left it. invalid_argument: no task, or too many.
+  // Applies `action` to 1 to 1,024 tasks and returns one outcome per task, in order. Any other
+  // number of tasks fails with invalid_argument. `reason` is shown to people and is truncated to
+  // 1,024 bytes.
+  //
+  // Repeating an action is safe. If the client had to retry after a lost answer, it reports ok for
+  // each task that is already in the state that the action leads to.
   virtual void act(TaskAction action, std::vector<TaskId> tasks, std::string reason,
                    Duration timeout, Callback<std::vector<ActOutcome>> done) = 0;
 
-  // not_found: nothing was ever produced to, or set of, this queue.
+  // Returns a queue's counters and settings. Fails with not_found if the queue does not exist.
   virtual void show_queue(std::string queue, Duration timeout, Callback<QueueDetail> done) = 0;
-  // Makes the queue if there is none, and changes what is named. invalid_argument: a value is out of
-  // its range.
+  // Changes the settings given in `change`, and creates the queue if necessary. Fails with
+  // invalid_argument if a value is out of range.
   virtual void set_queue(std::string queue, QueueChange change, Duration timeout,
                          std::function<void(const Status&)> done) = 0;
-  // Cancels what waits in the queue now (ready, delayed, blocked); how many tasks those are.
+  // Cancels the queue's ready, delayed and blocked tasks, and returns their number.
   virtual void purge_queue(std::string queue, Duration timeout, Callback<std::uint64_t> done) = 0;
+  // Returns a page of the queues whose names start with `prefix`.
   virtual void list_queues(std::string prefix, std::uint32_t limit, std::string cursor,
                            Duration timeout, Callback<QueuePage> done) = 0;
   virtual void list_managers(Duration timeout, Callback<std::vector<ManagerInfo>> done) = 0;
-  // Frees the name of a manager whose store is lost or sealed. conflict: it is up. not_found: no
-  // such name (ok when the question had to be repeated: it may be the first one that removed it).
+  // Frees the name of a manager whose store is lost or sealed. Fails with conflict if the manager
+  // is up, and with not_found if the name is unknown. After a retry, not_found is reported as ok,
+  // because the first try may have succeeded.
   virtual void remove_manager(std::string name, Duration timeout,
                               std::function<void(const Status&)> done) = 0;
   virtual void center_status(Duration timeout, Callback<CenterInfo> done) = 0;
-  // One page of what became of a task. `limit`: 1 to 1,000. not_found: no such task.
+  // Returns a page of the task's history. Fails with not_found if there is no such task.
   virtual void task_history(TaskId task, std::uint32_t limit, std::string cursor, Duration timeout,
                             Callback<HistoryPage> done) = 0;
   virtual void audit_status(Duration timeout, Callback<AuditInfo> done) = 0;
-  // Removes a queue that is empty and unused, with its settings, its idempotency keys and the finished
-  // tasks that it keeps; its name makes a new one. conflict: it is in use, and by what. not_found: no
-  // such queue (ok when the question had to be repeated).
+  // Removes an empty, unused queue with its settings, idempotency keys and finished tasks. Using
+  // the name again creates a new queue. Fails with conflict if the queue is in use; the message
+  // explains how. Handles not_found like remove_manager().
   virtual void remove_queue(std::string queue, Duration timeout,
                             std::function<void(const Status&)> done);
-  // The consumers that wait for tasks, hold some, or did so a moment ago. `limit`: 1 to 1,000.
+  // Returns a page of the consumers that wait for tasks or hold claims, or did so recently.
   virtual void list_consumers(std::uint32_t limit, std::string cursor, Duration timeout,
                               Callback<ConsumerPage> done);
 
-  // The same, blocking. Not inside a callback.
+  // Blocking versions of the calls above. Do not use them from a callback.
   Result<TaskInfo> task(TaskId task, Duration timeout);
   Result<TaskResult> task_result(TaskId task, Duration timeout);
   Result<std::string> task_payload(TaskId task, Duration timeout);

@@ -1,4 +1,4 @@
-// AdminFacade: Admin over a QueryEngine, with the protocol's messages translated.
+// AdminFacade: implements Admin. It builds each request and passes it to a QueryEngine on the loop.
 #pragma once
 
 #include <memory>

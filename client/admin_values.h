@@ -19,32 +19,33 @@ namespace baton::client {
 struct TaskPage {
   std::vector<TaskInfo> tasks;
   std::string next;         // cursor of the next page; empty at the end
-  std::uint64_t index = 0;  // ledger index that this is true for
+  std::uint64_t index = 0;  // the ledger index at which the page was read
 };
 
 struct TaskResult {
   TaskId task;
   Token token;
   std::string result;
-  std::string content_type;  // empty: none was stated
+  std::string content_type;  // empty if the ack gave none
 };
 
-// What an action did with one task.
+// The outcome of Admin::act() for one task.
 struct ActOutcome {
   TaskId task;
-  // not_found; conflict: its state does not allow it; unavailable: nobody could say in time.
+  // Ok, not_found, conflict if the task's state does not allow the action, or unavailable if the
+  // center did not answer in time.
   Status status;
-  TaskState state = TaskState::kNone;  // afterwards
+  TaskState state = TaskState::kNone;  // the state after the action
 };
 
-// "finished", "no_consumer", ...
+// Returns the code's name, such as "finished" or "no_consumer".
 std::string_view to_string(ExplainCode code);
 
 struct Explanation {
   TaskInfo task;
   std::string sentence;
   ExplainCode because = ExplainCode::kNone;
-  TaskId other;  // the task that it waits for, if it is one
+  TaskId other;  // the task that this one waits for, if any
 };
 
 struct QueueDetail {
@@ -67,15 +68,15 @@ struct ManagerInfo {
   std::string name;
   std::string address;
   bool up = false;
-  WallTime since;  // up, or down, since then
+  WallTime since;  // when `up` last changed
   std::vector<ShardId> shards;
   std::uint64_t waiting = 0;  // tasks ready or delayed on its shards
-  std::uint64_t lag = 0;      // tasks that it has and the ledger does not know yet
+  std::uint64_t lag = 0;      // tasks that it stores and the ledger does not know yet
   std::uint64_t sessions = 0;
   bool sealed = false;  // one of its shards was sealed
   StoreId store;
   Incarnation incarnation;
-  Millis clock_off{0};  // its calendar is so far ahead of most others
+  Millis clock_off{0};  // how far its wall clock is ahead of the cluster's median
 };
 
 struct CenterInfo {
@@ -90,49 +91,49 @@ struct CenterInfo {
   std::uint64_t tasks_waiting = 0;
   std::uint64_t tasks_claimed = 0;
   std::uint64_t sessions = 0;
-  std::uint64_t memory_bytes = 0;  // of the ledger's own containers
+  std::uint64_t memory_bytes = 0;  // memory used by the ledger's tables
   std::uint64_t snapshot_index = 0;
   std::uint64_t state_hash = 0;
-  std::uint64_t grants = 0;       // ever
-  std::uint64_t completions = 0;  // ever
-  std::uint64_t superseded = 0;   // operations refused for an old token, ever
+  std::uint64_t grants = 0;       // total since the cluster was created
+  std::uint64_t completions = 0;  // total since the cluster was created
+  std::uint64_t superseded = 0;   // total operations refused because of a stale token
   WallTime up_since;
-  std::uint64_t audit_violations = 0;  // promises that the center's auditor saw broken
+  std::uint64_t audit_violations = 0;  // broken guarantees found by the center's auditor
   std::uint64_t tasks_held = 0;
   std::uint64_t tasks_blocked = 0;
   std::uint64_t tasks_dead = 0;
-  Millis clock_off{0};  // its calendar is so far ahead of most managers'
+  Millis clock_off{0};  // how far its wall clock is ahead of the cluster's median
 };
 
-// One change of a task, or something that was noted about it.
+// One record in a task's history: a change of state, or a note.
 struct HistoryEvent {
-  std::uint64_t index = 0;  // the ledger entry that brought it about
+  std::uint64_t index = 0;  // the ledger entry that caused the event
   std::uint64_t term = 0;
-  WallTime time;         // about when; 0: not known
-  Millis lease_time{0};  // the ledger's own clock
+  WallTime time;         // approximate; 0 if unknown
+  Millis lease_time{0};  // the ledger's lease clock
   TaskState from = TaskState::kNone;
-  TaskState to = TaskState::kNone;  // both kNone: only noted
+  TaskState to = TaskState::kNone;  // `from` and `to` are kNone for a note
   std::string cause;                // "created", "granted", "ack", "nack", "expired", ...
-  Token token;                      // of the claim that is meant
-  std::uint32_t attempt = 0;        // 0: none, or it cannot be told
-  bool uncertain = false;  // the attempt was cut off: its holder may still have been working
-  std::string manager;     // through which it came; of a creation: that keeps the payload
+  Token token;                      // the claim concerned
+  std::uint32_t attempt = 0;        // 0 if unknown or not applicable
+  bool uncertain = false;           // the attempt expired while its consumer may have been working
+  std::string manager;  // the manager that sent the change; for a new task, the one that stores it
   std::string consumer;
   SessionId session;
-  std::string reason;  // of a nack, as it was given
+  std::string reason;  // the reason given with a nack
 };
 
 struct HistoryPage {
   std::vector<HistoryEvent> events;  // oldest first
   std::string next;                  // cursor of the next page; empty at the end
-  std::uint64_t kept_from = 0;       // ledger entries below are not kept (any more)
+  std::uint64_t kept_from = 0;       // history before this ledger entry is not available
 };
 
-// What watches the ledger, and what is kept of its past.
+// The status of the center's auditor and archive.
 struct AuditInfo {
-  std::uint64_t violations = 0;  // promises seen broken since the center's start
+  std::uint64_t violations = 0;  // broken guarantees found since the center started
   std::string first_violation;
-  std::uint64_t checked_from = 0;  // the first entry that was watched
+  std::uint64_t checked_from = 0;  // the first ledger entry that the auditor checked
   std::uint64_t checked_entries = 0;
   std::uint64_t memory_bytes = 0;
   std::uint64_t archive_first = 0;
@@ -140,7 +141,7 @@ struct AuditInfo {
   std::uint64_t archive_bytes = 0;
   std::uint64_t archive_segments = 0;
   std::uint64_t indexes_waiting = 0;
-  bool replayable = false;  // `baton audit verify` can replay all that is kept
+  bool replayable = false;  // `baton audit verify` can replay the whole archive
 };
 
 }  // namespace baton::client

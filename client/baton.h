@@ -1,8 +1,8 @@
-// Everything a program needs to produce to and consume from Baton: #include <baton.h>
+// The Baton client library. #include <baton.h> declares everything that a program needs:
 //
 //   auto client = baton::client::Client::open({.managers = {"127.0.0.1:7101"}});
 //
-// client/example/ is a complete program, client/README.md a page of explanation.
+// See client/README.md for an introduction and client/example/ for a complete program.
 #pragma once
 
 #include "client/admin.h"

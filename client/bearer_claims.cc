@@ -15,7 +15,7 @@ namespace {
 
 constexpr std::size_t kBearerSessionsMax = 4096;
 constexpr std::size_t kWishesMax = 8192;
-// A consumer that polls again within this time has never been away.
+// An idle session is kept this long, so that a polling consumer stays attached between polls.
 constexpr Duration kBearerSessionKept = std::chrono::seconds(60);
 constexpr Duration kSweepEvery = std::chrono::seconds(5);
 
@@ -93,7 +93,7 @@ class BearerEngine final : public BearerClaims {
  private:
   struct Caller {
     std::function<void(Taken)> done;
-    BearerSession* session = nullptr;  // has the wish until it is answered
+    BearerSession* session = nullptr;  // holds the wish until it is answered
     std::optional<Taken> taken;        // the answer, until its callback runs
   };
 
@@ -112,7 +112,7 @@ class BearerEngine final : public BearerClaims {
     if (const auto found = sessions_.find(key); found != sessions_.end()) return &found->second;
     if (sessions_.size() >= kBearerSessionsMax && !drop_longest_idle())
       return Status(ErrorCode::kRetryLater, "too many consumers wait for tasks here");
-    // The same consumer gets the same id, also after a long break.
+    // A consumer gets the same session id even after its session was dropped.
     const Uuid hash = key_hash(key);
     const Uuid id{hash.hi ^ salt_.hi, hash.lo ^ salt_.lo};
     BearerSession::Events events{

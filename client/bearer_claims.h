@@ -1,9 +1,10 @@
-// BearerClaims: claims on behalf of callers who keep no connection, as those of a door.
+// BearerClaims: claims tasks for callers that keep no connection, such as the clients of a door.
 //
-// Such a claim belongs to whoever shows its task and token, at any manager. Nothing here renews it:
-// it lasts as long as its lease, and as its bearer's own renew() calls make it.
+// A bearer claim belongs to anyone who presents its task and token, at any manager. No heartbeats
+// are sent for it: it expires with its lease unless the bearer calls renew().
 //
-// For embedded clients only, and not installed. Callbacks run on the loop, once, never inside the call.
+// For embedded clients only; this header is not installed. Each callback runs once, in a later turn
+// of the loop, and may call or destroy this object.
 #pragma once
 
 #include <cstdint>
@@ -17,11 +18,11 @@
 namespace baton::client {
 
 struct ClaimWish {
-  std::string consumer;  // name for people
+  std::string consumer;  // the name shown to people
   std::string queue;
   std::uint32_t tasks_max = 1;  // 1 to 1,024
-  Millis lease{0};              // 0: the queue's
-  Duration wait{0};             // for a first task; 0: only what is ready now
+  Millis lease{0};              // 0 uses the queue's setting
+  Duration wait{0};             // how long to wait for the first task; 0 takes only ready tasks
 };
 
 struct ShownClaim {
@@ -35,28 +36,31 @@ class BearerClaims {
 
   virtual ~BearerClaims() = default;
 
-  // Answers as soon as there are tasks, with none when the wait is over. unavailable: no center could
-  // be asked. retry_later: too many wait already.
-  // An answer has at most 4 MiB of payloads and checkpoints, or one task. Wishes of the same consumer,
-  // queue and lease are one session: while that holds 1,024 claims they get no more.
+  // Calls `done` as soon as there are tasks, or with none when the wait is over. Fails with
+  // unavailable if the center is unreachable, and with retry_later if too many callers are waiting.
+  //
+  // An answer has at most 4 MiB of payloads and checkpoints, or a single larger task. Wishes with
+  // the same consumer, queue and lease share a session, which holds at most 1,024 claims.
   virtual WishId take(ClaimWish wish, std::function<void(Result<std::vector<Delivery>>)> done) = 0;
-  // The caller is gone: its callback never runs, and what was granted for it is given back unseen.
+  // Cancels a wish. Its callback never runs, and its tasks are released as not started.
   virtual void withdraw(WishId wish) = 0;
-  // Every wait ends now, as if its time were over.
+  // Ends all waits as if their time were up.
   virtual void end_waits() = 0;
 
-  // As those of Claim. unavailable: no answer within 10 s, and it may or may not have happened.
+  // These work like the methods of Claim. Without an answer in 10 s they fail with unavailable, and
+  // their effect is unknown.
   virtual void ack(ShownClaim claim, std::string result, AckOptions options,
                    OperationCallback done) = 0;
   virtual void nack(ShownClaim claim, std::string reason, NackOptions options,
                     OperationCallback done) = 0;
   virtual void release(ShownClaim claim, bool started, OperationCallback done) = 0;
   virtual void save(ShownClaim claim, Progress progress, OperationCallback done) = 0;
-  // The work has started and goes on: the lease begins anew.
+  // Marks the task as started and restarts its lease.
   virtual void renew(ShownClaim claim, OperationCallback done) = 0;
 };
 
-// REQUIRES: options.seed is not 0, and no client has it. invalid_argument as Client::open.
+// Returns the same errors as Client::open. REQUIRES: options.seed is not 0 and differs from the
+// seed of every other client.
 Result<std::unique_ptr<BearerClaims>> open_bearer_claims(const EmbeddedContext& context,
                                                          ClientOptions options);
 

@@ -11,7 +11,7 @@ namespace {
 
 constexpr Duration kAttachPause = std::chrono::milliseconds(250);
 constexpr Duration kLinkRetryMax = std::chrono::seconds(1);
-// Thousands of these may wait at a manager in the same process: they need not ask it often.
+// Ping rarely: thousands of links may be waiting at a manager in the same process.
 constexpr Duration kLinkPingInterval = std::chrono::seconds(2);
 
 Status attach_status(const Frame& frame) {

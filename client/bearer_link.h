@@ -1,6 +1,7 @@
-// BearerLink: keeps one bearer session attached, through lost connections and an absent center.
+// BearerLink: keeps one bearer session attached across lost connections and outages of the center.
 //
-// On the loop only. Its events never run inside a call to it, and must not destroy it.
+// Use it only on the loop. Its callbacks never run inside a call to the link and must not destroy
+// it.
 #pragma once
 
 #include <cstdint>
@@ -16,35 +17,36 @@
 
 namespace baton::client {
 
-// What all bearer sessions of one client share.
+// The state that all bearer sessions of one client share.
 struct BearerEnvironment : Environment {
-  // The last one that any of them used, so that a session may come back under its old id.
+  // The highest conn_epoch used by any of them, so that a recreated session can reuse its id.
   std::uint64_t conn_epoch = 0;
 };
 
 class BearerLink {
  public:
   struct Events {
-    // Nothing that was sent before will be answered; lines and credit begin anew.
+    // Called after each attach. Earlier requests will not be answered, and lines and credit are
+    // reset.
     std::function<void()> on_attached;
-    // While attached. Not ok: the connection is given up.
+    // Called for each frame while attached. Returning an error makes the link reconnect.
     std::function<Status(const Frame&)> on_frame;
-    // Only an upgrade or another request can help. The link goes on trying all the same.
+    // Called when the attach fails with a permanent error. The link keeps trying anyway.
     std::function<void(const Status&)> on_refused;
   };
 
-  // Begins to connect.
+  // Starts connecting.
   BearerLink(BearerEnvironment& environment, Uuid session, std::string consumer, Events events);
   ~BearerLink() { channel_->stop(Status(ErrorCode::kUnavailable, "the session is not needed")); }
 
   [[nodiscard]] bool attached() const { return attached_ && channel_->is_open(); }
-  // The name of the manager.
+  // Returns the name of the manager.
   [[nodiscard]] const std::string& manager() const { return manager_; }
 
   // Returns the request's id. REQUIRES: attached.
   std::uint64_t send(v1::FrameType type, const google::protobuf::MessageLite& message,
                      std::span<const std::string_view> payload = {});
-  // As Channel::set_outstanding. REQUIRES: attached.
+  // See Channel::set_outstanding. REQUIRES: attached.
   void set_outstanding(bool outstanding) { channel_->set_outstanding(outstanding); }
   void reconnect(Status reason) { channel_->reconnect(std::move(reason)); }
 
@@ -62,8 +64,8 @@ class BearerLink {
   std::unique_ptr<Channel> channel_;
   std::string manager_;
   bool attached_ = false;
-  std::uint64_t attach_request_ = 0;  // 0: none is under way
-  MonoTime try_again_at_{};           // unless it is attached by then
+  std::uint64_t attach_request_ = 0;  // 0 if no ATTACH is in flight
+  MonoTime try_again_at_{};           // when to retry if the session is still not attached
   TurnTimer turns_;
 };
 

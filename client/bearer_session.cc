@@ -8,18 +8,18 @@
 namespace baton::client {
 namespace {
 
-// Payloads and checkpoints of one answer; a single task may have more.
+// Limit on the payloads and checkpoints in one answer. A single task may exceed it.
 constexpr std::size_t kWishBytesMax = std::size_t{4} << 20;
-// What is ready mostly comes within this time, and saves the question whether anything is.
+// Ready tasks usually arrive within this time, which saves the query to the center.
 constexpr Duration kWishWaitMin = std::chrono::milliseconds(20);
-// How long the center may take: from the beginning of a wish, from the end of its wait, and when the
-// answer is urgent, since a lease runs or the caller is closing.
+// Timeouts for the center: from the start of a wish, from the end of its wait, and when the answer
+// is urgent because a lease is running or the caller is shutting down.
 constexpr Duration kWishPatience = std::chrono::seconds(5);
 constexpr Duration kPatienceAfterWait = std::chrono::seconds(2);
 constexpr Duration kUrgentPatience = std::chrono::seconds(1);
 constexpr Duration kDemandPause = std::chrono::milliseconds(250);
-// A line without credit keeps its queue from being removed, but ending it costs a ledger entry. So only
-// a consumer that has had so many tasks keeps it, and only so long, for its next wish.
+// An open line prevents removing its queue even without credit, but ending it costs a ledger entry.
+// So only a busy consumer keeps its line for the next wish, and only briefly.
 constexpr std::uint64_t kBusyAfterTasks = 16;
 constexpr Duration kSpentLineKept = std::chrono::milliseconds(100);
 
@@ -139,7 +139,7 @@ Status BearerSession::on_tasks(const Frame& frame) {
   return {};
 }
 
-// What it says of the queue does not matter, not even that there is none.
+// The query is only a barrier. The content of the answer is ignored, even not_found.
 Status BearerSession::on_answer(const Frame& frame) {
   if (frame.request_id != question_) return {};
   question_ = 0;
@@ -158,7 +158,7 @@ Status BearerSession::on_answer(const Frame& frame) {
 
 Status BearerSession::on_error(const Frame& frame) {
   Status status = read_error(frame.metadata);
-  // The ledger has forgotten the session, say: only another attach helps.
+  // These errors need a new attach, for example if the ledger has forgotten the session.
   if (!is_retriable(status.code()) || ends_.contains(frame.request_id)) return status;
   pause(std::move(status));
   return {};
@@ -168,19 +168,20 @@ void BearerSession::on_line_ended(std::uint64_t request) {
   ends_.erase(request);
   for (auto at = wishes_.begin(); at != wishes_.end();) {
     Wish& wish = at->second;
-    // The last grants of an older line may take longer.
+    // Also wait for older lines, whose last grants may still be in flight.
     const bool ended =
         wish.stage == Stage::kEnding && (ends_.empty() || *ends_.begin() > wish.end_request);
     if (ended && came_ < wish.end_credit) {
       at = answer(at);
       continue;
     }
-    if (ended) wish.stage = Stage::kCaughtUp;  // all credit was used: there may be more
+    if (ended) wish.stage = Stage::kCaughtUp;  // the credit ran out, so more may be ready
     ++at;
   }
 }
 
-// The ledger may not have the line: its end would say nothing about what is ready.
+// After an error the ledger may not know the line, so its end would not prove that nothing is
+// ready.
 void BearerSession::pause(Status why) {
   trouble_ = std::move(why);
   pause_until_ = env_.loop.now() + kDemandPause;
@@ -222,7 +223,7 @@ void BearerSession::give_up(MonoTime now) {
   }
 }
 
-// No more than is likely to fit into the answers: the rest would be fetched only to be given back.
+// Requests only as many tasks as are likely to fit into the answers. Others would be given back.
 std::uint64_t BearerSession::wanted() const {
   std::uint64_t tasks = 0;
   for (const auto& [id, wish] : wishes_) {
@@ -248,7 +249,7 @@ void BearerSession::state_credit() {
   link_.send(v1::DEMAND, demand);
 }
 
-// One question at a time, for all wishes whose wait is over.
+// Sends one query at a time, on behalf of all wishes whose wait is over.
 void BearerSession::catch_up(MonoTime now) {
   bool asks = false;
   for (auto& [id, wish] : wishes_) {
@@ -256,7 +257,7 @@ void BearerSession::catch_up(MonoTime now) {
     if (wish.tasks.empty() && now < wish.ends_at) {
       turns_.by(wish.ends_at);
     } else if (!wish.tasks.empty() && wish.waits) {
-      wish.stage = Stage::kCaughtUp;  // it has what it waited for
+      wish.stage = Stage::kCaughtUp;  // its wait ended with the first task
     } else if (question_ == 0) {
       wish.stage = Stage::kAsking;
       asks = true;
@@ -268,7 +269,7 @@ void BearerSession::catch_up(MonoTime now) {
   question_ = link_.send(v1::QUERY, query);
 }
 
-// REQUIRES: the credit is stated.
+// REQUIRES: state_credit() has run.
 void BearerSession::end_caught_up() {
   for (auto& [id, wish] : wishes_) {
     if (wish.stage != Stage::kCaughtUp) continue;
@@ -277,7 +278,7 @@ void BearerSession::end_caught_up() {
     wish.end_request = *ends_.rbegin();
     wish.end_credit = credit_;
   }
-  if (!line_open_) state_credit();  // of the others
+  if (!line_open_) state_credit();  // open a new line for the remaining wishes
 }
 
 void BearerSession::end_spent_line() {
@@ -291,7 +292,7 @@ void BearerSession::end_line() {
   v1::EndWait message;
   message.set_line(line_);
   ends_.insert(link_.send(v1::END_WAIT, message));
-  // After months without a break the numbers run out; they begin anew with an attach.
+  // Line numbers run out after months on one connection. A new attach resets them.
   if (line_ == UINT32_MAX) link_.reconnect(Status(ErrorCode::kUnavailable, "no line is left"));
 }
 

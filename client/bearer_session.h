@@ -1,11 +1,13 @@
-// BearerSession: draws tasks for the open wishes of one consumer on one queue (R10). On the loop only.
+// BearerSession: claims tasks for the open wishes of one consumer on one queue. Use it only on the
+// loop.
 //
-// Its credit is the grants that came and what the wishes still want, never more. To lower it, it ends
-// its line and opens another. It forgets a claim as soon as it has handed it over.
+// Its credit is the number of grants received plus the number that the wishes still want. Credit
+// cannot be lowered on a line, so the session ends the line and opens another instead. It forgets
+// each claim after handing it over.
 //
-// A wish that is full is answered at once. Any other is answered when it is sure that nothing more is
-// ready: a question about the queue waits until the ledger knows all that was confirmed (R26), and the
-// end of the line then comes behind the last grant.
+// A full wish is answered immediately. Any other wish is answered once it is certain that no more
+// tasks are ready. For that the session first queries the queue, which waits until the ledger knows
+// all confirmed tasks. Then it ends the line; that answer arrives after the line's last grant.
 #pragma once
 
 #include <cstddef>
@@ -25,32 +27,32 @@ class BearerSession {
  public:
   using WishId = BearerClaims::WishId;
 
-  // They must not call the session.
+  // These callbacks must not call the session.
   struct Events {
     std::function<void(WishId, Result<std::vector<Delivery>>)> on_answer;
-    // Granted, and nobody wants it.
+    // Called for a granted task that no wish wants.
     std::function<void(const Delivery&)> on_surplus;
   };
 
-  // For the consumer, queue and lease of `kind`.
+  // Takes consumer, queue and lease from `kind`.
   BearerSession(BearerEnvironment& environment, Uuid id, const ClaimWish& kind, Events events);
 
   // Lower ids are served first.
   void add(WishId id, std::uint32_t tasks_max, Duration wait);
-  // Ignores a wish that was answered.
+  // Does nothing if the wish was already answered.
   void withdraw(WishId id);
   void end_waits();
 
-  // No wish is open, and no grant can be on its way: it may be destroyed.
+  // Returns true if the session can be destroyed: no wish is open and no grant can be in flight.
   [[nodiscard]] bool idle() const;
   [[nodiscard]] MonoTime used_at() const { return used_at_; }
 
  private:
   enum class Stage : std::uint8_t {
     kWaiting,
-    kAsking,    // for the answer to question_
-    kCaughtUp,  // the ledger knows what this wish should see
-    kEnding,    // for the end of the line; it has no credit any more
+    kAsking,    // waiting for the answer to question_
+    kCaughtUp,  // the ledger knows all tasks that this wish should see
+    kEnding,    // waiting for the line to end; the wish adds no credit
   };
   struct Wish {
     std::size_t tasks_max = 0;
@@ -58,8 +60,8 @@ class BearerSession {
     MonoTime ends_at;
     MonoTime give_up_at;
     Stage stage = Stage::kWaiting;
-    std::uint64_t end_request = 0;  // kEnding: of the line
-    std::uint64_t end_credit = 0;   // kEnding: what the line had
+    std::uint64_t end_request = 0;  // in kEnding, the id of the END_WAIT
+    std::uint64_t end_credit = 0;   // in kEnding, the credit of the line
     std::vector<Delivery> tasks = {};
     std::size_t bytes = 0;
   };
@@ -75,7 +77,7 @@ class BearerSession {
   void start_over();
 
   void hand_out(Delivery delivery);
-  // With the tasks that it has; `failure` counts only if there are none. Returns the next wish.
+  // Answers the wish with its tasks, or with `failure` if it has none. Returns the next wish.
   Wishes::iterator answer(Wishes::iterator wish, const Status& failure = {});
   void answer_all(const Status& failure);
 
@@ -94,18 +96,18 @@ class BearerSession {
   const Events events_;
   Wishes wishes_;
   MonoTime used_at_;
-  // The largest of those that came last; a guess before the first.
+  // The size of the largest task in the last TASKS frame. The initial value is a guess.
   std::size_t task_bytes_ = std::size_t{64} << 10;
   Status trouble_;  // the last refusal
   MonoTime pause_until_{};
 
-  // Since the attach.
-  std::uint32_t line_ = 0;  // the newest
+  // Reset at each attach.
+  std::uint32_t line_ = 0;  // the number of the newest line
   bool line_open_ = false;
-  std::uint64_t credit_ = 0;      // as stated last
-  std::uint64_t came_ = 0;        // grants, delivered or died
-  std::set<std::uint64_t> ends_;  // requests to end a line that have no answer
-  std::uint64_t question_ = 0;    // the request that is under way, or 0
+  std::uint64_t credit_ = 0;      // the last total sent
+  std::uint64_t came_ = 0;        // grants that were delivered or died
+  std::set<std::uint64_t> ends_;  // ids of unanswered END_WAIT requests
+  std::uint64_t question_ = 0;    // the id of the query in flight, or 0
 
   TurnTimer turns_;
   BearerLink link_;

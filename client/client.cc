@@ -51,7 +51,7 @@ class ProducerFacade final : public Producer {
       });
       return;
     }
-    // Most tasks ask for nothing: their way should cost nothing more.
+    // Most tasks have default options: avoid the allocation for them.
     std::shared_ptr<const TaskOptions> asked;
     if (options != TaskOptions()) asked = std::make_shared<const TaskOptions>(std::move(options));
     home_->post([engine = std::weak_ptr<ProducerEngine>(engine_), queue = std::move(queue),
@@ -134,7 +134,7 @@ class EventReaderFacade final : public EventReader {
   EventEngine::ReaderId id_ = 0;
 };
 
-// The part that both kinds of clients share: everything above the loop.
+// The state that threaded and embedded clients have in common.
 class ClientCore {
  public:
   ClientCore(Loop& loop, Transport& transport, Logger& logger, bool own_thread,
@@ -149,7 +149,7 @@ class ClientCore {
                      options.answer_timeout,
                      Random(options.seed),
                      {}} {}
-  // Once the thread runs.
+  // REQUIRES: the loop's thread has been started.
   void start() {
     home_->run([this] {
       admin_ = std::make_unique<AdminFacade>(home_, std::make_shared<QueryEngine>(environment_));
@@ -206,7 +206,7 @@ class CoreClient : public Client {
   std::unique_ptr<ClientCore> core_;
 };
 
-// A client on the loop of somebody else.
+// A client that runs on the caller's loop.
 class EmbeddedClient final : public CoreClient {
  public:
   using CoreClient::CoreClient;
@@ -219,7 +219,7 @@ class SilentLogger final : public Logger {
   [[nodiscard]] bool enabled(LogLevel) const override { return false; }
 };
 
-// What a client with a thread of its own stands on.
+// The thread, loop and transport of a ThreadedClient.
 struct OwnThread {
   AsioLoop loop;
   SilentLogger logger;
@@ -247,7 +247,7 @@ class ThreadedClient final : public CoreClient {
     core_->stop();
     core_->home()->close();
     own_->loop.stop();
-    own_.reset();  // waits for the thread
+    own_.reset();  // joins the thread
   }
 
  private:
@@ -283,12 +283,12 @@ Result<std::unique_ptr<Client>> open_embedded(const EmbeddedContext& context,
 
 std::unique_ptr<Producer> Client::make_producer() { return make_producer(ProducerOptions{}); }
 
-// For the clients that programs derived when there was no feed.
+// A default, so that subclasses written for 0.1.0 still compile.
 Result<std::unique_ptr<EventReader>> Client::read_events(const EventOptions&, EventHandlers) {
   return Status(ErrorCode::kUnsupportedVersion, "this client has no event feed");
 }
 
-// ---- Producer: the shorter forms, and those that wait ----------------------------------------
+// ---- Producer: convenience and blocking overloads -------------------------------------------
 
 void Producer::produce(std::string queue, std::string payload, ProduceCallback done) {
   produce(std::move(queue), std::move(payload), TaskOptions(), std::move(done));

@@ -1,12 +1,11 @@
-// Client: the connection of a program to a Baton cluster, and where producers, consumers and
-// queries come from.
+// Client: a program's connection to a Baton cluster. It creates producers, consumers and event
+// readers, and provides the Admin interface.
 //
-// A Client owns one thread, on which all its network work and all callbacks of its producers,
-// consumers and queries run. Every method of every class of this library may be called from any
-// thread, callbacks included, unless its comment says otherwise. A callback must not block: it
-// holds up all the others.
+// A Client owns one thread, which does all network I/O and runs all callbacks. Unless its comment
+// states otherwise, every method of this library may be called from any thread, also from a
+// callback. A callback must not block, because that would stall the whole client.
 //
-// (A program that has a loop of its own, such as the simulator, uses client/embedded.h instead.)
+// Code inside Baton that has its own event loop uses client/embedded.h instead.
 #pragma once
 
 #include <chrono>
@@ -33,31 +32,32 @@ class Producer;
 struct ProducerOptions;
 
 struct ClientOptions {
-  // HOST:PORT of managers, at least one. The first is preferred; the others are tried in this order
-  // when it cannot be reached, goes away, or has lost the center.
+  // Manager addresses as HOST:PORT, at least one. The client starts with the first and moves to the
+  // next when a manager is unreachable, shuts down, or has lost its connection to the center.
   std::vector<std::string> managers = {"127.0.0.1:7101"};
 
-  // Who this is, for people who look at claims and logs. Empty: "pid-<process id>".
+  // The name shown for this client in claims and logs. If empty, "pid-<process id>" is used.
   std::string name = {};
 
-  // A manager that does not take the connection within this time is passed over.
+  // The client tries the next manager if connecting takes longer than this.
   Duration connect_timeout = std::chrono::seconds(2);
 
-  // A produce or query that a living manager has left unanswered for this long is tried elsewhere.
+  // If a connected manager does not answer a request within this time, the client retries the
+  // request at the next manager.
   Duration answer_timeout = std::chrono::seconds(10);
 
-  // Of all random choices: ids, jitter, random picks. 0: from the system. Two clients with the same
-  // seed would get the same ids, so that anything but 0 is for simulations.
+  // Seed for ids, jitter and Pick::kRandom; 0 takes a seed from the system. Set it only in
+  // simulations, because two clients with the same seed generate the same ids.
   std::uint64_t seed = 0;
 };
 
 class Client {
  public:
-  // Starts the thread. No manager need be there: they are looked for when something needs them.
-  // invalid_argument: no manager, or an address that is none.
+  // Creates a client and starts its thread. Connections are opened on demand, so no manager has to
+  // be running yet. Returns invalid_argument if `managers` is empty or has a malformed address.
   static Result<std::unique_ptr<Client>> open(ClientOptions options);
 
-  // Everything made by this client must be gone by now.
+  // Destroy the client's producers, consumers and event readers first.
   virtual ~Client() = default;
   Client(const Client&) = delete;
   Client& operator=(const Client&) = delete;
@@ -65,17 +65,17 @@ class Client {
   virtual std::unique_ptr<Producer> make_producer(const ProducerOptions& options) = 0;
   std::unique_ptr<Producer> make_producer();
 
-  // Starts to consume. invalid_argument: an option out of its range.
+  // Starts a consumer. Returns invalid_argument if an option is out of range.
   virtual Result<std::unique_ptr<Consumer>> make_consumer(const ConsumerOptions& options,
                                                           ConsumerHandlers handlers) = 0;
 
   virtual Admin& admin() = 0;
 
-  // Of everything made by this client so far, also of what is gone.
+  // Returns the totals since the client was opened, including destroyed producers and consumers.
   [[nodiscard]] virtual ClientMetrics metrics() const = 0;
 
-  // Starts to read the feed (client/events.h). All readers of a client share one connection.
-  // invalid_argument: a filter that no task can pass, or both a cursor and a time.
+  // Starts reading the event feed (client/events.h). All readers of a client share one connection.
+  // Returns invalid_argument if a filter is malformed, or if both `after` and `since` are set.
   virtual Result<std::unique_ptr<EventReader>> read_events(const EventOptions& options,
                                                            EventHandlers handlers);
 

@@ -1,10 +1,10 @@
-// Consumer: claims tasks of one or several queues and hands them to a handler.
+// Consumer: claims tasks from one or more queues and passes them to a handler.
 //
-// Each task comes as a Claim, the exclusive right to work on it. The consumer keeps the claim alive
-// with heartbeats while the handler works, through lost connections and lost managers, until the
-// handler ends it with ack, nack or release. When the claim is lost nevertheless (the process was
-// suspended, the center was away for too long), `on_superseded` says so: somebody else may work on
-// the task from then on.
+// Each task arrives as a Claim, the exclusive right to work on it. The consumer keeps the claim
+// alive with heartbeats, across lost connections and failed managers, until the handler ends it
+// with ack, nack or release. A claim can still be lost, for example if the process was suspended or
+// the center was unreachable for too long. The consumer then calls `on_superseded`, and another
+// consumer may get the task.
 #pragma once
 
 #include <chrono>
@@ -29,55 +29,59 @@ namespace baton::client {
 struct Delivery {
   TaskId task;
   std::string queue;
-  std::uint32_t attempt = 0;  // 1 for the first
-  Token token;                // the fencing token: give it to stores that check it
+  std::uint32_t attempt = 0;  // starts at 1
+  Token token;                // the fencing token; pass it to stores that reject stale writers
   Millis lease{0};
   std::string payload;
-  std::string manager;  // name of the manager that delivered it
-  // Of what the producer asked for: priority, type, name, keys, parent, retry_of.
+  std::string manager;  // the name of the manager that delivered the task
+  // The producer's options. Only priority, type, name, keys, parent and retry_of are filled in.
   TaskOptions options;
-  // Attempts before this one that were cut off: what they did is uncertain.
+  // The number of earlier attempts that expired. They may have done some or all of the work.
   std::uint32_t expiries = 0;
-  // What attempts before saved last: a checkpoint, and progress in percent and in words. Empty, or
-  // no percentage: nothing.
+  // The checkpoint and progress that earlier attempts saved last. Empty or unset if there are none.
   std::string checkpoint;
   std::optional<std::uint32_t> percent;
   std::string progress;
 };
 
-// How an attempt failed. By default it runs again after the queue's backoff.
+// Options for Claim::nack(). By default the task is retried after the queue's backoff.
 struct NackOptions {
-  std::optional<Millis> delay = {};  // runs again after this instead; at most 10 years
-  bool dead = false;                 // dead at once: trying again makes no sense
+  std::optional<Millis> delay = {};  // replaces the backoff; at most 10 years
+  bool dead = false;                 // make the task dead instead of retrying it
 };
 
 struct AckOptions {
-  std::string content_type = {};  // of the result, UTF-8, at most 200 bytes
-  // What a child of this task that fails means for it. Default: what the task itself asks for.
+  std::string content_type = {};  // the type of the result; UTF-8, at most 200 bytes
+  // What happens to this task if one of its children fails. kDefault uses the task's own policy.
   FailurePolicy on_failed_child = FailurePolicy::kDefault;
 };
 
-// What save() keeps with the task while it runs.
+// The data that Claim::save() stores with a running task.
 struct Progress {
   std::optional<std::uint32_t> percent = {};  // 0 to 100
-  std::string text = {};                      // for people, UTF-8, at most 200 bytes
-  std::optional<std::string> checkpoint =
-      {};  // for the next attempt, at most 1 MiB; "": none any more
+  std::string text = {};                      // shown to people; UTF-8, at most 200 bytes
+  // Data for the next attempt, at most 1 MiB. An empty string removes the saved checkpoint.
+  std::optional<std::string> checkpoint = {};
 };
 
-// How an operation ended. OK; claim_superseded: the claim was lost before, nothing happened;
-// unavailable: the consumer ended before an answer came, and it may or may not have happened (not,
-// when the operation began after that end).
+// The outcome of an operation on a claim. The main errors are:
+// - claim_superseded: the claim was already lost, and the operation had no effect.
+// - unavailable: the consumer ended before the answer arrived, so the effect is unknown.
+//   (An operation that was started after the consumer ended has no effect.)
 struct OperationResult {
   Status status;
-  // OK, and the task is finished, but by which claim is no longer known.
+  // True if `status` is ok and the task is finished, but the cluster has forgotten which claim
+  // finished it.
   bool finished_unknown = false;
 };
 using OperationCallback = std::function<void(const OperationResult&)>;
 
-// A handle, cheap to copy. The first ack, nack or release ends the claim; later ones get
-// `conflict`. When the last copy is destroyed without any, the claim is released (as started).
-// Callbacks may be empty, run on the client's thread, exactly once, never inside the call.
+// The right to work on one task. A Claim is a handle and is cheap to copy.
+//
+// The first ack, nack or release ends the claim; later operations fail with conflict. If the last
+// copy is destroyed while the claim is open, the claim is released as if by release(true).
+//
+// Callbacks are optional. Each runs exactly once on the client's thread, never inside the call.
 class Claim {
  public:
   class State;
@@ -85,126 +89,128 @@ class Claim {
 
   [[nodiscard]] const Delivery& delivery() const;
 
-  // The task is done, for ever. `result` (at most 1 MiB) is kept with it. too_large leaves the
-  // claim open.
+  // Completes the task and stores `result` with it. A result over 1 MiB fails with too_large and
+  // leaves the claim open.
   void ack(std::string result = {}, OperationCallback done = {}) const;
   void ack(std::string result, AckOptions options, OperationCallback done) const;
-  // The attempt failed: runs again after a backoff, or is dead after too many. Reason: cut at 1,024
-  // bytes.
+  // Reports that the attempt failed. The task is retried after a backoff, or becomes dead if it has
+  // failed too often. `reason` is truncated to 1,024 bytes.
   void nack(std::string reason, OperationCallback done = {}) const;
   void nack(std::string reason, NackOptions options, OperationCallback done) const;
-  // Given back, ready at once for others. `started`: the work had begun, so that the attempt
-  // counts.
+  // Gives the task back without a failure; it is ready again immediately. The attempt counts only
+  // if `started` is true.
   void release(bool started = true, OperationCallback done = {}) const;
-  // The lease lasts `lease` from now. Heartbeats do this anyway; this is for work that will block
-  // them.
+  // Extends the lease to `lease` from now. Heartbeats renew the lease automatically, so this is
+  // needed only before work that will keep them from being sent.
   void extend(Millis lease, OperationCallback done = {}) const;
-  // Durable when answered with OK. The checkpoint comes with the task's next delivery, if there is
-  // one. invalid_argument or too_large when something is over its limit: nothing was sent.
+  // Saves progress or a checkpoint and keeps the claim open. The data is durable once `done`
+  // reports ok, and the task's next delivery includes it. A value outside its limits fails with
+  // invalid_argument or too_large, and nothing is sent.
   void save(Progress progress, OperationCallback done = {}) const;
-  // Tells those who look at the task that the work has begun (TaskInfo::started). Optional, and worth
-  // its ledger entry only for work that takes a while. unsupported_version: the cluster is too old.
+  // Marks the task as started (TaskInfo::started). This is optional and costs a ledger entry, so
+  // use it only for longer work. Fails with unsupported_version if the cluster is too old.
   void report_start(OperationCallback done = {}) const;
 
-  // True once the claim is known to be lost. A claim that was ended by its handler is not lost,
-  // unless that was answered with claim_superseded.
+  // Returns true once the claim is known to be lost. A claim that the handler has ended counts as
+  // lost only if that operation failed with claim_superseded.
   [[nodiscard]] bool superseded() const;
-  // Why it is lost, as far as the cluster, or the claim's own deadline, has said so.
+  // Returns why the claim was lost, or nullopt if it is not lost or the cause is unknown.
   [[nodiscard]] std::optional<LostCause> lost_cause() const;
 
  private:
   std::shared_ptr<State> state_;
 };
 
-// Which of the client's managers the tasks are pulled through.
+// How a consumer chooses the manager from which it requests the next task.
 enum class Pick : std::uint8_t {
-  kStay,        // one, and another only when it fails
-  kRoundRobin,  // each pull at the next one
-  kRandom,      // each pull at a random one
+  kStay,        // use one manager until it fails
+  kRoundRobin,  // use the managers in turn
+  kRandom,      // choose a random manager for each task
 };
 
 struct ConsumerOptions {
-  // 1 to 64, each once. While several have tasks, each gets a share of the claims as its setting
-  // `weight` says (docs/queues.md); all below is for the consumer as a whole.
+  // 1 to 64 distinct queue names. When several queues have tasks, they share the claims according
+  // to their `weight` setting (docs/queues.md). The options below apply to all queues together.
   std::vector<std::string> queues = {};
 
-  // How long a claim outlives a consumer that was cut off: 3 s to 12 h, or 0: the lease of the
-  // queue. Heartbeats go at a third of it.
+  // How long a claim lasts without a heartbeat: 3 s to 12 h, or 0 to use the queue's setting. The
+  // consumer sends a heartbeat every third of the lease.
   Millis lease{0};
 
-  // Claims that the handler may have open at once.
+  // Maximum number of claims that the handler has open at the same time.
   std::size_t concurrency = 1;
-  // Claims held beside those, so that the next task is there when a handler ends: as many as were
-  // finished in the last 100 ms, at most this many. 0 for tasks that take long. concurrency +
-  // prefetch_max <= 1,024.
+  // Maximum number of additional tasks to claim in advance, so that the handler need not wait for
+  // the next one. Up to this limit, the consumer prefetches as many tasks as were finished in the
+  // last 100 ms. Use 0 for long tasks. concurrency + prefetch_max must not exceed 1,024.
   std::size_t prefetch_max = 0;
 
-  // Ends after this many tasks were handed to the handler. 0: no bound.
+  // The consumer ends after passing this many tasks to the handler. 0 means no limit.
   std::uint64_t tasks_max = 0;
-  // Ends when the consumer was free to take a task and none came for this long; not set: waits for
-  // ever. What is less than 500 ms counts as that: a task that is there takes a moment to come.
+  // The consumer ends if it has room for a task and none arrives for this long. If unset, it waits
+  // forever. Values below 500 ms are raised to 500 ms to give a ready task time to arrive.
   std::optional<Duration> wait_max = {};
-  // Set: only this task, of the one queue.
+  // If set, the consumer claims only this task. `queues` must then contain exactly its queue.
   TaskId task = {};
 
   Pick pick = Pick::kStay;
 
-  // What to do with an open claim when nobody has answered us for so long that its lease may be over:
-  // somebody else may have the task, or nobody does, since the center is away for everybody.
-  // kStop: the claim counts as lost. kFinish: the handler goes on, and its claim is lost only when the
-  // cluster says so; ending it is tried until the cluster answers. The token protects what the handler
-  // writes meanwhile. Not set: as the queue's setting `cut_off` says.
+  // What happens to an open claim when the cluster has not answered for so long that the lease may
+  // have expired. The consumer cannot know whether the task went to another consumer or the center
+  // is down for everyone. If unset, the queue's `cut_off` setting applies.
+  //
+  // With kStop the claim is treated as lost. With kFinish the handler continues, the claim is lost
+  // only if the cluster reports that, and its ack, nack or release is retried until it is answered.
+  // Use the fencing token to protect the handler's writes in the meantime.
   std::optional<CutOff> cut_off = {};
 };
 
 enum class ConsumerEnd : std::uint8_t {
-  kTasksMax,     // tasks_max were handled
-  kNothingCame,  // for wait_max
+  kTasksMax,     // `tasks_max` tasks were handled
+  kNothingCame,  // no task arrived within `wait_max`
   kStopped,      // stop() was called
-  kRefused,      // a manager refused the consumer for good; `status` says why
+  kRefused,      // a manager refused the consumer permanently; `status` gives the reason
 };
 
 struct ConsumerSummary {
   ConsumerEnd end = ConsumerEnd::kStopped;
-  // Ok, or why the consumer was cut off from the cluster when it ended (nothing could have come),
-  // or refused.
+  // Not ok if the consumer was refused, or if its wait ended while the cluster was unreachable, so
+  // that no task could have arrived.
   Status status;
-  std::uint64_t handled = 0;  // tasks handed to the handler
+  std::uint64_t handled = 0;  // the number of tasks passed to the handler
 };
 
-// All run on the client's thread.
+// All handlers run on the client's thread.
 struct ConsumerHandlers {
-  // A task to work on. Keep the claim (or a copy) until the work is done.
+  // Called for each task. Keep the claim, or a copy of it, until the work is done.
   std::function<void(Claim)> on_task = {};
-  // A claim that the handler still has open is lost: stop the work; lost_cause() says why. Ending it
-  // afterwards gets claim_superseded, and is still needed: it is how the consumer learns that the
-  // handler is free.
+  // Called when an open claim is lost; lost_cause() gives the reason. Stop the work and end the
+  // claim anyway. That fails with claim_superseded, but it frees the handler for the next task.
   std::function<void(const Claim&)> on_superseded = {};
-  // The last thing that happens: every claim is ended and answered, or given up.
+  // Called last, after the operations on all claims were answered or abandoned.
   std::function<void(const ConsumerSummary&)> on_end = {};
-  // No manager has taken the consumer for 3 s, and why the last try failed. It goes on trying; once
-  // each time it is cut off.
+  // Called with the last error when the consumer could not attach to any manager for 3 s, once per
+  // outage. The consumer keeps trying.
   std::function<void(const Status&)> on_cut_off = {};
-  // With CutOff::kFinish: the lease of a claim that the handler has open may be over. Each time that
-  // it is cut off for so long; on_superseded follows if the claim was lost.
+  // With CutOff::kFinish, called when the lease of an open claim may have expired, once per outage.
+  // If the claim turns out to be lost, `on_superseded` follows.
   std::function<void(const Claim&)> on_uncertain = {};
 };
 
 class Consumer {
  public:
-  // Cuts the consumer off at once; its handlers run no more. Open claims end with their lease,
-  // since nobody renews them. stop() first to give them back.
+  // Disconnects immediately; no handler runs afterwards. The handler's open claims stay claimed
+  // until their leases expire. Call stop() first to give them back.
   virtual ~Consumer() = default;
   Consumer(const Consumer&) = delete;
   Consumer& operator=(const Consumer&) = delete;
 
   enum class StopMode : std::uint8_t {
-    kFinish,   // tasks not yet handed over are released; the handler may finish what it has
-    kRelease,  // what the handler has is released as well
+    kFinish,   // release prefetched tasks, and let the handler finish its open claims
+    kRelease,  // release the handler's open claims too
   };
-  // Takes no more tasks; on_end follows. `patience` bounds the wait for answers once the handler
-  // has ended all its claims; then what has no answer gets `unavailable`. A second call may only be
-  // stricter.
+  // Stops taking tasks and eventually calls `on_end`. Once the handler has ended all its claims,
+  // the consumer waits up to `patience` for answers; operations still unanswered then fail with
+  // unavailable. A second call can only shorten `patience` or switch to kRelease.
   virtual void stop(StopMode mode, Duration patience = std::chrono::seconds(5)) = 0;
 
  protected:

@@ -10,17 +10,18 @@
 namespace baton::client {
 namespace {
 
-// Prefetch follows what the handler finished in this time (R12).
+// Prefetch as many tasks as the handler finished in this span, so that a slow consumer does not
+// hoard tasks.
 constexpr Duration kPrefetchSpan = std::chrono::milliseconds(100);
-// A task that is there, and a manager that is there, take a moment to answer.
+// The shortest wait. Even a ready task takes a moment to arrive.
 constexpr Duration kWaitMin = std::chrono::milliseconds(500);
-// Longer than moving on to another manager takes.
+// An outage is reported after this time, which is longer than a fail-over takes.
 constexpr Duration kCutOffTold = std::chrono::seconds(3);
-// When the consumer ends by itself, the answers to its last operations are worth waiting for.
+// How long a consumer that ends by itself waits for the answers to its last operations.
 constexpr Duration kOwnEndPatience = std::chrono::seconds(60);
-// Without operations only "no task follows" is waited for; what comes later is given back.
+// How long it waits if only the ends of its lines are outstanding. Later grants are given back.
 constexpr Duration kIdleEndPatience = std::chrono::seconds(5);
-// The same while no manager has us: long enough to attach to another one, if there is one.
+// The same if no session is attached: just long enough to attach to another manager.
 constexpr Duration kAloneEndPatience = std::chrono::seconds(1);
 
 ConsumerOptions normal(ConsumerOptions options) {
@@ -116,7 +117,7 @@ void ConsumerEngine::on_delivery(std::size_t session, Delivery delivery) {
   held = Held{Stage::kBuffered, session, state->delivery().task, false, state};
   Place& place = places_[session];
   ++place.held;
-  // A grant may cross a change of mind of ours; the slot exists as long as its claim.
+  // A grant may arrive after the window was reduced. Every held claim needs a slot.
   place.slots = std::max(place.slots, place.held);
   idle_since_ = env_.loop.now();
   if (ending_) {
@@ -140,7 +141,7 @@ void ConsumerEngine::on_lost(Token token, std::optional<LostCause> cause) {
     give_back(token, held, false);
   } else if (held.stage == Stage::kRunning) {
     ++env_.metrics.claims_superseded;
-    // Gone already: its last copy was destroyed, and the release is on its way to operate().
+    // If the last copy was destroyed, its release is already posted to operate().
     auto state = held.state.lock();
     if (!state) return;
     state->set_superseded(cause);
@@ -148,11 +149,11 @@ void ConsumerEngine::on_lost(Token token, std::optional<LostCause> cause) {
       if (handlers_.on_superseded) handlers_.on_superseded(Claim(state));
     });
   } else if (const auto state = held.state.lock()) {
-    state->set_superseded(cause);  // the answer to its end says so; whoever asks is told why
+    state->set_superseded(cause);  // its final operation was refused; keep the cause
   }
 }
 
-// What was begun may be finished; what was not is not begun on a guess.
+// A running task may continue with an uncertain claim, but a buffered one must not start.
 void ConsumerEngine::on_uncertain(Token token) {
   const auto found = held_.find(token);
   if (found == held_.end()) return;
@@ -180,7 +181,7 @@ void ConsumerEngine::on_refused(const Status& status) {
   summary_.status = status;
   summary_.end = ConsumerEnd::kRefused;
   finish();
-  schedule_settle();  // the session is shut down and reports no change any more
+  schedule_settle();  // the sessions are shut down and will not call on_change
 }
 
 // ---- slots ----------------------------------------------------------------------------------
@@ -191,7 +192,7 @@ std::size_t ConsumerEngine::slots() const {
   return sum;
 }
 
-// What the handler finished just now is what it can be expected to take next.
+// Estimates how many tasks the handler will take next from how many it just finished.
 std::size_t ConsumerEngine::prefetch() {
   const MonoTime oldest = env_.loop.now() - kPrefetchSpan;
   while (!finished_at_.empty() && finished_at_.front() < oldest) finished_at_.pop_front();
@@ -201,7 +202,7 @@ std::size_t ConsumerEngine::prefetch() {
 std::size_t ConsumerEngine::slots_wanted() {
   std::size_t wanted = options_.concurrency + prefetch();
   if (options_.tasks_max > 0) {
-    // What an unanswered operation has asked for comes to that one's slot.
+    // A task requested with `wants_next` reuses the slot of that operation's claim.
     const std::uint64_t promised = accepted_ + anticipated_;
     const std::uint64_t left = options_.tasks_max - std::min(options_.tasks_max, promised);
     wanted = static_cast<std::size_t>(std::min<std::uint64_t>(wanted, held_.size() + left));
@@ -209,8 +210,7 @@ std::size_t ConsumerEngine::slots_wanted() {
   return wanted;
 }
 
-// Where to place a slot. Managers that we are not attached to are passed over while there is
-// another.
+// Returns the session for the next slot. Prefers sessions that are attached.
 std::size_t ConsumerEngine::pick() {
   const std::size_t count = places_.size();
   std::size_t at = next_place_;
@@ -223,7 +223,7 @@ std::size_t ConsumerEngine::pick() {
 void ConsumerEngine::fill() {
   if (ending_) return;
   const std::size_t wanted = slots_wanted();
-  // A slot that was promised to the ledger is not ours any more, however few are wanted by now.
+  // Credit that the ledger already has cannot be taken back, even if fewer slots are wanted.
   for (Place& place : places_) {
     place.slots = std::max(place.slots, place.held + place.session->ahead());
   }
@@ -231,8 +231,8 @@ void ConsumerEngine::fill() {
   for (Place& place : places_) place.session->set_window(place.slots);
 }
 
-// Whether the slot of an operation that is sent now will be placed at the same session again, so
-// that the ledger may fill it in the same step.
+// Returns true if the slot of a claim that ends now stays with the same session. The ledger can
+// then grant the next task in the same entry.
 bool ConsumerEngine::wants_next() {
   if (options_.pick != Pick::kStay || ending_) return false;
   if (slots() > options_.concurrency + prefetch()) return false;
@@ -260,7 +260,7 @@ void ConsumerEngine::hand_over() {
 
 void ConsumerEngine::operate(PendingOperation operation) {
   if (stopped_) return;
-  if (ended_) {  // refused for good while the handler was still at work: the sessions are gone
+  if (ended_) {  // the consumer was refused while the handler was still working
     if (!operation.done) return;
     calls_.push_back([done = std::move(operation.done)] {
       done(OperationResult{Status(ErrorCode::kUnavailable, "the consumer has ended"), false});
@@ -284,7 +284,7 @@ void ConsumerEngine::operate(PendingOperation operation) {
                                false});
         });
       }
-      // The handler is done with it: now the slot can be had back.
+      // The handler is done with the lost claim, so free its slot.
       if (operation.ends_claim()) give_back(operation.token, held, true);
     } else if (operation.ends_claim()) {
       end_claim(operation.token, held, std::move(operation));
@@ -323,7 +323,7 @@ void ConsumerEngine::end_claim(Token token, Held& held, PendingOperation operati
   session.submit(std::move(operation));
 }
 
-// The sessions end: they give back what no handler has seen.
+// Makes the sessions give back the buffered tasks when they shut down.
 void ConsumerEngine::drop_buffer() {
   for (const auto& state : std::exchange(buffer_, {})) {
     const Token token = state->delivery().token;
@@ -347,7 +347,7 @@ void ConsumerEngine::stop(Consumer::StopMode mode, Duration patience) {
   if (mode == Consumer::StopMode::kRelease) {
     for (auto& [token, held] : held_) {
       if (held.stage != Stage::kRunning) continue;
-      // Ended by its handler a moment ago: that operation is on its way to operate().
+      // If the handler has just ended the claim, that operation is already posted to operate().
       const auto state = held.state.lock();
       if (state && state->end()) give_back(token, held, true);
     }
@@ -373,7 +373,7 @@ void ConsumerEngine::begin_end(ConsumerEnd end, Duration patience) {
 
 void ConsumerEngine::check_end() {
   if (!ending_ || ended_ || running_ > 0) return;
-  // A task may still come, until the sessions' waits are known to be over: it is given back.
+  // Tasks can arrive until all lines have ended, and must then be given back.
   const bool may_come =
       std::ranges::any_of(places_, [](const Place& place) { return place.session->may_come(); });
   if (held_.empty() && !may_come) return finish();
@@ -397,7 +397,7 @@ void ConsumerEngine::finish() {
     }
     place.session->shutdown();
   }
-  // One turn later: who ends the program then does not cut off what the sessions said last.
+  // Call on_end one turn later, so that the last frames are sent even if it exits the program.
   env_.loop.post([weak = weak_from_this()] {
     const auto self = weak.lock();
     if (!self || self->stopped_) return;
@@ -425,7 +425,7 @@ void ConsumerEngine::schedule_settle() {
   });
 }
 
-// Handlers are called last, when the state is whole: they may call anything, and even destroy us.
+// Handlers run last, when the state is consistent, because they may call or destroy the consumer.
 void ConsumerEngine::settle() {
   if (stopped_ || settling_) return;
   const auto self = shared_from_this();
@@ -443,7 +443,7 @@ void ConsumerEngine::settle() {
   if (!stopped_) arm();
 }
 
-// Tells once that nobody takes us, when that has lasted for a while.
+// Calls on_cut_off once when no session has been attached for kCutOffTold.
 void ConsumerEngine::watch_cut_off() {
   if (attached()) {
     cut_off_since_ = MonoTime::max();
@@ -492,7 +492,7 @@ void ConsumerEngine::on_timer() {
   if (ending_ || !options_.wait_max) return;
   const bool could_come = slots() > held_.size();
   if (!could_come) {
-    idle_since_ = now;  // all slots are taken: nothing could come, so the wait has not begun
+    idle_since_ = now;  // time without a free slot does not count as waiting
   } else if (now >= idle_since_ + *options_.wait_max) {
     begin_end(ConsumerEnd::kNothingCame, held_.empty() ? kIdleEndPatience : kOwnEndPatience);
   }

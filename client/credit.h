@@ -1,10 +1,10 @@
-// Credit: how many grants a session allows, as one absolute number (R10). Values only.
+// Credit: the number of grants that a session allows. It is a running total, so a repeated or lost
+// DEMAND does no harm. Does no I/O.
 //
-//   total = window - |held at attach| + operations answered since attach + grant numbers that died
+//   total = window - claims held at attach + claims ended since attach + grants that died
 //
-// It counts for all lines of the session, so that one of them states it when it has grown: the
-// ledger takes the maximum. When an operation says
-// `wants_next`, the ledger raises it by one itself, once, and no statement is needed.
+// All lines of the session share the total. Any line can state it, and the ledger keeps the
+// maximum. For an operation with `wants_next` the ledger adds one by itself, which saves a DEMAND.
 #pragma once
 
 #include <algorithm>
@@ -17,18 +17,18 @@ namespace baton::client {
 
 class Credit {
  public:
-  // A new attach was composed with so many held tokens: nothing is allowed yet, nothing counted.
+  // Starts counting from zero for an ATTACH that lists `held` tokens.
   void attach(std::size_t held) {
     held_ = static_cast<std::int64_t>(held);
     answered_ = died_ = came_ = known_ = stated_ = 0;
   }
-  // True when it is another one than before.
+  // Returns true if the window changed.
   bool set_window(std::size_t window) {
     return std::exchange(window_, static_cast<std::int64_t>(window)) != window_;
   }
 
-  // An ack, nack or release was answered. `anticipated`: the ledger has raised the total for it
-  // already.
+  // Counts an answered ack, nack or release. `anticipated` means that the ledger has already raised
+  // the total for it.
   void answered(bool anticipated) {
     ++answered_;
     if (anticipated) ++known_;
@@ -38,16 +38,16 @@ class Credit {
     ++came_;
   }
   void delivered() { ++came_; }
-  // What was stated was refused: the ledger has none of it.
+  // Records a refused DEMAND. The ledger is then assumed to have no credit.
   void refused() { known_ = stated_ = 0; }
 
-  // The total to state now, if the ledger does not have it yet. The caller states it.
+  // Returns the total if the ledger does not have it yet. The caller must send it.
   [[nodiscard]] std::optional<std::uint64_t> take_statement() { return take(known_); }
-  // The same, trusting no anticipation: repairs one that did not happen.
+  // Same, but does not rely on raises by `wants_next`, in case the ledger missed one.
   [[nodiscard]] std::optional<std::uint64_t> take_restatement() { return take(stated_); }
 
-  // The total for a line that is being opened, whether the ledger has it or not; none while nothing
-  // is allowed. The caller states it.
+  // Returns the total for a new line even if the ledger has it, or nullopt if there is no credit.
+  // The caller must send it.
   [[nodiscard]] std::optional<std::uint64_t> take_opening() {
     if (total() <= 0) return std::nullopt;
     known_ = std::max(known_, total());
@@ -55,8 +55,8 @@ class Credit {
     return static_cast<std::uint64_t>(total());
   }
 
-  // Grants that the ledger may still give, as far as we know: those of slots that the owner has given
-  // up meanwhile count as well.
+  // Returns how many more grants the ledger may make. This includes credit for slots that the
+  // consumer has since given up.
   [[nodiscard]] std::size_t ahead() const {
     return static_cast<std::size_t>(std::max<std::int64_t>(known_ - came_, 0));
   }
@@ -74,9 +74,9 @@ class Credit {
   std::int64_t held_ = 0;
   std::int64_t answered_ = 0;
   std::int64_t died_ = 0;
-  std::int64_t came_ = 0;    // numbers of grants, delivered or died
-  std::int64_t known_ = 0;   // what the ledger has, as far as we know
-  std::int64_t stated_ = 0;  // what we stated
+  std::int64_t came_ = 0;    // grants that were delivered or died
+  std::int64_t known_ = 0;   // the total that the ledger is believed to have
+  std::int64_t stated_ = 0;  // the highest total sent
 };
 
 }  // namespace baton::client

@@ -1,8 +1,8 @@
-// CutOffRules: what the holder of a claim does when nobody has answered for longer than its lease: as
-// the consumer was told, or as the claim's queue says. Values only.
+// CutOffRules: decides whether a handler stops or continues when the cluster does not answer for
+// longer than the lease. The consumer's option overrides the queue's setting. Does no I/O.
 //
-// That must be known before it happens: a queue is asked about when its first task comes, and again
-// with heartbeats, since it may be changed, but at most every 10 s.
+// The setting must be known before the outage. The session queries it when the queue's first task
+// arrives, and refreshes it along with heartbeats, at most every 10 s.
 #pragma once
 
 #include <algorithm>
@@ -20,10 +20,10 @@ namespace baton::client {
 
 class CutOffRules {
  public:
-  // `own`: of the consumer; none: as each queue says.
+  // `own` is the consumer's option. If it is unset, each queue's setting applies.
   explicit CutOffRules(std::optional<CutOff> own) : own_(own) {}
 
-  // A queue that has not been asked stops, as all do unless they are told otherwise.
+  // Returns true if the handler continues. An unknown setting counts as the default, kStop.
   [[nodiscard]] bool goes_on(const std::string& queue) const {
     const auto found = queues_.find(queue);
     const auto told = found == queues_.end() ? std::nullopt : found->second.told;
@@ -34,20 +34,21 @@ class CutOffRules {
     return found != queues_.end() && found->second.told;
   }
 
-  // Whether it makes sense to ask about the queue now.
+  // Returns true if the queue's setting should be queried now.
   [[nodiscard]] bool may_ask(const std::string& queue, MonoTime now) const {
     const auto found = queues_.find(queue);
     return !own_ && (found == queues_.end() ||
                      (found->second.request == 0 && now >= found->second.asked_at + kAskEvery));
   }
-  // `request`: not 0.
+  // REQUIRES: `request` is not 0.
   void asked(std::uint64_t request, const std::string& queue, MonoTime now) {
     Queue& asked = queues_[queue];
     asked.request = request;
     asked.asked_at = now;
   }
 
-  // The answer to that request; none: nobody could say. False when it asked nothing.
+  // Records an answer; `rule` is unset if the query failed. Returns false if `request` is not one
+  // of these queries.
   bool answered(std::uint64_t request, std::optional<CutOff> rule) {
     const auto asked = std::ranges::find_if(
         queues_, [&](const auto& entry) { return entry.second.request == request; });
@@ -56,7 +57,7 @@ class CutOffRules {
     if (rule) asked->second.told = rule;
     return true;
   }
-  // What was asked will not be answered, and may be asked again at once.
+  // Forgets the queries in flight, so that they can be resent immediately.
   void connection_lost() {
     for (auto& [name, queue] : queues_) {
       if (std::exchange(queue.request, 0) != 0) queue.asked_at = MonoTime::min();
@@ -67,12 +68,12 @@ class CutOffRules {
   static constexpr Duration kAskEvery = std::chrono::seconds(10);
   struct Queue {
     std::optional<CutOff> told;
-    std::uint64_t request = 0;  // not answered yet; 0: none
+    std::uint64_t request = 0;  // the id of the query in flight, or 0
     MonoTime asked_at{};
   };
 
   const std::optional<CutOff> own_;
-  std::map<std::string, Queue> queues_;  // that were ever asked
+  std::map<std::string, Queue> queues_;  // all queues queried so far
 };
 
 }  // namespace baton::client

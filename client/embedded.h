@@ -1,9 +1,8 @@
-// A Client on a loop and a transport that the program already has: the simulator, `baton dev`,
-// tests.
+// A Client that runs on an existing loop and transport, for the simulator, `baton dev` and tests.
+// This header is not installed.
 //
-// Not part of the installed headers. Everything of such a client is called on that loop only, and
-// nothing of it may block (produce() with Backpressure::kWait refuses instead; the blocking forms
-// are not for it). Destroying its parts stops them at once, as kill -9 would.
+// Call such a client only on that loop, and never use the blocking overloads. Backpressure::kWait
+// behaves like kRefuse. Destroying a producer or consumer stops it immediately.
 #pragma once
 
 #include <memory>
@@ -15,14 +14,14 @@
 
 namespace baton::client {
 
-// Everything referred to outlives the client.
+// The referenced objects must outlive the client.
 struct EmbeddedContext {
   Loop& loop;
   Transport& transport;
   Logger& logger;
 };
 
-// REQUIRES: options.seed is not 0. invalid_argument as Client::open.
+// Returns the same errors as Client::open. REQUIRES: options.seed is not 0.
 Result<std::unique_ptr<Client>> open_embedded(const EmbeddedContext& context,
                                               ClientOptions options);
 

@@ -1,5 +1,5 @@
-// Environment: what every engine of one client shares. Lives on the client's loop and outlives
-// them.
+// Environment: the state that all engines of one client share. It is used only on the client's loop
+// and outlives the engines.
 #pragma once
 
 #include <string>
@@ -25,15 +25,16 @@ struct Environment {
   Random random;
   ClientMetrics metrics;
 
-  // What all channels to managers have in common; `first` is the manager to begin with.
+  // Returns the options for a channel that tries managers[first] first.
   [[nodiscard]] ChannelOptions channel_options(std::size_t first = 0) const;
 };
 
-// invalid_argument: there is none, or one is no address.
+// Parses the addresses. Returns invalid_argument if the list is empty or an address is malformed.
 Result<std::vector<Address>> manager_addresses(const std::vector<std::string>& managers);
-// What an attach may carry of a name: whole characters, and a '?' for each byte that is of none.
+// Makes a name valid for ATTACH: replaces each invalid UTF-8 byte with '?' and truncates the name
+// at a character boundary.
 std::string attachable_name(std::string name);
-// The refusal of something that needs a feature which the manager lacks.
+// Returns the error for a request that needs a feature which the manager lacks.
 Status manager_too_old(const std::string& what);
 
 }  // namespace baton::client

@@ -18,7 +18,7 @@ namespace {
 constexpr Duration kFollowWait = std::chrono::seconds(20);
 constexpr Duration kFollowAgainAfter = std::chrono::milliseconds(250);
 constexpr Duration kFollowConnectMax = std::chrono::seconds(1);
-// Moving to another manager takes less, and is nothing to tell anybody.
+// An outage is reported after this time, so that a quick fail-over goes unreported.
 constexpr Duration kTroubleToldAfter = std::chrono::milliseconds(750);
 constexpr Duration kUnusedChannelStays = std::chrono::seconds(5);
 
@@ -68,7 +68,7 @@ Result<EventBatch> batch_of(const v1::Events& page) {
         batch.events.size() + run.count() > kBatchItemsMax) {
       return Status(ErrorCode::kBadFrame, "EVENTS has a run that does not fit it");
     }
-    if (!v1::EventKind_IsValid(run.kind())) continue;  // of a later version
+    if (!v1::EventKind_IsValid(run.kind())) continue;  // skip kinds added by a later version
     Event event = first_event_of(run, page);
     for (std::uint32_t i = 0; i < run.count(); ++i) {
       batch.events.push_back(event);
@@ -99,21 +99,21 @@ Status validate(const EventOptions& options) {
 
 struct EventEngine::Reader {
   ReaderId id = 0;
-  EventOptions options;  // `after` moves with each answer
+  EventOptions options;  // `after` advances with each answer
   EventHandlers handlers;
   std::optional<EventPace> pace;
-  ClusterId cluster;  // that the cursor is of
+  ClusterId cluster;  // the cluster that the cursor belongs to
   bool paused = false;
 
-  // Of the last answer.
+  // Properties of the last answer.
   bool answered = false;
   bool caught_up = false;
   bool from_memory = false;
 
   std::uint64_t request = 0;
-  Loop::TimerId timer = 0;  // with a request its deadline, else the time to ask
+  Loop::TimerId timer = 0;  // the deadline of `request`, or else when to send the next one
 
-  Status trouble;  // why it gets no answers
+  Status trouble;  // the last error since the last answer
   bool trouble_told = false;
   Loop::TimerId trouble_timer = 0;
 };
@@ -206,7 +206,7 @@ void EventEngine::on_no_manager(const Status& why) {
                         std::ranges::all_of(env_.managers, [this](const Address& manager) {
                           return too_old_.contains(manager.to_string());
                         });
-  const auto readers = readers_;  // handlers may add and remove some
+  const auto readers = readers_;  // a copy, because handlers may add and remove readers
   for (const auto& [id, reader] : readers) {
     if (!readers_.contains(id)) continue;
     end_question(*reader);
@@ -251,7 +251,7 @@ void EventEngine::ask(const ReaderPtr& reader) {
                                                  " is of another cluster than the events so far"));
   }
   v1::Follow follow = follow_of(reader->options);
-  // After trouble an answer at once says that it is over.
+  // After an error, ask for an immediate answer to detect the recovery.
   Duration wait = reader->caught_up && reader->trouble.ok() ? kFollowWait : Duration(0);
   if (reader->pace) {
     const EventPace::Share share = reader->pace->share(env_.loop.now());
@@ -300,11 +300,12 @@ void EventEngine::on_error(const ReaderPtr& reader, const Status& why) {
   if (!is_retriable(why.code())) return refuse(reader, why);
   note_trouble(reader, why);
   ask_after(reader, kFollowAgainAfter);
-  // Another manager may still reach the center. One that is only full serves the other readers.
+  // Another manager may still reach the center. Stay with one that is merely busy, since it serves
+  // the other readers.
   if (why.code() != ErrorCode::kRetryLater && env_.managers.size() > 1) channel_->reconnect(why);
 }
 
-// A paused reader does not ask, so it could not learn that the trouble is over: it is told none.
+// Outages are not reported to a paused reader: it sends no requests and would not see the recovery.
 void EventEngine::note_trouble(const ReaderPtr& reader, const Status& why) {
   reader->trouble = why;
   if (reader->trouble_told || reader->trouble_timer != 0) return;

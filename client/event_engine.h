@@ -1,7 +1,7 @@
-// EventEngine: all event readers of one client, on one connection. On the loop only.
+// EventEngine: runs all event readers of one client over one connection. Use it only on the loop.
 //
-// A reader has one question open at most, and its cursor moves only with an answer that it is told.
-// So whatever is lost is asked again, here or at the next manager, and nothing is told twice.
+// Each reader has at most one request in flight, and its cursor advances only when an answer is
+// delivered. A lost request can therefore be retried at any manager without gaps or duplicates.
 #pragma once
 
 #include <cstdint>
@@ -16,7 +16,7 @@
 
 namespace baton::client {
 
-// invalid_argument as Client::read_events.
+// Returns the errors described at Client::read_events.
 Status validate(const EventOptions& options);
 
 class EventEngine {
@@ -24,19 +24,19 @@ class EventEngine {
   using ReaderId = std::uint64_t;
 
   explicit EventEngine(Environment& environment) : env_(environment) {}
-  // Drops everything without a callback. Not inside a handler.
+  // Drops all readers without calling their handlers. Must not run inside a handler.
   ~EventEngine();
   EventEngine(const EventEngine&) = delete;
   EventEngine& operator=(const EventEngine&) = delete;
 
-  // No handler runs inside these calls. A reader that is gone is ignored.
+  // These calls run no handlers. Unknown reader ids are ignored.
   ReaderId add(const EventOptions& options, EventHandlers handlers);
   void remove(ReaderId id);
   void set_paused(ReaderId id, bool paused);
 
  private:
   struct Reader;
-  using ReaderPtr = std::shared_ptr<Reader>;  // who calls a handler holds one
+  using ReaderPtr = std::shared_ptr<Reader>;  // keeps the reader alive while its handler runs
 
   void connect();
   Status on_open(const v1::HelloOk& hello);
@@ -52,8 +52,8 @@ class EventEngine {
   void refuse(const ReaderPtr& reader, const Status& why);
 
   Environment& env_;
-  std::unique_ptr<Channel> channel_;  // while there are readers, and a moment longer
-  ClusterId cluster_;                 // of its manager
+  std::unique_ptr<Channel> channel_;  // closed shortly after the last reader is removed
+  ClusterId cluster_;                 // the cluster of the connected manager
   std::set<std::string> too_old_;     // addresses of managers without the feed
   Loop::TimerId idle_timer_ = 0;
   ReaderId last_id_ = 0;

@@ -1,7 +1,8 @@
-// EventPace: how many events a reader with a rate may ask for, and when.
+// EventPace: decides how many events a rate-limited reader requests, and when.
 //
-// No second has more than the rate. A burst that fits is told whole and at once. While the center
-// has to leave events out, the reader asks five times a second for a fifth, so that they flow evenly.
+// No one-second window exceeds the rate. A burst within the rate is delivered immediately. While
+// the center skips events, the reader requests a fifth of the rate five times per second, to keep
+// the flow even.
 #pragma once
 
 #include <algorithm>
@@ -16,12 +17,13 @@ class EventPace {
  public:
   struct Share {
     std::uint32_t events = 0;
-    Duration holds_for = Duration::max();  // then it may be larger: a question waits no longer
+    // The share may grow after this time, so a request should not wait longer.
+    Duration holds_for = Duration::max();
   };
 
   explicit EventPace(std::uint32_t rate_max) : rate_max_(rate_max) {}
 
-  // For a question that is asked now.
+  // Returns the share for a request that is sent now.
   Share share(MonoTime now) {
     forget_old(now);
     const std::uint32_t left = rate_max_ - std::min(rate_max_, recent_);
@@ -29,7 +31,7 @@ class EventPace {
     return {left, told_.empty() ? Duration::max() : told_.front().until - now};
   }
 
-  // An answer came. Returns how long a reader that has caught up waits with its next question.
+  // Records an answer. Returns how long a reader that has caught up waits before its next request.
   Duration told(MonoTime now, std::uint32_t events, bool skipped) {
     forget_old(now);
     if (events > 0) told_.push_back({now + kWindow, events});
@@ -43,7 +45,7 @@ class EventPace {
   static constexpr Duration kWindow = std::chrono::seconds(1);
   static constexpr std::uint32_t kSteps = 5;
   struct Told {
-    MonoTime until;  // they count
+    MonoTime until;  // the events count against the rate until this time
     std::uint32_t events = 0;
   };
 
@@ -54,7 +56,7 @@ class EventPace {
 
   std::uint32_t rate_max_;  // at least 1
   std::deque<Told> told_;
-  std::uint32_t recent_ = 0;  // their sum
+  std::uint32_t recent_ = 0;  // the number of events in told_
   bool flooded_ = false;
 };
 

@@ -1,7 +1,7 @@
-// Events: what happens in the ledger, in its order, from now or from a place in the past.
+// The event feed: all changes in the ledger, in order, starting now or at a point in the past.
 //
-// A reader goes on through lost connections, managers and centers without a gap and without telling
-// anything twice. It may be as slow as it likes: the ledger never waits for it.
+// A reader continues across lost connections and restarts of managers or the center, without gaps
+// or duplicates. A slow reader does not slow down the ledger.
 #pragma once
 
 #include <compare>
@@ -20,77 +20,85 @@
 
 namespace baton::client {
 
-// A place in the feed: behind change `n` of the ledger's entry `index`. INDEX.0 is before that entry.
+// A position in the feed: after change `n` of ledger entry `index`. INDEX.0 is just before that
+// entry.
 struct EventCursor {
   std::uint64_t index = 0;
   std::uint32_t n = 0;
   friend auto operator<=>(const EventCursor&, const EventCursor&) = default;
 };
 std::string to_string(EventCursor cursor);  // "INDEX.N"
-// "INDEX.N", or "INDEX" for INDEX.0.
+// Parses "INDEX.N". A plain "INDEX" means INDEX.0.
 Result<EventCursor> parse_event_cursor(std::string_view text);
 
 enum class EventKind : std::uint8_t { kTask = 0, kConsumer = 1, kManager = 2, kCenter = 3 };
 
-// One change of one task, or a consumer, manager or center that came or went.
+// A change to one task, or a consumer, manager or center going up or down.
 struct Event {
   EventCursor cursor;
   EventKind kind = EventKind::kTask;
   WallTime time;
-  std::string cause;  // of a task as in its history, or "started"; of the others "up" or "down"
+  // For a task, the same as HistoryEvent::cause, or "started". For other kinds, "up" or "down".
+  std::string cause;
   TaskId task;
   std::string queue;
   std::string type;
   TaskState from = TaskState::kNone;
-  TaskState to = TaskState::kNone;  // both kNone: only noted
+  TaskState to = TaskState::kNone;  // `from` and `to` are kNone if the state did not change
   Token token;
   SessionId session;
   std::string consumer;
-  std::string manager;  // through which it came; of a creation: that keeps the payload
+  std::string manager;  // the manager that sent the change; for a new task, the one that stores it
 };
 
 struct EventOptions {
-  // Where to begin: behind a cursor, or at a time. Neither: now.
+  // Start after this cursor or at this time. If neither is set, the reader starts now.
   std::optional<EventCursor> after = {};
   WallTime since = {};
-  // What is empty lets everything pass. With any of them only events of tasks are told.
+  // Filters; an empty one matches everything. If any is set, only task events are delivered.
   std::string queue = {};
   std::string type = {};
   TaskId task = {};
-  // At most so many events a second; the center counts the rest. 0: all.
+  // Maximum number of events per second; 0 means no limit. Further events are only counted, in
+  // EventBatch::skipped.
   std::uint32_t rate_max = 0;
 };
 
 struct EventBatch {
   std::vector<Event> events;
-  EventCursor cursor;  // everything up to here was looked at: where to go on
-  // What rate_max left out, by the state that the tasks went to. kNone: all other events.
+  EventCursor cursor;  // pass this as EventOptions::after to resume after this batch
+  // The number of events omitted because of `rate_max`, by the new state of the task. All other
+  // omitted events are counted under kNone.
   std::map<TaskState, std::uint64_t> skipped;
-  bool caught_up = false;  // nothing newer was there
-  // The reader fell out of the feed's memory here, and goes on from the archive. Nothing is missing.
+  bool caught_up = false;  // the feed had no newer events
+  // Set if, at this position, the reader fell behind the events that the center keeps in memory. It
+  // continues from the archive, and no event is lost.
   std::optional<EventCursor> fell_behind;
-  // Not 0: what was asked for below this entry is in no archive any more, and is missing.
+  // If not 0, the requested events before this ledger entry are missing because they were removed
+  // from the archive.
   std::uint64_t kept_from = 0;
 };
 
-// All run on the client's thread. Each may destroy the reader.
+// All handlers run on the client's thread. A handler may destroy the reader.
 struct EventHandlers {
-  // The first batch comes at once, also without events: it tells where the reader stands.
+  // Called for each batch. The first batch arrives immediately, even if it is empty, and gives the
+  // starting cursor.
   std::function<void(const EventBatch&)> on_events = {};
-  // The center cannot be reached, and why; then ok when it is back. The reader keeps trying.
+  // Called with an error when the center becomes unreachable, and with ok when it is back. The
+  // reader keeps trying.
   std::function<void(const Status&)> on_link = {};
-  // Refused for good, such as a cursor that this ledger never had. Nothing follows.
+  // Called on a permanent error, such as a cursor from another ledger. No handler runs afterwards.
   std::function<void(const Status&)> on_refused = {};
 };
 
-// Destroying it ends the reading.
+// Reads events until it is destroyed.
 class EventReader {
  public:
   virtual ~EventReader() = default;
   EventReader(const EventReader&) = delete;
   EventReader& operator=(const EventReader&) = delete;
 
-  // Between these two at most one more batch comes.
+  // After pause(), at most one more batch is delivered until resume().
   virtual void pause() = 0;
   virtual void resume() = 0;
 

@@ -56,7 +56,7 @@ void LeaseTable::renewed(const std::vector<Token>& tokens, MonoTime sent) {
   for (const Token token : tokens) {
     Lease* lease = find(token);
     if (lease == nullptr || lease->lost) continue;
-    // An extension may reach further.
+    // Keep a later deadline from an extend.
     lease->deadline = std::max(lease->deadline, sent + believed(lease->length));
     lease->heartbeat_due = sent + Duration(lease->length) / 3;
     lease->uncertain = false;

@@ -1,9 +1,12 @@
-// LeaseTable: the claims that a session holds, and until when it may believe in them. Values only.
+// LeaseTable: the claims that a session holds, and how long it can rely on each. Does no I/O.
 //
-// A token is held from its delivery until its ack, nack or release is *answered* (R9). Believing
-// ends at the claim's own deadline (R15): 0.9 of the lease after the sending of the last answered
-// heartbeat that listed it; before the first, a third of the lease after its arrival. What then: its
-// holder gives it up, or goes on with a claim that is uncertain until somebody answers.
+// A token is held from its delivery until its ack, nack or release is answered, because an ATTACH
+// that omits a token gives up the claim.
+//
+// Each claim has a local deadline, chosen to pass before the ledger can expire the lease. At first
+// it is a third of the lease after delivery. Later it is 0.9 of the lease after the last answered
+// heartbeat was sent. At the deadline the claim becomes lost, or uncertain if its handler
+// continues.
 #pragma once
 
 #include <cstddef>
@@ -27,52 +30,53 @@ class LeaseTable {
     Millis length{0};
     MonoTime deadline{};
     MonoTime heartbeat_due{};
-    bool lost = false;  // not ours any more, or believed so; held until its operation is answered
-    std::optional<LostCause> cause{};  // of that, as somebody has said
-    bool ending = false;  // its ack, nack or release is on the way: its answer decides, no deadline
+    bool lost = false;                 // known or assumed to be lost; the token is still held
+    std::optional<LostCause> cause{};  // why it was lost, if the cluster reported that
+    bool ending = false;  // its ack, nack or release is pending, so the deadline is ignored
     std::string queue{};
-    bool uncertain = false;  // its deadline has passed, and its holder goes on
+    bool uncertain = false;  // the deadline has passed, but the handler continues
   };
 
   // REQUIRES: the token is not held.
   void add(Token token, TaskId task, std::string queue, Millis length, MonoTime now);
   void erase(Token token) { leases_.erase(token); }
-  // Null when it is not held.
+  // Returns null if the token is not held.
   [[nodiscard]] Lease* find(Token token);
   [[nodiscard]] std::size_t size() const { return leases_.size(); }
 
-  // All of them, for attach.
+  // Returns all tokens, for ATTACH.
   [[nodiscard]] std::vector<Token> held() const;
-  // Those that a heartbeat lists: all but the lost ones.
+  // Returns the tokens that are not lost, for HEARTBEAT.
   [[nodiscard]] std::vector<Token> to_renew() const;
-  // The queues that these are of.
+  // Returns the queues of the claims that are not lost.
   [[nodiscard]] std::set<std::string> queues() const;
 
-  // A heartbeat that was sent at `sent` and listed these was committed. A lease never gets shorter.
+  // Records that a heartbeat for `tokens`, sent at `sent`, was committed. Never shortens a lease.
   void renewed(const std::vector<Token>& tokens, MonoTime sent);
-  // An extend that was sent at `sent` was accepted.
+  // Records that an extend, sent at `sent`, was accepted.
   void extended(Token token, Millis length, MonoTime sent);
 
-  // True when it became lost just now and its holder is still at work (not ending). The first cause
-  // is kept.
+  // Marks the claim as lost and keeps the first known cause. Returns true if the handler must be
+  // notified: the claim was neither lost nor ending before.
   bool lose(Token token, std::optional<LostCause> cause = {});
   [[nodiscard]] std::optional<LostCause> lost_cause(Token token) const;
-  // Those whose deadline has passed, not ending, lost or uncertain before.
+  // The claims that one call to expire() marked.
   struct Expired {
     std::vector<Token> lost;
-    std::vector<Token> uncertain;  // until they are renewed, or somebody says that they are lost
+    std::vector<Token> uncertain;  // until they are renewed or reported as lost
   };
-  // `goes_on`: what the holder of a claim of this queue does.
+  // Marks the claims whose deadline has passed: as uncertain if `goes_on` returns true for their
+  // queue, otherwise as lost. Skips claims that are ending or already marked.
   Expired expire(MonoTime now, const std::function<bool(const std::string& queue)>& goes_on);
 
-  // When the next heartbeat is due, and when the next deadline passes; MonoTime::max() when never.
+  // The earliest heartbeat time and the earliest deadline, or MonoTime::max() if there is none.
   [[nodiscard]] MonoTime heartbeat_due() const;
   [[nodiscard]] MonoTime deadline() const;
-  // The shortest of all leases that are not lost; `fallback` when there is none.
+  // Returns the shortest lease of the claims that are not lost, or `fallback` if there are none.
   [[nodiscard]] Millis shortest(Millis fallback) const;
 
-  // The first heartbeat of a claim is due this long after its arrival: early enough that another
-  // manager can still be tried before the first deadline.
+  // Returns the time from delivery to the first heartbeat. It leaves time to try another manager
+  // before the first deadline.
   static Duration first_heartbeat_after(Millis lease) { return Duration(lease) / 8; }
 
  private:

@@ -1,5 +1,5 @@
-// NumberSet: which grant numbers came already. They are dense from 1, in nearly any order. Values
-// only.
+// NumberSet: the grant numbers received so far. Numbers start at 1 and have no gaps, but may arrive
+// out of order.
 #pragma once
 
 #include <cstddef>
@@ -10,8 +10,7 @@ namespace baton::client {
 
 class NumberSet {
  public:
-  // False when the number was there, is 0, or is so far ahead of the others that it cannot be
-  // right.
+  // Returns false if the number is 0 or already present, or if too many numbers are out of order.
   bool insert(std::uint64_t number) {
     if (number <= below_ || above_.size() >= kAheadMax) return false;
     if (number != below_ + 1) return above_.insert(number).second;
@@ -28,10 +27,10 @@ class NumberSet {
   }
 
  private:
-  // Many times what a window can have under way: only a broken peer gets here.
+  // Far more than a session can have in flight. Only a faulty manager reaches this limit.
   static constexpr std::size_t kAheadMax = 65'536;
 
-  std::uint64_t below_ = 0;  // all up to here came
+  std::uint64_t below_ = 0;  // all numbers up to and including this one were received
   std::set<std::uint64_t> above_;
 };
 

@@ -1,8 +1,8 @@
-// Producer: puts tasks into queues, asynchronously and in batches.
+// Producer: adds tasks to queues, asynchronously and in batches.
 //
-// Every task ends in exactly one of three outcomes, and the producer never says "failed" of a task
-// that may exist. Between a broken connection and its outcome a task is repeated, at the same
-// manager or at another one, in such a way that it is stored once (R5 in docs/rules.md).
+// Every task gets exactly one outcome: confirmed, failed or unknown. A task that may exist is never
+// reported as failed. If a connection breaks, the producer resends the task to the same manager or
+// to another one. The cluster recognises the retry, so the task is created only once.
 #pragma once
 
 #include <chrono>
@@ -21,81 +21,84 @@
 namespace baton::client {
 
 enum class ProduceState : std::uint8_t {
-  kConfirmed,  // durable; `task` is its id
-  kFailed,     // does not exist and never will; `status` says why
-  kUnknown,    // time ran out and it may or may not exist; producing it again may make a second one
+  kConfirmed,  // the task is durable, and `task` is its id
+  kFailed,     // the task does not exist and never will; `status` gives the reason
+  kUnknown,    // the task may or may not exist; producing it again may create a duplicate
 };
 
 struct ProduceOutcome {
   ProduceState state = ProduceState::kFailed;
-  TaskId task;    // confirmed only
-  Status status;  // ok exactly when confirmed
-  // Confirmed, and the idempotency key named this task already, with the same content: nothing was
-  // made.
+  TaskId task;    // set only if confirmed
+  Status status;  // ok if and only if confirmed
+  // True if a task with the same idempotency key and content already existed. The outcome is then
+  // kConfirmed, `task` is the existing task, and no new task was created.
   bool duplicate = false;
-  TaskState task_state = TaskState::kNone;  // duplicate: where that task stood
+  TaskState task_state = TaskState::kNone;  // the state of the existing task, if `duplicate`
 
   [[nodiscard]] bool confirmed() const { return state == ProduceState::kConfirmed; }
 };
 using ProduceCallback = std::function<void(const ProduceOutcome&)>;
 
-// What produce() does while `unresolved_items_max` or `unresolved_bytes_max` is reached.
+// What produce() does when `unresolved_items_max` or `unresolved_bytes_max` is reached.
 enum class Backpressure : std::uint8_t {
-  kWait,    // blocks the caller until there is room; inside a callback it refuses, to not block the
-            // loop
-  kRefuse,  // the outcome is kFailed with retry_later, at once
+  kWait,    // block until there is room; inside a callback this behaves like kRefuse
+  kRefuse,  // report kFailed with retry_later without waiting
 };
 
 struct ProducerOptions {
-  // How long one task is tried, from produce() to its outcome. At most 10 minutes: longer than that
-  // the cluster does not remember a producer's numbers, and a repetition could store the task
-  // twice.
+  // How long the producer keeps trying a task, counted from produce(). Capped at 10 minutes: after
+  // that the cluster forgets a producer's sequence numbers, and a retry could store the task twice.
   Duration timeout = std::chrono::seconds(60);
 
-  // Tasks of one queue that travel in one request: at most this many (1 to 1,024), and what fits a
-  // frame.
+  // Maximum number of tasks per request, 1 to 1,024. A request holds tasks of one queue and must
+  // also fit into a frame.
   std::size_t batch_items_max = 1024;
 
-  // Tasks without an outcome. Only the first 1,024 of them are ever on the way; the others wait
-  // here.
+  // Maximum number of tasks without an outcome. At most 1,024 of them are in flight; the rest wait
+  // in the producer.
   std::size_t unresolved_items_max = 8192;
-  // Their payload bytes. A single larger payload is accepted while nothing else is unresolved.
+  // Maximum total payload size of those tasks. One larger payload is accepted if no other task is
+  // unresolved.
   std::size_t unresolved_bytes_max = std::size_t{64} << 20;
   Backpressure backpressure = Backpressure::kWait;
 };
 
 class Producer {
  public:
-  // Abandons what has no outcome yet: its callbacks never run, its futures break. close() first to
-  // wait.
+  // Abandons the tasks that have no outcome yet: their callbacks never run, and their futures
+  // report a broken promise. Call close() first to wait for them.
   virtual ~Producer() = default;
   Producer(const Producer&) = delete;
   Producer& operator=(const Producer&) = delete;
 
-  // `done` runs on the client's thread, exactly once, never inside this call. Tasks of one queue
-  // produced by one thread reach the queue in this order, unless a fail-over comes between; tasks
-  // of one ordering key keep their order even then.
+  // Adds a task to `queue`. `done` runs exactly once on the client's thread, never inside this
+  // call.
   //
-  // Failed with invalid_argument: an option is out of its range, or a copy (retry_of) has a payload.
-  // conflict: the idempotency key names a task with other content. claim_superseded: the parent's
-  // claim is not current any more. not_found: what retry_of names is not kept.
+  // Tasks that one thread produces to one queue arrive in order, unless the producer fails over to
+  // another manager in between. Tasks with the same ordering key stay in order even then.
+  //
+  // Errors include:
+  // - invalid_argument: an option is out of range, or a copy (`retry_of`) has a payload.
+  // - conflict: the idempotency key belongs to a task with different content.
+  // - claim_superseded: the claim on the parent task has ended.
+  // - not_found: the task named by `retry_of` is not stored.
   virtual void produce(std::string queue, std::string payload, TaskOptions options,
                        ProduceCallback done) = 0;
-  // Without options.
+  // Same, with default options.
   void produce(std::string queue, std::string payload, ProduceCallback done);
 
-  // The same as futures. Waiting for one inside a callback would wait for ever.
+  // Same, but returns a future. Waiting for it inside a callback deadlocks.
   std::future<ProduceOutcome> produce(std::string queue, std::string payload);
   std::future<ProduceOutcome> produce(std::string queue, std::string payload, TaskOptions options);
 
-  // True when produce() would take a task of this size now without waiting or refusing.
+  // Returns true if produce() would accept a payload of this size without blocking or refusing.
   [[nodiscard]] virtual bool has_room(std::size_t payload_bytes) const = 0;
 
-  // `done` runs on the client's thread once everything produced before has its outcome and the
-  // managers have been told that nothing will be repeated. Producing afterwards is refused with
-  // conflict.
+  // Closes the producer; later calls to produce() fail with conflict. `done` runs on the client's
+  // thread after all earlier tasks have an outcome and the manager, if connected, was notified that
+  // none of them will be resent.
   virtual void close(std::function<void()> done) = 0;
-  // Blocks until then. Not inside a callback.
+  // Same, but blocks until the producer is closed. Do not call it from a callback.
   void close();
 
  protected:

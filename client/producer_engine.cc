@@ -12,20 +12,20 @@
 namespace baton::client {
 namespace {
 
-// Payload bytes on the way at once: enough for any link, and a bound for the send queue.
+// Limit on payload bytes in flight. It bounds the send queue and is enough to fill any link.
 constexpr std::size_t kInFlightBytesMax = std::size_t{16} << 20;
-// Of one request's metadata, whose limit is kFrameMetadataBytesMax: the lengths take at most 6 KiB.
+// The options' share of kFrameMetadataBytesMax. The payload lengths need up to 6 KiB more.
 constexpr std::size_t kOptionsBytesMax = std::size_t{48} << 10;
-// Beside the bytes of one item's options: their tag and length.
+// The protobuf tag and length in front of one item's options.
 constexpr std::size_t kOptionsOverhead = 4;
-// Idle for this long: tell the shard, so that it may forget our numbers.
+// After this much idle time, send PRODUCER_RESOLVED so that the shard can forget our numbers.
 constexpr Duration kIdleBeforeResolved = std::chrono::seconds(1);
 constexpr Duration kBackoffFirst = std::chrono::milliseconds(50);
 constexpr Duration kBackoffLast = std::chrono::seconds(10);
-// A manager that asks for patience this often in a row is left for another one.
+// Move to another manager after this many consecutive retry_later answers.
 constexpr int kRefusalsBeforeMove = 3;
 
-// The request was understood and refused for good: this sending of it stored nothing.
+// Returns true for permanent errors. This try stored nothing, though an earlier one may have.
 bool is_refusal(ErrorCode code) {
   switch (code) {
     case ErrorCode::kInvalidArgument:
@@ -56,16 +56,16 @@ std::uint32_t to_timeout_ms(Duration left) {
 
 }  // namespace
 
-// One request being put together: consecutive numbers, one queue, all moved or none, all waiting for
-// the ledger or none (those would hold up the others' answers).
+// The items of one PRODUCE request. They have consecutive numbers and the same queue, and agree in
+// `moved` and `waits`: an item that waits for the ledger would delay the answer for the others.
 struct ProducerEngine::Batch {
   std::vector<Item*> items;
   std::vector<ShardId> maybe_at;
   std::size_t bytes = 0;
-  bool same_options = true;  // of all items: they travel once
+  bool same_options = true;  // if all items have equal options, these are sent once
   std::size_t options_bytes = 0;
 
-  // What the options take with one more item.
+  // Returns the size of the options if `item` were added.
   [[nodiscard]] std::size_t options_bytes_with(const Item& item) const {
     return options_bytes + item.options.size() + kOptionsOverhead;
   }
@@ -84,7 +84,7 @@ ProducerEngine::ProducerEngine(Environment& environment, ProducerOptions options
       random_(environment.random.fork()),
       producer_(random_.uuid()) {}
 
-// Runs the body of an event and then what it leads to: sending, callbacks, the next deadline.
+// Runs an event handler, then sends requests, runs callbacks and sets the timer.
 template <class Event>
 void ProducerEngine::event(Event&& run) {
   if (stopped_) return;
@@ -129,7 +129,7 @@ void ProducerEngine::shutdown() {
   queues_.clear();
   settled_now_.clear();
   on_closed_.clear();
-  // Inside one of its own events the channel must not be destroyed.
+  // The channel must not be destroyed inside one of its own callbacks.
   if (depth_ > 0) {
     channel_->stop(Status(ErrorCode::kUnavailable, "the producer is gone"));
     env_.loop.post([channel = std::shared_ptr<Channel>(std::move(channel_))] {});
@@ -183,9 +183,8 @@ void ProducerEngine::close(std::function<void()> done) {
 // ---- events of the channel ------------------------------------------------------------------
 
 Status ProducerEngine::on_open(const v1::HelloOk& hello) {
-  // Where it would be stored must be known before sending: after an unknown outcome that shard's
-  // name decides between a plain repetition and a moved one. A manager without a shard refuses
-  // anyway.
+  // The shard must be known before sending, because it decides whether a later resend is plain or
+  // moved. A manager without a shard would refuse the tasks anyway.
   if (hello.shard() == 0) {
     return Status(ErrorCode::kUnavailable, "manager " + hello.name() + " may not store tasks yet");
   }
@@ -233,7 +232,7 @@ void ProducerEngine::on_produced(const Frame& frame) {
   if (parsed.ok() && count != found->second.count) {
     parsed = Status(ErrorCode::kBadFrame, "PRODUCED names another number of items than asked");
   }
-  if (!parsed.ok()) {  // the request stays unanswered, and is repeated at another manager
+  if (!parsed.ok()) {  // the request stays in flight, so on_closed() resends it
     channel_->reconnect(parsed);
     return;
   }
@@ -277,7 +276,7 @@ void ProducerEngine::on_error(const Frame& frame) {
 
 // ---- sending --------------------------------------------------------------------------------
 
-// Once per loop turn, so that everything produced meanwhile travels together.
+// Flushes once per loop turn, so that the tasks produced in one turn are batched.
 void ProducerEngine::schedule_flush() {
   if (flush_scheduled_ || stopped_) return;
   flush_scheduled_ = true;
@@ -306,8 +305,8 @@ void ProducerEngine::flush() {
   }
 }
 
-// A plain repetition is recognised only where it went before; of what waits for the ledger only the
-// ledger knows what became of it.
+// Returns true if the item can be sent without `moved`. A shard recognises only resends of what it
+// received itself, and only the ledger knows the fate of an item that waited for it.
 bool ProducerEngine::fits_plain(const Item& item) const {
   if (item.moved) return false;
   if (item.maybe_at.empty()) return true;
@@ -374,7 +373,7 @@ void ProducerEngine::send_fresh() {
       Item& item = *queue.waiting.front();
       if (Status unfit = check_for_manager(item); !unfit.ok()) {
         queue.waiting.pop_front();
-        const bool last = queue.unsettled == 1;  // settling it forgets the queue
+        const bool last = queue.unsettled == 1;  // settling the last item destroys `queue`
         give_up(item, std::move(unfit));
         if (last) break;
         continue;
@@ -437,8 +436,8 @@ void ProducerEngine::send_resolved() {
 
 // ---- outcomes -------------------------------------------------------------------------------
 
-// Of a task that waits for the ledger these two say that there is none anywhere: its key names
-// another one, or its parent's claim is over.
+// For a task that waits for the ledger, these errors prove that no try created it: its key belongs
+// to another task, or its parent's claim has ended.
 bool ProducerEngine::decided_by_ledger(const Item& item, ErrorCode code) {
   return item.waits && (code == ErrorCode::kConflict || code == ErrorCode::kClaimSuperseded);
 }
@@ -460,8 +459,8 @@ void ProducerEngine::answered(Item& item, const v1::ProducedRun& run, std::uint3
     give_up(item, Status(code, run.message()));
     return;
   }
-  // One answer says that nothing was stored. After any other it may have been: not even unavailable
-  // says more, since in an ordered queue everything waits for the ledger.
+  // Only retry_later guarantees that nothing was stored. Even unavailable does not: in an ordered
+  // queue every task is stored first and then waits for the ledger.
   if (code != ErrorCode::kRetryLater &&
       std::ranges::find(item.maybe_at, shard_) == item.maybe_at.end()) {
     item.maybe_at.push_back(shard_);
@@ -476,7 +475,7 @@ void ProducerEngine::refused(const Status& status, std::uint32_t retry_after_ms)
       env_.managers.size() > 1 && channel_->is_open() &&
       (status.code() != ErrorCode::kRetryLater || refusals_ >= kRefusalsBeforeMove);
   Duration backoff = kBackoffFirst * (1 << std::min(refusals_ - 1, 8));
-  // However short its time is, a task that comes during a pause is tried.
+  // Keep the pause below the timeout, so that a task added during the pause is still tried.
   backoff = std::min({backoff, kBackoffLast, std::max(options_.timeout / 4, kBackoffFirst)});
   backoff = backoff / 2 + Duration(static_cast<std::int64_t>(
                               random_.below(static_cast<std::uint64_t>(backoff.count() / 2) + 1)));
@@ -537,7 +536,7 @@ void ProducerEngine::deliver() {
 void ProducerEngine::expire(MonoTime now) {
   while (!items_.empty() && items_.front().deadline <= now) {
     Item& item = items_.front();
-    if (item.seq == 0) {  // the oldest of all is the oldest of its queue
+    if (item.seq == 0) {  // the oldest item overall is also first in its queue
       Queue& queue = *item.queue;
       BATON_CHECK(queue.waiting.front() == &item);
       queue.waiting.pop_front();
@@ -561,8 +560,8 @@ void ProducerEngine::on_timer() {
   }
 }
 
-// When the oldest request has waited so long that another manager is asked; never, when there is
-// none.
+// Returns when the oldest request times out and the next manager is tried, or MonoTime::max() if
+// there is no request or no other manager.
 MonoTime ProducerEngine::answer_due() const {
   if (in_flight_.empty() || env_.managers.size() < 2 || !channel_->is_open()) {
     return MonoTime::max();
@@ -575,7 +574,7 @@ void ProducerEngine::arm() {
   if (!items_.empty()) next = std::min(next, items_.front().deadline);
   const bool paused = pause_until_ > env_.loop.now() && (window_.has_resends() || !ring_.empty());
   if (paused) next = std::min(next, pause_until_);
-  // A timer that fires too early only looks again; moving it each time would cost more.
+  // Keep an earlier timer: a needless wake-up is cheaper than moving the timer after every event.
   if (timer_ != 0 && timer_at_ <= next) return;
   env_.loop.cancel(timer_);
   timer_ = 0;

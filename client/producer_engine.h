@@ -1,14 +1,14 @@
-// ProducerEngine: the producer itself, on the loop. Everything here is called on the loop only.
+// ProducerEngine: implements Producer. It batches tasks, sends and retries them, and reports their
+// outcomes. Use it only on the loop.
 //
-// A task gets its sequence number when it first travels. Numbers without an outcome form the
-// window: at most 1,024, so that every shard can recognise a repetition (R5). Invariants:
-//   - base_ <= every number without an outcome < base_ + 1,024; `resolved_below` tells base_;
-//   - a number in the window is either on the way (in exactly one request) or in repeats_;
-//   - a number that was ever sent as moved is sent as moved for ever, and only answers of the
-//     connection it was last sent on count;
-//   - repetitions go first, in the order of their numbers, so that tasks of one ordering key are
-//     never sent in another order than they were produced (R7); what was given up in between is told
-//     by `resolved_below`.
+// A task gets its sequence number when it is first sent (producer_window.h) and is in at most one
+// request at a time. Only answers on the connection of its last send count.
+//
+// A resend that the receiving shard cannot recognise by itself is marked as moved, and the ledger
+// decides which copy counts. Once a task was sent as moved, it is always sent as moved.
+//
+// Resends go first, lowest number first, so that the tasks of a series are sent in the order in
+// which they were produced. `resolved_below` lets the receiver skip numbers that were given up.
 #pragma once
 
 #include <cstdint>
@@ -31,7 +31,7 @@ namespace baton::client {
 
 class ProducerEngine : public std::enable_shared_from_this<ProducerEngine> {
  public:
-  // `settled(items, bytes)`: these got their outcome and make room.
+  // Called with the count and payload size of tasks that got their outcome, to free their room.
   using Settled = std::function<void(std::size_t items, std::size_t bytes)>;
 
   ProducerEngine(Environment& environment, ProducerOptions options, Settled settled);
@@ -40,32 +40,32 @@ class ProducerEngine : public std::enable_shared_from_this<ProducerEngine> {
   ProducerEngine& operator=(const ProducerEngine&) = delete;
 
   void start();
-  // The outcome comes from the loop, never inside this call. `options`: null for the defaults.
+  // `done` never runs inside this call. Pass null for default options.
   void add(std::string queue, std::string payload, const TaskOptions* options,
            ProduceCallback done);
-  // `done` once nothing is unresolved. add() is refused from now on.
+  // Makes add() fail from now on, and calls `done` once all tasks have an outcome.
   void close(std::function<void()> done);
-  // Drops everything without a callback. Nothing happens afterwards.
+  // Stops immediately and drops all tasks without running their callbacks.
   void shutdown();
 
  private:
   struct Item;
   struct Queue {
     std::string name;
-    std::deque<Item*> waiting;  // without a number yet, in order of arrival
-    std::size_t unsettled = 0;  // items that refer to this queue; it is forgotten at 0
+    std::deque<Item*> waiting;  // items not sent yet, oldest first
+    std::size_t unsettled = 0;  // items that point to this queue; it is erased at 0
   };
   struct Item {
     Queue* queue = nullptr;
     std::string payload;
-    std::string options;  // as v1::TaskOptions, serialized; empty: the defaults
-    bool waits = false;   // for the ledger (R6), so that a repetition is always a moved one
+    std::string options;  // a serialized v1::TaskOptions; empty for the defaults
+    bool waits = false;   // the answer waits for the ledger, so resends are always moved
     bool needs_task_search = false;
     ProduceCallback done;
     MonoTime deadline;
-    std::uint64_t seq = 0;  // 0: waiting
+    std::uint64_t seq = 0;  // 0 until the item is first sent
     bool moved = false;
-    std::vector<ShardId> maybe_at;  // shards where it was sent without a known outcome
+    std::vector<ShardId> maybe_at;  // shards that may have stored the item
     Status last_error;
     std::list<Item>::iterator self;
   };
@@ -88,25 +88,25 @@ class ProducerEngine : public std::enable_shared_from_this<ProducerEngine> {
   void schedule_flush();
   void flush();
   [[nodiscard]] bool may_send() const;
-  // Not ok: this manager cannot take it.
+  // Returns an error if the connected manager cannot accept the item.
   [[nodiscard]] Status check_for_manager(const Item& item) const;
   void send_repeats();
   void send_fresh();
-  // Adds the item unless the batch is full or of another kind.
+  // Adds the item to the batch. Returns false if the batch is full or the item does not match it.
   bool add_to(Batch& batch, Item& item);
   void send(Batch& batch);
   void send_resolved();
   [[nodiscard]] bool fits_plain(const Item& item) const;
 
   // ---- outcomes -------------------------------------------------------------------------------
-  // `per_item`: PRODUCED says it of this item, not ERROR of the whole request.
+  // `per_item` is true for a run of PRODUCED, and false for an ERROR about the whole request.
   void answered(Item& item, const v1::ProducedRun& run, std::uint32_t index, bool per_item);
   void settle(Item& item, ProduceOutcome outcome);
-  // Of an item that cannot succeed any more: failed, or unknown when it may be stored somewhere.
+  // Settles the item as failed, or as unknown if it may have been stored.
   void give_up(Item& item, Status status, bool in_flight = false);
   [[nodiscard]] static bool decided_by_ledger(const Item& item, ErrorCode code);
   void refused(const Status& status, std::uint32_t retry_after_ms);
-  void deliver();  // runs the callbacks of what was settled
+  void deliver();  // runs the callbacks of the settled items
 
   // ---- time -----------------------------------------------------------------------------------
   void expire(MonoTime now);
@@ -124,18 +124,18 @@ class ProducerEngine : public std::enable_shared_from_this<ProducerEngine> {
   const Uuid producer_;
   std::unique_ptr<Channel> channel_;
 
-  std::list<Item> items_;                // without an outcome, in order of arrival (= of deadline)
-  std::map<std::string, Queue> queues_;  // of items_
+  std::list<Item> items_;                // unresolved items by arrival, and thus by deadline
+  std::map<std::string, Queue> queues_;  // the queues of items_
   std::deque<Queue*> ring_;              // queues with waiting items, next to send first
   ProducerWindow<Item> window_;
-  std::map<std::uint64_t, Request> in_flight_;  // by request id, so in order of sending
+  std::map<std::uint64_t, Request> in_flight_;  // by request id, oldest first
   std::size_t in_flight_bytes_ = 0;
 
-  ShardId shard_;                      // of the open connection
-  std::size_t payload_bytes_max_ = 0;  // as the manager of the last connection stated
-  bool searches_ = false;              // it has the feature "task_search"
-  bool going_ = false;                 // GOODBYE came: nothing new here
-  int refusals_ = 0;                   // answers in a row that asked for patience
+  ShardId shard_;                      // the shard of the connected manager
+  std::size_t payload_bytes_max_ = 0;  // that manager's limit
+  bool searches_ = false;              // that manager has the feature "task_search"
+  bool going_ = false;                 // that manager sent GOODBYE: send nothing more
+  int refusals_ = 0;                   // consecutive temporary errors
   MonoTime pause_until_{};
   Status pause_reason_;
   std::uint64_t resolved_told_ = 1;
@@ -145,10 +145,10 @@ class ProducerEngine : public std::enable_shared_from_this<ProducerEngine> {
   std::size_t settled_bytes_ = 0;
   std::vector<std::function<void()>> on_closed_;
   bool closing_ = false;
-  bool finished_ = false;  // closed, with everything told
+  bool finished_ = false;  // close() has completed
   bool stopped_ = false;
   bool flush_scheduled_ = false;
-  int depth_ = 0;  // of events that are running: the channel must survive them
+  int depth_ = 0;  // nesting depth of event(); the channel must outlive it
   Loop::TimerId timer_ = 0;
   MonoTime timer_at_{};
 };

@@ -11,17 +11,17 @@ namespace baton::client {
 namespace {
 
 constexpr std::size_t kQuestionsMax = 1024;
-// With so many questions open, waits go to engines of their own and leave the room to the others.
+// With this many requests open, new waits go to separate engines to leave room for other queries.
 constexpr std::size_t kCrowded = 32;
 constexpr std::size_t kWaitEnginesMax = 8;
 constexpr Duration kBackoffFirst = std::chrono::milliseconds(50);
 constexpr Duration kBackoffLast = std::chrono::seconds(2);
 
-// A wait is asked again when its time at the manager is over: well before silence would count.
+// A wait is sent in parts of answer_timeout / kWaitParts, so that the manager never seems silent.
 constexpr int kWaitParts = 2;
 
-// Whether a task that an action cannot be done with may be so because it was done before. No state:
-// it has ended, and nothing of it is kept.
+// Returns true if an earlier, successful `action` could have left a task in `state`. STATE_NONE
+// means that the task has ended and its row is gone.
 bool may_be_done(v1::TaskAction action, v1::TaskState state) {
   switch (action) {
     case v1::CANCEL:
@@ -40,7 +40,7 @@ bool may_be_done(v1::TaskAction action, v1::TaskState state) {
   }
 }
 
-// What a removal that is repeated does not find was removed by the time before: the name is free.
+// Treats not_found as success for a retried removal, because the first try may have succeeded.
 Status settle_repetition(const v1::Query& query, bool repeated, Status status) {
   const bool removes = query.has_manager_remove() || query.has_queue_remove();
   const bool removed_before = repeated && removes && status.code() == ErrorCode::kNotFound;
@@ -96,7 +96,7 @@ void QueryEngine::shutdown() {
   for (const auto& engine : wait_engines_) engine->shutdown();
   if (!channel_) return;
   channel_->stop(Status(ErrorCode::kUnavailable, "the client is gone"));
-  // Inside one of its own events the channel must not be destroyed.
+  // The channel must not be destroyed inside one of its own callbacks.
   if (depth_ > 0) {
     env_.loop.post([channel = std::shared_ptr<Channel>(std::move(channel_))] {});
   } else {
@@ -199,7 +199,8 @@ void QueryEngine::on_acted(Questions::iterator found, const Frame& frame) {
     status = Status(ErrorCode::kBadFrame, "ACTED names another number of tasks than asked");
   }
   if (!status.ok()) return on_error(found, std::move(status));
-  // Nobody heard of any of them, or the ledger does not know them yet.
+  // Retry if all tasks have a temporary error, for example because the ledger does not know them
+  // yet.
   const auto may_be_repeated = [](const v1::ActedRun& outcome) {
     return is_retriable(error_code_from_wire(outcome.code()));
   };
@@ -223,7 +224,7 @@ void QueryEngine::on_acted(Questions::iterator found, const Frame& frame) {
 void QueryEngine::on_error(Questions::iterator found, Status status) {
   Question& question = found->second;
   if (question.waits() && status.code() == ErrorCode::kDeadlineExceeded) {
-    question.request = 0;  // it has not finished so far: go on
+    question.request = 0;  // the task has not finished yet: keep waiting
     question.last_error = std::move(status);
   } else if (is_retriable(status.code())) {
     retry(question, std::move(status));
@@ -234,7 +235,7 @@ void QueryEngine::on_error(Questions::iterator found, Status status) {
   }
 }
 
-// Elsewhere at once, here after a while.
+// Retries immediately while there is an untried manager, and with a backoff after that.
 void QueryEngine::retry(Question& question, Status why) {
   question.request = 0;
   question.may_have_happened |= why.code() != ErrorCode::kRetryLater;
@@ -255,7 +256,7 @@ void QueryEngine::finish(Questions::iterator question, const Status& status,
   answered(status, answer, payload);
 }
 
-// An old manager would answer as if the filters that it does not know were not there.
+// Fails searches at an old manager, which would silently ignore the filters that it does not know.
 void QueryEngine::refuse_searches() {
   while (!stopped_ && !searches_ && channel_ && channel_->is_open()) {
     const auto found = std::ranges::find_if(
@@ -270,7 +271,7 @@ void QueryEngine::flush() {
   const bool open = channel_ && channel_->is_open();
   bool outstanding = false;
   for (auto& [number, question] : questions_) {
-    // Where a failure makes nobody move to another manager, only those that failed need to pause.
+    // With a single manager there is no fail-over, so only the requests that failed back off.
     const bool untouched = env_.managers.size() == 1 && question.last_error.ok();
     const bool may_send = open && (untouched || now >= pause_until_);
     if (question.request == 0 && may_send && question.deadline > now) send(question, now);

@@ -1,5 +1,5 @@
-// QueryEngine: asks managers questions, and for actions, until they are answered or their time is
-// over. On the loop only.
+// QueryEngine: sends queries and acts to the managers, and retries them until they are answered or
+// time out. Use it only on the loop.
 #pragma once
 
 #include <cstdint>
@@ -18,8 +18,8 @@ namespace baton::client {
 
 class QueryEngine : public std::enable_shared_from_this<QueryEngine> {
  public:
-  // Not ok: the answer's own code, or the last error when time ran out. The views are valid inside
-  // the call.
+  // The status is that of the answer, or the last error after a timeout. `answer` and `payload` are
+  // valid only during the call.
   using Answered =
       std::function<void(const Status&, const v1::Answer& answer, std::string_view payload)>;
 
@@ -27,27 +27,27 @@ class QueryEngine : public std::enable_shared_from_this<QueryEngine> {
   QueryEngine(const QueryEngine&) = delete;
   QueryEngine& operator=(const QueryEngine&) = delete;
 
-  // The outcome of every task of the action, in order. Not ok: the action as a whole has none.
+  // Receives one outcome per task, in order, or an error if the whole act failed.
   using Acted = std::function<void(const Status&, const std::vector<v1::ActedRun>&)>;
 
-  // `answered` runs once, never inside this call. retry_later when 1,024 are waiting already.
-  // Where many wait for tasks to end, up to 8,192 of them do so on further connections.
+  // `answered` runs once, never inside this call. It gets retry_later if 1,024 requests are already
+  // open. Up to 8,192 further waits for tasks use additional connections.
   void ask(v1::Query query, Duration timeout, Answered answered);
   void act(v1::Act act, Duration timeout, Acted acted);
-  // Drops everything without a callback.
+  // Drops all requests without running their callbacks.
   void shutdown();
 
  private:
   struct Question {
-    v1::Query query;  // or, where `acted` is set:
+    v1::Query query;  // unused if `acted` is set; `act` is sent instead
     v1::Act act;
     Answered answered;
     Acted acted;
     MonoTime deadline;
-    std::uint64_t request = 0;  // 0: to be sent
+    std::uint64_t request = 0;  // the request id, or 0 if not in flight
     MonoTime sent_at;
     Status last_error;
-    bool may_have_happened = false;  // it was sent before, and its answer said or was nothing
+    bool may_have_happened = false;  // an earlier try may have taken effect
 
     [[nodiscard]] bool waits() const { return query.has_task_wait(); }
   };
@@ -59,7 +59,7 @@ class QueryEngine : public std::enable_shared_from_this<QueryEngine> {
   void on_frame(const Frame& frame);
   void on_answer(Questions::iterator question, const Frame& frame);
   void on_acted(Questions::iterator question, const Frame& frame);
-  // Not ok: the question is asked again when that makes sense, and finished otherwise.
+  // Retries the request if the error is temporary, and fails it otherwise.
   void on_error(Questions::iterator question, Status status);
   void add(Question question);
   void send(Question& question, MonoTime now);
@@ -75,13 +75,13 @@ class QueryEngine : public std::enable_shared_from_this<QueryEngine> {
 
   Environment& env_;
   Random random_;
-  std::unique_ptr<Channel> channel_;  // from the first question on
-  Questions questions_;               // in order of asking
+  std::unique_ptr<Channel> channel_;  // created for the first request
+  Questions questions_;               // oldest first
   std::uint64_t next_ = 1;
-  // Each has only waits for tasks.
+  // These engines handle only waits for tasks.
   std::vector<std::shared_ptr<QueryEngine>> wait_engines_;
   bool searches_ = false;  // the manager has the feature "task_search"
-  int failures_ = 0;       // answers in a row that asked for patience
+  int failures_ = 0;       // consecutive temporary errors
   MonoTime pause_until_{};
   bool stopped_ = false;
   int depth_ = 0;

@@ -38,7 +38,7 @@ void QueueProducers::produce(std::string queue, std::string payload, TaskOptions
       });
 }
 
-// A free one, a new one, or the one that is least likely to be held up.
+// Returns an unused producer, else a new one, else the one that most recently confirmed a task.
 QueueProducers::Outlets::iterator QueueProducers::pick_outlet() {
   const auto free = std::ranges::find(outlets_, std::size_t{0}, &Outlet::queues);
   if (free != outlets_.end()) return free;
@@ -52,7 +52,8 @@ void QueueProducers::resolved(Uses::iterator use, const ProduceOutcome& outcome)
   if (outcome.confirmed()) outlet->confirmed_at = loop_.now();
   if (--use->second.unresolved > 0) return;
   uses_.erase(use);
-  // A producer that has just given up is still pausing: the next queue must not inherit that.
+  // Discard a producer that is still backing off, so that the next queue does not inherit the
+  // delay.
   if (--outlet->queues == 0 && is_retriable(outcome.status.code())) outlets_.erase(outlet);
 }
 

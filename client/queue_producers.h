@@ -1,9 +1,9 @@
-// QueueProducers: produces for many callers who must not wait for each other, as those of a door.
+// QueueProducers: produces for many independent callers, such as the clients of a door.
 //
-// A Producer pauses as a whole when a queue is full. Here each queue with tasks under way has a
-// producer to itself; only beyond 64 such queues are producers shared.
+// One full queue pauses a whole Producer. This class therefore gives each queue with unresolved
+// tasks its own producer, and shares producers only beyond 64 such queues.
 //
-// For embedded clients only, and not installed.
+// For embedded clients only. This header is not installed.
 #pragma once
 
 #include <cstddef>
@@ -18,21 +18,21 @@ namespace baton::client {
 
 class QueueProducers {
  public:
-  // Loop and client outlive it. `options` are those of each producer; all together hold at most four
-  // times the bytes of one.
+  // `loop` and `client` must outlive this object. `options` apply to each producer. All producers
+  // together hold at most four times `unresolved_bytes_max`.
   QueueProducers(Loop& loop, Client& client, ProducerOptions options)
       : loop_(loop), client_(client), options_(options) {}
   QueueProducers(const QueueProducers&) = delete;
   QueueProducers& operator=(const QueueProducers&) = delete;
 
-  // As Producer::produce with Backpressure::kRefuse. No callback runs after the destructor.
+  // Like Producer::produce with Backpressure::kRefuse. No callback runs after the destructor.
   void produce(std::string queue, std::string payload, TaskOptions options, ProduceCallback done);
 
  private:
   struct Outlet {
     std::unique_ptr<Producer> producer;
-    std::size_t queues = 0;   // that use it now
-    MonoTime confirmed_at{};  // the last time
+    std::size_t queues = 0;   // the number of queues that use this producer
+    MonoTime confirmed_at{};  // when it last confirmed a task
   };
   using Outlets = std::list<Outlet>;
   struct Use {
@@ -48,8 +48,8 @@ class QueueProducers {
   Client& client_;
   const ProducerOptions options_;
   Outlets outlets_;
-  Uses uses_;              // by queue, while it has tasks without an outcome
-  std::size_t bytes_ = 0;  // of those tasks
+  Uses uses_;              // the queues that have unresolved tasks
+  std::size_t bytes_ = 0;  // total payload size of those tasks
   const std::shared_ptr<char> alive_ = std::make_shared<char>();
 };
 

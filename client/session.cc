@@ -16,14 +16,16 @@ namespace {
 constexpr Duration kIdleHeartbeat = std::chrono::minutes(2);
 constexpr Duration kBackoffFirst = std::chrono::milliseconds(50);
 constexpr Duration kBackoffLast = std::chrono::seconds(5);
-// Who holds claims is to find a center that is back within the grace that they have then (R15).
+// A session with claims must attach within the grace period that a restarted center gives to
+// leases.
 constexpr Duration kBackoffWithClaims = std::chrono::seconds(2);
 
 Status parsed(const Frame& frame, google::protobuf::MessageLite& message) {
   return parse_metadata(frame.metadata, message);
 }
 
-// The request may be repeated as it is, here or at another manager: also after a bug of this one.
+// Returns true if the request can be retried unchanged. Another manager may not share an internal
+// error.
 bool may_repeat(ErrorCode code) { return is_retriable(code) || code == ErrorCode::kInternal; }
 
 std::optional<LostCause> cause_from(v1::LostCause cause) {
@@ -42,11 +44,11 @@ Session::Session(Environment& environment, SessionOptions options, SessionEvents
       cut_off_(options_.cut_off),
       lines_(options_.queues) {}
 
-// Runs the body of an event, then sends what it made necessary.
+// Runs an event handler, notifies the owner, and sends whatever is due.
 template <class Event>
 void Session::event(Event&& run) {
   if (stopped_) return;
-  const auto self = shared_from_this();  // the owner may drop us inside one of our events
+  const auto self = shared_from_this();  // the owner may drop the session in a callback
   ++depth_;
   run();
   if (!stopped_ && events_.on_change) events_.on_change();
@@ -83,7 +85,7 @@ void Session::shutdown() {
   stopped_ = true;
   env_.loop.cancel(timer_);
   channel_->stop(Status(ErrorCode::kUnavailable, "the consumer is gone"));
-  // Inside one of its own events the channel must not be destroyed.
+  // The channel must not be destroyed inside one of its own callbacks.
   if (depth_ > 0) {
     env_.loop.post([channel = std::shared_ptr<Channel>(std::move(channel_))] {});
   } else {
@@ -91,15 +93,15 @@ void Session::shutdown() {
   }
 }
 
-// ---- what the owner wants -------------------------------------------------------------------
+// ---- calls from the owner -------------------------------------------------------------------
 
 void Session::set_window(std::size_t window) {
   if (!credit_.set_window(window)) return;
   schedule_flush();
 }
 
-void Session::submit(Operation operation) {
-  if (ends_claim(operation.kind)) {
+void Session::submit(PendingOperation operation) {
+  if (operation.ends_claim()) {
     LeaseTable::Lease* lease = leases_.find(operation.token);
     BATON_CHECK(lease != nullptr && !lease->ending);
     lease->ending = true;
@@ -186,7 +188,7 @@ void Session::on_frame(const Frame& frame) {
     default:
       break;
   }
-  if (!status.ok()) move_on(status);  // it does not speak our protocol as it should
+  if (!status.ok()) move_on(status);  // the manager violated the protocol
 }
 
 v1::Attach Session::next_attach() {
@@ -222,7 +224,7 @@ Status Session::on_attached(const Frame& frame) {
   }
   ++env_.metrics.attaches;
   attached_ = true;
-  unseen_ = false;  // what we did not name is free again
+  unseen_ = false;  // the ledger took back all grants that ATTACH did not list
   failures_ = 0;
   pause_until_ = MonoTime{};
   heartbeat_not_before_ = MonoTime{};
@@ -236,8 +238,7 @@ Status Session::on_attached(const Frame& frame) {
   return Status();
 }
 
-// Not attached: try elsewhere, at once while there are managers that were not asked, then more
-// slowly.
+// Tries the next manager: immediately while there is an untried one, and with a backoff after that.
 void Session::attach_failed(const Status& status) {
   if (!may_repeat(status.code()) && status.code() != ErrorCode::kConflict &&
       status.code() != ErrorCode::kNotFound) {
@@ -277,7 +278,7 @@ Status Session::on_tasks(const Frame& frame) {
       ++env_.metrics.deliveries_dropped;
       continue;
     }
-    // No ledger grants a session more than this; what is kept here must have a bound.
+    // The ledger never grants more. The check bounds our memory if the manager is faulty.
     if (leases_.size() >= kSessionWindowMax) {
       return Status(ErrorCode::kInternal, "the manager delivers more than a session may hold");
     }
@@ -295,7 +296,7 @@ Status Session::on_tasks(const Frame& frame) {
   return Status();
 }
 
-// Pushed, so that work which does not count any more ends before the next heartbeat would tell.
+// The manager pushes lost claims, so that the handler can stop before the next heartbeat.
 Status Session::on_claims_lost(const Frame& frame) {
   v1::ClaimsLost lost;
   BATON_RETURN_IF_ERROR(parsed(frame, lost));
@@ -340,10 +341,10 @@ Status Session::on_operations_done(const Frame& frame) {
 }
 
 void Session::operation_answered(OpSeq seq, const Status& status, bool finished_unknown) {
-  if (operations_.find(seq) == nullptr) return;  // answered before
-  const Operation operation = operations_.take_answered(seq);
+  if (operations_.find(seq) == nullptr) return;  // already answered
+  const PendingOperation operation = operations_.take_answered(seq);
   ++env_.metrics.operations_answered;
-  if (ends_claim(operation.kind)) {
+  if (operation.ends_claim()) {
     if (status.code() == ErrorCode::kClaimSuperseded)
       events_.on_lost(operation.token, leases_.lost_cause(operation.token));
     leases_.erase(operation.token);
@@ -355,7 +356,7 @@ void Session::operation_answered(OpSeq seq, const Status& status, bool finished_
   } else if (status.code() == ErrorCode::kClaimSuperseded) {
     lose(operation.token);
   }
-  // A checkpoint that was too large may leave nothing that could be saved.
+  // Without its oversized checkpoint a save may be empty, which gets invalid_argument.
   const bool told_instead =
       !operation.instead.ok() && (status.ok() || status.code() == ErrorCode::kInvalidArgument);
   if (stopped_ || !operation.done) return;
@@ -383,15 +384,14 @@ void Session::heartbeat_failed(const Status& status) {
   const MonoTime now = env_.loop.now();
   heartbeat_not_before_ = now + heartbeat_patience() / 2;
   arm(heartbeat_not_before_);
-  // Another manager may still have the center, or the ledger has forgotten the session: attach
-  // again.
+  // Attach again: another manager may still reach the center, or the ledger forgot the session.
   if (env_.managers.size() > 1 || !may_repeat(status.code())) move_on(status);
 }
 
 void Session::on_error(const Frame& frame) {
   const Status status = read_error(frame.metadata);
   const MonoTime now = env_.loop.now();
-  if (frame.request_id == 0) return;  // the connection closes by itself
+  if (frame.request_id == 0) return;  // the manager is about to close the connection
   if (cut_off_.answered(frame.request_id, std::nullopt)) return;
   ends_.erase(frame.request_id);
   if (frame.request_id == attach_request_) {
@@ -425,10 +425,10 @@ void Session::demand_refused(std::uint64_t request, const Status& status) {
   if (status.code() == ErrorCode::kNotFound || status.code() == ErrorCode::kConflict)
     return move_on(status);
   if (!may_repeat(status.code())) return events_.on_refused(status);
-  credit_.refused();  // another line states it again
+  credit_.refused();  // the total must be stated again
   Line* line = lines_.demanded_by(request);
   if (line == nullptr || ending_) return;
-  send_end_wait(*line);  // a manager may keep a line that only its ledger has refused
+  send_end_wait(*line);  // the manager may keep a line that the ledger refused
   SessionLines::close(*line);
   line->not_before = env_.loop.now() + backoff(line->failures);
 }
@@ -454,7 +454,7 @@ void Session::schedule_flush() {
 void Session::flush() {
   const bool paused = env_.loop.now() < pause_until_;
   if (attached_ && !paused) {
-    // What ends claims goes first: it may free what the demand is about.
+    // Send operations first, because they may free the slots that the demand asks to fill.
     if (!going_) send_operations();
     if (ending_) {
       end_lines();
@@ -463,14 +463,14 @@ void Session::flush() {
     }
   }
   if (paused) arm(pause_until_);
-  // An attached session always expects something: tasks, answers, or at least a living manager. One
-  // that is to leave expects only its answers.
+  // An attached session always monitors its manager with pings. After GOODBYE it does so only while
+  // answers are outstanding.
   const bool expects = attach_request_ != 0 || !operations_in_flight_.empty() ||
                        heartbeat_.id != 0 || !ends_.empty();
   if (open_) channel_->set_outstanding(expects || (attached_ && !going_));
 }
 
-// What has grown is told by a line that is open: one that is being opened may be refused.
+// States increased credit on a line that is already open, because a new line may be refused.
 void Session::state_credit() {
   if (const Line* open = lines_.first_open(); open != nullptr) {
     const auto total = restate_ ? credit_.take_restatement() : credit_.take_statement();
@@ -521,7 +521,7 @@ void Session::send_operations() {
     std::vector<std::string_view> payload;
     OperationsRequest request;
     request.sent_at = now;
-    for (Operation* operation : batch) {
+    for (PendingOperation* operation : batch) {
       if (operation->bytes.size() > bytes_max_) shrink(*operation);
       // Without a line there is nothing that the ledger could raise.
       if (!lines_.any_open()) operation->anticipated = false;
@@ -538,7 +538,7 @@ void Session::send_operations() {
 
 // A result that no frame of this manager can carry would end every connection: the task failed
 // instead. Of a checkpoint only the progress is told.
-void Session::shrink(Operation& operation) const {
+void Session::shrink(PendingOperation& operation) const {
   const bool saves = operation.kind == OperationKind::kSave;
   operation.instead =
       Status(ErrorCode::kTooLarge, (saves ? "checkpoint of " : "result of ") +
@@ -548,7 +548,7 @@ void Session::shrink(Operation& operation) const {
   operation.checkpoint = false;
   if (saves) return;
   operation.kind = OperationKind::kNack;
-  operation.text.clear();
+  operation.content_type.clear();
 }
 
 void Session::send_heartbeat(MonoTime now) {
@@ -558,7 +558,7 @@ void Session::send_heartbeat(MonoTime now) {
   for (const Token token : heartbeat_.tokens) message.add_token(token.value());
   ++env_.metrics.heartbeats_sent;
   channel_->send(v1::HEARTBEAT, heartbeat_.id, message);
-  restate_ = true;  // now and then, to repair a credit that the ledger does not have after all
+  restate_ = true;  // repairs the credit if the ledger missed a raise
   for (const std::string& queue : leases_.queues()) ask_cut_off(queue);
 }
 
@@ -593,21 +593,21 @@ std::uint64_t Session::send_end_wait(const Line& line) {
   return request;
 }
 
-// No grant of that line follows. When none of any line does, all that was granted has come.
+// Handles WAIT_ENDED. Once all lines have ended, every grant has arrived.
 void Session::wait_over(std::uint64_t request) {
   if (ends_.erase(request) == 0 || !ends_.empty() || lines_.any_open()) return;
-  if (!going_) unseen_ = false;  // a manager that stops may be wrong about the last ones
+  if (!going_) unseen_ = false;  // a stopping manager may have missed the last grants
 }
 
-// Nobody waits for the answer: what we have seen stays ours until its lease ends, what was granted
-// beside it is free again.
+// Sends a last ATTACH without waiting for the answer. The listed claims remain until their leases
+// expire; the ledger takes back all other grants.
 void Session::take_leave() {
   v1::Attach attach = next_attach();
   attach.set_leaving(true);
   channel_->send(v1::ATTACH, channel_->next_request_id(), attach);
 }
 
-// Doubling, with jitter.
+// Returns an exponential backoff with jitter, and counts the failure.
 Duration Session::backoff(int& failures) {
   const Duration most =
       std::min<Duration>(kBackoffFirst * (1 << std::min(failures, 8)), kBackoffLast);
@@ -620,7 +620,7 @@ void Session::pause(MonoTime now) { pause_until_ = now + backoff(failures_); }
 
 void Session::move_on(Status reason) {
   if (!open_) return;
-  open_ = attached_ = false;  // nothing of this connection counts any more
+  open_ = attached_ = false;  // stop using this connection
   channel_->reconnect(std::move(reason));
 }
 
@@ -679,7 +679,7 @@ MonoTime Session::next_check(MonoTime now) const {
   return std::min(next, move_at_);
 }
 
-// Makes sure that on_timer() runs at `at` or before.
+// Ensures that on_timer() runs no later than `at`.
 void Session::arm(MonoTime at) {
   if (timer_ != 0 && timer_at_ <= at) return;
   env_.loop.cancel(timer_);

@@ -1,20 +1,16 @@
-// Session: one consumer session over one channel (R9, R10, R11, R15). On the loop only.
+// Session: one consumer session over one channel. Use it only on the loop.
 //
-// It attaches on every connection, states its credit, receives deliveries, repeats operations until
-// they are answered, and renews leases. It decides nothing about the handler: consumer_engine.h
-// does.
+// It attaches on every connection, states its credit and receives deliveries. It has one line per
+// queue (session_lines.h), and drives Heartbeats and OperationSender. All decisions about the
+// handler are made in consumer_engine.h.
 //
-// What makes a repetition or a late message harmless:
-//   - every connection has a higher conn_epoch, and frames of another conn_epoch are dropped;
-//   - `held` is composed when the connection opens, after the last frame of the one before was
-//     read;
-//   - an operation keeps its number until it is answered.
+// Repeated and late messages are harmless because:
+// - every connection has a higher conn_epoch, and deliveries for another one are dropped;
+// - ATTACH lists the held tokens after the last frame of the previous connection was read;
+// - an operation keeps its number until it is answered.
 //
-// Nobody may hold what nobody saw: a session that ends while tasks may have been granted to it that
-// did not come says in its last message what it has seen, and the ledger takes back the rest.
-//
-// It waits for each of its queues on a line of its own (session_lines.h), all with the one credit of
-// the session.
+// If the session ends while grants may be in flight, its last message lists the tokens that it
+// holds. The ledger takes back the others, so they need not wait for their leases to expire.
 #pragma once
 
 #include <cstdint>
@@ -42,25 +38,25 @@ namespace baton::client {
 
 struct SessionOptions {
   std::vector<std::string> queues;  // at least one
-  Millis lease{0};                  // 0: the queue's
-  TaskId task;                      // set: only this one
-  std::optional<CutOff> cut_off;    // none: as each queue says
-  std::size_t first_manager = 0;    // index of the one to begin with
+  Millis lease{0};                  // 0 uses the queue's setting
+  TaskId task;                      // if set, claim only this task
+  std::optional<CutOff> cut_off;    // if unset, each queue's setting applies
+  std::size_t first_manager = 0;    // index of the manager to try first
 };
 
-// Never inside a call to the session.
+// These callbacks never run inside a call to the session.
 struct SessionEvents {
   std::function<void(Delivery)> on_delivery;
-  // The claim is lost: its holder has not ended it, or has, and was refused for that (on_answered
-  // follows). The cause, where one is known.
+  // A claim was lost, with the cause if it is known. Also called, before on_answered, when an ack,
+  // nack or release fails with claim_superseded.
   std::function<void(Token, std::optional<LostCause>)> on_lost;
-  // Its lease may be over, and its holder goes on all the same.
+  // A claim's lease may have expired, but its handler continues.
   std::function<void(Token)> on_uncertain;
   // An ack, nack or release was answered: the slot is free.
   std::function<void(Token)> on_answered;
-  // After any change: the owner may have more to do or be finished.
+  // Called after every event, so that the owner can react to the new state.
   std::function<void()> on_change;
-  // A manager refused the session for good.
+  // A manager refused the session permanently.
   std::function<void(const Status&)> on_refused;
 };
 
@@ -71,31 +67,31 @@ class Session : public std::enable_shared_from_this<Session> {
   Session& operator=(const Session&) = delete;
 
   void start();
-  // Drops everything without a callback. Claims that are held go on until their lease ends.
+  // Stops without running callbacks. Held claims remain until their leases expire.
   void shutdown();
 
-  // How many claims it may hold; the difference to what it holds is what it waits for.
+  // Sets how many claims the session may hold. It requests tasks until it has that many.
   void set_window(std::size_t window);
-  // Sends it until it is answered; `operation.done` gets the answer. REQUIRES: the token is held,
-  // and nothing final was submitted for it.
-  void submit(Operation operation);
-  // No more deliveries are wanted; those under way still come until may_come() is false.
+  // Sends the operation until it is answered, then calls `operation.done`. REQUIRES: the token is
+  // held, and no ack, nack or release was submitted for it.
+  void submit(PendingOperation operation);
+  // Stops requesting tasks. Deliveries can still arrive until may_come() returns false.
   void end_wait();
 
   [[nodiscard]] bool attached() const { return attached_; }
-  // Whether the manager of the last connection knows the operation RENEW.
+  // Returns true if the last connected manager supports RENEW.
   [[nodiscard]] bool takes_renew() const { return takes_renew_; }
-  // Tasks may come, or may have been granted on a connection that was lost: only an end of the wait
-  // that was answered, or another attach, tells.
+  // Returns true if the ledger may make, or have made, grants that have not arrived. Only
+  // WAIT_ENDED for all lines or a new attach rules that out.
   [[nodiscard]] bool may_come() const { return unseen_ && !(going_ && !lines_.any_open()); }
-  // Grants that may come without further demand.
+  // Returns how many grants can still arrive without another DEMAND.
   [[nodiscard]] std::size_t ahead() const { return attached_ ? credit_.ahead() : 0; }
   [[nodiscard]] bool lost(Token token);
   [[nodiscard]] std::size_t held() const { return leases_.size(); }
   [[nodiscard]] const Status& last_error() const { return channel_->last_error(); }
-  // Nobody has worked on it, or will: shutdown() gives it back.
+  // Forgets a claim that no handler has started, so that shutdown() gives it back.
   void disown(Token token);
-  // The callbacks of operations that will not be answered: the owner gives up.
+  // Gives up the unanswered operations and returns their callbacks.
   std::vector<OperationCallback> abandon();
 
  private:
@@ -135,10 +131,10 @@ class Session : public std::enable_shared_from_this<Session> {
   void end_lines();
   std::uint64_t send_demand(const Line& line, std::uint64_t total);
   void send_operations();
-  void shrink(Operation& operation) const;
+  void shrink(PendingOperation& operation) const;
   void send_heartbeat(MonoTime now);
   void ask_cut_off(const std::string& queue);
-  Status on_answer(const Frame& frame);  // what was asked there
+  Status on_answer(const Frame& frame);  // handles the answer to ask_cut_off()
   std::uint64_t send_end_wait(const Line& line);
   void wait_over(std::uint64_t request);
   void take_leave();
@@ -164,24 +160,24 @@ class Session : public std::enable_shared_from_this<Session> {
   const Uuid id_;
   std::unique_ptr<Channel> channel_;
 
-  // Of the session.
-  std::uint64_t conn_epoch_ = 0;  // of the last attach
+  // State that survives a reconnect.
+  std::uint64_t conn_epoch_ = 0;  // as sent in the last ATTACH
   LeaseTable leases_;
   OperationQueue operations_;
   Credit credit_;
   CutOffRules cut_off_;
   bool ending_ = false;
-  bool unseen_ = false;  // the ledger may have granted what did not come
+  bool unseen_ = false;  // the ledger may have grants that we do not hold
 
-  // Of the connection.
-  std::string manager_;  // its name
+  // State of the current connection.
+  std::string manager_;  // the manager's name
   std::size_t bytes_max_ = 0;
   bool takes_renew_ = false;
   bool open_ = false;
-  bool going_ = false;  // GOODBYE came
+  bool going_ = false;  // the manager sent GOODBYE
   bool attached_ = false;
   SessionLines lines_;
-  std::set<std::uint64_t> ends_;  // requests to end a line that have no answer
+  std::set<std::uint64_t> ends_;  // ids of unanswered END_WAIT requests
   std::uint64_t attach_request_ = 0;
   MonoTime attach_sent_at_{};
   NumberSet numbers_;
@@ -189,10 +185,10 @@ class Session : public std::enable_shared_from_this<Session> {
   HeartbeatRequest heartbeat_;
   MonoTime heartbeat_sent_at_{};        // the last one, answered or not
   MonoTime heartbeat_not_before_{};     // after a failure
-  MonoTime move_at_ = MonoTime::max();  // a refused attach: leave this manager then
+  MonoTime move_at_ = MonoTime::max();  // when to leave a manager that refused the attach
 
-  int failures_ = 0;        // answers in a row that asked for patience
-  MonoTime pause_until_{};  // operations and demand wait
+  int failures_ = 0;        // consecutive temporary errors
+  MonoTime pause_until_{};  // no operations or demands are sent before this time
   bool restate_ = false;    // the ledger may not have our credit
 
   bool stopped_ = false;

@@ -46,7 +46,7 @@ MonoTime SessionLines::next_try(MonoTime now) const {
   return next;
 }
 
-// The lowest above all that were given whose remainder is the line's.
+// Picks the lowest number above highest_ for which (number - 1) % count is the line's index.
 void SessionLines::open(Line& line) {
   const std::size_t count = lines_.size();
   const auto index = static_cast<std::size_t>(&line - lines_.data());

@@ -1,8 +1,8 @@
-// SessionLines: the waits of a session, one for each of its queues, on one connection. Values only.
+// SessionLines: the lines of a session on its current connection, one per queue. Does no I/O.
 //
-// A line that was refused, or has ended, may be opened again under a higher number: neither manager
-// nor ledger opens one below those that they have seen. The remainder of a number tells its queue,
-// so that a task is known by a number that is not used any more, too.
+// A line that was refused or has ended is reopened under a higher number, because manager and
+// ledger ignore numbers below those that they have seen. The number modulo the count of queues
+// identifies the queue, even after the line is closed.
 #pragma once
 
 #include <cstddef>
@@ -18,40 +18,41 @@ class SessionLines {
  public:
   struct Line {
     std::string queue;
-    std::uint32_t number = 0;   // 0: it is not open
-    std::uint64_t opening = 0;  // the request that opened it
-    std::uint64_t ending = 0;   // the request that is to end it, until it is answered
-    int failures = 0;           // refusals in a row
-    MonoTime not_before{};      // it is left alone until then
+    std::uint32_t number = 0;   // 0 if the line is closed
+    std::uint64_t opening = 0;  // the id of the DEMAND that opened the line
+    std::uint64_t ending = 0;   // the id of its unanswered END_WAIT, or 0
+    int failures = 0;           // consecutive refusals
+    MonoTime not_before{};      // end of the backoff after a refusal
   };
 
-  // REQUIRES: at least one.
+  // REQUIRES: `queues` is not empty.
   explicit SessionLines(const std::vector<std::string>& queues);
 
-  // A new connection: nothing is open, nothing was refused.
+  // Closes all lines and clears their backoffs, for a new connection.
   void reset();
 
   [[nodiscard]] bool any_open() const { return first_open() != nullptr; }
-  // The one that states what credit has grown; null when none is open.
+  // Returns the line on which increased credit is stated, or null if no line is open.
   [[nodiscard]] const Line* first_open() const;
-  // Those that are not open and may be opened now.
+  // Returns the closed lines that are not backing off.
   std::vector<Line*> to_open(MonoTime now);
-  // Those that are open and may be ended now.
+  // Returns the open lines that are neither ending nor backing off.
   std::vector<Line*> to_end(MonoTime now);
-  // When some of those that are left alone are not any more; MonoTime::max() when there is none.
+  // Returns when the next backoff ends, or MonoTime::max() if there is none.
   [[nodiscard]] MonoTime next_try(MonoTime now) const;
 
-  // Gives it its number. The caller fills in the request.
+  // Assigns the line a new number. The caller sets `opening`.
   void open(Line& line);
   static void close(Line& line);
 
-  // The line whose demand this was. What grew is stated by the first open line, so that a request
-  // that opened none is taken for that one's; were it an older one's, then a line is opened anew
-  // without need. Null when none is open.
+  // Returns the line that a DEMAND was sent for, or null if no line is open. A request that opened
+  // no line is attributed to the first open line, which states increased credit. If that guess is
+  // wrong, the line is merely reopened.
   Line* demanded_by(std::uint64_t request);
-  // Null when no line is to end by this request.
+  // Returns the line that an END_WAIT was sent for, or null.
   Line* ended_by(std::uint64_t request);
-  // Null when no line had this number. A session with one queue need not look.
+  // Returns the queue of a line number, or null if the number is out of range. With a single queue
+  // the number is not checked.
   [[nodiscard]] const std::string* queue_of(std::uint32_t number) const;
 
  private:

@@ -5,7 +5,8 @@
 
 namespace baton::client {
 
-// In batches, so that a burst of calls wakes the loop once. A closure may post and even close.
+// Closures run in batches, so that a burst wakes the loop once. A closure may call post() or
+// close().
 bool Home::post(Closure closure) {
   const std::lock_guard lock(mutex_);
   if (closed_) return false;
@@ -48,7 +49,7 @@ bool Home::here() const { return !own_thread_ || thread_.load() == std::this_thr
 void Home::set_thread() { thread_.store(std::this_thread::get_id()); }
 
 void Home::close() {
-  // Destroyed without the lock: a closure may own what posts when it goes.
+  // Destroy the closures after unlocking, because their destructors may call post().
   std::vector<Closure> dropped;
   const std::lock_guard lock(mutex_);
   closed_ = true;

@@ -1,7 +1,7 @@
-// The only place of the client library that knows threads: Home, Room, Flag and SetOnce.
+// All thread synchronisation of the client library.
 //
-// The engines live on one loop and need no lock. What other threads call (producer, claims,
-// queries) goes through here.
+// The engines run on one loop and need no locks. Calls from other threads reach them through these
+// classes.
 #pragma once
 
 #include <atomic>
@@ -17,28 +17,26 @@
 
 namespace baton::client {
 
-// The loop as other threads see it. Outlives the client in the hands of claims that the user kept;
-// after close() it does nothing.
+// Thread-safe access to the client's loop. Claims that the user keeps can make it outlive the
+// client; it does nothing after close().
 class Home : public std::enable_shared_from_this<Home> {
  public:
-  // `own_thread`: the loop runs on a thread of the client; otherwise on the caller's, which then is
-  // the only one that calls.
+  // If `own_thread` is false, the loop runs on the caller's thread, and no other thread may call.
   Home(Loop& loop, bool own_thread) : loop_(loop), own_thread_(own_thread) {}
 
-  // Runs `closure` on the loop, after what was posted before, never inside this call. Many at once
-  // cost the loop one wake-up. False, and dropped, after close().
+  // Queues `closure` to run on the loop, in order and never inside this call. After close(), drops
+  // it and returns false.
   bool post(Closure closure);
 
-  // On the loop: runs `closure` now. Elsewhere: posts it and waits until it has run. Nothing after
-  // close().
+  // Runs `closure` on the loop and waits for it. On other threads this does nothing after close().
   void run(const Closure& closure);
 
-  // True on the loop's thread, where waiting would wait for ever.
+  // Returns true on the loop's thread, where blocking would deadlock.
   [[nodiscard]] bool here() const;
 
-  // Called on the loop, first: this thread is the one.
+  // Records the calling thread as the loop's thread. Call it before the loop runs.
   void set_thread();
-  // Whatever is still posted is dropped.
+  // Drops the closures that have not run yet.
   void close();
 
  private:
@@ -52,15 +50,16 @@ class Home : public std::enable_shared_from_this<Home> {
   bool closed_ = false;
 };
 
-// How much of a bounded number of items and bytes is taken.
+// A thread-safe budget of items and bytes.
 class Room {
  public:
   Room(std::size_t items_max, std::size_t bytes_max)
       : items_max_(items_max), bytes_max_(bytes_max) {}
 
-  // Takes it if there is room: false otherwise. One larger item fits when nothing else is taken.
+  // Reserves room for one item, or returns false. An oversized item fits if nothing else is
+  // reserved.
   bool take(std::size_t bytes);
-  // Takes it as soon as there is room; false after close().
+  // Same, but blocks until there is room. Returns false after close().
   bool wait_and_take(std::size_t bytes);
   void give_back(std::size_t items, std::size_t bytes);
   [[nodiscard]] bool has(std::size_t bytes) const;
@@ -78,10 +77,10 @@ class Room {
   bool closed_ = false;
 };
 
-// Set once, seen by all threads.
+// A thread-safe flag that cannot be cleared.
 class Flag {
  public:
-  // True for the one call that set it.
+  // Returns true if this call set the flag.
   bool set() { return !set_.exchange(true); }
   [[nodiscard]] bool is_set() const { return set_.load(); }
 
@@ -89,10 +88,10 @@ class Flag {
   std::atomic<bool> set_ = false;
 };
 
-// A number that is set once and seen by all threads; 0 before. REQUIRES: it is set to another.
+// A thread-safe number that starts at 0 and can be set once, to a non-zero value.
 class SetOnce {
  public:
-  // False when it had a value: that stays.
+  // Returns false and keeps the old value if one was already set.
   bool set(int value) {
     int none = 0;
     return value_.compare_exchange_strong(none, value);

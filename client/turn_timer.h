@@ -1,6 +1,6 @@
-// TurnTimer: runs one function on the loop, soon or at a time, once however often it is asked for.
+// TurnTimer: schedules one function on the loop. Several requests are merged into one call.
 //
-// Nothing runs after the destructor. The function may destroy the timer.
+// The function never runs after the destructor. It may destroy the timer.
 #pragma once
 
 #include <memory>
@@ -28,7 +28,7 @@ class TurnTimer {
     });
   }
 
-  // Only the earliest time is kept: each turn asks again for what it still waits for.
+  // Keeps only the earliest time, so the function must request later times again when it runs.
   void by(MonoTime at) {
     if (at >= at_) return;
     loop_.cancel(timer_);

@@ -1,8 +1,8 @@
-// A whole program: words are tasks, a worker counts their letters, and the counts are read back.
+// A complete program: produces one task per word, counts the letters, and reads the results.
 //
 //   count_letters HOST:PORT[,HOST:PORT...] WORD...
 //
-// Prints "WORD COUNT" a line, in the order of the words.
+// Prints one line "WORD COUNT" per word, in order.
 #include <chrono>
 #include <cstdio>
 #include <future>
@@ -30,7 +30,7 @@ int fail(const char* what, const baton::Status& status) {
   return 1;
 }
 
-// Puts every word into the queue; the tasks' ids, in order.
+// Produces one task per word and returns the task ids in order.
 baton::Result<std::vector<baton::TaskId>> produce(bc::Client& client,
                                                   const std::vector<std::string>& words) {
   const auto producer = client.make_producer();
@@ -46,12 +46,11 @@ baton::Result<std::vector<baton::TaskId>> produce(bc::Client& client,
   return tasks;
 }
 
-// Works on `count` tasks of the queue, up to 16 at a time.
+// Consumes `count` tasks, up to 16 at a time.
 baton::Status work(bc::Client& client, std::size_t count) {
   std::promise<bc::ConsumerSummary> ended;
   bc::ConsumerHandlers handlers;
-  // On the client's thread: real work would go to a thread of its own and take a copy of the claim
-  // along.
+  // This runs on the client's thread. For longer work, pass a copy of the claim to another thread.
   handlers.on_task = [](const bc::Claim& claim) {
     claim.ack(std::to_string(claim.delivery().payload.size()));
   };
