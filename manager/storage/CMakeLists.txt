@@ -10,7 +10,6 @@ add_library(baton_manager_storage STATIC
   payload_log.cc
   payload_log_append.cc
   payload_log_collect.cc
-  payload_log_impl.cc
   payload_log_read.cc
   option_codec.cc
   reclaimer.cc

@@ -5,12 +5,12 @@
 #include "common/storage/small_record.h"
 #include "manager/storage/dedup_record.h"
 #include "manager/storage/payload_keys.h"
-#include "manager/storage/payload_log_impl.h"
+#include "manager/storage/payload_log.h"
 
 namespace baton::manager {
 
 // The batch to add to, with its prologue written.
-BatchLog::Gathering PayloadLogImpl::gather(std::uint32_t records, std::size_t bytes) {
+BatchLog::Gathering PayloadLog::gather(std::uint32_t records, std::size_t bytes) {
   BATON_CHECK(log_ != nullptr);  // nothing is appended to a sealed shard
   BatchLog::Gathering batch = log_->gather(records, bytes);
   if (batch.fresh) {
@@ -22,8 +22,8 @@ BatchLog::Gathering PayloadLogImpl::gather(std::uint32_t records, std::size_t by
   return batch;
 }
 
-LogStore::Appended PayloadLogImpl::append_tasks(const TaskAttributes& attributes,
-                                                std::span<const std::string_view> payloads) {
+LogStore::Appended PayloadLog::append_tasks(const TaskAttributes& attributes,
+                                            std::span<const std::string_view> payloads) {
   BATON_CHECK(!payloads.empty());
   const auto count = static_cast<std::uint32_t>(payloads.size());
   std::size_t bytes = payloads.size() * RecordHeader::kBytes;
@@ -49,7 +49,7 @@ LogStore::Appended PayloadLogImpl::append_tasks(const TaskAttributes& attributes
   return appended;
 }
 
-Lsn PayloadLogImpl::append_result(const ResultRecord& result) {
+Lsn PayloadLog::append_result(const ResultRecord& result) {
   const BatchLog::Gathering batch = gather(1, result.bytes.size());
   const std::size_t before = batch.body.size();
   write_result(batch.body, result);
@@ -57,14 +57,14 @@ Lsn PayloadLogImpl::append_result(const ResultRecord& result) {
   return batch.lsn;
 }
 
-void PayloadLogImpl::when_durable(Lsn lsn, std::function<void(Status)> done) {
+void PayloadLog::when_durable(Lsn lsn, std::function<void(Status)> done) {
   BATON_CHECK(log_ != nullptr);
   log_->when_durable(lsn, std::move(done));
 }
 
 // Called when the log takes a checkpoint with its last batch: the records become durable with that
 // batch.
-void PayloadLogImpl::close_stretch(Lsn last, KvBatch& changes) {
+void PayloadLog::close_stretch(Lsn last, KvBatch& changes) {
   const std::vector<StoredRun> dedup_runs = open_.dedup_runs();
   StretchRecord record = open_.close();
   BATON_CHECK(record.last == last);

@@ -1,7 +1,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "manager/storage/payload_log_impl.h"
+#include "manager/storage/payload_log.h"
 
 namespace baton::manager {
 namespace {
@@ -16,7 +16,7 @@ constexpr Duration kVerifyPause = std::chrono::milliseconds(20);
 
 }  // namespace
 
-std::optional<LogStore::Dropped> PayloadLogImpl::next_dropped(Offset from) const {
+std::optional<LogStore::Dropped> PayloadLog::next_dropped(Offset from) const {
   for (const StretchRecord& stretch : table_.all()) {
     if (stretch.collected && stretch.to > from)
       return Dropped{std::max(from, stretch.from), stretch.to};
@@ -24,7 +24,7 @@ std::optional<LogStore::Dropped> PayloadLogImpl::next_dropped(Offset from) const
   return {};
 }
 
-void PayloadLogImpl::note_live(Offset first, std::uint64_t count) {
+void PayloadLog::note_live(Offset first, std::uint64_t count) {
   for (Offset offset = first; offset.value() < first.value() + count; offset = offset.next()) {
     const StretchRecord* stretch = table_.find(offset);
     if (stretch != nullptr && stretch->collected && !contains(stretch->survivors, offset))
@@ -32,7 +32,7 @@ void PayloadLogImpl::note_live(Offset first, std::uint64_t count) {
   }
 }
 
-std::vector<Stretch> PayloadLogImpl::closed_stretches(std::size_t max, const Wanted& wanted) const {
+std::vector<Stretch> PayloadLog::closed_stretches(std::size_t max, const Wanted& wanted) const {
   std::vector<Stretch> stretches;
   const auto add = [&](const StretchRecord& stretch) {
     if (stretches.size() >= max || stretch.empty() || stretch.last > durable_lsn()) return;
@@ -53,9 +53,9 @@ std::vector<Stretch> PayloadLogImpl::closed_stretches(std::size_t max, const Wan
   return stretches;
 }
 
-void PayloadLogImpl::collect(const Stretch& stretch, std::vector<Offset> live,
-                             std::vector<ResultRecordId> live_results,
-                             std::function<void(Status)> done) {
+void PayloadLog::collect(const Stretch& stretch, std::vector<Offset> live,
+                         std::vector<ResultRecordId> live_results,
+                         std::function<void(Status)> done) {
   std::sort(live.begin(), live.end());
   live.erase(std::unique(live.begin(), live.end()), live.end());
   collections_.push_back(
@@ -64,7 +64,7 @@ void PayloadLogImpl::collect(const Stretch& stretch, std::vector<Offset> live,
 }
 
 // Works on the first of collections_. One at a time, since neighbours may be joined.
-void PayloadLogImpl::collect_next() {
+void PayloadLog::collect_next() {
   if (collections_.empty()) return;
   const Collection& next = collections_.front();
   const StretchRecord* stretch = table_.find(next.first);
@@ -87,8 +87,8 @@ void PayloadLogImpl::collect_next() {
               gate_.on_loop(finish));
 }
 
-Collector::Job PayloadLogImpl::collector_job(const StretchRecord& stretch,
-                                             const Collection& collection) const {
+Collector::Job PayloadLog::collector_job(const StretchRecord& stretch,
+                                         const Collection& collection) const {
   Collector::Job job;
   job.stretch = stretch;
   job.live = collection.live;
@@ -108,7 +108,7 @@ Collector::Job PayloadLogImpl::collector_job(const StretchRecord& stretch,
   return job;
 }
 
-void PayloadLogImpl::reclaim(const StretchRecord& stretch, std::uint64_t bytes) {
+void PayloadLog::reclaim(const StretchRecord& stretch, std::uint64_t bytes) {
   const std::uint32_t log = options_.shard.value();
   if (reclaimer_)
     reclaimer_->add(batch_key(log, stretch.first), batch_key(log, stretch.last.next()), bytes);
@@ -116,7 +116,7 @@ void PayloadLogImpl::reclaim(const StretchRecord& stretch, std::uint64_t bytes) 
 
 // Of [first, last], which was collected by an earlier process: in parts that do not last long. Many
 // stretches may have become one since, and where nothing is left there is nothing to do.
-void PayloadLogImpl::reclaim_rest(Lsn first, Lsn last) {
+void PayloadLog::reclaim_rest(Lsn first, Lsn last) {
   const std::uint32_t log = options_.shard.value();
   std::string from = batch_key(log, first);
   std::string to = batch_key(log, last.next());
@@ -130,8 +130,8 @@ void PayloadLogImpl::reclaim_rest(Lsn first, Lsn last) {
   reclaim_rest(middle.next(), last);
 }
 
-void PayloadLogImpl::finish_collection(const Collection& collection,
-                                       const Result<Collector::Outcome>& outcome) {
+void PayloadLog::finish_collection(const Collection& collection,
+                                   const Result<Collector::Outcome>& outcome) {
   if (outcome.ok()) {
     if (const StretchRecord* before = table_.find(collection.first);
         before != nullptr && !before->collected)
@@ -147,14 +147,14 @@ void PayloadLogImpl::finish_collection(const Collection& collection,
   collection.done(outcome.status());
 }
 
-void PayloadLogImpl::verify_later() {
+void PayloadLog::verify_later() {
   verify_timer_ = loop_.call_after(kVerifyPause, gate_.on_loop([this] {
     verify_timer_ = 0;
     verify_step();
   }));
 }
 
-void PayloadLogImpl::verify_step() {
+void PayloadLog::verify_step() {
   const StretchRecord* stretch = table_.find(verify_stretch_);
   if (stretch == nullptr || stretch->last > durable_lsn())
     return;  // all that was there at the open is done

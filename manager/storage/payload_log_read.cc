@@ -5,7 +5,7 @@
 #include "common/storage/small_record.h"
 #include "manager/storage/dedup_record.h"
 #include "manager/storage/payload_keys.h"
-#include "manager/storage/payload_log_impl.h"
+#include "manager/storage/payload_log.h"
 
 namespace baton::manager {
 namespace {
@@ -25,8 +25,8 @@ Lsn start_of(const std::vector<IndexEntry>& index, Offset offset) {
 
 }  // namespace
 
-void PayloadLogImpl::read_tasks(std::vector<Offset> offsets, std::size_t bytes_max,
-                                std::function<void(Tasks)> done) {
+void PayloadLog::read_tasks(std::vector<Offset> offsets, std::size_t bytes_max,
+                            std::function<void(Tasks)> done) {
   find_tasks(offsets, bytes_max, [done = std::move(done)](Found found) {
     Tasks tasks;
     tasks.reserve(found.size());
@@ -37,15 +37,15 @@ void PayloadLogImpl::read_tasks(std::vector<Offset> offsets, std::size_t bytes_m
   });
 }
 
-void PayloadLogImpl::record_crc(Offset offset, std::function<void(Result<std::uint32_t>)> done) {
+void PayloadLog::record_crc(Offset offset, std::function<void(Result<std::uint32_t>)> done) {
   find_tasks({offset}, 1, [done = std::move(done)](Found found) {
     const Result<FoundTask>& task = found.front();
     done(task.ok() ? Result<std::uint32_t>(task.value().record_crc) : task.status());
   });
 }
 
-void PayloadLogImpl::find_tasks(const std::vector<Offset>& offsets, std::size_t bytes_max,
-                                std::function<void(Found)> done) {
+void PayloadLog::find_tasks(const std::vector<Offset>& offsets, std::size_t bytes_max,
+                            std::function<void(Found)> done) {
   struct Question {
     Found found;
     std::vector<ReadPlace> places;     // what is not at hand
@@ -89,7 +89,7 @@ void PayloadLogImpl::find_tasks(const std::vector<Offset>& offsets, std::size_t 
               }));
 }
 
-std::optional<Result<FoundTask>> PayloadLogImpl::find_at_hand(Offset offset) {
+std::optional<Result<FoundTask>> PayloadLog::find_at_hand(Offset offset) {
   if (!offset || offset >= durable_end()) return no_such_task(TaskId(options_.shard, offset));
   const StretchRecord* stretch = table_.find(offset);
   const bool collected = stretch != nullptr && stretch->collected;
@@ -111,7 +111,7 @@ std::optional<Result<FoundTask>> PayloadLogImpl::find_at_hand(Offset offset) {
 }
 
 // REQUIRES: the offset is durable.
-ReadPlace PayloadLogImpl::place_of(Offset offset) const {
+ReadPlace PayloadLog::place_of(Offset offset) const {
   if (const StretchRecord* stretch = table_.find(offset)) {
     if (stretch->collected) return {offset, stretch->first, stretch->last, true};
     return {offset, start_of(stretch->index, offset), stretch->last, false};
@@ -121,7 +121,7 @@ ReadPlace PayloadLogImpl::place_of(Offset offset) const {
 }
 
 // What the store did not have is dropped, or lost: the stretch records know.
-Result<FoundTask> PayloadLogImpl::judge(Offset offset, Result<FoundTask> found) {
+Result<FoundTask> PayloadLog::judge(Offset offset, Result<FoundTask> found) {
   if (found.ok() || !is_lost(found.status())) return found;
   const TaskId task(options_.shard, offset);
   const StretchRecord* stretch = table_.find(offset);
@@ -136,18 +136,18 @@ Result<FoundTask> PayloadLogImpl::judge(Offset offset, Result<FoundTask> found) 
   return Status(ErrorCode::kDataLoss, "the record of task " + to_string(task) + " is missing");
 }
 
-void PayloadLogImpl::note_damaged(Offset offset) {
+void PayloadLog::note_damaged(Offset offset) {
   if (store_.failure().ok() && known_damaged_.insert(offset).second) damaged_.push_back(offset);
 }
 
-bool PayloadLogImpl::was_dropped(const ResultRecordId& id) const {
+bool PayloadLog::was_dropped(const ResultRecordId& id) const {
   const StretchRecord* stretch = table_.find(id.lsn);
   if (stretch == nullptr || !stretch->collected) return false;
   return std::find(stretch->results.begin(), stretch->results.end(), id) == stretch->results.end();
 }
 
-void PayloadLogImpl::read_record(const ResultRecordId& id,
-                                 std::function<void(Result<ResultContent>)> done) {
+void PayloadLog::read_record(const ResultRecordId& id,
+                             std::function<void(Result<ResultContent>)> done) {
   const auto post = [&](Result<ResultContent> result) {
     loop_.post(
         gate_.on_loop([done = std::move(done), result = std::move(result)] { done(result); }));
@@ -184,15 +184,15 @@ void PayloadLogImpl::read_record(const ResultRecordId& id,
 }
 
 // The end of the uncollected batches from there on.
-Lsn PayloadLogImpl::last_uncollected(Lsn from) const {
+Lsn PayloadLog::last_uncollected(Lsn from) const {
   for (const StretchRecord& stretch : table_.all()) {
     if (stretch.last >= from && stretch.collected) return Lsn(stretch.first.value() - 1);
   }
   return durable_lsn();
 }
 
-void PayloadLogImpl::scan(Offset from, std::size_t tasks_max,
-                          std::function<void(Result<std::vector<StoredRun>>)> done) {
+void PayloadLog::scan(Offset from, std::size_t tasks_max,
+                      std::function<void(Result<std::vector<StoredRun>>)> done) {
   using Runs = Result<std::vector<StoredRun>>;
   const auto post = [&](Runs runs) {
     loop_.post(gate_.on_loop([done = std::move(done), runs = std::move(runs)] { done(runs); }));
@@ -233,7 +233,7 @@ void PayloadLogImpl::scan(Offset from, std::size_t tasks_max,
               }));
 }
 
-Status PayloadLogImpl::recent_runs(std::function<void(const StoredRun&)> visit) {
+Status PayloadLog::recent_runs(std::function<void(const StoredRun&)> visit) {
   dedup_records_.clear();
   Status outcome;
   const auto visit_record = [&](std::string_view key, std::string_view value) {
@@ -267,8 +267,8 @@ Status PayloadLogImpl::recent_runs(std::function<void(const StoredRun&)> visit) 
 }
 
 // What the dedup record of a stretch would say, as far as the log still has it.
-Status PayloadLogImpl::visit_runs_in_log(Lsn first,
-                                         const std::function<void(const StoredRun&)>& visit) const {
+Status PayloadLog::visit_runs_in_log(Lsn first,
+                                     const std::function<void(const StoredRun&)>& visit) const {
   const StretchRecord* stretch = table_.find(first);
   if (stretch == nullptr || stretch->collected) return {};
   const auto all = static_cast<std::size_t>(stretch->to.value() - stretch->from.value());
