@@ -12,122 +12,43 @@ namespace {
 // A connection that lasted so long was good: the next failure counts as the first.
 constexpr Duration kProvenAfter = std::chrono::seconds(1);
 
-class FrameChannel final : public Channel {
- public:
-  FrameChannel(Loop& loop, Transport& transport, Logger& logger, std::uint64_t seed,
-               ChannelOptions options, ChannelEvents events)
-      : loop_(loop),
-        transport_(transport),
-        logger_(logger),
-        options_(std::move(options)),
-        events_(std::move(events)),
-        policy_(Random(seed), options_.retry_max) {}
+}  // namespace
 
-  ~FrameChannel() override { cancel_timers(); }
-  FrameChannel(const FrameChannel&) = delete;
-  FrameChannel& operator=(const FrameChannel&) = delete;
+std::unique_ptr<Channel> Channel::create(Loop& loop, Transport& transport, Logger& logger,
+                                         std::uint64_t seed, ChannelOptions options,
+                                         ChannelEvents events) {
+  return std::unique_ptr<Channel>(
+      new Channel(loop, transport, logger, seed, std::move(options), std::move(events)));
+}
 
-  void start() override;
-  void stop(Status reason) override;
-  void reconnect(Status reason) override;
-  void set_addresses(std::vector<Address> addresses) override;
+Channel::Channel(Loop& loop, Transport& transport, Logger& logger, std::uint64_t seed,
+                 ChannelOptions options, ChannelEvents events)
+    : loop_(loop),
+      transport_(transport),
+      logger_(logger),
+      options_(std::move(options)),
+      events_(std::move(events)),
+      policy_(Random(seed), options_.retry_max) {}
 
-  [[nodiscard]] bool is_open() const override { return state_ == State::kOpen; }
-  [[nodiscard]] Address address() const override { return address_; }
-  [[nodiscard]] const Status& last_error() const override { return last_error_; }
-  [[nodiscard]] std::size_t bytes_queued() const override {
-    return connection_ ? connection_->bytes_queued() : 0;
-  }
-  [[nodiscard]] std::size_t frame_bytes_max() const override { return frame_bytes_max_; }
+Channel::~Channel() { cancel_timers(); }
 
-  std::uint64_t next_request_id() override { return ++last_request_id_; }
-  void send(v1::FrameType type, std::uint64_t request_id,
-            const google::protobuf::MessageLite& metadata,
-            std::span<const std::string_view> payload) override;
-  void set_outstanding(bool outstanding) override;
-
- private:
-  enum class State : std::uint8_t {
-    kIdle,     // not started
-    kWaiting,  // for the time of the next attempt
-    kConnecting,
-    kHello,  // connected, no HELLO_OK yet
-    kOpen,
-    kStopped,
+template <class Call>
+auto Channel::guarded(Call call) {
+  return [this, alive = std::weak_ptr<char>(alive_), connection = connection_number_,
+          call](auto&&... args) {
+    if (!alive.expired() && connection == connection_number_)
+      call(std::forward<decltype(args)>(args)...);
   };
-
-  void attempt();
-  void on_connected(Result<ConnectionPtr> result);
-  void say_hello();
-  void send_frame(v1::FrameType type, std::uint64_t request_id,
-                  const google::protobuf::MessageLite& metadata,
-                  std::span<const std::string_view> payload = {});
-
-  void on_frame(const Frame& frame);
-  void on_hello_answer(const Frame& frame);
-  void on_hello_ok(const v1::HelloOk& answer);
-  void on_goodbye(const Frame& frame);
-  void on_connection_error(const Frame& frame);
-
-  void arm_ping();
-  void on_ping_time(MonoTime due);
-  [[nodiscard]] bool bytes_moved();
-
-  void end_connection(Status reason);
-  void tell_end(bool was_open, const Status& reason);
-  void schedule_attempt();
-  void cancel_timers();
-
-  // A call that comes back later: nothing happens when the channel or that connection is gone by
-  // then.
-  template <class Call>
-  auto guarded(Call call) {
-    return [this, alive = std::weak_ptr<char>(alive_), connection = connection_number_,
-            call](auto&&... args) {
-      if (!alive.expired() && connection == connection_number_)
-        call(std::forward<decltype(args)>(args)...);
-    };
-  }
-
-  Loop& loop_;
-  Transport& transport_;
-  Logger& logger_;
-  ChannelOptions options_;
-  const ChannelEvents events_;
-  ReconnectPolicy policy_;
-  const std::shared_ptr<char> alive_ = std::make_shared<char>('\0');
-
-  State state_ = State::kIdle;
-  std::size_t next_address_ = 0;  // of options_.addresses
-  Address address_;
-  ConnectionPtr connection_;
-  std::uint64_t connection_number_ = 0;  // grows with each attempt and each end
-  Status last_error_;
-  Status told_reason_;  // what the daemon said about the connection before it closed it
-  std::uint64_t last_request_id_ = 0;
-  std::uint64_t hello_request_ = 0;
-  std::size_t frame_bytes_max_ = 0;
-  Duration retry_after_{0};
-  MonoTime opened_at_{};
-  Loop::TimerId timer_ = 0;  // of the attempt, the HELLO or the GOODBYE: one at a time
-
-  bool outstanding_ = false;
-  bool leaving_ = false;  // GOODBYE came
-  Loop::TimerId ping_timer_ = 0;
-  MonoTime heard_at_{};
-  std::uint64_t bytes_received_ = 0;  // at the last ping
-  std::uint64_t bytes_sent_ = 0;      // handed to the connection
-  std::uint64_t bytes_drained_ = 0;   // of these, gone at the last ping
-};
+}
 
 // ---- connecting ---------------------------------------------------------------------------------
 
-void FrameChannel::start() {
+void Channel::start() {
   BATON_CHECK(state_ == State::kIdle && !options_.addresses.empty());
   attempt();
 }
 
-void FrameChannel::attempt() {
+void Channel::attempt() {
   state_ = State::kConnecting;
   ++connection_number_;
   address_ = options_.addresses[next_address_++ % options_.addresses.size()];
@@ -136,7 +57,7 @@ void FrameChannel::attempt() {
       guarded([this](Result<ConnectionPtr> result) { on_connected(std::move(result)); }));
 }
 
-void FrameChannel::on_connected(Result<ConnectionPtr> result) {
+void Channel::on_connected(Result<ConnectionPtr> result) {
   if (!result.ok()) return end_connection(result.status());
   connection_ = std::move(result).value();
   state_ = State::kHello;
@@ -154,7 +75,7 @@ void FrameChannel::on_connected(Result<ConnectionPtr> result) {
                        }));
 }
 
-void FrameChannel::say_hello() {
+void Channel::say_hello() {
   v1::Hello hello;
   if (events_.fill_hello) events_.fill_hello(hello);
   hello.set_version_min(kProtocolVersion);
@@ -165,7 +86,7 @@ void FrameChannel::say_hello() {
   send_frame(v1::HELLO, hello_request_, hello);
 }
 
-void FrameChannel::on_hello_answer(const Frame& frame) {
+void Channel::on_hello_answer(const Frame& frame) {
   if (frame.type == v1::ERROR) {
     v1::Error error;
     const Status parsed = parse_metadata(frame.metadata, error);
@@ -185,7 +106,7 @@ void FrameChannel::on_hello_answer(const Frame& frame) {
   on_hello_ok(answer);
 }
 
-void FrameChannel::on_hello_ok(const v1::HelloOk& answer) {
+void Channel::on_hello_ok(const v1::HelloOk& answer) {
   loop_.cancel(std::exchange(timer_, 0));
   // A daemon may not make us buffer more than any flag allows.
   const std::uint64_t stated =
@@ -209,21 +130,21 @@ void FrameChannel::on_hello_ok(const v1::HelloOk& answer) {
 
 // ---- frames -------------------------------------------------------------------------------------
 
-void FrameChannel::send(v1::FrameType type, std::uint64_t request_id,
-                        const google::protobuf::MessageLite& metadata,
-                        std::span<const std::string_view> payload) {
+void Channel::send(v1::FrameType type, std::uint64_t request_id,
+                   const google::protobuf::MessageLite& metadata,
+                   std::span<const std::string_view> payload) {
   if (state_ == State::kOpen) send_frame(type, request_id, metadata, payload);
 }
 
-void FrameChannel::send_frame(v1::FrameType type, std::uint64_t request_id,
-                              const google::protobuf::MessageLite& metadata,
-                              std::span<const std::string_view> payload) {
+void Channel::send_frame(v1::FrameType type, std::uint64_t request_id,
+                         const google::protobuf::MessageLite& metadata,
+                         std::span<const std::string_view> payload) {
   const std::size_t before = connection_->bytes_queued();
   connection_->send(type, request_id, metadata, payload);
   bytes_sent_ += connection_->bytes_queued() - before;
 }
 
-void FrameChannel::on_frame(const Frame& frame) {
+void Channel::on_frame(const Frame& frame) {
   heard_at_ = loop_.now();
   if (state_ == State::kHello) return on_hello_answer(frame);
   switch (frame.type) {
@@ -245,13 +166,13 @@ void FrameChannel::on_frame(const Frame& frame) {
   if (events_.on_frame) events_.on_frame(frame);
 }
 
-void FrameChannel::on_connection_error(const Frame& frame) {
+void Channel::on_connection_error(const Frame& frame) {
   v1::Error error;
   const Status parsed = parse_metadata(frame.metadata, error);
   told_reason_ = parsed.ok() ? from_error(error) : parsed;
 }
 
-void FrameChannel::on_goodbye(const Frame& frame) {
+void Channel::on_goodbye(const Frame& frame) {
   if (leaving_) return;
   v1::Goodbye goodbye;
   const bool parsed = parse_metadata(frame.metadata, goodbye).ok();
@@ -264,7 +185,7 @@ void FrameChannel::on_goodbye(const Frame& frame) {
 
 // ---- signs of life ------------------------------------------------------------------------------
 
-void FrameChannel::set_outstanding(bool outstanding) {
+void Channel::set_outstanding(bool outstanding) {
   if (std::exchange(outstanding_, outstanding) == outstanding || state_ != State::kOpen) return;
   if (!outstanding) {
     loop_.cancel(std::exchange(ping_timer_, 0));
@@ -275,7 +196,7 @@ void FrameChannel::set_outstanding(bool outstanding) {
   arm_ping();
 }
 
-void FrameChannel::arm_ping() {
+void Channel::arm_ping() {
   if (!outstanding_ || ping_timer_ != 0) return;
   const MonoTime due = loop_.now() + options_.ping_interval;
   ping_timer_ = loop_.call_at(due, guarded([this, due] {
@@ -286,7 +207,7 @@ void FrameChannel::arm_ping() {
 
 // A large frame in either direction keeps pings or their answers waiting: moving bytes are life
 // too.
-bool FrameChannel::bytes_moved() {
+bool Channel::bytes_moved() {
   const std::uint64_t received = connection_->bytes_received();
   const std::uint64_t drained = bytes_sent_ - connection_->bytes_queued();
   const bool sending = connection_->bytes_queued() > 0 && drained != bytes_drained_;
@@ -296,7 +217,7 @@ bool FrameChannel::bytes_moved() {
   return moved;
 }
 
-void FrameChannel::on_ping_time(MonoTime due) {
+void Channel::on_ping_time(MonoTime due) {
   const MonoTime now = loop_.now();
   // When we ourselves were stopped, what the peer sent meanwhile is still unread.
   const bool we_slept = now - due > options_.ping_interval;
@@ -313,12 +234,12 @@ void FrameChannel::on_ping_time(MonoTime due) {
 
 // ---- the end of a connection --------------------------------------------------------------------
 
-void FrameChannel::reconnect(Status reason) {
+void Channel::reconnect(Status reason) {
   if (state_ == State::kIdle || state_ == State::kWaiting || state_ == State::kStopped) return;
   end_connection(std::move(reason));
 }
 
-void FrameChannel::stop(Status reason) {
+void Channel::stop(Status reason) {
   if (state_ == State::kStopped) return;
   const bool was_open = state_ == State::kOpen;
   if (!was_open) last_error_ = reason;
@@ -326,19 +247,19 @@ void FrameChannel::stop(Status reason) {
   end_connection(std::move(reason));
 }
 
-void FrameChannel::set_addresses(std::vector<Address> addresses) {
+void Channel::set_addresses(std::vector<Address> addresses) {
   BATON_CHECK(!addresses.empty());
   if (state_ == State::kStopped) return;
   options_.addresses = std::move(addresses);
   next_address_ = 0;
 }
 
-void FrameChannel::cancel_timers() {
+void Channel::cancel_timers() {
   loop_.cancel(std::exchange(timer_, 0));
   loop_.cancel(std::exchange(ping_timer_, 0));
 }
 
-void FrameChannel::end_connection(Status reason) {
+void Channel::end_connection(Status reason) {
   const bool was_open = state_ == State::kOpen;
   const bool stopping = options_.addresses.empty();
   cancel_timers();
@@ -362,7 +283,7 @@ void FrameChannel::end_connection(Status reason) {
   if (!stopping) schedule_attempt();
 }
 
-void FrameChannel::tell_end(bool was_open, const Status& reason) {
+void Channel::tell_end(bool was_open, const Status& reason) {
   const LogField fields[] = {kv("to", options_.what), kv("reason", reason)};
   const LogLevel level = was_open ? LogLevel::kInfo : LogLevel::kDebug;
   if (logger_.enabled(level))
@@ -371,21 +292,12 @@ void FrameChannel::tell_end(bool was_open, const Status& reason) {
   if (event) event(reason);
 }
 
-void FrameChannel::schedule_attempt() {
+void Channel::schedule_attempt() {
   const Duration delay = std::max(policy_.next_delay(), std::exchange(retry_after_, Duration(0)));
   timer_ = loop_.call_after(delay, guarded([this] {
                               timer_ = 0;
                               attempt();
                             }));
-}
-
-}  // namespace
-
-std::unique_ptr<Channel> Channel::create(Loop& loop, Transport& transport, Logger& logger,
-                                         std::uint64_t seed, ChannelOptions options,
-                                         ChannelEvents events) {
-  return std::make_unique<FrameChannel>(loop, transport, logger, seed, std::move(options),
-                                        std::move(events));
 }
 
 }  // namespace baton

@@ -70,35 +70,111 @@ class Channel {
                                          std::uint64_t seed, ChannelOptions options,
                                          ChannelEvents events);
   // Drops the connection without a callback.
-  virtual ~Channel() = default;
+  ~Channel();
+  Channel(const Channel&) = delete;
+  Channel& operator=(const Channel&) = delete;
 
   // Begins to connect, at once. Called once.
-  virtual void start() = 0;
+  void start();
   // Closes for good; on_closed follows if the channel was open.
-  virtual void stop(Status reason) = 0;
+  void stop(Status reason);
 
-  [[nodiscard]] virtual bool is_open() const = 0;
+  [[nodiscard]] bool is_open() const { return state_ == State::kOpen; }
   // The daemon of the current or last attempt.
-  [[nodiscard]] virtual Address address() const = 0;
-  [[nodiscard]] virtual const Status& last_error() const = 0;  // ok before the first failure
-  [[nodiscard]] virtual std::size_t bytes_queued() const = 0;
+  [[nodiscard]] Address address() const { return address_; }
+  [[nodiscard]] const Status& last_error() const {
+    return last_error_;
+  }  // ok before the first failure
+  [[nodiscard]] std::size_t bytes_queued() const {
+    return connection_ ? connection_->bytes_queued() : 0;
+  }
   // The frame limit that the daemon stated, header excluded; 0 before the first HELLO_OK.
-  [[nodiscard]] virtual std::size_t frame_bytes_max() const = 0;
+  [[nodiscard]] std::size_t frame_bytes_max() const { return frame_bytes_max_; }
 
   // Unique within this channel, from 1.
-  virtual std::uint64_t next_request_id() = 0;
+  std::uint64_t next_request_id() { return ++last_request_id_; }
   // Dropped when the channel is not open: whoever needs an answer repeats it after on_open.
-  virtual void send(v1::FrameType type, std::uint64_t request_id,
-                    const google::protobuf::MessageLite& metadata,
-                    std::span<const std::string_view> payload = {}) = 0;
+  void send(v1::FrameType type, std::uint64_t request_id,
+            const google::protobuf::MessageLite& metadata,
+            std::span<const std::string_view> payload = {});
   // Whether an answer is awaited. Pings run, and silence kills the connection, only meanwhile.
-  virtual void set_outstanding(bool outstanding) = 0;
+  void set_outstanding(bool outstanding);
 
   // Leaves the current daemon (if any) for the next address. on_closed follows if the channel was
   // open.
-  virtual void reconnect(Status reason) = 0;
+  void reconnect(Status reason);
   // Replaces the list from the next attempt on; the current connection stays. REQUIRES: not empty.
-  virtual void set_addresses(std::vector<Address> addresses) = 0;
+  void set_addresses(std::vector<Address> addresses);
+
+ private:
+  enum class State : std::uint8_t {
+    kIdle,     // not started
+    kWaiting,  // for the time of the next attempt
+    kConnecting,
+    kHello,  // connected, no HELLO_OK yet
+    kOpen,
+    kStopped,
+  };
+
+  Channel(Loop& loop, Transport& transport, Logger& logger, std::uint64_t seed,
+          ChannelOptions options, ChannelEvents events);
+
+  void attempt();
+  void on_connected(Result<ConnectionPtr> result);
+  void say_hello();
+  void send_frame(v1::FrameType type, std::uint64_t request_id,
+                  const google::protobuf::MessageLite& metadata,
+                  std::span<const std::string_view> payload = {});
+
+  void on_frame(const Frame& frame);
+  void on_hello_answer(const Frame& frame);
+  void on_hello_ok(const v1::HelloOk& answer);
+  void on_goodbye(const Frame& frame);
+  void on_connection_error(const Frame& frame);
+
+  void arm_ping();
+  void on_ping_time(MonoTime due);
+  [[nodiscard]] bool bytes_moved();
+
+  void end_connection(Status reason);
+  void tell_end(bool was_open, const Status& reason);
+  void schedule_attempt();
+  void cancel_timers();
+
+  // A call that comes back later: nothing happens when the channel or that connection is gone by
+  // then.
+  template <class Call>
+  auto guarded(Call call);
+
+  Loop& loop_;
+  Transport& transport_;
+  Logger& logger_;
+  ChannelOptions options_;
+  const ChannelEvents events_;
+  ReconnectPolicy policy_;
+  const std::shared_ptr<char> alive_ = std::make_shared<char>('\0');
+
+  State state_ = State::kIdle;
+  std::size_t next_address_ = 0;  // of options_.addresses
+  Address address_;
+  ConnectionPtr connection_;
+  std::uint64_t connection_number_ = 0;  // grows with each attempt and each end
+  Status last_error_;
+  Status told_reason_;  // what the daemon said about the connection before it closed it
+  std::uint64_t last_request_id_ = 0;
+  std::uint64_t hello_request_ = 0;
+  std::size_t frame_bytes_max_ = 0;
+  Duration retry_after_{0};
+  MonoTime opened_at_{};
+  Loop::TimerId timer_ = 0;  // of the attempt, the HELLO or the GOODBYE: one at a time
+
+  bool outstanding_ = false;
+  bool leaving_ = false;  // GOODBYE came
+  Loop::TimerId ping_timer_ = 0;
+  MonoTime heard_at_{};
+  std::uint64_t bytes_received_ = 0;  // at the last ping
+  std::uint64_t bytes_sent_ = 0;      // handed to the connection
+  std::uint64_t bytes_drained_ = 0;   // of these, gone at the last ping
 };
 
 }  // namespace baton
