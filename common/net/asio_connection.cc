@@ -47,7 +47,7 @@ void set_options(asio::ip::tcp::socket& socket) {
   set_option(socket, IPPROTO_TCP, TCP_KEEPINTVL, kKeepaliveIntervalSeconds);
 }
 
-std::string peer_text(const asio::ip::tcp::socket& socket) {
+std::string remote_address_of(const asio::ip::tcp::socket& socket) {
   error_code error;
   const auto endpoint = socket.remote_endpoint(error);
   return error ? "unknown" : endpoint_text(endpoint);
@@ -65,7 +65,9 @@ std::string endpoint_text(const asio::ip::tcp::endpoint& endpoint) {
 }
 
 AsioStream::AsioStream(std::shared_ptr<AsioShared> shared, asio::ip::tcp::socket socket)
-    : shared_(std::move(shared)), socket_(std::move(socket)), peer_(peer_text(socket_)) {
+    : shared_(std::move(shared)),
+      socket_(std::move(socket)),
+      remote_address_(remote_address_of(socket_)) {
   ++shared_->sockets;
   set_options(socket_);
 }
@@ -90,7 +92,7 @@ void AsioStream::start(Connection::Events events) {
 // ---- reading ------------------------------------------------------------------------------------
 
 void AsioStream::wait_readable() {
-  if (reading_ || peer_done_ || state_ == State::kClosed) return;
+  if (reading_ || input_ended_ || state_ == State::kClosed) return;
   if (paused_ && state_ == State::kOpen) return;
   reading_ = true;
   socket_.async_wait(asio::ip::tcp::socket::wait_read,
@@ -113,7 +115,7 @@ bool AsioStream::read_once() {
   const std::size_t bytes = socket_.read_some(asio::buffer(shared_->read_buffer), error);
   if (error == asio::error::would_block || error == asio::error::interrupted) return false;
   if (error == asio::error::eof) {
-    peer_is_done();
+    on_end_of_input();
     return false;
   }
   if (error) {
@@ -128,8 +130,8 @@ bool AsioStream::read_once() {
 }
 
 // It will send no more, but may still read: what is queued for it goes out first.
-void AsioStream::peer_is_done() {
-  peer_done_ = true;
+void AsioStream::on_end_of_input() {
+  input_ended_ = true;
   if (state_ == State::kLingering) return shut();
   close(decoder_.bytes_buffered() > 0
             ? Status(ErrorCode::kBadFrame, "the peer closed the connection inside a frame")
@@ -289,7 +291,7 @@ void AsioStream::close(Status reason) {
 
 void AsioStream::all_is_sent() {
   report(reason_);
-  if (peer_done_) return shut();
+  if (input_ended_) return shut();
   state_ = State::kLingering;
   error_code ignored;
   socket_.shutdown(asio::ip::tcp::socket::shutdown_send, ignored);

@@ -67,7 +67,7 @@ class AsioStream : public std::enable_shared_from_this<AsioStream> {
     return pending_.size() + writing_.size() - written_;
   }
   [[nodiscard]] std::uint64_t bytes_received() const { return bytes_received_; }
-  [[nodiscard]] const std::string& peer() const { return peer_; }
+  [[nodiscard]] const std::string& remote_address() const { return remote_address_; }
 
   // The owner is gone: no callback from now on.
   void abandon();
@@ -84,7 +84,7 @@ class AsioStream : public std::enable_shared_from_this<AsioStream> {
   void on_readable();
   // Takes one read's worth; false when there was no more.
   bool read_once();
-  void peer_is_done();
+  void on_end_of_input();
   void take(std::string_view bytes);
   void account_buffered();
   void watch_unfinished_frame(bool new_frame);
@@ -108,7 +108,7 @@ class AsioStream : public std::enable_shared_from_this<AsioStream> {
 
   const std::shared_ptr<AsioShared> shared_;
   boost::asio::ip::tcp::socket socket_;
-  const std::string peer_;
+  const std::string remote_address_;
   Connection::Events events_;
   Closure on_end_;
   State state_ = State::kOpen;
@@ -122,7 +122,7 @@ class AsioStream : public std::enable_shared_from_this<AsioStream> {
   std::size_t buffered_ = 0;  // what shared_->receive_bytes counts for us
   bool reading_ = false;      // a wait for readability is under way
   bool paused_ = false;
-  bool peer_done_ = false;  // end of stream was read
+  bool input_ended_ = false;  // end of stream was read
   MonoTime unfinished_since_{};
   Loop::TimerId frame_timer_ = 0;
 
@@ -153,7 +153,7 @@ class AsioConnection final : public Connection {
   void pause_reading() override { stream_->pause_reading(); }
   void resume_reading() override { stream_->resume_reading(); }
   void set_frame_bytes_max(std::size_t bytes) override { stream_->set_frame_bytes_max(bytes); }
-  [[nodiscard]] std::string peer() const override { return stream_->peer(); }
+  [[nodiscard]] std::string remote_address() const override { return stream_->remote_address(); }
 
  private:
   const std::shared_ptr<AsioStream> stream_;

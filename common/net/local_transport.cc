@@ -113,7 +113,7 @@ class LocalConnection final : public Connection {
     inbox_->wake();
   }
   void set_frame_bytes_max(std::size_t bytes) override { inbox_->frame_bytes_max = bytes; }
-  [[nodiscard]] std::string peer() const override { return "local:0"; }
+  [[nodiscard]] std::string remote_address() const override { return "local:0"; }
 
  private:
   const std::shared_ptr<Inbox> inbox_;

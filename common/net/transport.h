@@ -86,7 +86,7 @@ class Connection {
   // The largest frame accepted from now on (header excluded). 4 KiB until raised after HELLO.
   virtual void set_frame_bytes_max(std::size_t bytes) = 0;
 
-  [[nodiscard]] virtual std::string peer() const = 0;  // HOST:PORT, for logs
+  [[nodiscard]] virtual std::string remote_address() const = 0;  // HOST:PORT, for logs
 };
 using ConnectionPtr = std::shared_ptr<Connection>;
 

@@ -15,8 +15,8 @@ constexpr std::size_t kKernelBuffers = std::size_t{256} << 10;
 
 std::shared_ptr<SimConnection> SimConnection::create(std::shared_ptr<SimTransport::Process> process,
                                                      std::shared_ptr<SimWire> wire,
-                                                     std::size_t side, std::string peer) {
-  auto made = std::make_shared<SimConnection>(process, wire, side, std::move(peer));
+                                                     std::size_t side, std::string remote_address) {
+  auto made = std::make_shared<SimConnection>(process, wire, side, std::move(remote_address));
   wire->attach(side, made);
   auto& known = process->connections;
   std::erase_if(known, [](const auto& weak) { return weak.expired(); });
@@ -25,8 +25,12 @@ std::shared_ptr<SimConnection> SimConnection::create(std::shared_ptr<SimTranspor
 }
 
 SimConnection::SimConnection(std::shared_ptr<SimTransport::Process> process,
-                             std::shared_ptr<SimWire> wire, std::size_t side, std::string peer)
-    : process_(std::move(process)), wire_(std::move(wire)), side_(side), peer_(std::move(peer)) {}
+                             std::shared_ptr<SimWire> wire, std::size_t side,
+                             std::string remote_address)
+    : process_(std::move(process)),
+      wire_(std::move(wire)),
+      side_(side),
+      remote_address_(std::move(remote_address)) {}
 
 SimConnection::~SimConnection() { abandon(); }
 
@@ -57,7 +61,7 @@ void SimConnection::trace_frame(v1::FrameType type, const google::protobuf::Mess
   if (!process_->network.frames_traced() || type == v1::PING || type == v1::PONG) return;
   const auto* readable = dynamic_cast<const google::protobuf::Message*>(&metadata);
   process_->network.scheduler().trace(
-      process_->host, "-> " + peer_ + " " + v1::FrameType_Name(type) + " " +
+      process_->host, "-> " + remote_address_ + " " + v1::FrameType_Name(type) + " " +
                           (readable == nullptr ? std::string() : readable->ShortDebugString()));
 }
 

@@ -45,9 +45,9 @@ class SimConnection final : public Connection,
  public:
   static std::shared_ptr<SimConnection> create(std::shared_ptr<SimTransport::Process> process,
                                                std::shared_ptr<SimWire> wire, std::size_t side,
-                                               std::string peer);
+                                               std::string remote_address);
   SimConnection(std::shared_ptr<SimTransport::Process> process, std::shared_ptr<SimWire> wire,
-                std::size_t side, std::string peer);
+                std::size_t side, std::string remote_address);
   ~SimConnection() override;
 
   void start(Events events) override;
@@ -59,7 +59,7 @@ class SimConnection final : public Connection,
   void pause_reading() override { paused_ = true; }
   void resume_reading() override;
   void set_frame_bytes_max(std::size_t bytes) override { decoder_.set_frame_bytes_max(bytes); }
-  [[nodiscard]] std::string peer() const override { return peer_; }
+  [[nodiscard]] std::string remote_address() const override { return remote_address_; }
 
   void on_wire_bytes(std::string_view bytes) override;
   void on_wire_taken() override;
@@ -82,7 +82,7 @@ class SimConnection final : public Connection,
   const std::shared_ptr<SimTransport::Process> process_;
   const std::shared_ptr<SimWire> wire_;
   const std::size_t side_;
-  const std::string peer_;
+  const std::string remote_address_;
   std::shared_ptr<SimConnection> self_;  // from start() to on_closed, as a pending read would
   Events events_;
   bool started_ = false;

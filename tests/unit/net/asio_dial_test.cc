@@ -116,7 +116,7 @@ TEST_CASE("a dead address of a name keeps nobody from the next one for long") {
   const auto connected = connect(world, Address{"cluster", dead.port()});
 
   REQUIRE(connected->ok());
-  CHECK(connected->value()->peer() == "127.0.0.1:" + std::to_string(dead.port()));
+  CHECK(connected->value()->remote_address() == "127.0.0.1:" + std::to_string(dead.port()));
   REQUIRE(world.wait([&] { return alive.came == 1; }));
 }
 
@@ -153,11 +153,13 @@ TEST_CASE("while a connection to a name lasts, others go to the same address at 
   for (int i = 0; i < 3; ++i) {
     connections.push_back(connect(world, cluster));
     REQUIRE(connections.back()->ok());
-    CHECK(connections.back()->value()->peer() == "127.0.0.1:" + std::to_string(dead.port()));
+    CHECK(connections.back()->value()->remote_address() ==
+          "127.0.0.1:" + std::to_string(dead.port()));
   }
   connections.front()->value()->start({[](const Frame&) {}, [](const Status&) {}});
   connections.front()->value()->close(Status(ErrorCode::kUnavailable, "it does not answer"));
-  CHECK(connect(world, cluster)->value()->peer() == "127.0.0.3:" + std::to_string(dead.port()));
+  CHECK(connect(world, cluster)->value()->remote_address() ==
+        "127.0.0.3:" + std::to_string(dead.port()));
 }
 
 TEST_CASE("who has left an address of a name comes to the next one") {

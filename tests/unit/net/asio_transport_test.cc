@@ -353,7 +353,7 @@ TEST_CASE("IPv6 works where the machine has it") {
   connect(world, listener.value()->address(), client);
   client.connection->send(v1::PING, 1, ping(1), {});
   CHECK(world.wait([&] { return accepted.frames.size() == 1; }));
-  CHECK(accepted.connection->peer().starts_with("[::1]:"));
+  CHECK(accepted.connection->remote_address().starts_with("[::1]:"));
 }
 
 TEST_CASE("names are looked up") {

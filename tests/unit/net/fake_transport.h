@@ -29,7 +29,7 @@ class FakeConnection final : public Connection {
   void pause_reading() override {}
   void resume_reading() override {}
   void set_frame_bytes_max(std::size_t bytes) override { frame_bytes_max = bytes; }
-  [[nodiscard]] std::string peer() const override { return "fake"; }
+  [[nodiscard]] std::string remote_address() const override { return "fake"; }
 
   // What the other side does.
   void deliver(v1::FrameType type, std::uint64_t request_id,
