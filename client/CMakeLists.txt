@@ -14,8 +14,10 @@ add_library(baton_client STATIC
   event_engine.cc
   events.cc
   foresight.cc
+  heartbeats.cc
   lease_table.cc
   operation_queue.cc
+  operation_sender.cc
   operations.cc
   producer_engine.cc
   query_engine.cc
@@ -27,7 +29,7 @@ add_library(baton_client STATIC
 add_library(baton::client ALIAS baton_client)
 target_link_libraries(baton_client PUBLIC baton::base baton::net baton::proto PRIVATE baton::warnings)
 if(NOT PROJECT_IS_TOP_LEVEL)
-  # A project that takes Baton in includes it as programs do that find it installed.
+  # Make <baton.h> work when Baton is a subproject, as it does when Baton is installed.
   file(CONFIGURE OUTPUT "${PROJECT_BINARY_DIR}/include/baton.h" CONTENT "#include \"client/baton.h\"\n")
   target_include_directories(baton_client INTERFACE "${PROJECT_BINARY_DIR}/include")
   target_compile_features(baton_client INTERFACE cxx_std_20)

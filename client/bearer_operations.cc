@@ -1,10 +1,9 @@
 #include "client/bearer_operations.h"
 
-#include <algorithm>
-
 #include "client/operations.h"
 #include "client/session_wire.h"
 #include "common/base/limits.h"
+#include "common/base/wire_ledger.h"
 
 namespace baton::client {
 namespace {
@@ -22,6 +21,7 @@ BearerOperations::BearerOperations(BearerEnvironment& environment, Answered answ
     : env_(environment),
       answered_(std::move(answered)),
       session_(env_.random.uuid()),
+      sender_(queue_, kOperationPatience),
       turns_(env_.loop, [this] { turn(); }) {}
 
 void BearerOperations::submit(PendingOperation operation) {
@@ -46,7 +46,7 @@ void BearerOperations::connect() {
   BearerLink::Events events;
   events.on_attached = [this] {
     heard_at_ = env_.loop.now();
-    in_flight_.clear();
+    sender_.connection_lost();
     queue_.send_all_again();
     turns_.soon();
   };
@@ -59,22 +59,14 @@ void BearerOperations::connect() {
 }
 
 Status BearerOperations::on_frame(const Frame& frame) {
-  const auto request = in_flight_.find(frame.request_id);
-  if (request == in_flight_.end()) return {};
+  if (!sender_.awaits(frame.request_id)) return {};
   if (frame.type != v1::OPERATIONS_DONE) return read_error(frame.metadata);
-  v1::OperationsDone done;
-  BATON_RETURN_IF_ERROR(parse_metadata(frame.metadata, done));
-  const std::vector<OpSeq>& asked = request->second.seqs;
-  for (const v1::OperationOutcome& outcome : done.outcome()) {
-    const OpSeq seq(outcome.seq());
-    if (!std::ranges::binary_search(asked, seq)) continue;
-    const ErrorCode code = error_code_from_wire(outcome.code());
-    const bool ok = code == ErrorCode::kOk;
-    if (ok) heard_at_ = env_.loop.now();  // a refusal may be the manager's own
-    finish(seq, {ok ? Status() : Status(code, outcome.message()), outcome.finished_unknown()});
-  }
-  for (const OpSeq seq : asked) queue_.send_again(seq);  // those that it has not named
-  in_flight_.erase(request);
+  const auto on_outcome = [this](OpSeq seq, OperationResult result) {
+    // Only success proves that the ledger answered. An error may come from the manager.
+    if (result.status.ok()) heard_at_ = env_.loop.now();
+    finish(seq, std::move(result));
+  };
+  BATON_RETURN_IF_ERROR(sender_.on_done(frame, on_outcome));
   turns_.soon();
   return {};
 }
@@ -90,17 +82,15 @@ void BearerOperations::turn() {
   const MonoTime now = env_.loop.now();
   expire(now);
   // With its connection the manager forgets what it keeps for an absent center.
-  const bool silent =
-      !in_flight_.empty() && now >= in_flight_.begin()->second.sent_at + kOperationPatience;
-  if (silent || now >= heard_at_ + kOperationsIdleMax) {
+  if (now >= sender_.answer_due() || now >= heard_at_ + kOperationsIdleMax) {
     link_.reset();
-    in_flight_.clear();
+    sender_.connection_lost();
   }
   if (!link_ && queue_.empty()) return;
   if (!link_) connect();
   if (link_->attached()) send(now);
   if (!deadlines_.empty()) turns_.by(deadlines_.front().first);
-  if (!in_flight_.empty()) turns_.by(in_flight_.begin()->second.sent_at + kOperationPatience);
+  turns_.by(sender_.answer_due());
   turns_.by(heard_at_ + kOperationsIdleMax);
 }
 
@@ -115,22 +105,11 @@ void BearerOperations::expire(MonoTime now) {
 }
 
 void BearerOperations::send(MonoTime now) {
-  while (true) {
-    // Every manager's frames have room for the largest result.
-    const auto batch = queue_.take_to_send(kBatchItemsMax, kResultBytesMax, now);
-    if (batch.empty()) break;
-    v1::Operations message;
-    message.set_answered_through(queue_.answered_through().value());
-    std::vector<std::string_view> payload;
-    Request request{{}, now};
-    for (const PendingOperation* operation : batch) {
-      write_operation(*operation, message.add_operation());
-      payload.push_back(operation->bytes);
-      request.seqs.push_back(operation->seq);
-    }
-    in_flight_.emplace(link_->send(v1::OPERATIONS, message, payload), std::move(request));
-  }
-  link_->set_outstanding(!in_flight_.empty());
+  // Every manager's frames have room for the largest result.
+  sender_.flush(kResultBytesMax, now, [this](const v1::Operations& message, auto payload) {
+    return link_->send(v1::OPERATIONS, message, payload);
+  });
+  link_->set_outstanding(sender_.in_flight());
 }
 
 }  // namespace baton::client

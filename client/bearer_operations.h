@@ -6,16 +6,14 @@
 #pragma once
 
 #include <cstddef>
-#include <cstdint>
 #include <deque>
 #include <functional>
-#include <map>
 #include <optional>
 #include <utility>
-#include <vector>
 
 #include "client/bearer_link.h"
 #include "client/operation_queue.h"
+#include "client/operation_sender.h"
 
 namespace baton::client {
 
@@ -32,11 +30,6 @@ class BearerOperations {
   void give_back(const Delivery& delivery);
 
  private:
-  struct Request {
-    std::vector<OpSeq> seqs;
-    MonoTime sent_at;
-  };
-
   void connect();
   Status on_frame(const Frame& frame);
   void finish(OpSeq seq, OperationResult result);
@@ -52,7 +45,7 @@ class BearerOperations {
   OperationQueue queue_;
   std::size_t bytes_ = 0;                             // in queue_
   std::deque<std::pair<MonoTime, OpSeq>> deadlines_;  // in order; some have their answer
-  std::map<std::uint64_t, Request> in_flight_;        // by request id
+  OperationSender sender_;
   TurnTimer turns_;
 };
 

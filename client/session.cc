@@ -6,14 +6,11 @@
 #include "client/session_wire.h"
 #include "common/base/limits.h"
 #include "common/base/wire_features.h"
-#include "common/base/wire_uuid.h"
+#include "common/base/wire_ledger.h"
 
 namespace baton::client {
 namespace {
 
-// A session that is silent for 10 minutes of lease time is forgotten: one that only waits says
-// something well before.
-constexpr Duration kIdleHeartbeat = std::chrono::minutes(2);
 constexpr Duration kBackoffFirst = std::chrono::milliseconds(50);
 constexpr Duration kBackoffLast = std::chrono::seconds(5);
 // A session with claims must attach within the grace period that a restarted center gives to
@@ -42,7 +39,9 @@ Session::Session(Environment& environment, SessionOptions options, SessionEvents
       random_(environment.random.fork()),
       id_(random_.uuid()),
       cut_off_(options_.cut_off),
-      lines_(options_.queues) {}
+      lines_(options_.queues),
+      sender_(operations_, env_.answer_timeout),
+      heartbeats_(leases_, options_.lease, env_.answer_timeout) {}
 
 // Runs an event handler, notifies the owner, and sends whatever is due.
 template <class Event>
@@ -153,8 +152,8 @@ void Session::on_closed() {
   ends_.clear();
   cut_off_.connection_lost();
   move_at_ = MonoTime::max();
-  operations_in_flight_.clear();
-  heartbeat_ = HeartbeatRequest{};
+  sender_.connection_lost();
+  heartbeats_.connection_lost();
 }
 
 void Session::on_frame(const Frame& frame) {
@@ -193,10 +192,8 @@ void Session::on_frame(const Frame& frame) {
 
 v1::Attach Session::next_attach() {
   v1::Attach attach;
-  to_wire(id_, attach.mutable_session());
-  attach.set_conn_epoch(++conn_epoch_);
-  for (const Token token : leases_.held()) attach.add_held(token.value());
-  attach.set_consumer(env_.name);
+  to_wire(AttachSession{SessionId(id_), ConnEpoch(++conn_epoch_), leases_.held(), env_.name},
+          &attach);
   return attach;
 }
 
@@ -208,7 +205,7 @@ void Session::send_attach() {
   attach_sent_at_ = env_.loop.now();
   channel_->send(v1::ATTACH, attach_request_, attach);
   channel_->set_outstanding(true);
-  arm(attach_sent_at_ + heartbeat_patience());
+  arm(attach_sent_at_ + heartbeats_.timeout());
 }
 
 Status Session::on_attached(const Frame& frame) {
@@ -216,7 +213,7 @@ Status Session::on_attached(const Frame& frame) {
   v1::Attached attached;
   BATON_RETURN_IF_ERROR(parsed(frame, attached));
   attach_request_ = 0;
-  const Status status(error_code_from_wire(attached.code()), attached.message());
+  const Status status = status_from_wire(attached);
   if (!status.ok()) {
     conn_epoch_ = std::max(conn_epoch_, attached.conn_epoch());
     attach_failed(status);
@@ -227,8 +224,7 @@ Status Session::on_attached(const Frame& frame) {
   unseen_ = false;  // the ledger took back all grants that ATTACH did not list
   failures_ = 0;
   pause_until_ = MonoTime{};
-  heartbeat_not_before_ = MonoTime{};
-  heartbeat_sent_at_ = env_.loop.now();  // attaching shows life as well as a heartbeat
+  heartbeats_.attached(env_.loop.now());
   env_.metrics.operations_repeated += operations_.send_all_again();
   std::set<std::uint64_t> kept(attached.kept().begin(), attached.kept().end());
   for (const Token token : leases_.held()) {
@@ -272,7 +268,7 @@ Status Session::on_tasks(const Frame& frame) {
     const v1::Delivery& from = tasks.delivery(i);
     const std::string* queue = lines_.queue_of(from.line());
     if (queue == nullptr)
-      return Status(ErrorCode::kInternal, "a task of a line that nobody opened");
+      return Status(ErrorCode::kInternal, "the manager delivered a task for an unknown line");
     const Token token(from.token());
     if (!numbers_.insert(from.number()) || leases_.find(token) != nullptr || !token) {
       ++env_.metrics.deliveries_dropped;
@@ -308,31 +304,19 @@ Status Session::on_claims_lost(const Frame& frame) {
 }
 
 Status Session::on_operations_done(const Frame& frame) {
-  const auto found = operations_in_flight_.find(frame.request_id);
-  if (found == operations_in_flight_.end()) return Status();
-  v1::OperationsDone done;
-  BATON_RETURN_IF_ERROR(parsed(frame, done));
-  const OperationsRequest request = std::move(found->second);
-  operations_in_flight_.erase(found);
-  bool patience = false;
-  // Only what this request asked counts: an answer to what was not sent yet proves nothing.
-  std::set<std::uint64_t> unnamed;
-  for (const OpSeq seq : request.seqs) unnamed.insert(seq.value());
-  for (const v1::OperationOutcome& outcome : done.outcome()) {
-    if (unnamed.erase(outcome.seq()) == 0) continue;
-    const Status status(error_code_from_wire(outcome.code()), outcome.message());
-    if (may_repeat(status.code())) {
-      operations_.send_again(OpSeq(outcome.seq()));
-      ++env_.metrics.operations_repeated;
-      patience = true;
-    } else {
-      operation_answered(OpSeq(outcome.seq()), status.ok() ? Status() : status,
-                         outcome.finished_unknown());
-      if (stopped_) return Status();
-    }
-  }
-  for (const std::uint64_t seq : unnamed) operations_.send_again(OpSeq(seq));
-  if (patience) {
+  if (!sender_.awaits(frame.request_id)) return Status();
+  bool retries = false;
+  const auto on_outcome = [&](OpSeq seq, const OperationResult& result) {
+    if (stopped_) return;
+    if (!may_repeat(result.status.code()))
+      return operation_answered(seq, result.status, result.finished_unknown);
+    operations_.send_again(seq);
+    ++env_.metrics.operations_repeated;
+    retries = true;
+  };
+  BATON_RETURN_IF_ERROR(sender_.on_done(frame, on_outcome));
+  if (stopped_) return Status();
+  if (retries) {
     pause(env_.loop.now());
   } else {
     failures_ = 0;
@@ -364,26 +348,22 @@ void Session::operation_answered(OpSeq seq, const Status& status, bool finished_
 }
 
 Status Session::on_heartbeat_done(const Frame& frame) {
-  if (heartbeat_.id == 0 || frame.request_id != heartbeat_.id) return Status();
+  if (!heartbeats_.awaits(frame.request_id)) return Status();
   v1::HeartbeatDone done;
   BATON_RETURN_IF_ERROR(parsed(frame, done));
-  const Status status(error_code_from_wire(done.code()), done.message());
+  const Status status = status_from_wire(done);
   if (!status.ok()) {
     heartbeat_failed(status);
     return Status();
   }
   ++env_.metrics.heartbeats_answered;
-  const HeartbeatRequest request = std::exchange(heartbeat_, {});
   for (const std::uint64_t token : done.lost()) lose(Token(token));
-  leases_.renewed(request.tokens, request.sent_at);
+  heartbeats_.succeeded();
   return Status();
 }
 
 void Session::heartbeat_failed(const Status& status) {
-  heartbeat_ = HeartbeatRequest{};
-  const MonoTime now = env_.loop.now();
-  heartbeat_not_before_ = now + heartbeat_patience() / 2;
-  arm(heartbeat_not_before_);
+  arm(heartbeats_.failed(env_.loop.now()));
   // Attach again: another manager may still reach the center, or the ledger forgot the session.
   if (env_.managers.size() > 1 || !may_repeat(status.code())) move_on(status);
 }
@@ -397,13 +377,10 @@ void Session::on_error(const Frame& frame) {
   if (frame.request_id == attach_request_) {
     attach_request_ = 0;
     attach_failed(status);
-  } else if (frame.request_id == heartbeat_.id) {
+  } else if (heartbeats_.awaits(frame.request_id)) {
     heartbeat_failed(status);
-  } else if (const auto found = operations_in_flight_.find(frame.request_id);
-             found != operations_in_flight_.end()) {
-    const OperationsRequest request = std::move(found->second);
-    operations_in_flight_.erase(found);
-    for (const OpSeq seq : request.seqs) {
+  } else if (sender_.awaits(frame.request_id)) {
+    for (const OpSeq seq : sender_.take(frame.request_id)) {
       if (may_repeat(status.code()) || status.code() == ErrorCode::kNotFound) {
         operations_.send_again(seq);
       } else {
@@ -465,8 +442,8 @@ void Session::flush() {
   if (paused) arm(pause_until_);
   // An attached session always monitors its manager with pings. After GOODBYE it does so only while
   // answers are outstanding.
-  const bool expects = attach_request_ != 0 || !operations_in_flight_.empty() ||
-                       heartbeat_.id != 0 || !ends_.empty();
+  const bool expects =
+      attach_request_ != 0 || sender_.in_flight() || heartbeats_.in_flight() || !ends_.empty();
   if (open_) channel_->set_outstanding(expects || (attached_ && !going_));
 }
 
@@ -513,51 +490,24 @@ std::uint64_t Session::send_demand(const Line& line, std::uint64_t total) {
 
 void Session::send_operations() {
   const MonoTime now = env_.loop.now();
-  while (operations_.has_to_send()) {
-    const auto batch = operations_.take_to_send(kBatchItemsMax, bytes_max_, now);
-    if (batch.empty()) return;
-    v1::Operations message;
-    message.set_answered_through(operations_.answered_through().value());
-    std::vector<std::string_view> payload;
-    OperationsRequest request;
-    request.sent_at = now;
-    for (PendingOperation* operation : batch) {
-      if (operation->bytes.size() > bytes_max_) shrink(*operation);
-      // Without a line there is nothing that the ledger could raise.
-      if (!lines_.any_open()) operation->anticipated = false;
-      write_operation(*operation, message.add_operation());
-      payload.push_back(operation->bytes);
-      request.seqs.push_back(operation->seq);
+  sender_.flush(bytes_max_, now, [this, now](const v1::Operations& message, auto payload) {
+    if (!lines_.any_open()) {  // without an open line the ledger does not raise the credit
+      for (const v1::Operation& sent : message.operation())
+        operations_.find(OpSeq(sent.seq()))->anticipated = false;
     }
-    const std::uint64_t id = channel_->next_request_id();
-    operations_in_flight_.emplace(id, std::move(request));
-    channel_->send(v1::OPERATIONS, id, message, payload);
+    const std::uint64_t request = channel_->next_request_id();
+    channel_->send(v1::OPERATIONS, request, message, payload);
     arm(now + env_.answer_timeout);
-  }
-}
-
-// A result that no frame of this manager can carry would end every connection: the task failed
-// instead. Of a checkpoint only the progress is told.
-void Session::shrink(PendingOperation& operation) const {
-  const bool saves = operation.kind == OperationKind::kSave;
-  operation.instead =
-      Status(ErrorCode::kTooLarge, (saves ? "checkpoint of " : "result of ") +
-                                       std::to_string(operation.bytes.size()) +
-                                       " bytes, this manager takes " + std::to_string(bytes_max_));
-  operation.bytes = saves ? "" : operation.instead.message();
-  operation.checkpoint = false;
-  if (saves) return;
-  operation.kind = OperationKind::kNack;
-  operation.content_type.clear();
+    return request;
+  });
 }
 
 void Session::send_heartbeat(MonoTime now) {
-  heartbeat_ = HeartbeatRequest{channel_->next_request_id(), leases_.to_renew(), now};
-  heartbeat_sent_at_ = now;
+  const std::uint64_t request = channel_->next_request_id();
   v1::Heartbeat message;
-  for (const Token token : heartbeat_.tokens) message.add_token(token.value());
+  for (const Token token : heartbeats_.begin(request, now)) message.add_token(token.value());
   ++env_.metrics.heartbeats_sent;
-  channel_->send(v1::HEARTBEAT, heartbeat_.id, message);
+  channel_->send(v1::HEARTBEAT, request, message);
   restate_ = true;  // repairs the credit if the ledger missed a raise
   for (const std::string& queue : leases_.queues()) ask_cut_off(queue);
 }
@@ -626,16 +576,10 @@ void Session::move_on(Status reason) {
 
 // ---- time -----------------------------------------------------------------------------------
 
-// How long an answer to attach or heartbeat may take before another manager is tried. With the
-// first heartbeat after an eighth of the lease this leaves a twelfth for the other one (R15).
-Duration Session::heartbeat_patience() const {
-  const Millis usual = options_.lease > Millis(0) ? options_.lease : kLeaseDefault;
-  return std::min<Duration>(Duration(leases_.shortest(usual)) / 8, env_.answer_timeout);
-}
-
-MonoTime Session::heartbeat_due() const {
-  const MonoTime due = std::min(leases_.heartbeat_due(), heartbeat_sent_at_ + kIdleHeartbeat);
-  return std::max(due, heartbeat_not_before_);
+MonoTime Session::answer_due() const {
+  const MonoTime attach =
+      attach_request_ != 0 ? attach_sent_at_ + heartbeats_.timeout() : MonoTime::max();
+  return std::min({attach, heartbeats_.answer_due(), sender_.answer_due()});
 }
 
 void Session::on_timer() {
@@ -651,17 +595,11 @@ void Session::on_timer() {
     if (stopped_) return;
   }
   if (!open_) return;
-  const Status silent(ErrorCode::kDeadlineExceeded, "the manager does not answer");
-  if (attach_request_ != 0 && now >= attach_sent_at_ + heartbeat_patience()) {
-    move_on(silent);
-  } else if (heartbeat_.id != 0 && now >= heartbeat_.sent_at + heartbeat_patience()) {
-    move_on(silent);
-  } else if (!operations_in_flight_.empty() &&
-             now >= operations_in_flight_.begin()->second.sent_at + env_.answer_timeout) {
-    move_on(silent);
+  if (now >= answer_due()) {
+    move_on(Status(ErrorCode::kDeadlineExceeded, "the manager does not answer"));
   } else if (now >= move_at_) {
     move_on(Status(ErrorCode::kUnavailable, "the manager cannot attach the consumer now"));
-  } else if (attached_ && !going_ && heartbeat_.id == 0 && now >= heartbeat_due()) {
+  } else if (attached_ && !going_ && now >= heartbeats_.send_due()) {
     send_heartbeat(now);
   }
 }
@@ -669,12 +607,8 @@ void Session::on_timer() {
 MonoTime Session::next_check(MonoTime now) const {
   MonoTime next = leases_.deadline();
   if (!open_) return next;
-  if (attach_request_ != 0) next = std::min(next, attach_sent_at_ + heartbeat_patience());
-  if (heartbeat_.id != 0) next = std::min(next, heartbeat_.sent_at + heartbeat_patience());
-  if (attached_ && !going_ && heartbeat_.id == 0) next = std::min(next, heartbeat_due());
-  if (!operations_in_flight_.empty()) {
-    next = std::min(next, operations_in_flight_.begin()->second.sent_at + env_.answer_timeout);
-  }
+  next = std::min(next, answer_due());
+  if (attached_ && !going_) next = std::min(next, heartbeats_.send_due());
   if (pause_until_ > now) next = std::min(next, pause_until_);
   return std::min(next, move_at_);
 }

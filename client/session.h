@@ -15,7 +15,6 @@
 
 #include <cstdint>
 #include <functional>
-#include <map>
 #include <memory>
 #include <optional>
 #include <set>
@@ -27,9 +26,11 @@
 #include "client/credit.h"
 #include "client/cut_off_rules.h"
 #include "client/environment.h"
+#include "client/heartbeats.h"
 #include "client/lease_table.h"
 #include "client/number_set.h"
 #include "client/operation_queue.h"
+#include "client/operation_sender.h"
 #include "client/session_lines.h"
 #include "common/base/random.h"
 #include "common/net/channel.h"
@@ -95,16 +96,7 @@ class Session : public std::enable_shared_from_this<Session> {
   std::vector<OperationCallback> abandon();
 
  private:
-  struct OperationsRequest {
-    std::vector<OpSeq> seqs;
-    MonoTime sent_at;
-  };
   using Line = SessionLines::Line;
-  struct HeartbeatRequest {
-    std::uint64_t id = 0;  // 0: none is under way
-    std::vector<Token> tokens;
-    MonoTime sent_at;
-  };
 
   // ---- events of the channel ------------------------------------------------------------------
   Status on_open(const v1::HelloOk& hello);
@@ -131,7 +123,6 @@ class Session : public std::enable_shared_from_this<Session> {
   void end_lines();
   std::uint64_t send_demand(const Line& line, std::uint64_t total);
   void send_operations();
-  void shrink(PendingOperation& operation) const;
   void send_heartbeat(MonoTime now);
   void ask_cut_off(const std::string& queue);
   Status on_answer(const Frame& frame);  // handles the answer to ask_cut_off()
@@ -146,8 +137,8 @@ class Session : public std::enable_shared_from_this<Session> {
   // ---- time -----------------------------------------------------------------------------------
   void on_timer();
   [[nodiscard]] MonoTime next_check(MonoTime now) const;
-  [[nodiscard]] MonoTime heartbeat_due() const;
-  [[nodiscard]] Duration heartbeat_patience() const;
+  // Returns when the first unanswered attach, heartbeat or operation times out.
+  [[nodiscard]] MonoTime answer_due() const;
   void arm(MonoTime at);
 
   template <class Event>
@@ -181,10 +172,8 @@ class Session : public std::enable_shared_from_this<Session> {
   std::uint64_t attach_request_ = 0;
   MonoTime attach_sent_at_{};
   NumberSet numbers_;
-  std::map<std::uint64_t, OperationsRequest> operations_in_flight_;  // by request id
-  HeartbeatRequest heartbeat_;
-  MonoTime heartbeat_sent_at_{};        // the last one, answered or not
-  MonoTime heartbeat_not_before_{};     // after a failure
+  OperationSender sender_;
+  Heartbeats heartbeats_;
   MonoTime move_at_ = MonoTime::max();  // when to leave a manager that refused the attach
 
   int failures_ = 0;        // consecutive temporary errors
