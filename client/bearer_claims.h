@@ -9,14 +9,25 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "client/embedded.h"
+#include "client/turn_timer.h"
 
 namespace baton::client {
 
+// Only declared, to keep the protocol's headers out of the doors.
+class BearerOperations;
+class BearerSession;
+struct BearerEnvironment;
+struct Environment;
+struct PendingOperation;
+
+// A caller's request for tasks.
 struct ClaimWish {
   std::string consumer;  // the name shown to people
   std::string queue;
@@ -33,30 +44,57 @@ struct ShownClaim {
 class BearerClaims {
  public:
   using WishId = std::uint64_t;
+  using Taken = Result<std::vector<Delivery>>;
 
-  virtual ~BearerClaims() = default;
+  // Use open_bearer_claims().
+  explicit BearerClaims(Environment environment);
+  ~BearerClaims();
 
   // Calls `done` as soon as there are tasks, or with none when the wait is over. Fails with
   // unavailable if the center is unreachable, and with retry_later if too many callers are waiting.
   //
   // An answer has at most 4 MiB of payloads and checkpoints, or a single larger task. Wishes with
   // the same consumer, queue and lease share a session, which holds at most 1,024 claims.
-  virtual WishId take(ClaimWish wish, std::function<void(Result<std::vector<Delivery>>)> done) = 0;
+  WishId take(ClaimWish wish, std::function<void(Taken)> done);
   // Cancels a wish. Its callback never runs, and its tasks are released as not started.
-  virtual void withdraw(WishId wish) = 0;
+  void withdraw(WishId wish);
   // Ends all waits as if their time were up.
-  virtual void end_waits() = 0;
+  void end_waits();
 
   // These work like the methods of Claim. Without an answer in 10 s they fail with unavailable, and
   // their effect is unknown.
-  virtual void ack(ShownClaim claim, std::string result, AckOptions options,
-                   OperationCallback done) = 0;
-  virtual void nack(ShownClaim claim, std::string reason, NackOptions options,
-                    OperationCallback done) = 0;
-  virtual void release(ShownClaim claim, bool started, OperationCallback done) = 0;
-  virtual void save(ShownClaim claim, Progress progress, OperationCallback done) = 0;
+  void ack(ShownClaim claim, std::string result, AckOptions options, OperationCallback done);
+  void nack(ShownClaim claim, std::string reason, NackOptions options, OperationCallback done);
+  void release(ShownClaim claim, bool started, OperationCallback done);
+  void save(ShownClaim claim, Progress progress, OperationCallback done);
   // Marks the task as started and restarts its lease.
-  virtual void renew(ShownClaim claim, OperationCallback done) = 0;
+  void renew(ShownClaim claim, OperationCallback done);
+
+ private:
+  struct Caller {
+    std::function<void(Taken)> done;
+    BearerSession* session = nullptr;  // holds the wish until it is answered
+    std::optional<Taken> taken;        // the answer, until its callback runs
+  };
+
+  void operate(ShownClaim claim, PendingOperation operation);
+  Result<BearerSession*> session_for(const ClaimWish& wish);
+  bool drop_longest_idle();
+  void sweep();
+  void answer(WishId wish, Taken taken);
+  void call(Closure closure);
+  void run_calls();
+
+  const std::unique_ptr<BearerEnvironment> env_;
+  const Uuid salt_;
+  std::unique_ptr<BearerOperations> operations_;
+  std::map<std::string, std::unique_ptr<BearerSession>> sessions_;  // by queue, lease and consumer
+  std::map<WishId, Caller> callers_;
+  WishId last_wish_ = 0;
+  std::vector<Closure> calls_;
+  TurnTimer call_turns_;
+  TurnTimer sweep_turns_;
+  const std::shared_ptr<char> alive_ = std::make_shared<char>();
 };
 
 // Returns the same errors as Client::open. REQUIRES: options.seed is not 0 and differs from the
