@@ -2,6 +2,7 @@
 
 #include <array>
 
+#include "common/base/wire_ledger.h"
 #include "common/base/wire_lists.h"
 #include "common/base/wire_options.h"
 #include "common/base/wire_uuid.h"
@@ -178,10 +179,8 @@ std::vector<ActOutcome> read_act_outcomes(const std::vector<TaskId>& tasks,
                                           const std::vector<v1::ActedRun>& runs) {
   std::vector<ActOutcome> outcomes;
   for (std::size_t i = 0; i < runs.size(); ++i) {
-    const ErrorCode code = error_code_from_wire(runs[i].code());
-    outcomes.push_back({tasks[i],
-                        code == ErrorCode::kOk ? Status() : Status(code, runs[i].message()),
-                        task_state_from_wire(runs[i].state())});
+    outcomes.push_back(
+        {tasks[i], status_from_wire(runs[i]), task_state_from_wire(runs[i].state())});
   }
   return outcomes;
 }

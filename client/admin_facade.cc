@@ -5,6 +5,7 @@
 #include "client/admin_answers.h"
 #include "common/base/limits.h"
 #include "common/base/utf8.h"
+#include "common/base/wire_ledger.h"
 #include "common/base/wire_lists.h"
 #include "common/base/wire_options.h"
 
@@ -87,15 +88,13 @@ void AdminFacade::act(TaskAction action, std::vector<TaskId> tasks, std::string 
                       Duration timeout, Callback<std::vector<ActOutcome>> done) {
   if (tasks.empty() || tasks.size() > kBatchItemsMax) {
     home_->post([done = std::move(done)] {
-      done(Status(ErrorCode::kInvalidArgument, "an action is for 1 to 1,024 tasks"));
+      done(Status(ErrorCode::kInvalidArgument, "an action takes 1 to 1,024 tasks"));
     });
     return;
   }
   reason.resize(utf8_cut(reason, kReasonBytesMax).size());
   v1::Act act;
-  act.set_action(static_cast<v1::TaskAction>(action));
-  for (const TaskId task : tasks) act.add_task(task.value());
-  act.set_reason(std::move(reason));
+  to_wire(ActOn{action, tasks, std::move(reason)}, &act);
   QueryEngine::Acted acted = [tasks = std::move(tasks), done = std::move(done)](
                                  const Status& status, const std::vector<v1::ActedRun>& runs) {
     if (!status.ok()) return done(status);

@@ -4,7 +4,7 @@
 
 #include "client/session_wire.h"
 #include "common/base/wire_features.h"
-#include "common/base/wire_uuid.h"
+#include "common/base/wire_ledger.h"
 
 namespace baton::client {
 namespace {
@@ -18,7 +18,7 @@ Status attach_status(const Frame& frame) {
   if (frame.type == v1::ERROR) return read_error(frame.metadata);
   v1::Attached attached;
   BATON_RETURN_IF_ERROR(parse_metadata(frame.metadata, attached));
-  return {error_code_from_wire(attached.code()), attached.message()};
+  return status_from_wire(attached);
 }
 
 }  // namespace
@@ -63,10 +63,12 @@ Status BearerLink::on_open(const v1::HelloOk& hello) {
 
 void BearerLink::attach() {
   v1::Attach message;
-  baton::to_wire(session_, message.mutable_session());
-  message.set_conn_epoch(++env_.conn_epoch);
-  message.set_consumer(consumer_);
-  message.set_bearer(true);
+  to_wire(AttachSession{.session = SessionId(session_),
+                        .conn_epoch = ConnEpoch(++env_.conn_epoch),
+                        .held = {},
+                        .consumer = consumer_,
+                        .bearer = true},
+          &message);
   attach_request_ = send(v1::ATTACH, message);
   try_again_at_ = env_.loop.now() + env_.answer_timeout;
   turns_.by(try_again_at_);
