@@ -9,7 +9,7 @@
 namespace baton {
 
 std::string encode_base64(std::string_view bytes);
-// Standard alphabet with padding; invalid_argument for anything else.
+// Accepts the standard alphabet with padding. Returns invalid_argument for anything else.
 Result<std::string> decode_base64(std::string_view text);
 
 }  // namespace baton

@@ -1,9 +1,9 @@
-// ByteWriter and ByteReader: how every binary format of Baton is written and read.
+// ByteWriter and ByteReader encode and decode all of Baton's binary formats.
 //
-// Numbers are little-endian, except where `be` says big-endian (keys, so that byte order is number
-// order). A varint has 7 bits a byte, lowest first, at most 10 bytes; a zigzag is a varint of
-// 2n or, for a negative n, of -2n - 1, so that small numbers of either sign are short. `sized` is a
-// varint length and that many bytes.
+// Numbers are little-endian. The `be` variants are big-endian, so that keys sort in numeric order.
+// A varint stores 7 bits per byte, lowest first, in at most 10 bytes. A zigzag stores n as the
+// varint 2n, or -2n - 1 if n is negative, so small numbers of either sign stay short. `sized` is a
+// varint length followed by that many bytes.
 #pragma once
 
 #include <cstddef>
@@ -15,7 +15,7 @@
 
 namespace baton {
 
-// Appends to a string that outlives it.
+// Appends to a string, which must outlive the writer.
 class ByteWriter {
  public:
   explicit ByteWriter(std::string& out) : out_(out) {}
@@ -63,19 +63,19 @@ class ByteWriter {
   std::string& out_;
 };
 
-// Reads from bytes that outlive it and that nobody has vouched for. Reading past the end or a
-// varint that is too long makes it fail for good: from then on every read gives 0 or nothing and
-// ok() is false. So a caller may read a whole structure and ask once.
+// Reads untrusted bytes, which must outlive the reader. Reading past the end or reading an overlong
+// varint fails the reader permanently: ok() becomes false and later reads return 0 or an empty
+// view. A caller can therefore read a whole structure and check once.
 class ByteReader {
  public:
   explicit ByteReader(std::string_view in) : in_(in) {}
 
   [[nodiscard]] bool ok() const { return ok_; }
-  // True when everything was read and nothing was wrong.
+  // Returns true if all input was consumed without an error.
   [[nodiscard]] bool at_end() const { return ok_ && at_ == in_.size(); }
   [[nodiscard]] std::size_t remaining() const { return ok_ ? in_.size() - at_ : 0; }
   [[nodiscard]] std::size_t position() const { return at_; }
-  // For a caller who finds that what was read makes no sense.
+  // Marks the input as invalid.
   void fail() { ok_ = false; }
 
   std::uint8_t u8() { return static_cast<std::uint8_t>(little(1)); }
@@ -97,7 +97,7 @@ class ByteReader {
     ok_ = false;
     return 0;
   }
-  // A varint that must not exceed `max`.
+  // Reads a varint, and fails if it exceeds `max`.
   std::uint64_t varint_max(std::uint64_t max) {
     const std::uint64_t value = varint();
     if (value > max) ok_ = false;

@@ -1,17 +1,16 @@
-// BATON_CHECK: an assertion about our own code that stays on in release builds.
+// BATON_CHECK: an assertion that stays enabled in release builds.
 //
-// For bugs in this program only. Bytes from disk or wire are never trusted and never checked with
-// it: they become a Status.
+// Use it only for bugs in this program. Report invalid bytes from disk or network as a Status.
 #pragma once
 
 namespace baton {
 
-// Says where on stderr and ends the program.
+// Prints the location to stderr and aborts.
 [[noreturn]] void check_failed(const char* file, int line, const char* condition);
 
 }  // namespace baton
 
-#ifndef BATON_WITHOUT_INNER_NAMES  // common/base/status.h explains it
+#ifndef BATON_WITHOUT_INNER_NAMES  // see common/base/status.h
 #include <cstdio>
 #include <cstdlib>
 

@@ -1,4 +1,4 @@
-// content_hash: the 64-bit fingerprint by which a repeated task is told from another one (R5).
+// content_hash: a 64-bit payload fingerprint that distinguishes a resent task from a different one.
 #pragma once
 
 #include <cstdint>
@@ -8,12 +8,12 @@
 
 namespace baton {
 
-// From the parts, where the CRC32C of the payload is known already.
+// Use this overload if the payload's CRC32C is already known.
 constexpr std::uint64_t content_hash(std::uint32_t payload_crc, std::uint32_t payload_bytes) {
   return (std::uint64_t{payload_crc} << 32) | payload_bytes;
 }
 
-// The payload's length, which is a part of it.
+// Extracts the payload length from a hash.
 constexpr std::uint32_t content_bytes(std::uint64_t hash) {
   return static_cast<std::uint32_t>(hash);
 }

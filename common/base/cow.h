@@ -1,8 +1,7 @@
-// Cow<T>: a value that copies share until one of them is edited.
+// Cow<T>: a copy-on-write value.
 //
-// Copying a Cow costs a reference count. What a copy sees never changes, however the original is
-// edited later: this is what makes a snapshot of a large state cheap and consistent. One thread at
-// a time.
+// Copying a Cow only increments a reference count, and later edits never affect the copy. This
+// makes snapshots of a large state cheap and consistent. Not thread-safe.
 #pragma once
 
 #include <cstddef>
@@ -11,7 +10,7 @@
 
 namespace baton {
 
-// The most that containers copy for one edit: the size of their pages.
+// The page size of the copy-on-write containers, which bounds how much one edit copies.
 inline constexpr std::size_t kPageBytesMax = std::size_t{16} << 10;
 
 template <class T>
@@ -21,12 +20,12 @@ class Cow {
   explicit Cow(T value) : value_(std::make_shared<T>(std::move(value))) {}
 
   [[nodiscard]] explicit operator bool() const { return value_ != nullptr; }
-  // REQUIRES for all below: holds a value.
+  // REQUIRES: the Cow holds a value. This also applies to edit().
   const T& operator*() const { return *value_; }
   const T* operator->() const { return value_.get(); }
 
-  // The value for changing it; copied first when it is shared. Valid until the next copy of this
-  // Cow.
+  // Returns the value for modification, copying it first if it is shared. The reference is valid
+  // until this Cow is next copied.
   T& edit() {
     if (value_.use_count() > 1) [[unlikely]]
       value_ = std::make_shared<T>(std::as_const(*value_));

@@ -1,8 +1,8 @@
-// DeadlineHeap: what is due first, of things that have small numbers as names. Removal from
-// anywhere is O(log n), as every entry's place is known.
+// DeadlineHeap: a min-heap of deadlines, keyed by small integer ids. It tracks each entry's
+// position, so removing any entry takes O(log n).
 //
-// Equal deadlines come out in order of `tie`, so that the order does not depend on how the heap was
-// filled. A copy shares its pages until they are edited (R26).
+// Equal deadlines are ordered by `tie`, so insertion order does not matter. Pages are
+// copy-on-write, which keeps snapshots cheap.
 #pragma once
 
 #include <cstddef>
@@ -45,7 +45,7 @@ class DeadlineHeap {
     down(up(at));
   }
 
-  // Nothing happens when `id` is not in the heap.
+  // Does nothing if `id` is not in the heap.
   void erase(std::uint32_t id) {
     if (!contains(id)) return;
     const std::size_t at = place_[id];
@@ -92,7 +92,7 @@ class DeadlineHeap {
   }
 
   PagedVector<Entry> heap_;
-  PagedVector<std::uint32_t> place_;  // by id
+  PagedVector<std::uint32_t> place_;  // position in heap_, indexed by id
 };
 
 }  // namespace baton

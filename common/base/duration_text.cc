@@ -31,7 +31,7 @@ std::size_t count_leading(std::string_view text, std::string_view characters) {
   return end == std::string_view::npos ? text.size() : end;
 }
 
-// 0 for a unit that does not exist.
+// Returns 0 for an unknown unit.
 std::uint64_t duration_unit(std::string_view name) {
   for (const Unit& unit : kDurationUnits) {
     if (unit.name == name) return unit.size;
@@ -39,7 +39,7 @@ std::uint64_t duration_unit(std::string_view name) {
   return 0;
 }
 
-// 0 for a unit that does not exist.
+// Returns 0 for an unknown unit.
 std::uint64_t byte_unit(std::string_view name) {
   if (name.empty() || name == "B") return 1;
   for (const Unit& unit : kByteUnits) {

@@ -1,5 +1,4 @@
-// Durations and sizes as people write them: "250ms", "10s", "5m", "1h", "1h30m"; "512", "64KiB",
-// "1GiB".
+// Parses and formats durations ("250ms", "10s", "1h30m") and sizes ("512", "64KiB", "1GiB").
 #pragma once
 
 #include <cstdint>
@@ -11,15 +10,15 @@
 
 namespace baton {
 
-// One or more numbers with a unit (ms, s, m, h, d), added up; fractions are fine ("1.5s"). "0"
-// needs no unit. invalid_argument for anything else, for what is negative, and beyond 10,000 days.
+// Parses a sum of numbers with units (ms, s, m, h, d). Fractions are allowed ("1.5s"), and "0"
+// needs no unit. Returns invalid_argument if the text is malformed, negative or above 10,000 days.
 Result<Millis> parse_duration(std::string_view text);
-// The shortest exact text: "1h30m", "250ms", "0s".
+// Returns the shortest exact form: "1h30m", "250ms", "0s".
 std::string to_text(Millis duration);
 
-// A whole number, bytes or with a unit: KiB, MiB, GiB, TiB (or K, M, G, T: the same).
+// Parses a whole number with an optional unit: KiB, MiB, GiB, TiB, or K, M, G, T for short.
 Result<std::uint64_t> parse_bytes(std::string_view text);
-// Exact: "64MiB", "1000".
+// Formats a size without rounding: "64MiB", "1000".
 std::string bytes_text(std::uint64_t bytes);
 
 }  // namespace baton

@@ -1,15 +1,15 @@
-// Features: what a peer says in its HELLO that it can do, beside what its version of the protocol has.
+// Optional protocol features that either end of a connection can announce in the handshake.
 #pragma once
 
 #include <string_view>
 
 namespace baton {
 
-// A manager beats at once when the center asks (proto/center.proto, ChannelGrants.ask).
+// A manager sends a beat as soon as the center asks (ChannelGrants.ask in proto/center.proto).
 inline constexpr std::string_view kBeatsWhenAsked = "beats_when_asked";
 // Bearer sessions, and the operation RENEW.
 inline constexpr std::string_view kBearerClaims = "bearer_claims";
-// Names and types in the ledger, lists over all queues, the list of consumers.
+// Task names and types in the ledger, task lists across queues, and the consumer list.
 inline constexpr std::string_view kTaskSearch = "task_search";
 // The frames FOLLOW and EVENTS (proto/events.proto).
 inline constexpr std::string_view kEventFeed = "events";

@@ -1,7 +1,6 @@
-// Hash64: a rolling 64-bit hash of a sequence of numbers; the same sequence gives the same hash
-// everywhere.
+// Hash64: an incremental 64-bit hash of a sequence of numbers, identical on every platform.
 //
-// For comparing states and spreading numbers, not against an adversary.
+// Use it to compare states and to spread keys. It is not cryptographically secure.
 #pragma once
 
 #include <cstdint>
@@ -9,14 +8,14 @@
 
 namespace baton {
 
-// Both halves of the 128-bit product, folded (as in wyhash): every input bit reaches every output
+// XORs the halves of the 128-bit product, as wyhash does, so every input bit affects every output
 // bit.
 constexpr std::uint64_t mix64(std::uint64_t a, std::uint64_t b) {
   const unsigned __int128 product = static_cast<unsigned __int128>(a) * b;
   return static_cast<std::uint64_t>(product) ^ static_cast<std::uint64_t>(product >> 64);
 }
 
-// One number, well spread. Never changes: backoff jitter of old logs depends on it.
+// Hashes one number. This must never change: the backoff jitter in existing logs depends on it.
 constexpr std::uint64_t hash64(std::uint64_t value) {
   return mix64(value ^ 0x9e3779b97f4a7c15U, 0xbf58476d1ce4e5b9U ^ (value << 1));
 }

@@ -1,7 +1,7 @@
-// The numbers of the protocol as types of their own, so that none can be passed for another.
+// Distinct types for the protocol's numbers, so that they cannot be mixed up.
 //
-// docs/glossary.md has the full meaning of each word. All are unsigned and start at 1 where not
-// said otherwise; 0 means "none".
+// docs/glossary.md explains the terms. All ids are unsigned and start at 1 unless noted otherwise;
+// 0 means "none".
 #pragma once
 
 #include <compare>
@@ -34,9 +34,9 @@ class StrongId {
 
 // Durable identity of a payload log, 20 bits.
 using ShardId = StrongId<struct ShardIdTag, std::uint32_t>;
-// A task's place in its shard, 44 bits, dense.
+// A task's position in its shard, 44 bits. Offsets have no gaps.
 using Offset = StrongId<struct OffsetTag>;
-// A batch's place in a log (= log index).
+// A batch's position in a log, also called the log index.
 using Lsn = StrongId<struct LsnTag>;
 // Leadership period of the replicated log.
 using Term = StrongId<struct TermTag>;
@@ -44,14 +44,14 @@ using Term = StrongId<struct TermTag>;
 using Epoch = StrongId<struct EpochTag>;
 // Raised only by disaster recovery, 12 bits.
 using Generation = StrongId<struct GenerationTag, std::uint32_t>;
-// One life of a manager, given by the ledger.
+// One run of a manager process, numbered by the ledger.
 using Incarnation = StrongId<struct IncarnationTag>;
 // One connection of a session.
 using ConnEpoch = StrongId<struct ConnEpochTag>;
 using ConnectionId = std::uint64_t;  // an accepted connection; never reused in a process, 0 is none
 // Fencing token: generation (12) . grant counter (52).
 using Token = StrongId<struct TokenTag>;
-// A wait of a session for tasks of one queue.
+// A session's wait for the tasks of one queue.
 using LineId = StrongId<struct LineIdTag, std::uint32_t>;
 // Interned queue name.
 using QueueId = StrongId<struct QueueIdTag, std::uint32_t>;
@@ -65,7 +65,7 @@ using ProducerSeq = StrongId<struct ProducerSeqTag>;
 inline constexpr std::uint32_t kShardIdMax = (1U << 20) - 1;
 inline constexpr std::uint64_t kOffsetMax = (std::uint64_t{1} << 44) - 1;
 
-// The cluster-wide name of a task: shard (20 bits) . offset (44 bits). In text a decimal number.
+// The cluster-wide id of a task: shard (20 bits), then offset (44 bits). Printed in decimal.
 class TaskId {
  public:
   constexpr TaskId() = default;
@@ -79,7 +79,7 @@ class TaskId {
     return ShardId(static_cast<std::uint32_t>(value_ >> 44));
   }
   [[nodiscard]] constexpr Offset offset() const { return Offset(value_ & kOffsetMax); }
-  // True when both halves are at least 1, as in every id that was ever given out.
+  // Returns true if shard and offset are both nonzero, as they are in every assigned id.
   [[nodiscard]] constexpr bool valid() const {
     return shard().value() != 0 && offset().value() != 0;
   }
@@ -91,7 +91,7 @@ class TaskId {
   std::uint64_t value_ = 0;
 };
 
-// 128 random bits: names of clusters, stores, lives, sessions and producers.
+// 128 random bits that identify a cluster, store, life, session or producer.
 struct Uuid {
   std::uint64_t hi = 0;
   std::uint64_t lo = 0;
@@ -113,13 +113,13 @@ using Life = TaggedUuid<struct LifeTag>;              // one open of a shard, sy
 using SessionId = TaggedUuid<struct SessionIdTag>;    // chosen by the consumer
 using ProducerId = TaggedUuid<struct ProducerIdTag>;  // chosen by the producer process
 
-// 32 lower-case hex digits.
+// Returns 32 lower-case hex digits.
 std::string to_string(const Uuid& uuid);
-// invalid_argument when `text` is not 32 hex digits.
+// Returns invalid_argument unless `text` is 32 hex digits.
 Result<Uuid> parse_uuid(std::string_view text);
 
 std::string to_string(TaskId task);
-// invalid_argument when `text` is not a decimal number that names a task.
+// Returns invalid_argument unless `text` is a valid task id in decimal.
 Result<TaskId> parse_task_id(std::string_view text);
 
 }  // namespace baton

@@ -1,7 +1,7 @@
-// key_hash: the 128-bit hash by which the ledger knows an idempotency key (R6).
+// key_hash: the 128-bit hash that the ledger stores in place of an idempotency key.
 //
-// Two independent 64-bit hashes of its bytes. The queue is not part of it. Never changes once
-// released: hashes of yesterday's keys are in ledgers and must match those of today's.
+// It consists of two independent 64-bit hashes of the key and does not include the queue. It must
+// never change, because existing ledgers contain these hashes.
 #pragma once
 
 #include <cstdint>

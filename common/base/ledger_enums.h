@@ -1,5 +1,5 @@
-// What ledger, managers and the inside of the client library name in the same way. The numbers are those
-// of proto/; 0 is none of them.
+// Enums shared by the ledger, the managers and the client library's internals. The values match
+// proto/, and 0 is never valid.
 #pragma once
 
 #include <cstdint>
@@ -12,29 +12,29 @@ enum class OperationKind : std::uint8_t {
   kNack = 2,
   kRelease = 3,
   kExtend = 4,
-  kSave = 5,   // progress, and a checkpoint for the next attempt
-  kRenew = 6,  // the work has started and goes on
+  kSave = 5,   // stores progress and a checkpoint for the next attempt
+  kRenew = 6,  // reports that work has started and restarts the lease
 };
 
 // Why a manager could not deliver a grant.
 enum class GiveBackReason : std::uint8_t {
   kUndelivered = 1,  // the connection was gone, or its line had ended
-  kUnreachable = 2,  // the payload's manager does not answer: this pair is barred for a while
-  kDamaged = 3,      // the payload is missing or its checksum is wrong: quarantined
+  kUnreachable = 2,  // the payload's manager is silent; this manager skips the shard for a while
+  kDamaged = 3,      // the payload is missing or corrupt; the task is quarantined
 };
 
-// What the ledger says to a store that wants to be the one of its shard (R2).
+// The ledger's answer when a store registers as the owner of its shard.
 enum class RegisterResult : std::uint8_t {
   kRegistered = 1,
   kBehind = 2,      // a later epoch, or another life of this epoch, is registered
-  kExpected = 3,    // created_hi_seen is not created_hi: read the record, ask again
-  kRolledBack = 4,  // the store has lost, or has other, records than those already reported
+  kExpected = 3,    // created_hi_seen differs from created_hi: read that record and retry
+  kRolledBack = 4,  // records that were already reported are missing or different
   kSealed = 5,
-  kInUse = 6,    // another life of this shard is online: a running copy
+  kInUse = 6,    // another life of this shard is online, so the directory was copied
   kUnknown = 7,  // no such shard, or it belongs to another store
 };
 
-// What becomes of a result record whose ack has no answer yet (R16). Open: ask again.
+// What to do with a result record whose ack is still unanswered. kOpen means ask again later.
 enum class SettleVerdict : std::uint8_t { kKeep = 1, kDrop = 2, kOpen = 3 };
 
 }  // namespace baton

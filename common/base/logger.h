@@ -1,7 +1,7 @@
-// Logger: one line per event, a fixed phrase plus key=value fields.
+// Logger writes one line per event: a fixed phrase plus key=value fields.
 //
-// An interface, so that a node in the simulator or in `baton dev` has a log of its own. The real
-// one (common/daemon/stderr_logger.h) writes to stderr. Core code does not log: it returns effects.
+// It is an interface so that each node in the simulator or in `baton dev` can have its own log.
+// Daemons use common/daemon/stderr_logger.h. Core code never logs; it returns effects.
 #pragma once
 
 #include <concepts>
@@ -18,8 +18,8 @@ namespace baton {
 enum class LogLevel : std::uint8_t {
   kDebug,  // per request
   kInfo,   // changes of state: start, stop, epoch, member up or down
-  kWarn,   // healed by itself, but odd
-  kError,  // somebody must act
+  kWarn,   // unexpected, but recovered automatically
+  kError,  // an operator must act
 };
 
 struct LogField {

@@ -1,7 +1,7 @@
-// Loop and Worker: where code runs and what time it is there.
+// Loop and Worker: the interfaces for running code and reading the time.
 //
-// One Loop per node. Everything of a node (its sockets, its core, its service) runs on its Loop's
-// thread and needs no lock. The simulator implements both with simulated time and no thread.
+// Each node has one Loop. Its sockets, core and services all run on that thread and need no locks.
+// The simulator implements both interfaces with simulated time and no threads.
 #pragma once
 
 #include <cstdint>
@@ -11,30 +11,30 @@
 
 namespace baton {
 
-// Something to run once.
+// A callback that runs once.
 using Closure = std::function<void()>;
 
 class Loop {
  public:
-  using TimerId = std::uint64_t;  // 0 is never a timer
+  using TimerId = std::uint64_t;  // 0 is never a valid id
 
   virtual ~Loop() = default;
 
   [[nodiscard]] virtual MonoTime now() const = 0;
   [[nodiscard]] virtual WallTime wall_now() const = 0;
 
-  // Runs `closure` on the loop, after what was posted before. Other threads may call this, and only
-  // this.
+  // Runs `closure` on the loop after all closures posted earlier. This is the only method that
+  // other threads may call.
   virtual void post(Closure closure) = 0;
 
-  // Runs `closure` on the loop at `at` or soon after; soon when `at` has passed, but never inside
-  // this call.
+  // Runs `closure` on the loop at `at` or soon after. It never runs inside this call, even if `at`
+  // has passed.
   virtual TimerId call_at(MonoTime at, Closure closure) = 0;
   TimerId call_after(Duration delay, Closure closure) {
     return call_at(now() + delay, std::move(closure));
   }
 
-  // The closure of a cancelled timer never runs. A timer that has run, or 0, is ignored.
+  // Prevents the timer's closure from running. Ignores 0 and timers that have already fired.
   virtual void cancel(TimerId timer) = 0;
 };
 

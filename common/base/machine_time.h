@@ -1,5 +1,5 @@
-// MachineTime: a moment by the clocks of the machine that a manager runs on, so that a later life of
-// the manager can tell how long ago it was.
+// MachineTime: a timestamp from the local clocks that lets a manager measure elapsed time across
+// its own restarts.
 #pragma once
 
 #include <algorithm>
@@ -10,14 +10,15 @@
 namespace baton {
 
 struct MachineTime {
-  std::uint64_t boot = 0;  // which start of the machine; 0: not known
-  Millis clock{0};         // monotonic, and goes on until the machine starts again
-  WallTime wall{};         // all that there is to go by from one start to the next
+  std::uint64_t boot = 0;  // identifies the machine's boot; 0 if unknown
+  Millis clock{0};         // monotonic, comparable within one boot
+  WallTime wall{};         // the fallback across reboots
 
   friend bool operator==(const MachineTime&, const MachineTime&) = default;
 };
 
-// What is left of a delay that began then. Never more than all of it: a calendar may have gone back.
+// Returns the remainder of a delay that began at `then`. The result is capped at `delay`, because
+// the wall clock may have moved backwards.
 inline Millis left_of(Millis delay, const MachineTime& then, const MachineTime& now) {
   const bool same_start = then.boot != 0 && then.boot == now.boot;
   const Millis passed = same_start ? now.clock - then.clock : Millis(now.wall.ms - then.wall.ms);

@@ -1,8 +1,7 @@
-// PagedMap<K, V>: an ordered map of sorted leaves of at most 16 KiB that copies share until they
-// are edited.
+// PagedMap<K, V>: an ordered map made of copy-on-write leaves of at most 16 KiB.
 //
-// Two levels: a vector of leaves, each a sorted vector. A lookup is two binary searches, an insert
-// moves at most one leaf. Iteration is in key order, so it is the same on every machine.
+// It is a vector of leaves, each a sorted vector. A lookup takes two binary searches, and an insert
+// moves at most one leaf's items. Iteration is in key order and therefore deterministic.
 #pragma once
 
 #include <algorithm>
@@ -17,7 +16,7 @@ namespace baton {
 template <class K, class V>
 class PagedMap {
  public:
-  // As a std::pair, but a V without members takes no room.
+  // Like std::pair, except that an empty V takes no space.
   struct Item {
     Item(const K& key, V value) : first(key), second(std::move(value)) {}
     K first;
@@ -25,7 +24,7 @@ class PagedMap {
   };
   static constexpr std::size_t kLeafItems = std::max<std::size_t>(8, kPageBytesMax / sizeof(Item));
 
-  // A place in the map; valid until the map is changed.
+  // Any change to the map invalidates its iterators.
   class Iterator {
    public:
     Iterator(const PagedMap* map, std::size_t leaf, std::size_t at)
@@ -51,7 +50,7 @@ class PagedMap {
   [[nodiscard]] bool empty() const { return size_ == 0; }
 
   [[nodiscard]] Iterator begin() const { return Iterator(this, 0, 0); }
-  // The first item whose key is not below `key`.
+  // Returns the first item whose key is >= `key`.
   [[nodiscard]] Iterator lower_bound(const K& key) const {
     std::size_t leaf = leaf_of(key);
     if (leaf == leaves_.size()) return Iterator(this, leaf, 0);
@@ -60,7 +59,7 @@ class PagedMap {
     return Iterator(this, leaf, at);
   }
 
-  // Null when there is none. The pointer is valid until the map is changed.
+  // Returns null if `key` is absent. The pointer is valid until the map is changed.
   [[nodiscard]] const V* find(const K& key) const {
     const std::size_t leaf = leaf_of(key);
     if (leaf == leaves_.size()) return nullptr;
@@ -70,7 +69,7 @@ class PagedMap {
   }
   [[nodiscard]] V* edit(const K& key) { return find(key) == nullptr ? nullptr : &edit_leaf(key); }
 
-  // The value of `key`, made with V{} when it was not there.
+  // Returns the value for `key`, inserting V{} if it is absent.
   V& operator[](const K& key) {
     if (find(key) == nullptr) insert(key, V{});
     return edit_leaf(key);
@@ -90,7 +89,7 @@ class PagedMap {
                  Item(key, std::move(value)));
   }
 
-  // False when there was none.
+  // Returns false if `key` was absent.
   bool erase(const K& key) {
     if (find(key) == nullptr) return false;
     --size_;
@@ -110,7 +109,7 @@ class PagedMap {
  private:
   using Leaf = std::vector<Item>;  // never empty
 
-  // The last leaf whose first key is not above `key`, or the first leaf.
+  // Returns the last leaf whose first key is <= `key`, or the first leaf if there is none.
   [[nodiscard]] std::size_t leaf_of(const K& key) const {
     const auto after =
         std::upper_bound(leaves_.begin(), leaves_.end(), key,
@@ -129,8 +128,8 @@ class PagedMap {
     return items[place_in(items, key)].second;
   }
 
-  // Makes room in a full leaf; returns the one that `key` belongs into. Keys that only grow leave
-  // full leaves behind them.
+  // Splits a full leaf and returns the leaf where `key` belongs. An append splits at the end, so
+  // ascending keys produce full leaves.
   std::size_t split(std::size_t leaf, const K& key) {
     Leaf upper;
     Leaf& items = leaves_[leaf].edit();
@@ -144,8 +143,8 @@ class PagedMap {
     return above ? leaf + 1 : leaf;
   }
 
-  // Keeps memory in proportion: an empty leaf goes, a small one joins the one after it or before it.
-  // (What is left behind by a queue is in leaves before those that drain.)
+  // Removes an empty leaf, or merges a small one with a neighbour, to keep memory proportional to
+  // size. The previous leaf is tried too, because a draining queue leaves its stragglers there.
   void merge(std::size_t leaf) {
     if (leaves_[leaf]->empty()) {
       leaves_.erase(leaves_.begin() + static_cast<std::ptrdiff_t>(leaf));
@@ -154,7 +153,7 @@ class PagedMap {
     }
   }
 
-  // False: there is none, or they are too many.
+  // Returns false if there is no next leaf or the two together hold too many items.
   bool join_next(std::size_t leaf) {
     if (leaf + 1 >= leaves_.size() ||
         leaves_[leaf]->size() + leaves_[leaf + 1]->size() > kLeafItems / 2)

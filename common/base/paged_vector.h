@@ -1,7 +1,6 @@
-// PagedVector<T>: a vector of pages of at most 16 KiB that copies share until they are edited.
+// PagedVector<T>: a vector made of copy-on-write pages of at most 16 KiB.
 //
-// Growing never moves an element, so references stay valid until the next copy of the vector is
-// made.
+// Growing never moves an element, so references stay valid until the vector is next copied.
 #pragma once
 
 #include <array>
@@ -32,7 +31,7 @@ class PagedVector {
     return edit(size_ - 1) = std::move(value);
   }
 
-  // New elements are T{}; elements that are cut off keep their memory until their page goes.
+  // New pages are filled with T{}. Shrinking destroys an element only when its whole page is freed.
   void resize(std::size_t size) {
     const std::size_t pages = (size + kPageItems - 1) / kPageItems;
     while (pages_.size() < pages) pages_.emplace_back(Page{});

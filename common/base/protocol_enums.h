@@ -1,10 +1,10 @@
-// What ledger, managers and programs all name in the same way. The numbers are those of proto/; 0 is
-// none of them.
+// Enums shared by the ledger, the managers and client programs. The values match proto/, and 0 is
+// never valid.
 #pragma once
 
 #include <cstdint>
 
-#ifndef BATON_WITHOUT_INNER_NAMES  // common/base/status.h explains it
+#ifndef BATON_WITHOUT_INNER_NAMES  // see common/base/status.h
 #include "common/base/ledger_enums.h"
 #endif
 
@@ -12,19 +12,19 @@ namespace baton {
 
 // What an operator may do with a task.
 enum class TaskAction : std::uint8_t {
-  kCancel = 1,    // what waits or is claimed, held, blocked: cancelled
-  kRedrive = 2,   // dead: ready again, with its attempts forgotten
-  kDiscard = 3,   // dead or quarantined: gone for good
-  kResume = 4,    // held: ready again; blocked by a failed task: as if that had finished
-  kComplete = 5,  // held, or acked and waiting for its children: done, by an operator's word
-  kKill = 6,      // held, blocked, ready or delayed: dead
+  kCancel = 1,    // cancels a waiting, claimed, held or blocked task
+  kRedrive = 2,   // makes a dead task ready again and resets its attempts
+  kDiscard = 3,   // permanently removes a dead or quarantined task
+  kResume = 4,    // makes a held task ready, or ignores the failed task that blocks it
+  kComplete = 5,  // marks a held task, or an acked one that waits for its children, as done
+  kKill = 6,      // marks a held, blocked, ready or delayed task as dead
 };
 
-// Why a session lost a claim without its own doing.
+// Why a claim was taken away from its session.
 enum class LostCause : std::uint8_t {
   kCancelled = 1,
-  kLease = 2,    // the lease, or the time of the attempt, is over
-  kTimeout = 3,  // the time of the whole task is over
+  kLease = 2,    // the lease or the attempt timeout expired
+  kTimeout = 3,  // the task's total timeout expired
   kDecided = 4,  // an operator or a parent ended it
 };
 

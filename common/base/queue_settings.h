@@ -1,6 +1,6 @@
-// QueueSettings: how a queue treats its tasks. One struct for client, manager and ledger.
+// QueueSettings: how a queue treats its tasks. Client, manager and ledger share this struct.
 //
-// A queue is made with these defaults at its first use. docs/queues.md explains each to users.
+// A queue is created with these defaults on first use. docs/queues.md explains each setting.
 #pragma once
 
 #include <cstdint>
@@ -16,70 +16,70 @@ namespace baton {
 enum class KeepFinished : std::uint8_t {
   kNone = 0,     // nothing, not even results
   kResults = 1,  // tasks that have a result
-  kAll = 2,      // all of them, with their payload: they can be retried
+  kAll = 2,      // all tasks with their payloads, so that they can be retried
 };
 enum class OnUncertain : std::uint8_t {
-  kRetry = 0,  // an attempt that was cut off runs again
-  kHold = 1,   // it waits for a person: at most once
+  kRetry = 0,  // run the task again after an interrupted attempt
+  kHold = 1,   // hold the task for an operator, so that it runs at most once
 };
 enum class OnDead : std::uint8_t {
-  kReleaseKey = 0,  // the next task of the dead one's ordering key goes on
+  kReleaseKey = 0,  // the next task with the same ordering key may run
   kHoldKey = 1,     // the key waits until the dead task is redriven or discarded
 };
 
 enum class CutOff : std::uint8_t {
-  kStop = 0,    // a consumer that cannot know whether its claim holds stops working on it
-  kFinish = 1,  // it goes on until it hears that somebody else has the task
+  kStop = 0,    // a consumer stops working when it cannot confirm that its claim is valid
+  kFinish = 1,  // it continues until it learns that another consumer has the task
 };
 enum class FailedKeys : std::uint8_t {
-  kKeep = 0,  // the idempotency key of a task that ended badly goes on naming it
-  kFree = 1,  // it is free for a new task
+  kKeep = 0,  // the idempotency key of a failed task stays bound to that task
+  kFree = 1,  // the key can be reused for a new task
 };
 
 struct QueueSettings {
-  Millis lease = kLeaseDefault;                      // for consumers that state none
+  Millis lease = kLeaseDefault;                      // used unless the consumer sets one
   std::uint32_t max_attempts = kMaxAttemptsDefault;  // failures until a task is dead
-  std::uint32_t max_expiries = kMaxExpiriesDefault;  // lost attempts until it is
-  // Before the nth try after a failure: min x (factor / 100)^(n-1), at most max, of which up to
-  // `jitter` percent are taken off at random.
+  std::uint32_t max_expiries = kMaxExpiriesDefault;  // expiries until a task is dead
+  // The delay before the nth retry is min * (factor / 100)^(n-1), capped at max, and then reduced
+  // at random by up to `jitter` percent.
   Millis backoff_min = kBackoffMin;
   Millis backoff_max = kBackoffMax;
   std::uint32_t backoff_factor_percent = 200;
   std::uint32_t backoff_jitter_percent = 50;
-  // Finished tasks: which are kept, and until there are older, more or larger ones than this.
+  // Which finished tasks are kept, and the limits on their age, number and total size.
   KeepFinished keep = KeepFinished::kResults;
   Millis keep_age = kKeepAgeDefault;
   std::uint64_t keep_count = kKeepCountDefault;
   std::uint64_t keep_bytes = 0;
-  // Limits; 0: none. Of tasks and bytes: what is unfinished (R22). Of the others: claims.
+  // Limits; 0 means unlimited. The first two count unfinished tasks, the others count claims.
   std::uint64_t max_tasks = 0;
   std::uint64_t max_bytes = 0;
   std::uint32_t max_in_flight = 0;
   std::uint32_t max_per_fair_key = 0;
-  std::uint32_t max_rate = 0;  // begun in a second
-  bool ordered = false;        // as if all tasks without an ordering key had the same one
+  std::uint32_t max_rate = 0;  // new claims per second
+  bool ordered = false;        // all tasks without an ordering key form one series
   bool paused = false;
   WallTime paused_until{};   // 0: until it is resumed
-  std::uint32_t weight = 1;  // beside the other queues of one consumer
-  // A priority gives way to n grants of each priority above it, then takes its turn; 0: never.
+  std::uint32_t weight = 1;  // share relative to a consumer's other queues
+  // A waiting priority gets a turn after this many grants per level above it. 0 disables ageing.
   std::uint32_t ageing = kAgeingDefault;
   Millis key_window = kKeyWindowDefault;  // how long an idempotency key is remembered
   std::uint64_t key_count = kKeysPerQueueMax;
   OnUncertain on_uncertain = OnUncertain::kRetry;
   OnDead on_dead = OnDead::kReleaseKey;
-  // Of tasks that state none; 0: none.
+  // Defaults for tasks that set no value of their own; 0 means no limit.
   Millis time_to_live{0};
   Millis wait_timeout{0};
   Millis attempt_timeout = kAttemptTimeoutDefault;
   Millis total_timeout{0};
-  std::uint64_t output_bytes = kResultBytesMax;  // of a command's output so much is its result
+  std::uint64_t output_bytes = kResultBytesMax;  // command output kept as the result
   CutOff cut_off = CutOff::kStop;
   FailedKeys failed_keys = FailedKeys::kKeep;
 
   friend bool operator==(const QueueSettings&, const QueueSettings&) = default;
 };
 
-// The settings that somebody wants to change.
+// A partial update of QueueSettings. Unset fields stay unchanged.
 struct QueueChange {
   std::optional<Millis> lease = {};
   std::optional<std::uint32_t> max_attempts = {};
@@ -113,15 +113,15 @@ struct QueueChange {
   std::optional<std::uint64_t> output_bytes = {};
   std::optional<CutOff> cut_off = {};
   std::optional<FailedKeys> failed_keys = {};
-  // No setting of its own: paused for so long from when the ledger hears of it, whatever
-  // paused_until says beside it.
+  // Pauses the queue for this long, starting when the ledger applies the change. It overrides
+  // paused_until and is not a setting itself.
   std::optional<Millis> paused_for = {};
 
   friend bool operator==(const QueueChange&, const QueueChange&) = default;
 };
 
-// Calls visit(name, member of QueueSettings, the same member of QueueChange) for each setting, in
-// the order of proto/broker.proto: the one list of them that code goes through.
+// Calls visit(name, QueueSettings member, QueueChange member) for each setting, in the order of
+// proto/broker.proto. All code that iterates over the settings uses this list.
 template <class Visit>
 void for_each_setting(Visit&& visit) {
   visit("lease", &QueueSettings::lease, &QueueChange::lease);
@@ -160,14 +160,14 @@ void for_each_setting(Visit&& visit) {
   visit("failed_keys", &QueueSettings::failed_keys, &QueueChange::failed_keys);
 }
 
-// `settings` with what the change names.
+// Returns `settings` with `change` applied.
 QueueSettings changed(QueueSettings settings, const QueueChange& change);
-// A change that names everything.
+// Returns a change that sets every setting to its value in `settings`.
 QueueChange change_to(const QueueSettings& settings);
 
-// invalid_argument with a sentence that names the setting and its range.
+// Returns invalid_argument, naming the setting and its range, if a value is out of range.
 Status validate_queue_settings(const QueueSettings& settings);
-// The same of paused_for, which no settings have.
+// Validates paused_for, which has no counterpart in QueueSettings.
 Status validate_pause(const QueueChange& change);
 
 }  // namespace baton

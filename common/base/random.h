@@ -1,6 +1,6 @@
-// A seeded source of random numbers (SplitMix64, Steele/Lea/Flood 2014): same seed, same numbers.
+// A deterministic, seeded random number generator (SplitMix64, Steele/Lea/Flood 2014).
 //
-// Not for secrets. Real daemons take their seed from the system once, at start.
+// Do not use it for secrets. Daemons take their seed from the system once, at startup.
 #pragma once
 
 #include <cstdint>
@@ -20,7 +20,7 @@ class Random {
     return z ^ (z >> 31);
   }
 
-  // A number in [0, bound). REQUIRES: bound > 0. The bias is below bound / 2^64.
+  // Returns a number in [0, bound), with a bias below bound / 2^64. REQUIRES: bound > 0.
   std::uint64_t below(std::uint64_t bound) {
     return static_cast<std::uint64_t>((static_cast<unsigned __int128>(next()) * bound) >> 64);
   }
@@ -33,7 +33,7 @@ class Random {
     return Uuid{hi, next()};
   }
 
-  // A generator for a part of the program that must not disturb this one's sequence.
+  // Returns a separate generator whose use does not affect this one's sequence.
   Random fork() { return Random(next()); }
 
  private:

@@ -1,7 +1,7 @@
-// The kinds of records that belong to a claim and not to its task's payload (R16).
+// The kinds of record that a claim can store.
 //
-// Manager and ledger name such a record by (task, token, kind). Numbers are never reused; a number
-// that is not here was written by a newer Baton: its record is kept until the ledger says otherwise.
+// Manager and ledger identify such a record by (task, token, kind). Values are never reused. A
+// record of an unknown kind comes from a newer Baton and is kept until the ledger releases it.
 #pragma once
 
 #include <cstdint>

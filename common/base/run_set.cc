@@ -20,8 +20,7 @@ void RunSet::pop_front() {
     pages_.erase(pages_.begin());
     return;
   }
-  // The page of an emptied set is kept while it is small: a queue that is mostly empty allocates
-  // nothing.
+  // Keep the last page if it is small, so that a mostly empty queue does not keep allocating.
   page.begin = 0;
   page.runs.clear();
   if (page.runs.capacity() > 64) pages_.clear();
@@ -82,7 +81,7 @@ bool RunSet::insert(std::uint64_t number) {
     push_run(number, 1);
     return true;
   }
-  if (!find_at_or_below(number, place)) {  // below all: often the number just before the front
+  if (!find_at_or_below(number, place)) {  // new minimum, often adjacent to the front
     Page& page = pages_.front().edit();
     std::uint64_t& run = page.runs[page.begin];
     if (number + 1 == first_of(run) && count_of(run) < kRunMax) {
@@ -100,8 +99,7 @@ bool RunSet::insert(std::uint64_t number) {
   const std::uint64_t end = first_of(run) + count_of(run);
   if (number < end) return false;
   ++count_;
-  // A hole that is filled joins its neighbours: what comes in nearly the order of numbers stays few
-  // runs. (Over the border of pages it does not.)
+  // Filling a gap merges the adjacent runs within a page, so nearly sorted input needs few runs.
   std::uint64_t* next = place.run + 1 < runs.size() ? &runs[place.run + 1] : nullptr;
   if (next != nullptr && first_of(*next) != number + 1) next = nullptr;
   if (number == end && count_of(run) < kRunMax) {
@@ -144,7 +142,7 @@ bool RunSet::erase(std::uint64_t number) {
 void RunSet::insert_run(std::size_t page, std::size_t at, std::uint64_t run) {
   if (pages_[page]->runs.size() >= kPageRuns) {
     Page& full = pages_[page].edit();
-    // Room where runs were taken from the front; else two halves, neither without runs.
+    // Reuse the space freed at the front if there is any. Otherwise split the page in half.
     if (full.begin > 0) {
       at -= full.begin;
       full.runs.erase(full.runs.begin(),

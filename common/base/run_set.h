@@ -1,9 +1,7 @@
-// RunSet: an ordered set of 44-bit numbers, kept as runs of 8 bytes each (first 44 bits, length 20
-// bits).
+// RunSet: an ordered set of 44-bit numbers, stored as 8-byte runs (44-bit start, 20-bit length).
 //
-// Made for a queue: numbers mostly arrive at the back and leave at the front, both O(1). Anything
-// else is a binary search and a move within one page of at most 16 KiB. Copies share pages until
-// they are edited.
+// It is designed for queues: push_back and pop_front are O(1). Other operations take a binary
+// search and a move within one page of at most 16 KiB. Pages are copy-on-write.
 #pragma once
 
 #include <cstddef>
@@ -34,11 +32,11 @@ class RunSet {
   void push_back(std::uint64_t first, std::uint64_t count);
 
   [[nodiscard]] bool contains(std::uint64_t number) const;
-  // False, and no change, when it was there already (or, for erase, was not).
+  // Both return true if they changed the set.
   bool insert(std::uint64_t number);
   bool erase(std::uint64_t number);
 
-  // Runs in order, neighbours possibly touching.
+  // Visits the runs in order. Adjacent runs are not necessarily merged.
   template <class Visit>
   void for_each_run(Visit&& visit) const {
     for (const auto& page : pages_) {
@@ -55,7 +53,7 @@ class RunSet {
   static constexpr std::uint64_t kRunMax = (std::uint64_t{1} << 20) - 1;
 
   struct Page {
-    std::size_t begin = 0;  // runs before it were taken from the front
+    std::size_t begin = 0;  // runs before this index have been popped
     std::vector<std::uint64_t> runs;
   };
   struct Place {
@@ -69,13 +67,13 @@ class RunSet {
     return (first << 20) | count;
   }
 
-  // The last run whose first number is not above `number`; false when there is none.
+  // Finds the last run that starts at or below `number`. Returns false if there is none.
   bool find_at_or_below(std::uint64_t number, Place& place) const;
   void insert_run(std::size_t page, std::size_t at, std::uint64_t run);
   void drop_run(std::size_t page, std::size_t at);
   void push_run(std::uint64_t first, std::uint64_t count);
 
-  std::vector<Cow<Page>> pages_;  // none without runs, but for a single one of an empty set
+  std::vector<Cow<Page>> pages_;  // no page is empty, except the only page of an empty set
   std::uint64_t count_ = 0;
 };
 

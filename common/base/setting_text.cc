@@ -21,7 +21,7 @@ constexpr std::array<std::string_view, 2> kFailedKeysNames = {"keep", "free"};
 
 Status invalid(std::string text) { return {ErrorCode::kInvalidArgument, std::move(text)}; }
 
-// ---- one kind of value after the other: its form, from text, to text ---------------------------
+// ---- syntax, parsing and formatting for each value type ----
 
 template <std::size_t n>
 std::string joined(const std::array<std::string_view, n>& names, const char* between) {
@@ -127,7 +127,7 @@ std::string text_of(std::string_view, FailedKeys value) {
   return std::string(kFailedKeysNames.at(static_cast<std::size_t>(value)));
 }
 
-// Of a pause that ends by itself.
+// Validates paused_until, which implies `paused`.
 Status settle_pause(QueueChange& change, WallTime now) {
   if (!change.paused_until || change.paused_until->ms == 0) return {};
   if (change.paused && !*change.paused)
@@ -154,7 +154,7 @@ Status set_setting(QueueChange& change, std::string_view name, std::string_view 
     }
     if (!status.ok()) return;
     change.*wanted = value;
-    // A duration travels as one: this machine's calendar may be wrong.
+    // Send a duration as a duration, because this machine's wall clock may be wrong.
     if constexpr (std::is_same_v<decltype(value), WallTime>)
       change.paused_for = value.ms == 0 ? std::nullopt : parse_from_now(text);
   });
@@ -163,7 +163,7 @@ Status set_setting(QueueChange& change, std::string_view name, std::string_view 
 
 Status settle_change(QueueChange& change, WallTime now) {
   QueueSettings settings = changed(QueueSettings(), change);
-  // Half of a pair is judged by the ledger, which knows the other half.
+  // If only one backoff bound is given, leave the comparison to the ledger, which knows the other.
   if (!change.backoff_max)
     settings.backoff_max = std::max(settings.backoff_max, settings.backoff_min);
   if (!change.backoff_min)

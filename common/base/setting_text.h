@@ -1,4 +1,4 @@
-// The settings of a queue as people write them: "30s", "64MiB", "hold", "default".
+// Parses and formats the values of queue settings: "30s", "64MiB", "hold", "default".
 #pragma once
 
 #include <string>
@@ -8,17 +8,17 @@
 
 namespace baton {
 
-// Sets the member called `name`. invalid_argument: no such setting, or the text is no value of it.
+// Sets the setting called `name`. Returns invalid_argument for an unknown name or a bad value.
 Status set_setting(QueueChange& change, std::string_view name, std::string_view text, WallTime now);
 
-// A time until which the queue is paused says that it is paused. invalid_argument: a value is out of
-// its range, or two of those given do not go together. What one of them means beside the queue's own
-// settings only the ledger can tell.
+// Validates `change`, and sets `paused` if paused_until is given. Returns invalid_argument if a
+// value is out of range or two values conflict. Only the ledger can detect a conflict with the
+// queue's current settings.
 Status settle_change(QueueChange& change, WallTime now);
 
-// What a setting takes: "DURATION", "retry|hold".
+// Returns the syntax of a setting's value: "DURATION", "retry|hold".
 std::string setting_form(std::string_view name);
-// Empty when the change does not name the setting.
+// Returns the value as text, or an empty string if `change` leaves it unset.
 std::string setting_text(const QueueChange& change, std::string_view name);
 
 }  // namespace baton

@@ -1,7 +1,7 @@
 // Status and Result<T>: how every fallible call reports failure.
 //
-// A Status is a code from a closed list plus a text for people. The code decides what a caller does
-// next; the text is only logged or shown. The codes are those of proto/error.proto, one to one.
+// A Status is an error code plus a human-readable message. Callers act on the code and only log or
+// display the message. The codes match those of proto/error.proto.
 #pragma once
 
 #include <cstdint>
@@ -33,16 +33,16 @@ enum class ErrorCode : std::uint8_t {
   kInternal = 15,
 };
 
-// The name used in every text: "claim_superseded", "retry_later", ...
+// Returns the code's name: "claim_superseded", "retry_later", ...
 std::string_view to_string(ErrorCode code);
 
-// The code of a number that came over the wire; kInternal for a number this build does not know.
+// Converts a wire value to a code. Unknown values become kInternal.
 ErrorCode error_code_from_wire(int number);
 
-// True when the same request may succeed later without a change by the caller.
+// Returns true if the same request may succeed later.
 bool is_retriable(ErrorCode code);
 
-// The exit code of the `baton` program for an error (docs/cli.md lists them).
+// Returns the exit code that the `baton` program uses for an error (see docs/cli.md).
 int exit_code(ErrorCode code);
 
 class [[nodiscard]] Status {
@@ -53,7 +53,7 @@ class [[nodiscard]] Status {
   [[nodiscard]] bool ok() const { return code_ == ErrorCode::kOk; }
   [[nodiscard]] ErrorCode code() const { return code_; }
   [[nodiscard]] const std::string& message() const { return message_; }
-  // "claim_superseded: task 42 was claimed again"; "ok" for success.
+  // Returns text such as "claim_superseded: task 42 was claimed again", or "ok".
   [[nodiscard]] std::string to_string() const;
 
   friend bool operator==(const Status&, const Status&) = default;
@@ -98,8 +98,8 @@ class [[nodiscard]] Result {
 
 }  // namespace baton
 
-// The tree's own macros. A program that may have been written against 0.1.0, which showed them to everybody,
-// has them as well; one that asks for a later version (find_package(baton 0.2)) has not.
+// Internal macros. Version 0.1.0 exposed them, so they stay visible unless a program asks for a
+// later version, as in find_package(baton 0.2).
 #ifndef BATON_WITHOUT_INNER_NAMES
 #include "common/base/status_macros.h"
 #endif

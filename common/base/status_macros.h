@@ -1,4 +1,4 @@
-// BATON_RETURN_IF_ERROR and BATON_ASSIGN_OR_RETURN: how the code of this tree hands a Status on.
+// BATON_RETURN_IF_ERROR and BATON_ASSIGN_OR_RETURN propagate an error to the caller.
 #pragma once
 
 #include <utility>

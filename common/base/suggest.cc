@@ -7,7 +7,7 @@
 namespace baton {
 namespace {
 
-// Levenshtein's distance, one row at a time.
+// Computes the Levenshtein distance, one row at a time.
 std::size_t distance(std::string_view a, std::string_view b) {
   std::vector<std::size_t> row(b.size() + 1);
   std::iota(row.begin(), row.end(), std::size_t{0});
@@ -27,7 +27,7 @@ std::size_t distance(std::string_view a, std::string_view b) {
 
 std::string suggest(std::string_view word, const std::vector<std::string>& known) {
   std::string best;
-  // One or two letters wrong, not another word.
+  // Allow one typo in a short word and two in a longer one.
   std::size_t best_distance = word.size() <= 4 ? 2 : 3;
   for (const std::string& candidate : known) {
     const bool begun = word.size() >= 3 && candidate.starts_with(word);

@@ -1,4 +1,4 @@
-// "Did you mean ...": the closest of the known words.
+// Spelling suggestions for "Did you mean ..." hints.
 #pragma once
 
 #include <string>
@@ -7,7 +7,7 @@
 
 namespace baton {
 
-// The word of `known` that `word` is most likely a misspelling of; empty when none is close.
+// Returns the entry of `known` that is closest to `word`, or an empty string if none is close.
 std::string suggest(std::string_view word, const std::vector<std::string>& known);
 
 }  // namespace baton

@@ -1,8 +1,8 @@
-// TaskOptions: what a producer asks for beside the payload. One struct for client, manager and
-// ledger.
+// TaskOptions: the options that a producer can set on a task. Client, manager and ledger share this
+// struct.
 //
-// 0, and what is empty, means the setting of the queue, or none. docs/queues.md explains each to
-// users.
+// A zero or empty field is unset, and the queue's setting applies if there is one. docs/queues.md
+// explains each option.
 #pragma once
 
 #include <cstdint>
@@ -16,17 +16,17 @@
 
 namespace baton {
 
-// What a failed task means for one that runs after it, or for its parent.
+// What happens to a task when one of its children, or a task it runs after, fails.
 enum class FailurePolicy : std::uint8_t {
-  kDefault = 0,  // kFail
-  kFail = 1,     // that is dead, too
-  kIgnore = 2,   // as if the failed one had finished
-  kWait = 3,     // that is blocked until somebody decides
+  kDefault = 0,  // same as kFail
+  kFail = 1,     // the task becomes dead too
+  kIgnore = 2,   // the failed task counts as finished
+  kWait = 3,     // the task stays blocked until an operator decides
 };
 
 struct TaskOptions {
   std::uint32_t priority = kPriorityDefault;
-  Millis delay{0};        // from when the manager takes it, whatever any calendar says
+  Millis delay{0};        // starts when the manager accepts the task; ignores the wall clock
   WallTime not_before{};  // 0: at once
   Millis time_to_live{0};
   Millis wait_timeout{0};
@@ -36,30 +36,31 @@ struct TaskOptions {
   std::string key{};  // idempotency key
   std::string order_key{};
   std::string fair_key{};
-  std::uint32_t fair_weight = 0;  // 0: 1
+  std::uint32_t fair_weight = 0;  // 0 counts as 1
   std::string type{};
   std::vector<TaskId> after{};
   FailurePolicy on_failed = FailurePolicy::kDefault;
   TaskId parent{};
   Token parent_token{};
-  bool with_completion = false;  // unseen until the parent's claim is acked
+  bool with_completion = false;  // hidden until the parent's claim is acked
   TaskId retry_of{};
   std::uint32_t max_expiries = 0;
-  std::string name{};                    // for people
-  std::uint32_t max_total_attempts = 0;  // failed and cut off together
+  std::string name{};                    // display name
+  std::uint32_t max_total_attempts = 0;  // limit on failures plus expiries
 
   friend bool operator==(const TaskOptions&, const TaskOptions&) = default;
 
-  // Confirmed only by the ledger, which alone sees all shards (R6 - R8).
+  // Returns true if the ledger must confirm the task. Keys and relations span shards, and only the
+  // ledger sees all of them.
   [[nodiscard]] bool waits_for_ledger() const {
     return !key.empty() || !order_key.empty() || parent || !after.empty();
   }
-  // Asks for what a daemon without the feature "task_search" would ignore.
+  // Returns true if an option is set that a daemon without the "task_search" feature would ignore.
   [[nodiscard]] bool needs_task_search() const { return !name.empty() || max_total_attempts != 0; }
 };
 
-// invalid_argument with a sentence that names the option and its range. With this a manager checks
-// before it stores, so that the ledger never has to refuse what was confirmed (R1).
+// Returns invalid_argument, naming the option and its range, if an option is invalid. A manager
+// calls this before it stores a task, so the ledger never has to reject a confirmed one.
 Status validate_task_options(const TaskOptions& options);
 
 }  // namespace baton

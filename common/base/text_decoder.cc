@@ -38,7 +38,7 @@ void append_utf8(std::uint32_t character, std::string& text) {
 }  // namespace
 
 Status TextDecoder::add(std::string_view bytes, std::string& text) {
-  if (form_ == Form::kAsItIs) {  // nearly every file, and all of it but the beginning
+  if (form_ == Form::kAsItIs) {  // the common case
     text += bytes;
     return {};
   }
@@ -52,7 +52,7 @@ Status TextDecoder::end(std::string& text) {
   return held_.empty() && surrogate_ == 0 ? Status() : damaged();
 }
 
-// Whether more bytes are needed to know.
+// Returns true if the bytes so far could be an incomplete byte order mark.
 bool TextDecoder::may_be_mark() const {
   return std::ranges::any_of(kMarks, [this](std::string_view mark) {
     return held_.size() < mark.size() && mark.starts_with(held_);

@@ -1,7 +1,7 @@
-// TextDecoder: the text of a file as editors, Windows and spreadsheets save it, piece by piece.
+// TextDecoder incrementally decodes text files as editors, Windows and spreadsheets save them.
 //
-// A byte order mark at the beginning is no part of the text. Behind one of UTF-16 everything is turned
-// into UTF-8. What has none stays as it is, byte for byte.
+// It strips a leading byte order mark, and converts the text to UTF-8 if the mark is that of
+// UTF-16. Input without a mark passes through unchanged.
 #pragma once
 
 #include <cstdint>
@@ -14,10 +14,11 @@ namespace baton {
 
 class TextDecoder {
  public:
-  // Appends what the next bytes of the file say to `text`; up to three may wait for those that follow.
-  // invalid_argument: UTF-16 that is damaged, or UTF-32; then nothing more can be read.
+  // Decodes the next bytes and appends them to `text`. Up to three bytes may be held back for the
+  // next call. Returns invalid_argument for malformed UTF-16 or for UTF-32, after which the decoder
+  // is unusable.
   Status add(std::string_view bytes, std::string& text);
-  // The file has ended.
+  // Call at the end of the file.
   Status end(std::string& text);
 
  private:
@@ -28,8 +29,8 @@ class TextDecoder {
   Status convert(std::string& text);
 
   Form form_ = Form::kUnknown;
-  std::string held_;             // bytes that wait for others
-  std::uint32_t surrogate_ = 0;  // the first half of a character, or 0
+  std::string held_;             // input that is not decoded yet
+  std::uint32_t surrogate_ = 0;  // a pending high surrogate, or 0
 };
 
 }  // namespace baton

@@ -1,8 +1,8 @@
-// Two kinds of time that must never be compared.
+// Two kinds of time that must never be compared with each other.
 //
-// MonoTime only runs forward (CLOCK_BOOTTIME, so that a suspended machine's sleep counts) and is
-// what deadlines are made of. WallTime is the calendar, can jump, and serves `not_before`, log
-// lines and people.
+// MonoTime never goes backwards and is used for deadlines. It reads CLOCK_BOOTTIME, so it includes
+// time spent suspended. WallTime is calendar time and can jump. It is used for `not_before`, logs
+// and display.
 #pragma once
 
 #include <chrono>
@@ -13,7 +13,7 @@ namespace baton {
 using Duration = std::chrono::nanoseconds;
 using Millis = std::chrono::milliseconds;
 
-struct MonoClock {  // a tag: reading it is the Loop's business
+struct MonoClock {  // only a tag; read the time with Loop::now()
   using duration = Duration;
   using rep = duration::rep;
   using period = duration::period;

@@ -12,12 +12,12 @@
 namespace baton {
 namespace {
 
-// Reads the parts of a text from left to right; once something does not fit, nothing does any more.
+// Scans text from left to right. After any mismatch, ended_well() returns false.
 class Scanner {
  public:
   explicit Scanner(std::string_view text) : rest_(text) {}
 
-  // A number of exactly so many digits.
+  // Reads a number of exactly `digits` digits.
   int number(std::size_t digits) {
     int value = 0;
     for (std::size_t i = 0; i < digits; ++i) {
@@ -27,7 +27,7 @@ class Scanner {
     }
     return value;
   }
-  // One of these characters; 0 when it is none.
+  // Consumes and returns the next character if it is in `characters`. Otherwise returns 0.
   char one_of(std::string_view characters) {
     if (rest_.empty() || characters.find(rest_.front()) == std::string_view::npos) return 0;
     const char found = rest_.front();
@@ -37,7 +37,7 @@ class Scanner {
   void want(std::string_view characters) {
     if (one_of(characters) == 0) fail();
   }
-  // The digits of a fraction of a second, as milliseconds; what is finer is cut off.
+  // Reads a fraction of a second, truncated to milliseconds.
   int fraction_ms() {
     int ms = 0;
     int unit = 100;

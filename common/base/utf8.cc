@@ -11,7 +11,7 @@ std::size_t utf8_length(std::string_view text) {
   for (std::size_t i = 1; i < length; ++i) {
     if ((byte(i) & 0xc0) != 0x80) return 0;
   }
-  // Overlong forms, surrogates and what is beyond the last character.
+  // Reject overlong forms, surrogates and values above U+10FFFF.
   if (first == 0xe0 && byte(1) < 0xa0) return 0;
   if (first == 0xed && byte(1) > 0x9f) return 0;
   if (first == 0xf0 && byte(1) < 0x90) return 0;
@@ -30,7 +30,7 @@ bool is_utf8(std::string_view text) {
 
 std::string_view utf8_cut(std::string_view text, std::size_t bytes_max) {
   if (text.size() <= bytes_max) return text;
-  // A character has at most three bytes behind its first; what has more of them is no UTF-8.
+  // Valid UTF-8 has at most three continuation bytes in a row.
   for (std::size_t back = 0; back < 4 && back <= bytes_max; ++back) {
     const char first = text[bytes_max - back];
     if ((static_cast<unsigned char>(first) & 0xc0) != 0x80) return text.substr(0, bytes_max - back);

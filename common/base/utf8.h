@@ -1,4 +1,4 @@
-// UTF-8, strictly: no overlong forms, surrogates or values above U+10FFFF.
+// Strict UTF-8 handling: overlong forms, surrogates and values above U+10FFFF are invalid.
 #pragma once
 
 #include <cstddef>
@@ -6,13 +6,13 @@
 
 namespace baton {
 
-// The length in bytes of the character that `text` starts with; 0 when it is none.
-// REQUIRES: not empty.
+// Returns the length in bytes of the first character, or 0 if it is invalid.
+// REQUIRES: `text` is not empty.
 std::size_t utf8_length(std::string_view text);
 
 bool is_utf8(std::string_view text);
 
-// The beginning of `text` that fits into so many bytes and does not end inside a character.
+// Returns the longest prefix of at most `bytes_max` bytes that does not split a character.
 std::string_view utf8_cut(std::string_view text, std::size_t bytes_max);
 
 }  // namespace baton

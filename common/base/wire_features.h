@@ -1,5 +1,5 @@
-// What messages of proto/broker.proto say about features. Templates, so that common/base needs no
-// protobuf.
+// Feature checks on the messages of proto/broker.proto. They are templates so that common/base does
+// not depend on protobuf.
 #pragma once
 
 #include <algorithm>
@@ -15,7 +15,7 @@ bool announces(const Hello& hello, std::string_view feature) {
          hello.feature().end();
 }
 
-// Whether a daemon without kTaskSearch would ignore the query, or a part of it.
+// Returns true if a daemon without kTaskSearch would ignore all or part of the query.
 template <class Query>
 bool needs_task_search(const Query& query) {
   if (!query.has_task_list()) return query.has_consumer_list();

@@ -1,7 +1,7 @@
-// TaskOptions and QueueSettings to and from their messages in proto/broker.proto. Templates, so
-// that common/base needs no protobuf.
+// Converts TaskOptions and QueueSettings to and from their messages in proto/broker.proto. The
+// functions are templates so that common/base does not depend on protobuf.
 //
-// Reading never fails: numbers that no valid value has become ones that validation refuses.
+// Decoding never fails: an out-of-range number becomes a value that validation rejects.
 #pragma once
 
 #include <algorithm>
@@ -13,13 +13,13 @@
 
 namespace baton {
 
-// Beyond every limit, and far from overflow.
+// Larger than every limit, but small enough to rule out overflow.
 inline constexpr std::uint64_t kWireMillisMax = std::uint64_t{1} << 50;
 
 inline Millis millis_from_wire(std::uint64_t ms) {
   return Millis(static_cast<std::int64_t>(std::min(ms, kWireMillisMax)));
 }
-// An enumeration of one byte; what does not fit becomes a value that nobody knows.
+// Converts to a one-byte enum. An out-of-range number becomes 255, which is never valid.
 template <class Enum>
 Enum enum_from_wire(int number) {
   return static_cast<Enum>(number < 0 || number > 255 ? 255 : number);
@@ -53,7 +53,7 @@ TaskOptions task_options_from_wire(const Message& wire) {
   return options;
 }
 
-// Only what differs from the default takes bytes.
+// Fields with default values take no space on the wire.
 template <class Message>
 void to_wire(const TaskOptions& options, Message* out) {
   using Policy = std::remove_cvref_t<decltype(out->on_failed())>;
@@ -81,7 +81,7 @@ void to_wire(const TaskOptions& options, Message* out) {
   out->set_max_total_attempts(options.max_total_attempts);
 }
 
-// The settings that `wire` names.
+// Returns the settings that are present in `wire`.
 template <class Message>
 QueueChange queue_change_from_wire(const Message& wire) {
   QueueChange change;

@@ -1,4 +1,5 @@
-// A Uuid to and from its message in proto/. Templates, so that common/base needs no protobuf.
+// Converts a Uuid to and from its protobuf message. The functions are templates so that common/base
+// does not depend on protobuf.
 #pragma once
 
 #include <concepts>
