@@ -1,4 +1,4 @@
-# Files that survive: LevelDB behind one interface, the batch log, the data directory.
+# Durable storage: LevelDB behind one interface, the batch log, the data directory.
 add_library(baton_storage STATIC
   batch_envelope.cc
   batch_log.cc

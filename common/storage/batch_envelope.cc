@@ -60,7 +60,7 @@ Result<OpenedBatch> open_batch(std::string_view batch) {
   opened.header.chain = in.u32();
   const std::uint32_t unsynced = in.u32();
 
-  // The checksum first: only then can a strange version be believed.
+  // Verify the checksum first, so that damage is not mistaken for a newer version.
   ByteReader footer(batch.substr(batch.size() - kBatchFooterBytes));
   const std::uint32_t lsn_low = footer.u32();
   opened.crc = footer.u32();

@@ -8,7 +8,7 @@
 
 namespace baton {
 
-// What one sync makes durable.
+// The changes that one sync makes durable.
 struct BatchLog::Commit {
   KvBatch changes;
   std::uint32_t records = 0;
@@ -34,7 +34,7 @@ Result<std::unique_ptr<BatchLog>> BatchLog::open(Loop& loop, Worker& worker, KvS
   log->restore(state);
   BATON_RETURN_IF_ERROR(log->start_epoch(state.opened, random));
   BATON_RETURN_IF_ERROR(log->remove_batches(state.removed_to, state.first));
-  // The listener may be called on any thread, and after this log is gone: it only posts to the
+  // The listener may run on any thread, even after this log is destroyed, so it only posts to the
   // loop.
   store.add_on_failed([&loop, stop = log->gate_.on_loop([raw = log.get()] {
     raw->stop(raw->store_.failure());
@@ -60,7 +60,7 @@ Status BatchLog::start_epoch(const LogEpoch& last, Random& random) {
 
 BatchLog::Gathering BatchLog::gather(std::uint32_t records, std::size_t bytes) {
   if (!failure_.ok()) {
-    open_ = {};  // nothing will be written any more: do not let it grow
+    open_ = {};  // it will never be written, so do not let it grow
   } else if (open_.records > 0 && (open_.records + records > options_.batch_records_max ||
                                    open_.bytes.size() + bytes > options_.batch_bytes_max)) {
     seal_open_batch();
@@ -82,7 +82,7 @@ void BatchLog::close_batch() {
 void BatchLog::schedule_commit() {
   if (commit_in_flight_ || commit_posted_ || !failure_.ok()) return;
   commit_posted_ = true;
-  // Posted, so that everything of this turn of the loop goes into one sync.
+  // Post the commit, so that everything added in this loop turn shares one sync.
   loop_.post(gate_.on_loop([this] {
     commit_posted_ = false;
     commit_when_due();
@@ -150,13 +150,13 @@ void BatchLog::finish_commit(const Commit& commit, const Status& outcome, Durati
     stop(outcome);
     return;
   }
-  if (!failure_.ok()) return;  // whoever waited was told so
+  if (!failure_.ok()) return;  // the waiters have already received the failure
   durable_ = commit.last;
   std::multimap<Lsn, Done> ready;
   const auto end = waiters_.upper_bound(durable_);
   while (waiters_.begin() != end) ready.insert(ready.end(), waiters_.extract(waiters_.begin()));
-  // Many waiting: the worker syncs them while the callbacks run. Few: nobody's answer waits for an
-  // inline sync.
+  // Start a large commit first, so that the worker syncs while the callbacks run. Start a small one
+  // afterwards, so that its inline sync does not delay them.
   if (CommitPacer::is_deep(pending_->records + open_.records)) commit_when_due();
   const JobGate::Watch watch(gate_);
   release(std::move(ready), Status());
@@ -175,7 +175,7 @@ void BatchLog::stop(const Status& failure) {
 
 void BatchLog::release(std::multimap<Lsn, Done> waiters, const Status& outcome) {
   const JobGate::Watch watch(gate_);
-  const Status status = outcome;  // `outcome` may be a member of what a callback destroys
+  const Status status = outcome;  // a callback may destroy the owner of `outcome`
   for (const auto& [lsn, done] : waiters) {
     if (!watch.open()) return;
     done(status);
@@ -222,7 +222,7 @@ void BatchLog::read(Lsn lsn, std::function<void(Result<StoredBatch>)> done) {
       std::make_shared<Result<StoredBatch>>(Status(ErrorCode::kInternal, "not read"));
   worker_.run(gate_.job([this, lsn, found] { *found = reader_.get(lsn); }),
               gate_.on_loop([done = std::move(done), lsn, found] {
-                // Within the kept range there are no holes.
+                // The retained range has no gaps, so a missing batch is data loss.
                 if (found->status().code() == ErrorCode::kNotFound) {
                   done(Status(ErrorCode::kDataLoss,
                               "batch " + std::to_string(lsn.value()) + " is missing"));
@@ -250,8 +250,8 @@ void BatchLog::truncate_front(Lsn first_kept, KvBatch changes, Done done) {
               }));
 }
 
-// The last write says that nothing is left to remove: after a crash before it, the next open tries
-// again.
+// The last write records that removal is complete. After a crash before that, the next open
+// retries.
 Status BatchLog::remove_batches(Lsn from, Lsn to) {
   constexpr std::uint64_t kPerWrite = 1000;
   for (std::uint64_t lsn = from.value(); lsn < to.value();) {

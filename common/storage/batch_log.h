@@ -1,13 +1,12 @@
 // BatchLog: a log of numbered, chained batches in a KvStore, with group commit.
 //
-// What is added gathers in the open batch; a batch is closed and written with one sync as soon as
-// no sync is in flight (commit_pacer.h has the exact rule, R25). Batch numbers (lsn) start at 1,
-// have no gaps, and go on over restarts; each open raises the epoch.
+// Records accumulate in the open batch, which is closed and written as soon as no sync is in flight
+// (see commit_pacer.h for the exact rule). Batch numbers (lsn) start at 1, have no gaps, and
+// continue across restarts. Each open raises the epoch.
 //
-// Everything happens on the Loop except the sync and cold reads, which may happen on the Worker.
-// Every callback is a posted event, never a call from inside a method. After any write or sync
-// error the log is stopped for good (I15). Destroying it waits for a job that runs on the Worker;
-// callbacks not yet made are dropped.
+// Everything runs on the Loop, except that syncs and uncached reads may run on the Worker.
+// Callbacks are always posted, never called from inside a method. Any write or sync error stops the
+// log permanently. The destructor waits for a running Worker job and drops pending callbacks.
 #pragma once
 
 #include <cstddef>
@@ -36,20 +35,21 @@ class BatchLog {
     std::uint32_t log = 0;  // shard id of a payload log, 0 for the ledger's log
     SyncMode sync_mode = SyncMode::kAdaptive;
     std::uint32_t batch_records_max = 1024;
-    // A single larger record is a batch of its own.
+    // A record that exceeds this gets a batch of its own.
     std::size_t batch_bytes_max = std::size_t{1} << 20;
-    // What is verified again at the next open: at most this.
+    // Bytes between checkpoints. This bounds how much the next open has to verify.
     std::size_t checkpoint_bytes = std::size_t{4} << 20;
-    // Of recent batches.
+    // Size of the cache of recent batches.
     std::size_t cache_bytes = std::size_t{8} << 20;
-    // Called when a checkpoint is taken with batch `last`, on the loop: what is put into `changes`
+    // Called on the loop when a checkpoint is taken at batch `last`. Anything added to `changes`
     // becomes durable together with that batch.
     std::function<void(Lsn last, KvBatch& changes)> on_checkpoint;
   };
 
-  // Verifies the chain from the last checkpoint to the end, handing each batch to `on_tail` in
-  // order; data_loss, naming the batch, when one is missing, damaged or foreign. Then raises the
-  // epoch and draws a new life, both synced. Blocks. `loop`, `worker` and `store` outlive the log.
+  // Verifies the chain from the last checkpoint to the end, passing each batch to `on_tail` in
+  // order. Returns data_loss, naming the batch, if one is missing, damaged or from another log.
+  // Then syncs a raised epoch and a new life. Blocks. `loop`, `worker` and `store` must outlive the
+  // log.
   static Result<std::unique_ptr<BatchLog>> open(Loop& loop, Worker& worker, KvStore& store,
                                                 Random& random, Options options,
                                                 const BatchReader::Visit& on_tail);
@@ -59,48 +59,48 @@ class BatchLog {
 
   [[nodiscard]] Epoch epoch() const { return epoch_; }
   [[nodiscard]] Life life() const { return life_; }
-  // First that is kept; last + 1 when none is.
+  // The first retained batch, or last_lsn() + 1 if there is none.
   [[nodiscard]] Lsn first_lsn() const { return first_; }
-  // Last that has anything in it, durable or not.
+  // The last non-empty batch, whether durable or not.
   [[nodiscard]] Lsn last_lsn() const { return last_; }
-  // Last that is synced.
+  // The last synced batch.
   [[nodiscard]] Lsn durable_lsn() const { return durable_; }
   [[nodiscard]] const Status& failure() const { return failure_; }
 
-  // Called once, posted, after the first failure, also one that LevelDB met in the background. Set
-  // before the first gather().
+  // `on_failed` is posted once after the first failure, including one in LevelDB's background work.
+  // Set it before the first gather().
   void set_on_failed(std::function<void(const Status&)> on_failed) {
     on_failed_ = std::move(on_failed);
   }
 
-  // The batch to add to. Append `bytes` to `body` before returning to the loop and before the next
-  // call; `body` may already hold what was gathered before (`fresh` is true when it holds nothing
-  // yet). Commits by itself.
+  // gather() returns the batch to add to and schedules its commit. Append the announced bytes to
+  // `body` before the next call and before returning to the loop. `fresh` is true if the batch has
+  // no records yet.
   struct Gathering {
     Lsn lsn;
     std::string& body;
     bool fresh;
   };
   Gathering gather(std::uint32_t records, std::size_t bytes);
-  // The next gather() starts a batch of its own. For a log with one entry a batch.
+  // Makes the next gather() start a new batch, for logs that store one entry per batch.
   void close_batch();
 
-  // Posts `done(ok)` once batch `lsn` is durable, in order of lsn; the failure (unavailable) after
-  // one.
+  // Posts `done(ok)` once batch `lsn` is durable, in lsn order, or `done(unavailable)` if the log
+  // has failed.
   using Done = std::function<void(Status)>;
   void when_durable(Lsn lsn, Done done);
 
-  // Posts the batch, from memory if it is recent; not_found when it is not durable yet or was cut
-  // off, data_loss when it is damaged.
+  // Reads a batch, from memory if it is recent, and posts `done`. Fails with not_found if the batch
+  // is not durable yet or was truncated, and with data_loss if it is damaged.
   void read(Lsn lsn, std::function<void(Result<StoredBatch>)> done);
-  // The batch if it is durable and still in memory, else null.
+  // Returns the batch if it is durable and still in memory, otherwise null.
   [[nodiscard]] std::shared_ptr<const StoredBatch> cached(Lsn lsn) const;
-  // Reads stored batches, also from a job on the Worker. Blocks.
+  // Returns a blocking reader, which Worker jobs may also use.
   [[nodiscard]] const BatchReader& reader() const { return reader_; }
 
-  // Forgets every batch below `first_kept`, which must be durable or the next one. `changes` become
-  // durable together with the new front; the batches go after that. Posts `done` when all is
-  // synced.
+  // Drops all batches below `first_kept`. `changes` become durable together with the new front,
+  // before the batches are removed. Posts `done` when everything is synced.
+  // REQUIRES: first_kept <= durable_lsn() + 1.
   void truncate_front(Lsn first_kept, KvBatch changes, Done done);
 
  private:
@@ -142,7 +142,7 @@ class BatchLog {
   OpenBatch open_;
   std::unique_ptr<Commit> pending_;
   std::uint32_t chain_ = 0;           // CRC of the last sealed batch
-  std::size_t since_checkpoint_ = 0;  // bytes sealed since then
+  std::size_t since_checkpoint_ = 0;  // bytes sealed since the last checkpoint
 
   // At most one commit is in flight, and at most one is posted or on the timer.
   CommitPacer pacer_;
@@ -153,7 +153,7 @@ class BatchLog {
   std::multimap<Lsn, Done> waiters_;
   std::map<Lsn, std::shared_ptr<const StoredBatch>> cache_;
   std::size_t cache_bytes_ = 0;
-  JobGate gate_;  // last: closes before anything above goes
+  JobGate gate_;  // must be last, so that it closes before other members are destroyed
 };
 
 }  // namespace baton

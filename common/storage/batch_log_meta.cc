@@ -26,7 +26,7 @@ Status lost(std::uint32_t log, const std::string& what) {
   return Status(ErrorCode::kDataLoss, log_name(log) + " " + what);
 }
 
-// Gives the record's numbers to `read`; nothing happens when there is no such record.
+// Passes the record's body to `read`. Does nothing if the record does not exist.
 Status read_meta(const KvStore& store, std::uint32_t log, char kind,
                  const std::function<void(ByteReader&)>& read) {
   const std::string key = meta_key(log, kind);
@@ -42,7 +42,7 @@ Status read_meta(const KvStore& store, std::uint32_t log, char kind,
   return in.at_end() ? Status() : Status(ErrorCode::kDataLoss, what + " is damaged");
 }
 
-// Records that are there, although the record that is written before all others is not.
+// The epoch record is written first, so a log without one must have no batches.
 Status check_new(const KvStore& store, std::uint32_t log) {
   bool found = false;
   BATON_RETURN_IF_ERROR(store.scan(batch_key(log, Lsn(0)), batch_key(log + 1, Lsn(0)),

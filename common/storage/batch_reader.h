@@ -1,6 +1,6 @@
-// BatchReader: reads the batches of one log from the store and checks each before anybody sees it.
+// BatchReader reads the batches of one log from the store and verifies them.
 //
-// Holds no state: may be used from any thread. Blocks.
+// It is stateless and thread-safe. All calls block.
 #pragma once
 
 #include <cstdint>
@@ -16,7 +16,7 @@
 
 namespace baton {
 
-// A verified batch with the bytes it lives in.
+// A verified batch that owns its bytes.
 struct StoredBatch {
   BatchHeader header;
   std::uint32_t crc = 0;
@@ -33,17 +33,17 @@ class BatchReader {
  public:
   BatchReader(const KvStore& store, std::uint32_t log) : store_(store), log_(log) {}
 
-  // not_found when there is no such batch, data_loss when it is damaged or belongs elsewhere.
+  // Returns not_found if the batch does not exist, or data_loss if it is damaged or misplaced.
   [[nodiscard]] Result<StoredBatch> get(Lsn lsn) const;
-  // The bytes as they are stored, unchecked: for saving what a damaged batch still holds.
+  // Returns the stored bytes unverified, for salvaging records from a damaged batch.
   [[nodiscard]] Result<std::string> get_raw(Lsn lsn) const;
 
-  // Hands the batches from `from` to `last` (both included) to `visit` in order and stops at its
-  // first error. Each must be there, undamaged and chained to the one before; `chain` is the CRC of
-  // batch from - 1, where it is known. data_loss, naming the first batch that is not, otherwise.
+  // Passes the batches in [from, last] to `visit` in order, and stops if it returns an error.
+  // Returns data_loss, naming the batch, if one is missing, damaged or not chained to its
+  // predecessor. `chain` is the CRC of batch from - 1, if known.
   using Visit = std::function<Status(const StoredBatch& batch)>;
   Status scan(Lsn from, Lsn last, std::optional<std::uint32_t> chain, const Visit& visit) const;
-  // The same to the end of the log, wherever that is.
+  // Like scan(), but continues to the end of the log.
   Status scan_to_end(Lsn from, std::optional<std::uint32_t> chain, const Visit& visit) const;
 
  private:
@@ -51,8 +51,7 @@ class BatchReader {
   const std::uint32_t log_;
 };
 
-// The batch in bytes that were stored as batch `lsn` of `log`; data_loss when they are not that or
-// are damaged.
+// Verifies that `bytes` are an intact batch `lsn` of `log`. Returns data_loss otherwise.
 Result<StoredBatch> check_batch(std::uint32_t log, Lsn lsn, std::string bytes);
 
 // The key of a batch: 'b' | log, big-endian | lsn, big-endian.

@@ -1,8 +1,9 @@
-// CommitPacer: when the next group commit starts, and where (R25).
+// CommitPacer decides when the next group commit starts and on which thread.
 //
-// Few waiting: at once, inline on the loop while the disk answers within 1 ms, since handing over
-// costs more than such a sync. Many waiting: on the Worker, and not before there are 256 records or
-// 0.7 ms have passed since the last start, so that a sync carries more.
+// If few records are waiting, it starts immediately. It runs inline on the loop as long as syncs
+// take under 1 ms, because a thread handoff would cost more. If many are waiting, it runs on the
+// Worker once 256 records have accumulated or 0.7 ms have passed since the last start, so that each
+// sync carries more.
 #pragma once
 
 #include <cstdint>
@@ -11,19 +12,19 @@
 
 namespace baton {
 
-// What the simulator may force, so that every order of events is met.
+// The simulator forces the non-adaptive modes to exercise every order of events.
 enum class SyncMode : std::uint8_t { kAdaptive, kInline, kWorker, kAlternating };
 
 class CommitPacer {
  public:
   explicit CommitPacer(SyncMode mode) : mode_(mode) {}
 
-  // Many waiting.
+  // Returns true if many records are waiting.
   [[nodiscard]] static bool is_deep(std::uint32_t waiting) { return waiting > kShallowRecords; }
-  // REQUIRES: no commit is in flight, waiting > 0. When the commit may start: `now`, or a later
-  // time (ask again then, or when more has come).
+  // Returns when the commit may start. If that is after `now`, ask again then or when more records
+  // arrive. REQUIRES: no commit is in flight, waiting > 0.
   [[nodiscard]] MonoTime start_at(MonoTime now, std::uint32_t waiting) const;
-  // Where a commit that starts now runs. Changes nothing but the turn of kAlternating.
+  // Chooses the thread for a commit that starts now. With kAlternating, each call flips the choice.
   [[nodiscard]] bool runs_on_worker(std::uint32_t waiting);
 
   void started(MonoTime now) { last_start_ = now; }

@@ -15,13 +15,13 @@ constexpr const char* kIdentity = "identity";
 constexpr const char* kIdentityScratch = "identity.tmp";
 constexpr const char* kStore = "store";
 
-// Merging tables takes as much room again as they have, up to a dozen memtables: on a small disk that
-// must fit below the floor (disk_room.h).
+// A compaction temporarily doubles the space of its tables, up to a dozen memtables. On a small
+// disk that must fit into the reserve (see disk_room.h).
 constexpr std::uint64_t kSmallDisk = std::uint64_t{4} << 30;
 constexpr std::size_t kSmallWriteBuffer = std::size_t{4} << 20;
 constexpr std::size_t kSmallTable = std::size_t{2} << 20;
 
-// What says, inside the store, which directory it belongs to.
+// The key under which the store records which data directory it belongs to.
 constexpr std::string_view kOwnerKey = "aowner";
 
 Status refuse(ErrorCode code, const std::string& path, const std::string& why) {
@@ -41,9 +41,9 @@ std::string directory_above(const std::string& path) {
   return end == 0 ? "/" : path.substr(0, end);
 }
 
-// A directory in which nobody has put anything yet may be what a process made right before it was
-// killed: durable in the one above it only from here on (R24). One above that we may not read
-// cannot be synced, and nobody like us has made anything in it.
+// Syncs the parent of `path`, because a process may have been killed between creating the directory
+// and syncing its name. An unreadable parent is skipped: it cannot be synced, and a daemon with our
+// permissions has created nothing in it.
 leveldb::Status settle_directory(DurableEnv& env, const std::string& path) {
   const std::string above = directory_above(path);
   std::vector<std::string> names;
@@ -57,7 +57,7 @@ bool is_empty(DurableEnv& env, const std::string& path) {
                      [](const std::string& name) { return name == "." || name == ".."; });
 }
 
-// Makes a directory, after those above it that are missing; each is durable in the one above it.
+// Creates a directory and any missing parents, and makes each name durable.
 leveldb::Status create_directories(DurableEnv& env, const std::string& path) {
   const std::string above = directory_above(path);
   if (above != "." && above != "/") {
@@ -72,7 +72,7 @@ leveldb::Status create_directories(DurableEnv& env, const std::string& path) {
   return env.CreateDir(path);
 }
 
-// What may lie in a directory whose first start did not get as far as its identity.
+// Returns true for entries that a first start can leave before it has written the identity.
 bool is_leftover_of_creation(const std::string& name) {
   return name == "." || name == ".." || name == kLock || name == kIdentityScratch;
 }
@@ -126,7 +126,7 @@ Status DataDir::read_identity(StoreKind kind) {
         ErrorCode::kDataLoss, path_,
         "has lost its file 'identity' but still has a store: put the file back from a backup");
   }
-  // A process that was killed may have left the file's name in memory only (R24).
+  // A killed process may not have synced the file's name.
   BATON_RETURN_IF_ERROR(from_leveldb(env_.sync_directory(path_)));
   const Result<std::string> bytes = read_file(env_, file(kIdentity));
   if (!bytes.ok()) {
@@ -180,7 +180,7 @@ Result<std::unique_ptr<KvStore>> DataDir::open_store(KvStore::Options options) {
   const std::string owner = uuid_bytes(identity_.store);
   const Result<std::string> found = store->get(kOwnerKey);
   if (found.ok() && found.value() == owner) {
-    // As it should be.
+    // The store belongs to this directory.
   } else if (found.ok()) {
     return refuse(ErrorCode::kConflict, path_, "has the store of another data directory");
   } else if (found.status().code() != ErrorCode::kNotFound) {
@@ -194,7 +194,7 @@ Result<std::unique_ptr<KvStore>> DataDir::open_store(KvStore::Options options) {
     BATON_RETURN_IF_ERROR(store->write(changes));
   }
   if (!identity_.has_store) {
-    // Only now may anybody rely on the store, and from now on its absence is a loss.
+    // The store is ready for use. From here on, a missing store means data loss.
     Identity identity = identity_;
     identity.has_store = true;
     BATON_RETURN_IF_ERROR(save(identity));

@@ -5,8 +5,8 @@
 //   store/     the KvStore
 // A daemon may keep further files of its own beside them.
 //
-// Every refusal is one sentence that names the path and what is wrong, ready for the operator.
-// Nothing is changed in a directory that is refused.
+// Every error is one sentence for the operator that names the path and the problem. A directory
+// that is refused stays unchanged.
 #pragma once
 
 #include <memory>
@@ -22,12 +22,13 @@ namespace baton {
 
 class DataDir {
  public:
-  // Opens `path` for a daemon of this kind; makes it, with its parents, when it is missing, and
-  // takes it when it is empty. `env` outlives it.
-  //   unavailable: locked by another process, or an I/O error; invalid_argument: not a directory,
-  //   unreadable, not empty and not a data directory; conflict: belongs to the other kind of
-  //   daemon; unsupported_version: written by a newer Baton; data_loss: identity damaged or missing
-  //   beside a store, store missing beside an identity.
+  // Opens `path` for a daemon of the given kind. Creates the directory and its parents if it is
+  // missing, and initialises it if it is empty. `env` must outlive the DataDir. Errors:
+  // - unavailable: locked by another process, or an I/O error
+  // - invalid_argument: not a directory, unreadable, or neither empty nor a data directory
+  // - conflict: it belongs to the other kind of daemon
+  // - unsupported_version: a newer Baton wrote it
+  // - data_loss: the identity is damaged, or is missing although a store exists
   static Result<std::unique_ptr<DataDir>> open(DurableEnv& env, std::string path, StoreKind kind,
                                                Random& random);
   ~DataDir();
@@ -36,12 +37,12 @@ class DataDir {
 
   [[nodiscard]] const std::string& path() const { return path_; }
   [[nodiscard]] const Identity& identity() const { return identity_; }
-  // Durable when it returns ok; after an error the old identity is still the one. Blocks (one small
-  // file): identities change at start, enrolment and sealing, and seldom later.
+  // Replaces the identity durably. On error, identity() is unchanged. Blocks while it writes one
+  // small file, which is rare outside startup, enrolment and sealing.
   Status save(const Identity& identity);
 
-  // Opens the key-value store, creating it the first time. data_loss when it is damaged or belongs
-  // to another directory. The store must be destroyed before the DataDir.
+  // Opens the key-value store, creating it the first time. Returns data_loss if it is damaged or
+  // lost, or conflict if it belongs to another directory. Destroy the store before the DataDir.
   Result<std::unique_ptr<KvStore>> open_store(KvStore::Options options);
   Result<std::unique_ptr<KvStore>> open_store() { return open_store(KvStore::Options{}); }
 

@@ -7,9 +7,8 @@ namespace {
 
 constexpr std::uint64_t kMiB = std::uint64_t{1} << 20;
 constexpr std::uint64_t kFloorMost = 1024 * kMiB;
-constexpr std::uint64_t kFloorLeast =
-    64 * kMiB;  // what a store on a small disk takes to merge tables
-// What a store without a task keeps: the log that is being written, and tables not merged yet.
+constexpr std::uint64_t kFloorLeast = 64 * kMiB;  // needed for compaction on a small disk
+// The size of a store without tasks: its current log file and its uncompacted tables.
 constexpr std::uint64_t kEmptyStore = 32 * kMiB;
 
 std::string about(std::uint64_t bytes) {

@@ -1,7 +1,7 @@
-// How much room a daemon leaves on its disk, and what it says when that is gone.
+// The free space that a daemon keeps in reserve (the floor), and the messages about it.
 //
-// Below the floor nothing new is taken, while acks and everything else that frees room go on: so the
-// floor is what the store may need for them, its log, and the tables that it merges.
+// Below the floor the daemon accepts no new work, but acks and other operations that free space
+// continue. The floor covers the log writes and compactions that those need.
 #pragma once
 
 #include <cstdint>
@@ -10,29 +10,29 @@
 namespace baton {
 
 struct DiskFacts {
-  std::uint64_t free = 0;    // for an unprivileged process
-  std::uint64_t total = 0;   // of the file system
-  std::uint64_t stored = 0;  // by the daemon that asks; counted only as far as it matters
+  std::uint64_t free = 0;    // available to an unprivileged process
+  std::uint64_t total = 0;   // size of the file system
+  std::uint64_t stored = 0;  // used by this daemon; counting may stop at stored_enough()
 };
 
-// When the operator has not said another one: 1 GiB, or an eighth of a smaller disk, and never less
-// than a store needs to go on.
+// Returns the default floor: 1 GiB, or an eighth of a smaller disk, but at least the space that a
+// store needs to keep working.
 std::uint64_t disk_floor(std::uint64_t total);
 
-// Whether too little is free. Once it was low, it is so until there is clearly more: an answer that
-// changes with every file that comes and goes helps nobody.
+// Returns true if free space is below the floor. Leaving that state takes an extra margin, so that
+// the answer does not flap as files come and go.
 bool is_disk_low(const DiskFacts& disk, std::uint64_t floor, bool was_low);
 
-// Whether the floor would be kept if everything stored here were worked off. If not, waiting does
-// not help: somebody else's files fill the disk, or it is too small.
+// Returns true if finishing all stored tasks would restore the floor. If not, waiting is futile:
+// other files fill the disk, or it is too small.
 bool may_come_back(const DiskFacts& disk, std::uint64_t floor);
-// Whoever counts `stored` for that may stop here: more of it changes no answer.
+// Returns the value of `stored` above which may_come_back() is always true.
 std::uint64_t stored_enough(std::uint64_t floor);
 
 // "/var/lib/baton/a has 41 MiB free and keeps 112 MiB".
 std::string disk_text(const std::string& folder, const DiskFacts& disk, std::uint64_t floor);
 
-// What an operator can do about it.
+// Advice for the operator when the disk is low.
 inline constexpr const char* kDiskAdvice =
     "make room on that disk, or start the daemon with a smaller --disk-free-min";
 

@@ -32,24 +32,24 @@ leveldb::Status sync_directory_of_system(const std::string& directory) {
                      : leveldb::Status::IOError(directory, std::strerror(error));
 }
 
-// All zero when the system does not say.
+// Returns all zeros on error.
 struct statvfs facts_of_system(const std::string& directory) {
   struct statvfs facts{};
   if (::statvfs(directory.c_str(), &facts) != 0) facts = {};
   return facts;
 }
 
-// How many more files for reading may stay open, of the whole process.
+// How many more files this process may keep open for reading.
 std::atomic<std::int64_t> open_files_left = 500;
 std::atomic<std::int64_t> open_files_max = 500;
 
 int open_to_read(const std::string& name) { return ::open(name.c_str(), O_RDONLY | O_CLOEXEC); }
 
-// LevelDB's own would map the file into memory: there a read error kills the process instead of
-// being reported, and the memory of a daemon would seem to grow with its files.
+// Reads with pread. LevelDB's default uses mmap, which turns a read error into a crash and makes
+// the daemon's memory use appear to grow with its files.
 class PreadFile final : public leveldb::RandomAccessFile {
  public:
-  // `fd`: of the file, open for reading; it is kept while there are few.
+  // Takes ownership of `fd`. If too many files are open, closes it and reopens it for each read.
   PreadFile(std::string name, int fd) : name_(std::move(name)), fd_(fd) {
     if (open_files_left.fetch_sub(1) > 0) return;
     open_files_left.fetch_add(1);
@@ -109,7 +109,7 @@ class DurableEnv::Latch {
     return failure_;
   }
 
-  // Passes `status` on, keeping it when it is the first failure.
+  // Returns `status`, and records it if it is the first failure.
   leveldb::Status note(leveldb::Status status) {
     if (!status.ok()) fail(Status(ErrorCode::kUnavailable, status.ToString()));
     return status;
@@ -282,7 +282,7 @@ leveldb::Status DurableEnv::NewRandomAccessFile(const std::string& name,
       [latch = latch_](const std::string& where) { latch->note_damage(where); }, result);
 }
 
-// A table that is not there is an error: LevelDB would pass a NotFound on as if the key did not
+// Reports a missing table as an I/O error. LevelDB would pass NotFound on as if the key did not
 // exist.
 leveldb::Status DurableEnv::open_for_reading(const std::string& name,
                                              std::unique_ptr<leveldb::RandomAccessFile>& file) {
@@ -316,7 +316,7 @@ leveldb::Status DurableEnv::CreateDir(const std::string& name) {
   if (leveldb::Status stopped = latch_->check(); !stopped.ok()) return stopped;
   leveldb::Status created = target()->CreateDir(name);
   if (created.ok()) return sync_directory(parent_of(name));
-  // That it exists already is an error here, and no harm: LevelDB always tries.
+  // An existing directory must not stop the store, because LevelDB always tries to create its own.
   return target()->FileExists(name) ? created : latch_->note(created);
 }
 

@@ -1,16 +1,15 @@
-// DurableEnv: the file operations of a store, with the habits that LevelDB lacks.
+// DurableEnv wraps a leveldb::Env and adds guarantees that LevelDB lacks.
 //
-// 1. A file's name is durable before the call that created, renamed or removed it returns (the
-//    directory is synced too).
-// 2. Fail-stop (I15): after the first failed write, sync, create, rename or remove every later one
-//    fails as well, so nothing is acknowledged on top of a hole; a failed sync is never tried
-//    again, since the kernel may have marked the lost pages clean. Reading goes on.
-// 3. A file that is read from its front on is read whole: LevelDB takes a read error in its log for
-//    the log's end, and would write down what it has as all there is. So such an error is a failure
-//    as in 2, and nothing is written after it.
-// And tables are opened and read with more care (table_file.h).
+// Names are durable: creating, renaming or removing a file also syncs its directory.
 //
-// May be used from any thread, as LevelDB does.
+// It is fail-stop: after one failed write, sync, create, rename or remove, all later ones fail too,
+// so nothing is acknowledged on top of lost data. A failed sync is never retried, because the
+// kernel may have marked the lost pages clean. Reads keep working.
+//
+// An error in a sequential read also stops all writes. LevelDB would mistake it for the end of its
+// log and persist the truncated state.
+//
+// Table files get extra checks (see table_file.h). All methods are thread-safe.
 #pragma once
 
 #include <cstdint>
@@ -26,14 +25,14 @@
 
 namespace baton {
 
-// What leveldb::Env lacks. An Env that is not the machine's file system (the simulated one)
-// implements it beside leveldb::Env; for any other DurableEnv asks the operating system.
+// Operations that leveldb::Env lacks. An Env that is not the real file system implements this
+// interface too. For any other Env, DurableEnv calls the operating system.
 class EnvExtras {
  public:
   virtual ~EnvExtras() = default;
   virtual leveldb::Status sync_directory(const std::string& directory) = 0;
   virtual std::uint64_t free_bytes(const std::string& directory) = 0;
-  // Of the whole file system; a simulated one is as large as can be.
+  // Returns the size of the file system, which is unlimited by default.
   virtual std::uint64_t total_bytes(const std::string& /*directory*/) {
     return std::numeric_limits<std::uint64_t>::max();
   }
@@ -41,24 +40,23 @@ class EnvExtras {
 
 class DurableEnv final : public leveldb::EnvWrapper {
  public:
-  // `base` outlives this.
+  // `base` must outlive this object.
   explicit DurableEnv(leveldb::Env& base);
   ~DurableEnv() override;
 
-  // Each listener is called once, with the first failure, on whichever thread met it (LevelDB's own
-  // too); at once when that has happened already.
+  // Calls `on_failed` once with the first failure, on the thread that hit it (possibly LevelDB's).
+  // Calls it immediately if a failure has already occurred.
   void add_on_failed(std::function<void(const Status&)> on_failed);
-  // Ok until the first failure, then that failure for good.
+  // Returns the first failure, or ok if there has been none.
   [[nodiscard]] Status failure() const;
 
-  // Where the block of a table is that was last read damaged, for messages; empty: none was.
+  // Returns the location of the last damaged table block that was read, or an empty string.
   [[nodiscard]] std::string damage_seen() const;
 
-  // Room left for an unprivileged process on the file system of `directory`; 0 when it cannot be
-  // told.
+  // Returns the space available to an unprivileged process in `directory`, or 0 if unknown.
   [[nodiscard]] std::uint64_t free_bytes(const std::string& directory) const;
   [[nodiscard]] std::uint64_t total_bytes(const std::string& directory) const;
-  // Ok once every name in `directory` is durable.
+  // Makes every name in `directory` durable.
   leveldb::Status sync_directory(const std::string& directory);
 
   leveldb::Status NewSequentialFile(const std::string& name,
@@ -82,19 +80,19 @@ class DurableEnv final : public leveldb::EnvWrapper {
   leveldb::Status open_for_reading(const std::string& name,
                                    std::unique_ptr<leveldb::RandomAccessFile>& file);
 
-  EnvExtras* extras_;  // null: the operating system
+  EnvExtras* extras_;  // null for the real file system
   std::shared_ptr<Latch> latch_;
 };
 
-// Of all stores of this process together so many tables stay open; of the others a file is open only
-// while it is read. 500 before the first call.
+// Sets how many tables all stores of this process may keep open together (default 500). Other
+// tables are opened for each read.
 void keep_tables_open(std::size_t tables);
 
-// A LevelDB status in our words: data_loss for damage, not_found, unavailable for an I/O error.
+// Converts a LevelDB status: corruption becomes data_loss, and an I/O error becomes unavailable.
 Status from_leveldb(const leveldb::Status& status);
 
-// Replaces the file `name` by `data` as a whole: after a crash it has the old bytes or the new
-// ones. `scratch` is a file beside it that is written first; a left-over one is overwritten.
+// Atomically replaces the file `name`: after a crash it holds either the old bytes or `data`.
+// `scratch` is a temporary file in the same directory, and is overwritten if it exists.
 Status write_file_atomically(DurableEnv& env, const std::string& name, const std::string& scratch,
                              std::string_view data);
 

@@ -1,4 +1,4 @@
-// What an examination of a data directory finds, one thing at a time.
+// Finding: one problem or observation from examining a data directory.
 #pragma once
 
 #include <cstdint>
@@ -12,24 +12,24 @@ namespace baton {
 
 struct Finding {
   enum class Kind : std::uint8_t {
-    kNote,    // nothing that was acknowledged is hurt
-    kDamage,  // something is not as it was written
-    kNewer,   // written by a newer Baton: not damage, but nothing that can be judged here
+    kNote,    // no acknowledged data is affected
+    kDamage,  // data differs from what was written
+    kNewer,   // written by a newer Baton, so this version cannot check it
   };
   Kind kind = Kind::kDamage;
-  std::string file;                   // full path, of a file or of the folder that lacks one
-  std::optional<std::uint64_t> byte;  // in that file
+  std::string file;                   // full path of the file, or of its folder if it is missing
+  std::optional<std::uint64_t> byte;  // position in that file
   std::optional<std::uint32_t> log;   // shard of a payload log, 0 for the ledger's
-  Lsn first, last;                    // batches of that log, or entries; 0: not known
-  Offset from, to;                    // tasks [from, to) of that shard; 0: none, or not known
-  std::string what;                   // a sentence
+  Lsn first, last;                    // affected batches or entries; 0 if unknown
+  Offset from, to;                    // affected tasks [from, to); 0 if none or unknown
+  std::string what;                   // describes the problem
   std::string advice;                 // what happens at the next start, and what can be done
 };
 
-// Called for each finding, in the order in which they are met.
+// Called for each finding, in order of discovery.
 using OnFinding = std::function<void(const Finding&)>;
 
-// Called now and then with how many bytes were looked at since the last call.
+// Called periodically with the number of bytes examined since the last call.
 using OnProgress = std::function<void(std::uint64_t bytes)>;
 
 }  // namespace baton

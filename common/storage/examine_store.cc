@@ -12,7 +12,7 @@ namespace baton {
 namespace {
 
 constexpr std::size_t kBatchKeyBytes = 1 + 4 + 8;
-// An examination reads a store once, from front to back.
+// A small cache suffices, because an examination reads the store once, in order.
 constexpr std::size_t kCacheBytes = std::size_t{1} << 20;
 
 // The first bytes of all keys that Baton writes (docs/storage-format.md).
@@ -26,7 +26,7 @@ Finding damage(const std::string& file, std::string what) {
   return finding;
 }
 
-// A table by its blocks, past those that are damaged.
+// Walks a table block by block, and continues past damaged blocks.
 class TableWalk {
  public:
   TableWalk(leveldb::Env& env, const WalCheck::Table& table) : env_(env), table_(table) {}
@@ -157,7 +157,8 @@ ExaminedStore::ExaminedStore(leveldb::Env& env, std::string directory, const OnF
 
 ExaminedStore::~ExaminedStore() = default;
 
-// Without a MANIFEST to follow, whatever is there: what was acknowledged reached that far at least.
+// Scans all files when the MANIFEST cannot be used. They give a lower bound on the acknowledged
+// data.
 void ExaminedStore::examine_remains(const OnFinding& tell) {
   std::vector<std::string> names;
   if (!env_.GetChildren(directory_, &names).ok()) return;
@@ -173,7 +174,7 @@ void ExaminedStore::examine_remains(const OnFinding& tell) {
   }
 }
 
-// Up to the first record that is damaged: check_wal says which that is.
+// Stops at the first damaged record, which check_wal reports.
 void ExaminedStore::examine_log(const std::string& path, const OnProgress& progress) {
   const Result<std::string> bytes = read_file(env_, path);
   if (!bytes.ok()) return;

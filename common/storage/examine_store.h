@@ -1,5 +1,5 @@
-// The examination of a stopped daemon's store: every file of LevelDB, then the store as LevelDB
-// would open it, without a write to the disk.
+// Examines a stopped daemon's store without writing to disk. It checks each LevelDB file and then
+// opens the store as the daemon would.
 #pragma once
 
 #include <cstdint>
@@ -21,18 +21,18 @@ namespace baton {
 
 class ExaminedStore {
  public:
-  // Reads every table and log in `directory`, block by block, and tells what is wrong. `env` is only
-  // read and outlives this.
+  // Reads every table and log in `directory`, block by block, and reports problems to `tell`. `env`
+  // is only read and must outlive this object.
   ExaminedStore(leveldb::Env& env, std::string directory, const OnFinding& tell,
                 const OnProgress& progress);
   ~ExaminedStore();
   ExaminedStore(const ExaminedStore&) = delete;
   ExaminedStore& operator=(const ExaminedStore&) = delete;
 
-  // Null when LevelDB cannot open it: what was told says why.
+  // Returns null if LevelDB cannot open the store. The findings explain why.
   [[nodiscard]] const KvStore* store() const { return store_.get(); }
-  // The newest batch of each log that any readable table or log file has, whole; also when the store
-  // cannot be opened: what was acknowledged reached that far at least.
+  // Returns each log's newest intact batch from any readable file, even if the store cannot be
+  // opened. It is a lower bound on the acknowledged data.
   [[nodiscard]] const std::map<std::uint32_t, StoredBatch>& newest() const { return newest_; }
 
  private:
@@ -52,7 +52,7 @@ class ExaminedStore {
   std::unique_ptr<KvStore> store_;
 };
 
-// What a store refuses to open with, told to an operator.
+// Returns the advice for an operator whose store cannot be opened.
 std::string advice_for_refused();
 
 }  // namespace baton

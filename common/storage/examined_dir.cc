@@ -59,7 +59,7 @@ ExaminedDir::~ExaminedDir() {
   if (lock_ != nullptr) env_.UnlockFile(lock_);
 }
 
-// A directory without the file was used by nobody, or is a copy; making it would be a change.
+// A directory without a lock file is unused or a copy. Creating the file would modify it.
 Status ExaminedDir::lock(const std::vector<std::string>& names) {
   if (!has(names, kLock)) return {};
   const leveldb::Status locked = env_.LockFile(path_ + "/" + kLock, &lock_);
@@ -111,7 +111,7 @@ void ExaminedDir::examine_store(const OnFinding& tell, const OnProgress& progres
                              std::any_of(names.begin(), names.end(), [](const std::string& name) {
                                return name.ends_with(".ldb") || name.ends_with(".log");
                              });
-    if (!identity_.has_store && !holds_files) return;  // the first start did not get that far
+    if (!identity_.has_store && !holds_files) return;  // the store was never created
     Finding finding;
     finding.file = holds_files ? folder + "/CURRENT" : folder;
     finding.what = holds_files ? "is missing" : "has lost the store: everything in it is lost";
@@ -127,7 +127,7 @@ void ExaminedDir::check_owner(const OnFinding& tell) const {
   std::string owner;
   ByteWriter(owner).uuid(identity_.store);
   const Result<std::string> found = store()->get(kOwnerKey);
-  // Before the store was ever relied on it may have no owner yet.
+  // A store whose creation was interrupted may have no owner yet.
   if (!has_identity_ || (found.ok() && found.value() == owner)) return;
   if (found.status().code() == ErrorCode::kNotFound && !identity_.has_store) return;
   Finding finding;

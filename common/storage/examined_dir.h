@@ -1,5 +1,5 @@
-// ExaminedDir: the data directory of a stopped daemon, for `baton fsck`. Nothing in it is changed:
-// its lock is taken where there is one, everything else is only read.
+// ExaminedDir gives `baton fsck` read-only access to a stopped daemon's data directory. It takes
+// the directory's lock if the lock file exists.
 #pragma once
 
 #include <memory>
@@ -17,10 +17,12 @@ namespace baton {
 
 class ExaminedDir {
  public:
-  // Reads the identity; examine_store() does the rest. `env` outlives it.
-  //   not_found: there is no such directory; invalid_argument: it is none, or not one of Baton;
-  //   unavailable: a daemon is using it; unsupported_version: a newer Baton wrote it.
-  // A damaged or missing identity is told and replaced by what the store shows.
+  // Opens the directory and reads its identity. A damaged or missing identity is reported to `tell`
+  // and inferred from the contents. `env` must outlive the result. Errors:
+  // - not_found: the path does not exist
+  // - invalid_argument: it is not a Baton data directory
+  // - unavailable: a daemon is using it
+  // - unsupported_version: a newer Baton wrote it
   static Result<std::unique_ptr<ExaminedDir>> open(leveldb::Env& env, std::string path,
                                                    const OnFinding& tell);
   ~ExaminedDir();
@@ -30,13 +32,13 @@ class ExaminedDir {
   [[nodiscard]] leveldb::Env& env() const { return env_; }
   [[nodiscard]] const std::string& path() const { return path_; }
   [[nodiscard]] const Identity& identity() const { return identity_; }
-  // The identity was read; otherwise only its kind was guessed.
+  // Returns false if the identity was unreadable and only its kind was inferred.
   [[nodiscard]] bool has_identity() const { return has_identity_; }
   [[nodiscard]] std::uint64_t bytes() const;
 
-  // Examines the store's files and that it belongs here. Call once, first.
+  // Checks the store's files and its owner. Call it once, before store() and newest().
   void examine_store(const OnFinding& tell, const OnProgress& progress);
-  // Null when there is no store that LevelDB can open; that was told, unless none was made yet.
+  // Returns null if the store was never created or cannot be opened. The latter yields a finding.
   [[nodiscard]] const KvStore* store() const { return store_ ? store_->store() : nullptr; }
   [[nodiscard]] const std::map<std::uint32_t, StoredBatch>& newest() const {
     return store_ ? store_->newest() : nothing_;

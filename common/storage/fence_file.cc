@@ -29,10 +29,10 @@ constexpr std::string_view kName = "baton-fence ";
 constexpr std::string_view kVersion = "1 ";
 constexpr std::size_t kRecordBytesMax = 128;
 constexpr mode_t kModeOfNew = 0666;  // less the umask
-// For a fence whose command has ended: more than a busy machine needs.
+// How long to wait for the lock after its command has exited. Ample even on a busy machine.
 constexpr time_t kLetGoSeconds = 2;
 
-// A file or folder that is open. -1: none.
+// Owns a file descriptor, or -1.
 class Descriptor {
  public:
   explicit Descriptor(int number) : number_(number) {}
@@ -52,7 +52,7 @@ class Descriptor {
   int number_;
 };
 
-// What a failed call means to the caller.
+// Converts an errno value to a Status.
 Status failed(const std::string& what, int error) {
   const std::string text = what + ": " + std::strerror(error);
   if (error == EACCES || error == EPERM || error == EROFS) return {ErrorCode::kDenied, text};
@@ -62,13 +62,13 @@ Status failed(const std::string& what, int error) {
 
 // ---- waiting ----------------------------------------------------------------------------------
 
-// A signal's handler can reach nothing else.
+// Global because a signal handler sets it.
 volatile std::sig_atomic_t alarm_rang = 0;
 
 void ring(int) { alarm_rang = 1; }
 
-// Interrupts a blocking call of this thread after a while, and again and again, since the first time
-// may come just before the call.
+// Interrupts this thread's blocking calls after a delay. The signal repeats, because the first one
+// may arrive just before the call.
 class Alarm {
  public:
   explicit Alarm(Millis after) {
@@ -82,7 +82,7 @@ class Alarm {
     timer.it_interval.tv_usec = 10'000;
     ::setitimer(ITIMER_REAL, &timer, nullptr);
   }
-  // A timer would outlive an exec, and end the program that knows nothing of it.
+  // Cancel the timer: it would survive an exec and kill the new program.
   ~Alarm() {
     const itimerval off{};
     ::setitimer(ITIMER_REAL, &off, nullptr);
@@ -95,7 +95,7 @@ class Alarm {
   struct sigaction before_{};
 };
 
-// How long one pass waits for others.
+// Limits how long one pass waits for the lock.
 class Patience {
  public:
   explicit Patience(std::optional<Millis> wait) : wait_(wait) {
@@ -103,7 +103,7 @@ class Patience {
   }
 
   [[nodiscard]] bool is_over() const { return wait_ && (wait_->count() == 0 || alarm_rang != 0); }
-  // A moment more, for a fence that is about to be free. False: there were enough of them.
+  // Waits briefly for a fence that is about to be released. Returns false after kLetGoSeconds.
   bool wait_a_moment() {
     if (!extra_.is_open()) {
       extra_ = Descriptor(::timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC));
@@ -118,12 +118,14 @@ class Patience {
  private:
   const std::optional<Millis> wait_;
   std::optional<Alarm> alarm_;
-  Descriptor extra_{-1};  // a timer, from the first moment on
+  Descriptor extra_{-1};  // a timer, started by the first wait_a_moment()
 };
 
-// Takes the lock; when the patience is over: only if it is free, or about to be.
+// Takes the lock. After the timeout it succeeds only if the lock is free or about to be released.
 Status lock(int descriptor, const std::string& path, Patience& patience) {
-  int held = 0;  // looks in a row. Of a keeper that ends the mark goes first, so one may be wrong
+  // Consecutive checks that found a live holder. One may be wrong, because an exiting keeper loses
+  // its mark before its lock.
+  int held = 0;
   while (::flock(descriptor, LOCK_EX | (patience.is_over() ? LOCK_NB : 0)) != 0) {
     if (errno != EINTR && errno != EWOULDBLOCK) return failed("cannot lock " + path, errno);
     if (!patience.is_over()) continue;
@@ -138,7 +140,7 @@ Status lock(int descriptor, const std::string& path, Patience& patience) {
 // ---- the file ---------------------------------------------------------------------------------
 
 struct Place {
-  std::string path;  // without symbolic links, so that everybody locks and replaces the same name
+  std::string path;  // symlinks resolved, so that all processes lock and replace the same name
   std::string folder;
 };
 
@@ -177,12 +179,12 @@ Result<Descriptor> open_folder(const Place& place) {
   return folder;
 }
 
-// Nobody calls a fence of his own like this: it would be removed.
+// The name must not collide with a user's fence file, which would be deleted.
 std::string scratch_of(const Place& place) {
   return place.folder + "/." + place.path.substr(place.path.rfind('/') + 1) + ".baton-fence-new";
 }
 
-// Whether the name still leads to what is open.
+// Returns true if `path` still refers to the open file.
 bool is_still(int descriptor, const std::string& path) {
   struct stat open_one{};
   struct stat named{};
@@ -227,24 +229,24 @@ Status write_all(int descriptor, std::string_view bytes) {
   return {};
 }
 
-// What is open as `descriptor` becomes the record, durable as a file but without its final name.
+// Locks the scratch file, writes the record and syncs it.
 Status fill(int descriptor, Token token) {
-  // Before it has its name: whoever opens it then has to wait for us.
+  // Lock before the rename, so that any process that opens the new file has to wait.
   if (::flock(descriptor, LOCK_EX | LOCK_NB) != 0) return failed("cannot lock", errno);
   BATON_RETURN_IF_ERROR(write_all(descriptor, fence_record(token)));
   return ::fsync(descriptor) == 0 ? Status() : failed("cannot sync", errno);
 }
 
-// Puts a record with `token` in the place of whatever is there, and holds it. `like`: the file whose
-// permissions it gets, or -1. Whoever calls has locked what is there, or the folder when nothing is.
+// Replaces the file with a record of `token` and returns it locked. Copies the permissions of
+// `like` unless that is -1. REQUIRES: the old file is locked, or the folder if there is no file.
 Result<Descriptor> replace(const Place& place, const Descriptor& folder, Token token, int like) {
   const std::string scratch = scratch_of(place);
-  ::unlink(scratch.c_str());  // a crash left it, and nobody was told of what it says
+  ::unlink(scratch.c_str());  // left by a crash, so its token never passed
   Descriptor file(::open(scratch.c_str(), O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, kModeOfNew));
   if (!file.is_open()) return failed("cannot make " + scratch, errno);
   struct stat info{};
   if (like >= 0 && ::fstat(like, &info) == 0) {
-    // Without the right to give it to that group it stays ours, with the same mode.
+    // If we may not change the owner, copy only the mode.
     if (::fchown(file.number(), info.st_uid, info.st_gid) != 0) errno = 0;
     ::fchmod(file.number(), info.st_mode & 07777U);
   }
@@ -260,7 +262,7 @@ Result<Descriptor> replace(const Place& place, const Descriptor& folder, Token t
   return file;
 }
 
-// The first token of a file that is not there. Nobody (a closed Descriptor): it is there by now.
+// Creates the file with its first token. Returns a closed Descriptor if another process was faster.
 Result<Descriptor> create(const Place& place, Token token, Patience& patience) {
   BATON_ASSIGN_OR_RETURN(Descriptor folder, open_folder(place));
   BATON_RETURN_IF_ERROR(lock(folder.number(), place.folder, patience));
@@ -275,21 +277,21 @@ Status refusal(const std::string& path, Token token, Token highest) {
                                            ", the largest that " + path + " has seen"};
 }
 
-// Compares with what is locked as `held`, and records.
+// Compares `token` with the locked file `held`, and records it if it is higher.
 Result<Descriptor> advance(const Place& place, Descriptor held, Token token) {
   BATON_RETURN_IF_ERROR(check_kind(held.number(), place.path));
   BATON_ASSIGN_OR_RETURN(const Token highest, read_token(held.number(), place.path));
   if (token < highest) return refusal(place.path, token, highest);
   BATON_ASSIGN_OR_RETURN(Descriptor folder, open_folder(place));
   if (token > highest) return replace(place, folder, token, held.number());
-  // Whoever recorded it may have died between the rename and the sync.
+  // The process that recorded this token may have died between the rename and the sync.
   if (::fsync(folder.number()) != 0) return failed("cannot sync " + place.folder, errno);
   return held;
 }
 
 Result<Descriptor> pass_within(const Place& place, Token token, Patience& patience) {
   for (;;) {
-    // Not blocking: the name may be that of a pipe, which nobody writes to.
+    // O_NONBLOCK avoids a hang if the path is a pipe without a writer.
     Descriptor file(::open(place.path.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC));
     if (!file.is_open() && errno != ENOENT) return failed("cannot open " + place.path, errno);
     if (!file.is_open()) {
@@ -298,7 +300,7 @@ Result<Descriptor> pass_within(const Place& place, Token token, Patience& patien
       continue;
     }
     BATON_RETURN_IF_ERROR(lock(file.number(), place.path, patience));
-    // While we waited, somebody who held it has replaced it.
+    // Retry if the previous holder replaced the file while we waited.
     if (is_still(file.number(), place.path)) return advance(place, std::move(file), token);
   }
 }

@@ -1,16 +1,16 @@
-// FenceFile: the highest fencing token that has passed, in a file, so that a smaller one is refused.
+// FenceFile records the highest fencing token seen so far in a file, and rejects smaller ones.
 //
-// A pass compares, records and holds: until the FenceFile is gone, or every process that inherited
-// its descriptor has ended, every other pass of the same file waits. So whatever is done while it is
-// held is in strictly growing order of tokens, apart from repetitions by one token.
+// pass() compares the token, records it and keeps the file locked. Other passes wait until the
+// FenceFile is destroyed and every process that inherited its descriptor has exited. Work done
+// under the lock therefore happens in token order, though one token may pass repeatedly.
 //
-// Crash-safe: a new record is written beside the file, synced, renamed over it, and the name synced,
-// before anybody may act on it. A crash leaves the old record or the new one. An existing file is
-// never taken for an empty one: what is no whole record is damage, and is left as it is.
+// A new record is written to a scratch file, synced and renamed, and the folder is synced, before
+// pass() returns. A crash leaves either the old or the new record. A file without a complete record
+// is reported as damaged and left untouched; it is never treated as empty.
 //
-// The file is replaced, so its folder must be writable, and it may have one name only (a symbolic
-// link is followed). Locks are those of flock(2): a local file system, not NFS. While a fence is in
-// use nobody may remove its file.
+// Because the file is replaced, its folder must be writable and it must have only one hard link.
+// Symbolic links are followed. Locking uses flock(2), so use a local file system, not NFS. Never
+// remove the file while the fence is in use.
 #pragma once
 
 #include <optional>
@@ -25,28 +25,27 @@ namespace baton {
 
 class FenceFile {
  public:
-  // Waits for others, at most `wait` where it is given (with SIGALRM: one call at a time in a
-  // process), then lets `token` pass. Nothing was recorded on failure, but for `unavailable`, after
-  // which a crash decides:
-  //
-  //   claim_superseded     the file has seen a larger token; the message names both
-  //   deadline_exceeded    somebody else held the file for so long
-  //   data_loss            the file is damaged
-  //   unsupported_version  a newer Baton wrote it
-  //   not_found            the folder is not there
-  //   denied               no permission
-  //   invalid_argument     the path names no regular file, or one with several names
-  //   unavailable          any other failure: disk full, I/O error
+  // Waits for the lock, for at most `wait` if given, and then checks and records `token`. The
+  // timeout uses SIGALRM, so a process may make only one call at a time. On failure the token is
+  // not recorded, except that after `unavailable` it may be. Errors:
+  // - claim_superseded: the file has a larger token; the message names both
+  // - deadline_exceeded: another process held the file until the timeout
+  // - data_loss: the file is damaged
+  // - unsupported_version: a newer Baton wrote it
+  // - not_found: the folder does not exist
+  // - denied: no permission
+  // - invalid_argument: the path is not a regular file, or has several hard links
+  // - unavailable: any other failure, such as a full disk or an I/O error
   static Result<FenceFile> pass(const std::string& path, Token token, std::optional<Millis> wait);
 
   FenceFile(FenceFile&& other) noexcept;
   FenceFile& operator=(FenceFile&& other) = delete;
   ~FenceFile();
 
-  // Whoever has a copy of it holds the fence, too.
+  // Any process with a copy of this descriptor also holds the fence.
   [[nodiscard]] int descriptor() const { return descriptor_; }
-  // A program that this process becomes inherits the hold, unless it closes what it inherits:
-  // client/commands/fence_keeper.h.
+  // Keeps the lock across exec, unless the new program closes its inherited descriptors (see
+  // client/commands/fence_keeper.h).
   Status keep_over_exec() const;
 
  private:
@@ -55,11 +54,11 @@ class FenceFile {
   int descriptor_;
 };
 
-// A token as BATON_TOKEN has it: decimal digits. invalid_argument: empty, anything else, 0, or more
-// than 64 bits.
+// Parses a decimal token, as found in BATON_TOKEN. Returns invalid_argument unless it is a nonzero
+// 64-bit number.
 Result<Token> parse_token(std::string_view text);
 
-// The line that a fence's file consists of, and the token of one.
+// Encode and decode the single line of a fence file.
 std::string fence_record(Token token);
 Result<Token> parse_fence_record(std::string_view text);
 

@@ -17,7 +17,7 @@ constexpr int kLookEveryMs = 20;
 
 int watch(pid_t pid) { return static_cast<int>(::syscall(SYS_pidfd_open, pid, 0)); }
 
-// Ended, but perhaps not yet waited for by its parent.
+// Returns true if the process has exited. Its parent may not have reaped it yet.
 bool has_ended(int descriptor, pid_t pid, int wait_ms) {
   if (descriptor < 0) {
     ::poll(nullptr, 0, wait_ms < 0 ? kLookEveryMs : wait_ms);
@@ -27,10 +27,10 @@ bool has_ended(int descriptor, pid_t pid, int wait_ms) {
   return ::poll(&end, 1, wait_ms) > 0;
 }
 
-// No process has a larger number (PID_MAX_LIMIT); those of namespaces have 32 bits.
+// The bound on process ids (PID_MAX_LIMIT). Namespace ids take another 32 bits.
 constexpr off_t kPids = off_t{1} << 22;
 
-// In which a number of a process means what it means here. 0: it cannot be told.
+// Returns the id of this process's PID namespace, or 0 if unknown.
 off_t pid_namespace() {
   struct stat info{};
   if (::stat("/proc/self/ns/pid", &info) != 0) return 0;
@@ -50,8 +50,8 @@ void await_end(int descriptor, pid_t pid) {
   }
 }
 
-// A lock of the other kind, which nobody waits for: its place in the file is the number of the
-// process, behind that of its namespace. Containers that share the file have others.
+// The mark is an fcntl lock, which does not interact with flock. Its file offset encodes the pid
+// and the PID namespace, since containers that share the file number their processes separately.
 void mark_fence_holder(int file, pid_t holder) {
   struct flock mark{};
   mark.l_type = F_RDLCK;

@@ -1,23 +1,25 @@
-// Who holds a fence for a command, and until when. A command may close the files that it inherits, and
-// with them a lock; so a keeper beside it has the same lock, and tells by a mark on the file whose
-// keeper it is. It sees the command end a moment after others do: the mark lets them tell that moment
-// from a fence that is held.
+// Tracks the command for which a fence is held.
+//
+// A command may close its inherited descriptors and so drop the lock. A keeper process therefore
+// holds the lock too, and marks the file with the command's pid. The keeper releases the lock
+// slightly after the command exits. The mark lets other processes distinguish that gap from a fence
+// that is still in use.
 #pragma once
 
 #include <sys/types.h>
 
 namespace baton {
 
-// A process that can be waited for by anybody, also when its number was given to another since.
+// A pidfd, which lets any process wait for `pid` without being misled by pid reuse.
 class ProcessWatch {
  public:
-  // REQUIRES: it runs: this process, or one that waits for us.
+  // REQUIRES: `pid` is running, for example this process or one that waits for it.
   explicit ProcessWatch(pid_t pid);
   ~ProcessWatch();
   ProcessWatch(const ProcessWatch&) = delete;
   ProcessWatch& operator=(const ProcessWatch&) = delete;
 
-  // -1 on a kernel that has none: then pid() is looked at instead.
+  // Returns -1 if the kernel has no pidfd support. Waiting then polls pid().
   [[nodiscard]] int descriptor() const { return descriptor_; }
   [[nodiscard]] pid_t pid() const { return pid_; }
 
@@ -25,13 +27,13 @@ class ProcessWatch {
   int descriptor_;
   pid_t pid_;
 };
-// `descriptor` is that of a watch of `pid`, in whatever process.
+// Blocks until `pid` exits. `descriptor` comes from a ProcessWatch, possibly an inherited one.
 void await_end(int descriptor, pid_t pid);
 
-// This process holds the open fence `file` until `holder` has ended.
+// Records that this process holds the fence `file` until `holder` exits.
 void mark_fence_holder(int file, pid_t holder);
-// True when the fence is marked and that process has ended: the keeper is about to let go. False for
-// a process of another PID namespace, which cannot be looked at.
+// Returns true if the fence's marked holder has exited, so the keeper is about to release it.
+// Returns false for a holder in another PID namespace, which cannot be inspected.
 bool fence_holder_has_ended(int file);
 
 }  // namespace baton

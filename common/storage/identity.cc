@@ -6,8 +6,8 @@
 namespace baton {
 namespace {
 
-// Magic and version keep their place in every later format, so that any Baton can tell that it is
-// too old.
+// Every future format must keep the magic and the version in place, so that an older Baton can
+// recognise it as newer.
 constexpr std::string_view kMagic = "BatonID\n";
 constexpr std::uint64_t kShardsMax = 1 << 20;
 

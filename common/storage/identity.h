@@ -1,4 +1,4 @@
-// Identity: who a data directory belongs to, in its file `identity`.
+// Identity describes the owner of a data directory. It is stored in the file `identity`.
 #pragma once
 
 #include <cstdint>
@@ -19,26 +19,26 @@ inline constexpr std::uint32_t kIdentityVersion = 1;
 struct Identity {
   struct Shard {
     ShardId id;
-    bool sealed = false;  // read, but never appended to again (R2)
+    bool sealed = false;  // readable, but never appended to again
     friend bool operator==(const Shard&, const Shard&) = default;
   };
 
   StoreKind kind = StoreKind::kManager;
-  StoreId store;              // drawn when the directory was made
-  ClusterId cluster;          // none until the first enrolment (manager) or start (center)
-  std::string name;           // of the manager or center; empty until it is fixed
-  std::vector<Shard> shards;  // managers: in the order they were given
-  // Managers: the highest ledger position ever seen (R20).
+  StoreId store;              // chosen at random when the directory is created
+  ClusterId cluster;          // unset until the first enrolment (manager) or start (center)
+  std::string name;           // the daemon's name; empty until assigned
+  std::vector<Shard> shards;  // managers only, in order of assignment
+  // Managers only: the highest ledger position seen, used to detect a rolled-back center.
   Generation generation;
   Lsn ledger_index;
-  // The key-value store was created and synced: from then on its absence is a loss.
+  // Set once the key-value store is created and synced. A missing store then means data loss.
   bool has_store = false;
 
   friend bool operator==(const Identity&, const Identity&) = default;
 };
 
 std::string encode_identity(const Identity& identity);
-// data_loss when the bytes are damaged, unsupported_version when a newer Baton wrote them.
+// Returns data_loss if the bytes are damaged, or unsupported_version if a newer Baton wrote them.
 Result<Identity> decode_identity(std::string_view bytes);
 
 }  // namespace baton

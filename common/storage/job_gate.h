@@ -1,8 +1,7 @@
-// JobGate: lets an object that gave jobs to a Worker and closures to a Loop be destroyed at any
-// moment.
+// JobGate makes it safe to destroy an object that has pending Worker jobs and Loop closures.
 //
-// What is wrapped runs only while the gate is open. Closing it waits for a job that is running
-// right now, so afterwards nobody touches the object. One gate per object, its last member.
+// Wrapped closures run only while the gate is open, and close() waits for a running job. Give each
+// object one gate, as its last member.
 #pragma once
 
 #include <memory>
@@ -25,22 +24,22 @@ class JobGate {
   JobGate(const JobGate&) = delete;
   JobGate& operator=(const JobGate&) = delete;
 
-  // For the Worker: runs under the gate's lock.
+  // Wraps a Worker job, which runs under the gate's lock.
   [[nodiscard]] Closure job(Closure closure) const {
     return [state = state_, closure = std::move(closure)] {
       const std::lock_guard lock(state->running);
       if (state->open) closure();
     };
   }
-  // For the Loop: no lock, since the object lives and dies on the loop. The closure may destroy the
-  // object.
+  // Wraps a Loop closure. It needs no lock, because the object is destroyed on the loop. The
+  // closure itself may destroy the object.
   [[nodiscard]] Closure on_loop(Closure closure) const {
     return [state = state_, closure = std::move(closure)] {
       if (state->open) closure();
     };
   }
 
-  // Tells after a callback whether the object is still there.
+  // Detects whether a callback has destroyed the object.
   class Watch {
    public:
     explicit Watch(const JobGate& gate) : state_(gate.state_) {}

@@ -15,7 +15,7 @@
 namespace baton {
 namespace {
 
-// Tables that stay open, of 8 MiB each; of a larger store the others are opened when they are read.
+// How many tables (8 MiB each) stay open. Others are opened on demand.
 constexpr int kOpenFilesMax = 500;
 constexpr int kFlushesTried = 1000;
 constexpr std::string_view kBehindAllKeys = "\xff\xff\xff\xff";  // keys begin with a letter
@@ -23,15 +23,14 @@ constexpr std::string_view kBehindAllKeys = "\xff\xff\xff\xff";  // keys begin w
 leveldb::Slice slice(std::string_view text) { return {text.data(), text.size()}; }
 std::string_view view(const leveldb::Slice& slice) { return {slice.data(), slice.size()}; }
 
-// LevelDB's chatter goes nowhere; without a logger of ours it would keep a file LOG and rename it
-// at each open.
+// Discards LevelDB's log messages. By default it would write a LOG file and rename it at each open.
 class SilentLogger final : public leveldb::Logger {
  public:
   void Logv(const char* /*format*/, std::va_list /*arguments*/) override {}
 };
 
-// Cuts off what a crash left of the last write, so that LevelDB never sees a bad record. The kept
-// bytes are written anew and synced: they may have been in the page cache only (R24).
+// Truncates a torn last write, so that LevelDB never sees a bad record. The remaining bytes are
+// rewritten and synced, because they may exist only in the page cache.
 Status cut_torn_tail(DurableEnv& env, const std::string& directory,
                      const WalCheck::TornTail& torn) {
   BATON_ASSIGN_OR_RETURN(const std::string bytes, read_file(env, torn.file));
@@ -47,7 +46,7 @@ leveldb::ReadOptions checked_read(bool fill_cache) {
   return options;
 }
 
-// LevelDB does not say in which file a block is damaged.
+// Adds the location of the damage, which LevelDB's error omits.
 Status read_error(const leveldb::Status& status, const std::string& directory,
                   const DurableEnv& env) {
   const Status error = from_leveldb(status);
@@ -79,8 +78,8 @@ KvStore::KvStore(DurableEnv& env, std::string directory)
     : env_(env), directory_(std::move(directory)), silent_(std::make_unique<SilentLogger>()) {}
 
 KvStore::~KvStore() {
-  // A simulated Env runs LevelDB's background work while somebody sleeps; closing would wait for it
-  // for ever.
+  // A simulated Env runs LevelDB's background work only during a sleep. Without this call, closing
+  // would wait forever.
   env_.SleepForMicroseconds(0);
 }
 
@@ -110,18 +109,18 @@ Result<std::unique_ptr<KvStore>> KvStore::open(DurableEnv& env, const std::strin
   // Payloads are small and often compressed already; the commit path has no processor time to
   // spare.
   db_options.compression = leveldb::kNoCompression;
-  // Never append to a file of an earlier process; its log is written into a table and synced by
-  // Open (R24).
+  // Never append to an earlier process's log, which may not be durable. Open then converts it to a
+  // synced table.
   db_options.reuse_logs = false;
-  // check_wal is stricter for the logs. In compactions a damaged batch is carried along, so that
-  // its own checksum tells later which tasks it hit, instead of stopping the whole store.
+  // check_wal already checks the logs more strictly. Compactions should copy a damaged batch rather
+  // than stop the store: its own checksums identify the affected tasks later.
   db_options.paranoid_checks = false;
 
   leveldb::DB* db = nullptr;
   const leveldb::Status opened = leveldb::DB::Open(db_options, directory, &db);
   store->db_.reset(db);
   if (!opened.ok()) {
-    // LevelDB ignores some errors, and then fails of what follows: the first is the reason.
+    // LevelDB ignores some errors and fails later as a result. Report the first error.
     const Status reason = env.failure();
     return reason.ok() ? read_error(opened, directory, env) : reason;
   }
@@ -142,9 +141,9 @@ std::uint64_t KvStore::stored_bytes(std::uint64_t enough) const {
 }
 
 void KvStore::compact(std::string_view from, std::string_view to) {
-  // What was removed may still be in the memtable. LevelDB flushes that first; but not when the wish
-  // for it stands in line behind a write with which it is answered. Then no new log was begun, and it
-  // is asked again, for a range in which there is nothing.
+  // The deletions may still be in the memtable. CompactRange flushes it first, but the flush is
+  // skipped if LevelDB groups the request with a concurrent write. So compact an empty range until
+  // a new log file shows that the flush happened.
   const std::uint64_t logs = files_.logs_begun();
   for (int i = 0; i < kFlushesTried && files_.logs_begun() == logs; ++i) {
     if (!compact_range(kBehindAllKeys, kBehindAllKeys)) return;
@@ -152,7 +151,7 @@ void KvStore::compact(std::string_view from, std::string_view to) {
   (void)compact_range(from, to);
 }
 
-// False: the store has failed.
+// Returns false if the store has failed.
 bool KvStore::compact_range(std::string_view from, std::string_view to) {
   if (!files_.begin_compaction()) return false;
   const leveldb::Slice begin = slice(from);
@@ -178,7 +177,7 @@ Status KvStore::write(KvBatch& batch) {
     return Status(ErrorCode::kUnavailable,
                   "the store " + directory_ + " has stopped: " + written.ToString());
   }
-  // A failure in the background in the meantime: what it leaves behind is unknown (I15).
+  // If background work failed meanwhile, the state on disk is unknown: do not acknowledge.
   return env_.failure();
 }
 
@@ -194,8 +193,7 @@ Status KvStore::scan(std::string_view from, std::string_view to, const Visit& vi
   for (at->Seek(slice(from)); at->Valid() && view(at->key()) < to; at->Next()) {
     if (!visit(view(at->key()), view(at->value()))) break;
   }
-  // Also where the visit ended it: LevelDB steps over a block that it cannot read, so that what was seen
-  // may not have been the next.
+  // Check even if `visit` stopped early. LevelDB skips unreadable blocks, so keys may be missing.
   if (!at->status().ok()) return read_error(at->status(), directory_, env_);
   return {};
 }

@@ -1,8 +1,8 @@
-// KvStore: the one ordered key-value store of a daemon, LevelDB behind a small interface.
+// KvStore: a daemon's ordered key-value store, a thin thread-safe wrapper around LevelDB.
 //
-// Every write is synced: there is no other kind, and the check of the write-ahead log relies on it
-// (an older log file must be whole). Keys are built in one place per user, first byte = kind
-// (docs/storage-format.md). May be used from any thread.
+// Every write is synced. check_wal relies on this when it requires older log files to be complete.
+// Each component builds its keys in one place, and the first byte of a key identifies its kind (see
+// docs/storage-format.md).
 #pragma once
 
 #include <cstddef>
@@ -34,7 +34,7 @@ class KvBatch {
   void put(std::string_view key, std::string_view value);
   void remove(std::string_view key);
   void clear();
-  // About as large as the write will be.
+  // Returns the approximate size of the write.
   [[nodiscard]] std::size_t bytes() const { return batch_.ApproximateSize(); }
   [[nodiscard]] bool empty() const { return changes_ == 0; }
 
@@ -47,17 +47,17 @@ class KvBatch {
 class KvStore {
  public:
   struct Options {
-    // False: the store must exist, otherwise data_loss.
+    // If false, a missing store is reported as data_loss.
     bool create = true;
     std::size_t write_buffer_bytes = std::size_t{16} << 20;
     std::size_t cache_bytes = std::size_t{16} << 20;
     std::size_t table_bytes = std::size_t{8} << 20;
   };
 
-  // Checks LevelDB's own logs first (wal_check.h): a torn tail, which nobody was told about, is cut
-  // off; damage in front of something that was synced is refused as data_loss, naming file and
-  // position. What an earlier process may have left in the page cache only is written anew and
-  // synced before this returns (R24). `env` outlives the store.
+  // Opens the store after checking LevelDB's logs (see wal_check.h). A torn tail was never
+  // acknowledged and is truncated. Damage to synced data returns data_loss with the file and
+  // position. Data that an earlier process may have left only in the page cache is rewritten and
+  // synced. `env` must outlive the store.
   static Result<std::unique_ptr<KvStore>> open(DurableEnv& env, const std::string& directory,
                                                Options options);
   static Result<std::unique_ptr<KvStore>> open(DurableEnv& env, const std::string& directory) {
@@ -67,41 +67,41 @@ class KvStore {
   KvStore(const KvStore&) = delete;
   KvStore& operator=(const KvStore&) = delete;
 
-  // Durable when it returns ok. Blocks. After the first failure every call fails (unavailable):
-  // whether the failed changes are there is known after the next open.
+  // Blocks until the batch is durable. After one failure, every call returns unavailable. Only the
+  // next open reveals whether the failed batch was applied.
   Status write(KvBatch& batch);
 
-  // not_found, or data_loss when the place where it would be cannot be read.
+  // Returns not_found if the key is absent, or data_loss if its block is damaged.
   [[nodiscard]] Result<std::string> get(std::string_view key) const;
 
-  // Calls visit(key, value) for every key in [from, to) in order, until it returns false. data_loss
-  // when a part could not be read: keys may have been left out then. Start from a remembered key,
-  // never from the front of what was deleted: that costs time for each deleted key.
+  // Calls visit(key, value) for each key in [from, to), in order, until it returns false. Returns
+  // data_loss if a block was unreadable, in which case keys may have been skipped. Avoid starting
+  // before a deleted range, because each deleted key costs time.
   using Visit = std::function<bool(std::string_view key, std::string_view value)>;
   Status scan(std::string_view from, std::string_view to, const Visit& visit) const;
 
-  // Gives the room of what was removed in [from, to) back to the disk. Blocks for as long as it takes
-  // to read it, beside reads and writes of others. Errors are met like those of any background work.
-  // One call at a time.
+  // Frees the disk space of deleted keys in [from, to). Blocks while it reads the range, but other
+  // reads and writes continue. Errors are handled like those of background work. Only one call may
+  // run at a time.
   void compact(std::string_view from, std::string_view to);
-  // About how many bytes of [from, to) lie in tables: what compact() has to read.
+  // Estimates the bytes of [from, to) in table files, which is how much compact() has to read.
   [[nodiscard]] std::uint64_t table_bytes(std::string_view from, std::string_view to) const;
 
-  // Registers a listener for the first write or sync error, also one met in the background: called
-  // once, on any thread. What it refers to outlives the DurableEnv.
+  // Registers a listener for the first write or sync error, including background errors. It is
+  // called once, on any thread. Anything it references must outlive the DurableEnv.
   void add_on_failed(std::function<void(const Status&)> on_failed) {
     env_.add_on_failed(std::move(on_failed));
   }
   [[nodiscard]] Status failure() const { return env_.failure(); }
-  // Without `stored`.
+  // Leaves DiskFacts::stored at 0.
   [[nodiscard]] DiskFacts disk() const {
     return {env_.free_bytes(directory_), env_.total_bytes(directory_)};
   }
-  // Of all its files. Looks at one after the other, until they have `enough` together.
+  // Returns the total size of the store's files. Stops counting once it reaches `enough`.
   [[nodiscard]] std::uint64_t stored_bytes(
       std::uint64_t enough = std::numeric_limits<std::uint64_t>::max()) const;
 
-  // How long the group commits of its logs took. Both only on the loop, whose clock they go by.
+  // Record and return the durations of group commits. Call both only on the loop.
   void count_sync(Duration took) { syncs_.add(took); }
   [[nodiscard]] const Histogram& syncs() const { return syncs_; }
 

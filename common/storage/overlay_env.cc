@@ -165,7 +165,7 @@ leveldb::Status OverlayEnv::GetFileSize(const std::string& path, std::uint64_t* 
 leveldb::Status OverlayEnv::RenameFile(const std::string& from, const std::string& to) {
   if (leveldb::Status open = check_open(); !open.ok()) return open;
   Bytes bytes = find(from);
-  // Whoever renames a file has just written it.
+  // Only newly written files are ever renamed.
   if (bytes == nullptr) return leveldb::Status::NotSupported(from, "it was not written here");
   const std::lock_guard lock(mutex_);
   written_[to] = std::move(bytes);
@@ -176,7 +176,7 @@ leveldb::Status OverlayEnv::RenameFile(const std::string& from, const std::strin
 }
 
 leveldb::Status OverlayEnv::LockFile(const std::string&, leveldb::FileLock** lock) {
-  *lock = new NoLock;  // LevelDB's interface: it gives it back
+  *lock = new NoLock;  // deleted by UnlockFile
   return leveldb::Status::OK();
 }
 
@@ -185,7 +185,7 @@ leveldb::Status OverlayEnv::UnlockFile(leveldb::FileLock* lock) {
   return leveldb::Status::OK();
 }
 
-// Never at once: LevelDB holds a lock that its work takes.
+// Never run the work inline: LevelDB is holding a mutex that the work needs.
 void OverlayEnv::Schedule(void (*function)(void*), void* argument) {
   const std::lock_guard lock(mutex_);
   background_.emplace_back(function, argument);

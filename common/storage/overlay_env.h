@@ -1,11 +1,10 @@
-// OverlayEnv: the files of another Env, to be read; what is written stays in memory and is gone
-// with it.
+// OverlayEnv reads the files of another Env and keeps all writes in memory.
 //
-// Lets LevelDB open a store, with all the recovery that it does, on files that must not change: an
-// examination of a damaged directory must not be what destroys it. Only what an open writes fits
-// here: the log goes into one table. Background work is never done: no compaction fills the memory.
+// It lets LevelDB open and recover a store without modifying it, so examining a damaged directory
+// cannot make things worse. It is meant only for the writes of an open, which converts the log to
+// one table. Compactions never run, so they cannot fill memory.
 //
-// May be used from any thread.
+// Thread-safe.
 #pragma once
 
 #include <cstdint>
@@ -24,7 +23,7 @@ namespace baton {
 
 class OverlayEnv final : public leveldb::EnvWrapper, public EnvExtras {
  public:
-  // `files` outlives this; it is asked only for reading.
+  // `files` is only read and must outlive this object.
   explicit OverlayEnv(leveldb::Env& files) : EnvWrapper(&files) {}
 
   // ---- EnvExtras ----
@@ -47,12 +46,12 @@ class OverlayEnv final : public leveldb::EnvWrapper, public EnvExtras {
   leveldb::Status RemoveDir(const std::string& path) override;
   leveldb::Status GetFileSize(const std::string& path, std::uint64_t* size) override;
   leveldb::Status RenameFile(const std::string& from, const std::string& to) override;
-  // Always given, and nothing is locked: whoever examines holds the lock of the directory.
+  // Succeeds without locking anything, because the examiner already holds the directory's lock.
   leveldb::Status LockFile(const std::string& path, leveldb::FileLock** lock) override;
   leveldb::Status UnlockFile(leveldb::FileLock* lock) override;
   void Schedule(void (*function)(void*), void* argument) override;
-  // KvStore calls it when it closes: from now on every file operation fails, so that the background
-  // work that LevelDB waits for ends at once.
+  // KvStore calls this with 0 when it closes. All later file operations fail, so the background
+  // work that LevelDB waits for ends immediately.
   void SleepForMicroseconds(int micros) override;
 
  private:
@@ -60,7 +59,7 @@ class OverlayEnv final : public leveldb::EnvWrapper, public EnvExtras {
   class Reader;
   using Bytes = std::shared_ptr<std::string>;
 
-  // The file if it was written here, null when it is to be looked for below.
+  // Returns the file if it was written to the overlay, otherwise null.
   [[nodiscard]] Bytes find(const std::string& path) const;
   [[nodiscard]] bool is_removed(const std::string& path) const;
   leveldb::Status check_open() const;

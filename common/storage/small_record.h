@@ -14,8 +14,9 @@ namespace baton {
 
 std::string seal_record(std::string_view key, std::uint8_t version, std::string_view body);
 
-// The body; points into `record`. data_loss when it is damaged or belongs to another key,
-// unsupported_version when its version is above `version_max`. `what` names the record in messages.
+// Returns the body, which points into `record`. Fails with data_loss if the record is damaged or
+// belongs to another key, and with unsupported_version if its version exceeds `version_max`. `what`
+// names the record in error messages.
 Result<std::string_view> open_record(std::string_view key, std::string_view record,
                                      std::uint8_t version_max, std::string_view what);
 

@@ -7,8 +7,8 @@
 
 namespace baton {
 
-// One file that LevelDB writes. `copy`: of a table, all that was appended, since LevelDB reads it as
-// soon as it is closed; other files are read at the next start only.
+// A file that LevelDB writes. For a table, `copy` receives all appended data, because LevelDB reads
+// a table as soon as it is closed. Other files are read only at the next start.
 class StoreEnv::Writer final : public leveldb::WritableFile {
  public:
   Writer(StoreEnv& env, std::string name, std::unique_ptr<leveldb::WritableFile> file,
@@ -39,7 +39,7 @@ class StoreEnv::Writer final : public leveldb::WritableFile {
 
   StoreEnv& env_;
   const std::string name_;
-  const std::unique_ptr<leveldb::WritableFile> file_;  // null: begun in memory
+  const std::unique_ptr<leveldb::WritableFile> file_;  // null if created in memory
   const std::shared_ptr<std::string> copy_;
 };
 
@@ -61,7 +61,7 @@ class StoreEnv::MemoryFile final : public leveldb::RandomAccessFile {
 bool StoreEnv::begin_compaction() {
   const std::lock_guard lock(mutex_);
   compacting_ = true;
-  // An operation that fails from here on is hidden; what LevelDB was told of before, is known here.
+  // Later failures are hidden from LevelDB. This check catches any that it has already seen.
   if (base_.failure().ok()) return true;
   compacting_ = false;
   return false;
@@ -91,7 +91,7 @@ leveldb::Status StoreEnv::judge(const leveldb::Status& status) {
 
 void StoreEnv::closed(const std::string& name) {
   const std::lock_guard lock(mutex_);
-  if (!in_memory_) tables_.erase(name);  // it is whole on the disk
+  if (!in_memory_) tables_.erase(name);  // the copy on disk is complete
 }
 
 StoreEnv::Bytes StoreEnv::find(const std::string& name) const {

@@ -1,13 +1,12 @@
-// StoreEnv: the files of a DurableEnv as LevelDB 1.23 may see them.
+// StoreEnv wraps a DurableEnv to work around a crash in LevelDB 1.23.
 //
-// While DB::CompactRange works, LevelDB must not learn of a failed write or sync. Its caller would
-// leave at once, and the background thread, at the end of the compaction, follow a pointer to what
-// the caller had on its stack, which is null by then: the process would die before it has said which
-// file failed. So from the first failure in that time on nothing reaches the disk any more (as after
-// any failure, I15), and LevelDB gets on in memory, until the store is closed. Who writes to the
-// store is told of the failure by DurableEnv::failure().
+// If a write or sync fails during DB::CompactRange, the call returns early, and the background
+// thread later dereferences a null pointer to the caller's request. The process would die before
+// reporting which file failed. StoreEnv therefore hides such a failure. Nothing more reaches the
+// disk, as after any failure, and LevelDB continues in memory until the store is closed. Writers
+// learn of the failure from DurableEnv::failure().
 //
-// May be used from any thread, as LevelDB does.
+// Thread-safe.
 #pragma once
 
 #include <cstdint>
@@ -24,14 +23,15 @@ namespace baton {
 
 class StoreEnv final : public leveldb::EnvWrapper {
  public:
-  // `base` outlives this, and this the DB and all its files.
+  // `base` must outlive this object, which must outlive the DB and its files.
   explicit StoreEnv(DurableEnv& base) : EnvWrapper(&base), base_(base) {}
 
-  // Around a call of DB::CompactRange. False: the store has failed, and it must not be called.
+  // Call these around DB::CompactRange. If the first returns false, the store has failed and
+  // CompactRange must not be called.
   [[nodiscard]] bool begin_compaction();
   void end_compaction();
 
-  // Logs that were begun so far. LevelDB begins a new one whenever it flushes its memtable.
+  // Returns the number of log files created. LevelDB creates one for each memtable flush.
   [[nodiscard]] std::uint64_t logs_begun() const;
 
   leveldb::Status NewWritableFile(const std::string& name, leveldb::WritableFile** result) override;
@@ -46,7 +46,7 @@ class StoreEnv final : public leveldb::EnvWrapper {
   class MemoryFile;
   using Bytes = std::shared_ptr<const std::string>;
 
-  // What LevelDB hears of an operation on the disk.
+  // Returns the status that LevelDB should see for a disk operation.
   leveldb::Status judge(const leveldb::Status& status);
   [[nodiscard]] bool in_memory() const;
   void closed(const std::string& name);
@@ -55,10 +55,10 @@ class StoreEnv final : public leveldb::EnvWrapper {
   DurableEnv& base_;
   mutable std::mutex mutex_;
   bool compacting_ = false;
-  bool in_memory_ = false;  // the disk is left alone from now on
+  bool in_memory_ = false;  // a failure was hidden, and nothing more is written to disk
   std::uint64_t logs_begun_ = 0;
-  // Tables that are not, or not whole, on the disk: those being written during a compaction, and all
-  // that were written in memory.
+  // Tables that are not complete on disk: those that a compaction is writing, and those written
+  // only to memory.
   std::map<std::string, Bytes> tables_;
 };
 

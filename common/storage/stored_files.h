@@ -1,4 +1,4 @@
-// What the files that lie beside a store have in common: names with a number, and a format version.
+// Helpers for files kept outside the KvStore: numbered names and format versions.
 #pragma once
 
 #include <cstdint>
@@ -10,11 +10,11 @@
 
 namespace baton {
 
-// "DIRECTORY/PREFIX00000000000000000042": names sort as their numbers do.
+// Returns "DIRECTORY/PREFIX00000000000000000042". The names sort in numeric order.
 std::string numbered_path(const std::string& directory, std::string_view prefix, Lsn number);
 
-// unsupported_version, naming `what` and both versions, when it is newer than the `newest` that this
-// program knows. Each version from 1 on stays readable.
+// Accepts versions 1 to `newest`. Otherwise returns unsupported_version, naming `what` and both
+// versions.
 Status check_format_version(const std::string& what, std::uint8_t version, std::uint8_t newest);
 
 }  // namespace baton

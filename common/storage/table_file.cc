@@ -63,7 +63,7 @@ class TableFile final : public leveldb::RandomAccessFile {
     return block_is_whole(block) ? leveldb::Status::OK() : damaged("has a damaged index");
   }
 
-  // Ok when a block whose checksum is wrong can do no harm to LevelDB.
+  // Returns ok if LevelDB can safely process this block despite its bad checksum.
   [[nodiscard]] Status check_damaged(std::uint64_t offset, std::string_view block) const {
     std::string first;
     std::string last;
@@ -74,7 +74,7 @@ class TableFile final : public leveldb::RandomAccessFile {
     }));
     std::string index;
     if (const leveldb::Status read = read_index(index); !read.ok()) return from_leveldb(read);
-    // The key of an index entry is at or behind the last of its block, and in front of the next.
+    // An index key is >= the last key of its block and < the first key of the next block.
     std::string below;
     std::string above;
     bool has_next = false;

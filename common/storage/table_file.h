@@ -1,11 +1,10 @@
-// TableFile: one of LevelDB's tables, so opened and read that damage is an error and nothing worse.
+// TableFile reads a LevelDB table with extra checks, so that damage causes at worst an error.
 //
-// LevelDB believes three things without a checksum: the footer and the index of a table (a wrong
-// size there makes it reserve any amount of memory; a wrong key hides whole blocks from a search
-// without a word), and in a compaction every block (an entry that is none makes it read outside of
-// the block). Here footer and index are verified when a table is opened, and a block whose checksum
-// is wrong is only handed on while its structure is right: what it holds is then carried along, and
-// its own checksum tells later which tasks were hit.
+// LevelDB does not verify a table's footer or index, or any block during a compaction. A bad size
+// can make it allocate unbounded memory, a bad index key silently hides blocks, and a bad entry
+// makes it read out of bounds. TableFile verifies the footer and index on open. It passes on a
+// block with a bad checksum only if the block's structure is valid. The values are then preserved,
+// and their own checksums identify the affected tasks later.
 #pragma once
 
 #include <functional>
@@ -19,12 +18,11 @@ namespace baton {
 
 bool is_table_name(std::string_view path);
 
-// Told once for each block that was read damaged, with the file and the byte it begins at. On any
-// thread.
+// Called, on any thread, with the file and offset of each damaged block that is read.
 using OnDamagedBlock = std::function<void(const std::string& where)>;
 
-// Takes over `file`, which has `bytes` bytes, when it returns ok. Corruption, naming the file, when
-// its end is not that of a table, or its index is damaged.
+// Wraps `file`, whose size is `bytes`. Returns Corruption, naming the file, if the footer or the
+// index is damaged.
 leveldb::Status open_table_file(const std::string& path, std::uint64_t bytes,
                                 std::unique_ptr<leveldb::RandomAccessFile> file,
                                 OnDamagedBlock on_damaged, leveldb::RandomAccessFile** result);

@@ -12,7 +12,7 @@ namespace {
 
 constexpr std::uint64_t kTableMagic = 0xdb4775248b80fb57U;
 constexpr std::uint8_t kUncompressed = 0;
-constexpr std::uint8_t kNewestKind = 1;  // of a key: a value
+constexpr std::uint8_t kNewestKind = 1;  // the highest valid key kind (a value)
 
 Status damaged(const char* what) { return Status(ErrorCode::kDataLoss, what); }
 
@@ -23,7 +23,7 @@ BlockHandle read_handle(ByteReader& in) {
   return handle;
 }
 
-// Where the entries of a block end, or nothing when its restarts do not fit.
+// Returns where a block's entries end, or data_loss if its restart array is invalid.
 Result<std::size_t> end_of_entries(std::string_view contents) {
   if (contents.size() < 4) return damaged("has no restarts");
   const std::uint64_t count = ByteReader(contents.substr(contents.size() - 4)).u32();
@@ -50,7 +50,7 @@ Result<BlockHandle> index_of_table(std::string_view footer, std::uint64_t file_b
   const BlockHandle index = read_handle(in);
   const std::uint64_t end = file_bytes - kTableFooterBytes;
   const auto ends_at = [](const BlockHandle& block, std::uint64_t place) {
-    // Sizes first: their sum may not fit into 64 bits.
+    // Check each term first, because the sum may overflow.
     return block.offset <= place && block.size <= place &&
            block.offset + block.size + kBlockTrailerBytes == place;
   };

@@ -1,4 +1,4 @@
-// The format of LevelDB's table files, as far as damage to them must be told from what is right.
+// Parses as much of LevelDB's table format as is needed to detect damage.
 //
 //   data blocks | metaindex block | index block | footer, 48 bytes
 //   block   entries | restarts, u32 each | count of restarts u32 | type u8, 0 | masked CRC32C u32
@@ -6,7 +6,7 @@
 //   footer  handle of the metaindex | handle of the index | zeros up to 40 bytes | magic u64
 //   handle  offset varint | size varint (without type and CRC)
 // A key in a block is the user's key, then a u64: sequence number << 8 | kind (1 value, 0 deleted).
-// An entry of the index has, under a key that is not below the last of its block, a handle.
+// An index entry maps a key that is >= the last key of a block to that block's handle.
 #pragma once
 
 #include <cstddef>
@@ -20,34 +20,34 @@ namespace baton {
 
 inline constexpr std::size_t kTableFooterBytes = 48;
 inline constexpr std::size_t kBlockTrailerBytes = 5;
-inline constexpr std::size_t kInternalKeyBytes = 8;  // behind the user's key
+inline constexpr std::size_t kInternalKeyBytes = 8;  // the suffix after the user key
 
 struct BlockHandle {
   std::uint64_t offset = 0;
   std::uint64_t size = 0;
 };
 
-// Where the index of a table of `file_bytes` is, from its last 48 bytes. data_loss unless the file
-// ends as a table does: then the index ends where the footer begins.
+// Locates a table's index from its footer. Returns data_loss unless the footer is valid and the
+// index ends where the footer begins.
 Result<BlockHandle> index_of_table(std::string_view footer, std::uint64_t file_bytes);
 
-// Whether type and checksum fit; `block` has the trailer.
+// Returns true if the type and checksum are valid. `block` includes its trailer.
 bool block_is_whole(std::string_view block);
 
-// Hands every entry of a block with a trailer to `visit`, in order. data_loss where the structure
-// makes no sense, or the keys are not in their order: LevelDB must not work with such a block,
-// whatever its checksum says.
+// Passes each entry of `block`, which includes its trailer, to `visit` in order. Returns data_loss
+// if the block is malformed or its keys are out of order. LevelDB must never see such a block, even
+// if its checksum is valid.
 using VisitEntry = std::function<Status(std::string_view key, std::string_view value)>;
 Status read_block(std::string_view block, const VisitEntry& visit);
 
-// Whether LevelDB sorts `key` behind `before`: by the user's key, then the newest first. REQUIRES:
-// both have their last 8 bytes.
+// Returns true if LevelDB sorts `key` after `before`: by user key, then newest first.
+// REQUIRES: both keys include the 8-byte suffix.
 bool is_behind(std::string_view before, std::string_view key);
 
-// The handle in a value of the index.
+// Decodes the value of an index entry.
 Result<BlockHandle> decode_block_handle(std::string_view value);
 
-// The checksum as LevelDB stores it.
+// Undoes the masking that LevelDB applies to stored checksums.
 std::uint32_t unmask_crc(std::uint32_t masked);
 
 }  // namespace baton

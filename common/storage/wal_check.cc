@@ -17,12 +17,12 @@ namespace {
 
 Status lost(const std::string& what) { return Status(ErrorCode::kDataLoss, what); }
 
-// What the check needs of a MANIFEST: LevelDB's VersionEdit records, field by field.
+// Extracts the live log number and tables from the VersionEdit records of a MANIFEST.
 class ManifestFacts {
  public:
   // Every log file below this number is obsolete.
   [[nodiscard]] std::uint64_t log_number() const { return log_number_; }
-  // The tables by number, with their sizes.
+  // Maps each table's number to its size.
   [[nodiscard]] const std::map<std::uint64_t, std::uint64_t>& tables() const { return tables_; }
 
   bool add_edit(std::string_view edit) {
@@ -73,12 +73,13 @@ class ManifestFacts {
 
   std::uint64_t log_number_ = 0;
   std::map<std::uint64_t, std::uint64_t> tables_;
-  // Of the edit that is being read.
+  // Changes made by the edit being read.
   std::vector<std::uint64_t> deleted_;
   std::map<std::uint64_t, std::uint64_t> added_;
 };
 
-// LevelDB numbers every change; a write batch starts with the number of its first and their count.
+// Checks that sequence numbers have no gaps. Each LevelDB write batch starts with its first
+// sequence number and a count.
 class SequenceChain {
  public:
   Status follow(std::string_view batch, const std::string& where) {
@@ -123,7 +124,7 @@ class Checker {
 
   Result<WalCheck> run() {
     std::vector<std::string> names;
-    // A directory that is not there yet has no children, which is what some Envs call an error.
+    // Some Envs report an error for a missing directory. Treat it as empty.
     if (const leveldb::Status listed = env_.GetChildren(directory_, &names); !listed.ok()) {
       if (env_.FileExists(directory_)) return from_leveldb(listed);
       names.clear();
@@ -142,7 +143,7 @@ class Checker {
   }
 
  private:
-  // Before CURRENT there is at most the MANIFEST of a creation that did not finish.
+  // An interrupted creation leaves at most a MANIFEST. Tables and logs appear only after CURRENT.
   static bool has_data(const std::vector<std::string>& names) {
     return std::any_of(names.begin(), names.end(), [](const std::string& name) {
       return name.ends_with(".ldb") || name.ends_with(".log");

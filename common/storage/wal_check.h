@@ -1,10 +1,9 @@
-// check_wal: looks at LevelDB's own log files before LevelDB does, and changes nothing.
+// check_wal verifies LevelDB's log files before LevelDB opens them. It modifies nothing.
 //
-// LevelDB opens without a word when a flipped bit hides records that were synced, or when a whole
-// log file is gone (docs/storage-format.md tells which cases). Here every live log file and the
-// MANIFEST must be whole but for a torn last write, the log files must follow one another by
-// LevelDB's sequence numbers, and the one that the MANIFEST names must be there, as must be every
-// table.
+// LevelDB opens without an error even if a flipped bit hides synced records or a whole log file is
+// missing (see docs/storage-format.md). This check requires that the MANIFEST and all live logs are
+// intact except for a torn last write, that sequence numbers have no gaps, and that every file
+// named in the MANIFEST exists.
 #pragma once
 
 #include <cstdint>
@@ -18,14 +17,14 @@
 namespace baton {
 
 struct WalCheck {
-  bool exists = false;  // there is a store at all
+  bool exists = false;  // the directory contains a store
   // Files whose last write was torn by a crash: everything from `keep` on was never acknowledged.
   struct TornTail {
     std::string file;  // full path
     std::uint64_t keep = 0;
   };
   std::vector<TornTail> torn;
-  // What the MANIFEST says that the store consists of.
+  // The files that make up the store, according to the MANIFEST.
   struct Table {
     std::string file;  // full path
     std::uint64_t bytes = 0;
@@ -34,11 +33,11 @@ struct WalCheck {
   std::vector<std::string> logs;  // full paths, the oldest first
 };
 
-// data_loss with file and position when something that was synced is damaged or missing;
-// unavailable when it cannot be read.
+// Returns data_loss, with file and position, if synced data is damaged or missing. Returns
+// unavailable if a file cannot be read.
 Result<WalCheck> check_wal(leveldb::Env& env, const std::string& directory);
 
-// The whole file. For files of a few MiB.
+// Reads a whole file into memory. Intended for files of a few MiB.
 Result<std::string> read_file(leveldb::Env& env, const std::string& name);
 
 }  // namespace baton

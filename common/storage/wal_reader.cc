@@ -28,7 +28,7 @@ Result<std::uint64_t> WalReader::read_all(const Visit& visit, const Plausible& p
   std::size_t at = 0;
   while (at < bytes_.size()) {
     if (block_end(at) - at < kHeaderBytes) {
-      at = block_end(at);  // filler
+      at = block_end(at);  // padding
       continue;
     }
     if (!inside) record_start = at;
@@ -65,9 +65,8 @@ bool WalReader::fragment_at(std::size_t at, Fragment& fragment) const {
   return true;
 }
 
-// A bad fragment with nothing behind it is an unfinished write only if some of it is visibly
-// missing: the file ends inside it, or one of its sectors was never written. A fragment that is all
-// there but wrong was damaged.
+// A bad last fragment counts as a torn write only if part of it is visibly missing: the file ends
+// inside it, or one of its sectors is all zeros. A complete but invalid fragment is damage.
 bool WalReader::torn_at(std::size_t at) const {
   const std::size_t limit = std::min(block_end(at), bytes_.size());
   std::size_t end = limit;
@@ -91,8 +90,7 @@ bool WalReader::torn_at(std::size_t at) const {
   return false;
 }
 
-// True when the fragment at `at` is whole and only its length field is wrong: its CRC fits for
-// another length.
+// Returns true if only the fragment's length field is wrong: its CRC matches another length.
 bool WalReader::length_is_wrong(std::size_t at) const {
   const std::size_t limit = std::min(block_end(at), bytes_.size());
   ByteReader header(bytes_.substr(at, 4));
@@ -105,8 +103,8 @@ bool WalReader::length_is_wrong(std::size_t at) const {
   return false;
 }
 
-// Fragments that only continue a record may belong to the torn record itself: sectors reach the
-// disk in any order.
+// Looks for the start of a later record. Continuation fragments do not count: sectors reach the
+// disk in any order, so they may belong to the torn record itself.
 bool WalReader::later_record(std::size_t after, const Plausible& plausible) const {
   for (std::size_t at = after + 1; at + kHeaderBytes <= bytes_.size(); ++at) {
     const char type = bytes_[at + kHeaderBytes - 1];

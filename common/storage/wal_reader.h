@@ -1,12 +1,12 @@
-// WalReader: walks a file in LevelDB's log format (its .log files and its MANIFEST), strictly.
+// WalReader: a strict reader for LevelDB's log format (.log files and the MANIFEST).
 //
-// LevelDB's own reader takes a length field that points past the end for a clean end of file, and
-// so can lose what was synced without a word. This one tells a torn tail (an unfinished last write,
-// which nobody was told about) from damage.
+// LevelDB's reader treats a length that points past the end as a clean end of file, and so can
+// silently lose synced data. This reader distinguishes damage from a torn tail, which is an
+// unfinished last write that was never acknowledged.
 //
-// The format: blocks of 32 KiB of fragments {masked CRC32C u32, length u16, type u8, data}; a
-// record is one FULL fragment or FIRST, MIDDLE..., LAST; less than 7 bytes at a block's end are
-// filler.
+// A file consists of 32 KiB blocks of fragments {masked CRC32C u32, length u16, type u8, data}. A
+// record is one FULL fragment, or FIRST, MIDDLE..., LAST. A remainder of fewer than 7 bytes in a
+// block is padding.
 #pragma once
 
 #include <cstdint>
@@ -20,16 +20,16 @@ namespace baton {
 
 class WalReader {
  public:
-  // `bytes` is the whole file, `name` is for messages. Both outlive the reader.
+  // `bytes` is the whole file, and `name` appears in errors. Both must outlive the reader.
   WalReader(std::string_view bytes, std::string_view name) : bytes_(bytes), name_(name) {}
 
-  // Whether a record start found behind a bad place would make sense there. Keeps bytes inside a
-  // torn record that only look like one from being taken for a later record.
+  // Decides whether a record found after a bad fragment is genuine. Data inside a torn record may
+  // merely look like a record.
   using Plausible = std::function<bool(std::string_view record_start)>;
 
-  // Hands every whole record to `visit`, in order, and stops at its first error. The result is how
-  // many bytes at the front are good: less than the file has when its last write was torn.
-  // data_loss, naming the position, for anything else that is wrong.
+  // Passes each complete record to `visit` in order, and stops if it returns an error. Returns the
+  // length of the valid prefix, which is less than the file size if the last write was torn.
+  // Returns data_loss, with the position, for any other defect.
   using Visit = std::function<Status(std::string_view record, std::uint64_t position)>;
   Result<std::uint64_t> read_all(const Visit& visit, const Plausible& plausible);
 
@@ -38,10 +38,10 @@ class WalReader {
   struct Fragment {
     Type type;
     std::string_view data;
-    std::size_t end;  // position behind it
+    std::size_t end;  // position just past the fragment
   };
 
-  // False when there is no valid fragment at `at`.
+  // Returns false if there is no valid fragment at `at`.
   bool fragment_at(std::size_t at, Fragment& fragment) const;
   [[nodiscard]] bool torn_at(std::size_t at) const;
   [[nodiscard]] bool later_record(std::size_t after, const Plausible& plausible) const;
