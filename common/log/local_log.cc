@@ -11,23 +11,21 @@ namespace {
 // The number of the ledger's log in its store.
 constexpr std::uint32_t kLog = 0;
 
-// Handed out per turn of the loop while replaying, so that a long log does not stop everything
-// else.
+// Limits replay per loop turn, so that a long log does not block other work.
 constexpr std::size_t kReplayBytesPerTurn = std::size_t{1} << 20;
-// Of a snapshot: taken per turn of the loop, and written with one sync.
+// Snapshot bytes produced per loop turn and written with one sync.
 constexpr std::size_t kPageBytesPerTurn = std::size_t{512} << 10;
 
 }  // namespace
 
-// A snapshot that is being written: its pages come from the loop, its file is touched by the worker
-// only.
+// A snapshot in progress. The loop produces its pages, and only the worker accesses its file.
 struct LocalLog::Saving {
   Lsn index;
   std::unique_ptr<SnapshotSource> source;
   std::function<void(Status)> done;
   std::unique_ptr<SnapshotFileWriter> file;
-  std::uint64_t bytes_before = 0;  // of bytes_since_snapshot_, when it was taken
-  // Carried from a job to its end on the loop.
+  std::uint64_t bytes_before = 0;  // bytes_since_snapshot_ when the snapshot was taken
+  // Results that a worker job passes back to the loop.
   Status status;
   std::uint32_t chain = 0;
 };
@@ -60,7 +58,7 @@ Result<std::unique_ptr<LocalLog>> LocalLog::open(Loop& loop, Worker& worker, Dur
   return log;
 }
 
-// What a crash left: snapshots that were not finished, or that a newer one replaced.
+// Removes unfinished or replaced snapshots left by a crash.
 Status LocalLog::remove_other_snapshots() const {
   std::vector<std::string> names;
   BATON_RETURN_IF_ERROR(from_leveldb(env_.GetChildren(options_.snapshot_directory, &names)));
@@ -220,11 +218,11 @@ void LocalLog::finish_pages() {
               }));
 }
 
-// From here on the new snapshot is the one: its name and the cut of the log are one write.
+// Makes the new snapshot current and truncates the log, in one atomic write.
 void LocalLog::switch_snapshot(std::uint32_t chain) {
   KvBatch changes;
   put_snapshot_place({saving_->index, chain}, changes);
-  // Where the log is cut its chain must stay known, also when nothing is left behind the cut.
+  // Record the chain CRC at the truncation point, since no batch may remain to supply it.
   put_log_checkpoint(kLog, saving_->index, chain, changes);
   log_->truncate_front(saving_->index.next(), std::move(changes), [this, chain](const Status& cut) {
     if (!cut.ok()) return end_saving(cut);

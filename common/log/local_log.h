@@ -1,13 +1,12 @@
-// LocalLog: the ReplicatedLog with one voter, on this machine's disk.
+// LocalLog: a ReplicatedLog with a single voter, stored on the local disk.
 //
-// Each entry is one batch of a BatchLog (its number is the entry's index, its epoch the term), so
-// envelope, chain and group commit are those of BatchLog (R23): what is proposed while a sync is in
-// flight shares the next one. Each start is a term of its own, raised and synced by opening the
-// log. Snapshots are files beside the store; a key in the store names the current one and changes
-// in the same write that cuts the log.
+// Each entry is one BatchLog batch: the lsn is its index and the epoch its term. Entries proposed
+// during a sync share the next one. Opening the log starts a new, synced term. Snapshots are files
+// next to the store. A key in the store names the current one, and is updated in the same write
+// that truncates the log.
 //
-// Like a log with several voters it hands out an entry only when it is committed, and may end its
-// leadership: here only by failing, which ends the process.
+// Like a log with several voters, it delivers only committed entries and may lose leadership. Here
+// that happens only on a failure, which ends the process.
 #pragma once
 
 #include <cstdint>
@@ -31,21 +30,20 @@ namespace baton {
 class LocalLog final : public ReplicatedLog {
  public:
   struct Options {
-    std::string snapshot_directory;  // made when missing; only snapshots of this log are in it
-    // Where snapshots go that a newer one has replaced, under their own name: before save_snapshot
-    // tells that it is done. Their taker removes them. Empty: they are removed at once. A crash may
-    // lose one.
+    std::string snapshot_directory;  // created if missing; holds only this log's snapshots
+    // Replaced snapshots are moved here, under the same name, before save_snapshot completes. The
+    // caller must remove them, and a crash may lose one. If empty, they are deleted instead.
     std::string replaced_directory;
     SyncMode sync_mode = SyncMode::kAdaptive;
   };
 
-  // Opens the log in `store` and raises the term. data_loss, naming the entry, when one is missing
-  // or damaged. Blocks. What is referred to outlives the log.
+  // Opens the log in `store` and raises the term. Returns data_loss, naming the entry, if one is
+  // missing or damaged. Blocks. Reference arguments must outlive the log.
   static Result<std::unique_ptr<LocalLog>> open(Loop& loop, Worker& worker, DurableEnv& env,
                                                 KvStore& store, Random& random, Options options);
   ~LocalLog() override;
 
-  // Reads and checks the snapshot and every entry behind it; blocks.
+  // Reads and verifies the snapshot and all later entries. Blocks.
   Result<Restored> restore() override;
   void start(Events events) override;
   void propose(std::string entry, std::function<void(ProposalFate, Lsn)> done) override;
@@ -69,7 +67,7 @@ class LocalLog final : public ReplicatedLog {
   struct Proposal {
     Lsn index;
     std::string entry;
-    std::function<void(ProposalFate, Lsn)> done;  // empty: a barrier
+    std::function<void(ProposalFate, Lsn)> done;  // empty for a barrier
     std::function<void(Status)> barrier;
   };
   struct Saving;
@@ -99,9 +97,9 @@ class LocalLog final : public ReplicatedLog {
   SnapshotPlace snapshot_;
   std::uint64_t bytes_since_snapshot_ = 0;
   std::deque<ReplayEntry> replay_;  // read by restore(), handed out after start()
-  std::deque<Proposal> proposals_;  // not committed yet, and the barriers behind them
+  std::deque<Proposal> proposals_;  // uncommitted entries and the barriers that wait for them
   std::unique_ptr<Saving> saving_;  // the snapshot under way
-  JobGate gate_;                    // last: closes before anything above goes
+  JobGate gate_;  // must be last, so that it closes before other members are destroyed
 };
 
 }  // namespace baton

@@ -13,9 +13,8 @@ constexpr std::string_view kMagic = "BtSn";
 constexpr std::uint8_t kVersion = 1;
 constexpr std::uint32_t kFooterMark = 0xffffffffU;
 constexpr std::size_t kHeaderBytes = 4 + 4 + 8 + 8;
-constexpr std::size_t kFooterBytes = 8 + 4;  // behind its mark
-// A page is at most a few hundred KiB: a length beyond this is damage, not a reason to reserve
-// memory.
+constexpr std::size_t kFooterBytes = 8 + 4;  // excluding kFooterMark
+// Pages are at most a few hundred KiB. Treat a length above this as damage instead of allocating.
 constexpr std::uint32_t kPageBytesReadMax = std::uint32_t{64} << 20;
 
 std::uint32_t extend_with(std::uint32_t crc, std::uint32_t page_crc) {
@@ -28,12 +27,12 @@ Status damaged(const std::string& path, const char* what) {
   return Status(ErrorCode::kDataLoss, "snapshot " + path + " is damaged: " + what);
 }
 
-// The file by pieces: a snapshot of many tasks must not be in memory twice.
+// Reads the file in pieces, so that a large snapshot is never in memory twice.
 class PieceReader {
  public:
   explicit PieceReader(std::unique_ptr<leveldb::SequentialFile> file) : file_(std::move(file)) {}
 
-  // Exactly `size` bytes; false at the end of the file or on an error, which status() tells.
+  // Reads exactly `size` bytes. Returns false at the end of the file or on an error (see status()).
   bool read(std::size_t size, std::string& out) {
     out.resize(size);
     std::size_t have = 0;
@@ -155,7 +154,7 @@ Result<std::vector<std::string>> read_snapshot_file(leveldb::Env& env, const std
   }
   PieceReader file{std::unique_ptr<leveldb::SequentialFile>(opened)};
   Result<std::vector<std::string>> pages = read_pages(file, path, index);
-  // Cut off by a failed read: not damage, as far as anybody knows.
+  // Report a failed read as an I/O error, not as damage.
   if (!file.status().ok()) return file.status();
   return pages;
 }

@@ -3,8 +3,8 @@
 //   header  "BtSn" | version u8 | 0 x3 | index u64 | term u64
 //   page    length u32 | CRC32C u32 | bytes            (any number of them)
 //   footer  0xffffffff u32 | pages u64 | CRC32C u32 of the page CRCs in order
-// All numbers little-endian. A file without a right footer is no snapshot: nothing points to it
-// yet.
+// All numbers are little-endian. A file without a valid footer is incomplete, and the store never
+// points to such a file.
 #pragma once
 
 #include <cstdint>
@@ -21,16 +21,15 @@
 
 namespace baton {
 
-// Writes one snapshot. Every method blocks; one thread at a time. After an error the file is given
-// up.
+// Writes one snapshot. All methods block, and none is thread-safe. Discard it after an error.
 class SnapshotFileWriter {
  public:
   static Result<std::unique_ptr<SnapshotFileWriter>> create(DurableEnv& env,
                                                             const std::string& path, Lsn index,
                                                             Term term);
-  // Written and synced: many small syncs do not hold up the log's own for long.
+  // Writes and syncs the pages. Many small syncs delay the log's syncs less than one large one.
   Status write_pages(const std::vector<std::string>& pages);
-  // The footer. Once it returns ok the file is durable as a whole.
+  // Writes the footer. On success the whole file is durable.
   Status finish();
 
  private:
@@ -43,7 +42,7 @@ class SnapshotFileWriter {
   std::uint32_t crc_ = 0;  // of the page CRCs
 };
 
-// All pages, checked. data_loss names the file and what is wrong.
+// Reads and verifies all pages. A data_loss error names the file and the defect.
 Result<std::vector<std::string>> read_snapshot_file(leveldb::Env& env, const std::string& path,
                                                     Lsn index);
 

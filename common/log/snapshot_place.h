@@ -1,4 +1,4 @@
-// Where the ledger's current snapshot is: a record of the store, and the name of a file beside it.
+// Locates the ledger's current snapshot: a record in the store identifies the snapshot file.
 #pragma once
 
 #include <cstdint>
@@ -11,12 +11,12 @@
 namespace baton {
 
 struct SnapshotPlace {
-  Lsn index;                // 0: none
-  std::uint32_t chain = 0;  // CRC of that entry's batch: what the next one is chained to
+  Lsn index;                // 0 if there is no snapshot
+  std::uint32_t chain = 0;  // CRC of the batch at `index`, to which the next batch is chained
 };
 
 void put_snapshot_place(const SnapshotPlace& place, KvBatch& changes);
-// None when the store has no such record; data_loss, unsupported_version.
+// Returns index 0 if there is no record. May fail with data_loss or unsupported_version.
 Result<SnapshotPlace> read_snapshot_place(const KvStore& store);
 
 inline constexpr std::string_view kSnapshotFilePrefix = "snapshot-";
