@@ -10,7 +10,7 @@ Status bad_address(std::string_view text, const char* why) {
                 "'" + std::string(text.substr(0, 200)) + "' is no HOST:PORT: " + why);
 }
 
-// 127.x.y.z with each part a number: "127.evil.example" is a name.
+// Requires a numeric address, because "127.evil.example" is a host name.
 bool is_ipv4_loopback(std::string_view host) {
   return host.starts_with("127.") &&
          host.find_first_not_of("0123456789.") == std::string_view::npos;

@@ -11,7 +11,8 @@ using boost::system::error_code;
 namespace baton {
 namespace {
 
-// Accepts until stopped. No file descriptors, or no sockets, left is a state to wait out, not an end.
+// Accepts connections until stopped. If descriptors run out or the socket limit is reached, it
+// waits and retries.
 class AcceptLoop : public std::enable_shared_from_this<AcceptLoop> {
  public:
   AcceptLoop(std::shared_ptr<AsioShared> shared, OnSocket on_accept)
@@ -31,7 +32,7 @@ class AcceptLoop : public std::enable_shared_from_this<AcceptLoop> {
     error_code ignored;
     acceptor.close(ignored);
     shared_->loop.cancel(retry_);
-    // Posted: stop() may be called by on_accept itself.
+    // Clear the callback later, because on_accept itself may be calling stop().
     shared_->loop.post([self = shared_from_this()] { self->on_accept_ = nullptr; });
   }
 
@@ -89,7 +90,7 @@ Result<tcp::endpoint> resolve_now(AsioLoop& loop, const Address& address) {
                 "cannot listen on " + address.to_string() + ": " + error.message());
 }
 
-// The first step that fails names the reason, and the others are left out.
+// Stops at the first step that fails and returns its error.
 error_code bind_to(tcp::acceptor& acceptor, const tcp::endpoint& endpoint) {
   error_code error;
   acceptor.open(endpoint.protocol(), error);

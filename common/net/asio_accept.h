@@ -1,4 +1,4 @@
-// The listening side of a TCP port, for frames and for doors alike.
+// Accepts TCP connections, for both the frame protocol and the doors.
 #pragma once
 
 #include <functional>
@@ -12,8 +12,8 @@ namespace baton {
 
 using OnSocket = std::function<void(boost::asio::ip::tcp::socket)>;
 
-// Accepts while `shared` has fewer sockets than it may. unavailable: the port is taken, or the
-// address is not ours.
+// Accepts connections while `shared` is below its socket limit. Returns unavailable if the port is
+// taken or the address is not local.
 Result<std::unique_ptr<Listener>> accept_sockets(const std::shared_ptr<AsioShared>& shared,
                                                  const Address& address, OnSocket on_accept);
 

@@ -20,19 +20,17 @@ constexpr int kReadsPerTurn = 4;
 // Send buffers up to this size are kept for the next write.
 constexpr std::size_t kKeptBufferBytes = std::size_t{256} << 10;
 constexpr std::size_t kSmallBufferBytes = std::size_t{16} << 10;
-// Unsent bytes that the kernel may hold for us: what lies there is out of our sight, and pings
-// queue behind it.
+// Limits unsent bytes in the kernel, where bytes_queued() cannot see them and they delay pings.
 constexpr int kUnsentBytesMax = 256 << 10;
-// Sent bytes that stay unacknowledged so long end the connection.
+// The connection is closed if sent bytes stay unacknowledged for this long.
 constexpr int kUserTimeoutMs = 10'000;
-// A dead peer of an idle connection: after so much silence the kernel asks, and the connection ends
-// when the next probe is due and nothing has come. How many probes may stay unanswered has no say
-// beside TCP_USER_TIMEOUT: it is one, 40 s after the last sign of life.
+// Keepalive detects a dead idle connection. TCP_USER_TIMEOUT overrides the probe count, so one
+// unanswered probe closes the connection, 40 s after the last activity.
 constexpr int kKeepaliveIdleSeconds = 30;
 constexpr int kKeepaliveIntervalSeconds = 10;
 
 void set_option(asio::ip::tcp::socket& socket, int level, int name, int value) {
-  // Best effort: a socket without it works, only less well.
+  // Ignore errors: the socket also works without the option.
   (void)::setsockopt(socket.native_handle(), level, name, &value, sizeof value);
 }
 
@@ -57,7 +55,7 @@ std::string remote_address_of(const asio::ip::tcp::socket& socket) {
 
 std::string endpoint_text(const asio::ip::tcp::endpoint& endpoint) {
   asio::ip::address host = endpoint.address();
-  // A listener on [::] sees IPv4 peers so; nobody else writes their addresses like that.
+  // A listener on [::] sees IPv4 clients as v4-mapped addresses. Print them in the usual form.
   if (host.is_v6() && host.to_v6().is_v4_mapped()) {
     host = asio::ip::make_address_v4(asio::ip::v4_mapped, host.to_v6());
   }
@@ -123,13 +121,13 @@ bool AsioStream::read_once() {
     return false;
   }
   bytes_received_ += bytes;
-  // While closing, bytes are read only to be thrown away: unread ones would reset the connection
-  // and with it destroy what we have just sent.
+  // While closing, read and discard. Unread input would reset the connection and destroy the data
+  // we just sent.
   if (state_ == State::kOpen) take(std::string_view(shared_->read_buffer.data(), bytes));
   return bytes == AsioShared::kReadBytes;
 }
 
-// It will send no more, but may still read: what is queued for it goes out first.
+// The other end has stopped sending but may still read, so flush the queue before closing.
 void AsioStream::on_end_of_input() {
   input_ended_ = true;
   if (state_ == State::kLingering) return shut();
@@ -167,7 +165,7 @@ void AsioStream::account_buffered() {
 void AsioStream::watch_unfinished_frame(bool new_frame) {
   if (buffered_ == 0) return;
   if (new_frame || unfinished_since_ == MonoTime{}) unfinished_since_ = shared_->loop.now();
-  if (frame_timer_ != 0) return;  // it looks at frame_due() itself
+  if (frame_timer_ != 0) return;  // the pending timer rechecks frame_due()
   frame_timer_ = shared_->loop.call_at(frame_due(), [self = weak_from_this()] {
     if (const auto stream = self.lock()) stream->check_unfinished_frame();
   });
@@ -199,7 +197,7 @@ void AsioStream::check_unfinished_frame() {
 void AsioStream::resume_reading() {
   if (!paused_) return;
   paused_ = false;
-  // The pause was ours, not the peer's.
+  // Do not count our own pause against the sender.
   if (buffered_ > 0) unfinished_since_ = shared_->loop.now();
   wait_readable();
 }
@@ -233,7 +231,7 @@ void AsioStream::flush() {
       written_ = 0;
     }
     error_code error;
-    // Asio passes MSG_NOSIGNAL: a peer that is gone is an error, not a signal.
+    // Asio passes MSG_NOSIGNAL, so a closed connection yields an error instead of SIGPIPE.
     written_ += socket_.write_some(
         asio::buffer(writing_.data() + written_, writing_.size() - written_), error);
     if (error == asio::error::would_block || error == asio::error::interrupted)
@@ -260,8 +258,7 @@ void AsioStream::tell_writable() {
   if (state_ == State::kOpen && events_.on_writable) events_.on_writable();
 }
 
-// Empties a buffer whose `used` bytes were sent, and gives its memory back when it is out of
-// proportion.
+// Clears a buffer after `used` bytes were sent, and frees its memory if it is oversized.
 void AsioStream::trim(std::string& buffer, std::size_t used) {
   const bool too_big = buffer.capacity() > kKeptBufferBytes;
   const bool idle = buffer.capacity() > kSmallBufferBytes && used < buffer.capacity() / 8;
@@ -269,7 +266,7 @@ void AsioStream::trim(std::string& buffer, std::size_t used) {
   if (too_big || idle) buffer = std::string();
 }
 
-// ---- the end ------------------------------------------------------------------------------------
+// ---- closing ------------------------------------------------------------------------------------
 
 void AsioStream::refuse(const std::string& answer, Status reason) {
   pending_.append(answer);
@@ -298,7 +295,7 @@ void AsioStream::all_is_sent() {
 }
 
 void AsioStream::fail(Status reason) {
-  if (state_ == State::kClosing) reason = reason_;  // why we wanted to close matters more
+  if (state_ == State::kClosing) reason = reason_;  // keep the original reason for closing
   shut();
   report(std::move(reason));
 }
@@ -329,7 +326,7 @@ void AsioStream::report(Status reason) {
 void AsioStream::abandon() {
   abandoned_ = true;
   if (state_ == State::kOpen) shut();
-  // Posted: the owner may be gone while one of its callbacks is still running.
+  // report() releases the callbacks in a later turn, because one of them may still be running.
   if (!reported_) report(Status());
 }
 

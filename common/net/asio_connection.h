@@ -1,8 +1,8 @@
 // AsioStream: one TCP connection of AsioTransport. AsioConnection is the handle that owners hold.
 //
-// Reading: waits until the socket is readable, then reads into the one buffer that all connections
-// of the transport share, so an idle connection costs no buffer. Writing: what a loop turn sends is
-// gathered and leaves in one write at the end of the turn.
+// A stream waits until its socket is readable and then reads into a buffer shared by the whole
+// transport, so an idle connection needs no buffer. Frames sent during one loop turn go out in a
+// single write at the end of the turn.
 #pragma once
 
 #include <cstddef>
@@ -24,7 +24,7 @@
 
 namespace baton {
 
-// What the connections of one transport have in common.
+// State shared by all connections of one transport.
 struct AsioShared {
   static constexpr std::size_t kReadBytes = std::size_t{256} << 10;
 
@@ -40,19 +40,19 @@ struct AsioShared {
   const AsioTransportOptions options;
   const std::shared_ptr<AsioLookup> lookup;
   std::vector<char> read_buffer;  // valid inside one read callback
-  std::size_t receive_bytes = 0;  // of unfinished frames
-  std::size_t sockets = 0;        // of connections, until they are closed for the system too
+  std::size_t receive_bytes = 0;  // buffered bytes of unfinished frames
+  std::size_t sockets = 0;        // open sockets, including those that are closing
   std::size_t sockets_max = std::numeric_limits<std::size_t>::max();
   bool stopped = false;  // the transport is gone: no new connections are delivered
 };
 
 class AsioStream : public std::enable_shared_from_this<AsioStream> {
  public:
-  // `socket` is connected.
+  // REQUIRES: `socket` is connected.
   AsioStream(std::shared_ptr<AsioShared> shared, boost::asio::ip::tcp::socket socket);
   ~AsioStream();
 
-  // As in Connection.
+  // See Connection for the contracts.
   void start(Connection::Events events);
   void send(v1::FrameType type, std::uint64_t request_id,
             const google::protobuf::MessageLite& metadata,
@@ -61,7 +61,7 @@ class AsioStream : public std::enable_shared_from_this<AsioStream> {
   void pause_reading() { paused_ = true; }
   void resume_reading();
   void set_frame_bytes_max(std::size_t bytes) { decoder_.set_frame_bytes_max(bytes); }
-  // Called once, as soon as either side gives the connection up.
+  // `on_end` is called once, as soon as either side starts to close the connection.
   void set_on_end(Closure on_end) { on_end_ = std::move(on_end); }
   [[nodiscard]] std::size_t bytes_queued() const {
     return pending_.size() + writing_.size() - written_;
@@ -69,20 +69,20 @@ class AsioStream : public std::enable_shared_from_this<AsioStream> {
   [[nodiscard]] std::uint64_t bytes_received() const { return bytes_received_; }
   [[nodiscard]] const std::string& remote_address() const { return remote_address_; }
 
-  // The owner is gone: no callback from now on.
+  // Called when the owner drops the connection. Suppresses all further callbacks.
   void abandon();
 
  private:
   enum class State : std::uint8_t {
     kOpen,
-    kClosing,    // close() was called: sends what is queued
-    kLingering,  // everything is sent and reported; waits for the peer to read it
+    kClosing,    // close() was called; flushing the queue
+    kLingering,  // flushed and reported; waiting for the other end to close
     kClosed,
   };
 
   void wait_readable();
   void on_readable();
-  // Takes one read's worth; false when there was no more.
+  // Reads once. Returns true if more data may be available.
   bool read_once();
   void on_end_of_input();
   void take(std::string_view bytes);
@@ -97,10 +97,10 @@ class AsioStream : public std::enable_shared_from_this<AsioStream> {
   void tell_writable();
   void trim(std::string& buffer, std::size_t used);
 
-  // A fault of the peer's bytes: it is told, then the connection closes.
+  // Sends `answer` in response to invalid input, then closes the connection.
   void refuse(const std::string& answer, Status reason);
   void all_is_sent();
-  void fail(Status reason);  // at once
+  void fail(Status reason);  // closes without flushing
   void shut();
   void leave_open(State state);
   void close_socket();
@@ -119,7 +119,7 @@ class AsioStream : public std::enable_shared_from_this<AsioStream> {
   FrameDecoder decoder_;
   std::uint64_t bytes_received_ = 0;
   std::uint64_t frames_received_ = 0;
-  std::size_t buffered_ = 0;  // what shared_->receive_bytes counts for us
+  std::size_t buffered_ = 0;  // this stream's share of shared_->receive_bytes
   bool reading_ = false;      // a wait for readability is under way
   bool paused_ = false;
   bool input_ended_ = false;  // end of stream was read
@@ -128,7 +128,7 @@ class AsioStream : public std::enable_shared_from_this<AsioStream> {
 
   std::string pending_;      // queued since the last write began
   std::string writing_;      // being written
-  std::size_t written_ = 0;  // of writing_
+  std::size_t written_ = 0;  // bytes of writing_ already sent
   bool flush_posted_ = false;
   bool waiting_writable_ = false;
   Loop::TimerId close_timer_ = 0;

@@ -9,8 +9,8 @@ using boost::system::error_code;
 namespace baton {
 namespace {
 
-// A loopback port that nobody listens on may be given to the very socket that tries it, which then
-// talks to itself and keeps the daemon from getting its port back.
+// Detects a socket connected to itself. The kernel may pick an unused loopback target port as the
+// source port, which would keep a restarting daemon from binding it.
 bool is_own_end(const tcp::socket& socket) {
   error_code local_error;
   error_code remote_error;

@@ -1,5 +1,5 @@
-// AsioDial: one attempt to connect: to all the addresses that a name has, a moment apart, and the
-// first that answers is taken.
+// AsioDial: one connection attempt. It tries all addresses of a host name, staggered by a short
+// delay, and uses the first that connects.
 #pragma once
 
 #include <cstddef>
@@ -22,7 +22,7 @@ class AsioDial : public std::enable_shared_from_this<AsioDial> {
 
   AsioDial(std::shared_ptr<AsioShared> shared, Address address, Done done);
 
-  // `done` comes within `timeout`, never inside the call.
+  // Calls `done` within `timeout`, but never inside this call.
   void start(Duration timeout);
 
  private:
@@ -38,11 +38,11 @@ class AsioDial : public std::enable_shared_from_this<AsioDial> {
   const std::shared_ptr<AsioShared> shared_;
   const Address address_;
   Done done_;
-  HostAddresses addresses_;  // none: the name is still looked up
+  HostAddresses addresses_;  // empty until the lookup finishes
   std::size_t next_ = 0;
   std::vector<std::shared_ptr<Socket>> trying_;
-  Loop::TimerId timer_ = 0;       // of the whole attempt
-  Loop::TimerId next_timer_ = 0;  // of the next address
+  Loop::TimerId timer_ = 0;       // times out the whole attempt
+  Loop::TimerId next_timer_ = 0;  // starts the next address
   bool finished_ = false;
 };
 

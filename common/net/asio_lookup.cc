@@ -13,7 +13,7 @@ namespace baton {
 namespace {
 
 constexpr Duration kLateAnswerKept = std::chrono::seconds(30);
-constexpr std::size_t kConnectedMax = 1024;  // names of which the last address is remembered
+constexpr std::size_t kConnectedMax = 1024;  // names whose last used address is remembered
 
 Result<HostAddresses> ask_system(const std::string& host) {
   addrinfo wanted{};
@@ -39,7 +39,7 @@ bool is_ipv6(const std::string& address) { return address.find(':') != std::stri
 }  // namespace
 
 HostAddresses in_turns(const HostAddresses& addresses) {
-  HostAddresses kinds[2];  // that of the first, the other
+  HostAddresses kinds[2];  // the family of the first address, then the other family
   for (const std::string& address : addresses) {
     HostAddresses& kind = kinds[is_ipv6(address) == is_ipv6(addresses.front()) ? 0 : 1];
     if (std::ranges::find(kind, address) == kind.end()) kind.push_back(address);
@@ -53,7 +53,7 @@ HostAddresses in_turns(const HostAddresses& addresses) {
   return turns;
 }
 
-// How the threads reach the loop, for as long as there is one.
+// Lets lookup threads post to the loop until close() is called.
 struct AsioLookup::Mailbox {
   std::mutex mutex;
   AsioLoop* loop;  // guarded by mutex; null after close()
@@ -98,7 +98,7 @@ void AsioLookup::ended(const std::string& host, const std::string& address) {
   if (last != connected_.end() && last->second.address == address) last->second.ended = true;
 }
 
-// Drops who does not wait any more, and names that are of no use.
+// Drops expired askers, stale answers and unused names.
 void AsioLookup::forget() {
   const MonoTime now = loop_.now();
   for (auto& [host, name] : names_) {

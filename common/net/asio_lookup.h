@@ -1,8 +1,8 @@
-// AsioLookup: the addresses of host names, each name asked for on a thread of its own.
+// AsioLookup resolves host names, each on its own thread.
 //
-// The system's lookup blocks for as long as its name servers are silent, and cannot be cancelled. So
-// nobody waits for such a thread: whoever asked gives up when his time is over, other names have
-// threads of their own, and what is found when the transport is gone is dropped.
+// getaddrinfo blocks while name servers are silent and cannot be cancelled, so these threads are
+// never joined. Callers time out on their own, a slow name does not delay others, and answers that
+// arrive after the transport is destroyed are dropped.
 #pragma once
 
 #include <cstddef>
@@ -18,31 +18,31 @@
 
 namespace baton {
 
-// Of one name, numeric.
+// The numeric addresses of one host name.
 using HostAddresses = std::vector<std::string>;
 
-// IPv6 and IPv4 in turns, beginning with the kind of the first, each address once: when one kind does
-// not work here, the second attempt already is of the other.
+// Removes duplicates and interleaves IPv6 and IPv4, starting with the first address's family. If
+// one family is broken, the second attempt already uses the other.
 HostAddresses in_turns(const HostAddresses& addresses);
 
 class AsioLookup : public std::enable_shared_from_this<AsioLookup> {
  public:
-  // AsioTransportOptions::lookup.
+  // See AsioTransportOptions::lookup.
   using Source = std::function<Result<HostAddresses>(const std::string& host)>;
   using Done = std::function<void(const Result<HostAddresses>&)>;
 
-  // Names that are looked up at once. More wait for one of them to end.
+  // The limit on concurrent lookups. Further names wait for a free slot.
   static constexpr std::size_t kThreadsMax = 32;
 
-  // No source: the system's. `loop` is there until close().
+  // An empty `source` selects the system resolver. `loop` must stay alive until close().
   AsioLookup(AsioLoop& loop, Source source);
-  // Threads that are still at work reach nobody any more.
+  // Discards the results of lookups that are still running.
   void close();
 
-  // `done` gets the addresses on the loop, never inside the call, unless `asker` is gone by then. Who
-  // asks for a name that is being looked up gets the same answer. They begin with the one that
-  // connected() named last; behind it once a connection to it has ended: a daemon that took the
-  // connection and was left nevertheless must not keep us from the others of its name.
+  // Posts the addresses to `done`, unless `asker` has expired by then. Concurrent requests for a
+  // name share one lookup. The list starts with the address last passed to connected(). After
+  // ended() it starts with the following one, so that a daemon that accepts connections but is
+  // unusable does not hide the others.
   void find(const std::string& host, std::weak_ptr<void> asker, Done done);
   void connected(const std::string& host, const std::string& address);
   void ended(const std::string& host, const std::string& address);
@@ -56,8 +56,8 @@ class AsioLookup : public std::enable_shared_from_this<AsioLookup> {
   struct Name {
     bool running = false;
     std::vector<Asker> askers;
-    // Came when nobody waited any more: for who asks next. Else a lookup that takes longer than
-    // anybody waits would never be of use.
+    // An answer that arrived after all askers gave up, kept for the next one. Otherwise a lookup
+    // that is slower than the connect timeout could never succeed.
     std::optional<Result<HostAddresses>> late;
     MonoTime late_at{};
   };
@@ -77,7 +77,7 @@ class AsioLookup : public std::enable_shared_from_this<AsioLookup> {
   AsioLoop& loop_;
   const Source source_;
   const std::shared_ptr<Mailbox> mailbox_;
-  std::map<std::string, Name> names_;  // that somebody waits for, and late answers
+  std::map<std::string, Name> names_;  // pending lookups and late answers
   std::size_t running_ = 0;
   std::map<std::string, Connected> connected_;  // by name
 };

@@ -31,7 +31,7 @@ MonoTime boot_time() {
   return MonoTime(std::chrono::seconds(now.tv_sec) + std::chrono::nanoseconds(now.tv_nsec));
 }
 
-// What Asio asks of a clock.
+// Adapts CLOCK_BOOTTIME to Asio's clock requirements.
 struct BootClock {
   using duration = Duration;
   using rep = duration::rep;
@@ -53,8 +53,8 @@ using BootTimer = asio::basic_waitable_timer<BootClock, asio::wait_traits<BootCl
 // All timers of a loop share one Asio timer, armed for the earliest of them.
 class AsioLoop::Impl {
  public:
-  // While the loop is destroyed, the closures that never ran are destroyed too, and what they held
-  // may call the loop once more. First member: it outlives them all.
+  // Destroying the loop destroys pending closures, whose captures may call the loop again. This
+  // flag is the first member so that it outlives them.
   bool closing = false;
   asio::io_context context{1};
   asio::executor_work_guard<asio::io_context::executor_type> work = asio::make_work_guard(context);
@@ -79,12 +79,11 @@ class AsioLoop::Impl {
     if (found == times_.end()) return;
     timers_.erase(Key{found->second, id});
     times_.erase(found);
-    // The Asio timer may now fire for nothing, which is cheaper than setting it back on every
-    // cancel.
+    // A spurious wake-up is cheaper than re-arming the Asio timer on every cancel.
   }
 
  private:
-  // Timers of the same time run in the order they were made.
+  // Timers with the same deadline run in creation order.
   using Key = std::pair<MonoTime, TimerId>;
 
   void arm() {
@@ -93,7 +92,7 @@ class AsioLoop::Impl {
     if (armed_ && armed_for_ <= earliest) return;
     armed_ = true;
     armed_for_ = earliest;
-    timer_.expires_at(earliest);  // ends the wait before this one
+    timer_.expires_at(earliest);  // cancels the previous wait
     timer_.async_wait([this](const boost::system::error_code& error) {
       if (error) return;  // replaced by an earlier one
       armed_ = false;
@@ -102,8 +101,8 @@ class AsioLoop::Impl {
     });
   }
 
-  // Timers that the due ones make for a time that has passed wait for the next turn: a closure that
-  // re-arms itself for now must not keep sockets waiting.
+  // Timers created during this call wait for the next turn even if they are already due, so a
+  // closure that keeps re-arming itself cannot starve the sockets.
   void run_due() {
     const MonoTime now = boot_time();
     const TimerId last = last_timer_;

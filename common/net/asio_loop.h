@@ -1,5 +1,4 @@
-// AsioLoop and AsioWorker: Loop and Worker of real programs. The home of the real clocks and
-// threads.
+// AsioLoop and AsioWorker implement Loop and Worker with real clocks and threads.
 #pragma once
 
 #include <memory>
@@ -14,7 +13,7 @@ class io_context;
 
 namespace baton {
 
-// One io_context run by one thread: whoever calls run().
+// Runs one io_context on the thread that calls run().
 class AsioLoop : public Loop {
  public:
   AsioLoop();
@@ -28,12 +27,12 @@ class AsioLoop : public Loop {
   TimerId call_at(MonoTime at, Closure closure) override;
   void cancel(TimerId timer) override;
 
-  // Runs closures until stop() is called, also when there is nothing to do. An exception that a
-  // closure lets out ends the process.
+  // Runs closures, or waits for more, until stop() is called. An exception that escapes a closure
+  // terminates the process.
   void run() noexcept;
-  // Makes run() return soon. From any thread. What is still posted then is dropped with the loop.
+  // Makes run() return soon. Thread-safe. Pending closures are destroyed with the loop.
   void stop();
-  // For tests: runs until `ready` is true or `timeout` has passed; the last value of `ready`.
+  // For tests: runs until `ready` returns true. Returns false if `timeout` passes first.
   bool run_until(const std::function<bool()>& ready, Duration timeout);
 
   [[nodiscard]] boost::asio::io_context& context();
@@ -43,7 +42,7 @@ class AsioLoop : public Loop {
   std::unique_ptr<Impl> impl_;
 };
 
-// One thread. The destructor finishes the jobs that were queued, but posts no more `done`.
+// A single thread. The destructor finishes the queued jobs but does not post their `done`.
 class AsioWorker : public Worker {
  public:
   // `loop` outlives the worker. `name` is the thread's name in ps and gdb (15 bytes).
@@ -59,10 +58,10 @@ class AsioWorker : public Worker {
   std::unique_ptr<Impl> impl_;
 };
 
-// A seed for Random from the system's source of randomness.
+// Returns a seed for Random from the system's entropy source.
 std::uint64_t system_seed();
 
-// Which start of this machine it is (NodeContext::boot); none where the system does not say.
+// Returns the machine's boot id (see NodeContext::boot), or zero if it is unavailable.
 Uuid system_boot();
 
 }  // namespace baton

@@ -1,8 +1,8 @@
-// AsioTransport: Transport over TCP.
+// AsioTransport implements Transport over TCP.
 //
-// One read takes all that the kernel has, all frames in it are delivered, and all that a loop turn
-// queued leaves in one write. An idle connection holds no buffer. A frame that stays unfinished for
-// 10 s, and one more for every 256 KiB that have come of it, closes its connection.
+// Each read delivers all frames that it completes, and the frames queued in one loop turn go out in
+// one write. An idle connection holds no buffer. A connection is closed if a frame stays incomplete
+// for 10 s plus 1 s per 256 KiB received.
 #pragma once
 
 #include <cstddef>
@@ -20,20 +20,20 @@ namespace baton {
 struct AsioShared;
 
 struct AsioTransportOptions {
-  Duration frame_timeout = std::chrono::seconds(10);  // for the rest of a frame that has begun
-  // What has come of it gives it more time: 16 MiB take a minute on a slow line, and a trickle of
-  // bytes gains nothing.
+  Duration frame_timeout = std::chrono::seconds(10);  // time allowed to complete a frame
+  // Received bytes extend frame_timeout at this rate. A 16 MiB frame may take a minute on a slow
+  // link, but a trickle of bytes gains almost nothing.
   std::size_t frame_bytes_per_second = std::size_t{256} << 10;
   Duration close_flush = std::chrono::seconds(1);  // how long close() tries to send what is queued
-  // After accept failed (no file descriptors left), or while it may not.
+  // The pause after a failed accept (out of descriptors) or while at the socket limit.
   Duration accept_backoff = std::chrono::milliseconds(100);
-  // Unfinished frames of all connections together; the connection that would exceed it is closed.
+  // Limits the bytes of unfinished frames across all connections. The connection that exceeds it is
+  // closed.
   std::size_t receive_bytes_max = std::size_t{256} << 20;
-  // Of the addresses of a name the next one is tried as well when the one before has said nothing for
-  // this long.
+  // If an address has not answered within this time, the name's next address is tried in parallel.
   Duration next_address_after = std::chrono::milliseconds(250);
-  // The numeric addresses of a name: not ok, or at least one. Called on threads of its own, where it
-  // may block for as long as it likes (asio_lookup.h). Empty: asks the system.
+  // Resolves a name to at least one numeric address, or returns an error. It runs on its own thread
+  // and may block (see asio_lookup.h). If empty, the system resolver is used.
   std::function<Result<std::vector<std::string>>(const std::string& host)> lookup = {};
 };
 
@@ -50,8 +50,8 @@ class AsioTransport : public Transport {
   Result<std::unique_ptr<Listener>> listen(const Address& address,
                                            std::function<void(ConnectionPtr)> on_accept) override;
 
-  // While so many connections have a socket, also those that are closing, none is accepted: they
-  // wait with the system, and the files of the process are left to others. Unlimited before.
+  // Stops accepting while this many sockets are open, including closing ones, to leave descriptors
+  // for other uses. New connections wait in the kernel's backlog. The default is unlimited.
   void set_sockets_max(std::size_t sockets);
 
  private:

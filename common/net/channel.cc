@@ -9,7 +9,7 @@
 namespace baton {
 namespace {
 
-// A connection that lasted so long was good: the next failure counts as the first.
+// A connection that lasts this long resets the reconnect backoff.
 constexpr Duration kProvenAfter = std::chrono::seconds(1);
 
 }  // namespace
@@ -61,7 +61,7 @@ void Channel::on_connected(Result<ConnectionPtr> result) {
   if (!result.ok()) return end_connection(result.status());
   connection_ = std::move(result).value();
   state_ = State::kHello;
-  // The daemon lists its fellows in HELLO_OK, which needs more room than a HELLO.
+  // HELLO_OK lists the other daemons, so it needs a higher limit than HELLO.
   connection_->set_frame_bytes_max(kFrameMetadataBytesMax);
   connection_->start({guarded([this](const Frame& frame) { on_frame(frame); }),
                       guarded([this](const Status& reason) {
@@ -108,7 +108,7 @@ void Channel::on_hello_answer(const Frame& frame) {
 
 void Channel::on_hello_ok(const v1::HelloOk& answer) {
   loop_.cancel(std::exchange(timer_, 0));
-  // A daemon may not make us buffer more than any flag allows.
+  // Cap the daemon's limit, so that it cannot make us buffer arbitrary amounts.
   const std::uint64_t stated =
       std::max<std::uint64_t>(answer.frame_bytes_max(), kFrameMetadataBytesMax);
   frame_bytes_max_ = static_cast<std::size_t>(std::min<std::uint64_t>(stated, kFrameBytesHardMax));
@@ -124,7 +124,7 @@ void Channel::on_hello_ok(const v1::HelloOk& answer) {
   const std::uint64_t connection = connection_number_;
   const Status accepted = events_.on_open(answer);
   if (alive.expired() || connection != connection_number_ || accepted.ok()) return;
-  state_ = State::kHello;  // it never was open for the owner
+  state_ = State::kHello;  // report a failed attempt, not a closed channel
   end_connection(accepted);
 }
 
@@ -205,8 +205,7 @@ void Channel::arm_ping() {
                               }));
 }
 
-// A large frame in either direction keeps pings or their answers waiting: moving bytes are life
-// too.
+// A large frame in either direction delays pings and pongs, so any progress counts as liveness.
 bool Channel::bytes_moved() {
   const std::uint64_t received = connection_->bytes_received();
   const std::uint64_t drained = bytes_sent_ - connection_->bytes_queued();
@@ -219,7 +218,7 @@ bool Channel::bytes_moved() {
 
 void Channel::on_ping_time(MonoTime due) {
   const MonoTime now = loop_.now();
-  // When we ourselves were stopped, what the peer sent meanwhile is still unread.
+  // If this process was suspended, the daemon's replies may still be unread.
   const bool we_slept = now - due > options_.ping_interval;
   if (bytes_moved() || we_slept) heard_at_ = now;
   if (now - heard_at_ >= options_.dead_after) {
@@ -263,10 +262,10 @@ void Channel::end_connection(Status reason) {
   const bool was_open = state_ == State::kOpen;
   const bool stopping = options_.addresses.empty();
   cancel_timers();
-  ++connection_number_;  // nothing more is heard of this connection
+  ++connection_number_;  // ignore further callbacks from this connection
   if (connection_) {
     connection_->close(reason);
-    // Its callback may be what called us: it goes when that has returned.
+    // Destroy the connection later, because we may be inside one of its callbacks.
     loop_.post([connection = std::exchange(connection_, nullptr)] {});
   }
   last_error_ = reason;

@@ -1,8 +1,8 @@
-// Channel: the connecting side. One connection at a time to the first daemon of a list that
-// answers, with HELLO, pings, fail-over and reconnecting (R29).
+// Channel keeps one outgoing connection to the first responsive daemon in a list. It handles HELLO,
+// pings, failover and reconnecting.
 //
-// Used by clients (to managers), managers (to the center and to each other). Lives on its node's
-// loop.
+// Clients use it to reach managers, and managers to reach the center and their peers. It runs on
+// its node's loop.
 #pragma once
 
 #include <cstddef>
@@ -26,37 +26,36 @@
 namespace baton {
 
 struct ChannelOptions {
-  std::vector<Address> addresses;  // tried in this order, round and round
+  std::vector<Address> addresses;  // tried in order, wrapping around
   v1::Role role = v1::ROLE_CLIENT;
   std::string software = "baton";
   Duration connect_timeout = std::chrono::seconds(2);
   Duration hello_timeout = std::chrono::seconds(5);
   Duration retry_max = std::chrono::seconds(10);  // the longest pause between attempts
   Duration ping_interval = kPingInterval;         // while something is outstanding
-  // Without a byte from the peer while something is outstanding.
+  // The connection is dropped after this much silence while an answer is outstanding.
   Duration dead_after = kPeerDeadAfter;
-  // For answers that are still outstanding after GOODBYE.
+  // How long to wait for outstanding answers after GOODBYE.
   Duration goodbye_patience = std::chrono::seconds(2);
   std::string what = "peer";  // "center", "manager": for log lines
 };
 
-// Events come from the loop, never inside a call to the channel. All but on_frame may be left
-// empty.
+// Callbacks run on the loop, never inside a call to the channel. All but on_frame are optional.
 struct ChannelEvents {
-  // Fills in what this connection's HELLO says besides version, role and software.
+  // Fills in the HELLO fields other than version, role and software.
   std::function<void(v1::Hello&)> fill_hello;
-  // HELLO_OK came. Not ok: this daemon is not acceptable (wrong cluster, ...): it is left, which
-  // counts as a failed attempt, and the next address is tried. The channel is open inside this
-  // call.
+  // Called on HELLO_OK, with the channel already open. Return an error to reject the daemon, for
+  // example if it is in another cluster. That counts as a failed attempt, and the next address is
+  // tried.
   std::function<Status(const v1::HelloOk&)> on_open;
-  // Every frame but PING, PONG and GOODBYE; ERROR frames with a request id too (those without one
-  // become the reason of on_closed).
+  // Receives every frame except PING, PONG, GOODBYE, and ERROR without a request id. Such an ERROR
+  // becomes the reason passed to on_closed.
   std::function<void(const Frame&)> on_frame;
-  // The daemon is stopping: send it nothing new. The channel moves on by itself when nothing is
-  // outstanding, or when patience ends; reconnect() moves at once.
+  // The daemon is stopping, so send no new requests. The channel moves to the next address once
+  // nothing is outstanding or goodbye_patience expires. Call reconnect() to move immediately.
   std::function<void()> on_goodbye;
-  // An open channel is closed: answers that are outstanding will not come. A new attempt is under
-  // way unless stop() was called. Follows every on_open that returned ok.
+  // The connection closed, and outstanding answers are lost. The channel reconnects unless stop()
+  // was called. Called once for every on_open that returned ok.
   std::function<void(const Status&)> on_closed;
   // An attempt failed before on_open.
   std::function<void(const Status&)> on_failed;
@@ -64,8 +63,7 @@ struct ChannelEvents {
 
 class Channel {
  public:
-  // REQUIRES: at least one address by the time of start(). What is referred to outlives the
-  // channel.
+  // `loop`, `transport` and `logger` must outlive the channel.
   static std::unique_ptr<Channel> create(Loop& loop, Transport& transport, Logger& logger,
                                          std::uint64_t seed, ChannelOptions options,
                                          ChannelEvents events);
@@ -74,34 +72,33 @@ class Channel {
   Channel(const Channel&) = delete;
   Channel& operator=(const Channel&) = delete;
 
-  // Begins to connect, at once. Called once.
+  // Starts connecting. Call it once. REQUIRES: there is at least one address.
   void start();
-  // Closes for good; on_closed follows if the channel was open.
+  // Closes the channel permanently. on_closed follows if it was open.
   void stop(Status reason);
 
   [[nodiscard]] bool is_open() const { return state_ == State::kOpen; }
   // The daemon of the current or last attempt.
   [[nodiscard]] Address address() const { return address_; }
-  [[nodiscard]] const Status& last_error() const {
-    return last_error_;
-  }  // ok before the first failure
+  // Returns ok until the first failure.
+  [[nodiscard]] const Status& last_error() const { return last_error_; }
   [[nodiscard]] std::size_t bytes_queued() const {
     return connection_ ? connection_->bytes_queued() : 0;
   }
   // The frame limit that the daemon stated, header excluded; 0 before the first HELLO_OK.
   [[nodiscard]] std::size_t frame_bytes_max() const { return frame_bytes_max_; }
 
-  // Unique within this channel, from 1.
+  // Returns an id that is unique within this channel, starting at 1.
   std::uint64_t next_request_id() { return ++last_request_id_; }
-  // Dropped when the channel is not open: whoever needs an answer repeats it after on_open.
+  // Drops the frame if the channel is not open. Callers that need an answer resend after on_open.
   void send(v1::FrameType type, std::uint64_t request_id,
             const google::protobuf::MessageLite& metadata,
             std::span<const std::string_view> payload = {});
-  // Whether an answer is awaited. Pings run, and silence kills the connection, only meanwhile.
+  // Sets whether an answer is awaited. Pings and the dead_after timeout apply only while one is.
   void set_outstanding(bool outstanding);
 
-  // Leaves the current daemon (if any) for the next address. on_closed follows if the channel was
-  // open.
+  // Drops the current connection, if any, and tries the next address. on_closed follows if the
+  // channel was open.
   void reconnect(Status reason);
   // Replaces the list from the next attempt on; the current connection stays. REQUIRES: not empty.
   void set_addresses(std::vector<Address> addresses);
@@ -109,7 +106,7 @@ class Channel {
  private:
   enum class State : std::uint8_t {
     kIdle,     // not started
-    kWaiting,  // for the time of the next attempt
+    kWaiting,  // backing off before the next attempt
     kConnecting,
     kHello,  // connected, no HELLO_OK yet
     kOpen,
@@ -141,8 +138,7 @@ class Channel {
   void schedule_attempt();
   void cancel_timers();
 
-  // A call that comes back later: nothing happens when the channel or that connection is gone by
-  // then.
+  // Wraps a callback so that it does nothing once the channel or the current connection is gone.
   template <class Call>
   auto guarded(Call call);
 
@@ -155,26 +151,26 @@ class Channel {
   const std::shared_ptr<char> alive_ = std::make_shared<char>('\0');
 
   State state_ = State::kIdle;
-  std::size_t next_address_ = 0;  // of options_.addresses
+  std::size_t next_address_ = 0;  // index into options_.addresses, modulo its size
   Address address_;
   ConnectionPtr connection_;
-  std::uint64_t connection_number_ = 0;  // grows with each attempt and each end
+  std::uint64_t connection_number_ = 0;  // incremented by each attempt and each disconnect
   Status last_error_;
-  Status told_reason_;  // what the daemon said about the connection before it closed it
+  Status told_reason_;  // the daemon's reason for closing, from ERROR or GOODBYE
   std::uint64_t last_request_id_ = 0;
   std::uint64_t hello_request_ = 0;
   std::size_t frame_bytes_max_ = 0;
   Duration retry_after_{0};
   MonoTime opened_at_{};
-  Loop::TimerId timer_ = 0;  // of the attempt, the HELLO or the GOODBYE: one at a time
+  Loop::TimerId timer_ = 0;  // the backoff, HELLO timeout or GOODBYE timeout
 
   bool outstanding_ = false;
-  bool leaving_ = false;  // GOODBYE came
+  bool leaving_ = false;  // GOODBYE was received
   Loop::TimerId ping_timer_ = 0;
   MonoTime heard_at_{};
   std::uint64_t bytes_received_ = 0;  // at the last ping
   std::uint64_t bytes_sent_ = 0;      // handed to the connection
-  std::uint64_t bytes_drained_ = 0;   // of these, gone at the last ping
+  std::uint64_t bytes_drained_ = 0;   // taken by the kernel, as of the last ping
 };
 
 }  // namespace baton

@@ -18,10 +18,10 @@ constexpr std::size_t kVersionAt = 3;
 constexpr std::size_t kTypeAt = 4;
 constexpr std::size_t kCrcAt = 24;
 
-// Nothing in our messages nests deeper than 6; protobuf's own limit of 100 is for others.
+// Our messages nest at most 6 deep, so protobuf's default limit of 100 is needlessly high.
 constexpr int kNestingMax = 16;
 
-// What a client of another protocol sends first, so that the log can say who knocks.
+// Identifies a foreign protocol from its first bytes, for the log.
 FrameFault name_stranger(std::string_view bytes) {
   static constexpr std::array<std::string_view, 9> kHttpMethods = {
       "GET ", "POST ", "PUT ", "HEAD ", "DELETE ", "OPTIONS ", "PATCH ", "CONNECT ", "PRI * "};
@@ -42,7 +42,7 @@ struct Header {
   std::uint32_t crc;
 };
 
-// REQUIRES: at least a header's bytes.
+// REQUIRES: `bytes` contains a whole header.
 Header read_header(std::string_view bytes) {
   ByteReader reader(bytes.substr(kTypeAt));
   Header header{};
@@ -83,7 +83,7 @@ void append_frame(std::string& out, v1::FrameType type, std::uint64_t request_id
   writer.u64(request_id);
   writer.u32(length_of(metadata_bytes));
   writer.u32(length_of(payload_bytes));
-  writer.u32(0);  // the checksum, known at the end
+  writer.u32(0);  // the checksum, filled in below
   out.resize(begin + kFrameHeaderBytes + metadata_bytes);
   metadata.SerializeWithCachedSizesToArray(
       reinterpret_cast<std::uint8_t*>(out.data() + begin + kFrameHeaderBytes));
@@ -162,8 +162,8 @@ Status FrameDecoder::fail(FrameFault fault, ErrorCode code, std::string message)
   return failure_;
 }
 
-// The magic and the version, as far as they are there: a stranger is recognised by its first byte
-// and never waited for.
+// Checks as much of the magic and version as has arrived, so that a foreign protocol is rejected
+// without waiting for a full header.
 Status FrameDecoder::check_start(std::string_view bytes) {
   const std::size_t known = std::min(bytes.size(), kMagic.size());
   if (bytes.substr(0, known) != kMagic.substr(0, known)) {
@@ -209,7 +209,7 @@ Status FrameDecoder::decode(std::string_view frame_bytes, const Sink& sink, bool
   return {};
 }
 
-// How many bytes of the stream make the next step possible: the header, then the whole frame.
+// Returns how many bytes the next step needs: first the header, then the whole frame.
 Result<std::size_t> FrameDecoder::bytes_wanted(std::string_view bytes) {
   BATON_RETURN_IF_ERROR(check_start(bytes));
   if (bytes.size() < kFrameHeaderBytes) return kFrameHeaderBytes;
@@ -232,7 +232,7 @@ Status FrameDecoder::feed(std::string_view bytes, const Sink& sink) {
         buffer_.assign(bytes);
         break;
       }
-      // A whole frame: decoded where it is, without a copy.
+      // Decode a complete frame in place, without copying.
       BATON_RETURN_IF_ERROR(decode(bytes.substr(0, size), sink, go_on));
       bytes.remove_prefix(size);
       continue;
@@ -281,7 +281,7 @@ v1::Error to_error(const Status& status) {
 
 Status from_error(const v1::Error& error) {
   const ErrorCode code = error_code_from_wire(error.code());
-  // An ERROR frame always is one: code 0 comes from a broken peer.
+  // An ERROR frame always means failure, even if a faulty sender uses code 0.
   return Status(code == ErrorCode::kOk ? ErrorCode::kInternal : code, error.message());
 }
 

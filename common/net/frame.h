@@ -1,7 +1,7 @@
-// Frames: the unit of every Baton connection, as bytes. No sockets here: bytes in, frames out.
+// Encodes and decodes frames, the unit of every Baton connection. This code does no I/O.
 //
-// A frame is a header of 28 bytes (all numbers little-endian), the metadata (a protobuf message
-// that the type names) and the payload (raw bytes that the metadata cuts apart):
+// A frame consists of a 28-byte little-endian header, the metadata (a protobuf message determined
+// by the type) and the payload (raw bytes, divided by lengths in the metadata):
 //
 //    0  "BTN"                 3  version (1)
 //    4  type, 2 bytes         6  flags, 2 bytes, 0
@@ -28,7 +28,7 @@ namespace baton {
 
 inline constexpr std::size_t kFrameHeaderBytes = 28;
 inline constexpr std::uint8_t kFrameVersion = 1;
-// What a connection may send before it is known: room for a HELLO, not for an attack.
+// The frame limit before the handshake: enough for a HELLO, but too small to abuse.
 inline constexpr std::size_t kFrameBytesBeforeHello = 4096;
 // The largest frame that any flag can allow, header excluded.
 inline constexpr std::size_t kFrameBytesHardMax = frame_bytes_max_of(kPayloadBytesHardMax);
@@ -39,59 +39,55 @@ void append_frame(std::string& out, v1::FrameType type, std::uint64_t request_id
                   const google::protobuf::MessageLite& metadata,
                   std::span<const std::string_view> payload = {});
 
-// Parses the metadata of a frame. invalid_argument when it is not that message: unparsable or
-// truncated, trailing bytes, nesting deeper than 16, text that is not UTF-8. Unknown fields are
-// ignored.
+// Parses a frame's metadata, ignoring unknown fields. Returns invalid_argument if it is malformed
+// or truncated, has trailing bytes, nests deeper than 16, or contains invalid UTF-8.
 Status parse_metadata(std::string_view metadata, google::protobuf::MessageLite& message);
 
-// invalid_argument when a repeated field has more items than `max`.
+// Returns invalid_argument if a repeated field has more than `max` items.
 Status check_items(std::string_view field, int items, std::size_t max);
 
-// The payload cut into items by the lengths that the metadata gave; invalid_argument when they do
-// not add up to exactly the payload. The views point into `payload`.
+// Splits `payload` into views of the given lengths. Returns invalid_argument unless the lengths add
+// up to exactly its size.
 Result<std::vector<std::string_view>> cut_payload(std::string_view payload,
                                                   std::span<const std::uint32_t> lengths);
 
-// What was wrong with the bytes of a connection.
+// Why a connection's input was rejected.
 enum class FrameFault : std::uint8_t {
   kNone,
-  kBadMagic,    // not a Baton client at all: gets no answer
-  kHttp,        // the same, recognised
-  kTls,         // the same, recognised
+  kBadMagic,    // an unknown protocol; gets no answer
+  kHttp,        // HTTP; gets no answer
+  kTls,         // TLS; gets no answer
   kBadVersion,  // a Baton frame of another version
-  kBadHeader,   // frame type 0, or flags that version 1 does not have
+  kBadHeader,   // frame type 0, or unknown flags
   kTooLarge,    // over the connection's frame limit
   kBadCrc,
 };
 std::string_view to_string(FrameFault fault);
 
-// True for the status of a decoder (or of the connection it belonged to) that met kBadMagic, kHttp
-// or kTls.
+// Returns true if a decoder's or connection's status stems from kBadMagic, kHttp or kTls.
 bool is_foreign_protocol(const Status& status);
 
-// Cuts a stream of bytes into frames. Any split of the same bytes gives the same frames. The limit
-// is checked as soon as the header is there, before any buffer grows; buffered bytes never exceed
-// what the peer really sent. After a fault the decoder is finished: a stream is never
-// resynchronised.
+// Splits a byte stream into frames, regardless of how the input is chunked. It checks the size
+// limit as soon as the header is complete, and never buffers more than it has received. A fault is
+// permanent: the decoder does not resynchronise.
 class FrameDecoder {
  public:
-  // Returns false to stop: the rest of the bytes is dropped. The frame's views are valid inside the
-  // call.
+  // Return false to stop and drop the remaining bytes. The frame is valid only during the call.
   using Sink = std::function<bool(const Frame&)>;
 
   explicit FrameDecoder(std::size_t frame_bytes_max = kFrameBytesBeforeHello)
       : frame_bytes_max_(frame_bytes_max) {}
 
-  // May be called inside the sink; counts from the next header on.
+  // Applies from the next header on. The sink may call it.
   void set_frame_bytes_max(std::size_t bytes) { frame_bytes_max_ = bytes; }
   [[nodiscard]] std::size_t frame_bytes_max() const { return frame_bytes_max_; }
 
-  // Delivers every frame that `bytes` completes. Not ok: bad_frame, too_large or
-  // unsupported_version, once and for ever; fault() says more.
+  // Delivers every frame that `bytes` completes. Fails with bad_frame, too_large or
+  // unsupported_version, and then always returns that error. fault() has the details.
   Status feed(std::string_view bytes, const Sink& sink);
 
   [[nodiscard]] FrameFault fault() const { return fault_; }
-  // Bytes kept of a frame that is not complete.
+  // Returns the number of buffered bytes of an incomplete frame.
   [[nodiscard]] std::size_t bytes_buffered() const { return buffer_.size(); }
 
  private:
@@ -108,11 +104,11 @@ class FrameDecoder {
   Status failure_;
 };
 
-// What a peer is told before its connection closes for `fault`, ready to be sent; empty when it
-// gets no answer (it speaks another protocol).
+// Returns the encoded ERROR frame to send before closing because of `fault`, or an empty string for
+// a foreign protocol.
 std::string fault_answer(FrameFault fault, const Status& failure, std::size_t frame_bytes_max);
 
-// The message of an ERROR frame, and back.
+// Convert between a Status and the message of an ERROR frame.
 v1::Error to_error(const Status& status);
 Status from_error(const v1::Error& error);
 

@@ -11,7 +11,7 @@
 namespace baton {
 namespace {
 
-// What one end has been sent and not read yet. Its frames are delivered in a later loop turn.
+// The unread frames of one end. They are delivered in a later loop turn.
 struct Inbox : std::enable_shared_from_this<Inbox> {
   struct Letter {
     v1::FrameType type;
@@ -31,7 +31,7 @@ struct Inbox : std::enable_shared_from_this<Inbox> {
 
   void deliver() {
     woken = false;
-    if (!events.on_closed) return;  // not started yet, or over
+    if (!events.on_closed) return;  // not started yet, or closed
     while (!letters.empty() && !paused) {
       const Letter letter = std::move(letters.front());
       letters.pop_front();
@@ -49,7 +49,7 @@ struct Inbox : std::enable_shared_from_this<Inbox> {
     if (end && letters.empty() && !dropped) std::exchange(events, {}).on_closed(*end);
   }
 
-  // This end reads no more; the other one reads what it was sent, and then the end.
+  // Discards this end's input. The other end receives its pending frames and then the close.
   void close(Status reason) {
     letters.clear();
     bytes = 0;
@@ -70,7 +70,7 @@ struct Inbox : std::enable_shared_from_this<Inbox> {
   std::optional<Status> end;
   bool woken = false;
   bool paused = false;
-  bool held_up = false;  // it was paused: the sender may wait for on_writable
+  bool held_up = false;  // was paused, so the sender may be waiting for on_writable
   bool dropped = false;  // its owner is gone
 };
 
@@ -102,7 +102,7 @@ class LocalConnection final : public Connection {
 
   void close(Status reason) override { inbox_->close(std::move(reason)); }
 
-  // An end that reads takes everything in the next turn, so only a paused one is slow.
+  // Only a paused receiver counts as slow. An active one takes everything in the next turn.
   [[nodiscard]] std::size_t bytes_queued() const override {
     const auto far = inbox_->other.lock();
     return far && far->paused ? far->bytes : 0;

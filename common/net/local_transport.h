@@ -1,7 +1,7 @@
-// LocalTransport: a Transport on which a node reaches its own server without a socket.
+// LocalTransport lets a node reach its own server without a socket.
 //
-// It stands in front of another transport. Listening listens there; connecting to the address of one
-// of these listeners makes a pair of connections in memory, and every other address is passed on.
+// It wraps another transport and listens through it. Connecting to one of its own listeners creates
+// an in-memory connection pair. All other addresses go to the wrapped transport.
 #pragma once
 
 #include <functional>
@@ -14,7 +14,7 @@ namespace baton {
 
 class LocalTransport final : public Transport {
  public:
-  // Both outlive it.
+  // `loop` and `outer` must outlive this object.
   LocalTransport(Loop& loop, Transport& outer) : loop_(loop), outer_(outer) {}
 
   void connect(const Address& address, Duration timeout,
@@ -25,7 +25,7 @@ class LocalTransport final : public Transport {
  private:
   struct Port {
     Address address;
-    std::weak_ptr<std::function<void(ConnectionPtr)>> on_accept;  // gone with its listener
+    std::weak_ptr<std::function<void(ConnectionPtr)>> on_accept;  // expires with its listener
   };
 
   Loop& loop_;

@@ -1,5 +1,5 @@
-// NodeContext: the world a daemon runs in. No globals: a node owns all of this, so that `baton dev`
-// and the simulator can run many nodes in one process.
+// NodeContext: a daemon's environment. Nodes use no globals, so `baton dev` and the simulator can
+// run many of them in one process.
 #pragma once
 
 #include <cstdint>
@@ -15,18 +15,18 @@ class Env;
 
 namespace baton {
 
-// Everything referred to outlives the node.
+// All referenced objects must outlive the node.
 struct NodeContext {
   Loop& loop;
   Worker& worker;  // the storage thread
   Transport& transport;
   leveldb::Env& env;  // every file operation
   Logger& logger;
-  std::uint64_t seed = 0;  // of the node's random numbers
-  // A thread for what may take long and nobody waits for; null: nothing of it is done.
+  std::uint64_t seed = 0;  // seeds the node's random numbers
+  // A thread for slow, optional work. If null, that work is skipped.
   Worker* background = nullptr;
-  // Which start of the machine this is: while it is the same, `loop`'s monotonic clock goes on from
-  // one process to the next. None: nobody knows.
+  // The machine's boot id, or zero if unknown. Processes with the same boot id can compare their
+  // monotonic clocks.
   Uuid boot{};
 };
 

@@ -36,7 +36,7 @@ struct OwnHost {
 
 std::string default_interface(std::istream& routes) {
   std::string line;
-  std::getline(routes, line);  // the names of the columns
+  std::getline(routes, line);  // skip the header
   while (std::getline(routes, line)) {
     std::istringstream fields(line);
     std::string interface;
@@ -53,7 +53,7 @@ std::vector<std::string> own_hosts() {
   std::vector<OwnHost> ipv4;
   std::vector<OwnHost> ipv6;
   for (const ifaddrs* at = first; at != nullptr; at = at->ifa_next) {
-    // A bridge without a member is up, but does not run.
+    // A bridge without members is up but not running.
     const bool runs = (at->ifa_flags & IFF_UP) != 0 && (at->ifa_flags & IFF_RUNNING) != 0;
     if (at->ifa_addr == nullptr || !runs || (at->ifa_flags & IFF_LOOPBACK) != 0) continue;
     const bool is_ipv4 = at->ifa_addr->sa_family == AF_INET;

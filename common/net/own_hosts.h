@@ -7,14 +7,13 @@
 
 namespace baton {
 
-// Those by which other machines may reach this one now: of interfaces that are up, without loopback
-// and link-local ones. Where one of them leads to the rest of the world, only its address: bridges of
-// containers and virtual machines have others. IPv6 ones only where there is no IPv4. Empty also when
-// the system does not say.
+// Returns the addresses at which other machines may reach this one: those of running interfaces,
+// excluding loopback and link-local ones. If an interface has the default route, returns only its
+// address, which leaves out container and VM bridges. Returns IPv6 addresses only if there is no
+// IPv4 one, and an empty list on error.
 std::vector<std::string> own_hosts();
 
-// The interface that the default route goes through, by the kernel's table (/proc/net/route); empty:
-// there is none.
+// Returns the interface of the default route in `routes` (/proc/net/route), or an empty string.
 std::string default_interface(std::istream& routes);
 
 }  // namespace baton

@@ -1,8 +1,8 @@
-// ReconnectPolicy: how long to wait before the next attempt (R29).
+// ReconnectPolicy computes the delay before the next connection attempt.
 //
-// The first retry comes within 100 ms, so that a fail-over is quick; the next four double from
-// there. Only after five failures in a row is the delay drawn from a range that grows to 10 s (or
-// less, where few connect), so that many clients do not come back to a recovering daemon in step.
+// The first retry comes within 100 ms, for quick failover, and the next four double from there.
+// After five consecutive failures the delay is random, in a range that grows to `delay_max`, so
+// that clients do not all hit a recovering daemon at once.
 #pragma once
 
 #include "common/base/random.h"
@@ -15,9 +15,9 @@ class ReconnectPolicy {
   explicit ReconnectPolicy(Random random, Duration delay_max = std::chrono::seconds(10))
       : random_(random), delay_max_(delay_max) {}
 
-  // An attempt failed, or an open connection was lost: how long to wait.
+  // Records a failed attempt or a lost connection, and returns how long to wait.
   Duration next_delay();
-  // A connection has proven good.
+  // Call when a connection has proven stable.
   void reset() { failures_ = 0; }
 
  private:

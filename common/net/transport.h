@@ -1,8 +1,8 @@
-// Transport: connections that carry whole frames. Everything above is written against it.
+// Transport: the interface for connections that carry whole frames.
 //
-// The real one is asio_transport.h, the simulator has its own. All calls and callbacks happen on
-// the node's loop. A frame is delivered whole and checked (frame.h), or the connection closes with
-// the reason.
+// Daemons use asio_transport.h, and the simulator has its own implementation. All calls and
+// callbacks happen on the node's loop. Frames are verified (frame.h) before delivery, and an
+// invalid one closes the connection.
 #pragma once
 
 #include <cstdint>
@@ -22,21 +22,21 @@
 
 namespace baton {
 
-// HOST:PORT. Port 0 in a listen address: any free one.
+// HOST:PORT. Listening on port 0 picks any free port.
 struct Address {
   std::string host;
   std::uint16_t port = 0;
 
   [[nodiscard]] std::string to_string() const;
-  [[nodiscard]] bool is_loopback() const;  // by its text: 127.x.y.z, ::1, localhost
-  // All addresses of a machine, which only a listener can use: 0.0.0.0, ::, and what resolvers take
-  // for these (0).
+  [[nodiscard]] bool is_loopback() const;  // without a lookup: 127.x.y.z, ::1, localhost
+  // Returns true for a wildcard address, which only a listener can use: 0.0.0.0, ::, or another
+  // spelling such as 0.
   [[nodiscard]] bool is_any() const;
   friend bool operator==(const Address&, const Address&) = default;
 };
-// "127.0.0.1:7101", "[::1]:7101", "host:7101"; invalid_argument with the reason otherwise.
+// Parses "127.0.0.1:7101", "[::1]:7101" or "host:7101". Returns invalid_argument otherwise.
 Result<Address> parse_address(std::string_view text);
-// A comma-separated list of at least one.
+// Parses a non-empty, comma-separated list.
 Result<std::vector<Address>> parse_addresses(std::string_view text);
 
 // A received frame. The views are valid only inside the callback.
@@ -47,43 +47,42 @@ struct Frame {
   std::string_view payload;
 };
 
-// One frame stream. Kept alive by whoever talks through it; after on_closed it is inert. Dropping
-// the last reference closes it without a callback (gracefully when close() was called before).
+// A stream of frames, kept alive by its users. It does nothing after on_closed. Dropping the last
+// reference closes it without a callback, and gracefully only if close() was called first.
 class Connection {
  public:
   struct Events {
     std::function<void(const Frame&)> on_frame;
-    // Exactly once, never inside a call to this connection.
+    // Called exactly once, never inside a call to this connection.
     std::function<void(const Status&)> on_closed;
-    // May be empty. bytes_queued() has fallen because the kernel took some; never inside a call to
-    // this connection. A transport that never queues need not call it.
+    // Optional. Called when bytes_queued() has dropped, never inside a call to this connection. A
+    // transport that never queues need not call it.
     std::function<void()> on_writable = {};
   };
 
   virtual ~Connection() = default;
 
-  // Frames arrive from now on. Called once, first.
+  // Starts delivering frames. Call it once, before sending.
   virtual void start(Events events) = 0;
 
-  // Queues a frame; frames leave in order, all that a loop turn queued in one write. Ignored after
-  // close. `payload` pieces are copied before the call returns.
+  // Queues a frame, copying `payload`. Frames are sent in order, with one write per loop turn. Does
+  // nothing after close.
   virtual void send(v1::FrameType type, std::uint64_t request_id,
                     const google::protobuf::MessageLite& metadata,
                     std::span<const std::string_view> payload = {}) = 0;
 
-  // Sends what is queued, as far as that is quick, then closes. on_closed gets `reason`.
+  // Tries briefly to flush the queue, then closes. on_closed receives `reason`.
   virtual void close(Status reason) = 0;
 
-  // Bytes queued but not yet taken by the kernel: the owner's measure of a slow reader.
+  // Returns the bytes that the kernel has not taken yet. Owners use it to detect a slow reader.
   [[nodiscard]] virtual std::size_t bytes_queued() const = 0;
-  // All bytes ever received, whole frames or not: a sign of life while a large frame is under way.
-  // A transport that delivers only whole frames may leave it at 0.
+  // Returns the total bytes received, including partial frames, which shows progress during a large
+  // frame. A transport that moves only whole frames may return 0.
   [[nodiscard]] virtual std::uint64_t bytes_received() const { return 0; }
-  // Backpressure: while paused nothing more is read. The effect may lag by what is already
-  // buffered.
+  // Stops reading, for backpressure. Frames that are already buffered may still be delivered.
   virtual void pause_reading() = 0;
   virtual void resume_reading() = 0;
-  // The largest frame accepted from now on (header excluded). 4 KiB until raised after HELLO.
+  // Sets the limit for incoming frames, excluding the header. It starts at 4 KiB, for HELLO.
   virtual void set_frame_bytes_max(std::size_t bytes) = 0;
 
   [[nodiscard]] virtual std::string remote_address() const = 0;  // HOST:PORT, for logs
@@ -93,7 +92,7 @@ using ConnectionPtr = std::shared_ptr<Connection>;
 class Listener {
  public:
   virtual ~Listener() = default;                      // stops accepting
-  [[nodiscard]] virtual Address address() const = 0;  // with the port that was given
+  [[nodiscard]] virtual Address address() const = 0;  // with the port that was actually bound
 };
 
 class Transport {
@@ -104,7 +103,7 @@ class Transport {
   virtual void connect(const Address& address, Duration timeout,
                        std::function<void(Result<ConnectionPtr>)> done) = 0;
 
-  // unavailable when the port is taken or the address is not ours.
+  // Returns unavailable if the port is taken or the address is not local.
   virtual Result<std::unique_ptr<Listener>> listen(
       const Address& address, std::function<void(ConnectionPtr)> on_accept) = 0;
 };
