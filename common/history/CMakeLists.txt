@@ -1,4 +1,4 @@
-# Histories of runs, and what must be true of them. Nothing of the product in here but ids and time.
+# Histories of runs and their checkers. Independent of the product except for common/base.
 add_library(baton_history STATIC
   checkers_claims.cc
   checkers_completion.cc

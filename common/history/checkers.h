@@ -1,8 +1,8 @@
-// Checkers: what must be true of every history, whatever went wrong in the run. One idea per file.
+// Checkers verify the properties that every history must have, whatever faults occurred.
 //
-// C1 ... C9 are numbered as in docs/testing.md; the promises behind them are in docs/guarantees.md.
-// A checker looks at a whole history and returns every violation it finds. Each has a test in which
-// a wrong history is planted and found: a checker that cannot fail checks nothing.
+// Violations carry the labels C1 to C9 of docs/testing.md; docs/guarantees.md has the promises
+// behind them. Each checker has its own source file, reads a whole history and returns all
+// violations. Each also has a test that proves it rejects a bad history.
 #pragma once
 
 #include <cstdint>
@@ -21,56 +21,55 @@ struct Violation {
   TaskId task;               // for History::story
 };
 
-// Whether something that is no part of the history explains how a task ended: an operator, a time
-// limit, a parent. Empty: nothing does.
+// Returns true if a cause outside the history (an operator, a timeout, a parent) explains a task's
+// final state. An empty function explains nothing.
 using Explained = std::function<bool(TaskId task, FinalState state)>;
 
-// C1 total delivery: what was confirmed is completed or still waiting, nothing else appears.
+// C1 total delivery: no confirmed task is lost, and only produced tasks are delivered.
 //
-// Needs a look at every confirmed task at the end (kState). A confirmed task counts as there when
-// its completion was accepted or its state is done, waiting, claimed or dead; in quarantine only
-// where the run damages or takes back disks.
+// The history must end with a state query (kState) for every confirmed task. A task is accounted
+// for if its ack was accepted or it is done, waiting, claimed or dead. Quarantine is acceptable
+// only in runs that damage or roll back disks.
 struct DeliveryOptions {
   bool quarantine_allowed = false;
-  bool states_asked = true;  // false: nobody looked, so what was not completed may be anywhere
+  bool states_asked = true;  // if false, a task without a state query is not counted as lost
   Explained explained = {};
 };
 std::vector<Violation> check_delivery(const History& history, DeliveryOptions options = {});
 
-// C2 claims: a token is granted once, to one session; tokens of a task grow; no operation of an
-// older token is accepted once a newer claim of the task is known to somebody.
-// `redriven`: the tasks whose attempts may count from the beginning again. Empty: none.
+// C2 claims: each token is granted once, to one session. A task's tokens increase. Once a newer
+// claim has been observed, no operation with an older token is accepted.
+// `redriven`, if set, selects the tasks whose attempt count may restart.
 std::vector<Violation> check_claims(const History& history,
                                     const std::function<bool(TaskId)>& redriven = {});
 
-// C3 completion: at most one accepted per task, and no claim of the task is newer than the one it
-// completed.
+// C3 completion: a task is completed at most once and is never claimed afterwards.
 std::vector<Violation> check_completion(const History& history);
 
-// C5 linearizability: the events of each task fit into one order in which one ledger could have done
-// them (task_machine.h), every step between its question and its answer.
+// C5 linearizability: each task's events can be put in an order that a single ledger allows (see
+// task_machine.h), with each step taking effect between its request and its response.
 struct LinearizabilityOptions {
-  double lease_share = 0.9;        // a claim lasts at least this part of its lease
-  std::uint32_t max_attempts = 5;  // dead at so many nacks; 0: not known
+  double lease_share = 0.9;        // a claim lasts at least this fraction of its lease
+  std::uint32_t max_attempts = 5;  // nacks until a task is dead; 0 if unknown
   bool outside = false;            // see TaskRules
-  std::uint64_t budget = 200'000;  // steps tried for one task; beyond, it is undecided
+  std::uint64_t budget = 200'000;  // steps to try before a task counts as undecided
 };
 struct Linearizability {
   std::vector<Violation> violations;
   std::uint64_t tasks = 0;
   std::uint64_t steps = 0;
-  std::uint64_t undecided = 0;  // tasks of which nothing is known: not evidence of anything
+  std::uint64_t undecided = 0;  // tasks for which the search gave up
 };
 Linearizability check_linearizability(const History& history, LinearizabilityOptions options = {});
 
-// C6 produced once: a producer's number names one task, a task one number.
+// C6 produced once: (producer, number) pairs and tasks correspond one to one.
 std::vector<Violation> check_identity(const History& history);
 
 // C7 payloads arrive as they were produced.
 std::vector<Violation> check_payloads(const History& history);
 
-// C8 liveness, for a history that ends after everything was healed and consumers had time: every
-// confirmed task is completed, or seen as done (or dead, where handlers refuse tasks too often).
+// C8 liveness: every confirmed task is completed or observed as done (or dead, if allowed). Applies
+// only if all faults were healed and consumers had time to finish.
 struct LivenessOptions {
   bool dead_allowed = false;
   bool quarantine_allowed = false;
@@ -78,18 +77,18 @@ struct LivenessOptions {
 };
 std::vector<Violation> check_liveness(const History& history, LivenessOptions options = {});
 
-// C9 resources: no sample is above its cap; what has no cap levels off: of the samples of one
-// resource of one process, the last quarter is not throughout more than twice the most of the first
-// half. (Of fewer than 16 samples nothing can be said, and nothing is.)
+// C9 resources: no sample exceeds its cap, and uncapped resources level off. A resource of a
+// process fails if all samples in the last quarter exceed twice the maximum of the first half.
+// Growth is checked only with at least 16 samples.
 std::vector<Violation> check_resources(const History& history);
 
-// What the run did, to see that it tried something: a run without any is no evidence.
+// Activity counts, which show whether the run exercised anything.
 struct Totals {
   std::uint64_t produced = 0;
   std::uint64_t confirmed = 0;
   std::uint64_t produce_failed = 0;
-  std::uint64_t produce_unknown = 0;  // also those left open
-  std::uint64_t recovered = 0;        // unknown ones that exist
+  std::uint64_t produce_unknown = 0;  // includes produces that never ended
+  std::uint64_t recovered = 0;        // produces with an unknown outcome that were delivered
   std::uint64_t deliveries = 0;
   std::uint64_t redeliveries = 0;  // of a task that was delivered before
   std::uint64_t completed = 0;
@@ -98,8 +97,8 @@ struct Totals {
 };
 Totals totals(const History& history);
 
-// Where in the order of confirmation the lost tasks are: a lost postfix is a missing sync, a lost
-// prefix a truncation, a lost middle a hole.
+// Where the lost tasks lie in confirmation order. Losses at the end suggest a missing sync, at the
+// start a truncation, and in the middle a hole.
 struct LostShape {
   std::uint64_t prefix = 0;
   std::uint64_t middle = 0;

@@ -34,8 +34,8 @@ void check_uniqueness(const History& history, std::vector<Violation>& found) {
   }
 }
 
-// Where the ledger is visible its grants are in its own order. Deliveries may overtake each other,
-// but a later token never has a lower attempt.
+// Recorded grants are in ledger order. Deliveries may overtake each other, but a later token never
+// has a lower attempt.
 void check_growth(const History& history, const std::function<bool(TaskId)>& redriven,
                   std::vector<Violation>& found) {
   std::unordered_map<TaskId, Token> last_grant;
@@ -67,7 +67,7 @@ void check_growth(const History& history, const std::function<bool(TaskId)>& red
   }
 }
 
-// An accepted operation whose request began after somebody held a newer claim went past the fence.
+// An operation must be rejected if a newer claim existed when it was sent.
 void check_fence(const History& history, std::vector<Violation>& found) {
   std::unordered_map<TaskId, Token> newest;
   std::unordered_map<std::uint64_t, Token> newest_at_invoke;  // by operation
@@ -92,12 +92,12 @@ void check_fence(const History& history, std::vector<Violation>& found) {
   }
 }
 
-// An operation is accepted only from the session that holds the claim. (An ack of what is done
-// already, with the token that did it, changes nothing and may be answered ok to whoever asks; the
-// holder may not have heard.)
+// Only the session that holds a claim may operate on it. The exception is a repeated ack with the
+// token that completed the task: it changes nothing and may succeed for any session, even if the
+// holder never got its answer.
 void check_holder(const History& history, std::vector<Violation>& found) {
   std::unordered_map<Token, std::uint64_t> holder;
-  std::unordered_set<Token> maybe_completed;  // its holder asked for it
+  std::unordered_set<Token> maybe_completed;  // tokens whose holder has sent an ack
   for (const Event& event : history.events()) {
     if (is_claim(event.action)) holder.try_emplace(event.token, event.process);
     if (!is_claim_operation(event.action)) continue;

@@ -17,7 +17,7 @@ std::vector<Violation> check_completion(const History& history) {
       newest[event.task] = std::max(newest[event.task], event.token);
     }
   }
-  // An echo of a completion is the same one.
+  // Repeated acks with the same token count as one completion.
   std::sort(completions.begin(), completions.end());
   completions.erase(std::unique(completions.begin(), completions.end()), completions.end());
 

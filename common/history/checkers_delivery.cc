@@ -9,7 +9,7 @@ namespace {
 
 struct Fate {
   bool completed = false;
-  std::uint64_t open_acks = 0;  // asked for and not refused
+  std::uint64_t open_acks = 0;  // sent and not refused
   bool seen = false;
   FinalState state = FinalState::kNotFound;
 };
@@ -52,7 +52,7 @@ bool is_there(const Fates& fates, TaskId task, const DeliveryOptions& options) {
       return true;
     case FinalState::kQuarantined:
       return options.quarantine_allowed;
-    // The ledger keeps no row of a finished task, so what it has lost looks finished as well.
+    // The ledger keeps no row for a finished task, so a lost task also appears done.
     case FinalState::kDone:
       return fate.open_acks > 0;
     case FinalState::kNotFound:
@@ -71,9 +71,9 @@ std::string lost_text(const Fates& fates, TaskId task) {
   return "confirmed task " + baton::to_string(task) + " is lost: not completed, and " + seen;
 }
 
-// Nothing is delivered that nobody asked for, or that was refused.
+// Every delivered item must have been produced and not refused.
 void check_items(const History& history, std::vector<Violation>& found) {
-  std::unordered_map<Item, bool, ItemHash> refused;  // of those that were asked for
+  std::unordered_map<Item, bool, ItemHash> refused;  // has an entry for every item sent
   for (const Event& event : history.events()) {
     if (event.action != Action::kProduce) continue;
     if (event.outcome == Outcome::kInvoke) refused.try_emplace(item_of(event), false);

@@ -15,7 +15,7 @@ std::string name(const ResourceSample& sample) {
   return sample.what + " of process " + std::to_string(sample.process);
 }
 
-// The most that each is above its cap: one violation, however many samples are.
+// Reports only the sample that exceeds its cap the most.
 void check_cap(std::span<const ResourceSample* const> series, std::vector<Violation>& found) {
   const ResourceSample* worst = nullptr;
   for (const ResourceSample* sample : series) {

@@ -1,9 +1,9 @@
-// Event: one line of a history.
+// Event: one entry of a history.
 //
-// An operation is an invoke event and, later, one that ends it; a process that died leaves it open,
-// which counts as unknown. What merely happens to a process (a delivery) is a single event with
-// outcome kOk. A look at a task's state is an operation as well, or a single event where nothing
-// can happen between the question and the answer.
+// An operation consists of an invoke event and a later end event. If the process dies in between,
+// the outcome counts as unknown. Something that just happens to a process, such as a delivery, is a
+// single event with outcome kOk. A state query (a "look") is an operation, or a single event if it
+// is atomic.
 #pragma once
 
 #include <cstdint>
@@ -18,13 +18,13 @@ namespace baton::check {
 
 enum class Action : std::uint8_t {
   kProduce,   // invoke: producer, number, content. ok: task
-  kGrant,     // the ledger gave a claim; only where the ledger is visible, in its own order
-  kDelivery,  // a consumer got a claim: task, token, attempt, lease, and what the payload says
+  kGrant,     // the ledger granted a claim; recorded in ledger order if the ledger is visible
+  kDelivery,  // a consumer got a claim: task, token, attempt, lease, and the payload's item
   kAck,
   kNack,
   kRelease,
   kExtend,
-  kState,  // a look at a task. ok: its state and, of a done one, the token that did it if known
+  kState,  // a state query. ok: the state and, if known, the token that completed the task
 };
 inline constexpr std::uint8_t kActions = 8;
 std::string_view to_string(Action action);
@@ -32,8 +32,9 @@ std::string_view to_string(Action action);
 enum class Outcome : std::uint8_t {
   kInvoke,
   kOk,
-  kFail,     // refused: had no effect and never will. Of ack, nack, release and extend: since the
-             // claim is over (claim_superseded, not_found); any other refusal is noted as unknown
+  // Refused, and will never take effect. For ack, nack, release and extend, use this only if the
+  // claim is over (claim_superseded, not_found), and record other refusals as unknown.
+  kFail,
   kUnknown,  // may have had its effect, or may have it later
 };
 inline constexpr std::uint8_t kOutcomes = 4;
@@ -59,15 +60,14 @@ struct Event {
   Outcome outcome = Outcome::kOk;
   FinalState state = FinalState::kNotFound;
   std::uint32_t attempt = 0;
-  // Of a delivery: the claim ends no sooner, unless this process ends it by an operation that is in
-  // the history. Of an extend: what it asks for. 0: not known, the claim may end at any time.
+  // For a delivery, the minimum duration of the claim unless a recorded operation ends it. For an
+  // extend, the requested lease. 0 means unknown: the claim may end at any time.
   std::uint32_t lease_ms = 0;
   std::uint64_t operation = 0;  // ties an invoke to its end; 0 for single events
-  std::uint64_t process = 0;    // who; for claims the session, one number per session
+  std::uint64_t process = 0;    // the actor; for claims, a number that identifies the session
   TaskId task;
   Token token;
-  // What was produced: a producer and its number name one task for ever, and payloads say which
-  // they are.
+  // The produced item. The pair permanently identifies one task and is embedded in its payload.
   std::uint64_t producer = 0;
   std::uint64_t number = 0;
   std::uint64_t content = 0;  // hash of the payload
@@ -82,13 +82,13 @@ bool is_claim_operation(Action action);
 // True for a delivery and a grant.
 bool is_claim(Action action);
 
-// How much of something a process used at one time.
+// A measurement of one resource of one process.
 struct ResourceSample {
   Duration at{0};
   std::uint64_t process = 0;
   std::string what;  // "resident_bytes", "open_files", "disk_bytes", "sessions", ...
   std::uint64_t value = 0;
-  std::uint64_t cap = 0;  // 0: no number is promised, but it must level off
+  std::uint64_t cap = 0;  // if 0, there is no fixed limit but usage must level off
 
   friend bool operator==(const ResourceSample&, const ResourceSample&) = default;
 };

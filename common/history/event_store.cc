@@ -11,10 +11,10 @@ namespace {
 
 constexpr std::size_t kBlockBytes = std::size_t{256} << 10;
 constexpr std::size_t kRecent = 1024;
-// A head, a state, a content, and ten varints: time, way back, mask, and the seven numbers.
+// Head, state and content hash, plus ten varints: time, back reference, mask and seven numbers.
 constexpr std::size_t kEventBytesMax = 1 + 1 + 8 + 10 * 10;
 
-// What an event has besides its head, in this order; those above 64 make the mask a byte longer.
+// The optional fields, in encoding order. Values above 64 make the mask one byte longer.
 enum Field : unsigned {
   kProcess = 1,
   kTask = 2,
@@ -69,7 +69,7 @@ std::string& EventStore::room() {
   return blocks_.back();
 }
 
-// `back`: 0, or how many operations ago the one was invoked that this ends, from 1.
+// For an end event, `back` locates its invoke, with 1 for the latest. Otherwise it is 0.
 void EventStore::write(const Event& event, std::uint64_t back) {
   ByteWriter out(room());
   const unsigned mask = mask_of(event);

@@ -1,8 +1,8 @@
-// EventStore: events in a few bytes each, in order, read only from front to back.
+// EventStore: a compact, append-only sequence of events that can only be read in order.
 //
-// A run of the bench has millions of them, and writing one must cost it nothing that can be
-// measured. So an event is stored as a mask of what it has and varints, the end of an operation
-// says only what its invoke did not, and reading puts the two together again.
+// A benchmark records millions of events, so recording must be nearly free. Each event is stored as
+// a field mask plus varints. An end event stores only the fields that its invoke lacks, and the
+// iterator merges the two.
 #pragma once
 
 #include <cstddef>
@@ -18,9 +18,9 @@ namespace baton::check {
 
 class EventStore {
  public:
-  // An invoke, which must carry the number of invokes so far, or a single event.
+  // Adds a single event, or an invoke whose operation must equal invokes() + 1.
   void add(const Event& event);
-  // The end of an operation. Fields that are zero are those of its invoke.
+  // Adds the end of an operation. Zero fields are inherited from its invoke.
   // REQUIRES: event.operation was invoked.
   void add_end(const Event& event);
 
@@ -28,7 +28,7 @@ class EventStore {
   [[nodiscard]] bool empty() const { return size_ == 0; }
   [[nodiscard]] std::uint64_t invokes() const { return invokes_; }
 
-  // Reads events one after the other; adding events ends it.
+  // Adding an event invalidates all iterators.
   class Iterator {
    public:
     using iterator_category = std::input_iterator_tag;
@@ -55,8 +55,8 @@ class EventStore {
     std::size_t at_ = 0;
     std::uint64_t invokes_ = 0;
     Event event_;
-    // Invoked and not ended: the newest at operation modulo the size (operation 0: none is there),
-    // and the few that stay open for long, by operation.
+    // Open operations. Recent ones are in a ring indexed by operation number, where operation 0
+    // marks a free slot. The few that stay open for long move to `old_`.
     std::vector<Event> recent_;
     std::unordered_map<std::uint64_t, Event> old_;
   };
@@ -67,7 +67,7 @@ class EventStore {
   std::string& room();
   void write(const Event& event, std::uint64_t back);
 
-  std::vector<std::string> blocks_;  // no event crosses from one into the next
+  std::vector<std::string> blocks_;  // an event never spans two blocks
   std::size_t size_ = 0;
   std::uint64_t invokes_ = 0;
   Duration last_at_{0};

@@ -1,7 +1,7 @@
-// History: what the processes of a run asked for and were told, in the order it happened.
+// History: the requests and responses of all processes in a run, in order.
 //
-// One append-only list, fed by the simulation, by the bench and, as files (history_file.h), by
-// programs that drive real daemons; the checkers (checkers.h) read nothing else.
+// It is an append-only list, filled by the simulation, the benchmark, or files (history_file.h)
+// from programs that drive real daemons. It is the only input of the checkers (checkers.h).
 #pragma once
 
 #include <cstdint>
@@ -16,24 +16,21 @@ namespace baton::check {
 
 class History {
  public:
-  // Returns the operation's number, to end it with.
+  // Starts an operation and returns the number to pass to end().
   std::uint64_t invoke(Event event);
-  // Ends an operation, once; task, token and the rest are those of its invoke where `end` leaves
-  // them out.
+  // Ends an operation. Call it at most once. Omitted fields are inherited from the invoke.
   void end(std::uint64_t operation, Duration at, Outcome outcome, TaskId task = {});
-  // Ends a look at a task's state. `token`: the one that did it, of a done task, if known.
+  // Ends a state query. `token` is the token that completed the task, if known.
   void end_look(std::uint64_t operation, Duration at, FinalState state, Token token = {});
-  // Ends it as `event` says, whose operation is ignored: for copying a history.
+  // Ends an operation with the fields of `event`, ignoring event.operation. Used to copy histories.
   void end_as(std::uint64_t operation, Event event);
-  // A single event.
+  // Records an event that is not part of an operation.
   void note(const Event& event);
   void sample(ResourceSample sample) { samples_.push_back(std::move(sample)); }
 
-  // In order; to be read from front to back.
   [[nodiscard]] const EventStore& events() const { return events_; }
   [[nodiscard]] const std::vector<ResourceSample>& samples() const { return samples_; }
-  // The events of one task, or of one producer's number, as lines: what a person wants to see of a
-  // violation.
+  // Formats the events of a task and of its produced item, one per line, to explain a violation.
   [[nodiscard]] std::string story(TaskId task) const;
 
  private:

@@ -70,7 +70,7 @@ std::optional<Word> word_of(std::string_view text, std::uint8_t count) {
   return std::nullopt;
 }
 
-// The fields of one line, each taken once; what is left in the end nobody knows.
+// The fields of one line. Reading a field removes it, so any that remain are unknown.
 class Fields {
  public:
   explicit Fields(Json object) : object_(std::move(object)) {}
@@ -86,7 +86,7 @@ class Fields {
     object_.erase(at);
     return value;
   }
-  // Without the field: empty.
+  // Returns an empty string if the field is absent.
   std::string text(const char* key) {
     const auto at = object_.find(key);
     if (at == object_.end()) return {};
@@ -110,7 +110,7 @@ class Fields {
     if (status_.ok())
       status_ = Status(ErrorCode::kInvalidArgument, "\"" + key + "\" is not what it should be");
   }
-  // Whether all was good.
+  // Returns the first error, or an error for an unknown field.
   Status finish() {
     if (status_.ok() && !object_.empty())
       status_ =
@@ -223,13 +223,13 @@ class HistoryFiles::Reader {
   }
 
   File& file_;
-  std::unordered_map<std::uint64_t, std::optional<Action>> invoked_;  // none: it has ended
+  std::unordered_map<std::uint64_t, std::optional<Action>> invoked_;  // nullopt once ended
 };
 
 Status HistoryFiles::read(std::istream& in, const std::string& name) {
   File& file = files_.emplace_back();
   Reader reader(file);
-  std::array<char, kHistoryLineBytesMax + 2> buffer{};  // and its newline, and an end
+  std::array<char, kHistoryLineBytesMax + 2> buffer{};  // plus newline and terminator
   std::size_t number = 0;
   const auto wrong = [&](const Status& status) {
     return Status(status.code(), name + ":" + std::to_string(number) + ": " + status.message());
@@ -238,7 +238,7 @@ Status HistoryFiles::read(std::istream& in, const std::string& name) {
     ++number;
     in.getline(buffer.data(), buffer.size());
     if (in.fail()) return wrong({ErrorCode::kInvalidArgument, "the line is too long"});
-    const bool cut = in.eof();  // without its newline
+    const bool cut = in.eof();  // the line has no newline
     const std::string line(buffer.data(), static_cast<std::size_t>(in.gcount()) - (cut ? 0 : 1));
     if (number > kHistoryLinesMax) return wrong({ErrorCode::kInvalidArgument, "too many lines"});
     if (cut && number > 1) {
@@ -252,7 +252,7 @@ Status HistoryFiles::read(std::istream& in, const std::string& name) {
   return {};
 }
 
-// Of events at the same time invokes go first: nobody can say that they did not.
+// On equal timestamps invokes sort first, so that the operations count as concurrent.
 History HistoryFiles::merge() {
   struct Place {
     std::size_t file;

@@ -13,12 +13,12 @@
 //   {"at":2000000,"action":"state","outcome":"ok","operation":2,"state":"done","token":5}
 //   {"at":2000000,"action":"sample","process":1,"what":"open_files","value":31,"cap":512}
 //
-// (Each on one line.) `at`: nanoseconds on a monotonic clock that all files share. `operation`: a
-// number of its own in its file, from 1; the line that ends it needs only what its invoke did not
-// say. Without an outcome a line is a single event. `process`, and `producer` with `number`, mean
-// the same in all files. The words of action, outcome and state are those of event.h. A field that
-// is left out is 0. Unknown fields, and words that a version 1 does not have, are errors: what a
-// checker does not understand it must not pass over.
+// Each object is on one line. `at` is in nanoseconds on a monotonic clock that all files share.
+// `operation` is unique within a file and starts at 1; the line that ends an operation may omit the
+// fields of its invoke. A line without an outcome is a single event. `process`, `producer` and
+// `number` mean the same in all files. event.h defines the values of action, outcome and state. An
+// omitted field is 0. Unknown fields and values are errors, so that the checkers never silently
+// ignore input.
 #pragma once
 
 #include <iosfwd>
@@ -33,28 +33,28 @@ namespace baton::check {
 
 inline constexpr int kHistoryFileVersion = 1;
 inline constexpr std::size_t kHistoryLineBytesMax = 4096;
-// Of one file, against a file that is something else.
+// A per-file limit that guards against reading the wrong kind of file.
 inline constexpr std::size_t kHistoryLinesMax = 200'000'000;
 
-// The whole history. Whether it arrived, `out` knows.
+// Writes the whole history. Check `out` for write errors.
 void write_history(const History& history, std::ostream& out);
 
-// Reads files and merges them by time; what one file says keeps its order.
+// Reads files and merges them by time, preserving the order within each file.
 class HistoryFiles {
  public:
-  // Adds what `in` says. invalid_argument, with `name` and the number of the line, for anything
-  // that is not a history of a known version; the files then cannot be merged any more. A last line
-  // that was cut off by the death of its writer is left out, and counted.
+  // Reads one file. If it is malformed or has an unknown version, returns an error with `name` and
+  // the line number, and merge() must not be called. A last line that was truncated because its
+  // writer died is skipped and counted.
   Status read(std::istream& in, const std::string& name);
 
   [[nodiscard]] std::size_t cut_lines() const { return cut_lines_; }
-  // All of them as one history. Leaves nothing here.
+  // Merges all files into one history and leaves this object empty.
   History merge();
 
  private:
   class Reader;
   struct File {
-    std::vector<Event> events;  // ends as they were written: with their own fields only
+    std::vector<Event> events;  // as written: end events lack the fields of their invoke
     std::vector<ResourceSample> samples;
   };
 

@@ -1,4 +1,4 @@
-// Item: what a producer asked for, by its number; it becomes one task.
+// Item identifies one produced task by its producer and number.
 #pragma once
 
 #include <cstddef>

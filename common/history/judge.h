@@ -1,5 +1,4 @@
-// judge: all checkers over one history, for everybody who has one: the simulation, the bench,
-// baton_judge.
+// judge() runs all checkers on a history. The simulation, the benchmark and baton_judge use it.
 #pragma once
 
 #include <cstdint>
@@ -13,29 +12,29 @@
 namespace baton::check {
 
 struct JudgeOptions {
-  bool quarantine_allowed = false;            // disks were damaged or taken back
-  bool twice_allowed = false;                 // two copies of a store were in use: no word on C6
+  bool quarantine_allowed = false;            // disks were damaged or rolled back
+  bool twice_allowed = false;                 // two copies of a store ran, so skip C6
   bool dead_allowed = false;                  // handlers refuse tasks
-  bool states_asked = true;                   // every confirmed task was looked at in the end (C1)
-  bool healed = false;                        // and consumers had time after the last fault (C8)
-  Explained explained = {};                   // ends that C1 and C8 accept
-  std::function<bool(TaskId)> redriven = {};  // whose attempts may go back (C2)
+  bool states_asked = true;                   // all confirmed tasks were queried at the end (C1)
+  bool healed = false;                        // consumers had time after the last fault (C8)
+  Explained explained = {};                   // final states that C1 and C8 accept
+  std::function<bool(TaskId)> redriven = {};  // tasks whose attempts may restart (C2)
   LinearizabilityOptions order{};             // C5
 };
 
 struct Judgement {
   std::vector<Violation> violations;
   Totals totals;
-  Linearizability order;  // its violations are among the others
+  Linearizability order;  // its violations are also in `violations`
   std::uint64_t samples = 0;
 
-  // An undecided task is no violation, but no evidence either.
+  // An undecided task is not a violation, but it leaves the run unproven.
   [[nodiscard]] bool good() const { return violations.empty() && order.undecided == 0; }
-  // Violations of one checker, "C1" ...
+  // Counts the violations of one checker, such as "C1".
   [[nodiscard]] std::uint64_t count(std::string_view checker) const;
-  // One line each, violations and then what was undecided.
+  // Returns one line per violation, plus one if any tasks were undecided.
   [[nodiscard]] std::vector<std::string> lines() const;
-  // The stories of the tasks that violations name, each once, of at most `tasks_max` tasks.
+  // Returns History::story for up to `tasks_max` distinct tasks with violations.
   [[nodiscard]] std::string stories(const History& history, std::size_t tasks_max = 20) const;
 };
 

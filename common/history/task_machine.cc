@@ -15,7 +15,7 @@ bool holds(const TaskState& state, const Step& step) {
   return state.where == Where::kClaimed && state.token == step.token && same_session;
 }
 
-// The time from which the claim lasts for `lease_ms`.
+// Returns the earliest time at which a lease that starts at `from` can expire.
 Duration lease_end(Duration from, std::uint32_t lease_ms, const TaskRules& rules) {
   const bool unknown = lease_ms == 0 || from == Duration(INT64_MIN);
   if (unknown || rules.outside) return Duration(INT64_MIN);
@@ -23,7 +23,7 @@ Duration lease_end(Duration from, std::uint32_t lease_ms, const TaskRules& rules
   return from + Duration(static_cast<std::int64_t>(part));
 }
 
-// claimed -> waiting without anybody's doing.
+// Lets the claim expire: claimed -> waiting.
 void return_claim(TaskState& state) {
   if (state.where != Where::kClaimed) return;
   state.where = Where::kWaiting;
@@ -57,7 +57,7 @@ bool end_claim(TaskState& state, const Step& step, const TaskRules& rules) {
 }
 
 bool ack(TaskState& state, const Step& step) {
-  // Of what is done with this token already: whoever asks is told so, and nothing changes.
+  // Repeating the ack that completed the task succeeds for any session and changes nothing.
   if (state.where == Where::kDone) return state.token == step.token;
   if (!holds(state, step)) return false;
   state.where = Where::kDone;
@@ -66,7 +66,7 @@ bool ack(TaskState& state, const Step& step) {
 
 bool extend(TaskState& state, const Step& step, const TaskRules& rules) {
   if (!holds(state, step)) return false;
-  // Of a claim that may end at any time as far as we know an extend promises nothing either.
+  // If the claim may end at any time, an extend gives no guarantee either.
   if (state.claim_end != Duration(INT64_MIN))
     state.claim_end = std::max(state.claim_end, lease_end(state.now, step.lease_ms, rules));
   return true;
@@ -91,7 +91,7 @@ bool look(TaskState& state, const Step& step) {
       if (state.where == Where::kClaimed) return true;
       if (state.where == Where::kAbsent) state.where = Where::kWaiting;
       state.maybe_dead = false;
-      return state.where == Where::kWaiting;  // somebody had it whom nobody heard of
+      return state.where == Where::kWaiting;  // an unobserved claim came and went
     case FinalState::kDone:
       return state.where == Where::kDone && (!step.token || step.token == state.token);
     case FinalState::kDead:
@@ -110,22 +110,22 @@ bool look(TaskState& state, const Step& step) {
   return false;
 }
 
-// A look where not only claims move a task: what they say must still be true.
+// Applies a state query when causes other than claims can change the task (TaskRules::outside).
 bool look_outside(TaskState& state, const Step& step) {
   const bool acked = state.where == Where::kDone;
   switch (step.state) {
-    case FinalState::kOther:  // held, or blocked: also by its children, after its ack
+    case FinalState::kOther:  // held or blocked, possibly by its children after its ack
       return_claim(state);
       return true;
     case FinalState::kDead:
     case FinalState::kCancelled:
-      if (acked) return true;  // for its children; redriven it is not handed out again
+      if (acked) return true;  // caused by its children; even a redrive does not deliver it again
       if (state.where == Where::kOther) return step.state == FinalState::kCancelled;
       state.where = step.state == FinalState::kDead ? Where::kDead : Where::kOther;
       return true;
     case FinalState::kDone:
       if (!acked && state.where != Where::kOther) {
-        state.where = Where::kDone;  // somebody said so; or it is cancelled, and nothing is kept
+        state.where = Where::kDone;  // completed by an operator, or cancelled and forgotten
         state.token = Token();
       }
       return true;

@@ -26,7 +26,7 @@ class Search {
  private:
   bool must(std::size_t i) const { return steps_[i].need != Step::Need::kMay; }
 
-  // The steps that may come next, those that are over first, first. Steps are sorted by begin.
+  // Returns the steps that may come next: required ones first, then by earliest end.
   std::vector<std::size_t> candidates() const {
     std::uint64_t first_end = Step::kOpen;
     std::vector<std::size_t> found;
@@ -43,14 +43,14 @@ class Search {
     return found;
   }
 
-  // True when all that must be placed are. Otherwise everything is as it was.
+  // Returns true if all required steps could be placed. Otherwise undoes its placements.
   bool place_rest(const TaskState& state) {
     if (musts_ == 0) return true;
     if (budget_ == 0 || dead_ends_.contains(key(state))) return false;
     --budget_;
     const std::vector<std::size_t> next = candidates();
     remember_longest(state);
-    // One that changes nothing takes nothing away from the others: no need to try another first.
+    // A step that leaves the state unchanged cannot hinder others, so skip the alternatives.
     for (const std::size_t i : next) {
       const auto after = must(i) ? after_step(state, steps_[i], rules_) : std::nullopt;
       if (!after || *after != state) continue;
@@ -80,7 +80,7 @@ class Search {
     return false;
   }
 
-  // What is placed and what it led to.
+  // Encodes the set of placed steps and the resulting state.
   std::string key(const TaskState& state) const {
     std::string bytes;
     ByteWriter out(bytes);
@@ -105,7 +105,7 @@ class Search {
     longest_ = Longest{order_.size(), state, placed_};
   }
 
-  // Of the longest way: where it led, and those that had to be next.
+  // Describes the state after the longest valid order, and the steps that could not follow.
   std::string why() const {
     constexpr std::size_t kNamed = 3;
     std::vector<std::size_t> left;
@@ -132,8 +132,8 @@ class Search {
   const std::span<const Step> steps_;
   const TaskRules rules_;
   std::uint64_t budget_;
-  std::size_t musts_ = 0;  // not placed
-  std::size_t first_ = 0;  // the first that is not placed
+  std::size_t musts_ = 0;  // required steps not yet placed
+  std::size_t first_ = 0;  // index of the first unplaced step
   std::vector<bool> placed_;
   std::vector<std::size_t> order_;
   std::unordered_set<std::string> dead_ends_;
@@ -144,7 +144,7 @@ class Search {
 
 SearchResult search_order(std::span<const Step> steps, const TaskRules& rules,
                           std::uint64_t budget) {
-  constexpr std::size_t kStepsMax = 2000;  // each takes a piece of the stack
+  constexpr std::size_t kStepsMax = 2000;  // bounds the recursion depth
   if (steps.size() > kStepsMax) return {SearchResult::Verdict::kUndecided, {}};
   return Search(steps, rules, budget).run();
 }

@@ -1,11 +1,9 @@
-// TaskSearch: whether the steps of one task fit into an order that the ledger could have taken them
-// in (Wing and Gong's search, as in porcupine; without it a history proves nothing about what two
-// processes did at the same time).
+// Searches for an order of one task's steps that the ledger allows. This is Wing and Gong's
+// algorithm, as in porcupine, and it is what makes concurrent operations checkable.
 //
-// A step may come next if it began before every step that is not yet placed and must be was over.
-// Most histories need no second attempt: steps that change nothing are placed at once, and grants
-// come in the order of their tokens. Where there is a choice, dead ends are remembered by what was
-// placed and what state it led to.
+// A step may come next if it began before every unplaced required step ended. Most histories need
+// no backtracking: steps that change nothing are placed immediately, and grants are ordered by
+// token. Dead ends are memoised by the placed steps and the resulting state.
 #pragma once
 
 #include <cstdint>
@@ -19,10 +17,10 @@ namespace baton::check {
 struct SearchResult {
   enum class Verdict : std::uint8_t { kFits, kContradiction, kUndecided };
   Verdict verdict = Verdict::kFits;
-  std::string why;  // contradiction: the longest way found, and what could not come next
+  std::string why;  // for a contradiction: the longest order found and what could not follow
 };
 
-// `steps` of one task, sorted by begin. Gives up (undecided) after `budget` placed steps.
+// `steps` must belong to one task and be sorted by begin. Returns kUndecided after `budget` tries.
 SearchResult search_order(std::span<const Step> steps, const TaskRules& rules,
                           std::uint64_t budget);
 

@@ -29,7 +29,7 @@ Step::Kind kind_of(Action action) {
   return Step::Kind::kGrant;
 }
 
-// One pass over a history.
+// Collects steps in one pass over a history.
 class Collector {
  public:
   Collector(std::uint64_t slice, std::uint64_t slices, bool births)
@@ -104,11 +104,11 @@ class Collector {
     produces_.erase(asked);
   }
 
-  // Where the ledger is visible the claim is known to the event; else it was before it arrived.
+  // A grant event gives the exact time of the claim. A delivery gives only an upper bound.
   void see_claim(const Event& event) {
     const bool exact = event.action == Action::kGrant;
     const auto [at, first] = grants_.try_emplace(Key{event.task, event.token});
-    if (!first) return;  // C2 has an opinion about a second one
+    if (!first) return;  // check_claims reports duplicates
     Step& grant = at->second;
     grant.task = event.task;
     grant.token = event.token;
@@ -127,7 +127,7 @@ class Collector {
     step.need = event.outcome == Outcome::kOk     ? Step::Need::kMust
                 : event.outcome == Outcome::kFail ? Step::Need::kRefused
                                                   : Step::Need::kMay;
-    // What may have happened and changes nothing says nothing; nor does a failed look.
+    // Skip failed state queries, and uncertain steps that cannot change the state.
     const bool look = step.kind == Step::Kind::kLook;
     if (look && step.need != Step::Need::kMust) return;
     if (step.kind == Step::Kind::kExtend && step.need == Step::Need::kMay) return;
@@ -142,7 +142,7 @@ class Collector {
     steps_.push_back(step);
   }
 
-  // A token that was used and never seen to arrive was granted at some time before, to somebody.
+  // Adds a grant, at an unknown earlier time, for each token that was used but never seen arriving.
   void add_unseen_grants() {
     for (const Step& step : steps_) {
       if (step.kind == Step::Kind::kLook || step.need == Step::Need::kRefused) continue;
@@ -167,9 +167,9 @@ class Collector {
     }
   }
 
-  // After the produce, and in the order of the tokens.
+  // Narrows the grants' intervals: grants follow the produce and happen in token order.
   void narrow_grants(std::size_t first, std::size_t last) {
-    std::vector<Step*> grants;  // those that were made
+    std::vector<Step*> grants;  // those that certainly happened
     const auto born = born_.find(steps_[first].task);
     for (std::size_t i = first; i < last; ++i) {
       Step& step = steps_[i];
