@@ -1,4 +1,4 @@
-# The payload log of a manager: what tasks carry, durable and found again by offset.
+# A manager's payload log, which stores payloads durably and finds them by offset.
 add_library(baton_manager_storage STATIC
   batch_cache.cc
   collector.cc

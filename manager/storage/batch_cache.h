@@ -1,5 +1,5 @@
-// BatchCache: batches taken apart lately, so that a backlog is read batch by batch and not record
-// by record.
+// BatchCache keeps recently decoded batches, so that a backlog costs one read per batch instead of
+// one per record.
 #pragma once
 
 #include <cstddef>
@@ -16,10 +16,10 @@ class BatchCache {
  public:
   explicit BatchCache(std::size_t bytes_max) : bytes_max_(bytes_max) {}
 
-  // The batch that has the offset, or null.
+  // Returns the batch that contains `offset`, or null.
   [[nodiscard]] const TaskBatch* find(Offset offset) const;
-  // Batches without tasks are not kept. The oldest go first; one that is larger than the cache is
-  // kept alone.
+  // Ignores batches without tasks. Evicts the oldest first, but always keeps the newest batch even
+  // if it exceeds the limit.
   void add(std::shared_ptr<const TaskBatch> batch);
 
  private:

@@ -54,7 +54,7 @@ Status Collector::copy_from_log(const Job& job, Outcome& outcome) {
   KvBatch changes;
   for (Lsn lsn = job.stretch.first; lsn <= job.stretch.last; lsn = lsn.next()) {
     Result<std::string> raw = reader.get_raw(lsn);
-    // Out of reach for now is no reason to drop anything.
+    // A temporary read error must not cause anything to be dropped.
     if (raw.status().code() == ErrorCode::kUnavailable) return raw.status();
     if (!raw.ok()) continue;
     const Result<std::shared_ptr<const TaskBatch>> checked =
@@ -73,11 +73,11 @@ Status Collector::copy_from_log(const Job& job, Outcome& outcome) {
         lost.push_back(*offset);
       }
     }
-    // What stays in `missing` to the end was found nowhere.
+    // Offsets that remain in `missing` at the end are lost.
     missing.insert(missing.erase(begin, end), lost.begin(), lost.end());
     for (const ResultRecordId& id : outcome.stretch.results) {
       if (id.lsn != lsn) continue;
-      // A lost result stays named in the record: reading it tells data_loss.
+      // A lost result stays listed in the stretch record, so that reading it returns data_loss.
       const Result<std::string> value = encode_result_survivor(shard_, id, *batch);
       if (!value.ok()) continue;
       BATON_RETURN_IF_ERROR(put(changes, result_survivor_key(shard_, id), value.value()));
@@ -88,7 +88,7 @@ Status Collector::copy_from_log(const Job& job, Outcome& outcome) {
 }
 
 Status Collector::check_survivors(const Job& job, Outcome& outcome) {
-  // What was not kept the last time cannot live again: if the ledger says so, it is lost.
+  // A task that the ledger calls live but an earlier collection dropped is lost.
   const RecordFinder finder(store_, shard_);
   for (const OffsetRun& run : outcome.stretch.survivors) {
     for (std::uint64_t i = 0; i < run.count; ++i) {
@@ -120,14 +120,15 @@ Status Collector::finish(const Job& job, Outcome& outcome) {
   KvBatch changes;
   if (!job.stretch.collected) {
     for (Lsn lsn = stretch.first; lsn <= stretch.last; lsn = lsn.next()) {
-      // A damaged batch that held something alive is left for whoever tries to repair it.
+      // If live tasks were lost, keep the damaged batches for manual repair.
       const bool evidence = !outcome.damaged.empty() &&
                             std::find(damaged_batches_.begin(), damaged_batches_.end(), lsn) !=
                                 damaged_batches_.end();
       if (!evidence) changes.remove(batch_key(shard_.value(), lsn));
     }
   }
-  // Survivors of an earlier collection, also of one that a crash cut off, that live no more.
+  // Remove survivors of earlier collections, including interrupted ones, that are not live any
+  // more.
   BATON_RETURN_IF_ERROR(store_.scan(survivor_key(shard_, stretch.from),
                                     survivor_key(shard_, stretch.to),
                                     [&](std::string_view key, std::string_view) {

@@ -1,7 +1,7 @@
-// Collector: empties one closed stretch but for what lives (R17). Runs in a job on the Worker.
+// Collector deletes one closed stretch except for its live records. It runs on the Worker.
 //
-// Survivors are written and synced first; then one synced write replaces the stretch record, which
-// names them all, and removes the batches. A crash in between leaves survivors that a later
+// It first writes and syncs the survivors. A single synced write then updates the stretch record to
+// list them and removes the batches. A crash in between leaves extra survivors, which a later
 // collection overwrites or removes.
 #pragma once
 
@@ -20,20 +20,20 @@ class Collector {
 
   struct Job {
     StretchRecord stretch;
-    // Ascending. Those outside the stretch are ignored.
+    // In ascending order. Offsets outside the stretch are ignored.
     std::vector<Offset> live;
     std::vector<ResultRecordId> live_results;
-    // Neighbours of which nothing is left: joined with the stretch if nothing is left of it either.
+    // Merged with the stretch if it becomes empty too.
     std::vector<StretchRecord> empty_neighbours;
-    // Dedup records that nobody needs any more.
+    // Obsolete dedup records to delete.
     std::vector<Lsn> old_dedup;
   };
   struct Outcome {
-    StretchRecord stretch;        // as it is now
-    std::vector<Offset> damaged;  // live, but lost: named in the record all the same, never served
-    std::vector<Lsn> old_dedup;   // dedup records that are gone now
+    StretchRecord stretch;        // the updated record
+    std::vector<Offset> damaged;  // live but lost; listed in the record, never served
+    std::vector<Lsn> old_dedup;   // dedup records that were deleted
   };
-  // One call per Collector. When it fails with a read error nothing was dropped.
+  // Call it once per Collector. After a read error nothing has been dropped.
   Result<Outcome> collect(const Job& job);
 
  private:

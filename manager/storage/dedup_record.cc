@@ -41,7 +41,7 @@ Result<std::vector<StoredRun>> decode_dedup(std::string_view body) {
   ByteReader in(body);
   std::vector<ProducerId> producers(in.varint_max(in.remaining() / 16));
   for (ProducerId& producer : producers) producer = ProducerId(in.uuid());
-  std::vector<StoredRun> runs(in.varint_max(in.remaining() / 13));  // none is shorter
+  std::vector<StoredRun> runs(in.varint_max(in.remaining() / 13));  // a run takes >= 13 bytes
   std::uint64_t offset = 0;
   std::int64_t stored_at = 0;
   for (StoredRun& run : runs) {

@@ -1,12 +1,13 @@
-// The dedup record of a stretch: what its producers sent, so that the table of R5 is rebuilt at
-// start without reading the payloads. Only plain records; waiting ones are decided by the ledger.
+// A stretch's dedup record lists the tasks that its producers sent, so that the dedup table can be
+// rebuilt at startup without reading payloads. It omits records that wait, which the ledger
+// deduplicates.
 //
 //   producers  count varint, producer ids
 //   runs       count varint, then per run:
-//                producer, its place above, varint
-//                first offset, since the run before, varint
+//                producer, as an index into the list above, varint
+//                first offset, relative to the previous run, varint
 //                seq of the first task varint
-//                stored at, since the run before, zigzag varint
+//                stored at, relative to the previous run, zigzag varint
 //                tasks varint, content hash u64 of each
 #pragma once
 
@@ -21,12 +22,12 @@ namespace baton::manager {
 
 inline constexpr std::uint8_t kDedupVersion = 1;
 
-// True for a run that belongs into a dedup record.
+// Returns true if a run with these attributes belongs in a dedup record.
 bool is_deduplicated(const TaskAttributes& attributes);
 
 std::string encode_dedup(const std::vector<StoredRun>& runs);
-// The runs with what the table needs: offsets, producer, seq, content hashes and time; not the
-// queue and crc_last.
+// Restores only the fields that the dedup table needs: offsets, producer, seq, content hashes and
+// time.
 Result<std::vector<StoredRun>> decode_dedup(std::string_view body);
 
 }  // namespace baton::manager

@@ -82,7 +82,7 @@ class ShardExamination {
     tell_(found);
   }
 
-  // The first batch in the store, whatever its records say.
+  // Returns the first batch in the store, without relying on the bookkeeping records.
   Lsn first_stored() const {
     Lsn first(1);
     const Status read =
@@ -94,7 +94,7 @@ class ShardExamination {
     return read.ok() ? first : Lsn(1);
   }
 
-  // As the manager does it at every start; `tell_why`: nothing was told yet of what it refuses.
+  // Runs the manager's startup recovery. `tell_why` is false if the damage was already reported.
   void recover(Lsn tail, bool tell_why) {
     Lsn first;
     const auto on_tail = [&](const StoredBatch& stored) {
@@ -181,7 +181,7 @@ class ShardExamination {
     tell(found);
   }
 
-  // The batches from..last; where `from` begins and `end` ends is known of a stretch.
+  // Checks the batches in [lsn, last]. They should hold the tasks [expected, end); 0 means unknown.
   void walk(Lsn lsn, Lsn last, Offset expected, Offset end) {
     std::optional<std::uint32_t> chain;
     Bad bad;
@@ -214,13 +214,13 @@ class ShardExamination {
     report_.durable_end = std::max(report_.durable_end, end);
   }
 
-  // Batches in a row that are damaged or missing.
+  // Consecutive batches that are damaged or missing.
   struct Bad {
     Lsn first, last;
     Status why;
-    std::shared_ptr<const TaskBatch> remains;  // of the last of them
+    std::shared_ptr<const TaskBatch> remains;  // salvaged from the last of them
   };
-  // `from` and `to`: the tasks that they had, where that is known.
+  // Reports and resets `bad`. Its batches held the tasks [from, to); 0 means unknown.
   void end_of_bad(Bad& bad, Offset from, Offset to) {
     if (!bad.first) return;
     Finding found = finding(bad.why, to ? kAdviceServed : kAdviceRefused);
@@ -291,16 +291,16 @@ class ShardExamination {
   const BatchReader reader_;
   const RecordFinder finder_;
   ShardReport report_;
-  bool has_dedup_runs_ = false;  // of the stretch that is walked
+  bool has_dedup_runs_ = false;  // in the current stretch
   std::uint64_t told_ = 0;
 };
 
-// Shards that the store has and the identity does not list.
+// Returns the shards that are in the store but not listed in the identity.
 std::vector<Identity::Shard> unlisted(const ExaminedDir& dir) {
   std::set<std::uint32_t> logs;
   for (const auto& [log, batch] : dir.newest()) logs.insert(log);
   if (dir.store() != nullptr) {
-    // What cannot be read was told by the store's own examination.
+    // examine_store() has already reported read errors.
     static_cast<void>(for_each_log(*dir.store(), [&](std::uint32_t log) { logs.insert(log); }));
   }
   for (const Identity::Shard& shard : dir.identity().shards) logs.erase(shard.id.value());
@@ -322,7 +322,7 @@ void tell_unlisted(const ExaminedDir& dir, ShardId shard, const OnFinding& tell)
   tell(found);
 }
 
-// Of a store that cannot be opened: what its files show.
+// Builds a report from the newest readable batch, for a store that cannot be opened.
 ShardReport report_of_newest(const Identity::Shard& shard, const StoredBatch* newest) {
   ShardReport report;
   report.shard = shard.id;

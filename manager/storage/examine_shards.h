@@ -1,5 +1,5 @@
-// The examination of the payload logs in a stopped manager's directory: every batch, record,
-// stretch and survivor, and what was acknowledged as far as it can be read.
+// Examines the payload logs in a stopped manager's directory. It checks every batch, record,
+// stretch and survivor, and reports how much acknowledged data is readable.
 #pragma once
 
 #include <cstdint>
@@ -11,22 +11,22 @@
 
 namespace baton::manager {
 
-// What a shard holds.
+// A summary of one shard's contents.
 struct ShardReport {
   ShardId shard;
   bool sealed = false;
-  Epoch epoch;              // of the last open; 0: not readable
-  Lsn first_batch;          // first that is kept; last + 1: none is
-  Lsn last_batch;           // last that is readable: everything up to it was synced
-  Offset durable_end{1};    // first offset behind what is readable
+  Epoch epoch;              // of the last open; 0 if unreadable
+  Lsn first_batch;          // first retained batch, or last_batch + 1 if there is none
+  Lsn last_batch;           // last readable batch; everything up to it was synced
+  Offset durable_end{1};    // one past the last readable offset
   std::uint64_t tasks = 0;  // readable
-  std::uint64_t lost = 0;   // named by a batch or a stretch, and not readable
+  std::uint64_t lost = 0;   // listed by a batch or a stretch, but unreadable
   std::uint64_t results = 0;
-  std::uint64_t collected = 0;  // tasks whose stretch was collected without them
+  std::uint64_t collected = 0;  // tasks removed by garbage collection
 };
 
-// Tells what is wrong with each shard, after dir.examine_store(). One batch is in memory at a time.
-// A directory whose store cannot be opened still yields reports of what its files show.
+// Reports each shard's problems to `tell`, keeping one batch in memory at a time. If the store
+// cannot be opened, the reports are based on its raw files. Call dir.examine_store() first.
 std::vector<ShardReport> examine_shards(const ExaminedDir& dir, const OnFinding& tell,
                                         const OnProgress& progress);
 

@@ -1,10 +1,11 @@
-// LogStore: the payload log of one shard, as everything above sees it.
+// LogStore: the interface to one shard's payload log. PayloadLog (payload_log.h) implements it.
 //
-// Appends gather into the current batch; a batch is one write and one sync. Completion is always a
-// posted event, never a call inside append (R25). Any write or sync error stops the store for good:
-// every later callback gets the same unavailable status and on_failed was posted once (I15).
+// Appends accumulate in the current batch, which takes one write and one sync. Any write or sync
+// error stops the store permanently: on_failed is posted once, and every later callback receives
+// the same unavailable status.
 //
-// PayloadLog (payload_log.h) is the durable one. All calls and callbacks happen on the node's loop.
+// All calls and callbacks happen on the node's loop. Callbacks are posted, never made inside a
+// call.
 #pragma once
 
 #include <cstdint>
@@ -25,15 +26,15 @@
 
 namespace baton::manager {
 
-// What tasks that are produced together share. Empty `producer`: not part of a producer's sequence.
+// Attributes shared by tasks produced together. Without a `producer` they have no sequence numbers.
 struct TaskAttributes {
   std::string queue;
-  TaskOptions options;  // as they were asked for
-  MachineTime taken;    // with a delay: when it began; else nothing
+  TaskOptions options;  // as requested
+  MachineTime taken;    // when the delay began; unset without a delay
   ProducerId producer;
   ProducerSeq seq;     // of the first task of the run
   bool waits = false;  // confirmed only by the ledger
-  bool moved = false;  // waits because it may have been stored at another shard, too (R5)
+  bool moved = false;  // waits because another shard may have stored it too
   std::vector<ShardId> maybe_at;
 
   friend bool operator==(const TaskAttributes&, const TaskAttributes&) = default;
@@ -47,10 +48,10 @@ struct StoredRun {
   std::vector<std::uint64_t> content_hash;  // one per task
   std::uint32_t crc_last = 0;               // record CRC32C of the last task
   WallTime stored_at;
-  bool unreadable = false;  // damaged: offsets are all that is known of these tasks
+  bool unreadable = false;  // damaged, so only the offsets are known
 };
 
-// What a stored task is made of, for who delivers or copies it.
+// The data needed to deliver or copy a stored task.
 struct StoredTask {
   std::string payload;
   TaskOptions options;
@@ -61,7 +62,7 @@ struct ResultRecord {
   Token token;
   RecordKind kind = RecordKind::kResult;
   std::string bytes;
-  std::string content_type{};  // empty: not said
+  std::string content_type{};  // empty if unspecified
 };
 
 struct ResultContent {
@@ -78,7 +79,7 @@ struct ResultRecordId {
   friend bool operator==(const ResultRecordId&, const ResultRecordId&) = default;
 };
 
-// A closed stretch of the log, the unit of garbage collection (R17).
+// A closed stretch of the log, the unit of garbage collection.
 struct Stretch {
   Lsn first;
   Lsn last;
@@ -94,20 +95,20 @@ class LogStore {
     Lsn lsn;       // of the batch
     Offset first;  // of the first task
     std::vector<std::uint64_t> content_hash;
-    std::uint32_t crc_last = 0;  // record CRC32C of the last task: what `created` reports
+    std::uint32_t crc_last = 0;  // record CRC32C of the last task, reported in `created`
   };
 
   virtual ~LogStore() = default;
 
   [[nodiscard]] virtual ShardId shard() const = 0;
-  // Raised and synced by this open, together with a new life.
+  // Opening an unsealed shard syncs a raised epoch and a new life.
   [[nodiscard]] virtual Epoch epoch() const = 0;
   [[nodiscard]] virtual Life life() const = 0;
   [[nodiscard]] virtual Offset next_offset() const = 0;  // of the next task appended
   [[nodiscard]] virtual Offset durable_end() const = 0;  // first offset that is not durable
   [[nodiscard]] virtual Lsn durable_lsn() const = 0;
 
-  // Called once, before the first append.
+  // Call it once, before the first append.
   virtual void set_on_failed(std::function<void(const Status&)> on_failed) = 0;
 
   // Assigns the next offsets. The payloads are copied before the call returns.
@@ -118,55 +119,59 @@ class LogStore {
   // failure.
   virtual void when_durable(Lsn lsn, std::function<void(Status)> done) = 0;
 
-  // Tasks by offset, in the order asked; not_found, or data_loss for a damaged record (never its
-  // bytes). Reading ends with the payload that reaches `bytes_max`: what is left is retry_later.
+  // Reads tasks in the order of `offsets`. A task fails with not_found if it is absent, or with
+  // data_loss if it is damaged. Reading stops after the payload that reaches `bytes_max`, and the
+  // remaining tasks get retry_later.
   using Tasks = std::vector<Result<StoredTask>>;
   virtual void read_tasks(std::vector<Offset> offsets, std::size_t bytes_max,
                           std::function<void(Tasks)> done) = 0;
   virtual void read_record(const ResultRecordId& id,
                            std::function<void(Result<ResultContent>)> done) = 0;
-  // The same, of their bytes alone.
+  // Like read_tasks() and read_record(), but return only the bytes.
   using Payloads = std::vector<Result<std::string>>;
   void read(std::vector<Offset> offsets, std::size_t bytes_max, std::function<void(Payloads)> done);
   void read_result(const ResultRecordId& id, std::function<void(Result<std::string>)> done);
 
-  // What was stored from `from` on, at most `tasks_max` tasks, only durable ones, without a gap: for
-  // reporting it again. Ends in front of a damaged batch; when `from` itself is in one, a single
-  // unreadable run tells how far the damage goes. conflict when `from` was collected (the ledger
-  // knew it).
+  // Reads the attributes of up to `tasks_max` consecutive durable tasks from `from`, so that they
+  // can be reported again. Stops before a damaged batch. If `from` is inside one, returns a single
+  // unreadable run that covers the damage. Fails with conflict if `from` was collected, which means
+  // that the ledger already knew it.
   virtual void scan(Offset from, std::size_t tasks_max,
                     std::function<void(Result<std::vector<StoredRun>>)> done) = 0;
-  // The record CRC32C of a stored task.
+  // Reads the record CRC32C of a stored task.
   virtual void record_crc(Offset offset, std::function<void(Result<std::uint32_t>)> done) = 0;
 
-  // The plain records a producer might repeat, in log order: for rebuilding the dedup table (R5).
-  // At start. unavailable when something could not be read that may be whole: the table would lack
-  // it, and a repetition be stored twice.
+  // Visits, in log order, the plain records that a producer might resend. Used at startup to
+  // rebuild the dedup table. Returns unavailable on a read error, because an incomplete table would
+  // let a resent task be stored twice.
   virtual Status recent_runs(std::function<void(const StoredRun&)> visit) = 0;
 
-  // Offsets found damaged or missing since open, at start or in the background; each is told once.
+  // Returns the offsets found damaged or missing since the last call. Each is returned only once.
   virtual std::vector<Offset> take_damaged() = 0;
 
-  // The first tasks at or above `from` of a stretch that was collected, but for what was left of it.
+  // next_dropped() returns the first range of collected offsets at or above `from`. The range
+  // includes the survivors of its stretch.
   struct Dropped {
     Offset from;  // tasks [from, to)
     Offset to;
   };
   [[nodiscard]] virtual std::optional<Dropped> next_dropped(Offset from) const = 0;
-  // The ledger calls these tasks live: those that were dropped are missing, and told as such.
+  // Records that the ledger considers these tasks live. take_damaged() reports any that were
+  // dropped.
   virtual void note_live(Offset first, std::uint64_t count) = 0;
 
-  // Closed, durable stretches that begin with a batch that is `wanted`, the oldest first: those that
-  // were not collected, then those of which something survived, since that ends some day too.
+  // Returns up to `max` closed, durable stretches whose first batch is `wanted`. Uncollected ones
+  // come first, then collected ones with survivors, which may have finished since. Each group is
+  // ordered oldest first.
   using Wanted = std::function<bool(Lsn first)>;
   [[nodiscard]] virtual std::vector<Stretch> closed_stretches(std::size_t max,
                                                               const Wanted& wanted) const = 0;
   [[nodiscard]] std::vector<Stretch> closed_stretches(std::size_t max) const {
     return closed_stretches(max, [](Lsn) { return true; });
   }
-  // Drops a stretch but for its live tasks and results, which are copied with their original
-  // envelope and synced first. `live` and `live_results` come from the ledger; whether so little
-  // lives that copying it pays is the caller's to decide.
+  // Deletes a stretch after copying and syncing its live tasks and results with their original
+  // envelope. `live` and `live_results` must come from the ledger. The caller decides whether the
+  // copying is worthwhile.
   virtual void collect(const Stretch& stretch, std::vector<Offset> live,
                        std::vector<ResultRecordId> live_results,
                        std::function<void(Status)> done) = 0;

@@ -7,7 +7,7 @@
 namespace baton::manager {
 namespace {
 
-// How much is read, at most, to find a batch behind an index entry.
+// The distance between index entries, which bounds how much a lookup has to scan.
 constexpr std::uint64_t kIndexStepBytes = std::uint64_t{64} << 10;
 
 }  // namespace

@@ -1,4 +1,4 @@
-// OpenStretch: the last, growing stretch of the log, with everything that its record will need.
+// OpenStretch tracks the last, still growing stretch of the log and builds its StretchRecord.
 #pragma once
 
 #include <cstdint>
@@ -17,17 +17,17 @@ class OpenStretch {
   [[nodiscard]] Offset end() const { return to_; }
   // Every batch of the stretch, in order.
   [[nodiscard]] const std::vector<IndexEntry>& batches() const { return index_; }
-  // The runs that belong into the dedup record, in order, with what it keeps of them.
+  // The runs for the dedup record, in order, reduced to the attributes that it stores.
   [[nodiscard]] const std::vector<StoredRun>& dedup_runs() const { return dedup_runs_; }
 
-  // REQUIRES: the number after that of the last batch.
+  // REQUIRES: `lsn` directly follows the last batch.
   void begin_batch(Lsn lsn);
-  // What was added to the last batch, in its order.
+  // These record additions to the last batch. Call them in append order.
   void add_tasks(std::uint32_t count, std::uint64_t bytes);
   void add_dedup_run(StoredRun run);
   void add_result(TaskId task, Token token, RecordKind kind, std::uint64_t bytes);
 
-  // The record of all of it; the stretch begins anew behind its last batch. REQUIRES: not empty.
+  // Returns the stretch's record and starts a new stretch after it. REQUIRES: not empty.
   StretchRecord close();
 
  private:

@@ -27,7 +27,7 @@ enum Tag : std::uint8_t {
   kMaxTotalAttempts = kOptionTagLast,
 };
 
-// Far above what is accepted, so that a record stays readable when that becomes less one day.
+// These are far above the validation limits, so that changing those keeps old records readable.
 constexpr std::uint64_t kAfterReadMax = 1024;
 constexpr std::uint64_t kSpanReadMax = std::uint64_t{1} << 62;
 

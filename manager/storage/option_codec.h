@@ -1,6 +1,6 @@
-// The options of a task inside its attribute block: one field each, only what was asked for.
+// Encodes task options in an attribute block, with one field for each option that is set.
 //
-// docs/storage-format.md has the tags.
+// docs/storage-format.md lists the tags.
 #pragma once
 
 #include <cstdint>
@@ -13,7 +13,7 @@ namespace baton::manager {
 
 // Priority, with_completion and the delay are fields of the block itself (record_codec.cc).
 inline constexpr std::uint8_t kOptionTagFirst = 6;
-// Behind the options: CRC32C u32 of the block before it, since no record CRC covers a block.
+// The last field: a CRC32C (u32) of the preceding bytes, since no record CRC covers the block.
 inline constexpr std::uint8_t kBlockCrcTag = 21;
 inline constexpr std::uint8_t kDelayTag = 23;
 inline constexpr std::uint8_t kOptionTagLast = 25;
@@ -24,8 +24,8 @@ constexpr bool is_option_tag(std::uint8_t tag) {
 
 void write_options(ByteWriter& out, const TaskOptions& options);
 
-// Reads the value of one field; the caller checks that `in` is at its end.
-// REQUIRES: is_option_tag(tag). unsupported_version for a policy of a newer Baton.
+// Reads one field's value. The caller checks that `in` is fully consumed. Returns
+// unsupported_version for an unknown failure policy. REQUIRES: is_option_tag(tag).
 Status read_option(std::uint8_t tag, ByteReader& in, TaskOptions& options);
 
 }  // namespace baton::manager

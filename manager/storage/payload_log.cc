@@ -21,7 +21,7 @@ PayloadLog::PayloadLog(Loop& loop, Worker& worker, KvStore& store, Options optio
   reclaimer_.emplace(
       loop, *options.background,
       [&store](const std::string& from, const std::string& to) { store.compact(from, to); });
-  // What an earlier process had no time for.
+  // Reclaim the space that an earlier process collected but did not compact.
   for (const StretchRecord& stretch : table_.all()) {
     if (stretch.collected) reclaim_rest(stretch.first, stretch.last);
   }

@@ -1,11 +1,10 @@
-// PayloadLog: the durable LogStore (log_store.h is the contract), over a BatchLog in the manager's
+// PayloadLog implements LogStore (see log_store.h for the contract) on a BatchLog in the manager's
 // KvStore.
 //
-// The log is a row of stretches. The last one is open and takes the batches; when it is full it is
-// closed with a record of its own (stretch.h), which is also the log's checkpoint. A closed stretch
-// is collected as a whole: what lives is copied out under its offset, the batches go. In memory
-// there are only the stretch records with a sparse index, some bytes per 64 KiB of log, and a few
-// recent batches.
+// The log is a sequence of stretches. New batches go to the last one. When it is full, it is closed
+// with a stretch record (stretch.h) at a checkpoint of the log. A closed stretch is collected as a
+// whole: live records are copied out under their offsets, and its batches are deleted. Memory holds
+// only the stretch records, with one index entry per 64 KiB of log, and a few recent batches.
 //
 // docs/storage-format.md describes every key and byte.
 #pragma once
@@ -38,17 +37,17 @@ class PayloadLog final : public LogStore {
  public:
   struct Options {
     ShardId shard;
-    bool sealed = false;  // only reads and collection: no epoch is raised, nothing may be appended
+    bool sealed = false;  // allows only reads and collection, and does not raise the epoch
     SyncMode sync_mode = SyncMode::kAdaptive;
     std::size_t stretch_bytes = std::size_t{4} << 20;
     std::size_t cache_bytes = std::size_t{8} << 20;
-    Worker* background = nullptr;  // gives room back; null: the store does when it comes to that
+    Worker* background = nullptr;  // reclaims disk space; if null, that is left to LevelDB
   };
 
-  // Opens the shard, empty if nothing was ever written to it. Verifies the log behind its last
-  // checkpoint, the rest later in the background; data_loss, naming the place, when something that
-  // was synced is missing or damaged there. Blocks. Several shards may share a store. The arguments
-  // outlive the log.
+  // Opens the shard, which is empty if it was never written. Verifies the batches after the last
+  // checkpoint and returns data_loss, with the location, if synced data there is missing or
+  // damaged. Older batches are verified in the background. Blocks. Several shards may share a
+  // store. Reference arguments must outlive the log.
   static Result<std::unique_ptr<PayloadLog>> open(Loop& loop, Worker& worker, KvStore& store,
                                                   Random& random, Options options);
   ~PayloadLog() override;
@@ -101,11 +100,11 @@ class PayloadLog final : public LogStore {
   Status recover(Random& random);
   Status recover_batch(const StoredBatch& stored);
 
-  // Writing.
+  // Writing (payload_log_append.cc).
   BatchLog::Gathering gather(std::uint32_t records, std::size_t bytes);
   void close_stretch(Lsn last, KvBatch& changes);
 
-  // Reading. The outcome of a record that is at hand, or where to look for it.
+  // Reading (payload_log_read.cc). find_at_hand() returns nullopt if the store must be read.
   void find_tasks(const std::vector<Offset>& offsets, std::size_t bytes_max,
                   std::function<void(Found)> done);
   std::optional<Result<FoundTask>> find_at_hand(Offset offset);
@@ -114,10 +113,10 @@ class PayloadLog final : public LogStore {
   [[nodiscard]] Lsn last_uncollected(Lsn from) const;
   Status visit_runs_in_log(Lsn first, const std::function<void(const StoredRun&)>& visit) const;
   void note_damaged(Offset offset);
-  // Its stretch was collected, and it did not live.
+  // Returns true if garbage collection removed the result.
   [[nodiscard]] bool was_dropped(const ResultRecordId& id) const;
 
-  // Collecting and verifying.
+  // Collecting and verifying (payload_log_collect.cc).
   void collect_next();
   Collector::Job collector_job(const StretchRecord& stretch, const Collection& collection) const;
   void reclaim(const StretchRecord& stretch, std::uint64_t bytes);
@@ -135,7 +134,7 @@ class PayloadLog final : public LogStore {
   Epoch epoch_;
   Life life_;
   std::unique_ptr<BatchLog> log_;  // null when sealed
-  Lsn sealed_end_;                 // sealed: the last batch
+  Lsn sealed_end_;                 // the last batch, if sealed
 
   StretchTable table_;
   OpenStretch open_;
@@ -143,24 +142,24 @@ class PayloadLog final : public LogStore {
     Lsn lsn;
     Offset first;
   };
-  mutable std::deque<Unsynced> unsynced_;  // batches that were not durable when last looked at
-  // Stretches with a dedup record, in order, as far as recent_runs saw them.
+  mutable std::deque<Unsynced> unsynced_;  // batches that were not durable at the last check
+  // The stretches that have a dedup record, in order. recent_runs() loads the stored ones.
   std::deque<Lsn> dedup_records_;
 
   BatchCache cache_;
   std::set<Offset> known_damaged_;
-  std::vector<Offset> damaged_;  // not told yet
+  std::vector<Offset> damaged_;  // not yet returned by take_damaged()
 
   std::deque<Collection> collections_;  // the first is being worked on
   std::uint64_t collected_so_far_ = 0;
 
   Loop::TimerId verify_timer_ = 0;
-  Lsn verify_stretch_{1};  // the first batch of a stretch, or behind the last
+  Lsn verify_stretch_{1};  // first batch of the stretch being verified; past the end when done
   std::optional<Verifier::Cursor> verify_cursor_;
 
   std::optional<Reclaimer> reclaimer_;
 
-  JobGate gate_;  // last: closes before anything above goes
+  JobGate gate_;  // must be last, so that it closes before other members are destroyed
 };
 
 }  // namespace baton::manager

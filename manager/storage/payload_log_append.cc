@@ -9,14 +9,14 @@
 
 namespace baton::manager {
 
-// The batch to add to, with its prologue written.
+// Returns the batch to append to, and writes its prologue if it is new.
 BatchLog::Gathering PayloadLog::gather(std::uint32_t records, std::size_t bytes) {
   BATON_CHECK(log_ != nullptr);  // nothing is appended to a sealed shard
   BatchLog::Gathering batch = log_->gather(records, bytes);
   if (batch.fresh) {
     write_prologue(batch.body, open_.end(), loop_.wall_now());
     if (open_.empty() || open_.batches().back().lsn != batch.lsn) open_.begin_batch(batch.lsn);
-    static_cast<void>(durable_end());  // forgets what has become durable
+    static_cast<void>(durable_end());  // prunes unsynced_
     unsynced_.push_back({batch.lsn, open_.end()});
   }
   return batch;
@@ -62,8 +62,7 @@ void PayloadLog::when_durable(Lsn lsn, std::function<void(Status)> done) {
   log_->when_durable(lsn, std::move(done));
 }
 
-// Called when the log takes a checkpoint with its last batch: the records become durable with that
-// batch.
+// Called at each checkpoint. The stretch and dedup records become durable with batch `last`.
 void PayloadLog::close_stretch(Lsn last, KvBatch& changes) {
   const std::vector<StoredRun> dedup_runs = open_.dedup_runs();
   StretchRecord record = open_.close();

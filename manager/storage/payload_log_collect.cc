@@ -6,11 +6,11 @@
 namespace baton::manager {
 namespace {
 
-// A producer may repeat what it sent while it has no answer, although the task is long done and its
-// stretch collected: 1 GiB of log is seconds at the highest rate and hours at a usual one.
+// A producer that got no answer may resend a task that is already done and collected. These records
+// cover 1 GiB of log, which is seconds at peak rate and hours at a typical one.
 constexpr std::size_t kDedupRecordsKept = 256;
 
-// 25 MiB/s: the disk and the worker are hardly held up.
+// Verify at 25 MiB/s, which barely loads the disk and the worker.
 constexpr std::size_t kVerifyBytes = std::size_t{512} << 10;
 constexpr Duration kVerifyPause = std::chrono::milliseconds(20);
 
@@ -63,7 +63,7 @@ void PayloadLog::collect(const Stretch& stretch, std::vector<Offset> live,
   if (collections_.size() == 1) collect_next();
 }
 
-// Works on the first of collections_. One at a time, since neighbours may be joined.
+// Starts the first queued collection. They run one at a time, because neighbours may be merged.
 void PayloadLog::collect_next() {
   if (collections_.empty()) return;
   const Collection& next = collections_.front();
@@ -114,8 +114,8 @@ void PayloadLog::reclaim(const StretchRecord& stretch, std::uint64_t bytes) {
     reclaimer_->add(batch_key(log, stretch.first), batch_key(log, stretch.last.next()), bytes);
 }
 
-// Of [first, last], which was collected by an earlier process: in parts that do not last long. Many
-// stretches may have become one since, and where nothing is left there is nothing to do.
+// Reclaims batches [first, last], which an earlier process collected. The range may span many
+// merged stretches, so split it into short compactions and skip the parts that are already empty.
 void PayloadLog::reclaim_rest(Lsn first, Lsn last) {
   const std::uint32_t log = options_.shard.value();
   std::string from = batch_key(log, first);
@@ -157,7 +157,7 @@ void PayloadLog::verify_later() {
 void PayloadLog::verify_step() {
   const StretchRecord* stretch = table_.find(verify_stretch_);
   if (stretch == nullptr || stretch->last > durable_lsn())
-    return;  // all that was there at the open is done
+    return;  // every stretch that existed at open is verified
   if (stretch->empty()) {
     verify_stretch_ = stretch->last.next();
     verify_cursor_.reset();
@@ -174,8 +174,8 @@ void PayloadLog::verify_step() {
   }),
               gate_.on_loop([this, step, was = *stretch] {
                 const StretchRecord* now = table_.find(was.first);
-                // Collected in the meantime, for the first time or again: what was found missing
-                // was dropped, and the survivors are looked at.
+                // If the stretch was collected meanwhile, missing records may simply have been
+                // dropped. Discard the findings and verify its survivors instead.
                 const bool changed = now == nullptr || now->collected != was.collected ||
                                      now->survivors != was.survivors;
                 if (!changed) {

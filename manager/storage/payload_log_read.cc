@@ -14,8 +14,8 @@ Status no_such_task(TaskId task) {
   return Status(ErrorCode::kNotFound, "task " + to_string(task) + " is not stored here");
 }
 
-// The last entry at or in front of the offset: batches without tasks share their offset with the
-// next.
+// Returns the batch of the last entry at or before `offset`. It must be the last, because a batch
+// without tasks has the same offset as the next one.
 Lsn start_of(const std::vector<IndexEntry>& index, Offset offset) {
   const auto after = std::partition_point(
       index.begin(), index.end(), [&](const IndexEntry& entry) { return entry.first <= offset; });
@@ -48,7 +48,7 @@ void PayloadLog::find_tasks(const std::vector<Offset>& offsets, std::size_t byte
                             std::function<void(Found)> done) {
   struct Question {
     Found found;
-    std::vector<ReadPlace> places;     // what is not at hand
+    std::vector<ReadPlace> places;     // tasks that are not in memory
     std::vector<std::size_t> indexes;  // where each belongs in `found`
     Found cold;
     RecordFinder::Batches batches;
@@ -74,7 +74,7 @@ void PayloadLog::find_tasks(const std::vector<Offset>& offsets, std::size_t byte
         gate_.on_loop([question, done = std::move(done)] { done(std::move(question->found)); }));
     return;
   }
-  // What is at hand came first in the count, so it may leave no room here; one is read always.
+  // Cached tasks may have used up the limit. The finder reads at least one task anyway.
   const std::size_t room = bytes_max - std::min(bytes, bytes_max);
   worker_.run(gate_.job([this, question, room] {
     question->cold = finder_.read(question->places, room, question->batches);
@@ -120,7 +120,7 @@ ReadPlace PayloadLog::place_of(Offset offset) const {
   return {offset, lsn, lsn, false};
 }
 
-// What the store did not have is dropped, or lost: the stretch records know.
+// Uses the stretch records to decide whether a missing task was collected or lost.
 Result<FoundTask> PayloadLog::judge(Offset offset, Result<FoundTask> found) {
   if (found.ok() || !is_lost(found.status())) return found;
   const TaskId task(options_.shard, offset);
@@ -128,8 +128,7 @@ Result<FoundTask> PayloadLog::judge(Offset offset, Result<FoundTask> found) {
   if (stretch != nullptr && stretch->collected && !contains(stretch->survivors, offset)) {
     return no_such_task(task);
   }
-  // A collection whose write failed may have happened all the same: a stopped store gives no
-  // verdict.
+  // A failed collection write may still have taken effect, so a stopped store cannot decide.
   if (const Status stopped = store_.failure(); !stopped.ok()) return stopped;
   note_damaged(offset);
   if (found.status().code() == ErrorCode::kDataLoss) return found;
@@ -183,7 +182,7 @@ void PayloadLog::read_record(const ResultRecordId& id,
               }));
 }
 
-// The end of the uncollected batches from there on.
+// Returns the last batch of the uncollected range that starts at `from`.
 Lsn PayloadLog::last_uncollected(Lsn from) const {
   for (const StretchRecord& stretch : table_.all()) {
     if (stretch.last >= from && stretch.collected) return Lsn(stretch.first.value() - 1);
@@ -218,14 +217,14 @@ void PayloadLog::scan(Offset from, std::size_t tasks_max,
                              done = std::move(done)] {
                 const bool whole =
                     runs->ok() && (runs->value().empty() || !runs->value().front().unreadable);
-                // A stopped store gives no verdict.
+                // A stopped store cannot distinguish damage from a collection.
                 const Status stopped = store_.failure();
                 if (whole) {
                   done(std::move(*runs));
                 } else if (!stopped.ok()) {
                   done(stopped);
                 } else if (asked_at != collected_so_far_) {
-                  // What it was about to read may have been collected first.
+                  // A collection may have removed the batches meanwhile, so retry.
                   scan(from, tasks_max, done);
                 } else {
                   done(std::move(*runs));
@@ -255,7 +254,7 @@ Status PayloadLog::recent_runs(std::function<void(const StoredRun&)> visit) {
   BATON_RETURN_IF_ERROR(outcome);
   if (read.code() == ErrorCode::kUnavailable) return read;
   if (!read.ok()) {
-    // Some records were not seen: what they said is read from the log itself.
+    // Some dedup records were unreadable. Rebuild them from the log.
     const std::set<Lsn> seen(dedup_records_.begin(), dedup_records_.end());
     for (const StretchRecord& stretch : table_.all()) {
       if (seen.contains(stretch.first)) continue;
@@ -266,7 +265,7 @@ Status PayloadLog::recent_runs(std::function<void(const StoredRun&)> visit) {
   return {};
 }
 
-// What the dedup record of a stretch would say, as far as the log still has it.
+// Visits the runs of a stretch's dedup record by reading its batches, if they still exist.
 Status PayloadLog::visit_runs_in_log(Lsn first,
                                      const std::function<void(const StoredRun&)>& visit) const {
   const StretchRecord* stretch = table_.find(first);
@@ -276,7 +275,7 @@ Status PayloadLog::visit_runs_in_log(Lsn first,
   const Result<std::vector<StoredRun>> runs =
       finder_.scan(stretch->from, stretch->first, stretch->last, stretch->to, all);
   if (runs.status().code() == ErrorCode::kUnavailable) return runs.status();
-  if (!runs.ok()) return {};  // damaged as well: the verification names its tasks
+  if (!runs.ok()) return {};  // also damaged; background verification reports its tasks
   for (const StoredRun& run : runs.value()) {
     if (!run.unreadable && is_deduplicated(run.attributes)) visit(run);
   }

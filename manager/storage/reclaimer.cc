@@ -5,7 +5,7 @@
 namespace baton::manager {
 namespace {
 
-// As much as one compaction takes up: so that none lasts long, and a stop need not wait for it.
+// Limits the size of one compaction, so that shutdown never waits long for it.
 constexpr std::uint64_t kRangeBytesMax = std::uint64_t{64} << 20;
 
 }  // namespace
@@ -33,7 +33,7 @@ void Reclaimer::wait() {
   }));
 }
 
-// All that is there, one after the other.
+// Compacts all queued ranges, one at a time.
 void Reclaimer::start() {
   if (busy_ || ranges_.empty()) return;
   loop_.cancel(std::exchange(timer_, 0));

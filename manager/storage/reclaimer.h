@@ -1,8 +1,8 @@
-// Reclaimer: gives the room of collected stretches back to the disk.
+// Reclaimer frees the disk space of collected stretches.
 //
-// The store only writes down that keys are removed; their bytes go when the tables that hold them
-// are merged, which LevelDB puts off for as long as little is written over them. What was collected
-// is therefore compacted range by range: once there is enough of it, or nothing came for a while.
+// Deleting a key only writes a tombstone. The space is freed by compaction, which LevelDB postpones
+// while few writes overlap the range. Reclaimer therefore compacts collected ranges itself, once
+// kBytes have accumulated or nothing has been added for kQuiet.
 #pragma once
 
 #include <cstdint>
@@ -17,7 +17,7 @@ namespace baton::manager {
 
 class Reclaimer {
  public:
-  // Blocks, on `background`'s thread: not the one that commits.
+  // Runs on `background` and blocks, so `background` must not be the commit thread.
   using Compact = std::function<void(const std::string& from, const std::string& to)>;
 
   Reclaimer(Loop& loop, Worker& background, Compact compact)
@@ -26,9 +26,9 @@ class Reclaimer {
   Reclaimer(const Reclaimer&) = delete;
   Reclaimer& operator=(const Reclaimer&) = delete;
 
-  // Of the keys in [from, to), which were removed, about so many bytes are still on the disk.
+  // Queues the deleted key range [from, to), which still occupies about `bytes` on disk.
   void add(std::string from, std::string to, std::uint64_t bytes);
-  // Nothing waits, and nothing is being compacted.
+  // Returns true if no range is queued or being compacted.
   [[nodiscard]] bool idle() const { return ranges_.empty() && !busy_; }
 
   static constexpr std::uint64_t kBytes = std::uint64_t{32} << 20;
@@ -48,10 +48,10 @@ class Reclaimer {
   Worker& background_;
   const Compact compact_;
   std::deque<Range> ranges_;
-  std::uint64_t bytes_ = 0;  // of these
+  std::uint64_t bytes_ = 0;  // total of ranges_
   bool busy_ = false;
   Loop::TimerId timer_ = 0;
-  JobGate gate_;  // last: a compaction under way is waited for before anything above goes
+  JobGate gate_;  // must be last, so that destruction first waits for a running compaction
 };
 
 }  // namespace baton::manager

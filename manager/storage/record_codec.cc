@@ -21,13 +21,14 @@ enum Tag : std::uint8_t {
 
 constexpr std::uint64_t kFlagWaits = 1;
 constexpr std::uint64_t kFlagWithCompletion = 2;
-// Waits by its nature and was not moved; records without it are older, and all that waits is moved.
+// The task waits for the ledger but was not moved. A waiting record without this flag counts as
+// moved, as all waiting records in the older format were.
 constexpr std::uint64_t kFlagOnlyWaits = 8;
 constexpr std::uint64_t kFlagsKnown = kFlagWaits | kFlagWithCompletion | kFlagOnlyWaits;
-// Far above what is accepted, so that a record stays readable when that becomes less one day.
+// Far above the validation limit, so that changing that keeps old records readable.
 constexpr std::uint64_t kMaybeAtReadMax = 1024;
 
-// What the record CRC covers besides the payload's own CRC.
+// The record CRC covers the owner, the length and the payload CRC.
 std::uint32_t record_crc_of(std::string_view owner, std::uint32_t length,
                             std::uint32_t payload_crc) {
   std::string numbers;
@@ -82,7 +83,7 @@ Millis read_millis(ByteReader& in) {
   return Millis(static_cast<std::int64_t>(in.varint_max(kMost)));
 }
 
-// A delay is a length from a moment that only this machine can tell.
+// Stores a delay as a duration plus its start on this machine's clocks.
 void write_delay(ByteWriter& out, const TaskAttributes& attributes) {
   if (attributes.options.delay == Millis(0)) return;
   std::string delay;

@@ -7,9 +7,9 @@
 //               3, the same with a content type:
 //                             task u64 | token u64 | kind u8 | content type, sized | header | bytes
 //   header      length u32 | CRC32C of the payload u32 | record CRC u32
-// The record CRC binds length and payload CRC to the task (or task, token, kind and content type), so
-// that a record proves by itself whose it is, wherever it is copied to. Attributes are written once
-// per run.
+// The record CRC binds the length and payload CRC to the task (for a result: to task, token, kind
+// and content type), so a record can be verified on its own wherever it is copied. Attributes are
+// written once per run.
 #pragma once
 
 #include <cstddef>
@@ -32,7 +32,7 @@ inline constexpr std::uint8_t kTaskRunItem = 1;
 inline constexpr std::uint8_t kResultItem = 2;
 inline constexpr std::uint8_t kTypedResultItem = 3;
 
-// What a record of a claim is named by, and what its CRC covers besides the bytes.
+// Identifies a result or checkpoint record. The record CRC covers these fields.
 struct ResultOwner {
   TaskId task;
   Token token;
@@ -51,7 +51,7 @@ struct RecordHeader {
   static RecordHeader of_result(const ResultOwner& owner, std::string_view bytes);
   void write(ByteWriter& out) const;
   static RecordHeader read(ByteReader& in);
-  // True when this is the header of exactly these bytes and this task.
+  // Return true if the header matches both the owner and the bytes.
   [[nodiscard]] bool fits_task(TaskId task, std::string_view payload) const;
   [[nodiscard]] bool fits_result(const ResultOwner& owner, std::string_view bytes) const;
 
@@ -67,9 +67,9 @@ void write_result(std::string& body, const ResultRecord& result);
 
 // The attribute block: fields of {tag u8, sized value}; docs/storage-format.md has the tags.
 std::string encode_attributes(const TaskAttributes& attributes);
-// data_loss when it is malformed, unsupported_version for a tag of a newer Baton.
+// Returns data_loss if the block is malformed, or unsupported_version for an unknown tag.
 Result<TaskAttributes> decode_attributes(std::string_view block);
-// The options alone, for a delivery.
+// Returns only the options, which is all that a delivery needs.
 Result<TaskOptions> decode_options(std::string_view block);
 
 }  // namespace baton::manager

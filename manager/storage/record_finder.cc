@@ -10,13 +10,13 @@
 namespace baton::manager {
 namespace {
 
-// Of batches that a reader hands back for the cache: a row of small payloads in large batches must
-// not fill the memory.
+// Limits the batches returned for caching, so that reading small payloads from many large batches
+// does not fill memory.
 constexpr std::size_t kBatchesBytesMax = std::size_t{8} << 20;
 
 bool is_missing(const Status& status) { return status.code() == ErrorCode::kNotFound; }
 
-// Not: out of reach for now, or written by a newer Baton.
+// Excludes temporary errors and data written by a newer Baton.
 bool is_damage(const Status& status) {
   return is_missing(status) || status.code() == ErrorCode::kDataLoss;
 }
@@ -48,7 +48,7 @@ std::vector<Result<FoundTask>> RecordFinder::read(const std::vector<ReadPlace>& 
                                                   std::size_t bytes_max, Batches& batches) const {
   std::vector<Result<FoundTask>> found;
   found.reserve(places.size());
-  std::shared_ptr<const TaskBatch> last_batch;  // offsets come in order, mostly
+  std::shared_ptr<const TaskBatch> last_batch;  // offsets are usually consecutive
   std::size_t bytes = 0;
   for (const ReadPlace& place : places) {
     if (bytes >= bytes_max && !found.empty()) {
@@ -74,14 +74,14 @@ Result<FoundTask> RecordFinder::read_one(const ReadPlace& place,
     return record_in(*last_batch, place.offset);
   }
   if (!is_missing(batch.status())) return batch.status();
-  // The stretch may have been collected since the question was asked.
+  // The stretch may have been collected since the read was requested.
   return read_survivor(place.offset);
 }
 
 Result<std::shared_ptr<const TaskBatch>> RecordFinder::find_batch(const ReadPlace& place,
                                                                   Batches& batches) const {
   std::shared_ptr<const TaskBatch> found;
-  std::optional<std::string> damaged;  // the last bad batch in front of where it must be
+  std::optional<std::string> damaged;  // the last damaged batch that could contain the offset
   const auto look = [&](std::string_view key, std::string_view value) {
     Result<std::shared_ptr<const TaskBatch>> batch =
         TaskBatch::check(shard_, Lsn(number_of_key(key)), std::string(value));
@@ -137,7 +137,8 @@ Result<ResultContent> RecordFinder::read_result(const ResultRecordId& id) const 
                              batch.value()->result(id.task, id.token, id.kind));
       return content_of(found);
     }
-    // What a damaged batch still holds proves itself; what is not found in it may have been there.
+    // Salvaged records have their own checksums. If the result is not among them, report the
+    // damage.
     const auto rest = TaskBatch::salvage(shard_, std::move(raw).value());
     const Result<TaskBatch::ResultView> saved = rest->result(id.task, id.token, id.kind);
     return saved.ok() ? Result<ResultContent>(content_of(saved.value())) : batch.status();
@@ -151,12 +152,12 @@ Result<std::vector<StoredRun>> RecordFinder::scan(Offset from, Lsn start, Lsn la
                                                   std::size_t tasks_max) const {
   std::vector<StoredRun> runs;
   std::size_t left = tasks_max;
-  Offset next = from;                  // the first task that no run has
-  std::optional<std::uint32_t> chain;  // of the batch before, if that was good
+  Offset next = from;                  // the first task not yet in `runs`
+  std::optional<std::uint32_t> chain;  // CRC of the previous batch, if it was intact
   for (Lsn lsn = start; lsn <= last && left > 0; lsn = lsn.next()) {
     const Result<std::shared_ptr<const TaskBatch>> read = chained_batch(lsn, chain);
     chain.reset();
-    if (!read.ok() && is_damage(read.status()) && runs.empty()) continue;  // how far does it go?
+    if (!read.ok() && is_damage(read.status()) && runs.empty()) continue;  // skip the damage
     if (!read.ok()) {
       if (runs.empty()) return read.status();
       break;
@@ -182,7 +183,7 @@ Result<std::vector<StoredRun>> RecordFinder::scan(Offset from, Lsn start, Lsn la
   return runs;
 }
 
-// data_loss also when the batch is good but not the one that followed the batch before.
+// Also returns data_loss if the batch is intact but not chained to its predecessor.
 Result<std::shared_ptr<const TaskBatch>> RecordFinder::chained_batch(
     Lsn lsn, std::optional<std::uint32_t> chain) const {
   BATON_ASSIGN_OR_RETURN(std::string raw, reader_.get_raw(lsn));

@@ -1,5 +1,5 @@
-// RecordFinder: finds records in the store by offset. Runs in jobs on the Worker: holds no state of
-// the loop, blocks, and never returns bytes that do not prove to be the record asked for.
+// RecordFinder reads records from the store by offset and verifies each one. It runs on the Worker,
+// blocks, and shares no state with the loop.
 #pragma once
 
 #include <cstdint>
@@ -31,8 +31,8 @@ struct FoundTask {
   StoredTask task;
 };
 
-// The record of a task in its batch, with its payload and options; what TaskBatch::task says
-// otherwise, or decode_attributes when its run's block is damaged.
+// Extracts a task's payload and options. Fails like TaskBatch::task, or like decode_attributes if
+// the attribute block is damaged.
 Result<FoundTask> record_in(const TaskBatch& batch, Offset offset);
 
 class RecordFinder {
@@ -40,20 +40,20 @@ class RecordFinder {
   RecordFinder(const KvStore& store, ShardId shard)
       : store_(store), shard_(shard), reader_(store, shard.value()) {}
 
-  // Per place: the record; data_loss when it is damaged; not_found when it is neither in the log
-  // nor among the survivors, which the caller, who knows what was collected, must judge. Reading
-  // ends with the payload that reaches `bytes_max`; what is left is not_read(). Undamaged batches
-  // that were read last, a few MiB of them, go to `batches`.
+  // Returns one result per place: the record, data_loss if it is damaged, or not_found if it is
+  // neither in the log nor a survivor. The caller decides whether not_found means collected or
+  // lost. Reading stops after the payload that reaches `bytes_max`, and the rest get not_read().
+  // `batches` receives the last few MiB of intact batches read.
   using Batches = std::deque<std::shared_ptr<const TaskBatch>>;
   std::vector<Result<FoundTask>> read(const std::vector<ReadPlace>& places, std::size_t bytes_max,
                                       Batches& batches) const;
   static Status not_read();
 
-  // The same for a result.
+  // Reads a result, with the same errors as read().
   Result<ResultContent> read_result(const ResultRecordId& id) const;
 
-  // The runs from `from` on, which is in batch `start` or later, to batch `last`, behind which the
-  // tasks end at `end`; at most `tasks_max` tasks. Damage as LogStore::scan says.
+  // Returns the runs of up to `tasks_max` tasks from offset `from`, searching batches [start,
+  // last]. `end` is the first offset after batch `last`. Handles damage like LogStore::scan.
   Result<std::vector<StoredRun>> scan(Offset from, Lsn start, Lsn last, Offset end,
                                       std::size_t tasks_max) const;
 

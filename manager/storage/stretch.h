@@ -1,7 +1,7 @@
-// StretchRecord: what is remembered of a closed stretch of the log, in memory and on disk.
+// StretchRecord: the metadata of a closed stretch of the log, kept in memory and on disk.
 //
-// The records of a shard join without gaps from batch 1 and offset 1 to the open stretch: a lost
-// one is noticed.
+// A shard's records are contiguous from batch 1 and offset 1 up to the open stretch, so a missing
+// one is detected.
 #pragma once
 
 #include <cstdint>
@@ -22,12 +22,12 @@ struct OffsetRun {
   friend bool operator==(const OffsetRun&, const OffsetRun&) = default;
 };
 
-// `offsets` in ascending order, without repetition.
+// REQUIRES: `offsets` is strictly ascending.
 std::vector<OffsetRun> to_runs(const std::vector<Offset>& offsets);
 bool contains(const std::vector<OffsetRun>& runs, Offset offset);
 
-// A batch whose first task is known. The index of a stretch has one about every 64 KiB, the first
-// among them.
+// Maps a batch to its first offset. A stretch indexes its first batch and then about one per 64
+// KiB.
 struct IndexEntry {
   Offset first;
   Lsn lsn;
@@ -41,16 +41,16 @@ struct StretchRecord {
   Offset to;
   std::uint64_t bytes = 0;
   std::vector<IndexEntry> index;        // empty once collected
-  std::vector<ResultRecordId> results;  // once collected: those that live
+  std::vector<ResultRecordId> results;  // only the live ones once collected
   bool collected = false;               // its batches are gone
-  std::vector<OffsetRun> survivors;     // collected: the tasks that live, copied out
+  std::vector<OffsetRun> survivors;     // live tasks that collection copied out
 
-  // Nothing of it is left: neighbours like it are joined into one record.
+  // Returns true if nothing survived. Adjacent empty stretches are merged into one record.
   [[nodiscard]] bool empty() const { return collected && survivors.empty() && results.empty(); }
 };
 
 std::string encode_stretch(const StretchRecord& record);
-// data_loss when it is malformed.
+// Returns data_loss if `body` is malformed.
 Result<StretchRecord> decode_stretch(std::string_view body);
 
 inline constexpr std::uint8_t kStretchVersion = 1;

@@ -1,4 +1,4 @@
-// StretchTable: the closed stretches of a shard, in order, as the loop knows them.
+// StretchTable: the loop's in-memory list of a shard's closed stretches, in order.
 #pragma once
 
 #include <cstddef>
@@ -13,25 +13,25 @@ namespace baton::manager {
 
 class StretchTable {
  public:
-  // data_loss when a record is damaged or one is missing in between.
+  // Returns data_loss if a record is damaged or the records have a gap.
   static Result<StretchTable> load(const KvStore& store, ShardId shard);
 
-  // Behind the last closed stretch: where the open one begins.
+  // The position after the last closed stretch, where the open one begins.
   [[nodiscard]] Lsn end_lsn() const;
   [[nodiscard]] Offset end_offset() const;
   [[nodiscard]] const std::vector<StretchRecord>& all() const { return stretches_; }
 
-  // The stretch that has it, or null.
+  // Return the stretch that contains the offset or batch, or null.
   [[nodiscard]] const StretchRecord* find(Offset offset) const;
   [[nodiscard]] const StretchRecord* find(Lsn lsn) const;
 
-  // A stretch that was closed just now. REQUIRES: it follows the last.
+  // Appends a newly closed stretch. REQUIRES: it directly follows the last one.
   void add(StretchRecord record);
-  // Puts `record` in the place of all stretches within its batches.
+  // Replaces all stretches within the batch range of `record`.
   void replace(StretchRecord record);
 
  private:
-  std::vector<StretchRecord> stretches_;  // joined: each begins where the one before ends
+  std::vector<StretchRecord> stretches_;  // each begins where the previous one ends
 };
 
 }  // namespace baton::manager

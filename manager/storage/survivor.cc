@@ -9,7 +9,7 @@ namespace baton::manager {
 namespace {
 
 constexpr std::uint8_t kVersion = 1;
-// Of a result that has a content type.
+// The version used for results with a content type.
 constexpr std::uint8_t kTypedVersion = 2;
 
 Status damaged(TaskId task) {

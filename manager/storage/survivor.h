@@ -1,5 +1,5 @@
-// Survivors: records copied out of a stretch that was collected, each under its own key, with the
-// header of the batch it came from and its own checksum unchanged (R17).
+// Survivors are live records copied out of a collected stretch. Each is stored under its own key,
+// with its original batch header and checksum.
 #pragma once
 
 #include <string>
@@ -12,17 +12,17 @@
 
 namespace baton::manager {
 
-// The value under survivor_key(shard, offset).
+// Returns the value to store under survivor_key(shard, offset).
 Result<std::string> encode_survivor(ShardId shard, Offset offset, const TaskBatch& batch);
 struct Survivor {
   RecordHeader header;
   std::string payload;
-  std::string attributes;  // the block of its run
+  std::string attributes;  // the attribute block of its run
 };
-// data_loss unless it is the whole, undamaged record of this task.
+// Returns data_loss unless `value` is the intact record of this task.
 Result<Survivor> decode_survivor(ShardId shard, Offset offset, std::string_view value);
 
-// The value under result_survivor_key(shard, id).
+// Returns the value to store under result_survivor_key(shard, id).
 Result<std::string> encode_result_survivor(ShardId shard, const ResultRecordId& id,
                                            const TaskBatch& batch);
 Result<ResultContent> decode_result_survivor(ShardId shard, const ResultRecordId& id,

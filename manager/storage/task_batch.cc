@@ -27,12 +27,12 @@ Result<std::shared_ptr<const TaskBatch>> TaskBatch::check(ShardId shard, Lsn lsn
 }
 
 std::shared_ptr<const TaskBatch> TaskBatch::salvage(ShardId shard, std::string bytes) {
-  // Room for an envelope is needed to find the body; its contents are not used.
+  // body() needs space for a header and a footer, although their contents are ignored.
   bytes.resize(std::max(bytes.size(), kBatchHeaderBytes + kBatchFooterBytes));
   auto batch = std::make_shared<StoredBatch>();
   batch->bytes = std::move(bytes);
   std::shared_ptr<TaskBatch> taken(new TaskBatch(shard, std::move(batch)));
-  // What was taken apart before the first error stays.
+  // Keep whatever was parsed before the first error.
   static_cast<void>(taken->take_apart());
   return taken;
 }

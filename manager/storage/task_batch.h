@@ -1,4 +1,4 @@
-// TaskBatch: a payload batch taken apart, so that single records are found in it without copying.
+// TaskBatch: a parsed payload batch that gives access to individual records without copying.
 #pragma once
 
 #include <cstddef>
@@ -19,11 +19,11 @@ namespace baton::manager {
 
 class TaskBatch {
  public:
-  // A task's record, checked when it was found.
+  // A task's verified record.
   struct TaskRecord {
     RecordHeader header;
     std::string_view payload;     // points into the batch
-    std::string_view attributes;  // the block of its run, whose seq is that of the run's first task
+    std::string_view attributes;  // its run's attribute block; the seq in it is the first task's
     std::uint32_t place_in_run = 0;
   };
   struct ResultPlace {
@@ -42,13 +42,13 @@ class TaskBatch {
     std::string_view content_type;
   };
 
-  // data_loss when the body is malformed, unsupported_version when a newer Baton wrote it.
+  // Returns data_loss if the body is malformed, or unsupported_version if a newer Baton wrote it.
   static Result<std::shared_ptr<const TaskBatch>> decode(ShardId shard,
                                                          std::shared_ptr<const StoredBatch> batch);
-  // The same of bytes that were stored as batch `lsn`, which need not be true.
+  // Like decode(), but first verifies that `bytes` are an intact batch `lsn`.
   static Result<std::shared_ptr<const TaskBatch>> check(ShardId shard, Lsn lsn, std::string bytes);
-  // What can be told apart of a batch whose checksum is wrong: up to the first thing that makes no
-  // sense. Each record still proves itself when it is found.
+  // Parses a batch with a bad checksum up to the first error. Each record is still verified against
+  // its own checksum on access.
   static std::shared_ptr<const TaskBatch> salvage(ShardId shard, std::string bytes);
 
   [[nodiscard]] const StoredBatch& stored() const { return *batch_; }
@@ -57,11 +57,11 @@ class TaskBatch {
   [[nodiscard]] bool has(Offset offset) const { return offset >= first_ && offset < end_; }
   [[nodiscard]] const std::vector<ResultPlace>& results() const { return results_; }
 
-  // not_found when the batch does not have it, data_loss when its bytes are damaged.
+  // Returns not_found if the task is not in the batch, or data_loss if it is damaged.
   [[nodiscard]] Result<TaskRecord> task(Offset offset) const;
-  // The last one of that name: a later checkpoint of a claim replaces the earlier one.
+  // Returns the last matching record, because a claim's later checkpoint replaces an earlier one.
   [[nodiscard]] Result<ResultView> result(TaskId task, Token token, RecordKind kind) const;
-  // The runs from `from` on, at most `tasks_max` tasks.
+  // Returns the runs of up to `tasks_max` tasks, starting at `from`.
   [[nodiscard]] Result<std::vector<StoredRun>> runs(Offset from, std::size_t tasks_max) const;
 
  private:
@@ -90,8 +90,8 @@ class TaskBatch {
   std::vector<ResultPlace> results_;
 };
 
-// True when a read's outcome means that the record is damaged or gone, and not only out of reach
-// for now, or not looked for.
+// Returns true if the status means that the record is damaged or gone, rather than temporarily
+// unreadable or skipped.
 inline bool is_lost(const Status& read) {
   return !read.ok() && read.code() != ErrorCode::kUnavailable &&
          read.code() != ErrorCode::kRetryLater;

@@ -8,7 +8,7 @@
 namespace baton::manager {
 namespace {
 
-// The tasks of [from, to) that `batch`, which may be damaged, cannot give.
+// Adds the tasks in [from, to) that cannot be read from `batch`, which may be damaged or null.
 void add_unreadable(const TaskBatch* batch, Offset from, Offset to, std::vector<Offset>& damaged) {
   for (Offset offset = from; offset < to; offset = offset.next()) {
     if (batch == nullptr || !batch->task(offset).ok()) damaged.push_back(offset);
@@ -26,11 +26,11 @@ Verifier::Step Verifier::verify_batches(const StretchRecord& stretch, Cursor at,
   std::shared_ptr<const TaskBatch> damaged;  // the last damaged batch since the last good one
   std::optional<std::uint32_t> chain;        // the CRC of the batch before, if that was good
   Lsn lsn = at.lsn;
-  // Not to end behind a damaged batch: only the next good one tells which tasks it had.
+  // Do not stop right after a damaged batch: only the next intact one shows which tasks it held.
   for (; lsn <= stretch.last && (bytes < bytes_max || damaged != nullptr); lsn = lsn.next()) {
     Result<std::string> raw = reader.get_raw(lsn);
     if (raw.status().code() == ErrorCode::kUnavailable)
-      return step;  // not readable now: no verdict
+      return step;  // a temporary error is not damage
     if (!raw.ok()) {
       damaged = TaskBatch::salvage(shard_, {});
       chain.reset();

@@ -1,5 +1,5 @@
-// Verifier: looks through the closed stretches after an open, a little at a time, for damage behind
-// the last checkpoint (R24). Each step is a job on the Worker.
+// Verifier checks the closed stretches, which open() skips, for damage. It works in small steps,
+// each a job on the Worker.
 #pragma once
 
 #include <cstddef>
@@ -18,19 +18,19 @@ class Verifier {
  public:
   Verifier(const KvStore& store, ShardId shard) : store_(store), shard_(shard) {}
 
-  // Where the next step goes on within a stretch.
+  // The position in a stretch where the next step resumes.
   struct Cursor {
     Lsn lsn;
     Offset offset;
   };
   struct Step {
-    std::optional<Cursor> next;   // none: the stretch is done
-    std::vector<Offset> damaged;  // tasks of it that are damaged or missing
+    std::optional<Cursor> next;   // nullopt when the stretch is done
+    std::vector<Offset> damaged;  // tasks found damaged or missing
   };
-  // Reads at most `bytes_max` of a stretch that is not collected.
+  // Verifies about `bytes_max` bytes of an uncollected stretch.
   [[nodiscard]] Step verify_batches(const StretchRecord& stretch, Cursor at,
                                     std::size_t bytes_max) const;
-  // Reads the survivors of a collected one.
+  // Verifies the survivors of a collected stretch.
   [[nodiscard]] Step verify_survivors(const StretchRecord& stretch) const;
 
  private:
