@@ -1,4 +1,4 @@
-// The I/O errors of a sweep, and what a store must say of them.
+// The I/O errors that a sweep injects, and the check on how a store reports them.
 #pragma once
 
 #include "common/base/status.h"
@@ -17,7 +17,7 @@ inline constexpr ErrorKind kErrorKinds[] = {
     {sim::Fault::kCleanPages, "EIO that cleans pages"},
 };
 
-// The message that an operator gets must name the error and the file. Throws a Violation.
+// Throws a Violation unless the message names the error and the file.
 void require_clear(const Status& status);
 
 }  // namespace baton::recovery

@@ -11,7 +11,7 @@ namespace {
 
 constexpr std::size_t kViolationsTold = 20;
 
-// By BATON_RECOVERY_PART and BATON_RECOVERY_ONLY.
+// Applies the filters BATON_RECOVERY_PART and BATON_RECOVERY_ONLY.
 bool is_wanted(const std::string& name, std::size_t number) {
   const char* part = std::getenv("BATON_RECOVERY_PART");
   std::size_t mine = 0;
@@ -24,7 +24,7 @@ bool is_wanted(const std::string& name, std::size_t number) {
   return only == nullptr || name.find(only) != std::string::npos;
 }
 
-// The second line is for scripts/every_step.sh, which sums them.
+// scripts/every_step.sh parses and sums the second line.
 void print_table(const std::string& what, const Figures& figures, double seconds) {
   std::printf(
       "every step    scenarios operations     reads   crashes    nested    errors read errors "

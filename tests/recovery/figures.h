@@ -1,4 +1,4 @@
-// Figures: what sweeps did and found, and their table.
+// Figures: the statistics and violations of recovery sweeps.
 #pragma once
 
 #include <cstdint>
@@ -12,10 +12,10 @@ namespace baton::recovery {
 
 struct Figures {
   std::uint64_t scenarios = 0;
-  std::uint64_t operations = 0;  // of all scenarios; so many could be visited
+  std::uint64_t operations = 0;  // total over all scenarios, visited or not
   std::uint64_t reads = 0;
   std::uint64_t crashes = 0;
-  std::uint64_t nested = 0;  // crashes of a recovery
+  std::uint64_t nested = 0;  // crashes during a recovery
   std::uint64_t errors = 0;
   std::uint64_t read_errors = 0;
   std::vector<std::string> violations;
@@ -23,13 +23,13 @@ struct Figures {
   void add(const Figures& other);
 };
 
-// Runs `sweep` with the number of each scenario, or of those alone whose name has BATON_RECOVERY_ONLY
-// in it, and of BATON_RECOVERY_PART, "i/n" with i < n: n processes share the scenarios. Prints a table
-// of two lines, the seed and the strides, and the first violations.
+// Calls `sweep` with the index of each scenario. BATON_RECOVERY_ONLY selects scenarios by a part of
+// their name. BATON_RECOVERY_PART=i/n, with i < n, divides them among n processes. Prints a
+// two-line table, the seed, the strides and the first violations.
 Figures sweep_named(const std::string& what, const std::vector<std::string>& names,
                     const PointOptions& options, const std::function<Figures(std::size_t)>& sweep);
 
-// The same with `sweep(scenario, options)`; the environment may change the options.
+// Like sweep_named, but calls `sweep(scenario, options)`. The environment may override the options.
 template <class Scenarios, class Sweep>
 Figures sweep_all(const std::string& what, const Scenarios& scenarios, const PointOptions& usual,
                   const Sweep& sweep) {

@@ -20,7 +20,7 @@ using center::Ledger;
 constexpr SessionId kSession{Uuid{7, 7}};
 constexpr ConnEpoch kConnection(1);
 const std::string kQueue = "q";
-// Reports until a snapshot must have been due.
+// A snapshot must be due after at most this many reports.
 constexpr int kSnapshotPatience = 100;
 
 Entry decode(Lsn index, const std::string& bytes) {
@@ -33,7 +33,7 @@ bool is_term_start(const Entry& entry) {
   return std::holds_alternative<center::TermStart>(entry.batches.at(0).commands.at(0));
 }
 
-// What was asked for, whenever that was.
+// Returns the entry without its timestamp.
 std::string without_time(const std::string& bytes) {
   v1::LedgerEntry entry;
   require(entry.ParseFromString(bytes.substr(1)), "an entry cannot be parsed");
@@ -50,7 +50,7 @@ std::string all_pages(const Ledger& ledger) {
 
 }  // namespace
 
-// The log as it is, with a note of all that goes in and comes out.
+// Wraps the real log and records all proposals and deliveries.
 class LedgerMachine::RecordingLog final : public ReplicatedLog {
  public:
   RecordingLog(LedgerMachine& machine, std::unique_ptr<LocalLog> log)
@@ -122,7 +122,7 @@ Status LedgerMachine::open_store() {
   serving_ = false;
   snapshots_seen_ = 0;
   BATON_RETURN_IF_ERROR(open_parts());
-  if (env().stopped()) return {};  // the caller sees to it
+  if (env().stopped()) return {};  // the caller handles the crash
   compare_opened();
   host_->start({
       .on_serving = [this] { serving_ = true; },
@@ -187,7 +187,7 @@ void LedgerMachine::compare_opened() {
   require(!logger_.archive_gap || dropping, "the archive has a gap");
 }
 
-// In order, each once, exactly as it was proposed.
+// Entries must arrive in order, once each, exactly as proposed.
 void LedgerMachine::on_entry(Lsn index, std::string_view entry) {
   require(index == handed_.next(), "an entry came twice, or one was left out");
   require(index.value() <= book_.entries.size(), "an entry came that nobody proposed");
@@ -293,7 +293,7 @@ void LedgerMachine::expect_snapshot() {
   snapshots_seen_ = host_->snapshots();
 }
 
-// ---- looking ------------------------------------------------------------------------------------
+// ---- checks -------------------------------------------------------------------------------------
 
 std::string LedgerMachine::verify() {
   settle();
@@ -302,7 +302,7 @@ std::string LedgerMachine::verify() {
   compare_with_reference();
   check_archive();
   check_snapshots();
-  // Each life adds its TermStart: what was asked for besides is the same after any recovery.
+  // Each start adds a TermStart. All other entries must be the same after any recovery.
   std::string contents = "snapshot " + std::to_string(host_->snapshot_index().value());
   for (std::size_t i = 0; i < book_.entries.size(); ++i) {
     if (!is_term_start(decode(Lsn(i + 1), book_.entries[i])))
@@ -311,7 +311,7 @@ std::string LedgerMachine::verify() {
   return contents;
 }
 
-// What a ledger gives that never was on any disk. And no task is done twice, or granted once done.
+// Compares with an in-memory ledger, and checks that no done task is completed or granted again.
 void LedgerMachine::compare_with_reference() const {
   Ledger reference;
   std::set<TaskId> done;
@@ -331,7 +331,7 @@ void LedgerMachine::compare_with_reference() const {
   require(all_pages(ledger) == all_pages(reference), "a snapshot of the ledger would differ");
 }
 
-// Finished segments are one chain of the very entries, without a gap up to the snapshot.
+// Finished segments must contain exactly the committed entries, without a gap up to the snapshot.
 void LedgerMachine::check_archive() {
   leveldb::Env& env = this->env();
   std::vector<std::string> names;
@@ -365,8 +365,8 @@ void LedgerMachine::check_snapshots() const {
   require(snapshots == (host_->snapshot_index() ? 1U : 0U), "another number of snapshot files");
 }
 
-// Where the scenario is about snapshots, up to the next one: then the log is cut, and what the cut
-// relies on must be durable.
+// Snapshot scenarios continue to the next snapshot, which truncates the log. Everything that the
+// truncation relies on must be durable by then.
 void LedgerMachine::go_on() {
   join();
   report(1);

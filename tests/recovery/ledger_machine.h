@@ -1,8 +1,8 @@
-// LedgerMachine: a center's data directory: the ledger's log, its snapshots and its archive.
+// LedgerMachine simulates a center's data directory: the ledger's log, snapshots and archive.
 //
-// Opens the same parts in the same order as CenterNode does, up to LedgerHost, and keeps the book:
-// every entry that was ever proposed, by its index, and how far the log has told that they are
-// committed. A second ledger that applies exactly these entries says what the state must be.
+// It opens the same parts in the same order as CenterNode, up to LedgerHost. Its book records every
+// proposed entry and the last index reported as committed. A reference ledger applies those entries
+// to give the expected state.
 #pragma once
 
 #include <memory>
@@ -38,28 +38,28 @@ class LedgerMachine final : public StoreMachine {
 
   // ---- steps of scripts ----
 
-  // A manager with a shard, and a session.
+  // Registers a manager with a shard, and attaches a session.
   void join();
-  // The session waits for tasks, `total` since it joined.
+  // Sets the session's credit to `total` grants since it attached.
   void demand(std::uint64_t total);
   // Proposes entries; each reports `tasks` tasks of one run. Some of them are granted at once.
   void report(int entries, int tasks = 1);
-  // One entry of so many runs, each of a queue of its own.
+  // Proposes one entry with a run for each of `queues` queues.
   void report_queues(int queues);
-  // Proposes the acks of every claim that was told and is not acked yet.
+  // Proposes an ack for every granted claim that has none yet.
   void ack();
   void tick(Millis length);
-  // A snapshot was written since the last call, and is finished.
+  // Requires that a snapshot has been completed since the last call.
   void expect_snapshot();
 
  private:
   class RecordingLog;
   struct Book {
     std::vector<std::string> entries;  // by index - 1: committed ones, then those of this life
-    Lsn told;                          // the last that was told to be committed
+    Lsn told;                          // last index reported as committed
     std::uint64_t next_operation = 1;
   };
-  // Keeps what must not be said any more.
+  // Discards log messages, but notes a reported gap in the archive.
   class QuietLogger final : public Logger {
    public:
     void write(LogLevel, std::string_view event, std::span<const LogField>) override {
@@ -89,10 +89,10 @@ class LedgerMachine final : public StoreMachine {
   std::unique_ptr<DataDir> data_dir_;
   std::unique_ptr<KvStore> store_;
   std::unique_ptr<center::LedgerHost> host_;
-  RecordingLog* log_ = nullptr;  // of the host
+  RecordingLog* log_ = nullptr;  // owned by the host
   bool serving_ = false;
   Lsn handed_;                  // the last entry that came from the log
-  std::uint64_t reported_ = 0;  // tasks, proposed ones too
+  std::uint64_t reported_ = 0;  // tasks reported, including uncommitted ones
   std::uint64_t snapshots_seen_ = 0;
 };
 

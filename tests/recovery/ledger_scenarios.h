@@ -1,4 +1,4 @@
-// The scripts that a center's store is taken through.
+// Recovery scenarios for a center's store.
 #pragma once
 
 #include <span>

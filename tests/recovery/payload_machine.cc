@@ -17,7 +17,7 @@ using manager::TaskAttributes;
 using manager::model::OracleResult;
 using manager::model::OracleTask;
 
-// The shard that a result belongs to is another one than where it lies, as a rule.
+// A result usually belongs to a task of another shard.
 constexpr ShardId kElsewhere(900);
 
 std::string name_of(ShardId shard, Offset offset) {
@@ -56,7 +56,7 @@ Status PayloadMachine::open_store() {
     BATON_ASSIGN_OR_RETURN(logs_[shard.id], open_log(shard.id, shard.sealed));
     if (!shard.sealed) active_ = shard.id;
   }
-  if (env().stopped()) return {};  // the caller sees to it
+  if (env().stopped()) return {};  // the caller handles the crash
   const Identity& identity = data_dir_->identity();
   require(identity.ledger_index >= Lsn(book_.position), "the identity went back");
   for (const auto& [id, shard] : book_.shards) {
@@ -109,7 +109,7 @@ Status PayloadMachine::compare_opened(ShardId id, bool sealed) {
   return compare_recent_runs(id);
 }
 
-// The table of R5 is rebuilt from them: every plain task of a producer must come, and nothing else.
+// The dedup table is rebuilt from these runs, so they must be exactly the producers' plain tasks.
 Status PayloadMachine::compare_recent_runs(ShardId id) {
   using Given = std::tuple<Offset, ProducerSeq, std::uint64_t>;
   std::vector<Given> given;
@@ -284,7 +284,7 @@ void PayloadMachine::collect() {
   }
 }
 
-// ---- looking ------------------------------------------------------------------------------------
+// ---- checks -------------------------------------------------------------------------------------
 
 void PayloadMachine::read_all() {
   for (const auto& [id, shard] : book_.shards) read_all_of(id, nullptr);
@@ -308,7 +308,7 @@ void PayloadMachine::read_all_of(ShardId id, std::string* contents) {
   });
   settle();
   require(answered, "a read was not answered");
-  // By index: the vector may grow before an answer comes.
+  // Use an index, because the vector may grow before a callback runs.
   for (std::size_t i = 0; i < oracle.results().size(); ++i) {
     const OracleResult asked = oracle.results()[i];
     log.read_result(

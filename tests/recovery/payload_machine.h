@@ -1,7 +1,7 @@
-// PayloadMachine: a manager's data directory with the payload logs of its shards in it.
+// PayloadMachine simulates a manager's data directory and the payload logs of its shards.
 //
-// Opens the same parts in the same order as ShardLogs does, but with small stretches and write
-// buffers, and keeps the book: a PayloadOracle per shard and what the identity was told to be.
+// It opens the same parts in the same order as ShardLogs, but with small stretches and write
+// buffers. Its book holds a PayloadOracle per shard and the last saved identity.
 #pragma once
 
 #include <map>
@@ -37,22 +37,22 @@ class PayloadMachine final : public StoreMachine {
 
   // ---- steps of scripts ----
 
-  // A new shard becomes the active one; the one before is sealed.
+  // Seals the active shard and starts a new one.
   void add_shard();
   void save_position(std::uint64_t index);
-  // Tasks of nobody, of a producer (its next numbers), or moved ones, which wait.
+  // Append tasks without a producer, with a producer's next numbers, or as moved tasks that wait.
   void put(int count, std::size_t bytes = 40);
   void put_from(std::uint64_t producer, int count, std::size_t bytes = 40);
   void put_waiting(std::uint64_t producer);
   void put_result(std::size_t bytes = 60, RecordKind kind = RecordKind::kResult);
-  // Until so many more stretches of the active shard are closed.
+  // Appends until `count` more stretches of the active shard are closed.
   void fill_stretches(int count);
-  // Every task and result that was told is finished, but for each `keep`-th. 0: all.
+  // Finishes all confirmed tasks and results except every `keep`-th. 0 keeps none.
   void finish(std::uint64_t keep = 0);
   // Begins to collect every closed stretch of every shard.
   void collect();
   void read_all();
-  // The background verification gets some time.
+  // Lets the background verification run for a while.
   void verify_in_background() { advance(std::chrono::milliseconds(100)); }
 
  private:
@@ -60,7 +60,7 @@ class PayloadMachine final : public StoreMachine {
   struct Shard {
     Oracle oracle;
     Epoch epoch;
-    bool told = false;  // that it exists
+    bool told = false;  // its creation was confirmed
     bool sealed = false;
   };
   struct Book {
@@ -76,7 +76,7 @@ class PayloadMachine final : public StoreMachine {
   void close_store() override;
 
   Result<std::unique_ptr<manager::PayloadLog>> open_log(ShardId id, bool sealed);
-  // Not ok: the disk did not give what a manager needs to start.
+  // Returns an error if data that a manager needs at startup could not be read.
   Status compare_opened(ShardId id, bool sealed);
   Status compare_recent_runs(ShardId id);
   void append(manager::TaskAttributes attributes, int count, std::size_t bytes);
@@ -93,7 +93,7 @@ class PayloadMachine final : public StoreMachine {
   std::unique_ptr<KvStore> store_;
   std::map<ShardId, std::unique_ptr<manager::PayloadLog>> logs_;
   ShardId active_;
-  std::map<ShardId, int> reports_;  // of a failure, in this life
+  std::map<ShardId, int> reports_;  // failure reports since the last open
 };
 
 }  // namespace baton::recovery

@@ -1,4 +1,4 @@
-// The scripts that a manager's store is taken through.
+// Recovery scenarios for a manager's store.
 #pragma once
 
 #include <span>

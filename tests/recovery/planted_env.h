@@ -1,4 +1,4 @@
-// PlantedEnv: a disk driver that breaks one promise, to show that the sweeps notice.
+// PlantedEnv: an Env with a deliberate bug, used to prove that the sweeps detect it.
 #pragma once
 
 #include <cstdint>
@@ -14,9 +14,9 @@ namespace baton::recovery {
 
 enum class Plant : std::uint8_t {
   kNone,
-  kNoSync,           // a sync says that it is done, and does nothing
-  kLateSync,         // a sync says that it is done, and happens before the file's next write
-  kErrorsIgnored,    // a failed write or sync passes for a good one
+  kNoSync,           // a sync reports success but does nothing
+  kLateSync,         // a sync reports success but is deferred until the file's next write
+  kErrorsIgnored,    // a failed write or sync reports success
   kNoDirectorySync,  // names are never made durable
 };
 

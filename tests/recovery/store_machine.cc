@@ -26,7 +26,7 @@ void StoreMachine::play(const Trap& trap) {
   }
 }
 
-// A restart of the disk takes the trap away: what has not sprung yet is set again.
+// Restarting the disk clears its faults, so set those that have not fired yet again.
 void StoreMachine::arm() {
   if (trap_.crash_at != Trap::kNever) env_.crash_at(trap_.crash_at);
   if (trap_.fail_at != Trap::kNever) env_.fail_at(trap_.fail_at, trap_.fault, trap_.sticky);
@@ -79,7 +79,7 @@ void StoreMachine::restart() {
 void StoreMachine::restart_after(Death death) {
   end_if_over();
   const Trap trap = trap_;
-  // Killed before it could say so.
+  // The store is killed before it can report the fault.
   if (env_.faults_met() != faults_at_open_) fault_met_dying_ = true;
   die(death);
   trap_ = trap;
@@ -87,7 +87,7 @@ void StoreMachine::restart_after(Death death) {
 }
 
 void StoreMachine::settle() {
-  // Two rounds: a commit may wait a moment for company.
+  // Run twice, because a group commit may wait briefly for more records.
   for (int i = 0; i < 2; ++i) {
     run_until_idle(loop_, worker_);
     loop_.advance(std::chrono::milliseconds(1));
@@ -113,7 +113,7 @@ void StoreMachine::end_if_over() const {
 }
 
 void StoreMachine::check_may_acknowledge(std::uint64_t faults_then) const {
-  // Reads may fail and the store go on; a write may not.
+  // A store may continue after a failed read, but not after a failed write.
   if (trap_.fail_at == Trap::kNever) return;
   require(faults_then == faults_at_open_, "something asked for after the fault was acknowledged");
 }

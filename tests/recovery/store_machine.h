@@ -1,11 +1,11 @@
-// StoreMachine: a machine with one store on its disk, and a script that the store goes through.
+// StoreMachine runs a script against one store on a simulated disk.
 //
-// What the two kinds of store have in common: the simulated disk with its trap, the loop that the
-// script moves, deaths and restarts. A derived class opens the store, keeps the book of what the
-// store has told, and compares the two.
+// This base class provides the disk and its injected fault, the loop, crashes and restarts. A
+// derived class opens the store, records in a "book" what the store has confirmed, and compares the
+// two.
 //
-// Everything the store told stays told: over restarts, over deaths, in every twin. What it did not
-// tell may be there after a restart, or not.
+// Confirmed data must survive every restart and crash, in every twin. Unconfirmed data may or may
+// not survive.
 #pragma once
 
 #include <cstdint>
@@ -24,7 +24,7 @@
 
 namespace baton::recovery {
 
-// A promise that was broken.
+// Thrown when a store breaks a guarantee.
 struct Violation : std::runtime_error {
   using std::runtime_error::runtime_error;
 };
@@ -33,7 +33,7 @@ inline void require(bool fact, const std::string& otherwise) {
   if (!fact) throw Violation(otherwise);
 }
 
-// What goes wrong on the disk, once, at the operation with that number, counted over all restarts.
+// A disk fault that fires once, at the given operation number. Numbers continue across restarts.
 struct Trap {
   static constexpr std::uint64_t kNever = ~std::uint64_t{0};
   std::uint64_t crash_at = kNever;
@@ -57,40 +57,39 @@ class StoreMachine {
 
   // ---- what a sweep does ----
 
-  // Goes through the script from its beginning, until its end or until the store has met its own:
-  // the machine stopped, an open was refused, or the store said that it failed.
+  // Runs the script until it ends, the machine crashes, an open is refused or the store fails.
   void play(const Trap& trap);
-  // The process dies; nothing is open afterwards, and the disk is healthy.
+  // Kills the process. Afterwards the store is closed and the disk is healthy.
   void die(Death death);
-  // Opens what is on the disk and compares it with what was told. Not ok: the open was refused.
-  // With a trap, for crashing in the middle of it.
+  // Opens the store and compares it with the book. Returns an error if the open is refused. `trap`
+  // can crash the recovery itself.
   Status recover(const Trap& trap = {});
-  // Reads everything; returns what there is, equal for equal stores. REQUIRES: open.
+  // Reads everything and returns a summary that is equal for equal stores. REQUIRES: open.
   virtual std::string verify() = 0;
-  // The store takes something new and makes it durable. REQUIRES: open.
+  // Writes new data and makes it durable. REQUIRES: open.
   virtual void go_on() = 0;
-  // The same dead machine once more. REQUIRES: nothing is open.
+  // Returns a copy of this machine. REQUIRES: the store is closed.
   [[nodiscard]] virtual std::unique_ptr<StoreMachine> twin() const = 0;
 
-  // How the script ended, when not by coming to its end: what the refused open said, ...
+  // The error of a refused open, if that ended the script.
   [[nodiscard]] const std::optional<Status>& refusal() const { return refusal_; }
-  // ... or what the store reported when it failed.
+  // The failures that the store reported.
   [[nodiscard]] const std::vector<Status>& failures() const { return failures_; }
-  // A fault was met by a life that the script ended in that moment: nobody was left to be told.
+  // Returns true if the script killed the store before it could report a fault.
   [[nodiscard]] bool fault_met_dying() const { return fault_met_dying_; }
-  // The store has failed and is still open: nothing more is written. Throws a Violation otherwise.
+  // Throws a Violation if the failed, still open store accepts another write.
   virtual void check_refuses() = 0;
 
   // ---- steps of scripts ----
 
   void open();
-  // SIGTERM: everything that was begun is finished.
+  // Restarts cleanly, as on SIGTERM: pending work finishes first.
   void restart();
-  // kill -9 or a power cut with whatever is under way, and a new life.
+  // Restarts after a kill -9 or a power cut, abandoning pending work.
   void restart_after(Death death);
-  // Lets everything come to rest.
+  // Runs until no work is pending.
   void settle();
-  // Runs so many single closures and jobs, one by one: what is under way stays half done.
+  // Runs only `steps` closures and jobs, so that work stays half done.
   void run_some(int steps);
   void advance(Duration by);
 
@@ -98,17 +97,17 @@ class StoreMachine {
   StoreMachine(std::uint64_t seed, Plant plant);
 
   virtual void run_script() = 0;
-  // Status of the open; on success the book is compared.
+  // Opens the store and, on success, compares it with the book.
   virtual Status open_store() = 0;
   virtual void close_store() = 0;
 
-  // Ends the script when the process is dead or should be. After every step.
+  // Ends the script if the process is dead or should have exited. Call it after every step.
   void end_if_over() const;
-  // For an acknowledgement of what was asked for when so many faults had been met.
+  // Checks that a request may be acknowledged. `faults_then` is faults_met() when it was made.
   void check_may_acknowledge(std::uint64_t faults_then) const;
   [[nodiscard]] std::uint64_t faults_met() const { return env_.faults_met(); }
   void on_failed(const Status& status);
-  // A twin has the disk of `other`.
+  // Copies the disk of `other`, for twin().
   void copy_disk(const StoreMachine& other);
   [[nodiscard]] std::uint64_t seed() const { return seed_; }
   [[nodiscard]] Plant plant() const { return plant_; }
@@ -118,10 +117,10 @@ class StoreMachine {
   baton::testing::ManualWorker worker_;
   Random random_;
   std::unique_ptr<DurableEnv> durable_env_;
-  std::uint64_t life_ = 0;  // callbacks of an earlier one must not come
+  std::uint64_t life_ = 0;  // detects callbacks from before a restart
 
  private:
-  struct Ended : Violation {  // unwinds a script; where nothing may end it, it is a violation
+  struct Ended : Violation {  // unwinds a script; anywhere else it is a violation
     Ended() : Violation("the store ended itself on a healthy disk") {}
   };
   void arm();

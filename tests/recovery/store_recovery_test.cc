@@ -1,4 +1,5 @@
-// Every step of both stores: BATON_RECOVERY_STRIDE=1 visits every operation, which takes minutes.
+// Recovery sweeps for both stores. BATON_RECOVERY_STRIDE=1 visits every operation and takes
+// minutes.
 #include <algorithm>
 #include <memory>
 #include <string>
@@ -19,16 +20,16 @@ Figures sweep_scenario(const typename Machine::Scenario& scenario, const PointOp
       scenario.name, [&] { return std::make_unique<Machine>(scenario, options.seed); }, options);
 }
 
-// Of the normal run: some seconds, also with sanitizers.
+// The default strides take a few seconds, even with sanitizers.
 constexpr PointOptions kUsual{.stride = 59, .nested_stride = 41};
 
-TEST_CASE("a manager's store keeps what it told, whatever operation it is cut off or fails at") {
+TEST_CASE("a manager's store keeps confirmed data after a crash or error at any operation") {
   const Figures figures =
       sweep_all("payload", payload_scenarios(), kUsual, sweep_scenario<PayloadMachine>);
   CHECK(figures.violations.empty());
 }
 
-TEST_CASE("a center's store keeps what it told, whatever operation it is cut off or fails at") {
+TEST_CASE("a center's store keeps confirmed data after a crash or error at any operation") {
   const Figures figures =
       sweep_all("ledger", ledger_scenarios(), kUsual, sweep_scenario<LedgerMachine>);
   CHECK(figures.violations.empty());

@@ -18,7 +18,7 @@ class Sweep {
   Figures run() {
     figures_.scenarios = 1;
     attempt("without a fault", [this] { measure(); });
-    if (!figures_.violations.empty()) return std::move(figures_);  // the rest would say the same
+    if (!figures_.violations.empty()) return std::move(figures_);  // the rest would repeat them
     crash_everywhere();
     fail_everywhere();
     fail_reads_everywhere();
@@ -26,7 +26,7 @@ class Sweep {
   }
 
  private:
-  // A violation becomes a line, and the sweep goes on.
+  // Records a violation instead of ending the sweep.
   void attempt(const std::string& what, const std::function<void()>& body) {
     try {
       body();
@@ -49,7 +49,7 @@ class Sweep {
   void fail_read(std::uint64_t read);
   void fail_reads_everywhere();
 
-  // On a healthy disk the store opens and has everything. Returns what it has.
+  // Requires that the store opens on a healthy disk with all confirmed data.
   static void recover(StoreMachine& machine);
   static std::string recover_and_verify(StoreMachine& machine);
 
@@ -100,7 +100,7 @@ void Sweep::crash(std::uint64_t operation, Death death) {
   recover(*machine);
   const std::uint64_t operations = machine->env().operations() - before;
   const std::string contents = machine->verify();
-  // What a recovery has found is promised from then on.
+  // Data found by a recovery counts as confirmed from then on.
   machine->go_on();
   machine->die(Death::kPowerCut);
   recover_and_verify(*machine);
@@ -108,8 +108,8 @@ void Sweep::crash(std::uint64_t operation, Death death) {
   const std::string where = to_string(death) + std::to_string(operation);
   for (const std::uint64_t step : options_.nested_points(operations, scenario_ + where)) {
     for (const Death again : kDeaths) {
-      // After kills alone all that was written is still there; a power cut first leaves only what
-      // is durable. In both cases a second recovery has nothing else to find than the first.
+      // Kills preserve all written data, and an initial power cut leaves only durable data. In both
+      // cases the second recovery must find the same state as the first.
       const bool same = death == Death::kPowerCut || again == Death::kKill;
       attempt(std::string(to_string(death)) + " at operation " + std::to_string(operation) +
                   ", then " + to_string(again) + " at operation " + std::to_string(step) +

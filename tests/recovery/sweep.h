@@ -1,13 +1,13 @@
-// The sweeps: one scenario, and every operation at which it can be cut off or fail.
+// A sweep repeats one scenario, injecting a fault at each disk operation in turn.
 //
-// Crash: at every operation the machine stops, by kill and by power cut; the store must open with
-// all that it told, go on, and survive another power cut. The recovery itself is cut off at each of
-// its operations too and done again: it must come to the same (I16).
+// After a kill or a power cut, the store must open with all confirmed data, accept writes, and
+// survive another power cut. The recovery is also interrupted at each of its operations, and
+// repeating it must give the same state.
 //
-// I/O errors: at every operation each kind of error, once and for good. The store must say so, in
-// words that name the error and the place, acknowledge nothing that was asked for afterwards and
-// write nothing more (I15); after a restart on a healthy disk all that it told is there. Reads fail
-// one by one: the store may go on or stop, but never forgets.
+// Each kind of I/O error is injected both once and permanently. The store must report the error and
+// its location, acknowledge no later request and write nothing more. After a restart on a healthy
+// disk, all confirmed data must be there. After a read error the store may continue or stop, but
+// must lose nothing.
 #pragma once
 
 #include <cstdint>

@@ -10,14 +10,14 @@ namespace {
 
 using namespace std::chrono_literals;
 
-// A step that does not get what it waits for goes on after this long.
+// A step stops waiting after this long.
 constexpr Duration kPatience = 5s;
-// A whole cluster that is healthy: leases of 5 s, a grace of 10 s, a produce that is tried for 60 s.
+// Time for a healthy cluster to finish, given 5 s leases, a 10 s grace and 60 s of produce retries.
 constexpr Duration kHealMax = 5min;
 
 }  // namespace
 
-// A calm world: what goes wrong in it is the trap.
+// The trap is the only fault in this plan.
 sim::SimPlan Trio::plan_of(const Scenario& scenario, std::uint64_t seed) {
   sim::SimPlan plan = sim::SimPlan::draw(seed);
   plan.network = {20us, 200us};
@@ -66,7 +66,7 @@ void Trio::start() {
 bool Trio::run_until(const std::function<bool()>& done, Duration limit) {
   const sim::SimTime end = world_.scheduler.now() + limit;
   while (!done()) {
-    // One event at a time: a daemon that met its end in one must be gone before the next.
+    // Run one event at a time, so that a daemon that died is removed before the next.
     if (!world_.scheduler.run_next_until(end)) return done();
     for (const auto& daemon : daemons_) daemon->look_after();
   }

@@ -1,8 +1,7 @@
-// Trio: a center and two managers, a producer and a worker in a simulated world, and a script.
+// Trio runs a script against a simulated center, two managers, a producer and a worker.
 //
-// A script's steps wait for what they want to see, but not for ever: with a fault in between they
-// go on without it, and the end sorts it out. At the end every disk is healthy; then everything
-// that was confirmed must be finished, and the checkers look at the history.
+// Each step waits a limited time for its outcome, so the script continues despite faults. At the
+// end all disks are healthy, every confirmed task must finish, and the checkers verify the history.
 #pragma once
 
 #include <array>
@@ -23,7 +22,7 @@ class Trio {
   struct Scenario {
     const char* name;
     void (*script)(Trio&);
-    bool first_start = false;  // the sweep begins with the first operation, not when all is up
+    bool first_start = false;  // also sweep the operations of the first startup
     SyncMode sync_mode = SyncMode::kInline;
     std::size_t stretch_bytes = std::size_t{1} << 20;
     std::uint64_t snapshot_log_bytes = std::uint64_t{1} << 30;
@@ -36,9 +35,9 @@ class Trio {
 
   [[nodiscard]] TrioDaemon& daemon(std::size_t who) { return *daemons_.at(who); }
 
-  // From the first start to the last check. Throws a Violation.
+  // Runs startup, the script and all checks. Throws a Violation on failure.
   void play();
-  // Where the operations of each daemon were when everything was up, and at the end of the script.
+  // Each daemon's operation count after startup and at the end of the script.
   [[nodiscard]] const std::array<std::uint64_t, kDaemons>& up_at() const { return up_at_; }
   [[nodiscard]] const std::array<std::uint64_t, kDaemons>& done_at() const { return done_at_; }
   [[nodiscard]] std::uint64_t trace_hash() const { return world_.scheduler.trace_hash(); }
@@ -51,7 +50,7 @@ class Trio {
   // Produces at the first manager and waits for the outcomes.
   void produce(int count, std::size_t payload_bytes = 50);
   void begin_to_produce(int count);
-  // Waits until so many claims are held.
+  // Waits until `count` claims are held.
   void claim(std::size_t count);
   void ack(int count, std::size_t result_bytes = 0);
   void nack();
@@ -60,7 +59,7 @@ class Trio {
   void kill(Who who, Duration back_after);
   void cut_power(Who who, Duration back_after);
   void restart(Who who);
-  // What the one sends does not reach the other.
+  // Blocks traffic in one direction.
   void block(const std::string& from, const std::string& to);
   void unblock();
   void run_for(Duration length);

@@ -54,7 +54,7 @@ void TrioWorker::on_start() {
   client::ConsumerHandlers handlers;
   handlers.on_task = [this](client::Claim claim) { on_task(std::move(claim)); };
   handlers.on_superseded = [this](const client::Claim& lost) {
-    // Ending it is how the consumer learns that the handler is free.
+    // Ending the claim tells the consumer that the handler is free.
     std::erase_if(held_, [&](const client::Claim& claim) {
       if (claim.delivery().token != lost.delivery().token) return false;
       claim.ack({}, note(Action::kAck, claim));

@@ -1,5 +1,4 @@
-// The programs of a scripted trio: a producer and a worker that do what the script says, and write
-// down what they were told.
+// The trio's scripted producer and worker, which record their outcomes in the history.
 #pragma once
 
 #include <cstddef>
@@ -41,15 +40,15 @@ class TrioWorker final : public sim::SimClient {
   using SimClient::SimClient;
   ~TrioWorker() override { shut_down(); }
 
-  // Claims that wait for the script's word.
+  // The number of claims that wait for the script.
   [[nodiscard]] std::size_t held() const { return held_.size(); }
-  // Each about the oldest claim; nothing when there is none.
+  // These act on the oldest claim, and do nothing if there is none.
   void ack(std::size_t result_bytes);
   void nack();
   void release();
   void extend();
   [[nodiscard]] std::size_t unanswered() const { return unanswered_; }
-  // From now on everything is acked at once.
+  // Acks every claim immediately from here on.
   void finish();
 
  private:

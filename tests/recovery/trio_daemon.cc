@@ -55,7 +55,7 @@ void TrioDaemon::start() {
                             life->process.transport, env_,
                             life->process.logger,    random_.next()};
   auto booted = boot_(context, [this, life](const Status& why) {
-    if (env_.stopped()) return;  // the crash that is about to be noticed
+    if (env_.stopped()) return;  // look_after() handles the crash
     world_.trace(host_ + " ends itself: " + why.to_string());
     said_.push_back(why);
     life->ended = true;
@@ -84,7 +84,7 @@ void TrioDaemon::die(Death death, Duration back_after) {
   } else {
     env_.restart_after_kill();
   }
-  // What has sprung does not spring again.
+  // A trap fires only once.
   const bool failed = env_.faults_met() > 0;
   if (failed && said_.empty()) died_before_saying_ = true;
   if (failed || env_.operations() >= trap_.crash_at) trap_ = {};
@@ -96,7 +96,7 @@ void TrioDaemon::restart() {
   if (!up() || !life_->running.drain) return;
   world_.trace(host_ + " is asked to stop");
   life_->running.drain([this, life = lives_] {
-    // Not on the daemon's own loop: it is destroyed.
+    // Use the scheduler, because this destroys the daemon's own loop.
     world_.scheduler.after(Duration(0), [this, life] {
       if (up() && lives_ == life) die(Death::kKill, 100ms);
     });

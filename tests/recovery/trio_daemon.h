@@ -1,7 +1,7 @@
-// TrioDaemon: a machine with a disk on which one of the trio's daemons runs; its disk has a trap.
+// TrioDaemon runs one of the trio's daemons on a simulated disk with a trap.
 //
-// As run_daemon does it: a node that calls on_failed, or does not start, is gone after that event.
-// A dead one is started again, a second later, on a healthy disk.
+// As in run_daemon, a node exits if it calls on_failed or fails to start. It is restarted a second
+// later on a healthy disk.
 #pragma once
 
 #include <cstdint>
@@ -29,21 +29,21 @@ class TrioDaemon {
   [[nodiscard]] bool up() const { return life_ != nullptr; }
   [[nodiscard]] sim::SimEnv& env() { return env_; }
 
-  // The one thing that goes wrong here. `death`: how the machine ends at trap.crash_at, or after
-  // the node has stopped for an error.
+  // Sets the fault. `death` is how the machine goes down at trap.crash_at or after the node has
+  // stopped with an error.
   void set_trap(const Trap& trap, Death death);
-  // What it said when it ended itself, or refused to start.
+  // The errors with which the node exited or refused to start.
   [[nodiscard]] const std::vector<Status>& said() const { return said_; }
-  // The script ended it in the very moment in which its disk failed.
+  // Returns true if the script killed the node before it could report a disk failure.
   [[nodiscard]] bool died_before_saying() const { return died_before_saying_; }
-  // It wrote something after its disk had failed.
+  // Returns true if the node wrote after its disk had failed.
   [[nodiscard]] bool wrote_on() const { return wrote_on_; }
 
   void start();
   void die(Death death, Duration back_after);
-  // SIGTERM, and started again.
+  // Restarts cleanly, as on SIGTERM.
   void restart();
-  // After every event of the world.
+  // Call it after every simulated event.
   void look_after();
 
  private:

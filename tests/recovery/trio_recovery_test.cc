@@ -1,5 +1,5 @@
-// Every step of the whole trio: BATON_RECOVERY_STRIDE=1 visits every operation of every daemon,
-// which takes long.
+// Recovery sweeps for a whole cluster. BATON_RECOVERY_STRIDE=1 visits every operation of every
+// daemon and takes a long time.
 #include <chrono>
 #include <cstdio>
 #include <cstdlib>
@@ -52,7 +52,7 @@ class TrioSweep {
     }
   }
 
-  // BATON_RECOVERY_TRACE=1: every line, for looking at one point of one scenario.
+  // BATON_RECOVERY_TRACE=1 prints the full trace, for debugging one point of one scenario.
   static void trace_if_asked(Trio& trio) {
     if (std::getenv("BATON_RECOVERY_TRACE") == nullptr) return;
     trio.set_trace_sink([](Duration at, std::string_view host, std::string_view what) {
@@ -88,7 +88,7 @@ class TrioSweep {
         attempt(std::string(kind.name) + (sticky ? " for good" : " once") + " at operation " +
                     std::to_string(operation) + " of " + daemon.host(),
                 [&] {
-                  // Pages that were taken for clean are missed only when the machine ends.
+                  // Pages that were wrongly marked clean are lost only in a power cut.
                   const bool cleaned = kind.fault == sim::Fault::kCleanPages;
                   daemon.set_trap({.fail_at = operation, .fault = kind.fault, .sticky = sticky},
                                   cleaned ? Death::kPowerCut : Death::kKill);
@@ -118,7 +118,7 @@ TEST_CASE("the trio keeps what it confirmed, whatever operation a daemon is cut 
   CHECK(figures.violations.empty());
 }
 
-TEST_CASE("a scenario of the trio is the same one each time") {
+TEST_CASE("trio scenarios are deterministic") {
   std::uint64_t hashes[2] = {};
   for (std::uint64_t& hash : hashes) {
     Trio trio(trio_scenarios().front(), 1);

@@ -61,8 +61,8 @@ void power_is_lost_everywhere(Trio& t) {
   t.ack(1);
 }
 
-// The first manager's answers are lost, then it is away: the produce goes to the other one, and
-// only the ledger can say which of the two copies counts.
+// The first manager's answers are lost and then it goes down. The produce moves to the other
+// manager, and the ledger decides which copy counts.
 void a_produce_moves(Trio& t) {
   t.block("manager1", "producer");
   t.block("manager2", "producer");

@@ -1,4 +1,4 @@
-// The scripts that the whole trio goes through.
+// Recovery scenarios for the whole trio.
 #pragma once
 
 #include <span>

@@ -1,6 +1,6 @@
-// Damage to the files of a payload log: whatever is flipped or cut off, the log refuses to open, or
-// names the tasks that it lost, or nothing was lost. It never gives wrong bytes and is never
-// silently shorter.
+// Damages the files of a payload log. After any bit flip or truncation, the log must refuse to
+// open, report the lost tasks, or have lost nothing. It must never return wrong bytes or silently
+// shrink.
 #include <algorithm>
 #include <set>
 #include <string>
@@ -23,14 +23,14 @@ std::string payload_of(std::uint64_t offset) {
   return "payload of " + std::to_string(offset) + std::string(offset * 37 % 1200, '.');
 }
 
-// Of the group of four that the offset is in: every other one has options.
+// Tasks come in groups of four, and every other group has options.
 std::string type_of(std::uint64_t offset) {
   const std::uint64_t group = (offset - 1) / 4;
   return group % 2 == 0 ? "" : "type " + std::to_string(group);
 }
 
-// Closed stretches, one of them collected with survivors, an open one, in several table files and a
-// log file.
+// A disk with closed stretches (one collected, with survivors) and an open one, spread over several
+// tables and a log file.
 struct Disk {
   sim::SimDisk disk{true};
   std::set<std::uint64_t> dropped;
@@ -68,10 +68,10 @@ Disk make_disk() {
 
 struct Outcome {
   bool refused = false;
-  std::uint64_t lost = 0;  // tasks that read tells as damaged
+  std::uint64_t lost = 0;  // tasks that read() reports as damaged
 };
 
-// Opens the damaged disk and asks for every task, now and after the verification.
+// Opens the damaged disk and reads every task, before and after background verification.
 Outcome examine(const Disk& made, const sim::SimDisk& damaged, const std::string& what) {
   PayloadLogRig rig;
   rig.store_options().write_buffer_bytes = 616 << 10;
@@ -137,8 +137,7 @@ TEST_CASE("a file that was cut off anywhere is refused, named or harmless") {
   const Disk made = make_disk();
   Random random(12);
   for (const auto& [path, file] : made.disk.files()) {
-    // What was cut off the end of the newest log file is the one loss that a store alone cannot
-    // see: the ledger knows how far the log reached (R2).
+    // A store cannot detect truncation of its newest log file. The ledger does, at registration.
     if (path.ends_with(".log")) continue;
     for (int i = 0; i < 40 && !file->data.empty(); ++i) {
       sim::SimDisk damaged = made.disk.copy();
@@ -153,7 +152,7 @@ TEST_CASE("a file that is gone is refused") {
   const Disk made = make_disk();
   for (const auto& [path, file] : made.disk.files()) {
     if (path.ends_with("LOCK")) continue;
-    // MANIFESTs and logs of the past are of no use any more.
+    // Obsolete MANIFESTs and logs are not needed.
     sim::SimDisk damaged = made.disk.copy();
     damaged.remove(path);
     INFO(path);
@@ -161,7 +160,7 @@ TEST_CASE("a file that is gone is refused") {
   }
 }
 
-TEST_CASE("a record whose batch is damaged is lost alone: its neighbours prove themselves") {
+TEST_CASE("damage to one record does not lose the others in its batch") {
   PayloadLogRig rig;
   rig.open();
   rig.append("mail", {"one", "two", "three"});
@@ -181,7 +180,7 @@ TEST_CASE("a record whose batch is damaged is lost alone: its neighbours prove t
   CHECK(rig.read(Offset(2)).status().code() == ErrorCode::kDataLoss);
   CHECK(rig.read(Offset(3)).value() == "three");
   CHECK(rig.log().take_damaged().empty());
-  // Collecting does not turn a lost task into one that never was.
+  // A lost task must still be reported as lost after collection.
   const Stretch stretch = rig.log().closed_stretches(1).at(0);
   CHECK(rig.collect(stretch, {Offset(1), Offset(2)}, {}).ok());
   CHECK(rig.read(Offset(1)).value() == "one");
@@ -189,7 +188,7 @@ TEST_CASE("a record whose batch is damaged is lost alone: its neighbours prove t
   CHECK(rig.read(Offset(3)).status().code() == ErrorCode::kNotFound);
 }
 
-TEST_CASE("a batch that is gone is named by the verification, with every task of it") {
+TEST_CASE("verification reports every task of a missing batch") {
   PayloadLogRig rig;
   rig.open();
   rig.append("mail", {"one", "two"});
@@ -209,7 +208,7 @@ TEST_CASE("a batch that is gone is named by the verification, with every task of
   CHECK(rig.read(Offset(3)).status().code() == ErrorCode::kDataLoss);
 }
 
-TEST_CASE("a survivor that is gone is named by the verification and by reading") {
+TEST_CASE("both verification and reads report a missing survivor") {
   PayloadLogRig rig;
   rig.open();
   rig.append("mail", {"one", "two"});
@@ -227,7 +226,7 @@ TEST_CASE("a survivor that is gone is named by the verification and by reading")
   CHECK(rig.read(Offset(1)).status().code() == ErrorCode::kNotFound);
 }
 
-TEST_CASE("what a damaged dedup record said is read from the log") {
+TEST_CASE("a damaged dedup record is rebuilt from the log") {
   PayloadLogRig rig;
   rig.open();
   TaskAttributes attributes;
@@ -252,7 +251,7 @@ TEST_CASE("what a damaged dedup record said is read from the log") {
   CHECK(runs[0].content_hash == appended.content_hash);
 }
 
-TEST_CASE("a stretch record that is gone or of another place is refused at open") {
+TEST_CASE("a missing or misplaced stretch record is refused at open") {
   for (const char first : {'\1', '\2'}) {
     PayloadLogRig rig;
     rig.open();

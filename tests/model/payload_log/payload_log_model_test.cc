@@ -9,7 +9,7 @@
 namespace baton::manager::model {
 namespace {
 
-// BATON_SEED is the first seed, BATON_RUNS how many.
+// BATON_SEED sets the first seed, and BATON_RUNS the number of runs.
 TEST_CASE("the payload log does what the oracle says, through crashes and I/O errors") {
   const std::uint64_t first = baton::testing::number_from_environment("BATON_SEED", 1);
   const std::uint64_t runs = baton::testing::number_from_environment("BATON_RUNS", 100);
@@ -29,7 +29,7 @@ TEST_CASE("the payload log does what the oracle says, through crashes and I/O er
                 << ", dropped read " << counts.dropped_read << ", untold kept "
                 << counts.untold_kept << ", untold lost " << counts.untold_lost);
   if (runs < 100) return;
-  // A run that meets none of these proves nothing.
+  // Check that the runs exercised the rare cases.
   CHECK(counts.failed_opens > 0);
   CHECK(counts.power_cuts > 0);
   CHECK(counts.kills > 0);

@@ -17,7 +17,7 @@ PayloadModel::PayloadModel(std::uint64_t seed, PayloadModelCounts& counts)
   rig_.options().sync_mode = kModes[random_.below(4)];
   rig_.options().stretch_bytes = (2 + random_.below(8)) << 10;
   rig_.options().cache_bytes = random_.below(20) << 10;
-  rig_.store_options().write_buffer_bytes = 64 << 10;  // the least that LevelDB takes
+  rig_.store_options().write_buffer_bytes = 64 << 10;  // LevelDB's minimum
 }
 
 void PayloadModel::fail(const std::string& what) const {
@@ -109,8 +109,8 @@ void PayloadModel::append_result() {
   result.task = TaskId(ShardId(3), Offset(1 + random_.below(1000)));
   result.token = Token(1 + random_.next() % 1'000'000);
   Lsn lsn;
-  // Often records of several kinds share their task and token, and mostly their batch: also of a
-  // kind that this version does not know.
+  // Write records of several kinds, including an unknown one, with the same task and token and
+  // usually in one batch.
   for (std::uint64_t kinds = 1 + random_.below(3); kinds > 0; --kinds) {
     constexpr std::uint8_t kKinds[] = {1, 2, 200};
     result.kind = static_cast<RecordKind>(kKinds[kinds - 1]);
@@ -137,7 +137,7 @@ void PayloadModel::read_some() {
   std::vector<Offset> offsets(1 + random_.below(10));
   for (Offset& offset : offsets) offset = Offset(random_.below(oracle_.next_offset().value() + 3));
   if (random_.one_in(2)) std::sort(offsets.begin(), offsets.end());
-  const Offset told_end = oracle_.told_end();  // what is told later may still be not_found
+  const Offset told_end = oracle_.told_end();  // later tasks may still be not_found
   rig_.log().read_tasks(offsets, SIZE_MAX, [this, offsets, told_end](LogStore::Tasks tasks) {
     require(tasks.size() == offsets.size(), "a read gave another number of answers");
     for (std::size_t i = 0; i < offsets.size(); ++i) {
@@ -170,7 +170,7 @@ void PayloadModel::check_task(Offset offset, bool told, const Result<StoredTask>
 
 void PayloadModel::read_a_result() {
   if (oracle_.results().empty()) return;
-  // By index: the vector may grow before the answer comes.
+  // Use an index, because the vector may grow before the callback runs.
   const std::size_t at = random_.below(oracle_.results().size());
   const OracleResult asked = oracle_.results()[at];
   rig_.log().read_record({asked.task, asked.token, asked.kind, asked.lsn},
@@ -197,7 +197,7 @@ void PayloadModel::scan_some() {
   const std::size_t max = 1 + random_.below(60);
   rig_.log().scan(from, max, [this, from, max](Result<std::vector<StoredRun>> runs) {
     if (!runs.ok()) {
-      // The beginning was collected, or a fault was met.
+      // The start was collected, or a fault occurred.
       const bool collected = runs.status().code() == ErrorCode::kConflict;
       require(collected || fault_armed_ || rig_.env().stopped(), runs.status().to_string());
       return;
@@ -238,7 +238,7 @@ void PayloadModel::collect_one() {
     OracleTask* task = oracle_.find(offset);
     require(task != nullptr && rig_.log().durable_end() >= stretch.to,
             "a stretch is named closed that is not durable");
-    // Only what was reported to the ledger is judged; the rest counts as alive.
+    // Tasks not yet reported to the ledger count as live.
     task->offered = true;
     if (!task->finished) live.push_back(offset);
   }
@@ -294,7 +294,7 @@ void PayloadModel::end_process() {
 void PayloadModel::open() {
   for (int attempt = 0;; ++attempt) {
     require(attempt < 50, "it does not open");
-    // The recovery itself may be cut off, but not for ever.
+    // Interrupt the recovery too, a limited number of times.
     if (attempt < 5 && random_.one_in(4)) {
       rig_.env().crash_at(rig_.env().operations() + 1 + random_.below(25));
     }
@@ -341,7 +341,7 @@ void PayloadModel::check_everything() {
   require(rig_.log().take_damaged().empty(), "undamaged tasks are reported as damaged");
 }
 
-// The table of R5 is rebuilt from them: every plain task of a producer must come, and nothing else.
+// The dedup table is rebuilt from these runs, so they must be exactly the producers' plain tasks.
 void PayloadModel::check_recent_runs() {
   std::vector<std::tuple<Offset, ProducerSeq, std::uint64_t>> given;
   const Status read = rig_.log().recent_runs([&](const StoredRun& run) {

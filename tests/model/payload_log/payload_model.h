@@ -16,7 +16,7 @@
 
 namespace baton::manager::model {
 
-// How often each rare thing happened: a model that never meets them proves nothing.
+// Counts the rare cases, so that a test can check that they were exercised.
 struct PayloadModelCounts {
   std::uint64_t tasks = 0;
   std::uint64_t reads = 0;
@@ -28,7 +28,7 @@ struct PayloadModelCounts {
   std::uint64_t collections = 0;
   std::uint64_t survivors_read = 0;
   std::uint64_t dropped_read = 0;
-  std::uint64_t untold_kept = 0;  // appended, not told, and there after a restart
+  std::uint64_t untold_kept = 0;  // never confirmed, but present after a restart
   std::uint64_t untold_lost = 0;
 };
 
@@ -46,7 +46,7 @@ class PayloadModel {
   TaskOptions draw_options();
   void watch(Lsn lsn);
   void read_some();
-  // `told`: it was, when the question was asked.
+  // `told` is true if the task was confirmed before the read was requested.
   void check_task(Offset offset, bool told, const Result<StoredTask>& found);
   void read_a_result();
   void scan_some();

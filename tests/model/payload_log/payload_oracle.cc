@@ -26,7 +26,7 @@ void PayloadOracle::append_result(const ResultRecord& result, Lsn lsn) {
 void PayloadOracle::tell(Lsn lsn) {
   if (lsn > told_lsn_) told_lsn_ = lsn;
   for (auto task = tasks_.rbegin(); task != tasks_.rend() && !task->told; ++task) {
-    task->told = task->lsn <= lsn;  // what is behind `lsn` comes first and stays untold
+    task->told = task->lsn <= lsn;  // tasks after `lsn` are visited first and stay unconfirmed
   }
   for (OracleResult& result : results_) result.told = result.told || result.lsn <= lsn;
 }

@@ -1,8 +1,8 @@
-// PayloadOracle: what a payload log must hold, in plain vectors.
+// PayloadOracle keeps the expected contents of a payload log in plain vectors.
 //
-// A task or result is *told* once its batch was reported durable, or once an open found it: from
-// then on it must be there until it is finished and collected. What was appended but not told may
-// be there after a restart, or not.
+// A task or result is confirmed (`told`) once its batch was reported durable or an open found it.
+// It must then exist until it is finished and collected. An unconfirmed record may or may not
+// survive a restart.
 #pragma once
 
 #include <cstdint>
@@ -21,8 +21,8 @@ struct OracleTask {
   std::uint64_t content_hash = 0;
   Lsn lsn;
   bool told = false;
-  bool finished = false;  // the ledger needs it no more
-  bool offered = false;   // it was finished when a collection was begun: it may be gone
+  bool finished = false;  // the ledger does not need it any more
+  bool offered = false;   // finished when a collection began, so it may be gone
 };
 
 struct OracleResult {
@@ -42,10 +42,10 @@ class PayloadOracle {
   void append(const TaskAttributes& attributes, const std::vector<std::string>& payloads,
               const LogStore::Appended& appended);
   void append_result(const ResultRecord& result, Lsn lsn);
-  // Everything up to this batch was reported durable.
+  // Confirms everything up to batch `lsn`.
   void tell(Lsn lsn);
-  // An open found the log to end here: what is behind it is gone, the rest is durable.
-  // Returns false when something that was told is gone.
+  // Records where an open found the end of the log. Later records are dropped and earlier ones
+  // confirmed. Returns false if a confirmed record is gone.
   bool reopen(Offset next_offset, Lsn last);
 
   [[nodiscard]] Offset next_offset() const { return Offset(tasks_.size() + 1); }

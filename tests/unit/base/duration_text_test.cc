@@ -19,7 +19,7 @@ TEST_CASE("durations are read with their units") {
   CHECK(parse_duration("0s").value() == 0ms);
 }
 
-TEST_CASE("what is no duration is refused") {
+TEST_CASE("a malformed duration is refused") {
   for (const char* text :
        {"", "10", "s", "10 s", "-1s", "1x", "1s2", "1..5s", "ten", "1e9d", "99999d", "1S", "."}) {
     CAPTURE(text);
@@ -27,7 +27,7 @@ TEST_CASE("what is no duration is refused") {
   }
 }
 
-TEST_CASE("a duration is printed as it can be read again") {
+TEST_CASE("a printed duration parses back to the same value") {
   CHECK(to_text(0ms) == "0s");
   CHECK(to_text(250ms) == "250ms");
   CHECK(to_text(90min) == "1h30m");
@@ -47,7 +47,7 @@ TEST_CASE("sizes are read with their units") {
   CHECK(parse_bytes("2T").value() == std::uint64_t{2} << 40);
 }
 
-TEST_CASE("what is no size is refused, also what does not fit 64 bits") {
+TEST_CASE("a size that is malformed or exceeds 64 bits is refused") {
   for (const char* text :
        {"", "KiB", "1.5MiB", "-1", "1 KiB", "1kb", "18446744073709551616", "16777216TiB"}) {
     CAPTURE(text);

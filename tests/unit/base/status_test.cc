@@ -19,7 +19,7 @@ TEST_CASE("every error code has the name and the number of the protocol") {
   CHECK(error_code_from_wire(-1) == ErrorCode::kInternal);
 }
 
-TEST_CASE("a status says its code and its text") {
+TEST_CASE("a status prints its code and its message") {
   CHECK(Status().to_string() == "ok");
   CHECK(Status(ErrorCode::kRetryLater, "disk is full").to_string() == "retry_later: disk is full");
 }

@@ -17,7 +17,7 @@ TEST_CASE("a beginning of a word is enough") {
   CHECK(suggest("prod", {"produce", "consume"}) == "produce");
 }
 
-TEST_CASE("another word finds none") {
+TEST_CASE("an unrelated word gets no suggestion") {
   CHECK(suggest("banana", {"produce", "consume"}).empty());
   CHECK(suggest("", {"produce"}).empty());
 }

@@ -9,7 +9,7 @@ namespace {
 
 constexpr std::size_t kWhole = 100;
 
-// The text of a file that comes in pieces of so many bytes; "refused" when it is none.
+// Decodes `file` in chunks of `piece` bytes. Returns "refused" on error.
 std::string read(const std::string& file, std::size_t piece) {
   TextDecoder decoder;
   std::string text;
@@ -21,7 +21,7 @@ std::string read(const std::string& file, std::size_t piece) {
 
 }  // namespace
 
-TEST_CASE("a byte order mark is no text, and UTF-16 behind one becomes UTF-8") {
+TEST_CASE("a byte order mark is stripped, and UTF-16 is converted to UTF-8") {
   const std::string text = "gr\xc3\xbc\xc3\x9f \xe4\xbd\xa0\xf0\x9f\x98\x80\r\n";
   const std::string little = "\xff\xfeg\0r\0\xfc\0\xdf\0 \0\x60\x4f\x3d\xd8\0\xde\r\0\n\0"s;
   const std::string big = "\xfe\xff\0g\0r\0\xfc\0\xdf\0 \x4f\x60\xd8\x3d\xde\0\0\r\0\n"s;
@@ -33,7 +33,7 @@ TEST_CASE("a byte order mark is no text, and UTF-16 behind one becomes UTF-8") {
   }
 }
 
-TEST_CASE("what has no byte order mark stays as it is, byte for byte") {
+TEST_CASE("input without a byte order mark is unchanged") {
   for (const std::string& file : {""s, "a"s, "plain\n"s, "\xef"s, "\xef\xbb"s, "\xff"s, "\xfe"s,
                                   "\xffg"s, "a\0b\0"s, "x\xef\xbb\xbf"s, "gr\xfc\xdf"s}) {
     for (const std::size_t piece : {std::size_t{1}, std::size_t{2}, kWhole})
@@ -41,7 +41,7 @@ TEST_CASE("what has no byte order mark stays as it is, byte for byte") {
   }
 }
 
-TEST_CASE("only one mark goes") {
+TEST_CASE("only the first byte order mark is stripped") {
   CHECK(read("\xef\xbb\xbf\xef\xbb\xbfx", kWhole) == "\xef\xbb\xbfx");
 }
 

@@ -14,7 +14,7 @@ TEST_CASE("times are read in any zone") {
   CHECK(parse_rfc3339("2024-02-29T00:00:00Z").value().ms == 1'709'164'800'000);
 }
 
-TEST_CASE("what is no time is refused, above all a time of nobody's zone") {
+TEST_CASE("a malformed time, or one without a zone, is refused") {
   for (const char* text :
        {"", "now", "2026-12-24", "2026-12-24T18:00:00", "2026-12-24T18:00Z", "2026-13-01T00:00:00Z",
         "2026-02-29T00:00:00Z", "2026-12-24T24:00:00Z", "2026-12-24T18:60:00Z",
@@ -25,7 +25,7 @@ TEST_CASE("what is no time is refused, above all a time of nobody's zone") {
   }
 }
 
-TEST_CASE("a point in time may be so long from now") {
+TEST_CASE("a time may be given relative to now") {
   const WallTime now{1'000'000};
   CHECK(parse_when("+10m", now).value().ms == 1'600'000);
   CHECK(parse_when("1s", now).value().ms == 1'001'000);

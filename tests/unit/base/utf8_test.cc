@@ -7,7 +7,7 @@
 using namespace baton;
 using namespace std::string_literals;
 
-TEST_CASE("UTF-8 is told from what only looks like it") {
+TEST_CASE("invalid UTF-8 is detected") {
   CHECK(is_utf8(""));
   CHECK(is_utf8("plain"));
   CHECK(is_utf8("gr\xc3\xbc\xc3\x9f \xe4\xbd\xa0 \xf0\x9f\x98\x80"));
@@ -24,7 +24,7 @@ TEST_CASE("UTF-8 is told from what only looks like it") {
   CHECK_FALSE(is_utf8("fine, then \xff"));
 }
 
-TEST_CASE("a cut leaves whole characters, and of what is no UTF-8 as much as fits") {
+TEST_CASE("a cut keeps whole characters, and cuts invalid UTF-8 at the limit") {
   CHECK(utf8_cut("plain", 5) == "plain");
   CHECK(utf8_cut("plain", 2) == "pl");
   CHECK(utf8_cut("a\xc3\xbc", 2) == "a");

@@ -1,5 +1,4 @@
-// Random runs with crashes: what was acknowledged is there after any number of them, in order,
-// once.
+// Random runs with crashes. Every acknowledged entry must survive, exactly once and in order.
 #include <cstdlib>
 
 #include <catch2/catch.hpp>
@@ -29,7 +28,7 @@ class CrashRun {
   }
 
  private:
-  // False when the crash came while the log was opened.
+  // Returns false if the crash happened while the log was opening.
   bool begin_life(int life) {
     const SyncMode mode = static_cast<SyncMode>(random_.below(4));
     if (life > 0) machine_.env.crash_at(machine_.env.operations() + 1 + random_.below(120));
@@ -98,8 +97,7 @@ class CrashRun {
                           : machine_.env.restart_after_kill();
   }
 
-  // What the log holds is a subsequence of what was proposed, in that order, with all that was
-  // confirmed.
+  // The log must be a subsequence of the proposals that includes every confirmed entry.
   void check_history() {
     CHECK(machine_.life->in_order);
     std::size_t proposal = 0;

@@ -18,7 +18,7 @@ std::vector<std::string> entries_to(int last) {
   return entries;
 }
 
-// 30 entries, a snapshot of them, 5 more.
+// Writes 30 entries, a snapshot of them, and 5 more entries.
 void fill_with_snapshot(LogMachine& machine) {
   REQUIRE(machine.start().ok());
   machine.run();
@@ -117,7 +117,7 @@ TEST_CASE("a damaged, cut or missing snapshot refuses to open") {
 }
 
 TEST_CASE("a crash at any step of a snapshot leaves the old one or the new one, and every entry") {
-  // How many operations the whole course needs; then a crash at each of them.
+  // Count the operations of a clean run, then crash at each of them.
   std::uint64_t first = 0;
   std::uint64_t last = 0;
   {

@@ -7,7 +7,7 @@ using baton::testing::LogMachine;
 
 namespace {
 
-// Alone, led and idle.
+// Starts the log and runs until it is the leader and idle.
 void start_and_lead(LogMachine& machine) {
   REQUIRE(machine.start().ok());
   machine.run();

@@ -1,4 +1,4 @@
-// A LocalLog on a simulated disk, and an owner that remembers what it was told.
+// A LocalLog on a simulated disk, with an owner that records all callbacks.
 #pragma once
 
 #include <memory>
@@ -32,7 +32,7 @@ class EntriesSource final : public SnapshotSource {
   std::size_t at_ = 0;
 };
 
-// One life of a process with a log. Everything it learns goes into its members.
+// One run of a process that owns a log. Its members record the callbacks.
 class LogLife {
  public:
   LogLife(sim::SimEnv& env, ManualLoop& loop, ManualWorker& worker, std::uint64_t seed,
@@ -43,7 +43,7 @@ class LogLife {
     store_.reset();
   }
 
-  // Up to start(); the replay needs the loop.
+  // Opens and starts the log. Run the loop to replay the entries.
   Status open() {
     BATON_ASSIGN_OR_RETURN(store_, KvStore::open(env_, kStoreDirectory));
     LocalLog::Options options;
@@ -71,7 +71,7 @@ class LogLife {
     log_->propose(entry, [this, entry](ProposalFate fate, Lsn index) {
       fates.emplace_back(entry, fate);
       if (fate != ProposalFate::kApplied) return;
-      // The fate follows its entry directly.
+      // A proposal's callback must directly follow its on_entry.
       in_order = in_order && index == last_handed && entries.back() == entry;
       acknowledged.push_back(entry);
     });
@@ -106,17 +106,17 @@ class LogLife {
   std::unique_ptr<LocalLog> log_;
 };
 
-// A machine on which one life follows the other.
+// A machine whose process can be restarted.
 struct LogMachine {
   explicit LogMachine(std::uint64_t seed = 1) : seed(seed), env({.seed = seed}), worker(loop) {}
 
-  // A new life after the one before ended (cleanly, as far as the disk is concerned).
+  // Starts a new process, without any loss on the disk.
   Status start(SyncMode mode = SyncMode::kAdaptive) {
     end();
     life = std::make_unique<LogLife>(env, loop, worker, ++seed, mode);
     return life->open();
   }
-  // Runs what is posted and due; commits may wait a moment for company.
+  // Runs posted closures and due timers. A group commit may wait briefly for more records.
   void run() {
     for (int i = 0; i < 4; ++i) {
       run_until_idle(loop, worker);

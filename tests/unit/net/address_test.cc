@@ -13,7 +13,7 @@ TEST_CASE("an address is printed as it is parsed") {
   }
 }
 
-TEST_CASE("what is no HOST:PORT is refused") {
+TEST_CASE("a malformed address is refused") {
   for (const char* text : {"", ":", "host", "host:", ":7101", "host:65536", "host:-1", "host:7x",
                            "::1:7101", "[::1]", "[host]:7101", "ho st:1", "a,b:1", "[::1:7101"}) {
     CAPTURE(text);
@@ -39,7 +39,7 @@ TEST_CASE("loopback is judged by the text") {
   CHECK_FALSE(Address{"127.evil.example", 1}.is_loopback());
 }
 
-TEST_CASE("all addresses of a machine are known in every spelling") {
+TEST_CASE("wildcard addresses are recognised in every spelling") {
   for (const char* host :
        {"0.0.0.0", "::", "0", "0.0", "::0", "0:0:0:0:0:0:0:0", "::ffff:0.0.0.0"}) {
     CAPTURE(host);

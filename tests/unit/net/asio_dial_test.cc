@@ -1,4 +1,4 @@
-// Connecting to names: which of their addresses are tried, and what a lookup may hold up.
+// Tests connecting by host name: the order of addresses, and the effects of slow lookups.
 #include <algorithm>
 #include <condition_variable>
 #include <map>
@@ -19,7 +19,7 @@ using std::chrono::seconds;
 using testing::DeafPort;
 using testing::NetWorld;
 
-// Names that say what the test wants, some only when it lets them. Threads may outlive the test.
+// A fake resolver whose answers the test sets or holds back. Its threads may outlive the test.
 class Names {
  public:
   AsioTransportOptions options(Duration next_address_after) const {
@@ -40,7 +40,7 @@ class Names {
     const std::lock_guard lock(state_->mutex);
     state_->known[host] = std::move(addresses);
   }
-  // Whatever is unknown is silent until then.
+  // Lookups of unknown names block until this is called.
   void answer_all() {
     const std::lock_guard lock(state_->mutex);
     state_->silent = false;
@@ -70,7 +70,7 @@ class Names {
   const std::shared_ptr<State> state_ = std::make_shared<State>();
 };
 
-// Listens on 127.0.0.N and counts who comes.
+// Listens on 127.0.0.N and counts the connections.
 struct Door {
   int came = 0;
   std::vector<ConnectionPtr> connections;
@@ -104,7 +104,7 @@ TEST_CASE("IPv6 and IPv4 addresses of a name take turns, each once") {
   CHECK(in_turns({"10.0.0.1", "::1"}) == HostAddresses{"10.0.0.1", "::1"});
 }
 
-TEST_CASE("a dead address of a name keeps nobody from the next one for long") {
+TEST_CASE("a silent address delays the next one only briefly") {
   Names names;
   NetWorld world(names.options(milliseconds(20)));
   const DeafPort dead(Address{"127.0.0.2", 0});
@@ -128,7 +128,7 @@ TEST_CASE("an address that refuses is followed by the next one at once") {
   CHECK(connect(world, Address{"cluster", alive.port()})->ok());
 }
 
-TEST_CASE("when every address of a name refuses, the last reason is told") {
+TEST_CASE("when every address of a name refuses, the last error is reported") {
   Names names;
   NetWorld world(names.options(hours(1)));
   const std::uint16_t nobody = Door(world, 1, 0).port();
@@ -162,7 +162,7 @@ TEST_CASE("while a connection to a name lasts, others go to the same address at 
         "127.0.0.3:" + std::to_string(dead.port()));
 }
 
-TEST_CASE("who has left an address of a name comes to the next one") {
+TEST_CASE("after a connection ends, the name's next address is tried first") {
   Names names;
   NetWorld world(names.options(hours(1)));
   Door first(world, 1, 0);
@@ -178,7 +178,7 @@ TEST_CASE("who has left an address of a name comes to the next one") {
   }
 }
 
-TEST_CASE("a name that nobody knows is unavailable, with the reason") {
+TEST_CASE("an unknown name is unavailable, with the reason") {
   Names names;
   names.answer_all();
   NetWorld world(names.options(hours(1)));
@@ -199,11 +199,11 @@ TEST_CASE("a lookup that hangs holds up neither other names nor the end of the p
         [&](const Result<ConnectionPtr>& result) { hanging = result.status(); });
     REQUIRE(world.wait([&] { return names.asked() == 1; }));
     CHECK(connect(world, Address{"cluster", alive.port()})->ok());
-  }  // everything is gone, and the lookup still at work
+  }  // everything is destroyed while the lookup is still running
   CHECK_FALSE(hanging.has_value());
 }
 
-TEST_CASE("a lookup that takes longer than anybody waits is of use to who asks next") {
+TEST_CASE("the result of a timed-out lookup serves the next request") {
   Names names;
   NetWorld world(names.options(milliseconds(20)));
   Door alive(world, 1, 0);
@@ -217,7 +217,7 @@ TEST_CASE("a lookup that takes longer than anybody waits is of use to who asks n
   CHECK(names.asked() == 1);
 }
 
-TEST_CASE("names are looked up side by side, as many as there may be threads") {
+TEST_CASE("names are looked up in parallel, up to the thread limit") {
   Names names;
   AsioLoop loop;
   const auto lookup = std::make_shared<AsioLookup>(loop, names.source());

@@ -98,7 +98,7 @@ TEST_CASE("stop ends run from another thread") {
   SUCCEED("run returned");
 }
 
-TEST_CASE("what never ran is destroyed with the loop, also when it calls the loop once more") {
+TEST_CASE("pending closures are destroyed with the loop, even if that calls the loop") {
   struct CallsLoop {
     AsioLoop& loop;
     explicit CallsLoop(AsioLoop& in) : loop(in) {}

@@ -19,7 +19,7 @@ using testing::RawClient;
 
 const Address kAnyPort{"127.0.0.1", 0};
 
-// One end of a connection, and what it heard.
+// One end of a connection, and the events it received.
 struct End {
   ConnectionPtr connection;
   std::vector<KeptFrame> frames;
@@ -83,7 +83,7 @@ TEST_CASE("frames travel in order, in both directions, with their payload") {
   CHECK(client.frames[0].type == v1::PONG);
 }
 
-TEST_CASE("a large frame arrives whole, and the bytes received tell of it on the way") {
+TEST_CASE("a large frame arrives whole, and bytes_received shows its progress") {
   NetWorld world;
   Accepting server(world);
   End client;
@@ -176,7 +176,7 @@ TEST_CASE("a paused connection delivers nothing more until it is resumed") {
   CHECK(world.wait([&] { return server.end.frames.size() == 1; }));
 }
 
-TEST_CASE("what a peer does not read stays queued and is counted") {
+TEST_CASE("bytes that the other end does not read stay queued and are counted") {
   NetWorld world;
   Accepting server(world);
   RawClient client(server.listener->address().port, 4096);
@@ -222,7 +222,7 @@ TEST_CASE("a slow frame that does get finished in time closes nothing") {
   CHECK(server.end.closes == 0);
 }
 
-TEST_CASE("a large frame has more time, the more of it has come") {
+TEST_CASE("received bytes extend the timeout of a large frame") {
   AsioTransportOptions options;
   options.frame_timeout = milliseconds(50);
   options.frame_bytes_per_second = 10'000;
@@ -234,7 +234,7 @@ TEST_CASE("a large frame has more time, the more of it has come") {
   const std::string frame =
       testing::frame_bytes(v1::PRODUCE, 1, v1::Ping(), std::string(100'000, 'x'));
   for (std::size_t at = 0; at < frame.size(); at += 20'000) {
-    client.write(frame.substr(at, 20'000));  // worth two seconds
+    client.write(frame.substr(at, 20'000));  // extends the timeout by two seconds
     world.run_for(milliseconds(30));
   }
   CHECK(world.wait([&] { return server.end.frames.size() == 1; }));
@@ -273,7 +273,7 @@ TEST_CASE("a connection that ends inside a frame says so") {
   CHECK(server.end.reason.code() == ErrorCode::kBadFrame);
 }
 
-TEST_CASE("who ends his side still gets his answers") {
+TEST_CASE("a client that half-closes still gets its answers") {
   NetWorld world;
   Accepting server(world);
   RawClient client(server.listener->address().port);
@@ -313,7 +313,7 @@ TEST_CASE("unfinished frames of all connections together are bounded") {
   REQUIRE(world.wait([&] { return closed() == 1; }));
   first.write(frame.substr(7000));
   second.write_some(frame.substr(7000));
-  // The other one is served, and the room is free again.
+  // The other connection is served, and the buffer space is released.
   CHECK(world.wait([&] { return ends[0]->frames.size() + ends[1]->frames.size() == 1; }));
   RawClient third(listener.value()->address().port);
   third.write(frame);
@@ -385,8 +385,8 @@ TEST_CASE("a refused connection is unavailable and names the address") {
 
 TEST_CASE("a socket that the system connected to itself counts as refused") {
   NetWorld world;
-  // Connecting sockets draw their own ports from the same range, Linux the even ones first: trying
-  // on and on meets this one.
+  // Source ports come from the same range (on Linux, even ones first), so repeated attempts
+  // eventually pick this port.
   Address nobody;
   {
     Accepting server(world);
@@ -422,8 +422,8 @@ TEST_CASE("running out of file descriptors is waited out") {
   Accepting server(world);
   RawClient waiting(server.listener->address().port);  // in the backlog: the loop has not run yet
 
-  // The sanitizer opens pipes when it meets a type of object for the first time: it meets them all
-  // here.
+  // The sanitizer opens a pipe the first time it sees a type, so use all types before the
+  // descriptors run out.
   Logger& logger = world.logger;
   logger.error("warm up");
   CHECK(world.logger.contains("warm up"));

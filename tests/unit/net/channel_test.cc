@@ -19,7 +19,7 @@ const Address kA{"a", 1};
 const Address kB{"b", 2};
 const Address kC{"c", 3};
 
-// A channel to daemons that the test plays, in time that the test moves.
+// A channel to fake daemons, on a manual clock.
 class ChannelWorld {
  public:
   explicit ChannelWorld(std::vector<Address> addresses = {kA, kB, kC}, std::uint64_t seed = 7) {
@@ -222,7 +222,7 @@ TEST_CASE("silence instead of HELLO_OK ends the attempt after 5 s") {
   CHECK(world.take_log() == "failed(no answer to HELLO from a:1) ");
 }
 
-TEST_CASE("another frame than HELLO_OK, another version or garbage is no handshake") {
+TEST_CASE("the handshake fails on a wrong frame, a wrong version or garbage") {
   for (int wrong = 0; wrong < 3; ++wrong) {
     ChannelWorld world;
     world.channel->start();
@@ -240,7 +240,7 @@ TEST_CASE("another frame than HELLO_OK, another version or garbage is no handsha
 
 // ---- signs of life ------------------------------------------------------------------------------
 
-TEST_CASE("nothing outstanding, nothing sent, and silence is no death") {
+TEST_CASE("an idle channel sends no pings and tolerates silence") {
   ChannelWorld world;
   world.open();
   world.loop.advance(seconds(60));
@@ -248,7 +248,7 @@ TEST_CASE("nothing outstanding, nothing sent, and silence is no death") {
   CHECK(world.channel->is_open());
 }
 
-TEST_CASE("while something is outstanding it pings every 200 ms, and 600 ms of silence are death") {
+TEST_CASE("a waiting channel pings every 200 ms and disconnects after 600 ms of silence") {
   ChannelWorld world;
   world.open();
   const auto connection = world.transport.last();
@@ -316,7 +316,7 @@ TEST_CASE("the daemon's pings are answered") {
   CHECK(world.transport.last()->sent.back().metadata == ping.SerializeAsString());
 }
 
-// ---- going elsewhere ----------------------------------------------------------------------------
+// ---- failover -----------------------------------------------------------------------------------
 
 TEST_CASE("GOODBYE with nothing outstanding moves to another address at once") {
   ChannelWorld world;
@@ -434,8 +434,8 @@ class SilentHandler final : public ServerHandler {
   Result<v1::HelloOk> on_hello(ServerConnection&, const v1::Hello&) override {
     return v1::HelloOk();
   }
-  Status on_frame(ServerConnection& peer, const Frame& frame) override {
-    peer.send(v1::PRODUCED, frame.request_id, v1::Produced());
+  Status on_frame(ServerConnection& connection, const Frame& frame) override {
+    connection.send(v1::PRODUCED, frame.request_id, v1::Produced());
     return {};
   }
   void on_closed(ServerConnection&, const Status&) override {}

@@ -31,7 +31,7 @@ class FakeConnection final : public Connection {
   void set_frame_bytes_max(std::size_t bytes) override { frame_bytes_max = bytes; }
   [[nodiscard]] std::string remote_address() const override { return "fake"; }
 
-  // What the other side does.
+  // These simulate the other end.
   void deliver(v1::FrameType type, std::uint64_t request_id,
                const google::protobuf::MessageLite& metadata);
   void break_off(const Status& reason);
@@ -60,13 +60,13 @@ class FakeTransport final : public Transport {
     return Status(ErrorCode::kInternal, "a fake does not listen");
   }
 
-  // Called at every connect: whether it succeeds.
+  // Decides whether each connect succeeds.
   std::function<bool(const Address&)> reachable = [](const Address&) { return true; };
   std::vector<Address> connects;
   std::vector<MonoTime> connect_times;
   std::vector<std::weak_ptr<FakeConnection>> connections;
 
-  // The latest connection that is still held by somebody. REQUIRES: there is one.
+  // Returns the latest connection that is still referenced. REQUIRES: there is one.
   std::shared_ptr<FakeConnection> last();
 
  private:

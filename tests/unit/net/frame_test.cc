@@ -222,7 +222,7 @@ TEST_CASE("a limit raised inside the sink counts from the next frame on") {
   CHECK(frames == 2);
 }
 
-TEST_CASE("a sink that stops gets nothing more of that stretch") {
+TEST_CASE("a sink that stops gets no more frames from that feed") {
   FrameDecoder decoder(1000);
   int frames = 0;
   const Status status =
@@ -241,7 +241,7 @@ TEST_CASE("after a fault every feed gives the same error") {
   CHECK(decoder.feed(ping_frame(1), take) == first);
 }
 
-TEST_CASE("who speaks another protocol gets no answer, who sends a bad frame gets the reason") {
+TEST_CASE("a foreign protocol gets no answer, and a bad frame gets the reason") {
   CHECK(fault_answer(FrameFault::kHttp, Status(ErrorCode::kBadFrame, "HTTP"), 4096).empty());
   CHECK(fault_answer(FrameFault::kBadMagic, Status(ErrorCode::kBadFrame, "magic"), 4096).empty());
 
@@ -255,7 +255,7 @@ TEST_CASE("who speaks another protocol gets no answer, who sends a bad frame get
   CHECK(answer.frames[0].request_id == 0);
 }
 
-TEST_CASE("metadata that is not its message is refused, whatever is wrong with it") {
+TEST_CASE("malformed metadata is refused") {
   v1::Goodbye message;
   CHECK(parse_metadata(goodbye("fine").SerializeAsString(), message).ok());
   CHECK(message.reason() == "fine");
@@ -306,7 +306,7 @@ TEST_CASE("a repeated field over its limit is named") {
   CHECK(status.message() == "length has 1025 items, the limit is 1024");
 }
 
-TEST_CASE("an error survives the wire, and code OK in an ERROR frame is a bug of the peer") {
+TEST_CASE("an error survives the wire, and code OK in an ERROR frame is still an error") {
   const Status status(ErrorCode::kClaimSuperseded, "token 3, now 4");
   CHECK(from_error(to_error(status)) == status);
   CHECK(from_error(v1::Error()).code() == ErrorCode::kInternal);

@@ -15,7 +15,7 @@ std::string default_of(const std::string& lines) {
 
 }  // namespace
 
-TEST_CASE("the way to the rest of the world is told from those to neighbours") {
+TEST_CASE("the default route is distinguished from local routes") {
   CHECK(default_of("docker0\t000011AC\t00000000\t0001\n"
                    "eth0\t00000000\t010200C0\t0003\n"
                    "eth0\t000200C0\t00000000\t0001\n") == "eth0");

@@ -1,4 +1,4 @@
-// docs/protocol.md against the code: its example is what the encoder writes, its tables are the
+// Checks that the example in docs/protocol.md matches the encoder, and that its tables match the
 // .proto files.
 #include <fstream>
 #include <map>

@@ -98,7 +98,7 @@ DeafPort::DeafPort(const Address& address) {
   REQUIRE(::getsockname(listening_, raw, &length) == 0);
   port_ = ntohs(at.sin_port);
   connected_ = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-  REQUIRE(::connect(connected_, raw, length) == 0);  // takes the only place
+  REQUIRE(::connect(connected_, raw, length) == 0);  // fills the backlog
 }
 
 DeafPort::~DeafPort() {

@@ -1,5 +1,4 @@
-// What the tests of connections stand on: a real loop and transport, a log that is kept, a raw
-// socket.
+// Fixtures for connection tests: a real loop and transport, a recording logger and a raw socket.
 #pragma once
 
 #include <cstdint>
@@ -26,7 +25,7 @@ class CollectingLogger final : public Logger {
   std::vector<std::string> lines;
 };
 
-// One frame, kept.
+// A frame that owns its bytes.
 struct KeptFrame {
   v1::FrameType type = v1::FRAME_NONE;
   std::uint64_t request_id = 0;
@@ -43,16 +42,16 @@ class RawClient {
   RawClient(const RawClient&) = delete;
   RawClient& operator=(const RawClient&) = delete;
 
-  // As much as the kernel takes now; the number of bytes taken.
+  // Writes without blocking and returns the number of bytes written.
   std::size_t write_some(std::string_view bytes);
-  // All of it. REQUIRES: the server reads, or the bytes fit the kernel's buffers.
+  // Writes everything. REQUIRES: the server reads, or the bytes fit the kernel's buffers.
   void write(std::string_view bytes);
   void end_writing();
-  // Takes what has arrived.
+  // Reads the bytes that have arrived.
   void read();
   [[nodiscard]] bool closed() const { return closed_; }
   [[nodiscard]] const std::string& bytes() const { return bytes_; }
-  // Frames among the bytes so far. REQUIRES: they are frames.
+  // Decodes the bytes received so far. REQUIRES: they are valid frames.
   [[nodiscard]] std::vector<KeptFrame> frames() const;
 
  private:
@@ -61,11 +60,10 @@ class RawClient {
   std::string bytes_;
 };
 
-// A port of a loopback address on which connecting hears nothing, neither yes nor no: its queue of
-// connections is full.
+// A loopback port with a full backlog, so a connect neither succeeds nor fails.
 class DeafPort {
  public:
-  // Port 0: any. Not ok(): the port is taken.
+  // Port 0 picks any port. ok() is false if the port is taken.
   explicit DeafPort(const Address& address);
   ~DeafPort();
   DeafPort(const DeafPort&) = delete;
@@ -84,7 +82,7 @@ class NetWorld {
  public:
   explicit NetWorld(AsioTransportOptions options = {}) : transport(loop, logger, options) {}
 
-  // Runs the loop until `ready` or 10 s have passed; the last value of `ready`.
+  // Runs the loop until `ready` returns true. Returns false after 10 s.
   bool wait(const std::function<bool()>& ready) {
     return loop.run_until(ready, std::chrono::seconds(10));
   }

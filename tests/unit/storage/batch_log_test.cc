@@ -50,7 +50,7 @@ class LogRig : public StoreRig {
     batch.body.append(text);
     return batch.lsn;
   }
-  // One batch each, all synced.
+  // Writes and syncs one batch per text.
   void add_batches(const std::vector<std::string>& texts) {
     for (const std::string& text : texts) {
       add(text);
@@ -213,7 +213,7 @@ TEST_CASE("each open raises the epoch, draws a life and goes on behind the last 
   CHECK(rig.read(Lsn(1)).value().header.epoch == Epoch(1));
 }
 
-TEST_CASE("only what is behind the last checkpoint is read at open") {
+TEST_CASE("open reads only the batches after the last checkpoint") {
   LogRig rig;
   rig.options.checkpoint_bytes = 300;
   std::vector<Lsn> checkpoints;
@@ -233,7 +233,7 @@ TEST_CASE("only what is behind the last checkpoint is read at open") {
   CHECK(rig.read(Lsn(2)).value().body() == std::string(100, 'x'));
 }
 
-TEST_CASE("damage behind the checkpoint is refused, naming the batch") {
+TEST_CASE("damage after the checkpoint is refused, naming the batch") {
   LogRig rig;
   rig.open_log();
   rig.add_batches({"first", "second", "third"});
@@ -427,7 +427,7 @@ TEST_CASE("a log that is destroyed leaves its jobs and callbacks without effect"
   CHECK(rig.store().get(batch_key(0, Lsn(1))).status().code() == ErrorCode::kNotFound);
 }
 
-TEST_CASE("a batch that the disk lost is told as such when it is read") {
+TEST_CASE("reading a batch that the disk lost reports data loss") {
   LogRig rig;
   rig.options.cache_bytes = 0;
   rig.open_log();

@@ -1,4 +1,4 @@
-// KvStore::compact beside writes and failures, on the machine's own disk: LevelDB's thread is real.
+// Tests KvStore::compact with concurrent writes and failures, on a real disk with LevelDB's thread.
 #include <atomic>
 #include <chrono>
 #include <condition_variable>
@@ -24,8 +24,8 @@ const std::string kValue(4000, 'x');
 
 std::string key_of(int i) { return "k" + std::to_string(1000 + i); }
 
-// The machine's files, but for what the test makes of each call. `hook` gets the file's name and
-// "create", "append" or "sync", on whichever thread calls.
+// The real file system with a hook. `hook` receives the file name and "create", "append" or "sync",
+// on the calling thread.
 class HookedEnv final : public leveldb::EnvWrapper {
  public:
   using Hook = std::function<leveldb::Status(const std::string& file, const std::string& call)>;
@@ -79,7 +79,7 @@ class HookedEnv final : public leveldb::EnvWrapper {
   Hook hook_;
 };
 
-// Something that one thread awaits of another.
+// A signal from one thread to another.
 class Event {
  public:
   void happen() {
@@ -133,7 +133,7 @@ class Rig {
     batch.put(key, value);
     return store_->write(batch);
   }
-  // Every second key is gone again, so that there is something to compact.
+  // Writes keys and deletes every other one, so that there is something to compact.
   void fill() {
     for (int i = 0; i < kKeys; ++i) REQUIRE(put(key_of(i)).ok());
     KvBatch batch;
@@ -144,8 +144,8 @@ class Rig {
     for (int i = 0; i < kKeys; ++i) REQUIRE(store_->get(key_of(i)).ok() == (i % 2 == 1));
   }
 
-  // Compacts everything in a thread of its own, and runs `meanwhile` here while the second table of it
-  // is begun: the first is the memtable's.
+  // Compacts everything on another thread, and runs `meanwhile` when the second table is created.
+  // The first table is the memtable flush.
   void compact_and(const std::function<void()>& meanwhile, const HookedEnv::Hook& afterwards) {
     Event begun;
     Event done;
@@ -155,7 +155,7 @@ class Rig {
       if (file.ends_with(".ldb") && call == "create" && ++tables == 2) {
         begun.happen();
         done.await();
-        // A caller that is sent away by the failure is given the time to go.
+        // Give compact() time to return, in case the failure makes it return early.
         (void)compacted.await(300ms);
       }
       return leveldb::Status::OK();
@@ -202,7 +202,7 @@ TEST_CASE("a sync that fails while a range is compacted stops the store, and not
   CHECK(rig.store().failure().message().find(".log") != std::string::npos);
   CHECK(rig.put("later").code() == ErrorCode::kUnavailable);
   rig.check_filled();
-  rig.store().compact("k", "l");  // does nothing, and comes back
+  rig.store().compact("k", "l");  // returns without doing anything
   rig.close();
   rig.open();
   rig.check_filled();
@@ -217,7 +217,7 @@ TEST_CASE(
 
   rig.compact_and(
       [&] {
-        // More than a memtable holds: it is to be flushed inside the compaction.
+        // Overfill the memtable, so that it is flushed during the compaction.
         while (more < 80 && rig.put("m" + std::to_string(more)).ok()) ++more;
       },
       [](const std::string& file, const std::string& call) {
@@ -235,7 +235,7 @@ TEST_CASE(
 }
 
 TEST_CASE("a compaction flushes what was removed, also while others write") {
-  Rig rig(64 << 20);  // which these writes do not fill
+  Rig rig(64 << 20);  // a memtable that these writes do not fill
   std::atomic<int> logs = 0;
   std::atomic<bool> stop = false;
   std::vector<std::thread> writers;

@@ -46,7 +46,7 @@ class DirRig {
   std::unique_ptr<KvStore> store;
 };
 
-// Refused with this code and a sentence that says this.
+// Checks that the open failed with `code` and a message that contains `says`.
 void check_refused(const Status& opened, ErrorCode code, const std::string& says) {
   INFO(opened.to_string());
   CHECK(opened.code() == code);
@@ -111,9 +111,9 @@ TEST_CASE("a first start that a crash cut off at any operation can be repeated")
   }
 }
 
-// What a killed process made is in memory only: a power cut later must not take it away together
-// with all that was put into it.
-TEST_CASE("a first start that was killed at any operation leaves nothing that a later one loses") {
+// A killed process may leave an unsynced directory. A later power cut must not remove it together
+// with its contents.
+TEST_CASE("a first start that is killed at any operation causes no later data loss") {
   for (std::uint64_t at = 1; at <= 60; ++at) {
     CAPTURE(at);
     DirRig rig;

@@ -17,7 +17,7 @@ TEST_CASE("the floor is 1 GiB, or an eighth of a smaller disk, and enough for a 
   CHECK(disk_floor(0) == 64 * kMiB);
 }
 
-TEST_CASE("a low disk is low until there is clearly more") {
+TEST_CASE("a disk stays low until free space is clearly above the floor") {
   const std::uint64_t floor = 320 * kMiB;
   CHECK_FALSE(is_disk_low({.free = floor}, floor, false));
   CHECK(is_disk_low({.free = floor - 1}, floor, false));
@@ -25,7 +25,7 @@ TEST_CASE("a low disk is low until there is clearly more") {
   CHECK_FALSE(is_disk_low({.free = floor + 10 * kMiB}, floor, true));
 }
 
-TEST_CASE("room comes back when tasks hold it, not when others do") {
+TEST_CASE("space can be recovered from stored tasks, but not from other files") {
   const std::uint64_t floor = 100 * kMiB;
   CHECK(may_come_back({.free = 50 * kMiB, .stored = 90 * kMiB}, floor));
   CHECK_FALSE(may_come_back({.free = 50 * kMiB, .stored = 40 * kMiB}, floor));
@@ -39,7 +39,7 @@ TEST_CASE("what is stored is counted as far as it can change the answer") {
   }
 }
 
-TEST_CASE("what is said names the folder, what is free and what is kept") {
+TEST_CASE("the message names the folder, the free space and the floor") {
   CHECK(disk_text("/data/a", {.free = 41 * kMiB + 5}, 112 * kMiB) ==
         "/data/a has 41 MiB free and keeps 112 MiB");
   CHECK(disk_text("/data/a", {.free = 5000}, 48 * kMiB) ==

@@ -19,7 +19,7 @@ using namespace std::chrono_literals;
 
 namespace {
 
-// A folder of its own, removed at the end, and a fence in it.
+// A temporary folder that contains a fence.
 class FenceFolder {
  public:
   FenceFolder() : folder_(std::filesystem::temp_directory_path() / "baton-fence-XXXXXX") {
@@ -48,7 +48,7 @@ class FenceFolder {
   std::filesystem::path folder_;
 };
 
-// A process that marks a fence as held for `holder`, until this is gone.
+// A child process that marks a fence as held for `holder` until this object is destroyed.
 class Marker {
  public:
   Marker(const std::string& path, pid_t holder, bool in_other_namespace) {
@@ -58,7 +58,7 @@ class Marker {
     child_ = ::fork();
     if (child_ == 0) {
       ::close(end[1]);
-      // Only what is started then is in it.
+      // Only processes started afterwards enter the new namespace.
       if (in_other_namespace) {
         if (::unshare(CLONE_NEWUSER | CLONE_NEWPID) != 0) ::_exit(1);
         const pid_t inside = ::fork();
@@ -88,7 +88,7 @@ class Marker {
   Marker(const Marker&) = delete;
   Marker& operator=(const Marker&) = delete;
 
-  // False: there are no namespaces here.
+  // Returns false if PID namespaces are unavailable.
   [[nodiscard]] bool has_marked() const { return has_marked_; }
 
  private:
@@ -106,7 +106,7 @@ pid_t ended_process() {
 
 }  // namespace
 
-TEST_CASE("a holder has ended when its number is nobody's, unless that is of another namespace") {
+TEST_CASE("a holder whose pid is gone has ended, unless it is in another namespace") {
   const FenceFolder folder;
   REQUIRE(folder.pass(5).ok());
   const int file = ::open(folder.path().c_str(), O_RDWR);
@@ -126,7 +126,7 @@ TEST_CASE("a holder has ended when its number is nobody's, unless that is of ano
   ::close(file);
 }
 
-TEST_CASE("a fence lets tokens pass that do not shrink, and names both when it refuses") {
+TEST_CASE("a fence passes non-decreasing tokens, and names both when it refuses") {
   const FenceFolder folder;
   CHECK(folder.pass(5).ok());
   CHECK(folder.pass(5).ok());
@@ -155,7 +155,7 @@ TEST_CASE("nobody passes while a fence is held, whatever the token") {
   CHECK(folder.pass(9).ok());
 }
 
-TEST_CASE("a file that is no whole record is refused and left as it is") {
+TEST_CASE("a file without a complete record is refused and left unchanged") {
   const FenceFolder folder;
   const std::string good = fence_record(Token(1234567890123456789U));
   std::vector<std::string> bad = {"",          "\n",        "1234567890123456789\n",
@@ -169,7 +169,7 @@ TEST_CASE("a file that is no whole record is refused and left as it is") {
     folder.write(text);
     const ErrorCode code = folder.pass(2000000000000000000U).code();
     INFO("the file is " << text);
-    // A digit of the version that became another looks like what a newer Baton would write.
+    // A changed version digit looks like a record from a newer Baton.
     CHECK((code == ErrorCode::kDataLoss || code == ErrorCode::kUnsupportedVersion));
     CHECK(folder.text() == text);
   }
@@ -219,7 +219,7 @@ TEST_CASE("a new record keeps the permissions of the old one") {
   CHECK(std::filesystem::status(folder.path()).permissions() == std::filesystem::perms(0640));
 }
 
-TEST_CASE("what a crash left beside a fence is no record") {
+TEST_CASE("a scratch file left by a crash is ignored") {
   const FenceFolder folder;
   REQUIRE(folder.pass(5).ok());
   std::ofstream(folder.path(".fence.baton-fence-new")) << fence_record(Token(100));

@@ -51,7 +51,7 @@ TEST_CASE("a batch is one change, and a scan stops where it is told to") {
 
 TEST_CASE("the files of a store are added up only until they are enough") {
   StoreRig rig;
-  for (int i = 0; i < 3; ++i) {  // each start writes the log before it into a table
+  for (int i = 0; i < 3; ++i) {  // each open converts the previous log to a table
     rig.open();
     CHECK(rig.put(key_of(i), std::string(5000, 'x')).ok());
   }
@@ -62,7 +62,7 @@ TEST_CASE("the files of a store are added up only until they are enough") {
   CHECK(rig.store().stored_bytes(1) < 10'000);
 }
 
-TEST_CASE("an absent store is data loss where one must be") {
+TEST_CASE("a missing store is data loss if it must exist") {
   StoreRig rig;
   KvStore::Options options;
   options.create = false;
@@ -95,8 +95,7 @@ TEST_CASE("pages that a failed sync marked clean are not taken for durable") {
     CHECK(rig.put("a", "1").ok());
     rig.env().fail_at(rig.env().operations() + 2, sim::Fault::kCleanPages);
     CHECK(rig.put("b", "2").code() == ErrorCode::kUnavailable);
-    // The next process reads the page cache: what it sees there it must write anew before it
-    // answers.
+    // The next process sees the data in the page cache, and must rewrite it before relying on it.
     rig.kill();
     rig.open();
     const bool seen = rig.store().get("b").ok();
@@ -168,7 +167,7 @@ TEST_CASE("no acknowledged write is lost whatever operation fails") {
   }
 }
 
-// LevelDB takes a read error in its log for the log's end, and would go on with what it has.
+// LevelDB mistakes a read error for the end of its log, and would continue with partial data.
 TEST_CASE("a read that fails while the store is opened refuses the open, or does no harm") {
   for (std::uint64_t read = 1;; ++read) {
     StoreRig rig;
@@ -189,10 +188,10 @@ TEST_CASE("a read that fails while the store is opened refuses the open, or does
   }
 }
 
-TEST_CASE("a scan that could not read on its way says so, also when it was told to stop") {
+TEST_CASE("a scan reports a read error even if the visitor stopped it") {
   StoreRig rig;
   rig.open();
-  KvBatch batch;  // several to a block
+  KvBatch batch;  // several keys per block
   for (int i = 0; i < 40; ++i) batch.put(key_of(i), std::string(5'000, 'x'));
   CHECK(rig.store().write(batch).ok());
   int refused = 0;

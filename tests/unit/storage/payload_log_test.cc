@@ -329,7 +329,7 @@ TEST_CASE("a collected stretch keeps what lives and drops the rest, over restart
   CHECK(rig.log().take_damaged().empty());
 }
 
-TEST_CASE("survivors that are dropped while they are looked at are no damage") {
+TEST_CASE("survivors dropped during verification are not reported as damaged") {
   PayloadLogRig rig;
   rig.open();
   rig.append("mail", {"one", "two"});
@@ -340,7 +340,7 @@ TEST_CASE("survivors that are dropped while they are looked at are no damage") {
 
   bool collected = false;
   rig.log().collect(stretch, {}, {}, [&](const Status& status) { collected = status.ok(); });
-  rig.loop().advance(std::chrono::milliseconds(20));  // the look waits behind it
+  rig.loop().advance(std::chrono::milliseconds(20));  // verification queues behind the collection
   REQUIRE(rig.worker().jobs() == 2);
   rig.settle();
   CHECK(collected);
@@ -348,7 +348,7 @@ TEST_CASE("survivors that are dropped while they are looked at are no damage") {
   CHECK(rig.log().take_damaged().empty());
 }
 
-TEST_CASE("a live task that was dropped is told as missing, a survivor is not") {
+TEST_CASE("a live task that was dropped is reported missing, but a survivor is not") {
   PayloadLogRig rig;
   rig.open();
   rig.fill_stretch();
@@ -419,7 +419,7 @@ TEST_CASE("an old dedup record is deleted once, not again by every later collect
   CHECK(rig.store().get(oldest).ok());
 }
 
-TEST_CASE("whatever is named as living is kept, be it the whole stretch") {
+TEST_CASE("all live tasks are kept, even if they fill the whole stretch") {
   PayloadLogRig rig;
   rig.open();
   rig.fill_stretch();
@@ -435,7 +435,7 @@ TEST_CASE("whatever is named as living is kept, be it the whole stretch") {
   for (const Offset offset : live) CHECK(rig.read(offset).ok());
 }
 
-TEST_CASE("stretches that nobody wants now take no place from those behind them") {
+TEST_CASE("unwanted stretches do not count towards the limit") {
   PayloadLogRig rig;
   rig.open();
   for (int i = 0; i < 4; ++i) rig.fill_stretch();

@@ -1,5 +1,4 @@
-// The stores on the machine's own disk, loop and storage thread: what the simulated ones cannot
-// show.
+// Tests the stores with a real disk, loop and storage thread.
 #include <chrono>
 #include <cstdlib>
 #include <filesystem>
@@ -19,7 +18,7 @@ namespace {
 
 constexpr Duration kTimeout = std::chrono::seconds(60);
 
-// ok, or why there is no payload; ok also means that it is the right one.
+// Returns the read's error code. kOk also means that the payload is correct.
 ErrorCode code_of(const Result<std::string>& payload) {
   if (payload.ok()) CHECK(payload.value() == std::string(500, 'x'));
   return payload.status().code();
@@ -77,7 +76,7 @@ TEST_CASE("a payload log on a real disk with a real storage thread keeps everyth
     LogStore::Payloads payloads;
     log->read(offsets, SIZE_MAX, [&](LogStore::Payloads read) { payloads = std::move(read); });
     REQUIRE(loop.run_until([&] { return !payloads.empty(); }, kTimeout));
-    std::set<ErrorCode> dropped;  // how what the collection may drop was answered
+    std::set<ErrorCode> dropped;  // read results for tasks that the collection may drop
     for (std::size_t i = 0; i < offsets.size(); ++i) {
       if (offsets[i] > collected.from && offsets[i] < collected.to)
         dropped.insert(code_of(payloads[i]));
@@ -87,8 +86,7 @@ TEST_CASE("a payload log on a real disk with a real storage thread keeps everyth
     if (open == 1) {
       const std::vector<Stretch> stretches = log->closed_stretches(100);
       REQUIRE(stretches.size() >= 3);
-      // In flight when the log is destroyed: it happens as a whole or not at all, and nobody is
-      // called.
+      // Destroy the log during a collection, which must be atomic and make no callback.
       collected = stretches[0];
       log->collect(collected, {collected.from}, {}, [](const Status&) {});
     } else {
@@ -98,7 +96,7 @@ TEST_CASE("a payload log on a real disk with a real storage thread keeps everyth
   }
 }
 
-// Counts what another worker does.
+// Counts the jobs of another worker.
 class CountingWorker final : public Worker {
  public:
   explicit CountingWorker(Worker& worker) : worker_(worker) {}
@@ -117,8 +115,8 @@ class CountingWorker final : public Worker {
   Worker& worker_;
 };
 
-// A stop waits for the one that is under way.
-TEST_CASE("room that an earlier process did not give back is given back in parts") {
+// Compactions must be short, because shutdown waits for the running one.
+TEST_CASE("space left by an earlier process is reclaimed in parts") {
   TempDirectory directory;
   AsioLoop loop;
   Random random(1);
@@ -159,7 +157,7 @@ TEST_CASE("room that an earlier process did not give back is given back in parts
   }
 }
 
-TEST_CASE("a second process is kept out of a real directory, and free room is told") {
+TEST_CASE("a second process is kept out of a real directory, and free space is reported") {
   TempDirectory directory;
   Random random(1);
   DurableEnv env(*leveldb::Env::Default());

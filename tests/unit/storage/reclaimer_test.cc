@@ -21,7 +21,7 @@ struct Rig {
                       }};
 };
 
-TEST_CASE("a little is given back once nothing more comes for a while, neighbours as one") {
+TEST_CASE("small ranges are merged and reclaimed after a quiet period") {
   Rig rig;
   rig.reclaimer.add("a", "b", 1000);
   rig.loop.advance(Reclaimer::kQuiet - std::chrono::seconds(1));
@@ -36,14 +36,14 @@ TEST_CASE("a little is given back once nothing more comes for a while, neighbour
   CHECK(rig.reclaimer.idle());
 }
 
-TEST_CASE("much is given back at once, in ranges that do not last long") {
+TEST_CASE("large amounts are reclaimed immediately, in bounded ranges") {
   Rig rig;
   rig.reclaimer.add("a", "b", Reclaimer::kBytes);
   rig.settle();
   CHECK(rig.compacted == std::vector<std::string>{"a..b"});
   rig.reclaimer.add("b", "c", Reclaimer::kBytes);
   CHECK_FALSE(rig.reclaimer.idle());
-  // While that one lasts, more comes than one range takes.
+  // During that compaction, add more than fits into one range.
   rig.reclaimer.add("c", "d", Reclaimer::kBytes);
   rig.reclaimer.add("d", "e", Reclaimer::kBytes);
   rig.reclaimer.add("e", "f", Reclaimer::kBytes);
@@ -51,7 +51,7 @@ TEST_CASE("much is given back at once, in ranges that do not last long") {
   CHECK(rig.compacted == std::vector<std::string>{"a..b", "b..c", "c..e", "e..f"});
 }
 
-TEST_CASE("what waits when its owner goes is left alone") {
+TEST_CASE("queued ranges are dropped when the reclaimer is destroyed") {
   baton::testing::ManualLoop loop;
   baton::testing::ManualWorker background(loop);
   int compactions = 0;

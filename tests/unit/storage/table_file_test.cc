@@ -1,5 +1,5 @@
-// Damage to LevelDB's tables: an error that names the file, never more memory than the file is
-// large, and never a key that is not found in silence.
+// Damage to a LevelDB table must cause an error that names the file. It must never cause an
+// allocation larger than the file, or silently hide a key.
 #include <memory>
 #include <string>
 #include <vector>
@@ -46,7 +46,7 @@ std::size_t index_begin(const std::string& table) {
   return static_cast<std::size_t>(index_of_table(footer, table.size()).value().offset);
 }
 
-// Every key is right, or its absence is an error that names the table.
+// Each read must return the right value or an error that names the table.
 void expect_right_or_named(const Made& made, const sim::SimDisk& damaged) {
   StoreRig rig;
   rig.env().disk() = damaged.copy();
@@ -127,7 +127,7 @@ TEST_CASE("a block whose structure is wrong never reaches LevelDB, one with a wr
   CHECK(read_block(order, ignore).code() == ErrorCode::kDataLoss);
 }
 
-// Reads every block of a table as a compaction does, after one byte of the block-th was changed.
+// Changes one byte in block number `block`, then reads every block as a compaction does.
 Status read_changed(const Made& made, std::size_t block, std::size_t byte, char change) {
   const std::string& table = made.disk.find(made.table)->data;
   std::vector<BlockHandle> blocks;
@@ -164,12 +164,12 @@ TEST_CASE("a compaction carries a damaged value along, and stops at a key that i
 
   CHECK(read_changed(made, 1, kValueByte, 1).ok());
   CHECK(read_changed(made, 1, kKeyByte, 0x08).code() == ErrorCode::kDataLoss);
-  // Nothing tells what may be in front of the first and behind the last.
+  // The index cannot bound the keys of the first and the last block.
   CHECK(read_changed(made, 0, kValueByte, 1).code() == ErrorCode::kDataLoss);
   CHECK(read_changed(made, 3, kValueByte, 1).code() == ErrorCode::kDataLoss);
 }
 
-TEST_CASE("no bytes make the reader of blocks read beyond them") {
+TEST_CASE("the block reader never reads out of bounds") {
   const Made made = make_table();
   const std::string& table = made.disk.find(made.table)->data;
   Random random(3);

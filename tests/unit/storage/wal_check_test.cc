@@ -15,7 +15,7 @@ using testing::StoreRig;
 
 std::string key_of(int i) { return "k" + std::to_string(1000 + i); }
 
-// A store with `count` synced writes in its log, and its process killed.
+// Makes `count` synced writes and then kills the process.
 void fill(StoreRig& rig, int count, std::size_t value_bytes) {
   rig.open();
   for (int i = 0; i < count; ++i) {
@@ -69,7 +69,7 @@ TEST_CASE("a last record with an unwritten sector is a torn tail") {
   CHECK(readable(rig, 4) == 3);
 }
 
-// F1 and F2: LevelDB alone opens with 10 of 100 acknowledged records and says nothing.
+// Plain LevelDB would open without an error, with only 10 of 100 acknowledged records.
 TEST_CASE("a flipped bit in front of later records is refused, naming file and position") {
   for (const std::size_t byte : {0U, 4U, 5U, 6U, 20U}) {
     StoreRig rig;
@@ -148,7 +148,7 @@ TEST_CASE("every single flipped bit of the MANIFEST is refused or harmless") {
   }
 }
 
-// LevelDB alone refuses here, although nothing was acknowledged that depends on the edit.
+// Plain LevelDB would refuse to open, although no acknowledged write depends on the edit.
 TEST_CASE("a torn last edit of the MANIFEST is cut off") {
   StoreRig rig;
   fill(rig, 12, 60);
@@ -174,7 +174,7 @@ TEST_CASE("a missing log file is refused") {
   CHECK(opened.message().find("log file number") != std::string::npos);
 }
 
-TEST_CASE("a block of another time in the middle of a log is refused") {
+TEST_CASE("a stale block in the middle of a log is refused") {
   StoreRig rig;
   fill(rig, 1000, 100);
   std::string& log = rig.env().disk().find(last_log(rig))->data;
