@@ -1,8 +1,8 @@
-# What a program outside of this tree gets: find_package(baton CONFIG) and the target baton::client.
+# Installs the client library for find_package(baton CONFIG), as the target baton::client.
 #
-# One static library with everything of ours in it, so that our inner targets stay inner; the program's
-# linker still needs Protobuf and threads. The headers include each other by their path from the tree's
-# root, which is therefore installed as one folder: <prefix>/include/baton.
+# All of Baton's code goes into one static library, so that the internal targets are not exported. Programs
+# still link Protobuf and threads. The headers include each other by their path from the repository root, so
+# that layout is kept under <prefix>/include/baton.
 include(CMakePackageConfigHelpers)
 include(GNUInstallDirs)
 
@@ -26,8 +26,7 @@ endforeach()
 
 configure_package_config_file(baton-config.cmake.in "${CMAKE_CURRENT_BINARY_DIR}/baton-config.cmake"
   INSTALL_DESTINATION "${package}")
-# Each version keeps what was promised to programs of all versions before it, so that it serves whoever asks for one
-# of them. A version that breaks the promise has to refuse them here.
+# Every version is compatible with all earlier ones. A version that breaks compatibility must change this.
 write_basic_package_version_file("${CMAKE_CURRENT_BINARY_DIR}/baton-config-version.cmake"
   VERSION "${PROJECT_VERSION}" COMPATIBILITY AnyNewerVersion)
 install(FILES "${CMAKE_CURRENT_BINARY_DIR}/baton-config.cmake" "${CMAKE_CURRENT_BINARY_DIR}/baton-config-version.cmake"

@@ -2,36 +2,6 @@
 
 namespace baton::center {
 
-std::string_view to_string(TaskState state) {
-  switch (state) {
-    case TaskState::kNone:
-      return "none";
-    case TaskState::kDelayed:
-      return "delayed";
-    case TaskState::kReady:
-      return "ready";
-    case TaskState::kClaimed:
-      return "claimed";
-    case TaskState::kDone:
-      return "done";
-    case TaskState::kDead:
-      return "dead";
-    case TaskState::kCancelled:
-      return "cancelled";
-    case TaskState::kQuarantined:
-      return "quarantined";
-    case TaskState::kHeld:
-      return "held";
-    case TaskState::kBlocked:
-      return "blocked";
-    case TaskState::kPending:
-      return "pending";
-    case TaskState::kVoid:
-      return "void";
-  }
-  return "unknown";
-}
-
 std::string_view to_string(Cause cause) {
   switch (cause) {
     case Cause::kCreated:

@@ -1,7 +1,8 @@
 // The list of consumers, and how many are in each state. The cursor is the id of the next session.
 #include <algorithm>
 
-#include "center/core/ledger_state.h"
+#include "center/core/ledger.h"
+#include "center/core/tables.h"
 
 namespace baton::center {
 namespace {
@@ -17,9 +18,9 @@ bool is_listed(const Tables& tables, const Session& session) {
          session.listed_until_ms > tables.counters.lease_ms;
 }
 
-ConsumerView consumer_view(const Tables& tables, const Session& session) {
+ConsumerInfo consumer_view(const Tables& tables, const Session& session) {
   const Counters& now = tables.counters;
-  ConsumerView view;
+  ConsumerInfo view;
   view.session = session.id;
   view.name = session.consumer;
   view.manager = tables.members.manager(session.manager).name;
@@ -44,7 +45,7 @@ ConsumerView consumer_view(const Tables& tables, const Session& session) {
 }  // namespace
 
 Result<ConsumerPage> Ledger::list_consumers(std::string_view cursor, std::size_t limit) const {
-  const Tables& tables = state_->tables;
+  const Tables& tables = *tables_;
   const Result<Uuid> from = cursor.empty() ? Result<Uuid>(Uuid()) : parse_uuid(cursor);
   if (!from.ok()) return Status(ErrorCode::kInvalidArgument, "no list has had this cursor");
   ConsumerPage page;
@@ -59,14 +60,14 @@ Result<ConsumerPage> Ledger::list_consumers(std::string_view cursor, std::size_t
       break;
     }
     if (!listed) continue;
-    const ConsumerView& view = page.consumers.emplace_back(consumer_view(tables, session));
+    const ConsumerInfo& view = page.consumers.emplace_back(consumer_view(tables, session));
     names += view.queues.size() + view.held.size();
   }
   return page;
 }
 
 ConsumerTotals Ledger::consumer_totals() const {
-  const Tables& tables = state_->tables;
+  const Tables& tables = *tables_;
   ConsumerTotals totals;
   for (auto at = tables.sessions.by_id().begin(); !at.done(); ++at) {
     const Session& session = tables.sessions[at->second];

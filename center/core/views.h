@@ -10,96 +10,40 @@
 
 #include "center/core/command.h"
 #include "center/core/effects.h"
+#include "common/base/list_values.h"
 
 namespace baton::center {
 
-// As of the last entry: what an idle ledger shows is as old as that.
-struct TaskView {
-  TaskId task;
-  std::string queue;  // empty: finished long ago, its row is gone
-  TaskState state = TaskState::kNone;
-  std::uint32_t priority = 0;
-  std::uint32_t attempt = 0;
-  std::uint32_t failures = 0;
-  std::uint32_t expiries = 0;
-  Token token;
-  SessionId session;
-  std::string consumer;
-  Millis lease_left{0};
-  Millis ready_in{0};
-  WallTime created;
-  std::string reason;
-  ResultPlace result;
-  WallTime not_before;   // 0: none
-  Millis expires_in{0};  // until a timeout or its time to live ends it; 0: never
-  std::uint32_t percent = 0;
-  std::string progress;
-  std::uint32_t checkpoint_bytes = 0;
-  std::string order_key;
-  std::string fair_key;
-  TaskId parent;
-  std::uint32_t children_open = 0;
-  std::uint32_t children_failed = 0;
-  TaskId retry_of;
-  std::uint32_t payload_bytes = 0;
-  std::uint32_t blocked_on = 0;  // unfinished tasks that it runs after
-  bool payload_kept = false;     // it stays for as long as what else is kept of the task
-  std::string type;
-  std::string name;
-  bool started = false;  // claimed: its holder has reported that the work began
+using client::ConsumerInfo;
+using client::ConsumerPage;
+using client::ExplainCode;
+using client::TaskFilter;
 
-  // The same so long after: real time goes on between entries.
+// A task as of the last entry, however old that is. The ledger leaves `manager`, `has_result`,
+// `result_bytes` and `uncertain` unset; the service fills them in when it answers a client.
+struct TaskView : client::TaskInfo {
+  ResultPlace result;
+
+  // Returns the view as of `later` after the last entry. Real time passes between entries.
   [[nodiscard]] TaskView after(Millis later) && {
     ready_in = std::max(Millis(0), ready_in - later);
     return std::move(*this);
   }
 };
 
-// What a list lets pass; what is empty or 0 lets everything.
-struct TaskFilter {
-  std::string reason_has;
-  WallTime created_before;
-  std::uint32_t attempts_min = 0;
-  std::string order_key;
-  std::string fair_key;
-  std::vector<TaskState> states{};  // any of these
-  std::string type{};
-  std::string name_has{};
-  WallTime created_after{};
-  TaskId parent{};
-  std::optional<bool> started{};  // asked of claimed tasks only
+struct QueueView : client::QueueInfo {
+  QueueId id;
+  std::uint64_t died = 0;  // Total since the queue was created.
+
+  // Returns `oldest_ready` as of `later` after the last entry.
+  [[nodiscard]] Millis oldest_ready_after(Millis later) const {
+    return ready == 0 ? Millis(0) : oldest_ready + later;
+  }
 };
 
 struct TaskPage {
   std::vector<TaskView> tasks;
   std::string next;  // cursor; empty at the end
-};
-
-struct QueueView {
-  std::string name;
-  QueueId id;
-  std::uint64_t ready = 0;
-  std::uint64_t delayed = 0;
-  std::uint64_t claimed = 0;
-  std::uint64_t dead = 0;
-  std::uint64_t quarantined = 0;
-  std::uint64_t done = 0;     // ever
-  std::uint64_t created = 0;  // ever
-  std::uint32_t waiting = 0;  // lines with credit
-  std::uint64_t held = 0;
-  std::uint64_t blocked = 0;
-  std::uint64_t cancelled = 0;  // ever
-  std::uint64_t bytes = 0;      // of the payloads of unfinished tasks
-  bool paused = false;
-  std::uint64_t acked = 0;  // of the blocked: only their children are not finished
-  Millis key_window{0};     // how far back the idempotency keys reach
-  std::uint64_t died = 0;   // ever
-  Millis oldest_ready{0};   // since the oldest ready task was stored; 0: none is ready
-
-  // The same so long after the last entry.
-  [[nodiscard]] Millis oldest_ready_after(Millis later) const {
-    return ready == 0 ? Millis(0) : oldest_ready + later;
-  }
 };
 
 struct QueueDetailView {
@@ -117,30 +61,6 @@ struct RulePage {
   std::string next;
 };
 
-// Why a task is where it is. The numbers are those of ExplainCode in proto/broker.proto.
-enum class ExplainCode : std::uint8_t {
-  kFinished = 1,
-  kRunning = 2,
-  kDelayed = 3,
-  kBackoff = 4,
-  kPaused = 5,
-  kNoConsumer = 6,
-  kTurn = 7,
-  kInFlightLimit = 8,
-  kFairKeyLimit = 9,
-  kRateLimit = 10,
-  kOrderKey = 11,
-  kAfter = 12,
-  kChildren = 13,
-  kDecision = 14,
-  kDead = 15,
-  kQuarantined = 16,
-  kManagerAway = 17,
-  kBarred = 18,
-  kPending = 19,
-  kPurging = 20,
-  kDeadlock = 21,
-};
 struct Explanation {
   ExplainCode because = ExplainCode::kTurn;
   std::string sentence;
@@ -181,30 +101,6 @@ struct SessionView {
   GrantNumber grants;  // given out since attach
   std::uint64_t credit_total = 0;
   std::vector<Grant> claims;  // above the number asked for
-};
-
-// A session that is connected, holds claims, or went a moment ago.
-struct ConsumerView {
-  struct Held {
-    TaskId task;
-    std::string queue;
-    Millis held{0};
-    Millis lease_left{0};
-  };
-  SessionId session;
-  std::string name;
-  std::string manager;
-  bool connected = false;
-  bool bearer = false;
-  std::vector<std::string> queues;  // that it waits for
-  std::uint32_t claims = 0;
-  std::vector<Held> held;  // the oldest of them
-  Millis silent{0};        // lease time since its last sign of life
-};
-
-struct ConsumerPage {
-  std::vector<ConsumerView> consumers;
-  std::string next;
 };
 
 struct ConsumerTotals {
@@ -266,6 +162,17 @@ struct StuckTotals {
   std::uint64_t held = 0;
   std::uint64_t blocked = 0;
   std::uint64_t dead = 0;
+};
+
+// When the service must propose the next tick.
+struct TickPlan {
+  bool needed = false;      // false: nothing waits for lease time, an idle cluster does not sync
+  Millis max_gap{0};        // at most this long after the tick before
+  Millis next_deadline{0};  // lease time left until something is due; ticks may come earlier
+  // Something waits for the calendar: a tick is needed when a wall clock has come to this.
+  std::optional<WallTime> calendar_deadline = {};
+  // Something waits for real time: the same when the clock that entries are timed by has.
+  std::optional<Millis> clock_deadline = {};
 };
 
 }  // namespace baton::center

@@ -10,12 +10,14 @@
 
 namespace baton::center {
 
+// Returns the name of the manager that has the task's shard, or an empty string.
+std::string manager_of(TaskId task, const std::vector<ManagerView>& managers);
+
 // `manager` is the name of the one that keeps the payload; empty when its shard was removed.
-void encode_view(const TaskView& view, const std::string& manager, v1::TaskInfo* wire);
+void encode_view(TaskView view, const std::string& manager, v1::TaskInfo* wire);
 // `later`: the time since the last entry.
-void encode_view(const QueueView& view, Millis later, v1::QueueInfo* wire);
+void encode_view(QueueView view, Millis later, v1::QueueInfo* wire);
 void encode_view(const QueueDetailView& view, Millis later, v1::QueueDetail* wire);
-void encode_view(const ConsumerView& view, v1::ConsumerInfo* wire);
 // `beat` may be null: nothing was heard of it yet.
 void encode_view(const ManagerView& view, const ManagerLiveness::Beat* beat, v1::ManagerInfo* wire);
 void encode_view(const SessionView& view, SessionId session, v1::ResyncState* wire);

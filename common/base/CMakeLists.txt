@@ -11,6 +11,7 @@ add_library(baton_base STATIC
   status.cc
   suggest.cc
   task_options.cc
+  task_state.cc
   text_decoder.cc
   time_text.cc
   utf8.cc)

@@ -33,7 +33,7 @@ struct Doors : LedgerDriver {
       all += (one.up ? "+" : "-") + one.consumer + "@" + one.manager + " ";
     return all;
   }
-  std::vector<ConsumerView> consumers() {
+  std::vector<ConsumerInfo> consumers() {
     return ledger().list_consumers("", 10).value().consumers;
   }
 
@@ -136,7 +136,7 @@ TEST_CASE("consumers are listed with what they hold, and for a minute after they
   w.attach(w.n, 3);
   w.pass(5s);
   const ConsumerPage first = w.ledger().list_consumers("", 1).value();
-  const ConsumerView& worker = first.consumers.at(0);
+  const ConsumerInfo& worker = first.consumers.at(0);
   CHECK(worker.queues == std::vector<std::string>{"q"});
   CHECK(worker.held.at(0).task == task);
   CHECK(worker.held.at(0).held == 5s);

@@ -1,4 +1,4 @@
-#include "client/task_state.h"
+#include "common/base/task_state.h"
 
 #include <array>
 #include <cstddef>
@@ -13,7 +13,10 @@ constexpr std::array<std::string_view, 12> kStateNames = {
 
 }  // namespace
 
-std::string_view to_string(TaskState state) { return kStateNames[static_cast<std::size_t>(state)]; }
+std::string_view to_string(TaskState state) {
+  const auto index = static_cast<std::size_t>(state);
+  return index < kStateNames.size() ? kStateNames[index] : "unknown";
+}
 
 Result<TaskState> parse_task_state(std::string_view text) {
   std::string all;

@@ -1,0 +1,141 @@
+// The filters and rows of lists, shared by the ledger and the client library. They are part of the
+// released library and therefore live in its namespace. wire_lists.h converts them.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "common/base/ids.h"
+#include "common/base/task_state.h"
+#include "common/base/time.h"
+
+namespace baton::client {
+
+struct TaskInfo {
+  TaskId task;
+  std::string queue;  // Empty for a finished task whose details were dropped.
+  TaskState state = TaskState::kNone;
+  std::uint32_t priority = 0;
+  std::uint32_t attempt = 0;   // Number of the current or last attempt.
+  std::uint32_t failures = 0;  // Attempts that ended with a nack.
+  std::uint32_t expiries = 0;
+  Token token;           // Token of the current or last claim.
+  SessionId session;     // Session that holds the claim.
+  std::string consumer;  // Name of that session.
+  Millis lease_left{0};
+  Millis ready_in{0};  // Time until a delayed task becomes ready.
+  WallTime created;    // 0 if unknown.
+  std::string reason;  // Why it was last nacked, or is dead or quarantined.
+  bool has_result = false;
+  std::uint32_t result_bytes = 0;
+  std::string manager;          // Manager that stores the payload.
+  WallTime not_before;          // 0 if unset.
+  std::uint32_t uncertain = 0;  // Attempts that were cut off and may have done their work.
+  std::uint32_t percent = 0;    // Progress of the current or last attempt.
+  std::string progress;
+  std::uint32_t checkpoint_bytes = 0;
+  std::uint32_t payload_bytes = 0;
+  std::string order_key;
+  std::string fair_key;
+  TaskId parent;
+  std::uint32_t children_open = 0;
+  std::uint32_t children_failed = 0;
+  TaskId retry_of;
+  std::uint32_t blocked_on = 0;  // Unfinished tasks that it runs after.
+  Millis expires_in{0};          // Time until a timeout or its time to live ends it; 0 if never.
+  bool payload_kept = false;     // The payload is kept as long as the task's details are.
+  std::string type = {};
+  std::string name = {};
+  bool started = false;  // The claim's holder has reported that work began.
+};
+
+// Selects the tasks of a list. A field that is empty or 0 matches every task.
+struct TaskFilter {
+  std::string reason_has;  // Substring of the last reason.
+  WallTime created_before;
+  std::uint32_t attempts_min = 0;
+  std::string order_key;
+  std::string fair_key;
+  bool newest_first = false;           // If set, an empty queue name means all queues.
+  std::vector<TaskState> states = {};  // Matches any of these.
+  std::string type = {};
+  std::string name_has = {};
+  WallTime created_after = {};
+  TaskId parent = {};
+  std::optional<bool> started = {};  // Applies to claimed tasks only.
+};
+
+// Why a task is in its state. The numbers match ExplainCode in proto/broker.proto.
+enum class ExplainCode : std::uint8_t {
+  kNone = 0,
+  kFinished = 1,
+  kRunning = 2,
+  kDelayed = 3,  // Its start time has not come.
+  kBackoff = 4,  // It failed and waits for a retry.
+  kPaused = 5,
+  kNoConsumer = 6,
+  kTurn = 7,  // Other tasks are ahead of it.
+  kInFlightLimit = 8,
+  kFairKeyLimit = 9,
+  kRateLimit = 10,
+  kOrderKey = 11,  // An earlier task with the same ordering key has not finished.
+  kAfter = 12,     // Tasks that it runs after have not finished.
+  kChildren = 13,  // It was acked, but its children have not finished.
+  kDecision = 14,  // A person must decide.
+  kDead = 15,
+  kQuarantined = 16,
+  kManagerAway = 17,  // The manager that stores its payload is offline.
+  kBarred = 18,       // The consumers' managers could not fetch its payload.
+  kPending = 19,      // It waits for its parent's ack.
+  kPurging = 20,
+  kDeadlock = 21,  // It waits for tasks that wait for each other.
+};
+
+struct QueueInfo {
+  std::string name;
+  std::uint64_t ready = 0;
+  std::uint64_t delayed = 0;
+  std::uint64_t claimed = 0;
+  std::uint64_t dead = 0;
+  std::uint64_t quarantined = 0;
+  std::uint64_t done = 0;     // Total since the queue was created.
+  std::uint64_t created = 0;  // Total since the queue was created.
+  std::uint32_t waiting = 0;  // Consumers waiting for a task.
+  std::uint64_t held = 0;
+  std::uint64_t blocked = 0;
+  std::uint64_t cancelled = 0;  // Total since the queue was created.
+  std::uint64_t bytes = 0;      // Payload bytes of unfinished tasks.
+  bool paused = false;
+  std::uint64_t acked = 0;  // Blocked tasks that were acked and wait for their children.
+  Millis key_window{0};     // How far back idempotency keys reach; shrinks if there are many.
+  Millis oldest_ready{0};   // Age of the oldest ready task; 0 if none is ready.
+};
+
+struct HeldTask {
+  TaskId task;
+  std::string queue;
+  Millis held{0};
+  Millis lease_left{0};
+};
+
+// A session that is connected, holds claims, or disconnected recently.
+struct ConsumerInfo {
+  SessionId session;
+  std::string name;
+  std::string manager;              // Manager that it is attached to.
+  bool connected = false;           // False if its connection or its manager is gone.
+  bool bearer = false;              // Anyone with the task id and token may end its claims.
+  std::vector<std::string> queues;  // Queues that it waits on.
+  std::uint32_t claims = 0;
+  std::vector<HeldTask> held;  // The 16 oldest claims.
+  Millis silent{0};            // Lease time since its last sign of life.
+};
+
+struct ConsumerPage {
+  std::vector<ConsumerInfo> consumers;
+  std::string next;  // Cursor of the next page; empty on the last one.
+};
+
+}  // namespace baton::client
