@@ -5,9 +5,11 @@ endif()
 add_library(baton_center_service STATIC
   answers.cc
   center_node.cc
+  channel_server.cc
   channel_service.cc
   clock_watch.cc
   command_queue.cc
+  command_service.cc
   entry_proposer.cc
   event_feed.cc
   event_page.cc
@@ -15,10 +17,17 @@ add_library(baton_center_service STATIC
   fresh_view.cc
   hello_check.cc
   ledger_host.cc
+  list_queries.cc
+  manager_connections.cc
   manager_liveness.cc
+  manager_queries.cc
+  pushes.cc
+  query_reply.cc
   query_service.cc
+  task_queries.cc
   task_waits.cc
-  tick_proposer.cc)
+  tick_proposer.cc
+  timekeeper.cc)
 add_library(baton::center_service ALIAS baton_center_service)
 target_include_directories(baton_center_service PUBLIC "${PROJECT_SOURCE_DIR}")
 target_link_libraries(baton_center_service

@@ -12,13 +12,24 @@
 #include "center/service/center_metrics.h"
 #include "common/base/histogram.h"
 #include "common/base/limits.h"
+#include "common/base/random.h"
 #include "common/base/status.h"
 #include "common/net/node_context.h"
 #include "common/storage/commit_pacer.h"
+#include "common/storage/job_gate.h"
+
+namespace baton {
+class DataDir;
+class DurableEnv;
+class KvStore;
+struct DiskFacts;
+}  // namespace baton
 
 namespace baton::center {
 
+class ChannelServer;
 class Ledger;
+class LedgerHost;
 
 struct CenterOptions {
   Address listen{"127.0.0.1", kCenterPortDefault};
@@ -50,13 +61,41 @@ class CenterNode {
   // Opens the data directory, replays the log, listens. Every error is one clear sentence.
   static Result<std::unique_ptr<CenterNode>> open(NodeContext context, CenterOptions options,
                                                   std::function<void(const Status&)> on_failed);
-  virtual ~CenterNode() = default;
+  ~CenterNode();
 
-  [[nodiscard]] virtual Address address() const = 0;
-  [[nodiscard]] virtual CenterMetrics metrics() const = 0;
-  [[nodiscard]] virtual CenterState state() const = 0;
+  [[nodiscard]] Address address() const;
+  [[nodiscard]] CenterMetrics metrics() const;
+  [[nodiscard]] CenterState state() const;
   // SIGTERM: stop accepting, commit what is in flight, answer it, close. `done` comes within 10 s.
-  virtual void drain(std::function<void()> done) = 0;
+  void drain(std::function<void()> done);
+
+ private:
+  CenterNode(NodeContext context, CenterOptions options,
+             std::function<void(const Status&)> on_failed);
+
+  Status open_directory();
+  Status open_ledger();
+  Status listen();
+  void start();
+  [[nodiscard]] Status check_cluster() const;
+  void check_disk();
+  void judge_disk(const DiskFacts& disk);
+  void fail(const Status& status);
+
+  NodeContext context_;
+  const CenterOptions options_;
+  const std::function<void(const Status&)> on_failed_;
+  Random random_;
+  const std::unique_ptr<DurableEnv> env_;
+  std::unique_ptr<DataDir> directory_;
+  std::unique_ptr<KvStore> store_;
+  std::unique_ptr<LedgerHost> host_;
+  std::unique_ptr<ChannelServer> channels_;
+  TaskTimes times_;
+  bool failed_ = false;
+  bool disk_low_ = false;
+  Loop::TimerId disk_timer_ = 0;
+  JobGate gate_;  // last: closes before anything above goes
 };
 
 }  // namespace baton::center

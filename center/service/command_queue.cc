@@ -84,11 +84,11 @@ MergedEntry CommandQueue::take() {
   return merged;
 }
 
-void CommandQueue::fill(Lane& lane, Budget& budget, MergedEntry& merged) {
-  while (!lane.empty()) {
-    const CommandFramePtr frame = lane.front();
+void CommandQueue::fill(Frames& frames, Budget& budget, MergedEntry& merged) {
+  while (!frames.empty()) {
+    const CommandFramePtr frame = frames.front();
     if (!take_frame(frame, budget, merged)) return;
-    lane.pop_front();
+    frames.pop_front();
   }
 }
 

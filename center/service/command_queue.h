@@ -3,7 +3,7 @@
 // Two lanes (R3): reports of new tasks wait behind everything else, so that acks, heartbeats and
 // attaches stay quick under a flood of produces; a report that had to wait once goes first the next
 // time. An entry is bounded in bytes and in tasks touched (R21). The frames of one manager keep
-// their order within a lane.
+// their order within a frames.
 #pragma once
 
 #include <cstddef>
@@ -19,14 +19,13 @@
 
 #include "center/core/command.h"
 #include "center/core/effects.h"
-#include "common/net/server.h"
+#include "common/net/reply.h"
 
 namespace baton::center {
 
 // One frame of commands on its way through the ledger, and its answer as it comes together.
 struct CommandFrame {
-  ConnectionId peer = 0;
-  std::uint64_t request_id = 0;
+  Reply<v1::ChannelOutcomes> reply;
   Incarnation incarnation;
   google::protobuf::RepeatedPtrField<v1::Command> commands;  // those that may enter the ledger
   std::vector<int> slots;  // commands[i] is answered in outcome slots[i]
@@ -84,20 +83,20 @@ class CommandQueue {
   void clear();
 
  private:
-  using Lane = std::deque<CommandFramePtr>;
+  using Frames = std::deque<CommandFramePtr>;
   struct Budget {
     std::size_t weight = 0;
     std::size_t bytes = 0;
   };
 
-  void fill(Lane& lane, Budget& budget, MergedEntry& merged);
+  void fill(Frames& frames, Budget& budget, MergedEntry& merged);
   // False when the frame does not fit whole: the rest stays.
   bool take_frame(const CommandFramePtr& frame, Budget& budget, MergedEntry& merged);
 
   BeforeRegister before_register_;
   std::vector<std::pair<Command, OwnDone>> own_;
-  Lane urgent_;
-  Lane bulk_;
+  Frames urgent_;
+  Frames bulk_;
   bool bulk_waited_ = false;  // the entry before had no room for the first bulk frame
 };
 

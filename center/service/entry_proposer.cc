@@ -3,11 +3,14 @@
 namespace baton::center {
 
 void EntryProposer::start() {
+  started_ = true;
+  continue_in_flight_ = false;
   ++turn_;
   in_flight_ = 0;
 }
 
 void EntryProposer::stop() {
+  started_ = false;
   ++turn_;
   in_flight_ = 0;
   queue_.clear();
@@ -21,6 +24,16 @@ void EntryProposer::push(CommandFramePtr frame) {
 void EntryProposer::push_own(const Command& command, OwnDone done) {
   queue_.push_own(command, std::move(done));
   schedule_pump();
+}
+
+void EntryProposer::continue_jobs() {
+  if (!started_ || continue_in_flight_) return;
+  if (!host_.ledger().wants_continue()) return;
+  continue_in_flight_ = true;
+  push_own(Continue{}, [this](Lsn, const Outcome*) {
+    continue_in_flight_ = false;
+    continue_jobs();
+  });
 }
 
 void EntryProposer::schedule_pump() {

@@ -39,6 +39,8 @@ class EntryProposer {
 
   void push(CommandFramePtr frame);
   void push_own(const Command& command, OwnDone done = {});
+  // Proposes Continue commands, one at a time, while the ledger has unfinished jobs.
+  void continue_jobs();
 
   [[nodiscard]] bool idle() const { return queue_.empty() && in_flight_ == 0; }
 
@@ -52,6 +54,8 @@ class EntryProposer {
   CommandQueue queue_;
   const Applied applied_;
   int in_flight_ = 0;
+  bool started_ = false;
+  bool continue_in_flight_ = false;
   bool pump_posted_ = false;
   std::uint64_t turn_ = 0;  // raised by start and stop: answers of an earlier one are dropped
   JobGate gate_;            // last: closes before anything above goes

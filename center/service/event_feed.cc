@@ -117,7 +117,7 @@ Status EventFeed::follow(Key key, const v1::Follow& request, Asker asker) {
     question->wait =
         loop_.call_after(std::min(Millis(request.wait_ms()), kWaitMax), [this, question] {
           question->wait = 0;
-          if (question->line == &waiting_) move(question, due_);
+          if (question->list == &waiting_) move(question, due_);
           schedule();
         });
     if (after.index >= memory_.first &&
@@ -148,11 +148,11 @@ void EventFeed::cancel(Key key) {
   const Place question = found->second;
   questions_.erase(found);
   loop_.cancel(question->wait);
-  question->line->erase(question);
+  question->list->erase(question);
   asked_at_ = loop_.now();
 }
 
-void EventFeed::cancel_all(std::uint64_t connection) {
+void EventFeed::cancel_all(ConnectionId connection) {
   auto next = questions_.lower_bound({connection, 0});
   while (next != questions_.end() && next->first.first == connection) cancel((next++)->first);
 }
@@ -164,8 +164,8 @@ void EventFeed::answer(Place question, const Result<v1::Events>& page) {
 
 // ---- whose turn it is ----
 
-void EventFeed::move(Place question, Line& to) {
-  to.splice(to.end(), *std::exchange(question->line, &to), question);
+void EventFeed::move(Place question, List& to) {
+  to.splice(to.end(), *std::exchange(question->list, &to), question);
 }
 
 void EventFeed::schedule() {

@@ -27,7 +27,7 @@ class EventFeed {
   static constexpr std::size_t kMemoryBytes = std::size_t{32} << 20;
   static constexpr std::size_t kQuestionsMax = 16'384;
 
-  using Key = std::pair<std::uint64_t, std::uint64_t>;  // connection and request id
+  using Key = std::pair<ConnectionId, std::uint64_t>;  // connection and request id
   struct Asker {
     // Once, unless the question is cancelled. Must not call the feed.
     std::function<void(const Result<v1::Events>&)> answer;
@@ -47,15 +47,15 @@ class EventFeed {
   // the ledger has not reached; retry_later: too many questions. The answer may be data_loss.
   Status follow(Key key, const v1::Follow& request, Asker asker);
   void cancel(Key key);
-  void cancel_all(std::uint64_t connection);
+  void cancel_all(ConnectionId connection);
 
   [[nodiscard]] std::size_t questions() const { return questions_.size(); }
   [[nodiscard]] std::size_t memory_bytes() const { return memory_bytes_; }
 
  private:
   struct Question;
-  using Line = std::list<Question>;
-  using Place = Line::iterator;
+  using List = std::list<Question>;
+  using Place = List::iterator;
   struct Question {
     Key key;
     Asker asker;
@@ -63,11 +63,11 @@ class EventFeed {
     FeedCursor after;  // no index: the archive finds it by `since`
     WallTime since;
     Loop::TimerId wait = 0;  // while it may wait for events
-    Line* line = nullptr;    // that it stands in
+    List* list = nullptr;    // that it stands in
   };
 
   [[nodiscard]] Result<FeedCursor> start_of(const v1::Follow& request) const;
-  void move(Place question, Line& to);
+  void move(Place question, List& to);
   void schedule();
   void wake();
   void serve();
@@ -88,11 +88,11 @@ class EventFeed {
   std::optional<MonoTime> asked_at_;  // none: so long ago that nothing is kept
 
   std::map<Key, Place> questions_;
-  Line due_;           // to be served now
-  Line waiting_;       // for events
-  Line crowded_;       // for room on their connection
-  Line behind_;        // for their turn at the archive
-  Line reading_;       // the one whose turn it is
+  List due_;           // to be served now
+  List waiting_;       // for events
+  List crowded_;       // for room on their connection
+  List behind_;        // for their turn at the archive
+  List reading_;       // the one whose turn it is
   bool news_ = false;  // somebody in waiting_ has not seen the newest entry
   bool serve_posted_ = false;
   Loop::TimerId wake_timer_ = 0;

@@ -1,54 +1,88 @@
-// TaskWaits: questions that are answered when a task has ended.
-//
-// Found by task, so that an entry costs no more than its own transitions however many wait.
-// Bounded: one more is refused.
+// Queries about one task that cannot be answered yet. Both containers are bounded, and refuse a
+// query themselves when they are full or its deadline passes.
 #pragma once
 
 #include <cstddef>
-#include <functional>
+#include <cstdint>
+#include <list>
 #include <map>
 #include <set>
-#include <string>
 #include <utility>
 #include <vector>
 
 #include "proto/center.pb.h"
 
+#include "center/service/query_reply.h"
 #include "common/base/ids.h"
+#include "common/base/loop.h"
 #include "common/base/time.h"
+#include "common/storage/job_gate.h"
 
 namespace baton::center {
 
-// A question about one task, and whom to tell.
 struct TaskQuestion {
   v1::Query query;
   TaskId task;
   MonoTime since;
   MonoTime deadline;
-  std::function<void(const v1::ChannelAnswer&)> reply;
+  QueryReply reply;
 };
 
-class TaskWaits {
+// Queries that wait for a task to end. They are indexed by task, so the cost of an entry depends on
+// its transitions and not on the number of waiting queries.
+class EndWaits {
  public:
   static constexpr std::size_t kMax = 65'536;
 
+  explicit EndWaits(Loop& loop) : loop_(loop) {}
+
   [[nodiscard]] bool empty() const { return by_task_.empty(); }
-  [[nodiscard]] bool full() const { return by_task_.size() >= kMax; }
-  // REQUIRES: not full.
   void add(TaskQuestion question);
-  // Those about this task, or those whose time is over by now; they wait no more.
+  // Removes and returns the queries about `task`.
   std::vector<TaskQuestion> take(TaskId task);
-  std::vector<TaskQuestion> take_expired(MonoTime now);
-  // REQUIRES: not empty.
-  [[nodiscard]] MonoTime next_deadline() const { return by_deadline_.begin()->first; }
+  // Drops all queries without answering them.
   void clear();
 
  private:
   using Key = std::pair<TaskId, std::uint64_t>;
 
+  void arm();
+  void expire();
+
+  Loop& loop_;
   std::map<Key, TaskQuestion> by_task_;
   std::set<std::pair<MonoTime, Key>> by_deadline_;
   std::uint64_t last_ = 0;
+  Loop::TimerId timer_ = 0;
+  JobGate gate_;  // Declared last, so that it closes before the other members are destroyed.
+};
+
+// Queries that wait for a task's manager to report the task to the ledger.
+class ReportWaits {
+ public:
+  static constexpr std::size_t kMax = 4096;
+
+  explicit ReportWaits(Loop& loop) : loop_(loop) {}
+
+  // If the query cannot wait, it is refused with `unreported`.
+  void add(TaskQuestion question, const Status& unreported);
+  // Offers each query to `try_answer` and removes those for which it returns true.
+  template <class TryAnswer>
+  void retry(TryAnswer try_answer) {
+    waiting_.remove_if(try_answer);
+  }
+  // Answers not_found for tasks at or beyond the durable end that a manager's beat reported.
+  void on_durable_end(ShardId shard, Offset durable_end);
+  // Drops all queries without answering them.
+  void clear() { waiting_.clear(); }
+
+ private:
+  void expire_and_arm();
+
+  Loop& loop_;
+  std::list<TaskQuestion> waiting_;
+  Loop::TimerId timer_ = 0;
+  JobGate gate_;  // Declared last, so that it closes before the other members are destroyed.
 };
 
 }  // namespace baton::center

@@ -294,10 +294,15 @@ void CenterWorld::reconnect(TestManager& manager) {
 
 v1::Command created(const TestManager& manager, Offset from, std::uint32_t count,
                     const std::string& queue) {
+  return created(manager.shard, manager.epoch_value(), from, count, queue);
+}
+
+v1::Command created(ShardId shard, Epoch epoch, Offset from, std::uint32_t count,
+                    const std::string& queue) {
   v1::Command command;
   v1::Created* report = command.mutable_created();
-  report->set_shard(manager.shard.value());
-  report->set_epoch(manager.epoch);
+  report->set_shard(shard.value());
+  report->set_epoch(epoch.value());
   report->set_from(from.value());
   report->set_durable_end(from.value() + count);
   report->set_crc_last(static_cast<std::uint32_t>(from.value() + count) * 31);

@@ -147,6 +147,8 @@ class CenterWorld {
 // ---- commands ----
 v1::Command created(const TestManager& manager, Offset from, std::uint32_t count,
                     const std::string& queue);
+v1::Command created(ShardId shard, Epoch epoch, Offset from, std::uint32_t count,
+                    const std::string& queue);
 v1::Command attach(SessionId session, std::uint64_t conn_epoch,
                    const std::vector<Token>& held = {});
 v1::Command demand(SessionId session, std::uint64_t conn_epoch, std::uint32_t line,

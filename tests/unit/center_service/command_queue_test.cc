@@ -3,6 +3,7 @@
 #include <catch2/catch.hpp>
 
 #include "common/base/limits.h"
+#include "tests/support/fake_outbox.h"
 
 using namespace baton;
 using namespace baton::center;
@@ -23,7 +24,8 @@ v1::Command created_of(std::uint32_t tasks) {
 
 CommandFramePtr frame_of(std::uint64_t request, const std::vector<v1::Command>& commands) {
   auto frame = std::make_shared<CommandFrame>();
-  frame->request_id = request;
+  static FakeOutbox outbox;
+  frame->reply = {outbox, 1, request};
   frame->incarnation = Incarnation(9);
   for (const v1::Command& command : commands) {
     frame->slots.push_back(static_cast<int>(frame->slots.size()));
@@ -35,7 +37,7 @@ CommandFramePtr frame_of(std::uint64_t request, const std::vector<v1::Command>& 
 std::vector<std::uint64_t> requests(const MergedEntry& merged) {
   std::vector<std::uint64_t> requests;
   for (const MergedEntry::Share& share : merged.shares) {
-    requests.push_back(share.frame ? share.frame->request_id : 0);
+    requests.push_back(share.frame ? share.frame->reply.request() : 0);
   }
   return requests;
 }

@@ -1,0 +1,128 @@
+#include "center/service/command_service.h"
+
+#include <memory>
+
+#include "center/storage/command_codec.h"
+#include "center/storage/outcome_codec.h"
+#include "center/storage/wire_values.h"
+
+namespace baton::center {
+
+void CommandService::on_commands(v1::ChannelCommands&& request, std::size_t bytes,
+                                 Reply<v1::ChannelOutcomes> reply) {
+  const Incarnation incarnation(request.incarnation());
+  const Status current = connections_.check_and_bind(reply.connection(), incarnation);
+  if (!current.ok()) return refuse(current, reply);
+
+  ManagerConnection& connection = connections_.at(reply.connection());
+  auto commands = std::make_shared<CommandFrame>();
+  commands->reply = reply;
+  commands->incarnation = incarnation;
+  commands->bytes = bytes;
+  for (v1::Command& command : *request.mutable_command()) {
+    v1::Outcome* outcome = commands->answer.add_outcome();
+    if (const Status admitted = admit(connection, incarnation, command); !admitted.ok()) {
+      ++metrics_.commands_refused;
+      encode_refusal(command, admitted, outcome);
+      continue;
+    }
+    commands->slots.push_back(commands->answer.outcome_size() - 1);
+    commands->ends_wait |= command.has_end_wait();
+    *commands->commands.Add() = std::move(command);
+  }
+
+  if (commands->commands.empty()) {
+    commands->answer.set_index(ledger_.index().value());
+    answer_frame(*commands);
+    return;
+  }
+  connection.unanswered_bytes += commands->bytes;
+  if (connection.unanswered_bytes > kUnansweredBytesMax) {
+    ++metrics_.channels_cut;
+    connections_.close(reply.connection(), Status(ErrorCode::kRetryLater,
+                                                  "too many commands without waiting for answers"));
+    return;
+  }
+  proposer_.push(std::move(commands));
+}
+
+Status CommandService::admit(const ManagerConnection& connection, Incarnation incarnation,
+                             const v1::Command& command) {
+  if (is_center_command(command)) {
+    return Status(ErrorCode::kDenied, "only the center itself asks for this");
+  }
+  const bool introduces = command.has_enroll() || command.has_register_();
+  // A store refused as behind or rolled back has no incarnation, but must be able to seal its shard.
+  if (!incarnation && !introduces && !command.has_seal()) {
+    return Status(ErrorCode::kDenied, "only enroll, register and seal need no incarnation");
+  }
+  if (introduces) {
+    const v1::Uuid& store =
+        command.has_enroll() ? command.enroll().store() : command.register_().store();
+    if (StoreId(from_wire(store)) != connection.store) {
+      return Status(ErrorCode::kDenied, "a manager speaks for its own store only");
+    }
+  }
+  if (command.has_created() && !disk_low_.empty()) {
+    ++metrics_.created_postponed;
+    return Status(ErrorCode::kRetryLater, disk_low_);
+  }
+  return decode_command(command).status();
+}
+
+void CommandService::refuse(const Status& status, Reply<v1::ChannelOutcomes> reply) const {
+  v1::ChannelOutcomes refusal;
+  set_status(status, &refusal);
+  refusal.set_index(ledger_.index().value());
+  refusal.set_generation(ledger_.generation().value());
+  reply(refusal);
+}
+
+// Managers rely on this order: an entry's outcomes, then its grants, then the next entry. The exception
+// is the outcome of END_WAIT, which promises that no more grants follow for its line. It is sent after
+// the grants, because another command in the entry may have given that line its last task.
+void CommandService::answer_entry(const MergedEntry& merged, Lsn index, const Effects& effects) {
+  const auto answer = [&](bool ends_wait) {
+    for (std::size_t i = 0; i < merged.shares.size(); ++i) {
+      const MergedEntry::Share& share = merged.shares[i];
+      if (share.frame && share.frame->ends_wait == ends_wait)
+        answer_share(share, index, effects.batches[i]);
+    }
+  };
+  answer(false);
+  pushes_.send(index, effects);
+  answer(true);
+}
+
+void CommandService::answer_share(const MergedEntry::Share& share, Lsn index,
+                                  const BatchEffects& effects) {
+  CommandFrame& frame = *share.frame;
+  const ConnectionId id = frame.reply.connection();
+  const bool open = frame.reply.is_open();
+  if (!effects.status.ok()) {
+    set_status(effects.status, &frame.answer);
+  } else {
+    for (int k = 0; k < share.count; ++k) {
+      const Outcome& outcome = effects.outcomes[static_cast<std::size_t>(k)];
+      const auto slot = frame.slots[static_cast<std::size_t>(share.first + k)];
+      encode_outcome(outcome, frame.answer.mutable_outcome(slot));
+      const auto* registered = std::get_if<RegisterOutcome>(&outcome);
+      if (open && registered != nullptr && registered->result == RegisterResult::kRegistered) {
+        connections_.bind(id, registered->incarnation);
+      }
+    }
+  }
+  frame.answered += share.count;
+  if (!frame.complete()) return;
+  frame.answer.set_index(index.value());
+  if (open) connections_.at(id).unanswered_bytes -= frame.bytes;
+  answer_frame(frame);
+}
+
+void CommandService::answer_frame(CommandFrame& frame) const {
+  frame.answer.set_generation(ledger_.generation().value());
+  if (frame.answer.code() != v1::OK) frame.answer.clear_outcome();
+  frame.reply(frame.answer);
+}
+
+}  // namespace baton::center

@@ -1,0 +1,53 @@
+#include "center/service/manager_connections.h"
+
+#include <algorithm>
+
+#include "center/storage/wire_values.h"
+#include "common/base/features.h"
+
+namespace baton::center {
+
+void ManagerConnections::add(ConnectionId id, const v1::Hello& hello) {
+  const auto& features = hello.feature();
+  const bool beats = std::find(features.begin(), features.end(), kBeatsWhenAsked) != features.end();
+  connections_[id] = {.store = StoreId(from_wire(hello.store())), .beats_when_asked = beats};
+}
+
+void ManagerConnections::remove(ConnectionId id) {
+  const auto bound = bound_.find(at(id).incarnation);
+  if (bound != bound_.end() && bound->second == id) bound_.erase(bound);
+  connections_.erase(id);
+}
+
+void ManagerConnections::bind(ConnectionId id, Incarnation incarnation) {
+  const Incarnation before = std::exchange(at(id).incarnation, incarnation);
+  if (before && before != incarnation) bound_.erase(before);
+  const ConnectionId other = std::exchange(bound_[incarnation], id);
+  if (other != 0 && other != id && outbox_.is_open(other))
+    close(other, Status(ErrorCode::kConflict, "the manager has another connection"));
+  on_bound_(incarnation);
+}
+
+Status ManagerConnections::check_and_bind(ConnectionId id, Incarnation incarnation) {
+  if (!incarnation) return Status();
+  if (at(id).incarnation == incarnation && bound_[incarnation] == id) {
+    return Status();
+  }
+  const std::optional<ManagerView> manager = ledger_.find_manager(incarnation);
+  if (!manager || !manager->online) {
+    return Status(ErrorCode::kDenied, "this incarnation is over: register again");
+  }
+  if (manager->store != at(id).store) {
+    return Status(ErrorCode::kDenied, "this incarnation belongs to another store");
+  }
+  bind(id, incarnation);
+  return Status();
+}
+
+std::optional<ConnectionId> ManagerConnections::find_open(Incarnation manager) const {
+  const auto bound = bound_.find(manager);
+  if (bound == bound_.end() || !outbox_.is_open(bound->second)) return std::nullopt;
+  return bound->second;
+}
+
+}  // namespace baton::center

@@ -1,0 +1,57 @@
+// ManagerConnections: tracks which connection belongs to which manager.
+//
+// A connection is bound to an incarnation by its register, or by its first request that names one,
+// provided that the incarnation belongs to the store named in HELLO. An incarnation has at most one
+// connection; the latest to be bound replaces the other.
+#pragma once
+
+#include <cstddef>
+#include <functional>
+#include <map>
+#include <optional>
+#include <utility>
+
+#include "center/core/ledger.h"
+#include "common/net/reply.h"
+
+namespace baton::center {
+
+struct ManagerConnection {
+  StoreId store;
+  bool beats_when_asked = false;     // HELLO listed this feature.
+  Incarnation incarnation{};         // Unset until the connection is bound.
+  std::size_t unanswered_bytes = 0;  // Size of the commands that await their outcomes.
+};
+
+class ManagerConnections {
+ public:
+  // The referenced objects must outlive this one.
+  ManagerConnections(Outbox& outbox, const Ledger& ledger,
+                     std::function<void(Incarnation)> on_bound)
+      : outbox_(outbox), ledger_(ledger), on_bound_(std::move(on_bound)) {}
+
+  void add(ConnectionId id, const v1::Hello& hello);
+  void remove(ConnectionId id);
+  // REQUIRES: the connection was added and has not been removed.
+  [[nodiscard]] ManagerConnection& at(ConnectionId id) { return connections_.at(id); }
+
+  // Binds the connection, and closes the one that was bound to the incarnation before.
+  void bind(ConnectionId id, Incarnation incarnation);
+  // Binds the connection if it may speak for `incarnation`, and fails with denied otherwise. This
+  // saves a log entry; the ledger checks again when it applies one. An unset incarnation passes.
+  Status check_and_bind(ConnectionId id, Incarnation incarnation);
+
+  [[nodiscard]] std::optional<ConnectionId> find_open(Incarnation manager) const;
+  // Includes connections that are closing.
+  [[nodiscard]] const std::map<Incarnation, ConnectionId>& bound() const { return bound_; }
+  void close(ConnectionId id, Status reason) { outbox_.close(id, std::move(reason)); }
+
+ private:
+  Outbox& outbox_;
+  const Ledger& ledger_;
+  const std::function<void(Incarnation)> on_bound_;
+  std::map<ConnectionId, ManagerConnection> connections_;
+  std::map<Incarnation, ConnectionId> bound_;
+};
+
+}  // namespace baton::center

@@ -1,0 +1,33 @@
+// Pushes: sends managers the messages that answer no request.
+//
+// Nothing is kept for a manager that is disconnected. It fetches what it missed when it reconnects.
+#pragma once
+
+#include <cstdint>
+
+#include "center/service/center_metrics.h"
+#include "center/service/fresh_view.h"
+#include "center/service/manager_connections.h"
+#include "common/net/reply.h"
+
+namespace baton::center {
+
+class Pushes {
+ public:
+  // The referenced objects must outlive this one.
+  Pushes(Outbox& outbox, ManagerConnections& connections, CenterMetrics& metrics)
+      : outbox_(outbox), connections_(connections), metrics_(metrics) {}
+
+  // Sends an entry's grants and lost claims to the managers of their sessions, and its changed queue
+  // rules to all managers.
+  void send(Lsn index, const Effects& effects);
+  // Asks the manager for a beat that carries `number`.
+  FreshView::Asked ask_for_beat(Lsn index, Incarnation manager, std::uint64_t number);
+
+ private:
+  Outbox& outbox_;
+  ManagerConnections& connections_;
+  CenterMetrics& metrics_;
+};
+
+}  // namespace baton::center

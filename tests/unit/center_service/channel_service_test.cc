@@ -1,0 +1,144 @@
+// Drives the center's services with typed requests, without a server or a network.
+#include "center/service/channel_service.h"
+
+#include <catch2/catch.hpp>
+
+#include "center/storage/wire_values.h"
+#include "common/log/local_log.h"
+#include "common/storage/data_dir.h"
+#include "common/storage/durable_env.h"
+#include "tests/support/fake_outbox.h"
+#include "tests/unit/center_service/center_fixture.h"
+
+using namespace baton;
+using namespace baton::center;
+using namespace baton::center::testing;
+
+namespace {
+
+// A serving center with one manager, which is registered on connection 1.
+struct ServiceBench {
+  static constexpr ClusterId kCluster{Uuid{1, 1}};
+  static constexpr StoreId kStore{Uuid{2, 2}};
+
+  ServiceBench() {
+    LocalLog::Options log;
+    log.snapshot_directory = "/center/snapshots";
+    LedgerHost::Options options;
+    options.archive.directory = "/center/archive";
+    options.snapshot_log_bytes = 1 << 20;
+    options.cluster = kCluster;
+    host = LedgerHost::open(loop, worker, env, logger,
+                            LocalLog::open(loop, worker, env, *store, random, log).value(), options)
+               .value();
+    service.emplace(loop, logger, *host, outbox, ChannelService::Options{kCluster},
+                    [] { return "center:1"; });
+    host->start({.on_serving = [this] { service->start(); },
+                 .on_stopped = [this] { service->stop(); },
+                 .on_applied = [this](const Effects& effects) { service->on_applied(effects); },
+                 .on_failed = [](const Status& status) { FAIL(status.message()); }});
+    REQUIRE(scheduler.run_until([this] { return host->serving(); }, 1s));
+    connect(1, kStore);
+    join();
+  }
+
+  void connect(ConnectionId id, StoreId of) {
+    v1::Hello hello;
+    hello.set_role(v1::ROLE_MANAGER);
+    to_wire(of, hello.mutable_store());
+    REQUIRE(service->on_hello(id, hello, "m1:1").ok());
+  }
+
+  void join() {
+    v1::Command command;
+    to_wire(kStore, command.mutable_enroll()->mutable_store());
+    command.mutable_enroll()->set_name("m1");
+    command.mutable_enroll()->set_address("m1:1");
+    shard = ShardId(send(1, {command}).outcome(0).enroll().shard());
+    v1::Register& request = *command.mutable_register_();
+    request.set_shard(shard.value());
+    to_wire(kStore, request.mutable_store());
+    to_wire(Uuid{3, 3}, request.mutable_life());
+    request.set_epoch(1);
+    request.set_next_offset(1);
+    request.set_created_hi_seen(1);
+    request.set_address("m1:1");
+    incarnation = send(1, {command}).outcome(0).register_().incarnation();
+    REQUIRE(incarnation != 0);
+  }
+
+  [[nodiscard]] v1::Command first_task() const {
+    return created(shard, Epoch(1), Offset(1), 1, "q");
+  }
+
+  // Clears the outbox, sends the commands, and returns their outcomes.
+  v1::ChannelOutcomes send(ConnectionId id, const std::vector<v1::Command>& commands) {
+    v1::ChannelCommands request;
+    request.set_incarnation(incarnation);
+    request.mutable_command()->Add(commands.begin(), commands.end());
+    const std::size_t bytes = request.ByteSizeLong();
+    outbox.sent.clear();
+    service->on_commands(std::move(request), bytes, {outbox, id, 7});
+    scheduler.run_for(20ms);
+    return outbox.messages<v1::ChannelOutcomes>().at(0);
+  }
+
+  sim::SimScheduler scheduler{1};
+  sim::SimLoop loop{scheduler, "center"};
+  sim::SimWorker worker{loop, sim::SimWorker::Mode::kMixed};
+  sim::SimEnv disk{{.seed = 1}};
+  DurableEnv env{disk};
+  Random random{1};
+  CapturingLogger logger;
+  std::unique_ptr<DataDir> directory =
+      DataDir::open(env, "/center", StoreKind::kCenter, random).value();
+  std::unique_ptr<KvStore> store = directory->open_store().value();
+  FakeOutbox outbox;
+  std::unique_ptr<LedgerHost> host;
+  std::optional<ChannelService> service;
+  ShardId shard;
+  std::uint64_t incarnation = 0;
+};
+
+}  // namespace
+
+TEST_CASE_METHOD(ServiceBench, "outcomes and then grants go to a manager's newest connection") {
+  send(1, {attach(kSession, 1), demand(kSession, 1, 1, "q", 1)});
+  connect(2, kStore);
+  send(2, {first_task()});
+  CHECK(outbox.closed.at(1).code() == ErrorCode::kConflict);
+  REQUIRE(outbox.sent.size() == 2);
+  CHECK(outbox.sent[0].type == v1::CHANNEL_OUTCOMES);
+  CHECK(outbox.sent[0].request == 7);
+  CHECK(outbox.sent[1].connection == 2);
+  CHECK(outbox.messages<v1::ChannelGrants>().at(0).grant_size() == 1);
+}
+
+TEST_CASE_METHOD(ServiceBench, "another store cannot take over a manager's connection") {
+  connect(2, StoreId(Uuid{9, 9}));
+  CHECK(send(2, {first_task()}).code() == v1::DENIED);
+  CHECK(outbox.closed.empty());
+}
+
+TEST_CASE_METHOD(ServiceBench, "a wait for a task that does not end gets exactly one answer") {
+  v1::ChannelQuery query;
+  query.set_timeout_ms(100);
+  query.mutable_query()->mutable_task_wait()->set_task(TaskId(shard, Offset(1)).value());
+  service->on_query(query, {outbox, 1, 8});
+  scheduler.run_for(20ms);
+  const bool reported = GENERATE(false, true);
+  if (reported) send(1, {first_task()});
+  CHECK(outbox.messages<v1::ChannelAnswer>().empty());
+
+  scheduler.run_for(200ms);
+  const auto answers = outbox.messages<v1::ChannelAnswer>();
+  REQUIRE(answers.size() == 1);
+  CHECK(answers[0].code() == (reported ? v1::DEADLINE_EXCEEDED : v1::UNAVAILABLE));
+}
+
+TEST_CASE_METHOD(ServiceBench, "a draining service refuses commands") {
+  int drained = 0;
+  service->drain([&drained] { ++drained; });
+  CHECK(send(1, {first_task()}).code() == v1::UNAVAILABLE);
+  CHECK(drained == 1);
+}
