@@ -121,29 +121,28 @@ int status(CommonOptions common) {
 }  // namespace
 
 void add_audit(Program& program) {
-  CLI::App& noun = program.add_noun("audit", "Prove what the ledger did");
+  CLI::App& noun = program.add_noun("audit", "Verify the ledger's history");
   auto data = std::make_shared<std::string>();
   program
-      .add_command(
-          noun,
-          {.name = "verify",
-           .summary = "Prove the history in a center's data directory: its hashes, a replay, and "
-                      "the promises\n"
-                      "by themselves. The center may be running. Exit 1: something is wrong, and "
-                      "the first entry is named.",
-           .examples = "  baton audit verify --data /var/lib/baton-center\n"
-                       "  baton audit verify --data ~/.local/state/baton/center -o json",
-           .talks_to_cluster = false},
-          [data](CommonOptions common) { return verify(common, *data); })
+      .add_command(noun,
+                   {.name = "verify",
+                    .summary = "Verify the history in a center's data directory: check its hashes, "
+                               "replay it, and check the\n"
+                               "guarantees independently. The center may be running. On a problem, "
+                               "names the first bad\n"
+                               "entry and exits with 1.",
+                    .examples = "  baton audit verify --data /var/lib/baton-center\n"
+                                "  baton audit verify --data ~/.local/state/baton/center -o json",
+                    .talks_to_cluster = false},
+                   [data](CommonOptions common) { return verify(common, *data); })
       .add_option("--data", *data, "the center's directory")
       ->required();
-  program.add_command(
-      noun,
-      {.name = "status",
-       .summary = "Show what the center's auditor has seen since its start, and what is kept of "
-                  "the past.",
-       .examples = "  baton audit status"},
-      status);
+  program.add_command(noun,
+                      {.name = "status",
+                       .summary = "Show what the center's auditor has found since it started, and "
+                                  "how much history is kept.",
+                       .examples = "  baton audit status"},
+                      status);
 }
 
 }  // namespace baton::commands

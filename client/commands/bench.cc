@@ -55,7 +55,7 @@ void complain(const check::Judgement& judgement) {
   constexpr std::size_t kTold = 10;
   const std::vector<std::string> lines = judgement.lines();
   for (std::size_t i = 0; i < lines.size() && i < kTold; ++i) print_error(lines[i]);
-  print_error("promises were broken, " + std::to_string(lines.size()) + " times");
+  print_error("guarantees were violated " + std::to_string(lines.size()) + " times");
 }
 
 class BenchCommand {
@@ -162,7 +162,8 @@ bool settle_defaults(BenchFlags& flags) {
   flags.run.window = flags.window != 0 ? flags.window : backlog ? kBacklogWindow : kCycleWindow;
   if (backlog && flags.run.tasks == 0) flags.run.tasks = kBacklogTasks;
   if (flags.run.delay > Millis(0) && (!backlog || flags.run.drain)) {
-    print_error("--delay is for 'backlog' with --no-drain: nothing would be claimed in time");
+    print_error(
+        "--delay requires 'backlog' with --no-drain: delayed tasks would not be claimed in time");
     return false;
   }
   if (flags.run.mode == BenchMode::kSingle) {
@@ -179,20 +180,21 @@ void add_bench(Program& program) {
   CLI::App& command = program.add_command(
       program.app(),
       {.name = "bench",
-       .summary = "Measure throughput and latency. Every payload is checked, losses and duplicates "
-                  "are counted.",
+       .summary = "Measure throughput and latency. Every payload is checked, and losses and "
+                  "duplicates are counted.",
        .examples =
-           "  baton bench --self                        a trio of its own, full cycle for 10 s\n"
+           "  baton bench --self                        a temporary cluster, full cycle for 10 s\n"
            "  baton bench backlog --tasks 1000000       fill, then drain, on running managers\n"
            "  baton bench single -o json                one task in flight\n"
            "  baton bench paced --rate 10000 --duration 30s\n"
-           "\ncycle: tasks_per_second counts completions while producers ran. confirm_ms: produce "
-           "to confirmation.\n"
-           "end_to_end_ms: produce to delivery; in a saturated cycle it is the length of the "
-           "queue, so compare\n"
-           "single and paced. Exit 1 when anything was lost, completed twice or damaged, or the "
-           "checkers found another\nbroken promise. --history writes what they judge, for "
-           "baton_judge.",
+           "\n"
+           "tasks_per_second counts completions while the producers ran. confirm_ms is the time "
+           "from\n"
+           "produce to confirmation, end_to_end_ms from produce to delivery. In a saturated cycle "
+           "the\n"
+           "latter mostly reflects the queue's length, so use single or paced to measure latency.\n"
+           "Exits with 1 if a task was lost, damaged or completed twice, or another guarantee was\n"
+           "violated. --history saves the run for baton_judge.",
        .formats = {"table", "json", "jsonl"}},
       [flags](CommonOptions common) {
         if (!settle_defaults(*flags)) return 2;
@@ -204,14 +206,14 @@ void add_bench(Program& program) {
       ->check(CLI::IsMember({"cycle", "backlog", "single", "paced"}))
       ->capture_default_str();
   command.add_flag("--self", flags->self,
-                   "start a center and managers as processes of its own, in a temporary folder");
-  command.add_option("--managers", flags->managers, "with --self: how many")
+                   "start a center and managers as child processes, in a temporary folder");
+  command.add_option("--managers", flags->managers, "with --self: number of managers")
       ->check(CLI::Range(1, 16))
       ->capture_default_str();
-  command.add_option("--producers", flags->run.producers, "how many")
+  command.add_option("--producers", flags->run.producers, "number of producers")
       ->check(CLI::Range(1, 256))
       ->capture_default_str();
-  command.add_option("--consumers", flags->run.consumers, "how many")
+  command.add_option("--consumers", flags->run.consumers, "number of consumers")
       ->check(CLI::Range(1, 256))
       ->capture_default_str();
   command
@@ -223,25 +225,31 @@ void add_bench(Program& program) {
       ->capture_default_str();
   add_duration_flag(command, "--duration", flags->run.duration,
                     "cycle and paced: how long to produce");
-  command.add_option("--tasks", flags->run.tasks, "backlog and single: how many (1000000; 2000)")
+  command
+      .add_option("--tasks", flags->run.tasks,
+                  "backlog and single: number of tasks (1000000; 2000)")
       ->check(at_least_one());
   command.add_option("--rate", flags->run.rate, "paced: tasks per second")
       ->check(at_least_one())
       ->capture_default_str();
-  command.add_option("-q,--queue", flags->run.queue, "the queue (default: one of its own)")
+  command.add_option("-q,--queue", flags->run.queue, "the queue (default: a new one)")
       ->check([](const std::string& name) { return validate_queue_name(name).message(); });
   command
       .add_option("--history", flags->history,
-                  "write the run's history to this file, as lines of JSON")
+                  "write the run's history to this file, as JSON lines")
       ->type_name("FILE");
-  command.add_option("--order-keys", flags->run.order_keys, "deal out so many ordering keys")
+  command
+      .add_option("--order-keys", flags->run.order_keys,
+                  "spread the tasks over this many ordering keys")
       ->check(CLI::Range(1, 100'000'000));
-  command.add_option("--fair-keys", flags->run.fair_keys, "deal out so many fairness keys")
+  command
+      .add_option("--fair-keys", flags->run.fair_keys,
+                  "spread the tasks over this many fairness keys")
       ->check(CLI::Range(1, 1'000'000));
   command.add_flag("--keys", flags->run.keys, "give each task an idempotency key");
   add_duration_flag(command, "--delay", flags->run.delay,
-                    "backlog with --no-drain: produce tasks that wait for so long");
-  command.add_flag("!--no-drain", flags->run.drain, "backlog: leave the tasks there");
+                    "backlog with --no-drain: delay each task by this long");
+  command.add_flag("!--no-drain", flags->run.drain, "backlog: leave the tasks in the queue");
 }
 
 }  // namespace baton::commands

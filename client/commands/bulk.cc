@@ -21,7 +21,8 @@ Json state_or_null(client::TaskState state) {
 
 void BulkFlags::add_to(CLI::App& command) {
   CLI::Option* dry = command.add_flag("--dry-run", dry_run, "only print what would be done");
-  command.add_flag("-y,--yes", yes, "do not ask; needed where there is no terminal")->excludes(dry);
+  command.add_flag("-y,--yes", yes, "do not ask for confirmation; required without a terminal")
+      ->excludes(dry);
 }
 
 void BulkCounts::print(const char* before, const std::string& what, bool dry_run) const {
@@ -129,7 +130,7 @@ void BulkAction::finish() {
   if (counts_.all() > 0 || broken_.ok()) rows_.finish();
   if (!broken_.ok()) query_.complain(broken_);
   const bool none = counts_.all() == 0;
-  if (none && broken_.ok()) std::fprintf(stderr, "no task is concerned\n");
+  if (none && broken_.ok()) std::fprintf(stderr, "no matching tasks\n");
   if (!none && (counts_.refused > 0 || !broken_.ok())) counts_.print("", plan_.done, plan_.dry_run);
   if (counts_.refused == 0 && broken_.ok()) return query_.finish(0);
   if (counts_.done > 0) return query_.finish(kPartlyDone);
@@ -140,7 +141,7 @@ void BulkAction::interrupt(int signal) {
   rows_.finish();
   counts_.print("interrupted: ", plan_.done, plan_.dry_run);
   if (asked_ > 0) {
-    std::fprintf(stderr, "  %zu more were asked for: they may be %s as well\n", asked_,
+    std::fprintf(stderr, "  %zu more were requested and may have been %s as well\n", asked_,
                  plan_.done.c_str());
   }
   query_.finish(128 + signal);

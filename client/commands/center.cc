@@ -21,14 +21,13 @@ int status(CommonOptions common) {
 }  // namespace
 
 void add_center(Program& program) {
-  CLI::App& noun = program.add_noun("center", "Look at the center");
-  program.add_command(
-      noun,
-      {.name = "status",
-       .summary = "Show where the ledger stands: its index, memory, tasks, sessions and counters.",
-       .examples = "  baton center status\n"
-                   "  baton center status -o json | jq .tasks_waiting"},
-      status);
+  CLI::App& noun = program.add_noun("center", "Inspect the center");
+  program.add_command(noun,
+                      {.name = "status",
+                       .summary = "Show the ledger's index, memory, tasks, sessions and counters.",
+                       .examples = "  baton center status\n"
+                                   "  baton center status -o json | jq .tasks_waiting"},
+                      status);
 }
 
 }  // namespace baton::commands

@@ -31,8 +31,9 @@ void add_completion(Program& program) {
       .add_command(
           app,
           {.name = "completion",
-           .summary = "Print what a shell needs to complete the verbs, flags and values of baton.\n"
-                      "An installed baton has brought it; this is for one that was only built.",
+           .summary =
+               "Print a shell completion script for the verbs, flags and values of baton.\n"
+               "An installed baton already has one; use this when running from a build directory.",
            .examples = "  source <(baton completion bash)\n"
                        "  source <(baton completion zsh)       after compinit\n"
                        "  baton completion fish | source",

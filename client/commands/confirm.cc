@@ -16,10 +16,10 @@ std::optional<int> refuse_unconfirmed(bool yes, const std::string& question, std
                                       bool terminal) {
   if (yes) return std::nullopt;
   if (!terminal) {
-    std::fprintf(stderr,
-                 "error: %s There is nobody to ask here: --yes says so, --dry-run shows what would "
-                 "be done\n",
-                 question.c_str());
+    std::fprintf(
+        stderr,
+        "error: %s Cannot ask without a terminal: use --yes to confirm or --dry-run to preview\n",
+        question.c_str());
     return 2;
   }
   std::fprintf(stderr, "%s [y/N] ", question.c_str());

@@ -42,28 +42,29 @@ int consume(ConsumeFlags& options, CommonOptions common) {
 void add_claim_flags(CLI::App& command, const std::shared_ptr<ConsumeFlags>& options) {
   command
       .add_option("-q,--queue", options->queues,
-                  "a queue, up to 64 of them; waits for it when it does not exist yet")
+                  "the queue, which need not exist yet; may be given up to 64 times")
       ->required()
       ->allow_extra_args(false)
       ->check([](const std::string& name) { return validate_queue_name(name).message(); });
   command
       .add_option("-n", options->tasks_max,
-                  "end after this many tasks were handed out, whatever became of them")
+                  "exit after receiving this many tasks, whatever their outcome")
       ->check(at_least_one());
   options->wait_flag =
-      add_duration_flag(command, "--wait", options->wait_value,
-                        "end when nothing came for this long, 0s: after what is there now\n"
-                        "(default: wait for ever)")
+      add_duration_flag(
+          command, "--wait", options->wait_value,
+          "exit when no task has arrived for this long; 0s: take only what is ready now\n"
+          "(default: wait forever)")
           ->default_str("");
   add_duration_flag(command, "--lease", options->lease,
-                    "how long a claim outlives a consumer that was cut off: 3s to 12h\n"
+                    "how long a claim lasts without a heartbeat: 3s to 12h\n"
                     "(default: the queue's)")
       ->default_str("")
       ->check([](const std::string& text) {
         const auto lease = parse_duration(text);
         return lease.ok() ? validate_lease(lease.value()).message() : lease.status().message();
       });
-  command.add_option("-j", options->concurrency, "tasks at once")
+  command.add_option("-j", options->concurrency, "number of tasks to work on at once")
       ->check(CLI::Range(1, 256))
       ->capture_default_str();
   command
@@ -72,10 +73,9 @@ void add_claim_flags(CLI::App& command, const std::shared_ptr<ConsumeFlags>& opt
           [options](const std::string& text) {
             options->pick = text == "random" ? client::Pick::kRandom : client::Pick::kRoundRobin;
           },
-          "pull each task through the next of the managers, or a random one (default: stay with "
-          "one)")
+          "claim each task through the next manager or a random one (default: stay with one)")
       ->check(CLI::IsMember({"round-robin", "random"}));
-  command.add_option("--task", options->task, "only the task with this id");
+  command.add_option("--task", options->task, "claim only the task with this id");
 }
 
 // Adds --exec and the flags that require it.
@@ -98,7 +98,7 @@ void add_exec_flags(CLI::App& command, const std::shared_ptr<ConsumeFlags>& opti
             if (!codes.ok()) throw CLI::ValidationError("--dead-on", codes.status().message());
             options->dead_on = codes.value();
           },
-          "exit codes (1 to 255) that make the task dead at once: trying again makes no sense")
+          "exit codes (1 to 255) that make the task dead at once, without a retry")
       ->type_name("CODE[,CODE...]")
       ->needs(exec);
   command
@@ -107,13 +107,14 @@ void add_exec_flags(CLI::App& command, const std::shared_ptr<ConsumeFlags>& opti
           [options](const std::string& text) {
             options->cut_off = text == "finish" ? CutOff::kFinish : CutOff::kStop;
           },
-          "when nobody has answered for longer than the lease: stop the command, or let it\n"
-          "finish unless somebody else got its task (default: the queue's)")
+          "if the cluster is unreachable for longer than the lease: stop the command, or let it\n"
+          "finish unless another consumer gets its task (default: the queue's)")
       ->check(CLI::IsMember({"stop", "finish"}))
       ->needs(exec);
-  add_duration_flag(command, "--drain", options->drain,
-                    "when told to stop, claim nothing new and let what runs go on for so long\n"
-                    "(default: end it at once)")
+  add_duration_flag(
+      command, "--drain", options->drain,
+      "on Ctrl-C or SIGTERM, stop claiming and give running commands this long to finish\n"
+      "(default: terminate them at once)")
       ->default_str("")
       ->needs(exec);
 }
@@ -125,36 +126,36 @@ void add_consume(Program& program) {
   CLI::App& command = program.add_command(
       program.app(),
       {.name = "consume",
-       .summary = "Claim tasks of one or several queues and print them, or run a command on each. "
-                  "A task is acked when\n"
-                  "it was printed, or when its command has ended with exit code 0.",
+       .summary = "Claim tasks from one or more queues and print them, or run a command on each. A "
+                  "task is acked\n"
+                  "once it is printed, or when its command exits with 0.",
        .examples =
-           "  baton consume -q mail                        print and ack for ever\n"
-           "  baton consume -q mail -n 10 --wait 5s        ten tasks; exit 6 when they did "
-           "not come in time\n"
-           "  baton consume -q urgent -q bulk               both; `queue set --weight` says in "
-           "which shares\n"
+           "  baton consume -q mail                        print and ack forever\n"
+           "  baton consume -q mail -n 10 --wait 5s        ten tasks; exit 6 if they do not arrive "
+           "in time\n"
+           "  baton consume -q urgent -q bulk              both; `queue set --weight` sets their "
+           "shares\n"
            "  baton consume -q images -j 4 --exec 'convert - /tmp/$BATON_TASK_ID.png'\n"
            "  baton consume -q mail -o jsonl | jq .payload\n"
-           "\nWith --exec the payload is on standard input, BATON_TASK_ID, BATON_TOKEN, "
-           "BATON_ATTEMPT, BATON_QUEUE,\n"
-           "BATON_TASK_TYPE, BATON_TASK_NAME and BATON_MANAGER are in the environment, "
-           "and standard output "
-           "becomes the result. Any\n"
-           "other exit code than 0 nacks: the task runs again after a backoff, until it is "
-           "dead. Give BATON_TOKEN to\n"
-           "stores that can refuse smaller ones: a consumer that was cut off may still act. "
-           "What is written to\n"
-           "BATON_CHECKPOINT_FILE is there for the next attempt, and so is a line \"PERCENT TEXT\" "
-           "in "
-           "BATON_PROGRESS_FILE,\n"
-           "which `task show` shows. A command that fails may say more in BATON_NACK_FILE, in "
-           "lines "
-           "\"reason TEXT\",\n"
-           "\"delay DURATION\" (instead of the backoff) and \"dead\" (never again). Ctrl-C "
-           "releases what is not finished;\n"
-           "--drain 5m lets it finish first. Commands have no terminal, and end with `consume`, "
-           "however that ends.",
+           "\n"
+           "With --exec, the command reads the payload on standard input, and its standard output "
+           "becomes the\n"
+           "result. Its environment has BATON_TASK_ID, BATON_TOKEN, BATON_ATTEMPT, BATON_QUEUE,\n"
+           "BATON_TASK_TYPE, BATON_TASK_NAME and BATON_MANAGER. A non-zero exit code nacks the "
+           "task, which\n"
+           "is retried after a backoff until it is dead. A consumer that was cut off may still be "
+           "running,\n"
+           "so pass BATON_TOKEN to stores that can reject smaller tokens.\n"
+           "\n"
+           "Data written to BATON_CHECKPOINT_FILE is kept for the next attempt. So is a line\n"
+           "\"PERCENT TEXT\" in BATON_PROGRESS_FILE, which appears in `task show`. A failing "
+           "command can\n"
+           "write these lines to BATON_NACK_FILE: \"reason TEXT\", \"delay DURATION\" (replaces "
+           "the\n"
+           "backoff) and \"dead\" (do not retry).\n"
+           "\n"
+           "Ctrl-C releases unfinished tasks; --drain 5m lets them finish first. Commands have no\n"
+           "terminal and are terminated when `consume` exits, even if it is killed.",
        .formats = {"table", "jsonl"},
        .has_timeout = false},
       [options](CommonOptions common) { return consume(*options, std::move(common)); });

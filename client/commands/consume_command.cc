@@ -77,12 +77,14 @@ void ConsumeCommand::start() {
                  [this](const client::ConsumerSummary& summary) { on_end(summary); },
                  [this](const Status& why) {
                    // An unreachable cluster must not look like an empty queue.
-                   std::fprintf(stderr, "no manager can be reached, trying on: %s (%s)\n",
+                   std::fprintf(stderr, "no manager can be reached, still trying: %s (%s)\n",
                                 managers(" ").c_str(),
                                 why.ok() ? "no answer" : why.to_string().c_str());
                  },
                  [](const client::Claim& claim) {
-                   exec::say(claim, "nobody answers, its lease may be over: the command goes on");
+                   exec::say(claim,
+                             "the cluster is not answering and the lease may have expired; the "
+                             "command keeps running");
                  }});
   if (!made.ok()) return runtime_.fail(made.status());
   consumer_ = std::move(made).value();
@@ -139,7 +141,7 @@ void ConsumeCommand::print(std::string text, std::function<void(bool)> done) {
     if (done) done(ok);
     if (!ok && !output_closed_) {
       output_closed_ = true;
-      print_error("standard output was closed: what was not printed is released");
+      print_error("standard output was closed: unprinted tasks are released");
       stop(client::Consumer::StopMode::kFinish);
     }
     finish_if_over();
@@ -188,7 +190,7 @@ void ConsumeCommand::note_lost(const client::Claim& claim, const std::string& wh
 
 void ConsumeCommand::on_runner_broken() {
   broken_ = true;
-  print_error("the process that runs the commands was killed, and they with it");
+  print_error("the process that runs the commands was killed, and so were the commands");
   stop(client::Consumer::StopMode::kFinish);
 }
 
@@ -207,7 +209,8 @@ void ConsumeCommand::interrupt(int signal) {
                                [this] { stop(client::Consumer::StopMode::kRelease); });
   } else if (draining) {
     std::fprintf(stderr,
-                 "no more tasks; %zu running may take %s; a second signal ends them at once\n",
+                 "claiming no more tasks; %zu running may take up to %s; a second signal ends them "
+                 "at once\n",
                  runner_->running(), to_text(options_.drain).c_str());
     runtime_.loop().call_after(options_.drain, [this] {
       runner_->end_all();

@@ -15,7 +15,7 @@ inline CLI::Validator at_least_one() {
             const char* end = text.data() + text.size();
             const auto [stopped, error] = std::from_chars(text.data(), end, count);
             if (error == std::errc() && stopped == end && count > 0) return "";
-            return "'" + text + "' is no whole number from 1";
+            return "'" + text + "' is not a positive whole number";
           },
           ""};
 }

@@ -20,7 +20,7 @@ void add_list(Program& program, CLI::App& noun) {
   CLI::App& command = program.add_command(
       noun,
       {.name = "ls",
-       .summary = "List the dead tasks of a queue, with the reason of each.",
+       .summary = "List the dead tasks of a queue, with the reason each one died.",
        .examples = "  baton dead ls -q mail\n"
                    "  baton dead ls -q mail --reason timeout --older-than 1d -o jsonl"},
       [options](CommonOptions common) {
@@ -37,20 +37,20 @@ void add_list(Program& program, CLI::App& noun) {
 }  // namespace
 
 void add_dead(Program& program) {
-  CLI::App& noun = program.add_noun("dead", "Look at dead tasks, run them again, drop them");
+  CLI::App& noun = program.add_noun("dead", "Inspect, redrive and purge dead tasks");
   add_list(program, noun);
   add_dead_show(program, noun);
   add_listed_action(
       program, noun,
       {.name = "redrive",
-       .summary = "Make dead tasks ready again in their queue, with their attempts forgotten.",
+       .summary = "Make dead tasks ready again in their queue, and reset their attempts.",
        .examples = "  baton dead redrive 17592186044417\n"
                    "  baton dead redrive -q mail --reason 'timed out' --dry-run\n"
                    "  baton dead redrive -q mail --older-than 1h --rate 50 --limit 1000 --yes"},
       {client::TaskState::kDead, TaskAction::kRedrive, "redrive", "redriven"});
   add_listed_action(program, noun,
                     {.name = "purge",
-                     .summary = "Drop dead tasks for good.",
+                     .summary = "Drop dead tasks permanently.",
                      .examples = "  baton dead purge -q mail --older-than 30d --dry-run\n"
                                  "  baton dead purge -q mail --older-than 30d --yes"},
                     {client::TaskState::kDead, TaskAction::kDiscard, "purge", "dropped"});

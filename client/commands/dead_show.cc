@@ -77,7 +77,7 @@ class DeadShow {
     for (const client::HistoryEvent& event : page.value().events) attempts_.add(event);
     const std::string& next = page.value().next;
     if (!next.empty() && ++pages_ < kHistoryPages) return next_page(next);
-    if (!next.empty()) shown_["history_error"] = "it is too long: baton task history tells all";
+    if (!next.empty()) shown_["history_error"] = "the history is too long; see baton task history";
     print();
   }
 
@@ -166,9 +166,9 @@ void add_dead_show(Program& program, CLI::App& noun) {
       .add_command(
           noun,
           {.name = "show",
-           .summary = "Show all about a dead task: why it died, who had it, and how each attempt "
-                      "ended.\n`baton task payload` prints its payload, `baton task history` all "
-                      "that became of it.",
+           .summary =
+               "Show a dead task: why it died, who claimed it, and how each attempt ended.\n"
+               "`baton task payload` prints its payload, `baton task history` its full history.",
            .examples = "  baton dead show 17592186044417\n"
                        "  baton dead show 17592186044417 -o json | jq .attempts"},
           [id](CommonOptions common) {

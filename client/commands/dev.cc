@@ -118,8 +118,7 @@ void add_dev(Program& program) {
   CLI::App& command = program.add_command(
       program.app(),
       {.name = "dev",
-       .summary = "Run a center and managers in this process, on loopback: for trying things out "
-                  "on a laptop.",
+       .summary = "Run a center and managers in this process, on loopback, for local development.",
        .examples = "  baton dev                              center 10000, managers 7101 to 7103, "
                    "data thrown away\n"
                    "  baton dev --data ~/baton --managers 1  keeps its data\n"
@@ -140,7 +139,7 @@ void add_dev(Program& program) {
         DevCommand dev(runtime, *flags);
         return runtime.run([&] { dev.start(); });
       });
-  command.add_option("--managers", flags->cluster.managers, "how many")
+  command.add_option("--managers", flags->cluster.managers, "number of managers")
       ->check(CLI::Range(1, 16))
       ->capture_default_str();
   command
@@ -149,7 +148,7 @@ void add_dev(Program& program) {
       ->type_name("DIR");
   command
       .add_option("--port-base", flags->port_base,
-                  "port of the center; the managers have the next ones. 0: any free ports")
+                  "port of the center; the managers use the following ports. 0: any free ports")
       ->check(CLI::Range(0, 65000));
   add_http_flags(command, *flags);
   command.add_flag("-v,--verbose", flags->verbose, "log what the nodes do, on stderr");

@@ -76,7 +76,7 @@ Result<std::unique_ptr<DevCluster>> DevCluster::open(AsioLoop& loop, const DevOp
   std::filesystem::create_directories(options.data, error);
   if (error)
     return Status(ErrorCode::kInvalidArgument,
-                  "cannot make " + options.data + ": " + error.message());
+                  "cannot create " + options.data + ": " + error.message());
   BATON_RETURN_IF_ERROR(cluster->open_center(options, on_failed));
   for (std::size_t number = 1; number <= options.managers; ++number) {
     BATON_RETURN_IF_ERROR(cluster->open_manager(options, number, on_failed));

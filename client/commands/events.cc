@@ -35,10 +35,10 @@ Result<client::EventOptions> events_from(const std::string& text, WallTime now) 
   if (const auto ago = parse_duration(text); ago.ok())
     time = WallTime{now.ms - ago.value().count()};
   if (time.ok()) return client::EventOptions{.since = std::max(time.value(), WallTime{1})};
-  return Status(ErrorCode::kInvalidArgument,
-                "'" + text +
-                    "' is no cursor such as 1207 or 1207.3, no time such as 2026-12-24T18:00:00Z, "
-                    "and no time ago such as 10m");
+  return Status(
+      ErrorCode::kInvalidArgument,
+      "'" + text +
+          "' is not a cursor (1207 or 1207.3), a time (2026-12-24T18:00:00Z) or a duration (10m)");
 }
 
 Json event_json(const client::Event& event) {
@@ -109,7 +109,7 @@ class EventPrinter {
     runtime_.loop().cancel(std::exchange(give_up_, 0));
     begun_ = true;
     if (batch.fell_behind) {
-      note("going on from the archive at " + to_string(*batch.fell_behind));
+      note("continuing from the archive at " + to_string(*batch.fell_behind));
     }
     if (batch.kept_from != 0) {
       note("events before ledger entry " + std::to_string(batch.kept_from) +
@@ -134,7 +134,7 @@ class EventPrinter {
   void on_link(const Status& status) {
     if (!status.ok()) trouble_ = status;
     if (follow_ && begun_) {
-      note(status.ok() ? "the cluster answers again" : status.message() + "; trying on");
+      note(status.ok() ? "the cluster is reachable again" : status.message() + "; still trying");
     } else if (!status.ok() && give_up_ == 0) {
       give_up_later();
     }
@@ -199,7 +199,7 @@ void add_events(Program& program) {
   CLI::App& command = program.add_command(
       program.app(),
       {.name = "events",
-       .summary = "Tell what happens to tasks, and who comes and goes, in the ledger's order.",
+       .summary = "Print the events of tasks, consumers, managers and the center, in ledger order.",
        .examples = "  baton events -f\n"
                    "  baton events -q mail --from 10m\n"
                    "  baton events --from 1207.3 -f -o jsonl | jq .cause",
@@ -214,12 +214,12 @@ void add_events(Program& program) {
       ->check([](const std::string& text) { return parse_task_id(text).status().message(); });
   command
       .add_option("--from", flags->from,
-                  "begin at ledger entry INDEX, behind the event with the cursor INDEX.N, at a\n"
-                  "time (RFC 3339) or so long ago (10m); default: all that is kept, with -f now")
+                  "start at ledger entry INDEX, after the cursor INDEX.N, at a time (RFC 3339)\n"
+                  "or this long ago (10m); default: the oldest kept event, or now with -f")
       ->type_name("START")
       ->check([](const std::string& text) { return events_from(text, {}).status().message(); });
   command.add_flag("-f,--follow", flags->follow,
-                   "wait for more, also while managers or the center restart");
+                   "keep waiting for new events, even across restarts of managers or the center");
 }
 
 }  // namespace baton::commands

@@ -82,33 +82,38 @@ void add_fence(Program& program) {
   CLI::App& command = program.add_command(
       program.app(),
       {.name = "fence",
-       .summary = "Refuse a fencing token that is smaller than one that FILE has seen (exit 4), or "
-                  "record it\nand run a command. Until that has ended, others wait.",
+       .summary = "Record a fencing token in FILE and run a command, unless FILE has seen a larger "
+                  "token (exit 4).\n"
+                  "Other callers wait until the command has ended.",
        .examples =
            "  baton consume -q orders --exec 'baton fence /var/lib/orders.fence -- ./ship'\n"
            "  baton fence --wait 10s /var/lib/orders.fence 17592186044417 -- rsync out/ host:in/\n"
            "  baton fence /var/lib/orders.fence \"$BATON_TOKEN\" || exit\n"
-           "\nWithout TOKEN it is that of the environment, BATON_TOKEN. The command gets "
-           "the token there, and its exit\n"
-           "code is passed on. Exit 4 with a line on stderr: refused; stop, do not try "
-           "again, somebody else has the\n"
-           "task. 126, 127: the command cannot be run. Without a command nothing is held: "
-           "what follows may come late.\n"
-           "The hold lasts until the command has ended, and what it has started. FILE's folder "
-           "must be writable and local.",
+           "\n"
+           "TOKEN defaults to BATON_TOKEN. The command receives the token in that variable, and "
+           "its exit\n"
+           "code is passed on. Exit 4 with a message on stderr means that the token was refused: "
+           "another\n"
+           "consumer has the task, so do not retry. Exit 126 or 127 means that the command cannot "
+           "be run.\n"
+           "FILE stays locked until the command and the processes it started have ended. Without "
+           "a\n"
+           "command no lock is kept, so a newer claim may overtake whatever you run next. FILE "
+           "must be\n"
+           "in a writable, local folder.",
        .formats = {},
        .talks_to_cluster = false},
       [options](const CommonOptions&) { return fence(*options); });
-  command.add_option("FILE", options->file, "where the largest token is kept; made when missing")
+  command.add_option("FILE", options->file, "where the largest token is kept; created if missing")
       ->required();
   options->token_given =
-      command.add_option("TOKEN", options->token, "the token, as BATON_TOKEN has it");
+      command.add_option("TOKEN", options->token, "the fencing token (default: BATON_TOKEN)");
   options->wait_given =
       add_duration_flag(command, "--wait", options->wait,
-                        "give up (exit 6) when others hold FILE for so long; 0s: at once\n"
-                        "(default: wait for ever)")
+                        "give up (exit 6) if FILE stays locked for this long; 0s: do not wait\n"
+                        "(default: wait forever)")
           ->default_str("");
-  program.take_command(command, options->command, "what to run, with its arguments");
+  program.take_command(command, options->command, "the command to run, with its arguments");
 }
 
 }  // namespace baton::commands

@@ -39,7 +39,7 @@ Status failed(const std::string& what) {
 Status start_fence_keeper(const FenceFile& fence) {
   const ProcessWatch holder(::getpid());
   std::array<int, 2> ready{};
-  if (::pipe2(ready.data(), O_CLOEXEC) != 0) return failed("cannot make a pipe");
+  if (::pipe2(ready.data(), O_CLOEXEC) != 0) return failed("cannot create a pipe");
   // Fork twice, so that the command does not inherit a child that it did not start.
   const pid_t parent = ::fork();
   if (parent == 0) {
@@ -47,14 +47,15 @@ Status start_fence_keeper(const FenceFile& fence) {
     if (keeper == 0) keep(fence, holder, ready[1]);
     ::_exit(keeper > 0 ? 0 : 1);
   }
-  const Status forked = parent > 0 ? Status() : failed("cannot start what holds the fence");
+  const Status forked =
+      parent > 0 ? Status() : failed("cannot start the process that holds the fence");
   ::close(ready[1]);
   char said = 0;
   const bool holds = forked.ok() && ::read(ready[0], &said, 1) == 1;
   ::close(ready[0]);
   if (parent > 0) ::waitpid(parent, nullptr, 0);
   if (!forked.ok() || holds) return forked;
-  return {ErrorCode::kUnavailable, "what should hold the fence has not started"};
+  return {ErrorCode::kUnavailable, "the process that holds the fence did not start"};
 }
 
 }  // namespace baton::commands

@@ -259,10 +259,11 @@ void add_fsck(Program& program) {
           program.app(),
           {.name = "fsck",
            .summary =
-               "Examine the data directory of a stopped center or manager, without changing it:\n"
-               "what is damaged, what was acknowledged, what can be done. Exit 1: damage.\n"
-               "An older copy of a whole directory is right in itself: only the other daemons\n"
-               "notice it.",
+               "Check the data directory of a stopped center or manager, without changing it.\n"
+               "Reports what is damaged, what was acknowledged and what to do; exits with 1 on "
+               "damage.\n"
+               "An outdated copy of a whole directory passes: only the other daemons can detect "
+               "it.",
            .examples = "  baton fsck --data ~/.local/state/baton/A\n"
                        "  baton fsck --data /var/lib/baton-center -o jsonl",
            .talks_to_cluster = false},

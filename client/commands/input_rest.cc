@@ -76,26 +76,25 @@ std::string InputRest::advice(const std::optional<InputPlace>& next) const {
   if (stretches_.empty() && !next) return "";
   if (from_one_place_on()) {
     const InputPlace from = stretches_.empty() ? *next : stretches_.front().first;
-    if (made_ == 0) return "  nothing was taken: the same command begins anew\n";
-    return "  all before " + lines_of({from, from, Why::kFailed}) +
-           " was taken. To go on there:" + command(from, std::nullopt) + "\n";
+    if (made_ == 0) return "  nothing was produced: run the same command again\n";
+    return "  everything before " + lines_of({from, from, Why::kFailed}) +
+           " was produced. To continue:" + command(from, std::nullopt) + "\n";
   }
   std::string text;
   for (const Stretch& stretch : stretches_) text += advice_on(stretch);
   if (left_out_ > 0)
-    text += "  and " + std::to_string(left_out_) + " more tasks: -o jsonl names each\n";
-  if (next) text += "  to go on behind what was read:" + command(*next, std::nullopt) + "\n";
+    text += "  and " + std::to_string(left_out_) + " more tasks: -o jsonl lists them all\n";
+  if (next) text += "  to continue with the unread input:" + command(*next, std::nullopt) + "\n";
   return text;
 }
 
 std::string InputRest::advice_on(const Stretch& stretch) const {
-  const std::string lines = "  not taken: " + lines_of(stretch);
+  const std::string lines = "  not confirmed: " + lines_of(stretch);
   if (stretch.why == Why::kRefused) return lines + "\n";
   const bool files = input_.form == TaskForm::kFiles;
-  return lines +
-         (stretch.why == Why::kUnknown ? ", without an answer: may exist all the same" : "") +
-         ". Once more:" +
-         command(stretch.first, files ? stretch.last.file + 1 : stretch.last.line) + "\n";
+  return lines + (stretch.why == Why::kUnknown ? ", no answer: the tasks may exist anyway" : "") +
+         ". To retry:" + command(stretch.first, files ? stretch.last.file + 1 : stretch.last.line) +
+         "\n";
 }
 
 std::string InputRest::lines_of(const Stretch& stretch) const {
@@ -120,8 +119,7 @@ std::string InputRest::command(const InputPlace& from, std::optional<std::uint64
     for (std::size_t i = from.file; i < std::min(end, from.file + kFilesNamed); ++i)
       text += " " + shell_word(paths[i]);
     if (end > from.file + kFilesNamed)
-      text +=
-          " ... (and the " + std::to_string(end - from.file - kFilesNamed) + " files behind it)";
+      text += " ... (and the " + std::to_string(end - from.file - kFilesNamed) + " files after it)";
   }
   const bool reads_input = std::find(paths.begin() + static_cast<std::ptrdiff_t>(from.file),
                                      paths.end(), "-") != paths.end();

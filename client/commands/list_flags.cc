@@ -87,15 +87,16 @@ void ListFlags::add_to(CLI::App& command, bool queue_required) {
       ->required(queue_required)
       ->check([](const std::string& name) { return validate_queue_name(name).message(); });
   CLI::Option* only_reason =
-      command.add_option("--reason", reason, "only where the last reason contains this");
+      command.add_option("--reason", reason, "only tasks whose last reason contains this text");
   only_reason->check([](const std::string& text) {
     return text.size() <= kReasonBytesMax ? "" : "at most 1,024 bytes";
   });
   // An empty filter matches every task. That is harmless in a list, but not in an action.
   if (queue_required) may_be_empty(only_reason);
-  add_duration_flag(command, "--older-than", older_than, "only what was created longer ago")
+  add_duration_flag(command, "--older-than", older_than,
+                    "only tasks created more than this long ago")
       ->default_str("");
-  command.add_option("--min-attempts", min_attempts, "only after so many attempts")
+  command.add_option("--min-attempts", min_attempts, "only tasks with at least this many attempts")
       ->check(CLI::Range(1U, 1'000'000U));
   command.add_option("--order-key", order_key, "only tasks of this ordering key")
       ->check(check_text);
@@ -123,7 +124,7 @@ void PageFlags::add_to(CLI::App& command) {
   CLI::Option* some = command.add_option("--limit", limit, "at most this many rows")
                           ->check(at_least_one())
                           ->capture_default_str();
-  command.add_flag("--all", all, "all rows, asked for page by page")->excludes(some);
+  command.add_flag("--all", all, "all rows, fetched page by page")->excludes(some);
 }
 
 std::uint64_t PageFlags::rows_max() const {

@@ -26,13 +26,13 @@ int act(CommonOptions common, const std::string& noun, const ListedAction& spec,
   const std::string command = noun + " " + spec.verb;
   const bool listed = options.ids.empty();
   if (listed && options.flags.queue.empty())
-    return usage_error(command, "name the tasks, or their queue with -q");
+    return usage_error(command, "give task ids, or a queue with -q");
   if (!listed && options.flags.given())
-    return usage_error(command, "ids and -q with its filters exclude each other");
+    return usage_error(command, "ids cannot be combined with -q or filters");
   const bool ask = (listed || names_many(options.ids)) && !options.bulk.dry_run;
   const std::string which = listed ? "the " + std::string(client::to_string(spec.state)) +
                                          " tasks of queue '" + options.flags.queue +
-                                         "' that the filters let pass"
+                                         "' that match the filters"
                                    : "all of these tasks";
   if (const auto code = refuse_unconfirmed(options.bulk.yes || !ask, spec.verb + " " + which + "?"))
     return *code;
@@ -60,12 +60,15 @@ void add_listed_action(Program& program, CLI::App& noun, const Program::CommandS
       noun, command_spec, [options, action, name = noun.get_name()](CommonOptions common) {
         return act(std::move(common), name, action, *options);
       });
-  command.add_option("ID", options->ids, "tasks; - reads ids from standard input; none: see -q")
+  command
+      .add_option("ID", options->ids,
+                  "the tasks; - reads ids from standard input; omit to select with -q")
       ->check(check_id_word);
   options->flags.add_to(command, false);
-  command.add_option("--rate", options->rate, "at most so many a second")
+  command.add_option("--rate", options->rate, "at most this many tasks per second")
       ->check(CLI::Range(1U, 1'000'000U));
-  command.add_option("--limit", options->limit, "at most so many in all")->check(at_least_one());
+  command.add_option("--limit", options->limit, "at most this many tasks in total")
+      ->check(at_least_one());
   options->bulk.add_to(command);
 }
 

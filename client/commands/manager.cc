@@ -50,29 +50,28 @@ int remove(CommonOptions common, const std::string& name) {
 }  // namespace
 
 void add_manager(Program& program) {
-  CLI::App& noun = program.add_noun("manager", "Look at managers");
-  program.add_command(
-      noun,
-      {.name = "ls",
-       .summary =
-           "List the managers: up or down, since when, how many tasks wait on each, and how many\n"
-           "of them the ledger does not know yet (LAG), and how far its clock is ahead of the "
-           "others.",
-       .examples = "  baton manager ls\n"
-                   "  baton manager ls -o json"},
-      list);
+  CLI::App& noun = program.add_noun("manager", "List and remove managers");
+  program.add_command(noun,
+                      {.name = "ls",
+                       .summary = "List the managers. Shows whether each is up and since when, its "
+                                  "waiting tasks, how many\n"
+                                  "of them the ledger does not know yet (LAG), and how far its "
+                                  "clock is ahead of the others.",
+                       .examples = "  baton manager ls\n"
+                                   "  baton manager ls -o json"},
+                      list);
   auto name = std::make_shared<std::string>();
   program
       .add_command(
           noun,
           {.name = "remove",
-           .summary =
-               "Free the name of a manager whose data is lost or was sealed, for a new one. Its\n"
-               "unfinished tasks stay quarantined. Refused while it is up.",
+           .summary = "Remove a manager whose data is lost or sealed, so that a new one can use "
+                      "its name. Its\n"
+                      "unfinished tasks stay quarantined. Refused while the manager is up.",
            .examples = "  baton manager remove 127.0.0.1:7103",
            .formats = {}},
           [name](CommonOptions common) { return remove(std::move(common), *name); })
-      .add_option("NAME", *name, "as `baton manager ls` shows it")
+      .add_option("NAME", *name, "the name shown by `baton manager ls`")
       ->required()
       ->check([](const std::string& text) { return validate_manager_name(text).message(); });
 }

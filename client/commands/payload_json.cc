@@ -16,13 +16,13 @@ Result<std::string> take_bytes(const Json& object, const std::string& key) {
   const std::string base64_key = key + "_base64";
   if (!object.is_object() || object.size() != 1 || !object.front().is_string()) {
     return Status(ErrorCode::kInvalidArgument,
-                  "want an object with one string, \"" + key + "\" or \"" + base64_key + "\"");
+                  "expected an object with one string, \"" + key + "\" or \"" + base64_key + "\"");
   }
   const auto& text = object.front().get_ref<const std::string&>();
   if (object.contains(key)) return text;
   if (object.contains(base64_key)) return decode_base64(text);
   return Status(ErrorCode::kInvalidArgument, "unknown key \"" + object.begin().key() +
-                                                 "\": want \"" + key + "\" or \"" + base64_key +
+                                                 "\": expected \"" + key + "\" or \"" + base64_key +
                                                  "\"");
 }
 

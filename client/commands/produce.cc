@@ -67,19 +67,20 @@ Status check_together(ProduceOptions& options) {
 // Adds the flags for continuing an interrupted run.
 void add_line_flags(CLI::App& command, TaskInput& input, CLI::Option& whole) {
   command
-      .add_option(
-          "--resume", input.run,
-          "a name for this run: whenever the same command is run again, also after it was "
-          "killed,\nno line makes a second task (by idempotency keys from name, file and line)")
+      .add_option("--resume", input.run,
+                  "name this run, so that repeating it, even after a kill, creates no duplicates\n"
+                  "(derives idempotency keys from the name, file and line)")
       ->type_name("NAME")
       ->check([](const std::string& name) {
         return name.size() <= kRunNameMax ? "" : "at most 60 bytes";
       });
-  command.add_option("--from-line", input.from_line, "begin with this line of the first file")
+  command.add_option("--from-line", input.from_line, "start at this line of the first file")
       ->type_name("N")
       ->check(at_least_one())
       ->excludes(&whole);
-  command.add_option("--to-line", input.to_line, "end with this line of it, and read nothing else")
+  command
+      .add_option("--to-line", input.to_line,
+                  "stop after this line of the first file, and skip other files")
       ->type_name("N")
       ->check(at_least_one())
       ->excludes(&whole);
@@ -92,25 +93,25 @@ void add_produce(Program& program) {
   CLI::App& command = program.add_command(
       program.app(),
       {.name = "produce",
-       .summary = "Put tasks into a queue: one a line, or one a file. Prints the id of each, in "
+       .summary = "Add tasks to a queue, one per line or one per file. Prints each task's id, in "
                   "input order,\n"
-                  "once it is durable.",
+                  "once the task is durable.",
        .examples =
            "  seq 100 | baton produce -q numbers\n"
            "  baton produce -q mail letters.txt\n"
            "  baton produce -q images --file-per-task *.jpg\n"
-           "  echo '{\"payload\":\"hi\",\"priority\":9,\"delay\":\"10m\"}' | baton produce "
-           "-q mail --json-lines\n"
-           "  echo '42 EUR' | baton produce -q pay --key order-4711     once, however often\n"
-           "  baton produce -q mail --order-key alice letters.txt      one at a time, in "
-           "order\n"
+           "  echo '{\"payload\":\"hi\",\"priority\":9,\"delay\":\"10m\"}' | baton produce -q mail "
+           "--json-lines\n"
+           "  echo '42 EUR' | baton produce -q pay --key order-4711     never a duplicate\n"
+           "  baton produce -q mail --order-key alice letters.txt      one at a time, in order\n"
            "  seq 10 | baton produce -q squares --wait 1m              ID, outcome, result\n"
-           "  baton produce -q mail --resume xmas letters.txt          again after any "
-           "interruption\n"
-           "\nOutput: one decimal task id a line; with -o jsonl {\"id\",\"queue\"} a line. "
-           "Exit 8 when only some\n"
-           "tasks were confirmed: each other one is named on stderr. docs/queues.md "
-           "explains what a task may ask for.",
+           "  baton produce -q mail --resume xmas letters.txt          safe to rerun\n"
+           "\n"
+           "Prints one decimal task id per line, or {\"id\",\"queue\"} with -o jsonl. Exits with 8 "
+           "if\n"
+           "only some tasks were confirmed, and reports the others on stderr. docs/queues.md "
+           "explains\n"
+           "the task options.",
        .timeout_default = std::chrono::seconds(60),
        .formats = {"table", "jsonl"}},
       [options](CommonOptions common) {
@@ -123,29 +124,29 @@ void add_produce(Program& program) {
       ->check([](const std::string& name) { return validate_queue_name(name).message(); });
   command.add_option("FILE", options->input.paths, "files to read; - or none: standard input");
   CLI::Option* whole = command.add_flag("--file-per-task", options->file_per_task,
-                                        "each file is one task, as it is");
+                                        "each file is one task, byte for byte");
   command
       .add_flag(
           "--json-lines", options->json_lines,
-          "each line is {\"payload\": TEXT} or {\"payload_base64\": BASE64}, and what the "
-          "task asks for:\npriority, delay, key, order_key, ... (the flags below, with _ for -)")
+          "each line is {\"payload\": TEXT} or {\"payload_base64\": BASE64}, plus task options:\n"
+          "priority, delay, key, order_key, ... (the flags below, with _ for -)")
       ->excludes(whole);
   command
       .add_flag(
           "--exact-lines", options->exact_lines,
-          "a line is all bytes between newlines: carriage returns, byte order marks and UTF-16 "
-          "stay")
+          "keep all bytes between newlines: do not strip carriage returns or byte order marks,\n"
+          "or decode UTF-16")
       ->excludes(whole);
   add_line_flags(command, options->input, *whole);
   options->command = &command;
   options->wait_flag =
       add_duration_flag(command, "--wait", options->wait,
-                        "wait so long for each task to finish, and print ID, outcome and result")
+                        "wait this long for each task to finish, and print ID, outcome and result")
           ->default_str("");
   add_task_flags(command, options->task);
   CLI::Option* child = command.add_flag(
       "--child", options->child,
-      "a child of the task that this command runs for (BATON_TASK_ID, BATON_TOKEN)");
+      "create children of the task that is being run (BATON_TASK_ID, BATON_TOKEN)");
   child->excludes(command.get_option("--parent"))->excludes(command.get_option("--token"));
   command.get_option("--resume")->excludes(command.get_option("--key"));
 }

@@ -237,15 +237,15 @@ class ProduceCommand {
   int summary() {
     const std::uint64_t missing = failed_ + unknown_;
     if (duplicates_ > 0) {
-      std::fprintf(stderr, "%llu of them were there already, under the same key\n",
+      std::fprintf(stderr, "%llu of the tasks already existed with the same key\n",
                    static_cast<unsigned long long>(duplicates_));
     }
     if (over_ > kErrorsShown) {
-      std::fprintf(stderr, "nothing will run for %llu more of them: they are over\n",
+      std::fprintf(stderr, "nothing will run for %llu more of the existing tasks\n",
                    static_cast<unsigned long long>(over_ - kErrorsShown));
     }
     if (missing > kErrorsShown) {
-      print_error(std::to_string(missing - kErrorsShown) + " more tasks had no better end");
+      print_error(std::to_string(missing - kErrorsShown) + " more tasks failed or are unknown");
     }
     if (!source_.doubt().empty()) std::fprintf(stderr, "%s\n", source_.doubt().c_str());
     tell_rest();

@@ -24,7 +24,7 @@ struct ProduceOptions {
 };
 
 inline constexpr char kOneKeyOnly[] =
-    "--key names one task, and the input has more; with --json-lines each line may have its own";
+    "--key names one task, but the input has more; use --json-lines to give each its own key";
 
 // Returns the exit code.
 int run_produce(CommonOptions common, const ProduceOptions& options);

@@ -36,8 +36,8 @@ std::string refuse_format(const std::string& format, const std::vector<std::stri
   if (std::find(formats.begin(), formats.end(), format) != formats.end()) return "";
   std::string known;
   for (const std::string& name : formats) known += (known.empty() ? "" : ", ") + name;
-  if (known.empty()) return "this prints in one way only";
-  return "this prints " + known + ", not '" + format + "'";
+  if (known.empty()) return "this command has only one output format";
+  return "this command prints " + known + ", not '" + format + "'";
 }
 
 // Reads BATON_MANAGER. An invalid list is a usage error, like an invalid flag.
@@ -134,26 +134,25 @@ ManualFacts manual_facts() {
                       {"2", "wrong usage"},
                       {"3", "no such task, queue, manager or file"},
                       {"4", "a claim was superseded, or a conflict"},
-                      {"5", "unavailable: trying again makes sense"},
-                      {"6", "timed out, or nothing there"},
+                      {"5", "unavailable: try again later"},
+                      {"6", "timed out, or no task arrived"},
                       {"7", "not allowed"},
                       {"8", "partly done"},
                       {"129, 130, 143", "stopped: the terminal was closed, Ctrl-C, SIGTERM"}};
   facts.environment = {
-      {kManagerEnvironment, "the managers to talk to, where --manager does not name them"},
-      {"BATON_TASK_ID", "the id of the task, for the command of baton consume --exec"},
+      {kManagerEnvironment, "the managers to connect to if --manager is not given"},
+      {"BATON_TASK_ID", "the task's id; set by baton consume --exec"},
       {"BATON_TOKEN",
-       "the fencing token of the claim, for the command of baton consume --exec and for what it "
-       "runs"},
-      {"BATON_ATTEMPT", "which attempt it is, from 1, for the command of baton consume --exec"},
-      {"BATON_QUEUE", "the queue of the task, for the same"},
-      {"BATON_TASK_TYPE", "the type of the task, if it has one, for the same"},
-      {"BATON_TASK_NAME", "its name, if it has one, for the same"},
+       "the claim's fencing token; set by baton consume --exec and read by baton fence"},
+      {"BATON_ATTEMPT", "the attempt number, from 1; set by baton consume --exec"},
+      {"BATON_QUEUE", "the task's queue; set by baton consume --exec"},
+      {"BATON_TASK_TYPE", "the task's type, if any; set by baton consume --exec"},
+      {"BATON_TASK_NAME", "the task's name, if any; set by baton consume --exec"},
       {"BATON_CHECKPOINT_FILE",
-       "a file with what an earlier attempt saved; what the command writes into it is saved"},
-      {"BATON_PROGRESS_FILE", "a file for progress: a percentage, a space, and words"},
+       "a file with the checkpoint of an earlier attempt; write to it to save a new one"},
+      {"BATON_PROGRESS_FILE", "a file for progress: a percentage, a space, and text"},
       {"BATON_NACK_FILE",
-       "a file that says what a failure means: lines with reason TEXT, delay DURATION, or dead"}};
+       "a file that describes a failure, with the lines reason TEXT, delay DURATION, or dead"}};
   facts.see_also = {"baton-center(8)", "baton-manager(8)"};
   return facts;
 }
@@ -169,7 +168,7 @@ void CommonFlags::add_manager_flags(CLI::App& app) {
 }
 
 void CommonFlags::add_timeout_flag(CLI::App& app) {
-  timeout_option_ = add_duration_flag(app, "--timeout", timeout_, "how long to try");
+  timeout_option_ = add_duration_flag(app, "--timeout", timeout_, "how long to keep trying");
 }
 
 void CommonFlags::add_output_flag(CLI::App& app, const std::vector<std::string>& formats) {
@@ -177,7 +176,7 @@ void CommonFlags::add_output_flag(CLI::App& app, const std::vector<std::string>&
   std::string names;
   for (const std::string& name : formats) names += (names.empty() ? "" : "|") + name;
   format_option_ =
-      app.add_option("-o,--output", format_, "how to print")
+      app.add_option("-o,--output", format_, "output format")
           ->type_name(names)
           ->check([formats](const std::string& format) { return refuse_format(format, formats); });
 }
@@ -191,7 +190,7 @@ CommonOptions CommonFlags::merge(const CommonFlags& before) const {
     if (!refused.empty()) throw CLI::ValidationError("--output", refused);
   }
   if (given(before.timeout_option_) && timeout_option_ == nullptr) {
-    throw CLI::ValidationError("--timeout", "this does not give up by itself and has no such flag");
+    throw CLI::ValidationError("--timeout", "this command has no timeout");
   }
   CommonOptions options;
   options.managers = texts_of(given(managers_option_)          ? managers_
@@ -215,7 +214,7 @@ Program::Program()
   add_shell_files_flag(app_, manual_facts());
   app_.require_subcommand(1);
   app_.footer(
-      "A first try:\n"
+      "Getting started:\n"
       "  baton dev &                            a center and three managers, in this process\n"
       "  seq 10 | baton produce -q demo         ten tasks; prints their ids\n"
       "  baton consume -q demo --wait 2s        claims, prints and acks them\n"
@@ -269,7 +268,7 @@ int Program::take_words_behind_dashes(int argc, char** argv) {
     const auto taker = takers_.find(where);
     if (taker == takers_.end()) return argc;
     // `-- $UNSET` must not look like a command that succeeded.
-    if (i + 1 == argc) throw CLI::ValidationError("COMMAND", "nothing stands behind --");
+    if (i + 1 == argc) throw CLI::ValidationError("COMMAND", "no command follows --");
     taker->second->assign(argv + i + 1, argv + argc);
     return i;
   }
@@ -316,7 +315,7 @@ int Program::explain(const CLI::ParseError& error, const std::vector<std::string
     what += did_you_mean(unknown.meant);
   } else if (is(error, CLI::ExitCodes::RequiredError) && !unknown.flag.empty()) {
     // The missing flag may just be mistyped.
-    what += "; '" + unknown.flag + "' is no flag of this command" + did_you_mean(unknown.meant);
+    what += "; '" + unknown.flag + "' is not a flag of this command" + did_you_mean(unknown.meant);
   }
   return usage_error(what, *where);
 }

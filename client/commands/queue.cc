@@ -78,9 +78,9 @@ void add_list(Program& program, CLI::App& noun) {
   CLI::App& command = program.add_command(
       noun,
       {.name = "ls",
-       .summary =
-           "List the queues and how many tasks are in which state. DONE counts all that ever\n"
-           "finished, WAITING the consumers that wait for a task. `queue show` has the rest.",
+       .summary = "List the queues with their task counts by state. DONE counts all tasks ever "
+                  "completed;\n"
+                  "WAITING counts consumers that wait for a task. `queue show` has more detail.",
        .examples = "  baton queue ls\n"
                    "  baton queue ls mail/ -o json"},
       [options](CommonOptions common) {
@@ -90,7 +90,8 @@ void add_list(Program& program, CLI::App& noun) {
               .next_page("");
         });
       });
-  may_be_empty(command.add_option("PREFIX", options->prefix, "only queues whose name begins so"));
+  may_be_empty(
+      command.add_option("PREFIX", options->prefix, "only queues whose name starts with this"));
   options->pages.add_to(command);
 }
 
@@ -115,7 +116,7 @@ void add_show(Program& program, CLI::App& noun) {
   auto name = std::make_shared<std::string>();
   add_name(program.add_command(noun,
                                {.name = "show",
-                                .summary = "Show a queue's figures and settings.",
+                                .summary = "Show a queue's counters and settings.",
                                 .examples = "  baton queue show mail\n"
                                             "  baton queue show mail -o json | jq .settings"},
                                [name](CommonOptions common) {
@@ -172,16 +173,16 @@ void add_set(Program& program, CLI::App& noun) {
   CLI::App& command = program.add_command(
       noun,
       {.name = "set",
-       .summary =
-           "Change settings of a queue, which is made if there is none. Each takes effect at "
-           "once, also for tasks\nthat wait. The word `default` puts a setting back.",
+       .summary = "Change the settings of a queue, creating it if necessary. Changes apply at "
+                  "once, even to\n"
+                  "waiting tasks. The value `default` resets a setting.",
        .examples = "  baton queue set mail --max-attempts 3 --backoff 10s..1h\n"
                    "  baton queue set pay --on-uncertain hold         at most once: for money\n"
                    "  baton queue set api --max-rate 50 --max-in-flight 8 --max-per-fair-key 2\n"
                    "  baton queue set api --max-rate default"},
       [options](CommonOptions common) {
         if (options->change == QueueChange())
-          return usage_error("queue set", "no setting is named");
+          return usage_error("queue set", "no setting was given");
         const Status valid = settle_change(options->change, clock_now());
         if (!valid.ok()) return usage_error("queue set", valid.message());
         return run_query(std::move(common), [&](Query& query) {
@@ -203,7 +204,7 @@ void add_pause(Program& program, CLI::App& noun) {
       noun,
       {.name = "pause",
        .summary =
-           "Hand out no more tasks of a queue. Producing goes on, and so does what is claimed.",
+           "Stop handing out a queue's tasks. Producers and existing claims are not affected.",
        .examples = "  baton queue pause mail\n"
                    "  baton queue pause mail --until +30m\n"
                    "  baton queue pause mail --until 2026-12-24T18:00:00Z\n"
@@ -218,18 +219,18 @@ void add_pause(Program& program, CLI::App& noun) {
             change.paused_until = parse_when(options->until, now).value();
             change.paused_for = parse_from_now(options->until);
             if (change.paused_until <= now)
-              return query.fail({ErrorCode::kInvalidArgument, options->until + " is over already"});
+              return query.fail({ErrorCode::kInvalidArgument, options->until + " is in the past"});
           }
           if (options->create) return change_queue(query, options->name, change);
-          change_known_queue(query, options->name, change, "; --create makes one that is paused");
+          change_known_queue(query, options->name, change, "; --create creates it paused");
         });
       });
   add_name(command, options->name);
-  command.add_flag("--create", options->create, "make the queue if there is none");
+  command.add_flag("--create", options->create, "create the queue if it does not exist");
   command
       .add_option("--until", options->until,
-                  "resumes by itself then: a time, or a duration from now on\n"
-                  "(default: when `baton queue resume` says so)")
+                  "resume automatically at this time or after this duration\n"
+                  "(default: stay paused until `baton queue resume`)")
       ->type_name("TIME|+DURATION")
       ->check([](const std::string& text) {
         const auto when = parse_when(text, WallTime());
@@ -294,14 +295,16 @@ void add_purge(Program& program, CLI::App& noun) {
   CLI::App& command = program.add_command(
       noun,
       {.name = "purge",
-       .summary = "Cancel everything that waits in a queue: ready, delayed, blocked. Not what is "
-                  "claimed, held or dead.",
+       .summary =
+           "Cancel a queue's ready, delayed and blocked tasks. Claimed, held and dead tasks stay.",
        .examples = "  baton queue purge mail --dry-run\n"
                    "  baton queue purge mail --yes"},
       [options](CommonOptions common) { return purge(std::move(common), *options); });
   add_name(command, options->name);
   CLI::Option* dry = command.add_flag("--dry-run", options->dry_run, "only count the tasks");
-  command.add_flag("-y,--yes", options->yes, "do not ask; needed where there is no terminal")
+  command
+      .add_flag("-y,--yes", options->yes,
+                "do not ask for confirmation; required without a terminal")
       ->excludes(dry);
 }
 
@@ -316,13 +319,13 @@ struct RemoveOptions {
 void print_removal(Query& query, const std::string& name, bool removed) {
   if (query.format() != OutputFormat::kTable)
     return query.print_and_finish(Json{{"name", name}, {"removed", removed}});
-  std::fprintf(stderr, "queue %s: %s\n", name.c_str(), removed ? "removed" : "there is none");
+  std::fprintf(stderr, "queue %s: %s\n", name.c_str(), removed ? "removed" : "does not exist");
   query.finish();
 }
 
 int remove(CommonOptions common, const RemoveOptions& options) {
   const std::string question =
-      "remove queue '" + options.name + "' with its settings and what it keeps of finished tasks?";
+      "remove queue '" + options.name + "' with its settings and finished tasks?";
   if (const auto code = refuse_unconfirmed(options.yes, question)) return *code;
   return run_query(std::move(common), [&](Query& query) {
     query.admin().remove_queue(
@@ -339,20 +342,22 @@ void add_remove(Program& program, CLI::App& noun) {
   CLI::App& command = program.add_command(
       noun,
       {.name = "remove",
-       .summary = "Remove a queue that is empty and that nobody waits on, with its settings, its\n"
-                  "idempotency keys and what it keeps of finished tasks. Its name makes a new one.",
+       .summary = "Remove an empty queue with its settings, idempotency keys and finished tasks. "
+                  "No consumer\n"
+                  "may be waiting on it. Using the name again creates a new queue.",
        .examples = "  baton queue remove test --yes\n"
                    "  baton queue remove job-17 --if-exists --yes"},
       [options](CommonOptions common) { return remove(std::move(common), *options); });
   add_name(command, options->name);
-  command.add_flag("--if-exists", options->if_exists, "no error when there is none");
-  command.add_flag("-y,--yes", options->yes, "do not ask; needed where there is no terminal");
+  command.add_flag("--if-exists", options->if_exists, "succeed even if the queue does not exist");
+  command.add_flag("-y,--yes", options->yes,
+                   "do not ask for confirmation; required without a terminal");
 }
 
 }  // namespace
 
 void add_queue(Program& program) {
-  CLI::App& noun = program.add_noun("queue", "Look at queues, change their settings, pause them");
+  CLI::App& noun = program.add_noun("queue", "Inspect, configure and pause queues");
   add_list(program, noun);
   add_show(program, noun);
   add_set(program, noun);

@@ -22,14 +22,15 @@ std::string_view next_step(ErrorCode code, bool reached) {
   switch (code) {
     case ErrorCode::kUnavailable:
     case ErrorCode::kDeadlineExceeded:
-      if (reached) return "a part of it is away: `baton manager ls` tells which managers are up";
-      return "is the cluster running? `baton dev` starts one here; --manager HOST:PORT names "
+      if (reached)
+        return "part of the cluster is unreachable: `baton manager ls` shows which managers are up";
+      return "is the cluster running? `baton dev` starts one here; --manager HOST:PORT selects "
              "another";
     case ErrorCode::kNotLeader:
     case ErrorCode::kRetryLater:
       return "try again in a moment";
     case ErrorCode::kClaimSuperseded:
-      return "somebody else may have worked on it since: `baton task show ID` tells";
+      return "another consumer may have claimed the task since; see `baton task show ID`";
     case ErrorCode::kUnsupportedVersion:
       return "compare `baton --version` with `baton center status`";
     case ErrorCode::kDataLoss:

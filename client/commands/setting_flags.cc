@@ -12,39 +12,41 @@ namespace baton::commands {
 namespace {
 
 constexpr std::array<std::pair<std::string_view, std::string_view>, 32> kHelp = {{
-    {"lease", "how long a claim outlives a consumer that was cut off and states no lease"},
-    {"max_attempts", "failures until a task is dead"},
-    {"max_expiries", "attempts that were cut off until it is"},
-    {"backoff_min", "before the second attempt"},
-    {"backoff_max", "before any attempt"},
-    {"backoff_factor_percent", "growth from one attempt to the next: 200 doubles"},
-    {"backoff_jitter_percent", "so much of a backoff is random"},
-    {"keep", "finished tasks that are kept: none, those with results, or all with their payload"},
-    {"keep_age", "finished tasks: until they are older"},
-    {"keep_count", "finished tasks: until there are more"},
-    {"keep_bytes", "finished tasks: until they take more; 0: no limit"},
-    {"max_tasks", "unfinished tasks in the queue; 0: no limit"},
-    {"max_bytes", "of their payloads; 0: no limit"},
-    {"max_in_flight", "claims at once; 0: no limit"},
-    {"max_per_fair_key", "claims at once of one fairness key; 0: no limit"},
-    {"max_rate", "claims begun in a second; 0: no limit"},
-    {"ordered", "one task at a time, in order"},
-    {"paused", "no task is handed out"},
-    {"paused_until", "paused until then, a time or so long from now; 0: a pause has no end"},
-    {"weight", "share beside the other queues of one consumer"},
-    {"ageing", "a priority takes its turn after so many grants of each above it; 0: never"},
+    {"lease", "how long a claim lasts without a heartbeat, unless the consumer sets its own lease"},
+    {"max_attempts", "a task is dead after this many failures"},
+    {"max_expiries", "a task is dead after this many attempts were cut off"},
+    {"backoff_min", "delay before the second attempt"},
+    {"backoff_max", "longest delay between attempts"},
+    {"backoff_factor_percent", "growth of the delay per attempt; 200 doubles it"},
+    {"backoff_jitter_percent", "percentage of the delay that is random"},
+    {"keep", "which finished tasks to keep: none, those with results, or all with their payload"},
+    {"keep_age", "keep finished tasks for at most this long"},
+    {"keep_count", "keep at most this many finished tasks"},
+    {"keep_bytes", "keep at most this many bytes of finished tasks; 0: no limit"},
+    {"max_tasks", "maximum number of unfinished tasks; 0: no limit"},
+    {"max_bytes", "maximum total payload size of unfinished tasks; 0: no limit"},
+    {"max_in_flight", "maximum concurrent claims; 0: no limit"},
+    {"max_per_fair_key", "maximum concurrent claims per fairness key; 0: no limit"},
+    {"max_rate", "maximum new claims per second; 0: no limit"},
+    {"ordered", "run one task at a time, in order"},
+    {"paused", "hand out no tasks"},
+    {"paused_until", "pause until this time or for this duration; 0: a pause has no end"},
+    {"weight", "share relative to a consumer's other queues"},
+    {"ageing", "a priority gets a turn after this many grants of each higher one; 0: never"},
     {"key_window", "how long an idempotency key is remembered"},
-    {"key_count", "how many at most"},
-    {"on_uncertain", "an attempt that was cut off: runs again, or is held for a person"},
-    {"on_dead", "a dead task's ordering key: goes on, or waits for a person"},
+    {"key_count", "maximum number of idempotency keys remembered"},
+    {"on_uncertain", "after an attempt is cut off: retry the task, or hold it for an operator"},
+    {"on_dead", "when a task with an ordering key dies: run the next one, or wait for an operator"},
     {"time_to_live",
-     "cancelled when nobody has claimed it by then, unless the task says; 0: never"},
-    {"wait_timeout", "dead when it was ready for so long, unless the task says; 0: never"},
-    {"attempt_timeout", "one claim lasts no longer, unless the task says"},
-    {"total_timeout", "dead when it has not finished by then, unless the task says; 0: never"},
-    {"output_bytes", "so much of a command's output is kept as its result"},
-    {"cut_off", "a consumer that the cluster cannot reach: stops its work, or finishes it"},
-    {"failed_keys", "a new task may have the idempotency key of one that ended badly: free"},
+     "cancel a task not claimed within this time, unless it sets its own; 0: never"},
+    {"wait_timeout",
+     "a task is dead after being ready this long, unless it sets its own; 0: never"},
+    {"attempt_timeout", "time limit of one attempt, unless the task sets its own"},
+    {"total_timeout",
+     "a task is dead if unfinished after this long, unless it sets its own; 0: never"},
+    {"output_bytes", "how much of a command's output to keep as its result"},
+    {"cut_off", "whether a consumer that is cut off from the cluster stops or finishes its work"},
+    {"failed_keys", "free: a new task may reuse the idempotency key of one that did not succeed"},
 }};
 
 template <class T>
@@ -70,7 +72,7 @@ std::string flag_of(std::string_view name) {
 Status set_backoff(QueueChange& change, std::string_view text) {
   const std::size_t dots = text.find("..");
   if (dots == std::string_view::npos)
-    return {ErrorCode::kInvalidArgument, "want MIN..MAX, such as 1s..5m"};
+    return {ErrorCode::kInvalidArgument, "expected MIN..MAX, such as 1s..5m"};
   BATON_RETURN_IF_ERROR(set_setting(change, "backoff_min", text.substr(0, dots), WallTime()));
   return set_setting(change, "backoff_max", text.substr(dots + 2), WallTime());
 }

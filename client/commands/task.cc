@@ -154,22 +154,21 @@ class WaitCommand {
 void add_wait(Program& program, CLI::App& noun) {
   auto ids = std::make_shared<std::vector<std::string>>();
   program
-      .add_command(
-          noun,
-          {.name = "wait",
-           .summary = "Wait until tasks have finished, and print ID, outcome and result (or why "
-                      "there is none) of each.",
-           .examples =
-               "  baton task wait 17592186044417 --timeout 30s\n"
-               "  seq 10 | baton produce -q squares | baton task wait -\n"
-               "\nExit 0: all are done; 6: --timeout ended it; 1: dead or cancelled, 8: only "
-               "some of them.",
-           .timeout_default = std::chrono::hours(24)},
-          [ids](CommonOptions common) {
-            return run_query(std::move(common), [&](Query& query) {
-              query.own(std::make_unique<WaitCommand>(query, *ids)).next();
-            });
-          })
+      .add_command(noun,
+                   {.name = "wait",
+                    .summary = "Wait for tasks to finish, and print the ID, outcome and result (or "
+                               "failure reason) of each.",
+                    .examples = "  baton task wait 17592186044417 --timeout 30s\n"
+                                "  seq 10 | baton produce -q squares | baton task wait -\n"
+                                "\n"
+                                "Exits with 0 if all are done, 6 on timeout, 1 if all are dead or "
+                                "cancelled, 8 if some are.",
+                    .timeout_default = std::chrono::hours(24)},
+                   [ids](CommonOptions common) {
+                     return run_query(std::move(common), [&](Query& query) {
+                       query.own(std::make_unique<WaitCommand>(query, *ids)).next();
+                     });
+                   })
       .add_option("ID", *ids, "the tasks; - reads ids from standard input")
       ->required()
       ->check(check_id_word);
@@ -198,8 +197,7 @@ void add_list(Program& program, CLI::App& noun) {
   CLI::App& command = program.add_command(
       noun,
       {.name = "ls",
-       .summary = "List the tasks of a queue, of one state or of all: what is not finished, and "
-                  "finished tasks that are kept.",
+       .summary = "List a queue's unfinished tasks and the finished ones that it keeps.",
        .examples = "  baton task ls -q mail --state dead\n"
                    "  baton task ls -q mail --state claimed --older-than 1h\n"
                    "  baton task ls -q mail --all -o jsonl | jq -r .id"},
@@ -216,7 +214,7 @@ void add_list(Program& program, CLI::App& noun) {
           [options](const std::string& text) {
             options->state = client::parse_task_state(text).value();
           },
-          "only tasks in this state (default: in any)")
+          "only tasks in this state (default: all states)")
       ->type_name(state_names())
       ->check([](const std::string& text) {
         return client::parse_task_state(text).status().message();
@@ -227,28 +225,28 @@ void add_list(Program& program, CLI::App& noun) {
 }  // namespace
 
 void add_task(Program& program) {
-  CLI::App& noun = program.add_noun("task", "Look at tasks, wait for them, act on them");
+  CLI::App& noun = program.add_noun("task", "Inspect tasks, wait for them and act on them");
   add_one(program, noun,
           {.name = "show",
-           .summary = "Show what is known about a task. A finished task whose row is gone still "
-                      "says done.",
+           .summary = "Show what is known about a task. A finished task that is no longer kept is "
+                      "shown as done.",
            .examples = "  baton task show 17592186044417\n"
                        "  baton task show 17592186044417 -o json"},
           show);
   add_one(program, noun,
           {.name = "explain",
-           .summary = "Say in a sentence why a task is where it is, above all why it does not run.",
+           .summary = "Explain a task's state, in particular why it is not running.",
            .examples = "  baton task explain 17592186044417\n"
                        "  baton task explain 17592186044417 -o json | jq -r .because"},
           explain);
   add_one(program, noun,
           {.name = "result",
-           .summary = "Print a task's result: the bytes that its ack carried, as they are.",
+           .summary = "Print a task's result, byte for byte as it was acked.",
            .examples = "  baton task result 17592186044417 > thumbnail.png"},
           print_result);
   add_one(program, noun,
           {.name = "payload",
-           .summary = "Print a task's payload, as it is, while it is kept.",
+           .summary = "Print a task's payload, byte for byte, if it is still kept.",
            .examples = "  baton task payload 17592186044417 | less"},
           print_payload);
   add_task_history(program, noun);

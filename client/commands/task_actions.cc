@@ -48,16 +48,14 @@ void add_action(Program& program, CLI::App& noun, const ActionSpec& spec) {
       noun,
       {.name = spec.verb,
        .summary = spec.summary,
-       .examples =
-           spec.examples +
-           "\nPrints a row for each task. Exit 8 when only some could be. More than one task "
-           "needs a yes at the\nterminal, or --yes."},
+       .examples = spec.examples + "\nPrints a row for each task. Exits with 8 if only some "
+                                   "succeeded. Acting on several tasks\n"
+                                   "requires confirmation at the terminal, or --yes."},
       [options, spec](CommonOptions common) { return act(std::move(common), spec, *options); });
   command.add_option("ID", options->ids, "the tasks; - reads ids from standard input")
       ->required()
       ->check(check_id_word);
-  may_be_empty(
-      command.add_option("--reason", options->reason, "why, for people: `task show` tells it"))
+  may_be_empty(command.add_option("--reason", options->reason, "the reason, shown by `task show`"))
       ->check([](const std::string& text) {
         return text.size() <= kReasonBytesMax ? "" : "at most 1,024 bytes";
       });
@@ -67,32 +65,30 @@ void add_action(Program& program, CLI::App& noun, const ActionSpec& spec) {
 }  // namespace
 
 void add_task_actions(Program& program, CLI::App& noun) {
-  add_action(
-      program, noun,
-      {TaskAction::kCancel, "cancel", "cancelled",
-       "Cancel tasks, whether they wait or run. A consumer that works on one is told to stop.",
-       "  baton task cancel 17592186044417\n"
-       "  baton task ls -q mail -o jsonl | jq -r .id | baton task cancel - --yes\n"});
+  add_action(program, noun,
+             {TaskAction::kCancel, "cancel", "cancelled",
+              "Cancel waiting or running tasks. The consumer of a running task is told to stop.",
+              "  baton task cancel 17592186044417\n"
+              "  baton task ls -q mail -o jsonl | jq -r .id | baton task cancel - --yes\n"});
   add_action(
       program, noun,
       {TaskAction::kResume, "resume", "resumed",
-       "Let held tasks run again, and tasks that are blocked by a failed one go on as if that "
-       "had finished.",
+       "Run held tasks again, or unblock tasks that wait for a failed task as if it had succeeded.",
        "  baton task resume 17592186044417\n"});
   add_action(program, noun,
              {TaskAction::kComplete, "complete", "completed",
-              "Say that tasks are done which are held, or wait only for their children.",
+              "Mark tasks as done if they are held or wait only for their children.",
               "  baton task complete 17592186044417 --reason 'paid by hand'\n"});
   add_action(program, noun,
              {TaskAction::kKill, "kill", "killed",
-              "Make tasks dead that are held, blocked or waiting. `baton dead redrive` brings them "
-              "back.",
+              "Mark held, blocked or waiting tasks as dead. `baton dead redrive` brings them back.",
               "  baton task kill 17592186044417\n"});
   add_listed_action(
       program, noun,
       {.name = "discard",
-       .summary = "Drop quarantined tasks for good: their payload is damaged, or gone with its "
-                  "manager.\nIds may be of dead tasks, too.",
+       .summary = "Permanently drop quarantined tasks, whose payload is damaged or was lost with "
+                  "its manager.\n"
+                  "Also accepts the ids of dead tasks.",
        .examples = "  baton task discard 17592186044417\n"
                    "  baton task discard -q mail --dry-run\n"
                    "  baton task discard -q mail --reason 'manager was removed' --yes"},

@@ -24,8 +24,8 @@ Status set_number(T& to, std::string_view text, T min, T max) {
   const char* end = text.data() + text.size();
   const auto [stopped, error] = std::from_chars(text.data(), end, value);
   if (error != std::errc() || stopped != end || value < min || value > max) {
-    return invalid("'" + std::string(text) + "' is no number from " + std::to_string(min) + " to " +
-                   std::to_string(max));
+    return invalid("'" + std::string(text) + "' is not a number from " + std::to_string(min) +
+                   " to " + std::to_string(max));
   }
   to = value;
   return {};
@@ -67,7 +67,7 @@ Status set_task(TaskId& to, std::string_view text) {
 }
 
 Status set_after(TaskOptions& options, std::string_view text) {
-  if (text.empty()) return invalid("name 1 to 16 tasks");
+  if (text.empty()) return invalid("expected 1 to 16 tasks");
   std::vector<TaskId> tasks;
   while (!text.empty()) {
     const std::size_t comma = std::min(text.find(','), text.size());
@@ -75,7 +75,7 @@ Status set_after(TaskOptions& options, std::string_view text) {
     tasks.push_back(task);
     text.remove_prefix(std::min(comma + 1, text.size()));
   }
-  if (tasks.size() > kAfterMax) return invalid("name 1 to 16 tasks");
+  if (tasks.size() > kAfterMax) return invalid("expected 1 to 16 tasks");
   options.after = std::move(tasks);
   return {};
 }
@@ -88,7 +88,7 @@ Status set_on_failed(TaskOptions& options, std::string_view text) {
   } else if (text == "wait") {
     options.on_failed = FailurePolicy::kWait;
   } else {
-    return invalid("'" + std::string(text) + "' is none of fail, ignore, wait");
+    return invalid("'" + std::string(text) + "' is not one of fail, ignore, wait");
   }
   return {};
 }
@@ -101,71 +101,75 @@ Status set_token(TaskOptions& options, std::string_view text) {
 }
 
 Status set_with_completion(TaskOptions& options, std::string_view text) {
-  if (text != "true" && text != "false") return invalid("want true or false");
+  if (text != "true" && text != "false") return invalid("expected true or false");
   options.with_completion = text == "true";
   return {};
 }
 
 constexpr std::array kSpecs = {
-    TaskOptionSpec{"priority", "1-10", "higher goes first (default 5)",
+    TaskOptionSpec{"priority", "1-10", "higher runs first (default 5)",
                    [](TaskOptions& o, std::string_view text) {
                      return set_number(o.priority, text, kPriorityMin, kPriorityMax);
                    }},
-    TaskOptionSpec{"delay", "DURATION", "ready so long after it was taken", set_delay},
-    TaskOptionSpec{"at", "TIME|+DURATION", "ready at this time: 2026-12-24T18:00:00Z, or +10m",
-                   set_at},
+    TaskOptionSpec{"delay", "DURATION", "make the task ready this long after it is produced",
+                   set_delay},
+    TaskOptionSpec{"at", "TIME|+DURATION",
+                   "make the task ready at this time: 2026-12-24T18:00:00Z, or +10m", set_at},
     TaskOptionSpec{
-        "ttl", "DURATION", "cancelled when nobody has claimed it by then (time to live)",
+        "ttl", "DURATION", "cancel the task if it is not claimed within this time (time to live)",
         [](TaskOptions& o, std::string_view text) { return set_duration(o.time_to_live, text); }},
     TaskOptionSpec{
-        "wait_timeout", "DURATION", "dead when it was ready for so long without being claimed",
+        "wait_timeout", "DURATION", "the task is dead after being ready this long without a claim",
         [](TaskOptions& o, std::string_view text) { return set_duration(o.wait_timeout, text); }},
-    TaskOptionSpec{"attempt_timeout", "DURATION", "one claim lasts no longer",
+    TaskOptionSpec{"attempt_timeout", "DURATION", "time limit of one attempt",
                    [](TaskOptions& o, std::string_view text) {
                      return set_duration(o.attempt_timeout, text);
                    }},
     TaskOptionSpec{
-        "total_timeout", "DURATION", "dead when it has not finished by then",
+        "total_timeout", "DURATION", "the task is dead if unfinished after this long",
         [](TaskOptions& o, std::string_view text) { return set_duration(o.total_timeout, text); }},
-    TaskOptionSpec{"max_attempts", "1-1000", "failures until it is dead",
+    TaskOptionSpec{"max_attempts", "1-1000", "the task is dead after this many failures",
                    [](TaskOptions& o, std::string_view text) {
                      return set_number(o.max_attempts, text, 1U, kMaxAttemptsMax);
                    }},
-    TaskOptionSpec{"max_expiries", "1-1000", "attempts that were cut off until it is",
+    TaskOptionSpec{"max_expiries", "1-1000",
+                   "the task is dead after this many attempts were cut off",
                    [](TaskOptions& o, std::string_view text) {
                      return set_number(o.max_expiries, text, 1U, kMaxAttemptsMax);
                    }},
-    TaskOptionSpec{"max_total_attempts", "1-1000", "attempts, failed or cut off, until it is dead",
+    TaskOptionSpec{"max_total_attempts", "1-1000",
+                   "the task is dead after this many attempts, failed or cut off",
                    [](TaskOptions& o, std::string_view text) {
                      return set_number(o.max_total_attempts, text, 1U, kMaxAttemptsMax);
                    }},
-    TaskOptionSpec{"key", "TEXT", "idempotency key: the same key makes one task",
+    TaskOptionSpec{"key", "TEXT", "idempotency key: repeating it creates no second task",
                    [](TaskOptions& o, std::string_view text) { return set_text(o.key, text); }},
     TaskOptionSpec{
-        "order_key", "TEXT", "tasks of one ordering key run one at a time, in order",
+        "order_key", "TEXT", "tasks with the same ordering key run one at a time, in order",
         [](TaskOptions& o, std::string_view text) { return set_text(o.order_key, text); }},
     TaskOptionSpec{
-        "fair_key", "TEXT", "whom the queue is shared between: a tenant, a user",
+        "fair_key", "TEXT", "fairness key, such as a tenant or user; keys share the queue fairly",
         [](TaskOptions& o, std::string_view text) { return set_text(o.fair_key, text); }},
-    TaskOptionSpec{"fair_weight", "1-100", "share of this fairness key beside the others",
+    TaskOptionSpec{"fair_weight", "1-100", "share of this fairness key relative to the others",
                    [](TaskOptions& o, std::string_view text) {
                      return set_number(o.fair_weight, text, 1U, kWeightMax);
                    }},
-    TaskOptionSpec{"type", "TEXT", "what kind of task it is, for the consumer",
+    TaskOptionSpec{"type", "TEXT", "the kind of task, for the consumer",
                    [](TaskOptions& o, std::string_view text) { return set_text(o.type, text); }},
-    TaskOptionSpec{"name", "TEXT", "what people call this task",
+    TaskOptionSpec{"name", "TEXT", "a human-readable name for the task",
                    [](TaskOptions& o, std::string_view text) { return set_text(o.name, text); }},
-    TaskOptionSpec{"after", "ID[,ID...]", "runs when these tasks have finished; at most 16",
+    TaskOptionSpec{"after", "ID[,ID...]", "run after these tasks have finished; at most 16",
                    set_after},
     TaskOptionSpec{"on_failed", "fail|ignore|wait",
-                   "what a task of --after, or a child, that fails means for this one",
+                   "what this task does if one of its --after tasks or children fails",
                    set_on_failed},
-    TaskOptionSpec{"parent", "ID", "the task whose claim spawns this one; with --token",
+    TaskOptionSpec{"parent", "ID", "the task whose claim spawns this one; requires --token",
                    [](TaskOptions& o, std::string_view text) { return set_task(o.parent, text); }},
-    TaskOptionSpec{"token", "N", "the token of that claim", set_token},
-    TaskOptionSpec{"with_completion", "",
-                   "unseen until that claim is acked, gone when it ends otherwise",
-                   set_with_completion},
+    TaskOptionSpec{"token", "N", "the token of the parent's claim", set_token},
+    TaskOptionSpec{
+        "with_completion", "",
+        "hide the task until the parent's claim is acked; drop it if the claim ends otherwise",
+        set_with_completion},
 };
 
 // ---- JSON -------------------------------------------------------------------------------------
@@ -206,7 +210,7 @@ Status set_from_json(TaskOptions& options, const std::string& key, const Json& v
   const bool is_list = key == "after";
   if (is_list && value.is_array() && value.empty()) return options.after.clear(), Status();
   if (!text || (value.is_array() && !is_list) || (value.is_boolean() != spec->value.empty())) {
-    return invalid("\"" + key + "\" wants " +
+    return invalid("\"" + key + "\" must be " +
                    (spec->value.empty() ? "true or false" : std::string(spec->value)));
   }
   const Status set = spec->set(options, *text);
@@ -215,19 +219,19 @@ Status set_from_json(TaskOptions& options, const std::string& key, const Json& v
 
 // Explains why a line is not a JSON object, with hints for common mistakes.
 std::string why_no_object(std::string_view line) {
-  const std::string wanted = "want an object with \"payload\" or \"payload_base64\"";
+  const std::string wanted = "expected an object with \"payload\" or \"payload_base64\"";
   if (line.empty()) return wanted;
   if (line.find('\0') != std::string_view::npos)
-    return "zero bytes, as in UTF-16 without a mark: save it as UTF-8";
+    return "contains zero bytes, like UTF-16 without a byte order mark: save it as UTF-8";
   if (!is_utf8(line)) return "not UTF-8: save it as UTF-8";
   const std::size_t begin = std::min(line.find_first_not_of(" \t"), line.size() - 1);
   const std::size_t end = line.find_last_not_of(" \t") + 1;
   if (line[begin] == '[' || line[begin] == ']')
-    return wanted + ", not a JSON array: `jq -c '.[]'` makes a line of each of its items";
+    return wanted + ", not a JSON array: `jq -c '.[]'` prints one item per line";
   if (line.find('\r') != std::string_view::npos)
-    return wanted + "; carriage returns are no line ends: tr '\\r' '\\n'";
+    return wanted + "; carriage returns do not end a line; convert them with tr '\\r' '\\n'";
   if (end > 1 && line[end - 1] == ',' && Json::accept(line.substr(0, end - 1)))
-    return "a comma behind the object; JSON lines have none";
+    return "a comma after the object is not allowed in JSON lines";
   try {
     const Json value = Json::parse(line);
     return wanted + ", not a " + value.type_name();
@@ -236,7 +240,7 @@ std::string why_no_object(std::string_view line) {
     const std::string_view text = error.what();
     const std::size_t column = std::min(text.find("column "), text.size());
     constexpr std::size_t kWordsMax = 160;  // The message may quote a very long line.
-    return wanted + "; this is no JSON: " + std::string(text.substr(column, kWordsMax));
+    return wanted + "; invalid JSON: " + std::string(text.substr(column, kWordsMax));
   }
 }
 
@@ -285,7 +289,7 @@ void add_task_flags(CLI::App& command, TaskOptions& options) {
 Status check_task_options(const TaskOptions& options) {
   BATON_RETURN_IF_ERROR(validate_task_options(options));
   if (options.fair_weight != 0 && options.fair_key.empty())
-    return invalid("fair_weight is the share of a fair_key, and there is none");
+    return invalid("fair_weight requires a fair_key");
   return {};
 }
 

@@ -50,8 +50,8 @@ class HistoryLister {
     if (!begun_) say_where_it_begins(page.value());
     if (!begun_ && page.value().events.empty() && page.value().next.empty()) {
       return query_.fail(
-          Status(ErrorCode::kNotFound, "of task " + to_string(task_) +
-                                           " no history is kept: it goes back to ledger entry " +
+          Status(ErrorCode::kNotFound, "no history is kept for task " + to_string(task_) +
+                                           ": the history only goes back to ledger entry " +
                                            std::to_string(page.value().kept_from)));
     }
     begun_ = true;
@@ -68,10 +68,10 @@ class HistoryLister {
     const bool whole = page.kept_from <= 1 || page.events.empty() ||
                        page.events.front().from == client::TaskState::kNone;
     if (!whole) {
-      std::fprintf(stderr,
-                   "note: history is kept from ledger entry %llu on; what became of the task "
-                   "before is not known any more\n",
-                   static_cast<unsigned long long>(page.kept_from));
+      std::fprintf(
+          stderr,
+          "note: history is kept from ledger entry %llu on; earlier events of the task are gone\n",
+          static_cast<unsigned long long>(page.kept_from));
     }
   }
 
@@ -94,9 +94,9 @@ void add_task_history(Program& program, CLI::App& noun) {
   CLI::App& command = program.add_command(
       noun,
       {.name = "history",
-       .summary = "Tell what became of a task, from its creation on: who had it when, and how each "
-                  "attempt ended.\nAn attempt is uncertain when it was cut off: its holder may "
-                  "still have been working.",
+       .summary =
+           "Show a task's history: who claimed it when, and how each attempt ended.\n"
+           "An attempt is uncertain if it was cut off, since its consumer may have kept working.",
        .examples = "  baton task history 17592186044417\n"
                    "  baton task history 17592186044417 --all -o jsonl | jq .cause"},
       [options](CommonOptions common) {

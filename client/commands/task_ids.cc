@@ -62,7 +62,7 @@ class NamedIds final : public TaskIds {
       if (!id.ok()) return bad_line(id.status().message());
       ids.push_back(id.value());
     }
-    if (ids.empty() && lines_.bytes() > kLineBytesMax) return bad_line("much too long");
+    if (ids.empty() && lines_.bytes() > kLineBytesMax) return bad_line("too long for a task id");
     return ids;
   }
 

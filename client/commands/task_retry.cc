@@ -31,15 +31,16 @@ struct RetryOptions {
 // Checks that the task has ended and that its payload is still kept.
 Status check_copyable(const client::TaskInfo& task) {
   using client::TaskState;
-  if (task.queue.empty()) return {ErrorCode::kNotFound, "nothing is kept of this task"};
+  if (task.queue.empty()) return {ErrorCode::kNotFound, "this task is no longer kept"};
   const bool ended = task.state == TaskState::kDone || task.state == TaskState::kDead ||
                      task.state == TaskState::kCancelled;
   if (ended && !task.payload_kept) {
-    return {ErrorCode::kNotFound, "its payload is not kept: queue " + task.queue +
-                                      " keeps those of finished tasks when it is set to keep all"};
+    return {ErrorCode::kNotFound,
+            "its payload is not kept: queue " + task.queue +
+                " keeps the payloads of finished tasks only if it is set to keep all"};
   }
   if (ended) return {};
-  return {ErrorCode::kConflict, "only a task that has ended can be copied, this one is " +
+  return {ErrorCode::kConflict, "only a task that has ended can be copied; this one is " +
                                     std::string(client::to_string(task.state))};
 }
 
@@ -155,7 +156,7 @@ class RetryCommand {
     rows_.finish();
     counts_.print("interrupted: ", "copied", dry_run());
     if (open_ > 0 && !dry_run())
-      std::fprintf(stderr, "  %zu more were asked for: they may be copied as well\n", open_);
+      std::fprintf(stderr, "  %zu more were requested and may have been copied as well\n", open_);
     query_.finish(128 + signal);
   }
 
@@ -176,7 +177,7 @@ int retry(CommonOptions common, const RetryOptions& options) {
   if (!status.ok()) return usage_error("task retry", status.message());
   const bool many = names_many(options.ids);
   if (many && !options.task.key.empty())
-    return usage_error("task retry", "--key names one task, and there are more");
+    return usage_error("task retry", "--key names one task, but several were given");
   const bool ask = many && !options.flags.dry_run;
   if (const auto code = refuse_unconfirmed(options.flags.yes || !ask, "retry all of these tasks?"))
     return *code;
@@ -193,9 +194,9 @@ void add_task_retry(Program& program, CLI::App& noun) {
       noun,
       {.name = "retry",
        .summary =
-           "Make copies of finished or dead tasks: new tasks with the same payload, and what "
-           "they asked for\nunless the flags say otherwise. Finished ones must have been kept: "
-           "`baton queue set Q --keep all`.",
+           "Copy finished or dead tasks as new tasks with the same payload and options. Flags "
+           "override\n"
+           "the options. Finished tasks must have been kept: `baton queue set Q --keep all`.",
        .examples = "  baton task retry 17592186044417\n"
                    "  baton task retry 17592186044417 -q mail/slow --priority 9 --delay 10m\n"
                    "  baton dead ls -q mail -o jsonl | jq -r .id | baton task retry - --dry-run"},
@@ -203,7 +204,9 @@ void add_task_retry(Program& program, CLI::App& noun) {
   command.add_option("ID", options->ids, "the tasks; - reads ids from standard input")
       ->required()
       ->check(check_id_word);
-  command.add_option("-q,--queue", options->queue, "where the copies go (default: the same queue)")
+  command
+      .add_option("-q,--queue", options->queue,
+                  "the queue for the copies (default: the same queue)")
       ->check([](const std::string& name) { return validate_queue_name(name).message(); });
   options->flags.add_to(command);
   add_task_flags(command, options->task);

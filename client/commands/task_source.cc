@@ -14,7 +14,7 @@ namespace {
 constexpr std::size_t kPathInKeyMax = 100;
 
 Status too_long(const std::string& what) {
-  return {ErrorCode::kTooLarge, what + " is longer than the largest payload there is (" +
+  return {ErrorCode::kTooLarge, what + " exceeds the maximum payload size (" +
                                     std::to_string(kPayloadBytesHardMax >> 20) + " MiB)"};
 }
 
@@ -141,12 +141,12 @@ void TaskSource::doubt_end(const std::vector<SourceTask>& last) {
     return;
   const std::string name = input_name(input_.paths[next_path_ - 1]);
   if (!last.empty() && line_number_ == 1 && last.back().payload.find('\r') != std::string::npos) {
-    doubt_ =
-        name +
-        " has no newline, only carriage returns, and was taken as one task. If these are its line "
-        "ends: tr '\\r' '\\n'";
+    doubt_ = name +
+             " has no newline, only carriage returns, and was taken as one task. To split it at "
+             "them, use tr '\\r' '\\n'";
   } else if (empty_lines_ > 0 && empty_lines_ < line_number_) {
-    doubt_ = name + " ends with empty lines, which are tasks, too: " + std::to_string(empty_lines_);
+    doubt_ =
+        name + " ends with empty lines, which became empty tasks: " + std::to_string(empty_lines_);
   }
 }
 

@@ -105,7 +105,7 @@ ChildFiles::Paths ChildFiles::open(const client::Delivery& task, std::string& co
   const std::string base = folder_->path() + "/" + std::to_string(task.token.value());
   Entry entry{{base + ".checkpoint", base + ".progress", base + ".nack"}, {}, {}};
   if (const Status filled = fill(entry, task); !filled.ok()) {
-    complain = "it begins without what attempts before saved: " + filled.message();
+    complain = "starting without the saved checkpoint and progress: " + filled.message();
     // Half a checkpoint would be worse than none. The copy stored with the task is unaffected.
     ::unlink(entry.paths.checkpoint.c_str());
     ::unlink(entry.paths.progress.c_str());

@@ -30,7 +30,7 @@ struct Pipe {
   }
   Status open() {
     if (::pipe2(ends.data(), O_CLOEXEC) == 0) return {};
-    return {ErrorCode::kUnavailable, std::string("cannot make a pipe: ") + std::strerror(errno)};
+    return {ErrorCode::kUnavailable, std::string("cannot create a pipe: ") + std::strerror(errno)};
   }
   int take(std::size_t end) { return std::exchange(ends[end], -1); }
 };

@@ -17,11 +17,11 @@ std::string lost_word(const client::Claim& claim) {
 std::string cause_of(const client::Claim& claim) {
   const auto cause = claim.lost_cause();
   if (cause == LostCause::kCancelled) return "an operator cancelled the task";
-  if (cause == LostCause::kTimeout) return "the time of the task is over";
+  if (cause == LostCause::kTimeout) return "the task timed out";
   if (cause == LostCause::kDecided) return "an operator or its parent ended the task";
   if (cause == LostCause::kLease)
-    return "its lease is over: not renewed in time, or the attempt took too long";
-  return "the claim was lost, `baton task history` tells how";
+    return "its lease expired: it was not renewed in time, or the attempt took too long";
+  return "the claim was lost; see `baton task history`";
 }
 
 }  // namespace baton::exec

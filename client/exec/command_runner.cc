@@ -28,7 +28,7 @@ void say_failed(const client::Claim& claim, const ChildExit& exit, const NackWis
   for (const std::string& complaint : wish.complaints) say(claim, "BATON_NACK_FILE: " + complaint);
   std::string what = exit.to_string();
   if (wish.reason) what += ": " + *wish.reason;
-  if (wish.options.delay) what += "; again in " + to_text(*wish.options.delay);
+  if (wish.options.delay) what += "; retrying in " + to_text(*wish.options.delay);
   if (wish.options.dead) what += "; it is dead";
   say(claim, what);
 }

@@ -18,7 +18,7 @@
 namespace baton::exec {
 namespace {
 
-constexpr const char* kNotTold = "cannot tell the guardian of commands";
+constexpr const char* kNotTold = "cannot reach the process that runs the commands";
 
 Status failed(const std::string& what, int error = errno) {
   return {ErrorCode::kUnavailable, what + ": " + std::strerror(error)};
@@ -79,13 +79,13 @@ Guardian::Guardian(int socket, pid_t pid) : descriptor_(socket), pid_(pid) {}
 Result<std::unique_ptr<Guardian>> Guardian::start(const GuardianSetup& setup) {
   std::array<int, 2> ends{};
   if (::socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends.data()) != 0) {
-    return failed("cannot make a socket");
+    return failed("cannot create a socket");
   }
   const pid_t pid = ::fork();
   if (pid == 0) be_guardian(ends[1], setup);
   ::close(ends[1]);
   if (pid > 0) return std::unique_ptr<Guardian>(new Guardian(ends[0], pid));
-  const Status status = failed("cannot start the guardian of commands");
+  const Status status = failed("cannot start the process that runs the commands");
   ::close(ends[0]);
   return status;
 }

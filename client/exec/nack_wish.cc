@@ -32,7 +32,7 @@ std::string_view trimmed(std::string_view text) {
 }
 
 Status wish_reason(NackWish& wish, std::string_view text) {
-  if (text.empty()) return {ErrorCode::kInvalidArgument, "says no reason"};
+  if (text.empty()) return {ErrorCode::kInvalidArgument, "gives no reason"};
   if (!is_utf8(text)) return {ErrorCode::kInvalidArgument, "is not UTF-8"};
   wish.reason = utf8_cut(text, kReasonBytesMax);
   return {};
@@ -46,7 +46,7 @@ Status wish_delay(NackWish& wish, std::string_view text) {
 }
 
 Status wish_dead(NackWish& wish, std::string_view text) {
-  if (!text.empty()) return {ErrorCode::kInvalidArgument, "has a word behind dead"};
+  if (!text.empty()) return {ErrorCode::kInvalidArgument, "has extra text after dead"};
   wish.options.dead = true;
   return {};
 }
@@ -57,7 +57,7 @@ Status read_line(NackWish& wish, std::string_view line) {
   if (word == "reason") return wish_reason(wish, trimmed(rest));
   if (word == "delay") return wish_delay(wish, trimmed(rest));
   if (word == "dead") return wish_dead(wish, trimmed(rest));
-  return {ErrorCode::kInvalidArgument, "is none of: reason TEXT, delay DURATION, dead"};
+  return {ErrorCode::kInvalidArgument, "is not one of: reason TEXT, delay DURATION, dead"};
 }
 
 }  // namespace
@@ -75,7 +75,7 @@ NackWish parse_nack_wish(std::string_view text) {
     if (!read.ok()) wish.complaints.push_back(quoted(line) + " " + read.message());
   }
   if (wish.options.dead && wish.options.delay) {
-    wish.complaints.emplace_back("a task that is dead has no delay");
+    wish.complaints.emplace_back("the delay is ignored because the task is dead");
     wish.options.delay.reset();
   }
   return wish;
@@ -91,7 +91,7 @@ Result<ExitCodes> parse_exit_codes(std::string_view text) {
     const auto [stopped, error] = std::from_chars(word.data(), end, code);
     if (error != std::errc() || stopped != end || code < 1 || code > 255) {
       return Status(ErrorCode::kInvalidArgument,
-                    quoted(word) + " is no exit code from 1 to 255; want CODE[,CODE...]");
+                    quoted(word) + " is not an exit code from 1 to 255; expected CODE[,CODE...]");
     }
     codes.set(code);
   }

@@ -17,7 +17,7 @@ Result<std::unique_ptr<TemporaryFolder>> TemporaryFolder::make(const std::string
   std::error_code error;
   std::string path = (std::filesystem::temp_directory_path(error) / (prefix + "XXXXXX")).string();
   if (error || ::mkdtemp(path.data()) == nullptr) {
-    return Status(ErrorCode::kUnavailable, "cannot make a temporary folder: " +
+    return Status(ErrorCode::kUnavailable, "cannot create a temporary folder: " +
                                                (error ? error.message() : std::strerror(errno)));
   }
   return std::unique_ptr<TemporaryFolder>(new TemporaryFolder(std::move(path)));

@@ -77,12 +77,12 @@ bool is_there(const std::string& path) {
 std::string expand_home(std::string& path) {
   if (path != "~" && !path.starts_with("~/")) return "";
   const std::string folder = home();
-  if (folder.empty()) return "nobody knows where ~ is: HOME is not set";
+  if (folder.empty()) return "cannot expand ~: HOME is not set";
   const std::string expanded = folder + path.substr(1);
   // A folder literally named ~ may hold data, which must not be silently abandoned.
   if (is_there(path) && !is_there(expanded)) {
-    return "'" + path + "' is " + expanded +
-           ", and a folder that is called ~ is here as well: say ./" + path + ", or move it";
+    return "'" + path + "' expands to " + expanded +
+           ", but it also exists in a folder named ~ here: use ./" + path + ", or move it";
   }
   path = expanded;
   return "";
@@ -103,14 +103,14 @@ std::string take_value(const CLI::App& app, CLI::Option& option, std::string& va
     const std::size_t begin = value_of_flag(value);
     if (begin != std::string::npos) value.erase(begin, 1);
     if (!option.get_positional() && is_flag_of(app, value)) {
-      return "its value is missing: '" + value + "' is the next flag. Say " + option.get_name() +
+      return "its value is missing: '" + value + "' is the next flag. Write " + option.get_name() +
              "=" + value + " if it is the value";
     }
   }
   const bool takes_value = option.get_items_expected_max() > 0;
   const bool left_to_option = written && takes_value && !option.get_required();
   if (value.empty() && !left_to_option && !has_validator(option, kMayBeEmpty)) {
-    return "the value is empty, and must not be empty";
+    return "the value must not be empty";
   }
   return names_path(option) ? expand_home(value) : "";
 }

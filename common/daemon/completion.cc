@@ -67,7 +67,7 @@ Result<Shell> parse_shell(std::string_view text) {
     if (to_string(shell) == text) return shell;
   }
   return Status(ErrorCode::kInvalidArgument,
-                "bash, zsh and fish are known, not '" + std::string(text) + "'");
+                "the shell must be bash, zsh or fish, not '" + std::string(text) + "'");
 }
 
 std::string completion_script(const CommandShape& program, Shell shell) {

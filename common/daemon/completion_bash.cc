@@ -32,7 +32,7 @@ _FUNCTION() {
   for ((i = 1; i < COMP_CWORD; i++)); do
     word="${COMP_WORDS[i]}"
     if [[ $word == [:=] ]]; then
-      # Bash cuts words there: what follows belongs to the word before, unless it is a flag's value.
+      # Bash splits words at : and =. Skip the part that follows, unless it is a flag's value.
       [[ -n $flag ]] || ((i++))
     elif [[ -n $flag ]]; then
       flag=''
@@ -70,7 +70,7 @@ _FUNCTION() {
     directory) mapfile -t COMPREPLY < <(compgen -d -- "$cur") ;;
     command) mapfile -t COMPREPLY < <(compgen -c -- "$cur") ;;
   esac
-  # So that bash quotes names and puts a slash behind directories; it fails when nobody completes.
+  # Make bash quote names and append a slash to directories. compopt fails outside a completion.
   if [[ $kind == file || $kind == directory ]]; then compopt -o filenames 2>/dev/null; fi
   return 0
 }
@@ -90,7 +90,7 @@ std::string bash_completion(const CommandShape& program) {
               ") verbs=" + quoted(names_of_verbs(command)) +
               " flags=" + quoted(names_of_flags(command)) + " ;;\n";
   });
-  script += "  esac\n}\n\n# What a flag of a command takes, or its N-th other word.\n_" + name +
+  script += "  esac\n}\n\n# The kind of value that a flag or Nth positional takes.\n_" + name +
             "_wants() {\n  kind='' values=''\n  case \"$1\" in\n";
   script += wanted_cases(program, [](const ArgumentShape& argument) {
     return "values=" + quoted(joined(argument.choices));

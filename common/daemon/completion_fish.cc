@@ -58,7 +58,7 @@ std::string positional_line(const std::string& begin, const ArgumentShape& argum
 
 // A template for fill_names(). It skips words that are not verbs, such as values of flags.
 constexpr const char* kWalk = R"(
-# True when the command line so far is in the command that the arguments name.
+# Succeeds if the verbs typed so far equal the arguments.
 function __FUNCTION_at
     set -l at PROGRAM
     set -l verbs (__FUNCTION_verbs $at)

@@ -77,7 +77,7 @@ _FUNCTION() {
   esac
 }
 
-# Loaded by its name this is the function itself; sourced, it registers one.
+# If autoloaded, run the completion. If sourced, register it.
 if [[ ${funcstack[1]} == _PROGRAM ]]; then
   _FUNCTION "$@"
 else
@@ -98,7 +98,7 @@ std::string zsh_completion(const CommandShape& program) {
               array_of_verbs(command) + " )\n      flags=(" + array_of_flags(command) +
               " )\n      ;;\n";
   });
-  script += "  esac\n}\n\n# What a flag of a command takes, or its N-th other word.\n_" + name +
+  script += "  esac\n}\n\n# The kind of value that a flag or Nth positional takes.\n_" + name +
             "_wants() {\n  kind='' values=()\n  case \"$1\" in\n";
   script += wanted_cases(program, [](const ArgumentShape& argument) {
     std::string words;

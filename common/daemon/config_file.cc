@@ -127,7 +127,7 @@ class Reader {
     skip_spaces();
     if (!rest_of_line().empty() && !rest_of_line().starts_with('#')) {
       throw mistake("'" + trimmed(rest_of_line()) +
-                    "' stands behind the value: all of it goes into one pair of quotes");
+                    "' follows the value: put the whole value in one pair of quotes");
     }
     return value;
   }
@@ -223,7 +223,7 @@ std::string ConfigFile::flag_named(const std::string& name, std::size_t line) co
   const std::string meant = suggest(name, known);
   throw CLI::ConfigError(
       place(line) + "unknown name '" + name + "'" +
-      (meant.empty() ? "; --help tells all" : "; did you mean '" + meant + "'?"));
+      (meant.empty() ? "; --help lists all names" : "; did you mean '" + meant + "'?"));
 }
 
 std::vector<CLI::ConfigItem> ConfigFile::from_config(std::istream& input) const {
@@ -235,12 +235,12 @@ std::vector<CLI::ConfigItem> ConfigFile::from_config(std::istream& input) const 
       if (entry.name.empty()) {
         if (is_default_section(entry)) continue;
         throw Mistake{entry.line,
-                      "[" + entry.value + "]: there are no sections here, only names of flags"};
+                      "[" + entry.value + "]: sections are not supported, only flag names"};
       }
       const std::string flag = flag_named(entry.name, entry.line);
       const std::string name = flag.substr(2);
       if (!items.empty() && items.back().name == name)
-        throw Mistake{entry.line, "'" + name + "' stands there already"};
+        throw Mistake{entry.line, "'" + name + "' is already set"};
       // The first occurrence of a name wins, and the command line overrides the file.
       if (app_.get_option(flag)->count() == 0) lines_.emplace(flag, entry.line);
       items.push_back({{}, name, {as_written(entry.value)}});

@@ -43,10 +43,8 @@ ManualFacts manual_of(const DaemonSpec& spec) {
   facts.section = 8;
   facts.version = version_of_build();
   facts.exit_codes = {
-      {"0", "stopped by a signal, after everything was done"},
-      {"1",
-       "it could not start, could not go on (a failed write), or was not done after 10 s of "
-       "draining"},
+      {"0", "stopped cleanly by a signal"},
+      {"1", "failed to start, could not continue (a failed write), or did not drain within 10 s"},
       {"2", "wrong usage"}};
   for (const std::string other : {"baton-center", "baton-manager"}) {
     if (other != spec.name) facts.see_also.push_back(other + "(8)");
@@ -58,23 +56,24 @@ ManualFacts manual_of(const DaemonSpec& spec) {
 void add_door_flags(CLI::App& app, const DaemonSpec& spec, CommonFlags& flags) {
   CLI::Option* http =
       add_address_flag(app, "--http", flags.door.listen,
-                       "Where to serve " + spec.http_serves + " over HTTP; by default nowhere")
+                       "Where to serve " + spec.http_serves + " over HTTP; off by default")
           ->default_str("");
   add_list_flag(app, "--http-name", flags.door.names,
-                "Host names under which it is asked, beside IP addresses and localhost")
+                "Host names to accept in requests, besides IP addresses and localhost")
       ->type_name("NAME[,NAME]")
       ->needs(http);
   add_list_flag(app, "--http-origin", flags.door.origins,
-                "Other sites whose pages may use it (CORS), such as https://app.example")
+                "Other sites whose pages may call the API (CORS), such as https://app.example")
       ->type_name("ORIGIN[,ORIGIN]")
       ->needs(http);
-  app.add_option("--http-connections-max", flags.door.connections_max, "HTTP connections at once")
+  app.add_option("--http-connections-max", flags.door.connections_max,
+                 "Maximum number of HTTP connections")
       ->type_name("N")
       ->check(CLI::Range(std::size_t{1}, std::size_t{1'000'000}))
       ->capture_default_str()
       ->needs(http);
   add_duration_flag(app, "--drain", flags.notice,
-                    "After SIGTERM, go on serving for so long while /readyz says 503");
+                    "After SIGTERM, keep serving for this long while /readyz returns 503");
 }
 
 void add_common_flags(CLI::App& app, const DaemonSpec& spec, CommonFlags& flags) {
@@ -84,11 +83,10 @@ void add_common_flags(CLI::App& app, const DaemonSpec& spec, CommonFlags& flags)
   add_version_flag(app, spec.name);
   add_address_flag(app, "--listen", flags.daemon.listen,
                    "Where to listen; port 0 takes any free one");
-  app.add_option("--data", flags.daemon.data,
-                 "Directory of everything that is kept; made when missing")
+  app.add_option("--data", flags.daemon.data, "Data directory; created if missing")
       ->type_name("DIR")
       ->required();
-  app.add_option("--connections-max", flags.daemon.connections_max, "Connections at once")
+  app.add_option("--connections-max", flags.daemon.connections_max, "Maximum number of connections")
       ->type_name("N")
       ->check(CLI::Range(std::size_t{1}, std::size_t{1'000'000}))
       ->capture_default_str();
@@ -184,7 +182,7 @@ class DaemonRun {
 
   void announce_drain(int signal) {
     logger_.info("draining",
-                 {kv("signal", ::strsignal(signal)), kv("hint", "a second one stops at once")});
+                 {kv("signal", ::strsignal(signal)), kv("hint", "a second signal stops at once")});
     if (node_.announce_drain) node_.announce_drain();
     if (flags_.notice == Millis(0)) return drain();
     loop_.call_after(flags_.notice, [this] { drain(); });

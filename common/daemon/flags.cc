@@ -67,11 +67,10 @@ CLI::Option* add_bytes_flag(CLI::App& app, const std::string& names, std::uint64
 }
 
 void add_log_flags(CLI::App& app, LogOptions& options) {
-  add_parsed(app, "--log-level", options.level, "Least level that is written",
-             "debug|info|warn|error", "info",
-             [](const std::string& text) { return parse_log_level(text); });
-  add_parsed(app, "--log-format", options.format, "Lines of key=value, or of JSON", "text|json",
-             "text", [](const std::string& text) { return parse_log_format(text); });
+  add_parsed(app, "--log-level", options.level, "Minimum level to log", "debug|info|warn|error",
+             "info", [](const std::string& text) { return parse_log_level(text); });
+  add_parsed(app, "--log-format", options.format, "Log as key=value lines or as JSON lines",
+             "text|json", "text", [](const std::string& text) { return parse_log_format(text); });
 }
 
 std::string version_text(const std::string& program) {
@@ -86,8 +85,8 @@ Status check_listen_address(const Address& listen, bool insecure, const std::str
   if (insecure || listen.is_loopback()) return {};
   return Status(ErrorCode::kDenied,
                 flag + " " + listen.to_string() +
-                    " is not loopback, and there is no TLS yet: everybody who reaches this port "
-                    "may read and change everything; say --insecure if that is what you want");
+                    " is not loopback, and there is no TLS yet: anyone who can reach this port can "
+                    "read and change everything; pass --insecure to allow that");
 }
 
 }  // namespace baton

@@ -66,7 +66,8 @@ std::string facts_of(const ArgumentShape& argument, bool positional) {
   if (positional && !argument.choices.empty()) text += " One of " + listed(argument.choices) + ".";
   if (!argument.limits.empty()) text += " Allowed: " + argument.limits + ".";
   if (!argument.default_text.empty()) text += " Default: " + argument.default_text + ".";
-  if (!argument.excludes.empty()) text += " Not with " + listed(argument.excludes) + ".";
+  if (!argument.excludes.empty())
+    text += " Cannot be combined with " + listed(argument.excludes) + ".";
   return text;
 }
 
@@ -153,7 +154,7 @@ class PageWriter {
       if (told.find(roff(variable.first)) != std::string::npos) used.push_back(variable);
     }
     list("ENVIRONMENT", used);
-    if (used.empty()) text("Nothing in the environment changes what this does.");
+    if (used.empty()) text("This command uses no environment variables.");
     section("SEE ALSO");
     text(roff(listed(see_also)));
     return std::move(out_);

@@ -19,7 +19,7 @@ Status write_file(const std::filesystem::path& path, const std::string& text) {
   std::filesystem::create_directories(path.parent_path(), error);
   if (error) {
     return {ErrorCode::kUnavailable,
-            "cannot make " + path.parent_path().string() + ": " + error.message()};
+            "cannot create " + path.parent_path().string() + ": " + error.message()};
   }
   std::ofstream file(path, std::ios::binary | std::ios::trunc);
   file << text;

@@ -151,7 +151,7 @@ def a_format_or_flag_that_a_verb_does_not_have_is_refused_in_both_places():
         code, out, err = run(*words)
         expect((words, code, out), (words, 2, ""))
         assert err.startswith("error: "), err
-        assert "json" not in words or "this prints table, jsonl, not 'json'" in err, err
+        assert "json" not in words or "this command prints table, jsonl, not 'json'" in err, err
 
 
 def wrong_usage_is_exit_code_2_with_a_hint():
@@ -192,7 +192,7 @@ def a_consumer_that_waits_for_ever_says_that_nobody_is_there():
                                stdout=subprocess.PIPE, stderr=subprocess.PIPE)
     try:
         line = process.stderr.readline()
-        assert NOBODY in line and "unavailable" in line and "trying on" in line, line
+        assert NOBODY in line and "unavailable" in line and "still trying" in line, line
     finally:
         process.send_signal(signal.SIGINT)
     expect(process.wait(60), 130)

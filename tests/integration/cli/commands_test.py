@@ -68,7 +68,7 @@ def a_second_signal_ends_consumer_and_commands_at_once() -> None:
     TRIO.produce("twice", ["x"])
     consumer = Worker(TRIO, "twice", "--drain", "1h", command="trap '' TERM; while :; do sleep 0.05; done").await_begun()
     consumer.signal(signal.SIGTERM)
-    consumer.await_said("1 running may take 1h")
+    consumer.await_said("1 running may take up to 1h")
     consumer.signal(signal.SIGTERM)
     pid, = consumer.pids()
     expect(consumer.process.wait(10), 143)

@@ -105,7 +105,7 @@ def nonsense_in_the_nack_file_is_told_and_the_task_nacked_all_the_same():
     code, out, errors = run("consume", "-q", "nonsense", "-n", 1, "--exec",
                             "printf 'reason still useful\ndelay soon\nretry\n' > $BATON_NACK_FILE; exit 3")
     expect((code, out), (0, f"{task}\tnacked\t\n"))
-    assert "'delay soon'" in errors and "'retry' is none of: reason TEXT, delay DURATION, dead" in errors, errors
+    assert "'delay soon'" in errors and "'retry' is not one of: reason TEXT, delay DURATION, dead" in errors, errors
     expect(show(task)["reason"], "still useful")
 
 

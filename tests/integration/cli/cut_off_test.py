@@ -8,7 +8,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 from trio import Trio, await_condition, run_cases  # noqa: E402  (the path must be set first)
 from worker import Worker  # noqa: E402
 
-GOES_ON = "the command goes on"
+GOES_ON = "the command keeps running"
 
 
 def expect(actual: object, wanted: object) -> None:

@@ -35,7 +35,7 @@ def an_empty_value_is_refused_by_every_flag_but_a_reason():
                 done = subprocess.run(words, stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False,
                                       timeout=60)
                 expect((str(command), flag, done.returncode), (str(command), flag, 2))
-                assert flag == "--reason" or "the value is empty" in done.stderr, f"{command} {flag}=: {done.stderr}"
+                assert flag == "--reason" or "the value must not be empty" in done.stderr, f"{command} {flag}=: {done.stderr}"
 
 
 def a_named_run_that_is_killed_goes_on_and_makes_no_line_twice():
@@ -60,7 +60,7 @@ def after_ctrl_c_the_printed_command_makes_the_rest():
         expect(run.wait(60), 130)
         said = run.stderr.read()
     assert " 0 without an answer" in said, said
-    words = shlex.split(re.search(r"To go on there: \(with the same input\)\n +(.*)\n", said).group(1))
+    words = shlex.split(re.search(r"To continue: \(with the same input\)\n +(.*)\n", said).group(1))
     expect(words[:2], ["baton", "produce"])
     subprocess.run([str(BIN / "baton"), *words[1:]], check=True, input=NUMBERS, text=True, stdout=subprocess.DEVNULL,
                    timeout=60)

@@ -78,7 +78,7 @@ def a_key_makes_one_task_at_any_manager_and_over_every_restart():
     done = subprocess.run(TRIO.command("produce", "-q", "once", "--key", "order-1"), input="x\n", capture_output=True,
                           text=True, timeout=60, check=False)
     expect((done.returncode, done.stdout.split()), (0, [first["id"]]))
-    assert "were there already" in done.stderr, done.stderr
+    assert "already existed" in done.stderr, done.stderr
     expect(TRIO.baton("produce", "-q", "once", "--key", "order-1", stdin="other\n", code=4), "")
     expect([row["id"] for row in TRIO.rows("consume", "-q", "once", "--wait", "1s")], [first["id"]])
     again, = produce("once", "--key", "order-1")

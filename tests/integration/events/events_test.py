@@ -42,7 +42,7 @@ def a_follower_misses_nothing_when_manager_and_center_are_killed() -> None:
         trio.consume("q", 100)
         trio.center.kill()
         ids += trio.produce("q", range(200), managers=second)
-        await_condition(lambda: "trying on" in (trio.folder / "notes").read_text(), 60, "a word about the lost center")
+        await_condition(lambda: "still trying" in (trio.folder / "notes").read_text(), 60, "a word about the lost center")
         trio.center.start()
         trio.consume("q", 500)
         await_condition(lambda: len(tasks_with("ack", seen())) >= len(ids), 60, "all acks")

@@ -35,7 +35,7 @@ struct Pipe {
 
 }  // namespace
 
-TEST_CASE("writes keep their order and are flushed before they are told done") {
+TEST_CASE("writes keep their order and are flushed before their callback") {
   AsioLoop loop;
   Pipe pipe;
   Output output(pipe.file);
@@ -54,7 +54,7 @@ TEST_CASE("writes keep their order and are flushed before they are told done") {
   CHECK_FALSE(async.busy());
 }
 
-TEST_CASE("a reader that has gone is told for this write and all later ones") {
+TEST_CASE("a closed reader fails this write and all later ones") {
   std::signal(SIGPIPE, SIG_IGN);
   AsioLoop loop;
   Pipe pipe;

@@ -75,7 +75,7 @@ TEST_CASE("an item that was stored twice is two tasks of one number") {
   CHECK(history.judge(false).count("C6") == 1);
 }
 
-TEST_CASE("a payload that is not what was sent is told") {
+TEST_CASE("a payload that differs from what was sent is reported") {
   BenchHistory history;
   complete_one(history);
   history.delivered(delivery(12, 6), 0, std::nullopt, kStart + 3ms);
@@ -84,7 +84,7 @@ TEST_CASE("a payload that is not what was sent is told") {
   CHECK(history.judge(false).count("C7") == 1);
 }
 
-TEST_CASE("a claim that was taken away long before its lease ended is told") {
+TEST_CASE("a claim that was taken away long before its lease ended is reported") {
   BenchHistory history;
   history.produced(history.produce(0, kStart), confirmed(11), kStart + 1ms);
   history.delivered(delivery(11, 5), 0, 0, kStart + 2ms);
@@ -93,7 +93,7 @@ TEST_CASE("a claim that was taken away long before its lease ended is told") {
   CHECK(history.judge(false).count("C5") == 1);
 }
 
-TEST_CASE("a history that cannot be written says where") {
+TEST_CASE("an unwritable history is reported with its path") {
   BenchHistory history;
   complete_one(history);
 

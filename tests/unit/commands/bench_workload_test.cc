@@ -40,7 +40,7 @@ TEST_CASE("a confirmed task that never comes is missing, an unconfirmed one is n
   CHECK(work.missing_count() == 1);
 }
 
-TEST_CASE("a second completion of one task is no second task") {
+TEST_CASE("a second completion of a task is not counted") {
   BenchWorkload work(1, 64);
   std::uint64_t number = 0;
   work.make(kStart, number);

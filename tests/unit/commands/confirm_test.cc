@@ -17,13 +17,12 @@ std::optional<int> answer(const std::string& said) {
 
 }  // namespace
 
-TEST_CASE(
-    "who says --yes is not asked, and without it nobody is asked where there is no terminal") {
+TEST_CASE("the --yes flag skips the question and is required without a terminal") {
   CHECK_FALSE(refuse_unconfirmed(true, "really?", nullptr, false).has_value());
   CHECK(refuse_unconfirmed(false, "really?", nullptr, false) == 2);
 }
 
-TEST_CASE("only a yes at the terminal is one") {
+TEST_CASE("only an explicit yes at the terminal confirms") {
   CHECK_FALSE(answer("y\n").has_value());
   CHECK_FALSE(answer("yes\n").has_value());
   CHECK(answer("n\n") == 1);

@@ -34,7 +34,7 @@ v1::Delivery& add_task(FakeCluster& cluster, std::uint64_t token, const std::str
 
 }  // namespace
 
-TEST_CASE("what comes of several queues says which, and its command is told") {
+TEST_CASE("with several queues, the output and the command get each task's queue") {
   FakeCluster cluster;
   add_task(cluster, 1, "first").set_line(2);
   add_task(cluster, 2, "second").set_line(1);
@@ -156,7 +156,7 @@ TEST_CASE("a failing command says why it failed, and when to try again") {
   CHECK(nack.bytes == "the server is away");
   CHECK(nack.operation.delay_ms() == 90'000);
   CHECK_FALSE(nack.operation.dead());
-  CHECK(has(said, "exit code 3: the server is away; again in 1m30s"));
+  CHECK(has(said, "exit code 3: the server is away; retrying in 1m30s"));
 }
 
 TEST_CASE("a failing command says that its task is dead, and nonsense beside it does no harm") {
@@ -166,7 +166,8 @@ TEST_CASE("a failing command says that its task is dead, and nonsense beside it 
   CHECK(nack.operation.dead());
   CHECK_FALSE(nack.operation.has_delay_ms());
   CHECK(has(said, "exit code 3; it is dead"));
-  CHECK(has(said, "BATON_NACK_FILE: 'never again' is none of: reason TEXT, delay DURATION, dead"));
+  CHECK(
+      has(said, "BATON_NACK_FILE: 'never again' is not one of: reason TEXT, delay DURATION, dead"));
 }
 
 TEST_CASE("exit codes of --dead-on make a task dead, and go before a delay of the file") {
@@ -182,7 +183,7 @@ TEST_CASE("exit codes of --dead-on make a task dead, and go before a delay of th
   CHECK_FALSE(nack.operation.has_delay_ms());
 }
 
-TEST_CASE("what a signal killed is nacked as always, whatever it wrote before") {
+TEST_CASE("a command killed by a signal is nacked without its nack file") {
   std::string said;
   const auto nack =
       nack_of("echo dead > $BATON_NACK_FILE; kill -KILL $$", said, {"--dead-on", "137,9"});
@@ -217,13 +218,13 @@ TEST_CASE("a cancelled task ends its command's group, and is no failure of the c
   CHECK_FALSE(has(ran.err, "superseded"));
 }
 
-TEST_CASE("why a claim was lost is said in words") {
+TEST_CASE("the cause of a lost claim is explained") {
   const std::vector<std::pair<v1::LostCause, std::string>> causes = {
-      {v1::LOST_TIMEOUT, "superseded: the time of the task is over\n"},
+      {v1::LOST_TIMEOUT, "superseded: the task timed out\n"},
       {v1::LOST_DECIDED, "superseded: an operator or its parent ended the task\n"},
       {v1::LOST_LEASE,
-       "superseded: its lease is over: not renewed in time, or the attempt took too long\n"},
-      {v1::LOST_NONE, "superseded: the claim was lost, `baton task history` tells how\n"}};
+       "superseded: its lease expired: it was not renewed in time, or the attempt took too long\n"},
+      {v1::LOST_NONE, "superseded: the claim was lost; see `baton task history`\n"}};
   for (const auto& [cause, words] : causes) {
     FakeCluster cluster;
     add_task(cluster, 1, "");
@@ -237,7 +238,7 @@ TEST_CASE("why a claim was lost is said in words") {
   }
 }
 
-TEST_CASE("a command that prints more than a result may have has done its work") {
+TEST_CASE("a command whose output exceeds the result limit still succeeds") {
   FakeCluster cluster;
   add_task(cluster, 1, "");
   const Ran ran = run_baton(
@@ -258,7 +259,7 @@ TEST_CASE("a command that prints more than a result may have has done its work")
   CHECK(has(ran.err, "its output of 1988903 bytes is more than the 1048576"));
 }
 
-TEST_CASE("a queue that wants more output than a result may have gets that much, each time") {
+TEST_CASE("a queue's output limit is capped at the result limit, for every task") {
   FakeCluster cluster;
   cluster.on_query = [](const v1::Query&) {
     v1::Answer answer;
@@ -288,7 +289,7 @@ TEST_CASE("a lease that was lost is exit code 4") {
   CHECK(ran.out == "17592186044418\tsuperseded\t\n");
 }
 
-TEST_CASE("JSON of a consumed task has what it asked for, when it asked for something") {
+TEST_CASE("the JSON of a consumed task has its non-default options") {
   FakeCluster cluster;
   add_task(cluster, 1, "plain");
   v1::Delivery& second = add_task(cluster, 2, "special");

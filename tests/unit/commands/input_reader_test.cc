@@ -100,7 +100,7 @@ TEST_CASE("a newline at the end begins no further line") {
   CHECK_FALSE(lines.next(line));
 }
 
-TEST_CASE("a line of text ends as its editor ends lines, and payloads keep what stands in them") {
+TEST_CASE("text lines may end in CRLF, and payloads are otherwise unchanged") {
   const std::string file = "\xef\xbb\xbfone\r\ntwo\rthree\n\r\r\n\r\nlast\r";
   const auto read = [&](LineForm form) {
     LineSplitter lines(form);

@@ -43,7 +43,7 @@ struct Given {
 
 }  // namespace
 
-TEST_CASE("reading that ended too early goes on where it ended, with the same flags") {
+TEST_CASE("the advice continues where reading stopped, with the same flags") {
   const Given given({"--manager", "a:1", "produce", "-q", "pay", "--key=it's -5", "--json-lines",
                      "--from-line=2", "a", "b c", "d"});
   InputRest rest(*given.produce, given.input);
@@ -51,13 +51,13 @@ TEST_CASE("reading that ended too early goes on where it ended, with the same fl
   CHECK(rest.advice(std::nullopt).empty());
   CHECK(
       rest.advice(InputPlace{1, 70}) ==
-      "  all before line 70 of b c was taken. To go on there:\n"
+      "  everything before line 70 of b c was produced. To continue:\n"
       "    baton --manager a:1 produce --queue pay --key 'it'\\''s -5' --json-lines --from-line 70 "
       "'b c' d\n");
   CHECK(rest.advice(InputPlace{2, 1}).ends_with("--json-lines d\n"));
 }
 
-TEST_CASE("what goes on ends where the command was to end") {
+TEST_CASE("the advice keeps the original --to-line") {
   Given given({"produce", "-q", "pay", "--from-line=2", "--to-line=100", "a", "b"});
   given.input.from_line = 2;
   given.input.to_line = 100;
@@ -72,22 +72,23 @@ TEST_CASE("what goes on ends where the command was to end") {
   CHECK(advice.ends_with(" --from-line 52 --to-line 100 a\n"));
 }
 
-TEST_CASE("standard input is to be given again") {
+TEST_CASE("the advice asks for the same standard input") {
   const Given given({"produce", "-q", "pay"});
   InputRest rest(*given.produce, given.input);
   rest.made();
   CHECK(rest.advice(InputPlace{0, 5}) ==
-        "  all before line 5 of standard input was taken. To go on there: (with the same input)\n"
+        "  everything before line 5 of standard input was produced. To continue: (with the same "
+        "input)\n"
         "    baton produce --queue pay --from-line 5\n");
 }
 
-TEST_CASE("when nothing was taken the command begins anew") {
+TEST_CASE("if nothing was produced, the advice is to run the command again") {
   const Given given({"produce", "-q", "pay", "a"});
   InputRest rest(*given.produce, given.input);
-  CHECK(rest.advice(InputPlace{0, 1}) == "  nothing was taken: the same command begins anew\n");
+  CHECK(rest.advice(InputPlace{0, 1}) == "  nothing was produced: run the same command again\n");
 }
 
-TEST_CASE("an outage up to the end is one place to go on from") {
+TEST_CASE("an outage that lasts to the end needs only one command to continue") {
   const Given given({"produce", "-q", "pay", "a"});
   InputRest rest(*given.produce, given.input);
   rest.made();
@@ -96,7 +97,7 @@ TEST_CASE("an outage up to the end is one place to go on from") {
   CHECK(rest.advice(InputPlace{0, 9}).ends_with(" --from-line 2 a\n"));
 }
 
-TEST_CASE("what was made behind a gap is not made again: each stretch has its own command") {
+TEST_CASE("each gap gets its own command, so that no task is produced twice") {
   const Given given({"produce", "-q", "pay", "a", "b"});
   InputRest rest(*given.produce, given.input);
   rest.made();
@@ -107,10 +108,10 @@ TEST_CASE("what was made behind a gap is not made again: each stretch has its ow
   rest.missed({1, 1}, Why::kUnknown);
   rest.made();
   CHECK(rest.advice(std::nullopt) ==
-        "  not taken: line 2 of a\n"
-        "  not taken: lines 4 to 6 of a. Once more:\n"
+        "  not confirmed: line 2 of a\n"
+        "  not confirmed: lines 4 to 6 of a. To retry:\n"
         "    baton produce --queue pay --from-line 4 --to-line 6 a\n"
-        "  not taken: line 1 of b, without an answer: may exist all the same. Once more:\n"
+        "  not confirmed: line 1 of b, no answer: the tasks may exist anyway. To retry:\n"
         "    baton produce --queue pay --to-line 1 b\n");
 }
 
@@ -132,11 +133,12 @@ TEST_CASE("whole files are named, and many of them are bounded") {
   InputRest rest(*given.produce, given.input);
   rest.made();
   CHECK(rest.advice(InputPlace{98, 1}) ==
-        "  all before f98 was taken. To go on there:\n    baton produce --queue pay f98 f99\n");
-  CHECK(rest.advice(InputPlace{10, 1}).ends_with(" f28 f29 ... (and the 70 files behind it)\n"));
+        "  everything before f98 was produced. To continue:\n    baton produce --queue pay f98 "
+        "f99\n");
+  CHECK(rest.advice(InputPlace{10, 1}).ends_with(" f28 f29 ... (and the 70 files after it)\n"));
   for (std::size_t i = 1; i < 100; i += 2) {
     rest.missed({i, 1}, Why::kFailed);
     rest.made();
   }
-  CHECK(rest.advice(std::nullopt).ends_with("  and 40 more tasks: -o jsonl names each\n"));
+  CHECK(rest.advice(std::nullopt).ends_with("  and 40 more tasks: -o jsonl lists them all\n"));
 }

@@ -121,7 +121,7 @@ TEST_CASE("a dry run of complete tells a parent that waits from a task that runs
               "it waits for its children");
 }
 
-TEST_CASE("a dry run of resume tells whether one has failed of those that a task waits for") {
+TEST_CASE("a dry run of resume checks whether a dependency has failed") {
   const std::string why = "not by one that failed";
   check_would(dry_run("task", "resume", blocked(v1::EXPLAIN_DECISION, 1, v1::DEAD)), "resumed");
   check_would(dry_run("task", "resume", blocked(v1::EXPLAIN_DECISION, 0)), "resumed");
@@ -240,7 +240,7 @@ TEST_CASE("a purge does not count parents that wait for their children") {
 
 // ---- names that are unknown -------------------------------------------------------------------
 
-TEST_CASE("a queue that is not there is said to be so, and is not made") {
+TEST_CASE("an unknown queue is reported and not created") {
   FakeCluster cluster;
   cluster.on_query = [](const v1::Query& query) {
     if (!query.has_task_list()) return no_queue();
@@ -407,7 +407,7 @@ TEST_CASE("dead show is bounded, and shows what is known when the history is not
   CHECK(has(Json::parse(ran.out)["history_error"], "damaged"));
 }
 
-TEST_CASE("of attempts the newest are kept, and one that began before the history is told") {
+TEST_CASE("the newest attempts are kept, including one that began before the history") {
   using client::TaskState;
   AttemptList list;
   client::HistoryEvent event;
@@ -531,7 +531,7 @@ TEST_CASE("the library's blocking list of tasks has the filter of the other one"
 
 // ---- messages ---------------------------------------------------------------------------------
 
-TEST_CASE("who reached a manager is not told to start a cluster") {
+TEST_CASE("there is no hint to start a cluster once a manager was reached") {
   FakeCluster cluster;
   cluster.on_query = [](const v1::Query&) { return error(v1::UNAVAILABLE, "m2 is away"); };
   const Ran reached = run_baton({"task", "show", kTask, "--timeout", "300ms"}, &cluster);

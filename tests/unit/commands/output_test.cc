@@ -67,7 +67,7 @@ TEST_CASE("control characters of a name cannot move the cursor") {
             .find('\x1b') == std::string::npos);
 }
 
-TEST_CASE("bytes that are no UTF-8 do not stop the printing") {
+TEST_CASE("invalid UTF-8 does not stop the printing") {
   CHECK(rows(OutputFormat::kJsonLines, {{{"name", "\xff"}}}).ends_with("}\n"));
 }
 
@@ -87,7 +87,7 @@ TEST_CASE("times are RFC 3339 with milliseconds, in UTC") {
   CHECK(baton::rfc3339(1'795'321'383'045) == "2026-11-22T04:23:03.045Z");
 }
 
-TEST_CASE("an output whose reader has gone says so and stays so") {
+TEST_CASE("an output stays failed once its reader is gone") {
   std::FILE* full = std::fopen("/dev/full", "w");
   REQUIRE(full != nullptr);
   Output output(full);

@@ -10,7 +10,7 @@ using namespace baton;
 using namespace baton::commands;
 using namespace std::string_literals;
 
-TEST_CASE("base64 is what everybody else writes") {
+TEST_CASE("base64 matches the standard encoding") {
   CHECK(encode_base64("") == "");
   CHECK(encode_base64("f") == "Zg==");
   CHECK(encode_base64("fo") == "Zm8=");
@@ -27,7 +27,7 @@ TEST_CASE("base64 comes back as it was, for every length") {
   }
 }
 
-TEST_CASE("what is no base64 is refused") {
+TEST_CASE("invalid base64 is refused") {
   for (const char* text :
        {"A", "AB", "ABC", "A===", "====", "AB=C", "AB==AB==", "A!==", "AB C", "AB==", "AAC="}) {
     INFO(text);
@@ -45,7 +45,7 @@ TEST_CASE("bytes in JSON are text where they can be, and come back either way") 
   }
 }
 
-TEST_CASE("an object that is no payload is refused with the keys that are wanted") {
+TEST_CASE("an object without a payload is refused with the expected keys") {
   for (const char* text :
        {"{}", "[]", "3", "\"text\"", "{\"payload\":3}", "{\"pay\":\"x\"}",
         "{\"payload\":\"x\",\"priority\":1}", "{\"payload_base64\":\"*\"}", "{bad"}) {

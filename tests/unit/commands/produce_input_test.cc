@@ -61,7 +61,7 @@ TEST_CASE("after a wrong line the command that is printed makes the rest, and no
 
   std::ofstream(file.path) << "{\"payload\":\"a\"}\n{\"payload\":\"b\"}\n{\"payload\":\"c\"}\n"
                               "{\"payload\":\"d\"}\n\n";
-  const Ran rest = run_baton(command_behind(broken.err, "To go on there:"), &cluster);
+  const Ran rest = run_baton(command_behind(broken.err, "To continue:"), &cluster);
   CHECK(rest.code == 0);
   CHECK(rest.err.empty());
   CHECK(payloads(cluster) == "abcd");
@@ -71,10 +71,10 @@ TEST_CASE("an empty variable in place of a key makes no task, and says which fla
   FakeCluster cluster;
   const Ran ran = run_baton({"produce", "-q", "pay", "--key=", "order.json"}, &cluster);
   CHECK(ran.code == 2);
-  CHECK(has(ran.err, "--key: the value is empty"));
+  CHECK(has(ran.err, "--key: the value must not be empty"));
 }
 
-TEST_CASE("a key whose task is over is told: nothing will run") {
+TEST_CASE("a key whose task will not run causes a warning") {
   for (const auto& over :
        std::vector<std::pair<v1::TaskState, std::string>>{{v1::DEAD, "is dead\n"},
                                                           {v1::CANCELLED, "is cancelled\n"},
@@ -112,7 +112,7 @@ TEST_CASE("a named run gives its tasks keys, which a second one repeats") {
   CHECK(keys == std::vector<std::string>{key + "1", key + "2", key + "1", key + "2"});
 }
 
-TEST_CASE("files of Windows make the tasks that they show") {
+TEST_CASE("Windows text files give the expected tasks") {
   FakeCluster cluster;
   CHECK(run_baton({"produce", "-q", "mail"}, &cluster, "\xef\xbb\xbfone\r\ntwo\r\n").code == 0);
   CHECK(payloads(cluster) == "onetwo");
@@ -121,7 +121,7 @@ TEST_CASE("files of Windows make the tasks that they show") {
   CHECK(payloads(cluster) == "onetwo\xef\xbb\xbfx\r");
 }
 
-TEST_CASE("ids may come in a file of Windows") {
+TEST_CASE("ids may come from a Windows text file") {
   FakeCluster cluster;
   const std::string ids =
       "\xef\xbb\xbf"

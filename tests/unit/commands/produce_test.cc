@@ -37,7 +37,7 @@ TEST_CASE("a key is for one task, and a second one keeps both from being made") 
   CHECK(cluster.produced().size() == 1);
 }
 
-TEST_CASE("tasks that were there already are told, and counted") {
+TEST_CASE("duplicate tasks are reported and counted") {
   FakeCluster cluster;
   cluster.on_produce = [](const v1::Produce&) {
     v1::Produced produced;
@@ -51,7 +51,7 @@ TEST_CASE("tasks that were there already are told, and counted") {
   const Ran plain = run_baton({"produce", "-q", "pay", "--key", "k"}, &cluster, "one\n");
   CHECK(plain.code == 0);
   CHECK(plain.out == kTask + "\n");
-  CHECK(has(plain.err, "1 of them were there already"));
+  CHECK(has(plain.err, "1 of the tasks already existed"));
   const Ran json =
       run_baton({"produce", "-q", "pay", "--key", "k", "-o", "jsonl"}, &cluster, "one\n");
   const Json object = lines(json.out).at(0);

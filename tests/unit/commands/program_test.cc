@@ -52,7 +52,7 @@ using Managers = std::vector<std::string>;
 
 }  // namespace
 
-TEST_CASE("without flags a command asks the usual manager, for its own time") {
+TEST_CASE("without flags a command uses the default manager and its own timeout") {
   Calls calls;
   CHECK(calls.run({"produce"}) == 0);
   CHECK(calls.called->managers == Managers{"127.0.0.1:7101"});
@@ -113,7 +113,7 @@ TEST_CASE("wrong usage is exit code 2 and calls nothing") {
   CHECK(calls.run({"produce"}) == 2);
 }
 
-TEST_CASE("what stands behind -- is a command's own, where one is taken") {
+TEST_CASE("words after -- go unparsed to a verb that takes a command") {
   Calls calls;
   std::vector<std::string> command;
   std::string file;

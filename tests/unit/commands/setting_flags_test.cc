@@ -93,7 +93,7 @@ TEST_CASE("a backoff is a range, and default puts a setting back") {
   CHECK(change.value().weight == 1U);
 }
 
-TEST_CASE("a flag of two values takes every word for them") {
+TEST_CASE("a boolean flag accepts every spelling of its values") {
   for (const char* word : {"true", "yes", "on", "1"})
     CHECK(parse({"--ordered", word}).value().ordered == true);
   for (const char* word : {"false", "no", "off", "0"})
@@ -132,7 +132,7 @@ TEST_CASE("of two settings that belong together one alone may be anything within
   CHECK(settle_change(change, kNow).code() == ErrorCode::kInvalidArgument);
 }
 
-TEST_CASE("what is no value of a setting is refused with its flag's name") {
+TEST_CASE("an invalid setting is refused with its flag's name") {
   const std::vector<std::vector<std::string>> wrong = {
       {"--lease", "soon"},
       {"--lease", "-5s"},

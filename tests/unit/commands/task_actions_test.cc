@@ -35,7 +35,7 @@ TEST_CASE("each verb is its own action") {
   }
 }
 
-TEST_CASE("more than one task needs a yes, which nobody can give here") {
+TEST_CASE("acting on several tasks without a terminal needs --yes") {
   FakeCluster cluster;
   const std::vector<std::vector<std::string>> many = {
       {"task", "cancel", kTask, "17592186044418"},
@@ -88,7 +88,7 @@ TEST_CASE("when no task could be acted on, the exit code is that of the first re
   CHECK(run_baton({"task", "resume", kTask}, &cluster).code == 4);
 }
 
-TEST_CASE("a bad id on standard input ends it, by its line") {
+TEST_CASE("an invalid id on standard input stops the command and names its line") {
   FakeCluster cluster;
   const Ran ran = run_baton({"task", "cancel", "-", "--yes"}, &cluster, kTask + "\nnonsense\n");
   CHECK(ran.code == 2);
@@ -152,7 +152,7 @@ TEST_CASE("a dry run says what would become of each task, by its state") {
   }
 }
 
-TEST_CASE("the result of a task that is dead all the same is not asked for") {
+TEST_CASE("the result of a dead task is not fetched") {
   FakeCluster cluster;
   cluster.on_query = [](const v1::Query&) {
     v1::Answer answer = found(v1::DEAD);
@@ -206,7 +206,7 @@ TEST_CASE("a queue without dead tasks is no failure") {
   cluster.on_query = dead_tasks(0, 1000);
   const Ran ran = run_baton({"dead", "redrive", "-q", "mail", "--yes"}, &cluster);
   CHECK(ran.code == 0);
-  CHECK(has(ran.err, "no task"));
+  CHECK(has(ran.err, "no matching tasks"));
 }
 
 TEST_CASE("a retry copies into the queue where the task was, or into another") {

@@ -166,7 +166,7 @@ TEST_CASE("more tasks than a task may run after are refused") {
   std::string seventeen;
   for (int i = 1; i <= 17; ++i) seventeen += std::to_string(17592186044416 + i) + ",";
   TaskOptions options;
-  CHECK(set(options, "after", seventeen).message() == "name 1 to 16 tasks");
+  CHECK(set(options, "after", seventeen).message() == "expected 1 to 16 tasks");
 }
 
 TEST_CASE("a wrong flag names itself, and flags that contradict each other are refused") {
@@ -204,7 +204,7 @@ TEST_CASE("a JSON line may set every option, and goes before the defaults") {
   CHECK(task_of_json(R"({"payload":"hi","after":[]})", defaults).value().options->after.empty());
 }
 
-TEST_CASE("a JSON line that is no task says what is wrong") {
+TEST_CASE("an invalid JSON line is refused with the reason") {
   const std::vector<std::pair<std::string, std::string>> wrong = {
       {"nonsense", "object"},
       {"[]", "object"},
@@ -214,13 +214,13 @@ TEST_CASE("a JSON line that is no task says what is wrong") {
       {R"({"payload_base64":"***"})", "base64"},
       {R"({"payload":"a","prioritty":5})", "did you mean \"priority\""},
       {R"({"payload":"a","priority":11})", "\"priority\""},
-      {R"({"payload":"a","priority":true})", "\"priority\" wants"},
-      {R"({"payload":"a","priority":[5]})", "\"priority\" wants"},
-      {R"({"payload":"a","priority":5.5})", "\"priority\" wants"},
+      {R"({"payload":"a","priority":true})", "\"priority\" must be"},
+      {R"({"payload":"a","priority":[5]})", "\"priority\" must be"},
+      {R"({"payload":"a","priority":5.5})", "\"priority\" must be"},
       {R"({"payload":"a","delay":5})", "\"delay\""},
       {R"({"payload":"a","delay":"5s","at":"+5s"})", "exclude"},
-      {R"({"payload":"a","after":[["1"]]})", "\"after\" wants"},
-      {R"({"payload":"a","with_completion":"true"})", "\"with_completion\" wants"},
+      {R"({"payload":"a","after":[["1"]]})", "\"after\" must be"},
+      {R"({"payload":"a","with_completion":"true"})", "\"with_completion\" must be"},
       {R"({"payload":"a","with_completion":true})", "parent"},
       {R"({"payload":"a","fair_weight":5})", "fair_key"},
       {R"({"payload":"a","parent":"17592186044417"})", "token"}};

@@ -10,7 +10,7 @@
 using namespace baton;
 using namespace baton::commands;
 
-TEST_CASE("task show prints what most tasks have not only when there is some") {
+TEST_CASE("task show omits fields with default values") {
   FakeCluster cluster;
   cluster.on_query = [](const v1::Query&) { return found(v1::READY); };
   CHECK_FALSE(has(run_baton({"task", "show", kTask}, &cluster).out, "order_key"));
@@ -32,7 +32,7 @@ TEST_CASE("task show prints what most tasks have not only when there is some") {
   CHECK(json["progress"] == "page 4");
 }
 
-TEST_CASE("task explain is a sentence, and for programs a word") {
+TEST_CASE("task explain prints a sentence, and a code in JSON") {
   FakeCluster cluster;
   cluster.on_query = [](const v1::Query&) {
     v1::Answer answer;

@@ -146,15 +146,15 @@ TEST_CASE("blank JSON lines are no tasks, wherever they stand") {
 TEST_CASE("JSON lines that a program or a person wrote otherwise are refused with the cause") {
   const std::vector<std::pair<std::string, std::string>> wrong = {
       {"[\n{\"payload\":\"a\"},\n]\n", "jq -c '.[]'"},
-      {"{\"payload\":\"a\"},\n", "a comma behind the object"},
-      {"{\"payload\":\"a\",}\n", "this is no JSON: column 16"},
-      {"\"{\"\"payload\"\":\"\"a\"\"}\"\n", "no JSON"},
+      {"{\"payload\":\"a\"},\n", "a comma after the object"},
+      {"{\"payload\":\"a\",}\n", "invalid JSON: column 16"},
+      {"\"{\"\"payload\"\":\"\"a\"\"}\"\n", "invalid JSON"},
       {"\"payload\"\n", "not a string"},
-      {"// letters\n", "no JSON"},
-      {"```json\n", "no JSON"},
+      {"// letters\n", "invalid JSON"},
+      {"```json\n", "invalid JSON"},
       {"{\"payload\":\"gr\xfcn\"}\n", "not UTF-8"},
       {std::string("{\0\"\0", 4) + "\n", "UTF-16"},
-      {"{\"payload\":\"a\"}\r{\"payload\":\"b\"}", "carriage returns are no line ends"}};
+      {"{\"payload\":\"a\"}\r{\"payload\":\"b\"}", "carriage returns do not end a line"}};
   Files files;
   for (const auto& [text, cause] : wrong) {
     const auto read = files.all(TaskForm::kJsonLines, {files.write("a", text)});
@@ -216,18 +216,18 @@ TEST_CASE("UTF-16 is read as text, and whole files stay byte for byte") {
             .find("UTF-16") != std::string::npos);
 }
 
-TEST_CASE("empty lines are tasks, and doubted where they end a file with others") {
+TEST_CASE("empty lines are tasks, with a warning if they end a file") {
   Files files;
   CHECK(files.all(TaskForm::kLines, {files.write("a", "one\n\r\n\n")}).value() ==
         Payloads{"one", "", ""});
-  CHECK(files.doubt.ends_with("a ends with empty lines, which are tasks, too: 2"));
+  CHECK(files.doubt.ends_with("a ends with empty lines, which became empty tasks: 2"));
   for (const std::string text : {"\n", "\n\n", "one\n\ntwo\n", "one\n", ""}) {
     CHECK(files.all(TaskForm::kLines, {files.write("a", text)}).ok());
     CHECK(files.doubt.empty());
   }
 }
 
-TEST_CASE("carriage returns as the only line ends are one task, and doubted") {
+TEST_CASE("a file with only carriage returns is one task, with a warning") {
   Files files;
   CHECK(files.all(TaskForm::kLines, {files.write("a", "one\rtwo\r")}).value() ==
         Payloads{"one\rtwo\r"});

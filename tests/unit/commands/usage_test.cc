@@ -74,7 +74,7 @@ TEST_CASE("wrong usage is exit code 2, says why, and asks nobody") {
   CHECK(cluster.queries().empty());
 }
 
-TEST_CASE("a flag that is nearly one is named, and so is a verb") {
+TEST_CASE("a mistyped flag or verb gets a suggestion") {
   CHECK(has(run_baton({"produce", "-q", "mail", "--prioritty", "5"}).err,
             "did you mean '--priority'"));
   CHECK(has(run_baton({"queue", "set", "mail", "--max-attemps=5"}).err,
@@ -83,12 +83,12 @@ TEST_CASE("a flag that is nearly one is named, and so is a verb") {
   CHECK_FALSE(has(run_baton({"produce", "-q", "mail", "--nothing-like-it"}).err, "did you mean"));
   // The required flag is only mistyped.
   CHECK(has(run_baton({"consume", "--quue", "mail"}).err,
-            "'--quue' is no flag of this command; did you mean '--queue'"));
+            "'--quue' is not a flag of this command; did you mean '--queue'"));
   CHECK(has(run_baton({"task", "ls", "--nothing-like-it", "--quue", "mail"}).err,
             "did you mean '--queue'"));
   // Flags before the verb and flags after -- are not reported as unknown.
-  CHECK_FALSE(has(run_baton({"--verbose", "fsck"}).err, "no flag"));
-  CHECK_FALSE(has(run_baton({"fence", "--", "ship", "--fast"}).err, "no flag"));
+  CHECK_FALSE(has(run_baton({"--verbose", "fsck"}).err, "not a flag"));
+  CHECK_FALSE(has(run_baton({"fence", "--", "ship", "--fast"}).err, "not a flag"));
 }
 
 TEST_CASE("every verb has help with examples") {

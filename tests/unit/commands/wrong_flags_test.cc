@@ -71,9 +71,9 @@ TEST_CASE("produce: an option outside its range says the range") {
              {{"--after", "5"}, "task id"},
              {{"--after", kTask + "," + kTask}, "twice"},
              {{"--on-failed", "stop"}, "fail, ignore, wait"},
-             {{"--key=", "--child"}, "--key: the value is empty"},
+             {{"--key=", "--child"}, "--key: the value must not be empty"},
              {{"--key", "--child"}, "--key: its value is missing"},
-             {{"--from-line", "0"}, "from 1"},
+             {{"--from-line", "0"}, "positive whole number"},
              {{"--from-line", "5", "--to-line", "4"}, "before --from-line"},
              {{"--from-line", "5", "--file-per-task"}, "excludes"},
              {{"--resume", kLong}, "at most 60 bytes"},
@@ -97,7 +97,7 @@ TEST_CASE("produce: options that contradict each other say how") {
              {{"--parent", kTask}, "its parent and the token"},
              {{"--token", "5"}, "its parent and the token"},
              {{"--with-completion"}, "children of a parent"},
-             {{"--fair-weight", "5"}, "share of a fair_key"},
+             {{"--fair-weight", "5"}, "requires a fair_key"},
              {{"--child"}, "baton consume --exec"},
              {{"--child", "--parent", kTask, "--token", "5"}, "excludes --child"},
              {{"--json-lines", "--file-per-task"}, "excludes"},
@@ -149,46 +149,46 @@ TEST_CASE("queue set: a setting outside its range says the range") {
              {{"--wait-timeout", "4000d"}, "0 to 10 years"},
              {{"--attempt-timeout", "0s"}, "1 ms to 10 years"},
              {{"--total-timeout", "4000d"}, "0 to 10 years"},
-             {{"--paused-until", "2020-01-01T00:00:00Z"}, "is over already"},
-             {{"--paused-until", "+5m", "--paused", "no"}, "paused is false"},
-             {{}, "no setting is named"},
+             {{"--paused-until", "2020-01-01T00:00:00Z"}, "is in the past"},
+             {{"--paused-until", "+5m", "--paused", "no"}, "paused=false"},
+             {{}, "no setting was given"},
              {{"--backoff", "1s..2s", "--backoff-max", "2s"}, "excludes"}});
 }
 
-TEST_CASE("queue pause and purge: what they do not take, they say") {
+TEST_CASE("queue pause and purge: invalid arguments are explained") {
   check_all({"queue"}, {{{"pause", "mail", "--until", "later"}, "such as 2026-12-24T18:00:00Z"},
-                        {{"pause", "mail", "--until", "2020-01-01T00:00:00Z"}, "is over already"},
+                        {{"pause", "mail", "--until", "2020-01-01T00:00:00Z"}, "is in the past"},
                         {{"pause", "mail", "--until", "2201-01-01T00:00:00Z"}, "1970 to 2200"},
-                        {{"purge", "mail"}, "--yes says so"},
+                        {{"purge", "mail"}, "--yes to confirm"},
                         {{"purge", "mail", "--dry-run", "--yes"}, "excludes"},
-                        {{"ls", "--limit", "0"}, "whole number from 1"},
+                        {{"ls", "--limit", "0"}, "positive whole number"},
                         {{"ls", "--limit", "5", "--all"}, "excludes"}});
 }
 
-TEST_CASE("task and dead: ids, filters and bounds that are none say what is one") {
+TEST_CASE("task and dead: invalid ids, filters and limits are explained") {
   check_all({},
             {{{"task", "cancel", "5"}, "task id"},
              {{"task", "cancel", kTask, "--reason", std::string(1025, 'x')}, "1,024 bytes"},
-             {{"task", "cancel", kTask, kOther}, "--yes says so"},
+             {{"task", "cancel", kTask, kOther}, "--yes to confirm"},
              {{"task", "cancel", kTask, "--dry-run", "--yes"}, "excludes"},
              {{"task", "retry", kTask, "--priority", "11"}, "from 1 to 10"},
              {{"task", "retry", kTask, "--dry-run", "--yes"}, "excludes"},
-             {{"task", "history", kTask, "--limit", "0"}, "whole number from 1"},
+             {{"task", "history", kTask, "--limit", "0"}, "positive whole number"},
              {{"task", "history", kTask, "--limit", "5", "--all"}, "excludes"},
              {{"task", "retry", kTask, kOther, "--key", "k", "--yes"}, "--key names one task"},
              {{"task", "wait", kTask, "--timeout", "soon"}, "such as 250ms"},
              {{"task", "ls", "-q", "mail", "--state", "redy"}, "there are delayed, ready"},
-             {{"task", "ls", "-q", "mail", "--limit", "0"}, "whole number from 1"},
-             {{"task", "ls", "-q", "mail", "--limit", "-1"}, "whole number from 1"},
+             {{"task", "ls", "-q", "mail", "--limit", "0"}, "positive whole number"},
+             {{"task", "ls", "-q", "mail", "--limit", "-1"}, "positive whole number"},
              {{"dead", "ls", "-q", "mail", "--older-than", "x"}, "such as 250ms"},
              {{"dead", "ls", "-q", "mail", "--min-attempts", "0"}, "1 to 1000000"},
              {{"dead", "ls", "-q", "mail", "--reason", std::string(1025, 'x')}, "1,024 bytes"},
              {{"dead", "ls", "-q", "mail", "--fair-key", kLong}, "at most 200 bytes"},
-             {{"dead", "redrive"}, "their queue with -q"},
-             {{"dead", "redrive", kTask, "-q", "mail"}, "exclude each other"},
-             {{"dead", "redrive", "-q", "mail"}, "--dry-run shows"},
+             {{"dead", "redrive"}, "a queue with -q"},
+             {{"dead", "redrive", kTask, "-q", "mail"}, "cannot be combined"},
+             {{"dead", "redrive", "-q", "mail"}, "--dry-run to preview"},
              {{"dead", "redrive", "-q", "mail", "--rate", "0", "--yes"}, "1 to 1000000"},
-             {{"dead", "purge", "-q", "mail", "--limit", "0", "--yes"}, "whole number from 1"}});
+             {{"dead", "purge", "-q", "mail", "--limit", "0", "--yes"}, "positive whole number"}});
 }
 
 TEST_CASE("consume: more queues than one consumer may wait on") {
@@ -197,17 +197,17 @@ TEST_CASE("consume: more queues than one consumer may wait on") {
   check_all({"consume", "-q", "mail"}, {{many, "1 to 64 queues"}});
 }
 
-TEST_CASE("consume: what it does not take, it says") {
+TEST_CASE("consume: invalid arguments are explained") {
   check_all({"consume", "-q", "mail"},
             {{{"--lease", "1s"}, "3 s to 12 h"},
              {{"-j", "0"}, "1 to 256"},
-             {{"-n", "0"}, "whole number from 1"},
-             {{"-n", "1e3"}, "whole number from 1"},
+             {{"-n", "0"}, "positive whole number"},
+             {{"-n", "1e3"}, "positive whole number"},
              {{"--pick", "best"}, "round-robin,random"},
              {{"--task", "5"}, "task id"},
              {{"-q", "two words"}, "queue"},
              {{"-q", "mail"}, "the queue mail is named twice"},
-             {{"-q", "bulk", "--task", kTask}, "one task is of one queue"},
+             {{"-q", "bulk", "--task", kTask}, "waiting for one task requires exactly one queue"},
              {{"-q", "bulk", "more"}, "more"},
              {{"--result-type", "text/plain"}, "requires --exec"},
              {{"--exec", "true", "--result-type", kLong}, "at most 200 bytes"},
@@ -216,7 +216,7 @@ TEST_CASE("consume: what it does not take, it says") {
              {{"--exec", "true", "--drain", "soon"}, "soon"},
              {{"--exec", "true", "--dead-on", "0"}, "from 1 to 255"},
              {{"--exec", "true", "--dead-on", "256"}, "from 1 to 255"},
-             {{"--exec", "true", "--dead-on", "3,x"}, "'x' is no exit code from 1 to 255"},
+             {{"--exec", "true", "--dead-on", "3,x"}, "'x' is not an exit code from 1 to 255"},
              {{"--exec", "true", "--dead-on", "3,"}, "CODE[,CODE...]"},
              {{"--exec", "true", "--dead-on", ""}, "must not be empty"}});
 }

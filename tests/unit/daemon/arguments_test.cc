@@ -24,7 +24,7 @@ struct Stall {
     sell->add_flag("--gift", gift);
     may_be_empty(sell->add_option("--note", note));
   }
-  // The refusal; empty: there was none.
+  // Returns the error message, or an empty string on success.
   std::string parse(std::vector<std::string> words) {
     words.insert(words.begin(), "shop");
     std::vector<char*> argv;
@@ -63,9 +63,10 @@ TEST_CASE("a flag with nothing behind = is refused by its name, and never takes 
 }
 
 TEST_CASE("an empty word is an empty value, too") {
-  CHECK(tells(Stall().parse({"sell", "-p", "", "bread"}), "--price: the value is empty"));
-  CHECK(tells(Stall().parse({"sell", "--price", "", "bread"}), "--price: the value is empty"));
-  CHECK(tells(Stall().parse({"sell", ""}), "GOODS: the value is empty"));
+  CHECK(tells(Stall().parse({"sell", "-p", "", "bread"}), "--price: the value must not be empty"));
+  CHECK(tells(Stall().parse({"sell", "--price", "", "bread"}),
+              "--price: the value must not be empty"));
+  CHECK(tells(Stall().parse({"sell", ""}), "GOODS: the value must not be empty"));
 }
 
 TEST_CASE("where an empty value means something it arrives, and the next word stays what it is") {
@@ -105,7 +106,7 @@ TEST_CASE("brackets and control characters are letters like others") {
   }
 }
 
-TEST_CASE("~ is the home of who runs it, for files and folders") {
+TEST_CASE("a leading ~ in a file or folder is expanded") {
   const char* before = std::getenv("HOME");
   const std::string home = before == nullptr ? "" : before;
   ::setenv("HOME", "/srv/alice", 1);
@@ -120,6 +121,6 @@ TEST_CASE("~ is the home of who runs it, for files and folders") {
   ::setenv("HOME", home.c_str(), 1);
 }
 
-TEST_CASE("what is not expected is told as it was typed") {
+TEST_CASE("unexpected arguments are reported as typed") {
   CHECK(tells(Stall().parse({"sell", "--colour=[red]"}), "--colour=[red]"));
 }

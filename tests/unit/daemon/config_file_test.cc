@@ -11,7 +11,7 @@ using namespace std::string_literals;
 
 namespace {
 
-// "name=value;name=value;" of a file for a daemon with these flags, or why it is refused.
+// Parses `file` and returns "name=value;name=value;" or the error message.
 std::string read(const std::string& file) {
   CLI::App app("", "daemon");
   std::string text;
@@ -44,7 +44,7 @@ TEST_CASE("a value is what stands in its quotes, or what is bare up to a comment
   CHECK(read("data = \"\"\n") == "data=;");
 }
 
-TEST_CASE("a list is what its flag knows as one, over several lines, too") {
+TEST_CASE("a list may span lines and is joined with commas") {
   CHECK(read("center = [\"a:1\", 'b:2']\n") == "center=a:1,b:2;");
   CHECK(read("center = [ # both\n  \"a:1\",\n  \"b:2\", # the other\n]\ndata = x\n") ==
         "center=a:1,b:2;data=x;");
@@ -68,16 +68,16 @@ TEST_CASE("a file may come from any editor") {
   CHECK(read(wide) == entries);
 }
 
-TEST_CASE("what is wrong is told with its line") {
+TEST_CASE("a config error names its line") {
   CHECK(read("data = x\n\nlog_level = info\n") ==
         "configuration:3: unknown name 'log_level'; did you mean 'log-level'?");
-  CHECK(read("colour = red\n") == "configuration:1: unknown name 'colour'; --help tells all");
+  CHECK(read("colour = red\n") == "configuration:1: unknown name 'colour'; --help lists all names");
   CHECK(read("help = true\n").starts_with("configuration:1: unknown name 'help'"));
   CHECK(read("data = \"x\n") == "configuration:1: the closing \" is missing");
   CHECK(read("data = x\ncenter = [a:1,\nb:2\n") == "configuration:2: the closing ] is missing");
-  CHECK(read("data = \"x\" y\n").starts_with("configuration:1: 'y' stands behind the value"));
-  CHECK(
-      read("[server]\ndata = x\n").starts_with("configuration:1: [server]: there are no sections"));
-  CHECK(read("data = x\ndata = y\n") == "configuration:2: 'data' stands there already");
+  CHECK(read("data = \"x\" y\n").starts_with("configuration:1: 'y' follows the value"));
+  CHECK(read("[server]\ndata = x\n")
+            .starts_with("configuration:1: [server]: sections are not supported"));
+  CHECK(read("data = x\ndata = y\n") == "configuration:2: 'data' is already set");
   CHECK(read(std::string((1 << 20) + 1, '#')).starts_with("configuration:1: longer than 1 MiB"));
 }

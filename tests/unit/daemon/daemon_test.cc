@@ -1,4 +1,4 @@
-// run_daemon as a real process: what it prints, what its exit code is, what signals do.
+// Tests run_daemon in a real process: its output, exit codes and signal handling.
 #include "common/daemon/daemon.h"
 
 #include <cerrno>
@@ -20,10 +20,10 @@ extern char** environ;  // NOLINT: POSIX declares it so
 namespace baton {
 namespace {
 
-// The test daemon, its standard error (and output) read as it comes.
+// Runs the test daemon and captures its stderr and stdout.
 class Process {
  public:
-  // `files_max`: its hard limit of open files; 0: ours.
+  // `files_max` is the daemon's hard limit of open files; 0 inherits ours.
   explicit Process(std::vector<std::string> arguments, int files_max = 0) {
     arguments.insert(arguments.begin(), BATON_TEST_DAEMON);
     if (files_max > 0) {
@@ -64,7 +64,7 @@ class Process {
     }
     return true;
   }
-  // One that neither prints nor ends for 20 s is killed (137).
+  // Returns the exit code. Kills the process (137) if it neither prints nor exits for 20 s.
   int wait_exit() {
     while (read_some()) {
     }
@@ -116,7 +116,7 @@ TEST_CASE("SIGINT drains too, and a second signal stops a drain that hangs") {
   CHECK(daemon.printed.find("stopping at once") != std::string::npos);
 }
 
-TEST_CASE("a terminal that is closed drains, unless the daemon was started to go on") {
+TEST_CASE("SIGHUP drains the daemon unless it is ignored") {
   const auto before = std::signal(SIGHUP, SIG_DFL);
   Process daemon({"--data", "x"});
   std::signal(SIGHUP, SIG_IGN);  // as nohup does
@@ -140,7 +140,7 @@ TEST_CASE("a drain that takes too long is cut off after ten seconds, and no clea
   CHECK(daemon.printed.find("draining took too long") != std::string::npos);
 }
 
-TEST_CASE("a file limit below the connection limit is said, with both") {
+TEST_CASE("a file limit below the connection limit is logged with both values") {
   Process daemon({"--data", "x", "--connections-max", "100000"}, 1000);
   REQUIRE(daemon.wait_for("listening"));
   const std::size_t at = daemon.printed.find("the file limit is below the connection limit");
@@ -186,17 +186,17 @@ TEST_CASE("wrong usage is one line and exit code 2") {
 
   Process empty({"--data=", "--insecure"});
   CHECK(empty.wait_exit() == 2);
-  CHECK(empty.printed == "test-daemon: --data: the value is empty, and must not be empty\n");
+  CHECK(empty.printed == "test-daemon: --data: the value must not be empty\n");
 
   Process bad({"--data", "x", "--listen", "nowhere"});
   CHECK(bad.wait_exit() == 2);
-  CHECK(bad.printed == "test-daemon: --listen: 'nowhere' is no HOST:PORT: the port is missing\n");
+  CHECK(bad.printed == "test-daemon: --listen: 'nowhere' is not HOST:PORT: the port is missing\n");
 }
 
-TEST_CASE("a port for everybody needs --insecure") {
+TEST_CASE("a public address needs --insecure") {
   Process refused({"--data", "x", "--listen", "0.0.0.0:0"});
   CHECK(refused.wait_exit() == 2);
-  CHECK(refused.printed.find("say --insecure") != std::string::npos);
+  CHECK(refused.printed.find("pass --insecure") != std::string::npos);
 
   Process accepted({"--data", "x", "--listen", "0.0.0.0:0", "--insecure"});
   CHECK(accepted.wait_for("listening"));
@@ -228,7 +228,7 @@ TEST_CASE("flags may come from a TOML file, and the command line goes before it"
     Process wrong({"--config", file.string()});
     CHECK(wrong.wait_exit() == 2);
     CHECK(wrong.printed == "test-daemon: " + file.string() +
-                               ":2: --listen: 'nowhere' is no HOST:PORT: the port is missing\n");
+                               ":2: --listen: 'nowhere' is not HOST:PORT: the port is missing\n");
     Process right({"--config", file.string(), "--listen", "127.0.0.1:0"});
     CHECK(right.wait_for("data=x#1 "));
   }

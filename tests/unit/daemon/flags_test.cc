@@ -22,7 +22,7 @@ struct Flags {
     add_bytes_flag(app, "--size", size, "how much");
     add_log_flags(app, log);
   }
-  // The message of the refusal; empty when it was accepted.
+  // Returns the error message, or an empty string on success.
   std::string parse(const std::string& line) {
     try {
       app.parse(line);
@@ -50,7 +50,7 @@ TEST_CASE("flags fill their variables") {
 TEST_CASE("a bad value is refused with the flag's name and the reason") {
   CHECK(Flags().parse("--wait 5") ==
         "--wait: '5' is not a duration such as 250ms, 10s, 5m or 1h30m");
-  CHECK(Flags().parse("--listen 7101") == "--listen: '7101' is no HOST:PORT: the port is missing");
+  CHECK(Flags().parse("--listen 7101") == "--listen: '7101' is not HOST:PORT: the port is missing");
   CHECK(Flags().parse("--size 1kb") ==
         "--size: '1kb' is not a size such as 512, 64KiB, 16MiB or 1GiB");
   CHECK(Flags().parse("--log-level loud") ==

@@ -11,7 +11,7 @@ using namespace baton;
 
 namespace {
 
-// A program with one of everything that the definitions can say.
+// A program with one of each kind of verb, flag and value.
 struct Shop {
   Shop() {
     app.footer("Examples:\n  shop sell bread\n\nExit codes: 0 ok");
@@ -91,7 +91,7 @@ TEST_CASE("every shell's script names what the shape has, and nothing hidden") {
   CHECK(parse_shell("csh").status().code() == ErrorCode::kInvalidArgument);
 }
 
-TEST_CASE("a program has a page, and each word behind it") {
+TEST_CASE("the program and each top-level command have a manual page") {
   Shop shop;
   ManualFacts facts;
   facts.version = "1.2";

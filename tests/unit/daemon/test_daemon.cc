@@ -1,6 +1,4 @@
-// A daemon with nothing in it but what run_daemon gives: the tests of daemon_test.cc run it as a
-// process.
-// --mode says how its node behaves.
+// A minimal daemon that daemon_test.cc runs as a process. --mode selects how its node behaves.
 #include <chrono>
 #include <memory>
 #include <string>

@@ -124,7 +124,7 @@ TEST_CASE("an empty line of progress says nothing") {
   CHECK_FALSE(files.value()->look(Token(7), complaint).has_value());
 }
 
-TEST_CASE("a checkpoint that the command takes away is none any more") {
+TEST_CASE("deleting the checkpoint file clears the checkpoint") {
   auto files = ChildFiles::make();
   std::string complaint;
   const auto paths = files.value()->open(task_of(7, "saved before"), complaint);
@@ -144,8 +144,7 @@ TEST_CASE("a checkpoint that is too large is complained about once and not saved
   CHECK(complaint.empty());
 }
 
-TEST_CASE(
-    "what a command wishes for its failure is read from its file, which goes with the claim") {
+TEST_CASE("the nack file is parsed, and removed when the claim ends") {
   auto files = ChildFiles::make();
   std::string complaint;
   const auto paths = files.value()->open(task_of(7), complaint);
@@ -159,7 +158,7 @@ TEST_CASE(
   CHECK_FALSE(files.value()->nack_wish(Token(7)).options.dead);
 }
 
-TEST_CASE("a folder that was cleared away takes no checkpoint with it, and has a place again") {
+TEST_CASE("a removed folder is recreated and clears no checkpoint") {
   auto files = ChildFiles::make();
   std::string complaint;
   const auto paths = files.value()->open(task_of(7, "saved before"), complaint);
@@ -174,7 +173,7 @@ TEST_CASE("a folder that was cleared away takes no checkpoint with it, and has a
   CHECK(complaint.empty());
 }
 
-TEST_CASE("files that are in use do not look unused to who clears old ones away") {
+TEST_CASE("files in use are touched so that cleaners skip them") {
   auto files = ChildFiles::make();
   std::string complaint;
   const auto paths = files.value()->open(task_of(7, "saved before"), complaint);
@@ -209,7 +208,7 @@ TEST_CASE("a temporary folder is locked, which keeps systemd-tmpfiles out of it"
   CHECK(locked());
 }
 
-TEST_CASE("what cannot be written is said, and half of it is not there") {
+TEST_CASE("a failed write is reported and leaves no partial file") {
   auto files = ChildFiles::make();
   std::string complaint;
   rlimit before{};

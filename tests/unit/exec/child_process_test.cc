@@ -183,7 +183,7 @@ TEST_CASE("what a command leaves in the background does not hold up its result")
   ::kill(place.pids(child.loop, 1).front(), SIGKILL);
 }
 
-TEST_CASE("what a command has left in the background goes on after it, and is nobody's zombie") {
+TEST_CASE("a background process outlives its command and is reaped") {
   Place place;
   Child child("sleep 1000 >/dev/null 2>&1 & echo $! > " + place.file("pids"));
   CHECK(child.wait().ok());
@@ -226,7 +226,7 @@ TEST_CASE("a command has no terminal to wait for, and hears every signal") {
   CHECK(child.output() == "SigIgn:\t0000000000000000\n");
 }
 
-TEST_CASE("a guardian that is killed takes its commands with it, and that is told") {
+TEST_CASE("killing the guardian kills its commands and is reported") {
   Place place;
   Child child("echo $PPID $$ > " + place.file("pids") + "; sleep 1000; true");
   const std::vector<pid_t> pids = place.pids(child.loop, 2);
@@ -251,7 +251,7 @@ TEST_CASE("orders that the guardian has no room for wait, and none is lost") {
   for (const auto& one : begun) CHECK((one->exit && one->exit->signal == SIGTERM));
 }
 
-TEST_CASE("a command ends also where the system does not tell what runs") {
+TEST_CASE("a command is terminated even without a process table") {
   Place place;
   Many many("/nowhere");
   const auto polite = many.begin("exec sleep 1000");

@@ -38,7 +38,7 @@ TEST_CASE("what fits is kept as it is") {
   }
 }
 
-TEST_CASE("of more its beginning and its end are kept, and a line says how much is missing") {
+TEST_CASE("long output keeps its beginning and end, with a note of the missing bytes") {
   for (const std::size_t size : {kResultBytesMax + 1, 3 * kResultBytesMax, std::size_t{700'000}}) {
     for (const std::size_t bytes_max : {kResultBytesMax, std::size_t{600'000}, std::size_t{100}}) {
       if (size <= bytes_max) continue;

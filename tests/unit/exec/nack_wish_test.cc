@@ -36,14 +36,14 @@ TEST_CASE("an empty file wishes nothing, and what is around the words does not m
   CHECK(spaced.options.dead);
 }
 
-TEST_CASE("of two wishes of one kind the last one counts") {
+TEST_CASE("the last of two instructions of one kind wins") {
   const NackWish wish = parse_nack_wish("reason first\ndelay 1s\nreason second\ndelay 2s\n");
   CHECK(wish.reason == "second");
   CHECK(wish.options.delay == Millis(2s));
   CHECK(wish.complaints.empty());
 }
 
-TEST_CASE("a line that is no wish is complained about, and the others count") {
+TEST_CASE("an invalid line causes a warning, and the other lines apply") {
   const NackWish wish = parse_nack_wish(
       "reason useful\ndelay soon\nretry\ndead end\nreason\ndelay\ndelay -1s\ndelay 4000d\nDEAD\n"
       "reason \xff\n" +
@@ -53,12 +53,12 @@ TEST_CASE("a line that is no wish is complained about, and the others count") {
   CHECK_FALSE(wish.options.dead);
   REQUIRE(wish.complaints.size() == 10);
   CHECK(wish.complaints[0].find("'delay soon' ") == 0);
-  CHECK(wish.complaints[1] == "'retry' is none of: reason TEXT, delay DURATION, dead");
-  CHECK(wish.complaints[2] == "'dead end' has a word behind dead");
-  CHECK(wish.complaints[3] == "'reason' says no reason");
+  CHECK(wish.complaints[1] == "'retry' is not one of: reason TEXT, delay DURATION, dead");
+  CHECK(wish.complaints[2] == "'dead end' has extra text after dead");
+  CHECK(wish.complaints[3] == "'reason' gives no reason");
   CHECK(wish.complaints[6] == "'delay 4000d' is over 10 years");
   CHECK(wish.complaints[8].find("is not UTF-8") != std::string::npos);
-  CHECK(wish.complaints[9].find("...' is none of") != std::string::npos);
+  CHECK(wish.complaints[9].find("...' is not one of") != std::string::npos);
 }
 
 TEST_CASE("a dead task has no delay") {
@@ -66,7 +66,7 @@ TEST_CASE("a dead task has no delay") {
   CHECK(wish.options.dead);
   CHECK_FALSE(wish.options.delay.has_value());
   REQUIRE(wish.complaints.size() == 1);
-  CHECK(wish.complaints[0] == "a task that is dead has no delay");
+  CHECK(wish.complaints[0] == "the delay is ignored because the task is dead");
 }
 
 TEST_CASE("a long reason is cut, between its characters") {
@@ -78,7 +78,7 @@ TEST_CASE("a long reason is cut, between its characters") {
   CHECK(wide.complaints.empty());
 }
 
-TEST_CASE("of a file that is too large the beginning is read") {
+TEST_CASE("only the beginning of an oversized file is read") {
   const NackWish wish =
       parse_nack_wish("dead\n" + std::string(kNackFileBytesMax, '\n') + "reason x");
   CHECK(wish.options.dead);
