@@ -8,14 +8,18 @@ add_library(baton_center_core STATIC
   apply_sessions.cc
   apply_time.cc
   auditor.cc
+  claimed.cc
   effects.cc
   explain.cc
   family.cc
+  family_notices.cc
   finished_rows.cc
   finished_table.cc
   grant_matching.cc
+  history.cc
   key_table.cc
   label_table.cc
+  leases.cc
   ledger.cc
   ledger_consumers.cc
   ledger_lists.cc
@@ -24,13 +28,15 @@ add_library(baton_center_core STATIC
   ledger_views.cc
   line_table.cc
   member_table.cc
+  offers.cc
   operation_outcomes.cc
-  order_lines.cc
   presence.cc
   producer_table.cc
   queue_creation.cc
   queue_removal.cc
   queue_table.cc
+  series.cc
+  series_jobs.cc
   session_table.cc
   snapshot_link.cc
   snapshot_read.cc
@@ -42,8 +48,10 @@ add_library(baton_center_core STATIC
   task_keys.cc
   task_moves.cc
   task_pages.cc
+  task_records.cc
   task_sieve.cc
   task_view.cc
+  transition.cc
   transition_rules.cc
   void_credit.cc
   waiting.cc)

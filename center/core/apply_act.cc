@@ -4,8 +4,12 @@
 #include <utility>
 
 #include "center/core/family.h"
+#include "center/core/series.h"
+#include "center/core/task_claims.h"
 #include "center/core/task_moves.h"
+#include "center/core/task_records.h"
 #include "center/core/task_view.h"
+#include "center/core/transition.h"
 
 namespace baton::center {
 namespace {
@@ -31,8 +35,33 @@ Status act_cancel(Work& work, TaskId task, const TaskFacts& facts, const std::st
   const bool may =
       facts.waits() || facts.state == TaskState::kHeld || facts.state == TaskState::kClaimed;
   if (!may) return conflict(facts, "not one that could still be cancelled");
-  cancel(work, task, facts, Cause::kCancelled, reason);
+  if (facts.state == TaskState::kClaimed) {
+    cancel_claim(work, facts.row, reason);
+  } else {
+    cancel(work, task, Cause::kCancelled, reason);
+  }
   return {};
+}
+
+// Restarts a dead task with no attempts counted, at the end of its series unless it still holds the
+// key. A parent that was already acked goes back to waiting for its children.
+void redrive(Work& work, TaskId task, const TaskFacts& facts) {
+  Tables& tables = work.tables;
+  TaskRow& row = tables.rows.edit(facts.row);
+  row.attempt = row.failures = row.expiries = 0;
+  forget_reason(tables, task);
+  if (facts.options != kNoSlot) {
+    // The times that it had belong to its first life.
+    OptionsRow& options = tables.task_options.edit(facts.options);
+    options.time_to_live_at_ms = options.total_at_ms = options.wait_until_ms = 0;
+    options.ready_at_ms = 0;
+  }
+  const bool acked = row.acked;
+  const bool ready =
+      !acked && (facts.order_key == kNoSlot || join_series(work, facts.order_key, task));
+  transition(work, task, ready ? TaskState::kReady : TaskState::kBlocked, Cause::kRedriven,
+             {.token = row.token});
+  if (acked) judge_parent(work, task);
 }
 
 Status act_redrive(Work& work, TaskId task, const TaskFacts& facts) {
@@ -58,13 +87,14 @@ Status act_discard(Work& work, TaskId task, const TaskFacts& facts) {
   const bool may =
       facts.state == TaskState::kDead || (facts.state == TaskState::kQuarantined && both);
   if (!may) return conflict(facts, both ? "neither dead nor quarantined" : "not dead");
-  discard(work, task, facts);
+  transition(work, task, TaskState::kCancelled, Cause::kDiscarded);
   return {};
 }
 
 Status act_resume(Work& work, TaskId task, const TaskFacts& facts, const std::string& reason) {
   if (facts.state == TaskState::kHeld) {
-    resume(work, task, facts, reason);
+    replace_reason(work, task, reason);
+    requeue(work, facts.row, Cause::kResumed);
     return {};
   }
   if (!is_stuck(work.tables, task, facts))
@@ -79,7 +109,7 @@ Status act_complete(Work& work, TaskId task, const TaskFacts& facts, const std::
                    (facts.state == TaskState::kBlocked && is_acked(work.tables, facts));
   if (!may) return conflict(facts, "neither held nor waiting for its children");
   replace_reason(work, task, reason);
-  finish(work, task, facts, Cause::kCompleted);
+  finish(work, facts.row, Cause::kCompleted);
   return {};
 }
 
@@ -88,7 +118,7 @@ Status act_kill(Work& work, TaskId task, const TaskFacts& facts, const std::stri
   const bool may =
       facts.state == TaskState::kHeld || (facts.waits() && facts.state != TaskState::kPending);
   if (!may) return conflict(facts, "not one that waits");
-  kill(work, task, facts, Cause::kKilled, reason.empty() ? "killed by an operator" : reason);
+  kill(work, task, Cause::kKilled, reason.empty() ? "killed by an operator" : reason);
   return {};
 }
 

@@ -4,7 +4,7 @@
 #include <string>
 #include <utility>
 
-#include "center/core/family.h"
+#include "center/core/family_notices.h"
 #include "center/core/grant_matching.h"
 #include "center/core/presence.h"
 #include "center/core/task_moves.h"
@@ -196,7 +196,7 @@ void continue_seals(Work& work) {
     auto& [id, at] = *jobs.seal_shards.begin();
     Shard& shard = work.tables.members.shard(id);
     if (at < shard.created_hi()) at = quarantine_missing(work, shard, at);
-    if (at < shard.created_hi() || !told_lost(work, id, at)) return;
+    if (at < shard.created_hi() || !announce_lost(work, id, at)) return;
     jobs.seal_shards.erase(jobs.seal_shards.begin());
     if (!std::exchange(shard.sealing, false)) continue;
     if (work.tables.members.is_available(shard)) offer_shard(work, shard.id);

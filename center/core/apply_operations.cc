@@ -4,8 +4,12 @@
 #include <utility>
 
 #include "center/core/apply_sessions.h"
+#include "center/core/history.h"
+#include "center/core/leases.h"
 #include "center/core/task_claims.h"
 #include "center/core/task_moves.h"
+#include "center/core/task_records.h"
+#include "center/core/transition.h"
 
 namespace baton::center {
 namespace {
@@ -53,9 +57,9 @@ void nack(Work& work, std::uint32_t slot, const Operation& operation) {
   ++row.failures;
   set_reason(work, row.task, operation.reason);
   if (operation.dead) {
-    kill_claim(work, slot, Cause::kKilled);
+    transition(work, row.task, TaskState::kDead, Cause::kKilled);
   } else if (failures_are_spent(tables, row)) {
-    kill_claim(work, slot, Cause::kAttemptsSpent);
+    transition(work, row.task, TaskState::kDead, Cause::kAttemptsSpent);
   } else {
     const std::int64_t delay =
         operation.delay ? operation.delay->count() : backoff_ms(settings, row);
@@ -78,8 +82,7 @@ void save(Work& work, std::uint32_t slot, const Operation& operation) {
   } else {
     tables.checkpoints.erase(row.task);
   }
-  note(work, row.task, TaskState::kClaimed, TaskState::kClaimed, Cause::kSaved, row.token,
-       tables.sessions[row.session].id);
+  transition(work, row.task, TaskState::kClaimed, Cause::kSaved);
 }
 
 Verdict execute_on_claim(Work& work, std::uint32_t slot, const Operation& operation) {
@@ -91,8 +94,8 @@ Verdict execute_on_claim(Work& work, std::uint32_t slot, const Operation& operat
       nack(work, slot, operation);
       return Verdict::kOk;
     case OperationKind::kRelease:
-      return_claim(work, slot, Cause::kReleased,
-                   operation.started ? Attempt::kCounts : Attempt::kTakenBack);
+      requeue(work, slot, Cause::kReleased,
+              operation.started ? Attempt::kCounts : Attempt::kTakenBack);
       return Verdict::kOk;
     case OperationKind::kRenew:
       if (!work.since(Rules::k3)) break;
@@ -106,18 +109,10 @@ Verdict execute_on_claim(Work& work, std::uint32_t slot, const Operation& operat
     case OperationKind::kExtend:
       if (!validate_lease(operation.lease).ok()) return Verdict::kBadLease;
       extend_claim(work, slot, operation.lease);
-      note(work, operation.task, TaskState::kClaimed, TaskState::kClaimed, Cause::kExtended,
-           operation.token, work.tables.sessions[work.tables.rows[slot].session].id);
+      transition(work, operation.task, TaskState::kClaimed, Cause::kExtended);
       return Verdict::kOk;
   }
   return Verdict::kBadOperation;
-}
-
-// The late worker's attempt is on record, though it changes nothing.
-void note_superseded(Work& work, const Operation& operation, const SessionId& session) {
-  ++work.tables.counters.superseded;
-  note(work, operation.task, TaskState::kNone, TaskState::kNone, Cause::kSuperseded,
-       operation.token, session);
 }
 
 // A claim is its session's alone, but bearer sessions act for each other (I5).
@@ -140,7 +135,7 @@ Verdict execute(Work& work, std::uint32_t session, const Operation& operation) {
   const bool ack = operation.kind == OperationKind::kAck;
   if (ack && found.finished && work.tables.completions.has(operation.task, operation.token))
     return Verdict::kOk;
-  note_superseded(work, operation, work.tables.sessions[session].id);
+  record_superseded(work, operation.task, operation.token, work.tables.sessions[session].id);
   return Verdict::kSuperseded;
 }
 
@@ -154,7 +149,7 @@ Verdict execute_without_session(Work& work, const SessionId& session, const Oper
     return known && operation.kind == OperationKind::kAck ? Verdict::kOk
                                                           : Verdict::kFinishedUnknown;
   }
-  note_superseded(work, operation, session);
+  record_superseded(work, operation.task, operation.token, session);
   return Verdict::kSuperseded;
 }
 
@@ -218,14 +213,15 @@ SimpleOutcome apply_give_back(Work& work, Sender sender, const GiveBack& command
     return {{ErrorCode::kConflict, "the session is attached elsewhere"}};
   switch (command.reason) {
     case GiveBackReason::kUndelivered:
-      return_claim(work, found.row, Cause::kUndelivered, Attempt::kTakenBack);
+      requeue(work, found.row, Cause::kUndelivered, Attempt::kTakenBack);
       return {};
     case GiveBackReason::kUnreachable:
       tables.bars.unreachable(sender.manager, command.task.shard(), work.now_ms());
-      return_claim(work, found.row, Cause::kUnreachable, Attempt::kTakenBack);
+      requeue(work, found.row, Cause::kUnreachable, Attempt::kTakenBack);
       return {};
     case GiveBackReason::kDamaged:
-      quarantine_claim(work, found.row, "the payload is damaged or missing");
+      set_reason(work, command.task, "the payload is damaged or missing");
+      transition(work, command.task, TaskState::kQuarantined, Cause::kDamaged);
       return {};
   }
   return {{ErrorCode::kInvalidArgument, "no such reason"}};

@@ -3,12 +3,11 @@
 #include <algorithm>
 #include <utility>
 
-#include "center/core/family.h"
 #include "center/core/finished_rows.h"
-#include "center/core/order_lines.h"
+#include "center/core/offers.h"
 #include "center/core/queue_creation.h"
+#include "center/core/series_jobs.h"
 #include "center/core/task_moves.h"
-#include "center/core/waiting.h"
 
 namespace baton::center {
 namespace {
@@ -51,8 +50,8 @@ bool update_turns_from(Work& work, QueueId id, std::string& name) {
   }
 }
 
-bool is_waiting_here(const Tables& tables, TaskId task, QueueId queue, TaskFacts& facts) {
-  facts = facts_of(tables, task);
+bool is_waiting_here(const Tables& tables, TaskId task, QueueId queue) {
+  const TaskFacts facts = facts_of(tables, task);
   return facts.queue == queue && !is_acked(tables, facts) &&
          (facts.state == TaskState::kReady || facts.state == TaskState::kDelayed ||
           facts.state == TaskState::kBlocked);
@@ -66,9 +65,8 @@ bool purge_shard(Work& work, QueueId queue, JobTable::Purge& purge, const Shard&
   while (at < end) {
     purge.next = TaskId(shard.id, at);
     if (!work.spend()) return false;
-    TaskFacts facts;
-    if (is_waiting_here(work.tables, purge.next, queue, facts)) {
-      cancel(work, purge.next, facts, Cause::kPurged, "");
+    if (is_waiting_here(work.tables, purge.next, queue)) {
+      cancel(work, purge.next, Cause::kPurged, "");
       at = shard.tasks.next_live(at.next());
     } else {
       // A page of tasks that are all alike is passed at once.
@@ -147,7 +145,7 @@ SimpleOutcome apply_set_queue(Work& work, const SetQueue& command) {
   keep_indexes(work, queue, before);
   if (rule_of(queue) != rule) work.effects.rules.push_back(rule_of(queue));
   forget_surplus(work, id);
-  continue_releasing(work);
+  continue_series_jobs(work);
   continue_fair_limits(work);
   if (queue.ready > 0) reopen_queue(work, id);
   return {};

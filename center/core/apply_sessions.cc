@@ -4,9 +4,11 @@
 #include <utility>
 
 #include "center/core/grant_matching.h"
+#include "center/core/leases.h"
 #include "center/core/presence.h"
 #include "center/core/queue_creation.h"
 #include "center/core/task_claims.h"
+#include "center/core/task_moves.h"
 #include "center/core/void_credit.h"
 
 namespace baton::center {
@@ -70,8 +72,7 @@ void sort_out_claims(Work& work, std::uint32_t slot, std::vector<Token> held) {
       gone.push_back(row);
     }
   });
-  for (const std::uint32_t row : gone)
-    return_claim(work, row, Cause::kUndelivered, Attempt::kTakenBack);
+  for (const std::uint32_t row : gone) requeue(work, row, Cause::kUndelivered, Attempt::kTakenBack);
 }
 
 void move_to_manager(Tables& tables, Session& session, std::uint32_t manager) {

@@ -9,12 +9,12 @@
 #include "center/core/family.h"
 #include "center/core/finished_rows.h"
 #include "center/core/grant_matching.h"
-#include "center/core/order_lines.h"
 #include "center/core/presence.h"
 #include "center/core/queue_removal.h"
+#include "center/core/series_jobs.h"
 #include "center/core/task_claims.h"
-#include "center/core/task_ends.h"
 #include "center/core/task_moves.h"
+#include "center/core/transition.h"
 
 namespace baton::center {
 namespace {
@@ -49,7 +49,7 @@ bool waiting_is_over(const Tables& tables) {
 void end_delay(Work& work, TaskId task) {
   const TaskFacts facts = facts_of(work.tables, task);
   if (is_lost(work.tables, task, facts)) return quarantine(work, task, Cause::kRemoved, "");
-  unblock(work, task, facts, Cause::kDelayOver);
+  unblock(work, task, Cause::kDelayOver);
 }
 
 // A task that waits has waited long enough: which of its times is over decides what it becomes.
@@ -61,18 +61,19 @@ void end_waiting(Work& work) {
   const OptionsRow* options = options_of(tables, facts);
   const std::int64_t now = work.now_ms();
   if (total_is_over(tables, facts))
-    return kill(work, task, facts, Cause::kTotalTimeout, kTotalTimeoutReason);
+    return kill(work, task, Cause::kTotalTimeout, kTotalTimeoutReason);
   const bool mortal = options == nullptr ||
                       (options->time_to_live_at_ms != 0 && options->time_to_live_at_ms <= now);
-  if (mortal) return cancel(work, task, facts, Cause::kTimeToLive, kTimeToLiveReason);
-  kill(work, task, facts, Cause::kWaitTimeout, "wait timeout: it waited too long for a consumer");
+  if (mortal) return cancel(work, task, Cause::kTimeToLive, kTimeToLiveReason);
+  kill(work, task, Cause::kWaitTimeout, "wait timeout: it waited too long for a consumer");
 }
 
 // Everything that is due, as far as the budget goes.
 void do_due(Work& work) {
   Tables& tables = work.tables;
   while (lease_is_due(tables) && work.spend()) expire_claim(work, tables.lease_ends.top().id);
-  while (backoff_is_due(tables) && work.spend()) end_backoff(work, tables.backoff_ends.top().id);
+  while (backoff_is_due(tables) && work.spend())
+    requeue(work, tables.backoff_ends.top().id, Cause::kBackoffOver);
   while (not_before_is_due(tables) && work.spend())
     end_delay(work, tables.not_before.begin()->first.second);
   while (delay_is_due(tables) && work.spend()) end_delay(work, tables.delays.begin()->first.second);
@@ -88,7 +89,7 @@ void do_due(Work& work) {
   continue_purges(work);
   continue_fair_limits(work);
   continue_removals(work);
-  continue_releasing(work);
+  continue_series_jobs(work);
   continue_telling(work);
   continue_matches(work);
 }

@@ -5,7 +5,8 @@
 #include <vector>
 
 #include "center/core/apply_queues.h"
-#include "center/core/ledger_state.h"
+#include "center/core/ledger.h"
+#include "center/core/tables.h"
 #include "center/core/task_view.h"
 #include "common/base/duration_text.h"
 
@@ -313,7 +314,7 @@ class Circle {
 Result<Explanation> Ledger::explain(TaskId task, Millis later) const {
   const Result<TaskView> found = find(task);
   if (!found.ok()) return found.status();
-  const Tables& tables = state_->tables;
+  const Tables& tables = *tables_;
   Explanation said = Explainer(tables, task, later).explain();
   const std::vector<TaskId> circle = Circle(tables, task).find(said);
   if (circle.empty()) return said;

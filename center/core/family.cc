@@ -1,14 +1,12 @@
 #include "center/core/family.h"
 
-#include <algorithm>
 #include <string>
-#include <utility>
 
-#include "center/core/order_lines.h"
+#include "center/core/series.h"
 #include "center/core/task_keys.h"
 #include "center/core/task_moves.h"
 #include "center/core/task_view.h"
-#include "center/core/waiting.h"
+#include "center/core/transition.h"
 
 namespace baton::center {
 namespace {
@@ -23,11 +21,6 @@ bool is_known(const Tables& tables, TaskId task) {
 }
 
 std::string name_of(TaskId task) { return "task " + to_string(task); }
-
-bool has_dependents(const Tables& tables, TaskId task) {
-  return !tables.families.dependents.empty() &&
-         FamilyTable::next(tables.families.dependents, task, TaskId(1));
-}
 
 // ---- tasks that run after others ----
 
@@ -48,7 +41,7 @@ void count_finished(Work& work, TaskId task, TaskId ended, const TaskFacts& fact
   --options.after_open;
   // One that nobody sees yet begins with its parent's ack.
   if (options.after_open == 0 && facts.state != TaskState::kPending)
-    unblock(work, task, facts, Cause::kUnblocked);
+    unblock(work, task, Cause::kUnblocked);
 }
 
 void count_revived(Work& work, TaskId task, TaskId revived, const TaskFacts& facts) {
@@ -69,7 +62,7 @@ void tell_dependent(Work& work, TaskId task, TaskId ended, Ending ending) {
     case FailurePolicy::kWait:
       return count_failed(work, task, ended, facts);
     default:
-      return kill(work, task, facts, Cause::kDependencyFailed,
+      return kill(work, task, Cause::kDependencyFailed,
                   "it was to run after " + name_of(ended) + ", which failed");
   }
 }
@@ -94,11 +87,6 @@ void tell_parent(Work& work, const JobTable::Telling& telling) {
 }
 
 // ---- tellings ----
-
-void tell_all(Work& work, TaskId task, Ending ending, TaskId parent) {
-  if (!parent && !has_dependents(work.tables, task)) return;
-  work.tables.jobs.tellings.push_back({task, ending, parent, TaskId(1)});
-}
 
 // A death that was taken back before it was told concerns nobody.
 bool is_overtaken(const Tables& tables, const JobTable::Telling& telling) {
@@ -138,11 +126,11 @@ bool take_own_key(Work& work, TaskId child, const TaskFacts& facts, const Unborn
 // Its life begins, or it turns out that another task has its key. True: it began.
 bool begin_life(Work& work, TaskId child, const TaskFacts& facts, const Unborn& unborn) {
   if (!take_own_key(work, child, facts, unborn)) {
-    make_void(work, child, facts, Cause::kDuplicate);
+    transition(work, child, TaskState::kVoid, Cause::kDuplicate);
     return false;
   }
-  if (facts.order_key != kNoSlot) enter_key(work, facts.order_key, child);
-  unblock(work, child, facts, Cause::kParentAcked);
+  if (facts.order_key != kNoSlot) join_series(work, facts.order_key, child);
+  unblock(work, child, Cause::kParentAcked);
   return true;
 }
 
@@ -168,7 +156,8 @@ void bear(Work& work, const JobTable::Birth& birth, TaskId child) {
   const TaskFacts facts = facts_of(tables, child);
   const bool waits = facts.state == TaskState::kPending;
   if (!birth.acked) {
-    if (waits || facts.state == TaskState::kDead) make_void(work, child, facts, Cause::kParentGone);
+    if (waits || facts.state == TaskState::kDead)
+      transition(work, child, TaskState::kVoid, Cause::kParentGone);
     // One that was acked meanwhile, in a later claim, is judged when all is told.
     const bool none = family != nullptr && family->open + family->pending + family->failed == 0;
     if (none && !is_acked(tables, facts_of(tables, birth.parent)))
@@ -179,7 +168,7 @@ void bear(Work& work, const JobTable::Birth& birth, TaskId child) {
   } else {
     // It died, was cancelled, or lost its payload before it could begin. Who died may come back.
     if (facts.state == TaskState::kDead && !take_own_key(work, child, facts, unborn))
-      return make_void(work, child, facts, Cause::kDuplicate);
+      return transition(work, child, TaskState::kVoid, Cause::kDuplicate);
     set_born(tables, facts);
     if (family != nullptr) count_stillborn(work, *family, facts);
     if (waits) quarantine(work, child, Cause::kRemoved, "");
@@ -198,66 +187,6 @@ bool bear_one(Work& work) {
 }
 
 }  // namespace
-
-// ---- a task ends, or comes back ----
-
-void told_end(Work& work, TaskId task, const TaskFacts& facts, TaskState state) {
-  Tables& tables = work.tables;
-  const bool keeps_key =
-      state == TaskState::kDead && tables.queues[facts.queue].settings.on_dead == OnDead::kHoldKey;
-  if (facts.order_key != kNoSlot && !keeps_key) release_key(work, facts.order_key, task);
-  forget_dependencies(work, task, facts);
-  const OptionsRow* options = options_of(tables, facts);
-  TaskId parent = options == nullptr ? TaskId() : options->parent;
-  // An unborn one is counted when its parent is acked; a dead one that goes was counted, unless
-  // that waits to be told, which nobody will then.
-  const bool counted =
-      options != nullptr && (options->unborn || facts.state == TaskState::kPending ||
-                             (facts.state == TaskState::kDead && options->failed_in != 0));
-  if (counted) parent = TaskId();
-  const Ending ending = state == TaskState::kDone   ? Ending::kDone
-                        : state == TaskState::kDead ? Ending::kDied
-                                                    : Ending::kFailed;
-  tell_all(work, task, ending, parent);
-}
-
-void told_redrive(Work& work, TaskId task, const TaskFacts& facts) {
-  Tables& tables = work.tables;
-  tell_all(work, task, Ending::kRevived, TaskId());
-  if (facts.options == kNoSlot) return;
-  OptionsRow& options = tables.task_options.edit(facts.options);
-  const std::uint32_t failed_in = std::exchange(options.failed_in, 0);
-  if (failed_in == 0) return;
-  Family* family = tables.families.families.edit(options.parent);
-  if (family == nullptr) return;
-  if (failed_in == family->decision) --family->failed;
-  ++family->open;
-}
-
-void told_void(Work& work, TaskId first, std::uint64_t count) {
-  const FamilyTable::Pairs<FamilyTable::Told>& pairs = work.tables.families.dependents;
-  if (pairs.empty()) return;
-  const TaskId end(first.value() + count);
-  for (TaskId at = first; at < end;) {
-    const auto pair = pairs.lower_bound({at, TaskId()});
-    if (pair.done() || pair->first.first >= end) return;
-    const TaskId task = pair->first.first;
-    tell_all(work, task, Ending::kFailed, TaskId());
-    at = TaskId(task.value() + 1);
-  }
-}
-
-bool told_lost(Work& work, ShardId shard, Offset& from) {
-  const FamilyTable::Pairs<FamilyTable::Told>& pairs = work.tables.families.dependents;
-  while (true) {
-    const auto pair = pairs.lower_bound({TaskId(shard, from), TaskId()});
-    if (pair.done() || pair->first.first.shard() != shard) return true;
-    if (!work.spend()) return false;
-    const TaskId task = pair->first.first;
-    tell_all(work, task, Ending::kFailed, TaskId());
-    from = task.offset().next();
-  }
-}
 
 void continue_telling(Work& work) {
   JobTable& jobs = work.tables.jobs;
@@ -317,7 +246,7 @@ void ignore_failed(Work& work, TaskId task, const TaskFacts& facts) {
   if (Family* family = tables.families.families.edit(task); family != nullptr) {
     family->failed = 0;
     ++family->decision;
-    note(work, task, TaskState::kBlocked, TaskState::kBlocked, Cause::kResumed);
+    transition(work, task, TaskState::kBlocked, Cause::kResumed);
     judge_parent(work, task);
     return;
   }
@@ -330,28 +259,12 @@ void ignore_failed(Work& work, TaskId task, const TaskFacts& facts) {
     --options.after_open;
   }
   options.after_failed = 0;
-  if (options.after_open == 0) unblock(work, task, facts, Cause::kResumed);
+  if (options.after_open == 0) unblock(work, task, Cause::kResumed);
   if (state_of(tables, task) == TaskState::kBlocked)
-    note(work, task, TaskState::kBlocked, TaskState::kBlocked, Cause::kResumed);
-}
-
-void forget_dependencies(Work& work, TaskId task, const TaskFacts& facts) {
-  if (facts.options == kNoSlot) return;
-  OptionsRow& options = work.tables.task_options.edit(facts.options);
-  if (options.after_open == 0) return;
-  options.after_open = options.after_failed = 0;
-  FamilyTable& families = work.tables.families;
-  while (const TaskId other = FamilyTable::next(families.dependencies, task, TaskId(1)))
-    families.undepend(task, other);
+    transition(work, task, TaskState::kBlocked, Cause::kResumed);
 }
 
 // ---- parents and children ----
-
-void end_spawning(Work& work, TaskId parent, Token token, bool acked) {
-  const Family* family = work.tables.families.families.find(parent);
-  if (family == nullptr || family->pending == 0) return;
-  work.tables.jobs.births.push_back({parent, token, acked, TaskId(1)});
-}
 
 FailurePolicy policy_of_parent(const Tables& tables, TaskId parent, const TaskFacts& facts) {
   const OptionsRow* options = options_of(tables, facts);
@@ -370,9 +283,9 @@ void judge_parent(Work& work, TaskId parent) {
   const FailurePolicy policy = policy_of_parent(tables, parent, facts);
   const bool failed = family->failed > 0;
   if (failed && policy == FailurePolicy::kFail) {
-    kill(work, parent, facts, Cause::kChildFailed, "one of its children failed");
+    kill(work, parent, Cause::kChildFailed, "one of its children failed");
   } else if (family->open + family->pending == 0 && (!failed || policy == FailurePolicy::kIgnore)) {
-    finish(work, parent, facts, Cause::kChildrenDone);
+    finish(work, facts.row, Cause::kChildrenDone);
   }
 }
 

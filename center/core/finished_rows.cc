@@ -1,6 +1,6 @@
 #include "center/core/finished_rows.h"
 
-#include "center/core/task_ends.h"
+#include "center/core/task_records.h"
 
 namespace baton::center {
 namespace {
@@ -72,12 +72,8 @@ void forget_done(Work& work, std::uint32_t slot) {
   queue.done_bytes -= finished_bytes(tables, slot);
   tables.finished.remove(tables.rows, queue, slot);
   update_kept_end(tables, row.queue);
-  if (row.state == TaskState::kCancelled) forget_cancelled(work, row.task);
-  if (!tables.reasons.empty()) tables.reasons.erase(row.task);
   if (!tables.origins.empty()) tables.origins.erase(row.task);
-  forget_label(tables, row.task);
-  tables.members.shard(row.task.shard()).tasks.set(row.task.offset(), TaskValue());
-  tables.rows.remove(slot);
+  forget_task(work, row.task, slot, row.state);
 }
 
 void forget_surplus(Work& work, QueueId id) {

@@ -4,7 +4,8 @@
 #include <optional>
 #include <utility>
 
-#include "center/core/task_claims.h"
+#include "center/core/task_facts.h"
+#include "center/core/transition.h"
 
 namespace baton::center {
 namespace {
@@ -43,7 +44,7 @@ void served(Work& work, std::uint32_t session, std::uint32_t line) {
 
 void grant(Work& work, TaskId task, std::uint32_t line) {
   const std::uint32_t session = work.tables.lines[line].session;
-  claim(work, task, session, line);
+  transition(work, task, TaskState::kClaimed, Cause::kGranted, {.line = line});
   served(work, session, line);
 }
 

@@ -7,7 +7,7 @@
 #include <set>
 #include <string>
 
-#include "center/core/task_line.h"
+#include "center/core/task_series.h"
 #include "common/base/ids.h"
 
 namespace baton::center {
@@ -56,7 +56,7 @@ struct JobTable {
   // Queues whose dead tasks hold their ordering keys no more: the name of the next key to look at.
   std::map<QueueId, std::string> dead_keys;
   // Lines of ordering keys in which too many have gone: the place of the next to look at.
-  std::map<std::uint32_t, TaskLine::Place> sweep_lines;
+  std::map<std::uint32_t, TaskSeries::Place> sweep_series;
   // Queues whose `max_per_fair_key` was changed: the name of the next fairness key to look at.
   std::map<QueueId, std::string> fair_limits;
   // Queues that keep more finished rows than they may.
@@ -67,7 +67,7 @@ struct JobTable {
   [[nodiscard]] bool empty() const {
     return match_queues.empty() && offer_shards.empty() && seal_shards.empty() && purges.empty() &&
            tellings.empty() && births.empty() && free_keys.empty() && dead_keys.empty() &&
-           sweep_lines.empty() && fair_limits.empty() && surplus_queues.empty() &&
+           sweep_series.empty() && fair_limits.empty() && surplus_queues.empty() &&
            leaving_queues.empty();
   }
 };

@@ -57,10 +57,10 @@ void KeyTable::add(QueueId queue, const Uuid& hash, const Known& known, std::int
   if (const std::uint32_t slot = find_slot(queue, hash); slot != kNoSlot) unindex(slot);
   const std::uint64_t count = std::min<std::uint64_t>(limits.count, kKeysPerQueueMax);
   for (int i = 0; i < kPushedOut; ++i) {
-    const Line line = this->line(queue);
-    if (line.size == 0) break;
-    const bool too_many = line.size >= count || size_ >= kKeysMax;
-    if (!too_many && !is_over(entries_[line.first].at_s, now_ms, limits)) break;
+    const List list = this->list(queue);
+    if (list.size == 0) break;
+    const bool too_many = list.size >= count || size_ >= kKeysMax;
+    if (!too_many && !is_over(entries_[list.first].at_s, now_ms, limits)) break;
     forget_oldest(queue);
   }
   if (size_ >= kKeysMax) return;  // other queues have taken all: this key is not remembered
@@ -93,15 +93,15 @@ void KeyTable::append(const Item& item) {
     free_.pop_back();
     entries_.edit(slot) = entry;
   }
-  if (item.queue.value() >= lines_.size()) lines_.resize(item.queue.value() + 1);
-  Line& line = lines_[item.queue.value()];
-  if (line.last == kNoSlot) {
-    line.first = slot;
+  if (item.queue.value() >= lists_.size()) lists_.resize(item.queue.value() + 1);
+  List& list = lists_[item.queue.value()];
+  if (list.last == kNoSlot) {
+    list.first = slot;
   } else {
-    entries_.edit(line.last).newer = slot;
+    entries_.edit(list.last).newer = slot;
   }
-  line.last = slot;
-  ++line.size;
+  list.last = slot;
+  ++list.size;
   ++size_;
   if (!item.task) return;
   by_hash_.add(slot, place_of_hash());
@@ -116,27 +116,27 @@ void KeyTable::unindex(std::uint32_t slot) {
 }
 
 void KeyTable::forget_oldest(QueueId queue) {
-  Line& line = lines_[queue.value()];
-  const std::uint32_t slot = line.first;
+  List& list = lists_[queue.value()];
+  const std::uint32_t slot = list.first;
   unindex(slot);
-  line.first = entries_[slot].newer;
-  if (line.first == kNoSlot) line.last = kNoSlot;
-  --line.size;
+  list.first = entries_[slot].newer;
+  if (list.first == kNoSlot) list.last = kNoSlot;
+  --list.size;
   --size_;
   entries_.edit(slot) = Entry{};
   free_.push_back(slot);
 }
 
-KeyTable::Line KeyTable::line(QueueId queue) const {
-  return queue.value() < lines_.size() ? lines_[queue.value()] : Line{};
+KeyTable::List KeyTable::list(QueueId queue) const {
+  return queue.value() < lists_.size() ? lists_[queue.value()] : List{};
 }
 
 std::int64_t KeyTable::effective_window_ms(QueueId queue, std::int64_t now_ms,
                                            const Limits& limits) const {
-  const Line line = this->line(queue);
-  const bool full = line.size > 0 && (line.size >= limits.count || size_ >= kKeysMax);
+  const List list = this->list(queue);
+  const bool full = list.size > 0 && (list.size >= limits.count || size_ >= kKeysMax);
   if (!full) return limits.window_ms;
-  const std::int64_t reach = now_ms - std::int64_t{entries_[line.first].at_s} * 1000;
+  const std::int64_t reach = now_ms - std::int64_t{entries_[list.first].at_s} * 1000;
   return std::clamp<std::int64_t>(reach, 0, limits.window_ms);
 }
 

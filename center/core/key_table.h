@@ -28,7 +28,7 @@ class KeyTable {
     bool cancelled = false;  // the task was, and nothing else of it is kept
   };
   // The keys of one queue, oldest first.
-  struct Line {
+  struct List {
     std::uint32_t first = kNoSlot;
     std::uint32_t last = kNoSlot;
     std::uint32_t size = 0;
@@ -51,7 +51,7 @@ class KeyTable {
   // REQUIRES: the queue has one.
   void forget_oldest(QueueId queue);
 
-  [[nodiscard]] Line line(QueueId queue) const;
+  [[nodiscard]] List list(QueueId queue) const;
   // How far back the keys of the queue reach: the window, or less when there were too many.
   [[nodiscard]] std::int64_t effective_window_ms(QueueId queue, std::int64_t now_ms,
                                                  const Limits& limits) const;
@@ -66,7 +66,7 @@ class KeyTable {
     std::uint32_t at_s = 0;
     bool cancelled = false;
   };
-  [[nodiscard]] std::size_t queues() const { return lines_.size(); }
+  [[nodiscard]] std::size_t queues() const { return lists_.size(); }
   [[nodiscard]] std::uint32_t next_slot(std::uint32_t slot) const { return entries_[slot].newer; }
   [[nodiscard]] Item item(std::uint32_t slot) const;
   void restore(const Item& item);
@@ -101,7 +101,7 @@ class KeyTable {
   [[nodiscard]] auto place_of_hash() const;
   [[nodiscard]] auto place_of_task() const;
   [[nodiscard]] std::uint32_t find_slot(QueueId queue, const Uuid& hash) const;
-  // The key names nothing any more; its place in the line stays.
+  // The key names nothing any more; its place in the list stays.
   void unindex(std::uint32_t slot);
   void append(const Item& item);
 
@@ -109,7 +109,7 @@ class KeyTable {
   std::vector<std::uint32_t> free_;
   SlotIndex by_hash_;
   SlotIndex by_task_;
-  std::vector<Line> lines_;  // by queue id
+  std::vector<List> lists_;  // by queue id
   std::size_t size_ = 0;
 };
 

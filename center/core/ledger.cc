@@ -11,10 +11,10 @@
 #include "center/core/apply_time.h"
 #include "center/core/family.h"
 #include "center/core/grant_matching.h"
-#include "center/core/ledger_state.h"
 #include "center/core/presence.h"
 #include "center/core/queue_removal.h"
 #include "center/core/snapshot.h"
+#include "center/core/tables.h"
 
 namespace baton::center {
 namespace {
@@ -163,13 +163,13 @@ std::uint64_t next_hash(std::uint64_t before, Lsn index,
 
 }  // namespace
 
-Ledger::Ledger() : state_(std::make_unique<State>(Tables{})) {}
+Ledger::Ledger() : tables_(std::make_unique<Tables>()) {}
 Ledger::~Ledger() = default;
 Ledger::Ledger(Ledger&&) noexcept = default;
 Ledger& Ledger::operator=(Ledger&&) noexcept = default;
 
 Effects Ledger::apply(const Entry& entry) {
-  Tables& tables = state_->tables;
+  Tables& tables = *tables_;
   BATON_CHECK(entry.index == tables.counters.index.next());
   BATON_CHECK(entry.rules >= tables.counters.rules);
   if (tables.counters.rules < Rules::k3 && entry.rules >= Rules::k3) adopt_sessions(tables);
@@ -185,21 +185,21 @@ Effects Ledger::apply(const Entry& entry) {
   return effects;
 }
 
-Lsn Ledger::index() const { return state_->tables.counters.index; }
-ClusterId Ledger::cluster() const { return state_->tables.counters.cluster; }
-Generation Ledger::generation() const { return state_->tables.counters.generation; }
-std::uint64_t Ledger::state_hash() const { return state_->tables.counters.state_hash; }
+Lsn Ledger::index() const { return tables_->counters.index; }
+ClusterId Ledger::cluster() const { return tables_->counters.cluster; }
+Generation Ledger::generation() const { return tables_->counters.generation; }
+std::uint64_t Ledger::state_hash() const { return tables_->counters.state_hash; }
 
-Millis Ledger::clock() const { return Millis(state_->tables.counters.clock_ms); }
-TickPlan Ledger::tick_plan() const { return plan_ticks(state_->tables); }
-bool Ledger::wants_continue() const { return has_work_left(state_->tables); }
+Millis Ledger::clock() const { return Millis(tables_->counters.clock_ms); }
+TickPlan Ledger::tick_plan() const { return plan_ticks(*tables_); }
+bool Ledger::wants_continue() const { return has_work_left(*tables_); }
 
-std::unique_ptr<LedgerSnapshot> Ledger::snapshot() const { return write_snapshot(state_->tables); }
+std::unique_ptr<LedgerSnapshot> Ledger::snapshot() const { return write_snapshot(*tables_); }
 
 Result<Ledger> Ledger::restore(const std::vector<std::string>& pages) {
   BATON_ASSIGN_OR_RETURN(Tables tables, read_snapshot(pages));
   Ledger ledger;
-  ledger.state_->tables = std::move(tables);
+  *ledger.tables_ = std::move(tables);
   return ledger;
 }
 

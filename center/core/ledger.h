@@ -19,31 +19,14 @@
 
 #include "center/core/command.h"
 #include "center/core/effects.h"
+#include "center/core/ledger_snapshot.h"
 #include "center/core/views.h"
 #include "common/base/limits.h"
 #include "common/base/record_kind.h"
 
 namespace baton::center {
 
-// Pages of a snapshot, taken at one index and unaffected by what is applied later. The pages may be
-// fetched a few at a time between two applies: what they share with the ledger is copied on write.
-class LedgerSnapshot {
- public:
-  virtual ~LedgerSnapshot() = default;
-  // The next page (at most 64 KiB), or nothing after the last.
-  virtual std::optional<std::string> next_page() = 0;
-};
-
-// When the service must propose the next tick.
-struct TickPlan {
-  bool needed = false;      // false: nothing waits for lease time, an idle cluster does not sync
-  Millis max_gap{0};        // at most this long after the tick before
-  Millis next_deadline{0};  // lease time left until something is due; ticks may come earlier
-  // Something waits for the calendar: a tick is needed when a wall clock has come to this.
-  std::optional<WallTime> calendar_deadline = {};
-  // Something waits for real time: the same when the clock that entries are timed by has.
-  std::optional<Millis> clock_deadline = {};
-};
+struct Tables;
 
 class Ledger {
  public:
@@ -133,8 +116,7 @@ class Ledger {
   [[nodiscard]] LiveOffsets live(ShardId shard, Offset from, Offset to) const;
 
  private:
-  class State;
-  std::unique_ptr<State> state_;
+  std::unique_ptr<Tables> tables_;
 };
 
 }  // namespace baton::center

@@ -4,7 +4,8 @@
 #include <optional>
 
 #include "center/core/apply_queues.h"
-#include "center/core/ledger_state.h"
+#include "center/core/ledger.h"
+#include "center/core/tables.h"
 #include "center/core/task_sieve.h"
 #include "center/core/task_view.h"
 
@@ -121,15 +122,15 @@ QueueView view_of(const Tables& tables, const Queue& queue) {
 
 TaskPage Ledger::list_tasks(std::string_view queue, TaskState state, const TaskFilter& filter,
                             std::string_view cursor, std::size_t limit) const {
-  const QueueId id = state_->tables.queues.find(queue);
+  const QueueId id = tables_->queues.find(queue);
   const std::optional<TaskId> from = parse_cursor(cursor);
   if (!id || !from || limit == 0) return {};
-  return TaskLister(state_->tables, id, state, filter, limit).list(*from);
+  return TaskLister(*tables_, id, state, filter, limit).list(*from);
 }
 
 QueuePage Ledger::list_queues(std::string_view prefix, std::string_view cursor,
                               std::size_t limit) const {
-  const QueueTable& queues = state_->tables.queues;
+  const QueueTable& queues = tables_->queues;
   QueuePage page;
   if (limit == 0) return page;
   const std::string from(cursor.empty() ? prefix : cursor);
@@ -141,13 +142,13 @@ QueuePage Ledger::list_queues(std::string_view prefix, std::string_view cursor,
       page.next = queue.name;
       break;
     }
-    page.queues.push_back(view_of(state_->tables, queue));
+    page.queues.push_back(view_of(*tables_, queue));
   }
   return page;
 }
 
 Result<QueueDetailView> Ledger::find_queue(std::string_view name) const {
-  const Tables& tables = state_->tables;
+  const Tables& tables = *tables_;
   const QueueId id = tables.queues.find(name);
   if (!id || !tables.queues[id].is_shown())
     return Status(ErrorCode::kNotFound, "no queue '" + std::string(name) + "'");
@@ -156,7 +157,7 @@ Result<QueueDetailView> Ledger::find_queue(std::string_view name) const {
   view.queue = view_of(tables, queue);
   view.settings = queue.settings;
   view.settings.paused_until = paused_until(tables, queue);
-  view.keys = tables.keys.line(id).size;
+  view.keys = tables.keys.list(id).size;
   view.order_keys = tables.order_keys.count(id);
   view.fair_keys = tables.fair_keys.count(id);
   view.finished_kept = queue.done_rows;
@@ -165,7 +166,7 @@ Result<QueueDetailView> Ledger::find_queue(std::string_view name) const {
 }
 
 RulePage Ledger::list_rules(std::string_view cursor, std::size_t limit) const {
-  const QueueTable& queues = state_->tables.queues;
+  const QueueTable& queues = tables_->queues;
   RulePage page;
   for (auto at = queues.by_name().lower_bound(std::string(cursor)); !at.done(); ++at) {
     const QueueRule rule = rule_of(queues[at->second]);

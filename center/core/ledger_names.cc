@@ -1,5 +1,6 @@
 // What history and audit look at: the ledger's clocks, who is who, and which tasks are not plain.
-#include "center/core/ledger_state.h"
+#include "center/core/ledger.h"
+#include "center/core/tables.h"
 #include "center/core/task_facts.h"
 
 namespace baton::center {
@@ -26,23 +27,23 @@ void visit_unclaimed(const Tables& tables, const Ledger::VisitRow& visit) {
 }  // namespace
 
 LedgerTimes Ledger::times() const {
-  const Counters& counters = state_->tables.counters;
+  const Counters& counters = tables_->counters;
   return {Millis(counters.lease_ms), counters.calendar};
 }
 
 WallTime Ledger::entry_time() const {
-  const Counters& now = state_->tables.counters;
+  const Counters& now = tables_->counters;
   if (now.last_wall.ms == 0) return {};
   return {now.last_wall.ms + now.real_ms - now.wall_at_ms};
 }
 
 std::string_view Ledger::queue_name(QueueId queue) const {
-  const QueueTable& queues = state_->tables.queues;
+  const QueueTable& queues = tables_->queues;
   return queues.exists(queue) ? queues.name(queue) : std::string_view();
 }
 
 SessionName Ledger::session_name(const SessionId& id) const {
-  const Tables& tables = state_->tables;
+  const Tables& tables = *tables_;
   const std::uint32_t slot = tables.sessions.find(id);
   if (slot == kNoSlot) return {id, {}, {}};
   const Session& session = tables.sessions[slot];
@@ -50,18 +51,18 @@ SessionName Ledger::session_name(const SessionId& id) const {
 }
 
 std::string Ledger::manager_of(ShardId id) const {
-  const MemberTable& members = state_->tables.members;
+  const MemberTable& members = tables_->members;
   const Shard* shard = members.find_shard(id);
   return shard == nullptr ? std::string() : members.manager(shard->manager).name;
 }
 
 void Ledger::visit_rows(const VisitRow& visit) const {
-  const RowTable& rows = state_->tables.rows;
+  const RowTable& rows = tables_->rows;
   for (std::uint32_t slot = 0; slot < rows.slots(); ++slot) {
     const TaskRow& row = rows[slot];
     if (row.task) visit(row.task, row.state, row.token, row.acked);
   }
-  visit_unclaimed(state_->tables, visit);
+  visit_unclaimed(*tables_, visit);
 }
 
 }  // namespace baton::center

@@ -9,7 +9,8 @@
 #include <queue>
 #include <tuple>
 
-#include "center/core/ledger_state.h"
+#include "center/core/ledger.h"
+#include "center/core/tables.h"
 #include "center/core/task_sieve.h"
 #include "center/core/task_view.h"
 
@@ -131,7 +132,7 @@ class NewestLister {
 Result<TaskPage> Ledger::list_newest(std::string_view queue, TaskState state,
                                      const TaskFilter& filter, std::string_view cursor,
                                      std::size_t limit) const {
-  const Tables& tables = state_->tables;
+  const Tables& tables = *tables_;
   BATON_ASSIGN_OR_RETURN(const std::vector<TaskId> places, places_of(tables, cursor));
   const QueueId id = tables.queues.find(queue);
   if ((!id && !queue.empty()) || limit == 0) return TaskPage();

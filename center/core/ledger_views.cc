@@ -3,7 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "center/core/ledger_state.h"
+#include "center/core/ledger.h"
+#include "center/core/tables.h"
 #include "center/core/task_view.h"
 
 namespace baton::center {
@@ -29,7 +30,7 @@ ManagerView view_of(const Tables& tables, const Manager& manager) {
 }  // namespace
 
 Result<TaskView> Ledger::find(TaskId task) const {
-  const Tables& tables = state_->tables;
+  const Tables& tables = *tables_;
   if (!task.valid()) return Status(ErrorCode::kInvalidArgument, "not a task id");
   const Shard* shard = tables.members.find_shard(task.shard());
   if (shard == nullptr) return Status(ErrorCode::kNotFound, "no such task");
@@ -41,8 +42,8 @@ Result<TaskView> Ledger::find(TaskId task) const {
 
 std::vector<ManagerView> Ledger::managers() const {
   std::vector<ManagerView> views;
-  for (const Manager& manager : state_->tables.members.managers()) {
-    if (!manager.removed) views.push_back(view_of(state_->tables, manager));
+  for (const Manager& manager : tables_->members.managers()) {
+    if (!manager.removed) views.push_back(view_of(*tables_, manager));
   }
   std::sort(views.begin(), views.end(),
             [](const auto& a, const auto& b) { return a.name < b.name; });
@@ -50,43 +51,43 @@ std::vector<ManagerView> Ledger::managers() const {
 }
 
 std::optional<ManagerView> Ledger::find_manager(Incarnation incarnation) const {
-  const MemberTable& members = state_->tables.members;
+  const MemberTable& members = tables_->members;
   const std::uint32_t slot = members.find_by_incarnation(incarnation);
   if (slot == MemberTable::kNoManager) return std::nullopt;
-  return view_of(state_->tables, members.manager(slot));
+  return view_of(*tables_, members.manager(slot));
 }
 
 std::vector<Incarnation> Ledger::online() const {
   std::vector<Incarnation> up;
-  for (const Manager& manager : state_->tables.members.managers()) {
+  for (const Manager& manager : tables_->members.managers()) {
     if (manager.online && !manager.removed) up.push_back(manager.incarnation);
   }
   return up;
 }
 
 bool Ledger::is_online(Incarnation incarnation) const {
-  const MemberTable& members = state_->tables.members;
+  const MemberTable& members = tables_->members;
   const std::uint32_t slot = members.find_by_incarnation(incarnation);
   return slot != MemberTable::kNoManager && members.manager(slot).online;
 }
 
 Offset Ledger::created_hi(ShardId shard) const {
-  const Shard* known = state_->tables.members.find_shard(shard);
+  const Shard* known = tables_->members.find_shard(shard);
   return known == nullptr ? Offset(1) : known->created_hi();
 }
 
 LedgerTotals Ledger::totals() const {
-  const Tables& tables = state_->tables;
+  const Tables& tables = *tables_;
   const Counters& counters = tables.counters;
   return {counters.waiting,      counters.claimed,         tables.sessions.size(),
           counters.grants,       counters.completions,     counters.superseded,
           tables.memory_bytes(), Millis(counters.lease_ms)};
 }
 
-OutcomeTotals Ledger::outcome_totals() const { return state_->tables.counters.outcomes; }
+OutcomeTotals Ledger::outcome_totals() const { return tables_->counters.outcomes; }
 
 StuckTotals Ledger::stuck_totals() const {
-  const QueueTable& queues = state_->tables.queues;
+  const QueueTable& queues = tables_->queues;
   StuckTotals totals;
   for (std::uint32_t id = 1; id <= queues.size(); ++id) {
     const Queue& queue = queues[QueueId(id)];
@@ -99,7 +100,7 @@ StuckTotals Ledger::stuck_totals() const {
 
 SessionView Ledger::resync(SessionId id, ConnEpoch conn_epoch, Incarnation manager,
                            GrantNumber last_number) const {
-  const Tables& tables = state_->tables;
+  const Tables& tables = *tables_;
   SessionView view;
   const std::uint32_t slot = tables.sessions.find(id);
   if (slot == kNoSlot) {
@@ -125,7 +126,7 @@ SettleVerdict Ledger::settle(TaskId task, Token token, RecordKind kind, ShardId 
                              Lsn lsn) const {
   // What a newer Baton wrote is judged by one that knows it.
   if (kind != RecordKind::kResult && kind != RecordKind::kCheckpoint) return SettleVerdict::kKeep;
-  const Tables& tables = state_->tables;
+  const Tables& tables = *tables_;
   // A claim that this ledger has not granted yet says nothing: keep the record and ask again.
   if (token > tables.counters.newest_token()) return SettleVerdict::kOpen;
   const Shard* of_task = task.valid() ? tables.members.find_shard(task.shard()) : nullptr;
@@ -150,7 +151,7 @@ SettleVerdict Ledger::settle(TaskId task, Token token, RecordKind kind, ShardId 
 LiveOffsets Ledger::live(ShardId id, Offset from, Offset to) const {
   LiveOffsets live;
   live.created_hi = Offset(1);  // of an unknown shard nothing may go
-  const Shard* shard = state_->tables.members.find_shard(id);
+  const Shard* shard = tables_->members.find_shard(id);
   if (shard == nullptr) return live;
   live.created_hi = shard->created_hi();
   live.epoch = shard->epoch;
@@ -158,7 +159,7 @@ LiveOffsets Ledger::live(ShardId id, Offset from, Offset to) const {
   for (Offset at = shard->tasks.next_live(from); at < end; at = shard->tasks.next_live(at)) {
     const Offset until = std::min(end, shard->tasks.same_until(at));
     const std::uint64_t count = until.value() - at.value();
-    const bool needed = needs_payload(state_->tables, shard->tasks.get(at));
+    const bool needed = needs_payload(*tables_, shard->tasks.get(at));
     if (needed && !live.runs.empty() &&
         live.runs.back().first.value() + live.runs.back().count == at.value()) {
       live.runs.back().count += count;

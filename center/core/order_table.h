@@ -10,7 +10,7 @@
 #include <utility>
 
 #include "center/core/named_table.h"
-#include "center/core/task_line.h"
+#include "center/core/task_series.h"
 
 namespace baton::center {
 
@@ -18,7 +18,7 @@ struct OrderKey {
   QueueId queue;     // none: the slot is free
   std::string name;  // empty: the one key of an ordered queue
   TaskId holder;
-  TaskLine line;            // some may have ended while waiting, or have come again further back
+  TaskSeries series;        // some may have ended while waiting, or have come again further back
   std::uint64_t tasks = 0;  // that name it and have not gone
 
   [[nodiscard]] bool in_use() const { return static_cast<bool>(queue); }
@@ -38,7 +38,8 @@ class OrderTable : public NamedTable<OrderKey> {
 
   [[nodiscard]] std::size_t memory_bytes() const {
     std::size_t bytes = NamedTable::memory_bytes();
-    for (std::uint32_t slot = 0; slot < slots(); ++slot) bytes += (*this)[slot].line.memory_bytes();
+    for (std::uint32_t slot = 0; slot < slots(); ++slot)
+      bytes += (*this)[slot].series.memory_bytes();
     return bytes;
   }
 };

@@ -42,7 +42,7 @@ bool forget_kept(Work& work, QueueId id) {
     if (!work.spend()) return false;
     forget_done(work, tables.queues[id].done_first);
   }
-  while (tables.keys.line(id).size > 0) {
+  while (tables.keys.list(id).size > 0) {
     if (!work.spend()) return false;
     tables.keys.forget_oldest(id);
   }

@@ -6,7 +6,7 @@
 
 #include "center/core/effects.h"
 #include "center/core/slot_table.h"
-#include "center/core/task_line.h"
+#include "center/core/task_series.h"
 
 namespace baton::center {
 
@@ -35,7 +35,7 @@ struct TaskRow {
   std::uint32_t older = kNoSlot;
   std::uint32_t newer = kNoSlot;
   std::uint32_t newer_in_queue = kNoSlot;
-  TaskLine::Place place = 0;  // redriven into the line of its ordering key: where it stands now
+  TaskSeries::Place place = 0;  // redriven into the line of its ordering key: where it stands now
   std::uint8_t priority = 0;
   TaskState state = TaskState::kNone;
   bool damaged = false;        // claimed: quarantine it when it comes back
@@ -45,6 +45,11 @@ struct TaskRow {
 
   [[nodiscard]] bool in_use() const { return static_cast<bool>(task); }
   [[nodiscard]] ResultPlace result() const { return {result_shard, result_lsn, result_bytes}; }
+  void set_result(const ResultPlace& where) {
+    result_shard = where.shard;
+    result_lsn = where.lsn;
+    result_bytes = where.bytes;
+  }
 };
 
 using RowTable = SlotTable<TaskRow>;

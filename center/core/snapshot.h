@@ -15,7 +15,7 @@
 #include <string>
 #include <vector>
 
-#include "center/core/ledger.h"
+#include "center/core/ledger_snapshot.h"
 #include "center/core/tables.h"
 
 namespace baton::center {

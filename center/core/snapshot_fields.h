@@ -152,17 +152,17 @@ struct OrderItem {
   std::string name;
   TaskId holder;
   std::uint64_t tasks = 0;
-  TaskLine::Place next = 1;  // of the next to come
+  TaskSeries::Place next = 1;  // of the next to come
   struct Place {
     TaskId task;
-    TaskLine::Place at = 0;
+    TaskSeries::Place at = 0;
   };
-  std::vector<Place> line;
+  std::vector<Place> series;
 };
 template <class Archive>
 void fields(Archive& ar, OrderItem& item) {
   ar(item.slot), ar(item.queue), ar(item.name), ar(item.holder), ar(item.tasks), ar(item.next);
-  ar.list(item.line, [](auto& a, OrderItem::Place& place) { a(place.task), a(place.at); });
+  ar.list(item.series, [](auto& a, OrderItem::Place& place) { a(place.task), a(place.at); });
 }
 
 template <class Archive>

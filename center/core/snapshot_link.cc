@@ -217,8 +217,8 @@ class SnapshotLinker {
     for (std::uint32_t slot = 0; slot < t_.order_keys.slots(); ++slot) {
       const OrderKey& key = t_.order_keys[slot];
       bool sound = !key.holder || is_known(key.holder);
-      key.line.for_each(
-          [&](TaskId task, TaskLine::Place) { return sound = sound && is_known(task); });
+      key.series.for_each(
+          [&](TaskId task, TaskSeries::Place) { return sound = sound && is_known(task); });
       if (!sound) return inconsistent_snapshot("an ordering key of a task that does not exist");
     }
     return {};

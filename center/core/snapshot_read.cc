@@ -262,9 +262,9 @@ class SnapshotLoader {
       key.tasks = item.tasks;
       t_.order_keys.restore(item.slot, std::move(key));
     }
-    TaskLine& line = t_.order_keys.edit(item.slot).line;
-    for (const OrderItem::Place& place : item.line) line.restore(place.task, place.at);
-    line.restore_next(item.next);
+    TaskSeries& series = t_.order_keys.edit(item.slot).series;
+    for (const OrderItem::Place& place : item.series) series.restore(place.task, place.at);
+    series.restore_next(item.next);
     return true;
   }
 
@@ -427,7 +427,7 @@ class SnapshotLoader {
         t_.jobs.dead_keys[QueueId(job.subject)] = job.name;
         return t_.queues.exists(QueueId(job.subject));
       case JobKind::kSweep:
-        t_.jobs.sweep_lines[job.subject] = static_cast<TaskLine::Place>(job.next);
+        t_.jobs.sweep_series[job.subject] = static_cast<TaskSeries::Place>(job.next);
         return true;
       case JobKind::kFairLimit:
         if (!t_.queues.exists(QueueId(job.subject))) return false;

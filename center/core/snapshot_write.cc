@@ -282,7 +282,7 @@ class Snapshot final : public LedgerSnapshot {
         });
     sections_.push_back(
         {SnapshotSection::kOrderKeys,
-         [this, slot = std::uint32_t{0}, from = TaskLine::Place{0}](SnapshotWriter& ar) mutable {
+         [this, slot = std::uint32_t{0}, from = TaskSeries::Place{0}](SnapshotWriter& ar) mutable {
            return write_order_key(ar, slot, from);
          }});
     add(
@@ -294,7 +294,7 @@ class Snapshot final : public LedgerSnapshot {
                                                   slot = kNoSlot](SnapshotWriter& ar) mutable {
                            while (slot == kNoSlot) {
                              if (queue >= t_.keys.queues()) return false;
-                             slot = t_.keys.line(QueueId(queue++)).first;
+                             slot = t_.keys.list(QueueId(queue++)).first;
                            }
                            KeyTable::Item item = t_.keys.item(slot);
                            slot = t_.keys.next_slot(slot);
@@ -304,21 +304,21 @@ class Snapshot final : public LedgerSnapshot {
   }
 
   // A part of the key's line with each item.
-  bool write_order_key(SnapshotWriter& ar, std::uint32_t& slot, TaskLine::Place& from) const {
+  bool write_order_key(SnapshotWriter& ar, std::uint32_t& slot, TaskSeries::Place& from) const {
     constexpr std::size_t kPart = 1024;
     while (slot < t_.order_keys.slots() && !t_.order_keys.in_use(slot)) ++slot;
     if (slot >= t_.order_keys.slots()) return false;
     const OrderKey& key = t_.order_keys[slot];
-    const TaskLine::Place end = key.line.next_place();
+    const TaskSeries::Place end = key.series.next_place();
     OrderItem item{slot, key.queue, key.name, key.holder, key.tasks, end, {}};
-    if (from == 0) from = key.line.empty() ? end : key.line.first_place();
-    key.line.for_each_from(from, [&](TaskId task, TaskLine::Place at) {
-      item.line.push_back({task, at});
+    if (from == 0) from = key.series.empty() ? end : key.series.first_place();
+    key.series.for_each_from(from, [&](TaskId task, TaskSeries::Place at) {
+      item.series.push_back({task, at});
       from = at + 1;
-      return item.line.size() < kPart;
+      return item.series.size() < kPart;
     });
     fields(ar, item);
-    if (from != end && item.line.size() == kPart) return true;
+    if (from != end && item.series.size() == kPart) return true;
     ++slot;
     from = 0;
     return true;
@@ -418,7 +418,7 @@ class Snapshot final : public LedgerSnapshot {
       jobs.push_back({JobKind::kFreeKey, slot, 0, {}, {}});
     for (const auto& [queue, name] : t_.jobs.dead_keys)
       jobs.push_back({JobKind::kDeadKeys, queue.value(), 0, {}, name});
-    for (const auto& [slot, place] : t_.jobs.sweep_lines)
+    for (const auto& [slot, place] : t_.jobs.sweep_series)
       jobs.push_back({JobKind::kSweep, slot, place, {}, {}});
     for (const auto& [queue, name] : t_.jobs.fair_limits)
       jobs.push_back({JobKind::kFairLimit, queue.value(), 0, {}, name});

@@ -13,7 +13,6 @@
 #include "center/core/job_table.h"
 #include "center/core/key_table.h"
 #include "center/core/label_table.h"
-#include "center/core/ledger.h"
 #include "center/core/lent_table.h"
 #include "center/core/line_table.h"
 #include "center/core/member_table.h"
@@ -23,8 +22,10 @@
 #include "center/core/queue_table.h"
 #include "center/core/row_table.h"
 #include "center/core/session_table.h"
+#include "center/core/views.h"
 #include "common/base/deadline_heap.h"
 #include "common/base/hash64.h"
+#include "common/base/limits.h"
 #include "common/base/paged_map.h"
 
 namespace baton::center {

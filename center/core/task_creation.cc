@@ -3,9 +3,9 @@
 #include <algorithm>
 
 #include "center/core/family.h"
-#include "center/core/order_lines.h"
-#include "center/core/task_moves.h"
-#include "center/core/waiting.h"
+#include "center/core/series.h"
+#include "center/core/task_records.h"
+#include "center/core/transition.h"
 
 namespace baton::center {
 namespace {
@@ -27,26 +27,11 @@ void give_label(Work& work, Shard& shard, std::uint64_t count, const TaskOptions
   shard.tasks.set_label(first, count, label);
 }
 
-}  // namespace
-
-void create_ready(Work& work, Shard& shard, std::uint64_t count, QueueId queue,
-                  std::uint32_t priority, const TaskOptions& options, std::uint32_t bytes,
-                  WallTime created) {
-  const TaskId first(shard.id, shard.created_hi());
-  Queue& in = work.tables.queues.edit(queue);
-  in.add_ready(shard.id, first.offset(), count, priority);
-  in.created += count;
-  in.bytes += count * bytes;
-  append(work, shard, count, TaskValue::ready(queue, priority), created);
-  shard.tasks.set_payload_bytes(first.offset(), count, bytes);
-  give_label(work, shard, count, options);
-  count_waiting(work, shard, static_cast<std::int64_t>(count));
-  note(work, first, TaskState::kNone, TaskState::kReady, Cause::kCreated, {}, {},
-       static_cast<std::uint32_t>(count));
-  offer(work, queue, first, count);
+NewTasks new_run(std::uint64_t count, QueueId queue, std::uint32_t priority) {
+  return {.facts = {.queue = queue, .priority = priority},
+          .is_run = true,
+          .count = static_cast<std::uint32_t>(count)};
 }
-
-namespace {
 
 // Lease time, in so long; 0: never.
 std::int64_t in_lease(const Work& work, Millis stated, Millis of_queue) {
@@ -97,15 +82,18 @@ std::uint32_t name_fair_key(Tables& tables, QueueId queue, const TaskOptions& op
   return slot;
 }
 
-// The first state of a task that nobody else's end decides about.
-TaskState first_state(Work& work, TaskId task, const TaskFacts& facts, const OptionsRow* options) {
-  if (options != nullptr && options->unborn) return TaskState::kPending;
-  const bool holds = facts.order_key == kNoSlot || enter_key(work, facts.order_key, task);
-  if (!holds || (options != nullptr && options->after_open > 0)) return TaskState::kBlocked;
-  return is_early(work.tables, facts) ? TaskState::kDelayed : TaskState::kReady;
-}
-
 }  // namespace
+
+void create_ready(Work& work, Shard& shard, std::uint64_t count, QueueId queue,
+                  std::uint32_t priority, const TaskOptions& options, std::uint32_t bytes,
+                  WallTime created) {
+  const TaskId first(shard.id, shard.created_hi());
+  append(work, shard, count, TaskValue::ready(queue, priority), created);
+  shard.tasks.set_payload_bytes(first.offset(), count, bytes);
+  give_label(work, shard, count, options);
+  const NewTasks run = new_run(count, queue, priority);
+  transition(work, first, TaskState::kReady, Cause::kCreated, {.created = &run});
+}
 
 void create_task(Work& work, Shard& shard, QueueId queue, std::uint32_t priority,
                  const TaskOptions& options, std::uint32_t bytes, WallTime created) {
@@ -115,11 +103,10 @@ void create_task(Work& work, Shard& shard, QueueId queue, std::uint32_t priority
   append(work, shard, 1, TaskValue::ready(queue, priority), created);
   shard.tasks.set_payload_bytes(task.offset(), 1, bytes);
   give_label(work, shard, 1, options);
-  Queue& in = tables.queues.edit(queue);
-  ++in.created;
-  in.bytes += bytes;
 
-  TaskFacts facts;
+  const QueueSettings& settings = tables.queues[queue].settings;
+  NewTasks added;
+  TaskFacts& facts = added.facts;
   facts.queue = queue;
   facts.priority = priority;
   facts.order_key = name_order_key(tables, queue, options);
@@ -127,43 +114,39 @@ void create_task(Work& work, Shard& shard, QueueId queue, std::uint32_t priority
   facts.has_delay = options.delay > Millis(0);
   facts.ready_at_ms =
       facts.has_delay ? work.real_ms() + options.delay.count() : options.not_before.ms;
-  if (wants_options(options, in.settings)) {
+  if (wants_options(options, settings)) {
     make_options(work, task, facts);
     OptionsRow& row = tables.task_options.edit(facts.options);
-    fill_options(work, options, in.settings, row);
+    fill_options(work, options, settings, row);
     join_family(work, task, options, row);
   } else {
-    facts.mortal_at_ms = in_lease(work, options.time_to_live, in.settings.time_to_live);
+    facts.mortal_at_ms = in_lease(work, options.time_to_live, settings.time_to_live);
   }
-  facts.state = first_state(work, task, facts, options_of(tables, facts));
-  if (facts.state == TaskState::kReady) facts.ready_at_ms = 0;
-  note(work, task, TaskState::kNone, facts.state, Cause::kCreated);
-  start_waiting(work, task, facts);
+  // A pending child joins its series only when its parent is acked.
+  const bool pending = facts.options != kNoSlot && options.with_completion;
+  if (!pending && facts.order_key != kNoSlot) join_series(work, facts.order_key, task);
+  const TaskState state = pending ? TaskState::kPending : waiting_state(tables, task, facts);
+  transition(work, task, state, Cause::kCreated, {.created = &added});
   if (!options.after.empty()) tell_failed(work, task, options);
 }
 
 void create_void(Work& work, Shard& shard, std::uint64_t count, WallTime created, Cause cause) {
   const TaskId first(shard.id, shard.created_hi());
   append(work, shard, count, TaskValue(), created);
-  note(work, first, TaskState::kNone, TaskState::kVoid, cause, {}, {},
-       static_cast<std::uint32_t>(count));
-  told_void(work, first, count);
+  const NewTasks run = new_run(count, QueueId(), 0);
+  transition(work, first, TaskState::kVoid, cause, {.created = &run});
 }
 
 void create_quarantined(Work& work, Shard& shard, std::uint64_t count, QueueId queue,
                         std::uint32_t priority, WallTime created) {
   const TaskId first(shard.id, shard.created_hi());
-  Queue& in = work.tables.queues.edit(queue);
-  in.created += count;
-  in.quarantined += count;
   append(work, shard, count, TaskValue::quarantined(queue, priority), created);
   shard.tasks.set_label(first.offset(), count, LabelTable::kNone);
   for (std::uint64_t i = 0; i < count; ++i) {
     set_reason(work, TaskId(first.value() + i), "its payload was damaged before it was reported");
   }
-  note(work, first, TaskState::kNone, TaskState::kQuarantined, Cause::kDamaged, {}, {},
-       static_cast<std::uint32_t>(count));
-  told_void(work, first, count);
+  const NewTasks run = new_run(count, queue, priority);
+  transition(work, first, TaskState::kQuarantined, Cause::kDamaged, {.created = &run});
 }
 
 }  // namespace baton::center

@@ -94,4 +94,15 @@ bool is_lost(const Tables& tables, TaskId task, const TaskFacts& facts) {
          tables.members.shard(task.shard()).removed;
 }
 
+TaskState waiting_state(const Tables& tables, TaskId task, const TaskFacts& facts) {
+  const OptionsRow* options = options_of(tables, facts);
+  const bool holds =
+      facts.order_key == kNoSlot || tables.order_keys[facts.order_key].holder == task;
+  if (!holds || (options != nullptr && options->after_open > 0)) return TaskState::kBlocked;
+  const std::int64_t now_ms =
+      facts.has_delay ? tables.counters.real_ms : tables.counters.calendar.ms;
+  const bool early = facts.row == kNoSlot && facts.ready_at_ms > now_ms;
+  return early ? TaskState::kDelayed : TaskState::kReady;
+}
+
 }  // namespace baton::center

@@ -36,15 +36,17 @@ TaskFacts facts_of(const Tables& tables, TaskId task);
 // that already.
 bool is_lost(const Tables& tables, TaskId task, const TaskFacts& facts);
 
+// Returns kBlocked if the task waits for its ordering key or a dependency, kDelayed if it waits only
+// for its start time, and kReady otherwise.
+TaskState waiting_state(const Tables& tables, TaskId task, const TaskFacts& facts);
+
 // Whether its own work is done: it waits, or waited, for its children, and needs its payload no more.
 inline bool is_acked(const Tables& tables, const TaskFacts& facts) {
   return facts.row != kNoSlot && tables.rows[facts.row].acked;
 }
 
-// Whether a task without a row still waits for its time.
-inline bool is_early(const Tables& tables, const TaskFacts& facts) {
-  const Counters& now = tables.counters;
-  return facts.ready_at_ms > (facts.has_delay ? now.real_ms : now.calendar.ms);
+inline std::uint32_t payload_bytes(const Tables& tables, TaskId task) {
+  return tables.members.shard(task.shard()).tasks.payload_bytes(task.offset());
 }
 
 // Its type and name; both are empty once it is forgotten.

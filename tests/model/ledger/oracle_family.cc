@@ -23,7 +23,7 @@ bool Oracle::enter_key(TaskId id) {
     key.holder = id;
     return true;
   }
-  key.line.push_back(id);
+  key.series.push_back(id);
   return false;
 }
 
@@ -33,9 +33,9 @@ void Oracle::release_key(TaskId id) {
   OracleOrderKey& key = queue_of(task).order_keys[*task.order_key];
   if (key.holder != id) return;
   key.holder = TaskId();
-  if (key.line.empty()) return;
-  key.holder = key.line.front();
-  key.line.erase(key.line.begin());
+  if (key.series.empty()) return;
+  key.holder = key.series.front();
+  key.series.erase(key.series.begin());
   unblock(key.holder, Cause::kUnblocked);
 }
 
@@ -82,7 +82,7 @@ void Oracle::told_end(TaskId id, TaskState from, TaskState to) {
   OracleTask& task = tasks[id];
   if (task.order_key) {
     OracleOrderKey& key = queue_of(task).order_keys[*task.order_key];
-    std::erase(key.line, id);
+    std::erase(key.series, id);
     const bool holds_on = to == TaskState::kDead &&
                           queue_of(task).settings.on_dead == OnDead::kHoldKey &&
                           !has(Mistake::kDeadHoldsNothing);

@@ -185,7 +185,7 @@ struct OracleFairKey {
 
 struct OracleOrderKey {
   TaskId holder;
-  std::vector<TaskId> line;
+  std::vector<TaskId> series;
 };
 
 struct OracleKey {

@@ -265,7 +265,7 @@ TEST_CASE("a task keeps its ordering key while it backs off; cancelled and dead 
 
   REQUIRE(w.world.act(TaskAction::kCancel, b).status.ok());
   CHECK(w.world.state(c) == TaskState::kClaimed);
-  // Redriven: it goes to the end of the line.
+  // Redriven: it goes to the end of the series.
   REQUIRE(w.world.act(TaskAction::kRedrive, a).status.ok());
   CHECK(w.world.state(a) == TaskState::kBlocked);
   w.world.restart();
@@ -310,7 +310,7 @@ TEST_CASE("a queue that stops holding keys for dead tasks lets go of those it ho
   for (const TaskId task : next) CHECK(w.world.state(task) == TaskState::kReady);
 }
 
-TEST_CASE("a task that died in the line of its key comes back to the end of it") {
+TEST_CASE("a task that died in the series of its key comes back to the end of it") {
   World w;
   const TaskId a = w.ordered("k", w.m);
   const TaskId b = w.ordered("k", w.m);
@@ -330,34 +330,34 @@ TEST_CASE("a task that died in the line of its key comes back to the end of it")
   CHECK(order == std::vector<TaskId>{a, c, b});
 }
 
-TEST_CASE("a line of more ended tasks than an entry may touch is followed to its first live one") {
+TEST_CASE("a series of more ended tasks than an entry may touch is followed to its first live one") {
   World w;
   const TaskId a = w.ordered("k", w.m);
-  std::vector<TaskId> line;
-  for (int i = 0; i < 10'000; ++i) line.push_back(w.ordered("k", w.m));
+  std::vector<TaskId> series;
+  for (int i = 0; i < 10'000; ++i) series.push_back(w.ordered("k", w.m));
   for (int i = 0; i < 9'999; ++i)
-    REQUIRE(w.world.act(TaskAction::kCancel, line[static_cast<std::size_t>(i)]).status.ok());
+    REQUIRE(w.world.act(TaskAction::kCancel, series[static_cast<std::size_t>(i)]).status.ok());
   w.ack(w.claim(1).at(0));
   REQUIRE(w.world.state(a) == TaskState::kDone);
   REQUIRE(w.world.ledger().wants_continue());
-  CHECK(w.world.ledger().explain(line.back()).value().because == ExplainCode::kOrderKey);
+  CHECK(w.world.ledger().explain(series.back()).value().because == ExplainCode::kOrderKey);
   // Who comes meanwhile stands behind them.
   const TaskId late = w.ordered("k", w.m);
   CHECK(w.world.state(late) == TaskState::kBlocked);
   w.world.restart();
   w.world.settle();
-  CHECK(w.world.state(line.back()) == TaskState::kReady);
+  CHECK(w.world.state(series.back()) == TaskState::kReady);
   CHECK(w.world.state(late) == TaskState::kBlocked);
 }
 
-TEST_CASE("a key whose dead holder alone names it is handed on behind a long line of the gone") {
+TEST_CASE("a key whose dead holder alone names it is handed on behind a long series of the gone") {
   World w;
   REQUIRE(w.world.set({.max_attempts = 1, .ordered = true}).ok());
   w.world.create(w.m, 1);
   const Grant holder = w.claim(1).at(0);
   for (int i = 0; i < 3; ++i) w.world.create(w.m, 3000);
   REQUIRE(w.world.ask<PurgeOutcome>(Incarnation(), Purge{"q"}).status.ok());
-  // The claim ends while the line still has more of the gone than an entry may touch.
+  // The claim ends while the series still has more of the gone than an entry may touch.
   w.nack(holder);
   CHECK(w.world.state(holder.task) == TaskState::kDead);
   w.world.settle();
@@ -367,7 +367,7 @@ TEST_CASE("a key whose dead holder alone names it is handed on behind a long lin
   CHECK(w.claim(2).size() == 1);
 }
 
-TEST_CASE("a line forgets those who left it, and keeps the others in their order") {
+TEST_CASE("a series forgets those who left it, and keeps the others in their order") {
   World w;
   REQUIRE(w.world.set({.keep_count = 0, .ordered = true}).ok());
   w.world.create(w.m, 1);
@@ -408,7 +408,7 @@ TEST_CASE("a line forgets those who left it, and keeps the others in their order
   CHECK(w.world.ledger().find_queue("q").value().order_keys == 0);
 }
 
-TEST_CASE("a blocked task that is cancelled leaves the line, and a delayed one keeps the key") {
+TEST_CASE("a blocked task that is cancelled leaves the series, and a delayed one keeps the key") {
   World w;
   const TaskId a = w.world.add(w.m, {.not_before = WallTime{1'015'000}, .order_key = "k"});
   const TaskId b = w.ordered("k", w.m);

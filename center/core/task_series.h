@@ -1,4 +1,4 @@
-// TaskLine: tasks that wait for one thing in the order of coming, each with a place that is never
+// TaskSeries: tasks that wait for one thing in the order of coming, each with a place that is never
 // used again.
 //
 // Kept in chunks that copies share until they are edited (R26): a short line is as small as a
@@ -17,7 +17,7 @@
 
 namespace baton::center {
 
-class TaskLine {
+class TaskSeries {
  public:
   using Place = std::uint32_t;  // from 1 on; 0 is none. Wraps after four billion, far beyond a line
 
