@@ -1,3 +1,4 @@
+// The auditor detects every kind of broken history, and accepts a correct one.
 #include "center/core/auditor.h"
 
 #include <catch2/catch.hpp>
@@ -34,8 +35,8 @@ Transition expired(std::uint64_t offset, std::uint64_t token) {
 }
 
 // Ten tasks, of which 1 is done by token 1, 2 claimed with token 2, 3 delayed and 4 quarantined.
-struct Bench {
-  Bench() {
+struct AuditedTasks {
+  AuditedTasks() {
     REQUIRE(add({created(1, 10), granted(1, 1), acked(1, 1), granted(2, 2), granted(3, 3),
                  step(3, kClaimed, kDelayed, Cause::kNack, 3),
                  step(4, kReady, kQuarantined, Cause::kDamaged)}) == 0);
@@ -44,7 +45,7 @@ struct Bench {
     index = index.next();
     return auditor.check(index, transitions);
   }
-  // Whether exactly this is found wrong.
+  // Returns true if the transition causes exactly one violation, whose text contains `what`.
   bool finds(const Transition& transition, const std::string& what) {
     const std::uint64_t found = add({transition});
     INFO((found == 0 ? std::string("nothing found") : auditor.last().what));
@@ -56,140 +57,140 @@ struct Bench {
   Lsn index;
 };
 
+// A real ledger in which session 1 has claimed the first `claims` tasks of shard 1.
+struct AuditedLedger : test::LedgerDriver {
+  AuditedLedger(std::uint64_t managers, std::uint32_t tasks_each, std::uint64_t claims) {
+    create(home, tasks_each);
+    for (std::uint64_t n = 2; n <= managers; ++n) create(manager(n), tasks_each);
+    attach(home, 1);
+    demand(home, 1, claims);
+    held = grants();
+    REQUIRE(held.size() == claims);
+  }
+  void end_claim(std::size_t i, OperationKind kind) {
+    operate(home, 1, operation(i + 1, kind, held.at(i)));
+  }
+
+  const test::TestManager home = manager(1);
+  std::vector<Grant> held;
+};
+
 }  // namespace
 
-TEST_CASE("a claim starts once, with its own token") {
-  Bench bench;
+TEST_CASE_METHOD(AuditedTasks, "a claim starts once, with its own token") {
   const auto started = [](std::uint64_t token) {
     return step(2, kClaimed, kClaimed, Cause::kStarted, token);
   };
-  CHECK(bench.add({started(2), step(2, kClaimed, kClaimed, Cause::kSaved, 2)}) == 0);
-  CHECK(bench.finds(started(2), "started before"));
-  CHECK(bench.add({expired(2, 2), granted(2, 4), started(4), expired(2, 4), granted(2, 5)}) == 0);
-  CHECK(bench.finds(started(4), "another token"));
+  CHECK(add({started(2), step(2, kClaimed, kClaimed, Cause::kSaved, 2)}) == 0);
+  CHECK(finds(started(2), "started before"));
+  CHECK(add({expired(2, 2), granted(2, 4), started(4), expired(2, 4), granted(2, 5)}) == 0);
+  CHECK(finds(started(4), "another token"));
 }
 
-TEST_CASE("a history as it should be breaks nothing") {
-  Bench bench;
-  CHECK(bench.add({created(11, 5), step(16, kNone, kVoid, Cause::kDuplicate, 0, 3)}) == 0);
-  CHECK(bench.add({step(3, kDelayed, kReady, Cause::kBackoffOver, 3), granted(3, 4)}) == 0);
-  CHECK(bench.add({expired(3, 4), granted(3, 5), acked(3, 5)}) == 0);
-  CHECK(bench.add({step(2, kClaimed, kClaimed, Cause::kExtended, 2)}) == 0);
-  CHECK(bench.add({step(1, kNone, kNone, Cause::kSuperseded, 1)}) == 0);
+TEST_CASE_METHOD(AuditedTasks, "a history as it should be breaks nothing") {
+  CHECK(add({created(11, 5), step(16, kNone, kVoid, Cause::kDuplicate, 0, 3)}) == 0);
+  CHECK(add({step(3, kDelayed, kReady, Cause::kBackoffOver, 3), granted(3, 4)}) == 0);
+  CHECK(add({expired(3, 4), granted(3, 5), acked(3, 5)}) == 0);
+  CHECK(add({step(2, kClaimed, kClaimed, Cause::kExtended, 2)}) == 0);
+  CHECK(add({step(1, kNone, kNone, Cause::kSuperseded, 1)}) == 0);
 
-  CHECK(bench.auditor.violations() == 0);
-  CHECK(bench.auditor.state_of(task(3)) == kDone);
-  CHECK(bench.auditor.state_of(task(2)) == kClaimed);
-  CHECK(bench.auditor.state_of(task(15)) == kReady);
-  CHECK(bench.auditor.state_of(task(19)) == kNone);
-  CHECK(bench.auditor.known_tasks() == 18);
-  CHECK(bench.auditor.finished_tasks() == 5);
-  CHECK(bench.auditor.counts().completions == 2);
-  CHECK(bench.auditor.counts().claims == 5);
+  CHECK(auditor.violations() == 0);
+  CHECK(auditor.state_of(task(3)) == kDone);
+  CHECK(auditor.state_of(task(2)) == kClaimed);
+  CHECK(auditor.state_of(task(15)) == kReady);
+  CHECK(auditor.state_of(task(19)) == kNone);
+  CHECK(auditor.known_tasks() == 18);
+  CHECK(auditor.finished_tasks() == 5);
+  CHECK(auditor.counts().completions == 2);
+  CHECK(auditor.counts().claims == 5);
 }
 
-TEST_CASE("a second claim is found") {
-  Bench bench;
-  CHECK(bench.finds(granted(2, 9), "it is claimed already"));
+TEST_CASE_METHOD(AuditedTasks, "a second claim is found") {
+  CHECK(finds(granted(2, 9), "it is claimed already"));
 }
 
-TEST_CASE("a token that does not grow is found") {
-  Bench bench;
-  CHECK(bench.finds(granted(5, 3), "its token does not grow"));
+TEST_CASE_METHOD(AuditedTasks, "a token that does not grow is found") {
+  CHECK(finds(granted(5, 3), "its token does not grow"));
 }
 
-TEST_CASE("a grant of a finished task is found") {
-  Bench bench;
-  CHECK(bench.finds(granted(1, 9), "it is finished"));
+TEST_CASE_METHOD(AuditedTasks, "a grant of a finished task is found") {
+  CHECK(finds(granted(1, 9), "it is finished"));
 }
 
-TEST_CASE("a second completion is found") {
-  Bench bench;
-  CHECK(bench.finds(acked(1, 1), "it was completed before"));
+TEST_CASE_METHOD(AuditedTasks, "a second completion is found") {
+  CHECK(finds(acked(1, 1), "it was completed before"));
 }
 
-TEST_CASE("a claim that ends with another token is found") {
-  Bench bench;
-  CHECK(bench.finds(acked(2, 1), "it is claimed with another token, 2"));
+TEST_CASE_METHOD(AuditedTasks, "a claim that ends with another token is found") {
+  CHECK(finds(acked(2, 1), "it is claimed with another token, 2"));
 }
 
-TEST_CASE("an end of a claim that nobody holds is found") {
-  Bench bench;
-  CHECK(bench.finds(acked(5, 3), "it was ready before, not claimed"));
+TEST_CASE_METHOD(AuditedTasks, "an end of a claim that nobody holds is found") {
+  CHECK(finds(acked(5, 3), "it was ready before, not claimed"));
 }
 
-TEST_CASE("a task that is created twice is found") {
-  Bench bench;
-  CHECK(bench.finds(created(10, 2), "it was created before"));
+TEST_CASE_METHOD(AuditedTasks, "a task that is created twice is found") {
+  CHECK(finds(created(10, 2), "it was created before"));
 }
 
-TEST_CASE("a task that is left out is found") {
-  Bench bench;
-  CHECK(bench.finds(created(12, 1), "from offset 11 on were left out"));
+TEST_CASE_METHOD(AuditedTasks, "a task that is left out is found") {
+  CHECK(finds(created(12, 1), "from offset 11 on were left out"));
 }
 
-TEST_CASE("a task that was never created is found") {
-  Bench bench;
-  CHECK(bench.finds(granted(11, 9), "it was never created"));
+TEST_CASE_METHOD(AuditedTasks, "a task that was never created is found") {
+  CHECK(finds(granted(11, 9), "it was never created"));
 }
 
-TEST_CASE("a step that does not exist is found") {
-  Bench bench;
-  CHECK(bench.finds(step(5, kReady, kDone, Cause::kAck), "no task goes that way"));
+TEST_CASE_METHOD(AuditedTasks, "a step that does not exist is found") {
+  CHECK(finds(step(5, kReady, kDone, Cause::kAck), "no task goes that way"));
 }
 
-TEST_CASE("a grant of a task that is delayed or quarantined is found") {
-  Bench bench;
-  CHECK(bench.finds(granted(3, 9), "it was delayed before"));
-  CHECK(bench.finds(granted(4, 10), "it was quarantined before"));
+TEST_CASE_METHOD(AuditedTasks, "a grant of a task that is delayed or quarantined is found") {
+  CHECK(finds(granted(3, 9), "it was delayed before"));
+  CHECK(finds(granted(4, 10), "it was quarantined before"));
 }
 
-TEST_CASE("a grant from a manager that was removed is found") {
-  Bench bench;
-  CHECK(bench.add({step(5, kReady, kQuarantined, Cause::kRemoved, 0, 6)}) == 0);
-  CHECK(bench.finds(granted(5, 9), "it was quarantined before"));
+TEST_CASE_METHOD(AuditedTasks, "a grant from a manager that was removed is found") {
+  CHECK(add({step(5, kReady, kQuarantined, Cause::kRemoved, 0, 6)}) == 0);
+  CHECK(finds(granted(5, 9), "it was quarantined before"));
 }
 
-TEST_CASE("a parent whose own work was completed is never handed out again") {
-  Bench bench;
+TEST_CASE_METHOD(AuditedTasks, "a parent whose own work was completed is never handed out again") {
   const auto blocked = [](std::uint64_t offset, std::uint64_t token) {
     return step(offset, kClaimed, kBlocked, Cause::kAck, token);
   };
-  REQUIRE(bench.add({granted(5, 5), blocked(5, 5), granted(6, 6), blocked(6, 6)}) == 0);
-  REQUIRE(bench.add({step(6, kBlocked, kDead, Cause::kChildFailed)}) == 0);
-  REQUIRE(bench.add({step(6, kDead, kBlocked, Cause::kRedriven)}) == 0);
-  CHECK(bench.finds(step(5, kBlocked, kReady, Cause::kUnblocked), "completed before"));
-  CHECK(bench.finds(step(6, kBlocked, kReady, Cause::kUnblocked), "completed before"));
-  // A task that was only in line may begin.
-  REQUIRE(bench.add({step(11, TaskState::kNone, kBlocked, Cause::kCreated)}) == 0);
-  CHECK(bench.add({step(11, kBlocked, kReady, Cause::kUnblocked)}) == 0);
+  REQUIRE(add({granted(5, 5), blocked(5, 5), granted(6, 6), blocked(6, 6)}) == 0);
+  REQUIRE(add({step(6, kBlocked, kDead, Cause::kChildFailed)}) == 0);
+  REQUIRE(add({step(6, kDead, kBlocked, Cause::kRedriven)}) == 0);
+  CHECK(finds(step(5, kBlocked, kReady, Cause::kUnblocked), "completed before"));
+  CHECK(finds(step(6, kBlocked, kReady, Cause::kUnblocked), "completed before"));
+  // A task that was only blocked by its series may become ready.
+  REQUIRE(add({step(11, TaskState::kNone, kBlocked, Cause::kCreated)}) == 0);
+  CHECK(add({step(11, kBlocked, kReady, Cause::kUnblocked)}) == 0);
 }
 
-TEST_CASE("many tasks that wait cost the auditor next to nothing") {
-  Bench bench;
-  const std::size_t before = bench.auditor.memory_bytes();
+TEST_CASE_METHOD(AuditedTasks, "many tasks that wait cost the auditor next to nothing") {
+  const std::size_t before = auditor.memory_bytes();
   for (std::uint64_t i = 0; i < 100'000; ++i) {
     const TaskState to = i % 2 == 0 ? kDelayed : kBlocked;
-    REQUIRE(bench.add({step(11 + i, TaskState::kNone, to, Cause::kCreated)}) == 0);
+    REQUIRE(add({step(11 + i, TaskState::kNone, to, Cause::kCreated)}) == 0);
   }
-  CHECK(bench.auditor.state_of(task(11)) == kDelayed);
-  CHECK(bench.auditor.state_of(task(12)) == kBlocked);
-  CHECK(bench.auditor.memory_bytes() - before < 2'000'000);
-  CHECK(bench.finds(granted(12, 9), "it was blocked before"));
+  CHECK(auditor.state_of(task(11)) == kDelayed);
+  CHECK(auditor.state_of(task(12)) == kBlocked);
+  CHECK(auditor.memory_bytes() - before < 2'000'000);
+  CHECK(finds(granted(12, 9), "it was blocked before"));
 }
 
-TEST_CASE("nonsense is found and does no harm") {
-  Bench bench;
-  CHECK(bench.add({step(0, kReady, kClaimed, Cause::kGranted, 9)}) == 1);
-  CHECK(bench.add({step(kOffsetMax, kReady, kClaimed, Cause::kGranted, 9, 0xffffffffU)}) == 1);
+TEST_CASE_METHOD(AuditedTasks, "nonsense is found and does no harm") {
+  CHECK(add({step(0, kReady, kClaimed, Cause::kGranted, 9)}) == 1);
+  CHECK(add({step(kOffsetMax, kReady, kClaimed, Cause::kGranted, 9, 0xffffffffU)}) == 1);
 }
 
-TEST_CASE("after a violation the transition is believed") {
-  Bench bench;
-  CHECK(bench.add({granted(2, 9)}) == 1);
-  CHECK(bench.add({acked(2, 9)}) == 0);
-  CHECK(bench.auditor.violations() == 1);
-  CHECK(bench.auditor.first().transition.token == Token(9));
+TEST_CASE_METHOD(AuditedTasks, "after a violation the transition is believed") {
+  CHECK(add({granted(2, 9)}) == 1);
+  CHECK(add({acked(2, 9)}) == 0);
+  CHECK(auditor.violations() == 1);
+  CHECK(auditor.first().transition.token == Token(9));
 }
 
 TEST_CASE("many tasks that are claimed and finished in any order leave nothing behind") {
@@ -202,7 +203,7 @@ TEST_CASE("many tasks that are claimed and finished in any order leave nothing b
   }
   for (std::uint64_t i = 0; i < kTasks; ++i) {
     const std::uint64_t offset = 1 + (i * 911) % kTasks;
-    // The token that (offset - 1) = (i * 37) % kTasks got.
+    // Find the token that this offset was granted with.
     std::uint64_t k = 0;
     while ((k * 37) % kTasks != offset - 1) ++k;
     REQUIRE(auditor.check(Lsn(9000 + i), {acked(offset, k + 1)}) == 0);
@@ -231,7 +232,7 @@ TEST_CASE("every cause that ends a claim says what became of the attempt") {
   CHECK(end(kDone, Cause::kAck) == AttemptEnd::kTold);
   CHECK(end(kClaimed, Cause::kExtended) == AttemptEnd::kNone);
   CHECK(attempt_end(created(1, 1), {}) == AttemptEnd::kNone);
-  // The payload is gone on the way back: the entry tells who ended the claim.
+  // If the payload is gone when the task returns, only the entry shows who ended the claim.
   CHECK(end(kQuarantined, Cause::kSealed) == AttemptEnd::kUncertain);
   Entry released;
   released.batches.push_back({Incarnation(1), {}});
@@ -252,34 +253,20 @@ TEST_CASE("every cause that ends a claim says what became of the attempt") {
 }
 
 TEST_CASE("ledger and transitions agree about every end that is remembered") {
-  test::LedgerDriver driver;
-  const test::TestManager m = driver.manager(1);
-  driver.create(m, 4);
-  driver.attach(m, 1);
-  driver.demand(m, 1, 2);
-  const std::vector<Grant> grants = driver.grants();
-  driver.operate(m, 1, test::LedgerDriver::operation(1, OperationKind::kAck, grants.at(0)));
+  AuditedLedger driver(/*managers=*/1, /*tasks_each=*/4, /*claims=*/2);
+  driver.end_claim(0, OperationKind::kAck);
   for (const std::uint64_t offset : {2U, 3U}) {
-    REQUIRE(driver.act(TaskAction::kCancel, TaskId(m.shard, Offset(offset)), "why").status.ok());
-    REQUIRE(driver.state(TaskId(m.shard, Offset(offset))) == kCancelled);
+    REQUIRE(driver.act(TaskAction::kCancel, task(offset), "why").status.ok());
+    REQUIRE(driver.state(task(offset)) == kCancelled);
   }
   CHECK(driver.auditor().disagreement(driver.ledger()).empty());
 }
 
 TEST_CASE("an auditor that begins over a restored ledger knows what is finished and who claims") {
-  test::LedgerDriver driver;
-  const test::TestManager a = driver.manager(1);
-  const test::TestManager b = driver.manager(2);
-  driver.create(a, 20);
-  driver.create(b, 20);
-  driver.attach(a, 1);
-  driver.demand(a, 1, 6);
-  const std::vector<Grant> grants = driver.grants();
-  REQUIRE(grants.size() == 6);
-  for (std::uint64_t i = 0; i < 3; ++i) {
-    driver.operate(a, 1, test::LedgerDriver::operation(1 + i, OperationKind::kAck, grants[i]));
-  }
-  driver.operate(a, 1, test::LedgerDriver::operation(4, OperationKind::kNack, grants[3]));
+  AuditedLedger driver(/*managers=*/2, /*tasks_each=*/20, /*claims=*/6);
+  const std::vector<Grant>& grants = driver.held;
+  for (std::size_t i = 0; i < 3; ++i) driver.end_claim(i, OperationKind::kAck);
+  driver.end_claim(3, OperationKind::kNack);
 
   Auditor auditor;
   auditor.begin_at(driver.ledger());
@@ -294,15 +281,8 @@ TEST_CASE("an auditor that begins over a restored ledger knows what is finished 
   };
   CHECK(auditor.check(Lsn(1000), {grant_again(grants[0])}) == 1);
   CHECK(auditor.check(Lsn(1001), {grant_again(grants[4])}) == 1);
-  CHECK(auditor.check(Lsn(1002), {Transition{TaskId(b.shard, Offset(7)),
-                                             1,
-                                             kReady,
-                                             kClaimed,
-                                             Cause::kGranted,
-                                             grants[5].token,
-                                             {}}}) == 1);
-  CHECK(auditor.check(
-            Lsn(1003),
-            {Transition{TaskId(b.shard, Offset(20)), 1, kNone, kReady, Cause::kCreated, {}, {}}}) ==
-        1);
+  const Transition old_token{task(7, 2), 1, kReady, kClaimed, Cause::kGranted, grants[5].token, {}};
+  CHECK(auditor.check(Lsn(1002), {old_token}) == 1);
+  const Transition created_again{task(20, 2), 1, kNone, kReady, Cause::kCreated, {}, {}};
+  CHECK(auditor.check(Lsn(1003), {created_again}) == 1);
 }
