@@ -1,7 +1,7 @@
-// EventRelay: passes FOLLOW of clients on to the center, and its answers back.
+// EventRelay: forwards FOLLOW requests of clients to the center, and returns the answers.
 //
-// It knows a reader only while a question is open. An answer for a client that is behind with its
-// reading waits here, so that many readers on one connection do not get it cut off.
+// It keeps state only for open requests. An answer is held back while its connection is behind, so
+// that many readers on one connection do not get it closed as a slow reader.
 #pragma once
 
 #include <cstddef>
@@ -12,7 +12,7 @@
 #include <string_view>
 #include <utility>
 
-#include "common/net/server.h"
+#include "common/net/reply.h"
 #include "manager/service/center_link.h"
 
 namespace baton::manager {
@@ -21,20 +21,20 @@ class EventRelay {
  public:
   static constexpr std::size_t kQuestionsMax = 4096;
 
-  EventRelay(Server& server, CenterLink& link) : server_(server), link_(link) {}
+  explicit EventRelay(CenterLink& link) : link_(link) {}
 
-  // Not ok: not understood (see ServerHandler::on_frame).
-  Status on_follow(ServerConnection& peer, const Frame& frame);
-  void on_drained(ServerConnection& peer);
-  void on_closed(ConnectionId peer);
-  // What waits is answered as unavailable, and so is what comes.
+  Status on_follow(const v1::Follow& follow, Reply<v1::Events> reply);
+  void on_drained(ConnectionId connection);
+  void on_closed(ConnectionId connection);
+  // Answers open and future requests with unavailable.
   void drain();
 
  private:
-  using Key = std::pair<ConnectionId, std::uint64_t>;  // with the client's request id
+  using Key = std::pair<ConnectionId, std::uint64_t>;  // The number is the client's request id.
   struct Question {
-    std::uint64_t at_center = 0;        // its request id there
-    std::optional<std::string> answer;  // the metadata of EVENTS, until the client has room
+    Reply<v1::Events> reply;
+    std::uint64_t at_center = 0;        // The request id at the center.
+    std::optional<std::string> answer;  // A serialized v1::Events that is being held back.
   };
   using Questions = std::map<Key, Question>;
 
@@ -42,7 +42,6 @@ class EventRelay {
   void on_answer(const Key& key, const Status& status, std::string_view events);
   Questions::iterator forget(Questions::iterator question);
 
-  Server& server_;
   CenterLink& link_;
   Questions questions_;
   bool draining_ = false;

@@ -1,21 +1,125 @@
 #include "manager/service/manager_node.h"
 
+#include <algorithm>
 #include <utility>
 
-#include "manager/service/manager_daemon.h"
+#include "manager/service/manager_parts.h"
+#include "manager/service/own_address.h"
 
 namespace baton::manager {
+namespace {
 
-Result<std::unique_ptr<ManagerNode>> ManagerNode::open(
-    NodeContext context, ManagerOptions options, std::function<void(const Status&)> on_failed) {
-  auto daemon = std::make_unique<ManagerDaemon>(context, std::move(options), std::move(on_failed));
-  BATON_RETURN_IF_ERROR(daemon->start());
-  return std::unique_ptr<ManagerNode>(std::move(daemon));
+constexpr std::uint64_t kTicksPerMembers = 5;  // How often the member list is refreshed.
+constexpr Duration kPeerMayComeBack = std::chrono::seconds(60);
+// A stop may take 10 s. Requests in flight get this much; closing connections has its own limit.
+constexpr Duration kDrainMax = std::chrono::seconds(6);
+constexpr Duration kDrainStep = std::chrono::milliseconds(10);
+
+Status check_manager_options(const ManagerOptions& options) {
+  if (options.centers.empty()) {
+    return Status(ErrorCode::kInvalidArgument, "the address of the center is missing");
+  }
+  if (options.payload_bytes_max == 0 || options.payload_bytes_max > kPayloadBytesHardMax) {
+    return Status(ErrorCode::kInvalidArgument, "the payload limit must be 1 byte to 16 MiB");
+  }
+  if (options.advertise) BATON_RETURN_IF_ERROR(check_advertise(*options.advertise));
+  return {};
 }
 
-ManagerState ManagerDaemon::state() const {
-  return {link_->is_open(), registrar_->registered() && rules_->known(), disk_->is_low(),
-          logs_->syncs()};
+}  // namespace
+
+Result<std::unique_ptr<ManagerNode>> ManagerNode::open(
+    NodeContext context, const ManagerOptions& options,
+    std::function<void(const Status&)> on_failed) {
+  BATON_RETURN_IF_ERROR(check_manager_options(options));
+  std::unique_ptr<ManagerNode> node(new ManagerNode(context, std::move(on_failed)));
+  BATON_RETURN_IF_ERROR(node->start(context, options));
+  return node;
+}
+
+ManagerNode::ManagerNode(const NodeContext& context, std::function<void(const Status&)> on_failed)
+    : on_failed_(std::move(on_failed)),
+      random_(context.seed),
+      context_{context.loop, context.logger, random_, metrics_, alive_, context.boot} {}
+
+ManagerNode::~ManagerNode() = default;
+
+Status ManagerNode::start(const NodeContext& context, const ManagerOptions& options) {
+  PayloadLog::Options log_options;
+  log_options.sync_mode = options.sync_mode;
+  log_options.stretch_bytes = options.stretch_bytes;
+  BATON_ASSIGN_OR_RETURN(logs_, ShardLogs::open(context, options.data, random_, log_options));
+  const auto fail = [this](const Status& status) {
+    if (const auto on_failed = std::exchange(on_failed_, nullptr)) on_failed(status);
+  };
+  logs_->set_on_failed(fail);
+  parts_ = std::make_unique<ManagerParts>(context_, context.transport, *logs_, options, fail);
+  BATON_RETURN_IF_ERROR(parts_->start(context.transport));
+  tick();
+  return {};
+}
+
+Address ManagerNode::address() const { return parts_->dispatcher.server().address(); }
+
+ManagerState ManagerNode::state() const {
+  return {parts_->link.is_open(), parts_->registrar.registered() && parts_->rules.known(),
+          parts_->disk.is_low(), logs_->syncs()};
+}
+
+void ManagerNode::tick() {
+  ++ticks_;
+  parts_->disk.look();
+  parts_->disk.set_room_elsewhere(room_elsewhere());
+  if (parts_->registrar.registered()) {
+    parts_->duties.beat();
+    parts_->rules.tick();
+    parts_->damage.tick();
+    parts_->collector.tick();
+    parts_->audit.tick();
+    if (ticks_ % kTicksPerMembers == 0) parts_->duties.refresh_members();
+  }
+  parts_->peer_links.beat(parts_->disk.is_full());
+  context_.call_after(kPingInterval, [this] { tick(); });
+}
+
+// Returns true if another manager may have room. That includes one that went offline recently, and
+// is assumed until the center has listed the members.
+bool ManagerNode::room_elsewhere() const {
+  const MonoTime now = context_.loop.now();
+  const auto& others = parts_->members.others();
+  return !parts_->members.known() ||
+         std::any_of(others.begin(), others.end(), [&](const auto& other) {
+           const auto& [name, online_at] = other;
+           return now - online_at < kPeerMayComeBack && !parts_->peers.is_full(name);
+         });
+}
+
+void ManagerNode::drain(std::function<void()> done) {
+  drained_ = std::move(done);
+  drain_deadline_ = context_.loop.now() + kDrainMax;
+  parts_->dispatcher.server().say_goodbye("the manager is stopping");
+  parts_->produce.drain();
+  parts_->sessions.drain();
+  parts_->queries.drain();
+  parts_->acts.drain();
+  parts_->events.drain();
+  drain_step();
+}
+
+void ManagerNode::drain_step() {
+  // Without a center, the commands of sessions cannot finish, so do not wait for them.
+  const bool center_is_there = parts_->registrar.registered();
+  const bool idle = parts_->produce.idle() && parts_->courier.idle() &&
+                    (parts_->sessions.idle() || !center_is_there);
+  if (!idle && context_.loop.now() < drain_deadline_) {
+    context_.call_after(kDrainStep, [this] { drain_step(); });
+    return;
+  }
+  parts_->dispatcher.server().drain(context_.guarded([this] {
+    parts_->link.stop();
+    parts_->peer_links.stop();
+    drained_();
+  }));
 }
 
 }  // namespace baton::manager

@@ -1,7 +1,8 @@
-// ManagerNode: one manager, from its data directory to its port and its channel to the center.
+// ManagerNode: one complete manager, with its data directory, its port and its channel to the
+// center.
 //
-// The daemon, `baton dev` and the simulator all run this class. Destroying it stops at once, as
-// kill -9 would, but for files being closed.
+// The daemon, `baton dev` and the simulator all run this class. Destroying it stops the manager at
+// once, like kill -9, except that files are closed.
 #pragma once
 
 #include <functional>
@@ -15,48 +16,77 @@
 #include "common/net/node_context.h"
 #include "common/storage/commit_pacer.h"
 #include "manager/service/manager_metrics.h"
+#include "manager/service/service_context.h"
 
 namespace baton::manager {
 
 struct ManagerOptions {
   Address listen{"127.0.0.1", kManagerPortDefault};
   std::vector<Address> centers;
-  std::string data;  // directory, created when missing
-  std::string name;  // empty: the one of the data directory, or at first start its address
-  std::optional<Address> advertise;  // where others reach it; none: see own_address.h
+  std::string data;  // The data directory. It is created if missing.
+  // If empty, the stored name is used, or at the first start the manager's address.
+  std::string name;
+  std::optional<Address> advertise;  // If unset, see own_address.h.
   std::size_t connections_max = 10'000;
-  std::size_t handshakes_max = 1024;  // unfinished ones beside them
+  std::size_t handshakes_max = 1024;  // Unfinished handshakes, in addition to connections_max.
   std::size_t payload_bytes_max = kPayloadBytesDefaultMax;
-  // Bytes; below, nothing new is stored. None: what fits the disk (disk_room.h).
+  // New tasks are refused below this many free bytes. If unset, it depends on the disk size
+  // (disk_room.h).
   std::optional<std::uint64_t> disk_free_min;
-  // The simulator forces the other modes, and makes stretches so small that short runs fill them.
+  // The simulator overrides these two, to cover every sync mode and to fill stretches in short
+  // runs.
   SyncMode sync_mode = SyncMode::kAdaptive;
   std::size_t stretch_bytes = std::size_t{4} << 20;
-  std::size_t producers_max = 65'536;  // active at once; others get retry_later
+  std::size_t producers_max = 65'536;  // Further active producers get retry_later.
 };
 
-// How a manager is at one moment.
+// The current health of a manager.
 struct ManagerState {
   bool has_center = false;
-  bool registered = false;  // with the center that it has now, and told the rules of the queues
+  bool registered = false;  // Registered on the current channel, and the queue rules are known.
   bool disk_low = false;
   const Histogram& syncs;
 };
 
+struct ManagerParts;
+class ShardLogs;
+
 class ManagerNode {
  public:
-  // Opens the data directory, verifies the log's tail, listens. Every error is one clear sentence.
-  // The center need not be there: it is looked for until it is found.
-  static Result<std::unique_ptr<ManagerNode>> open(NodeContext context, ManagerOptions options,
+  // Opens the data directory, verifies the log's tail and starts listening. The center need not be
+  // up: the manager keeps trying to connect. `on_failed` is called at most once, with an error
+  // after which the process must exit.
+  static Result<std::unique_ptr<ManagerNode>> open(NodeContext context,
+                                                   const ManagerOptions& options,
                                                    std::function<void(const Status&)> on_failed);
-  virtual ~ManagerNode() = default;
+  ~ManagerNode();
 
-  [[nodiscard]] virtual Address address() const = 0;
-  [[nodiscard]] virtual const ManagerMetrics& metrics() const = 0;
-  [[nodiscard]] virtual ManagerState state() const = 0;
-  // SIGTERM: stop accepting, end waits, tell clients to go elsewhere, flush, close. `done` comes
-  // within 10 s. Open claims stay valid.
-  virtual void drain(std::function<void()> done) = 0;
+  [[nodiscard]] Address address() const;
+  [[nodiscard]] const ManagerMetrics& metrics() const { return metrics_; }
+  [[nodiscard]] ManagerState state() const;
+  // Stops in an orderly way: stops accepting, ends waits, sends clients elsewhere, flushes and
+  // closes. Calls `done` within 10 s. Open claims stay valid.
+  void drain(std::function<void()> done);
+
+ private:
+  ManagerNode(const NodeContext& context, std::function<void(const Status&)> on_failed);
+
+  Status start(const NodeContext& context, const ManagerOptions& options);
+  void tick();
+  [[nodiscard]] bool room_elsewhere() const;
+  void drain_step();
+
+  std::function<void(const Status&)> on_failed_;
+  Random random_;
+  ManagerMetrics metrics_;
+  std::shared_ptr<const void> alive_ = std::make_shared<int>(0);
+  ServiceContext context_;
+  std::unique_ptr<ShardLogs> logs_;
+  std::unique_ptr<ManagerParts> parts_;
+
+  std::uint64_t ticks_ = 0;
+  std::function<void()> drained_;
+  MonoTime drain_deadline_{};
 };
 
 }  // namespace baton::manager

@@ -10,24 +10,22 @@
 namespace baton::manager {
 namespace {
 
-constexpr std::size_t kShardsTrackedMax = 4096;  // of a cluster; beyond it the newest are not noted
+constexpr std::size_t kShardsTrackedMax = 4096;  // Further shards are ignored.
 
-// Also what stands for an item before its read came back: "not here, ask again" is never wrong.
+// Also the initial value of every item, because asking the peer to retry is always safe.
 Status not_here() { return Status(ErrorCode::kRetryLater, "this manager does not keep the shard"); }
 
 }  // namespace
 
-Status PeerService::on_fetch(ServerConnection& peer, const Frame& frame) {
-  v1::PeerFetch request;
-  BATON_RETURN_IF_ERROR(parse_metadata(frame.metadata, request));
+Status PeerService::on_fetch(const v1::PeerFetch& request, Reply<v1::PeerFetched> reply) {
   BATON_RETURN_IF_ERROR(
       check_items("task and result", request.task_size() + request.result_size(), kBatchItemsMax));
   auto fetch = std::make_shared<Fetch>();
-  fetch->peer = peer.id();
-  fetch->request = frame.request_id;
+  fetch->reply = reply;
   fetch->items.assign(static_cast<std::size_t>(request.task_size() + request.result_size()),
                       not_here());
-  fetch->open = 1;  // this call's own, so that a store that answers at once cannot finish it early
+  // Count this call too, so that a read that completes at once cannot finish the fetch early.
+  fetch->open = 1;
   read_tasks(fetch, request);
   read_results(fetch, request);
   finish(fetch);
@@ -90,10 +88,9 @@ void PeerService::finish(const std::shared_ptr<Fetch>& fetch) {
   if (--fetch->open == 0) answer(*fetch);
 }
 
-// Cut short where the frame is full: the rest is retry_later, the peer asks for it again.
+// Items that do not fit into the frame get retry_later, and the peer requests them again.
 void PeerService::answer(const Fetch& fetch) {
-  ServerConnection* peer = server_->find(fetch.peer);
-  if (peer == nullptr) return;
+  if (!fetch.reply.is_open()) return;
   v1::PeerFetched answer;
   std::vector<std::string_view> payload;
   std::size_t room = frame_bytes_max_ - kFrameMetadataBytesMax;
@@ -118,7 +115,7 @@ void PeerService::answer(const Fetch& fetch) {
     payload.push_back(record.bytes);
     ++context_.metrics.payloads_served;
   }
-  peer->send(v1::PEER_FETCHED, fetch.request, answer, payload);
+  fetch.reply(answer, payload);
 }
 
 bool PeerService::is_full(const std::string& name) const {
@@ -126,13 +123,12 @@ bool PeerService::is_full(const std::string& name) const {
                      [&name](const auto& full) { return full.second == name; });
 }
 
-Status PeerService::on_beat(ServerConnection& peer, const Frame& frame) {
-  v1::PeerBeat beat;
-  BATON_RETURN_IF_ERROR(parse_metadata(frame.metadata, beat));
+void PeerService::on_beat(const v1::PeerBeat& beat, ConnectionId connection,
+                          const std::string& peer_name) {
   if (beat.full()) {
-    full_[peer.id()] = peer.hello().name();
+    full_[connection] = peer_name;
   } else {
-    full_.erase(peer.id());
+    full_.erase(connection);
   }
   for (const v1::ShardEnd& end : beat.end()) {
     const ShardId shard(end.shard());
@@ -140,7 +136,6 @@ Status PeerService::on_beat(ServerConnection& peer, const Frame& frame) {
     Offset& known = ends_[shard];
     known = std::max(known, Offset(end.durable_end()));
   }
-  return {};
 }
 
 }  // namespace baton::manager

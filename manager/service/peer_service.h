@@ -1,5 +1,5 @@
-// PeerService: what other managers ask of this one: payloads, result records, and telling how far
-// their shards are durable.
+// PeerService: serves other managers. It returns payloads and result records, and remembers the
+// durable ends and disk states that peers report.
 #pragma once
 
 #include <cstdint>
@@ -11,7 +11,7 @@
 #include "proto/peer.pb.h"
 
 #include "common/base/ids.h"
-#include "common/net/server.h"
+#include "common/net/reply.h"
 #include "manager/service/service_context.h"
 #include "manager/service/shard_logs.h"
 
@@ -22,18 +22,15 @@ class PeerService {
   PeerService(ServiceContext& context, ShardLogs& logs, std::size_t frame_bytes_max)
       : context_(context), logs_(logs), frame_bytes_max_(frame_bytes_max) {}
 
-  void set_server(Server& server) { server_ = &server; }
+  Status on_fetch(const v1::PeerFetch& request, Reply<v1::PeerFetched> reply);
+  void on_beat(const v1::PeerBeat& beat, ConnectionId connection, const std::string& peer_name);
+  void on_closed(ConnectionId connection) { full_.erase(connection); }
 
-  // Not ok: not understood (see ServerHandler::on_frame).
-  Status on_fetch(ServerConnection& peer, const Frame& frame);
-  Status on_beat(ServerConnection& peer, const Frame& frame);
-  void on_closed(const ServerConnection& peer) { full_.erase(peer.id()); }
-
-  // Whether the manager of this name says that its disk takes no new tasks.
+  // Returns true if the named manager has reported that its disk is full.
   [[nodiscard]] bool is_full(const std::string& name) const;
 
-  // The highest durable end that any peer told of each shard: what a center must hear before it
-  // believes a store that says less.
+  // Returns the highest durable end that any peer reported for each shard. The center needs these
+  // to detect a store that was rolled back.
   [[nodiscard]] const std::map<ShardId, Offset>& durable_ends() const { return ends_; }
 
  private:
@@ -44,10 +41,9 @@ class PeerService {
     std::string content_type;
   };
   struct Fetch {
-    ConnectionId peer = 0;
-    std::uint64_t request = 0;
+    Reply<v1::PeerFetched> reply;
     std::vector<Result<Record>> items;
-    std::size_t open = 0;  // reads without an answer
+    std::size_t open = 0;  // The number of unfinished reads.
   };
 
   void read_tasks(const std::shared_ptr<Fetch>& fetch, const v1::PeerFetch& request);
@@ -58,10 +54,8 @@ class PeerService {
   ServiceContext& context_;
   ShardLogs& logs_;
   const std::size_t frame_bytes_max_;
-  Server* server_ = nullptr;
   std::map<ShardId, Offset> ends_;
-  std::map<ConnectionId, std::string>
-      full_;  // connections of managers without room, and their names
+  std::map<ConnectionId, std::string> full_;  // The names of peers whose disk is full.
 };
 
 }  // namespace baton::manager

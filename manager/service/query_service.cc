@@ -6,7 +6,6 @@
 
 #include "common/base/limits.h"
 #include "common/base/wire_features.h"
-#include "common/net/frame.h"
 #include "manager/service/wire.h"
 
 namespace baton::manager {
@@ -20,7 +19,7 @@ constexpr std::uint32_t kPageMax = 1000;
 
 Status invalid(const char* why) { return Status(ErrorCode::kInvalidArgument, why); }
 
-// The task that the question is about, if it is about one.
+// Returns the task that the query is about, or an unset id.
 TaskId task_of(const v1::Query& query) {
   if (query.what_case() == v1::Query::kTaskShow) return TaskId(query.task_show().task());
   if (query.what_case() == v1::Query::kTaskResult) return TaskId(query.task_result().task());
@@ -31,22 +30,23 @@ TaskId task_of(const v1::Query& query) {
   return TaskId();
 }
 
-// Of a list of tasks: the number of one. The ledger would take any other for the end.
+// The cursor of a task list is a task number. The ledger would treat anything else as the end of
+// the list.
 Status check_task_cursor(const std::string& cursor) {
   std::uint64_t number = 0;
   const char* end = cursor.data() + cursor.size();
   const auto [stopped, error] = std::from_chars(cursor.data(), end, number);
   if (cursor.empty() || (error == std::errc() && stopped == end)) return {};
-  return invalid("no list has had this cursor");
+  return invalid("the cursor is not valid for this list");
 }
 
 Status check_consumer_list(const v1::ConsumerList& list) {
-  if (list.limit() == 0 || list.limit() > kPageMax) return invalid("limit is 1 to 1,000");
+  if (list.limit() == 0 || list.limit() > kPageMax) return invalid("limit must be 1 to 1,000");
   return {};
 }
 
 Status check_queue_list(const v1::QueueList& list) {
-  if (list.limit() == 0 || list.limit() > kPageMax) return invalid("limit is 1 to 1,000");
+  if (list.limit() == 0 || list.limit() > kPageMax) return invalid("limit must be 1 to 1,000");
   if (!list.cursor().empty()) BATON_RETURN_IF_ERROR(validate_queue_name(list.cursor()));
   return list.prefix().empty() ? Status() : validate_queue_name(list.prefix());
 }
@@ -55,23 +55,24 @@ Status check_list(const v1::TaskList& list) {
   const bool all_queues = list.newest_first() && list.queue().empty();
   if (!all_queues) BATON_RETURN_IF_ERROR(validate_queue_name(list.queue()));
   if (!std::all_of(list.states().begin(), list.states().end(), v1::TaskState_IsValid))
-    return invalid("states names what is no state of a task");
-  if (!v1::TaskState_IsValid(list.state())) return invalid("state is no state of a task");
+    return invalid("states contains an unknown task state");
+  if (!v1::TaskState_IsValid(list.state())) return invalid("state is not a known task state");
   if (list.reason_has().size() > kReasonBytesMax) return invalid("reason_has is over 1,024 bytes");
   if (list.order_key().size() > kTaskTextBytesMax) return invalid("order_key is over 200 bytes");
   if (list.fair_key().size() > kTaskTextBytesMax) return invalid("fair_key is over 200 bytes");
   if (list.type().size() > kTaskTextBytesMax) return invalid("type is over 200 bytes");
   if (list.name_has().size() > kTaskTextBytesMax) return invalid("name_has is over 200 bytes");
-  // The cursor of a list from the newest task on is the center's to check.
+  // The center checks the cursor of a newest-first list.
   return list.newest_first() ? Status() : check_task_cursor(list.cursor());
 }
 
-// Ranges of single values; what they mean together only the queue's other settings tell.
+// Checks only the range of each value. Whether they fit together depends on the queue's other
+// settings.
 Status check_queue_set(const v1::QueueSet& set) {
   BATON_RETURN_IF_ERROR(validate_queue_name(set.queue()));
   const QueueChange change = queue_change_from_wire(set.settings());
   QueueSettings settings = changed(QueueSettings(), change);
-  // Half of a pair is judged by the ledger, which knows the other half.
+  // If only one backoff bound is given, the ledger compares it with the other.
   if (!change.backoff_max)
     settings.backoff_max = std::max(settings.backoff_max, settings.backoff_min);
   if (!change.backoff_min)
@@ -85,21 +86,21 @@ QueryService::QueryService(ServiceContext& context, ShardLogs& logs, CenterLink&
                            RecordSource& records, const Members& members)
     : context_(context), logs_(logs), link_(link), records_(records), members_(members) {}
 
-Status QueryService::on_query(ServerConnection& peer, const Frame& frame) {
+Status QueryService::on_query(const v1::Query& query, Reply<v1::Answer> reply) {
   auto question = std::make_shared<Question>();
-  BATON_RETURN_IF_ERROR(parse_metadata(frame.metadata, question->query));
-  question->peer = peer.id();
-  question->request = frame.request_id;
+  question->query = query;
+  question->reply = reply;
   const std::uint32_t timeout_ms = question->query.timeout_ms();
   const Duration timeout =
       timeout_ms == 0 ? kTimeoutDefault : std::min<Duration>(Millis(timeout_ms), kTimeoutMax);
   question->deadline = context_.loop.now() + timeout;
   question->pause = kPauseMin;
-  if (open_[peer.id()] >= kOpenPerConnectionMax) {
-    fail(*question, Status(ErrorCode::kRetryLater, "1,024 questions of this connection are open"));
+  if (open_[reply.connection()] >= kOpenPerConnectionMax) {
+    fail(*question,
+         Status(ErrorCode::kRetryLater, "this connection already has 1,024 open queries"));
     return {};
   }
-  ++open_[peer.id()];
+  ++open_[reply.connection()];
   question->counted = true;
 
   if (const Status status = check(question->query); !status.ok()) {
@@ -121,13 +122,13 @@ Status QueryService::check(const v1::Query& query) {
                                     : Status(ErrorCode::kNotFound, "no task has that id");
     case v1::Query::kTaskHistory:
       if (query.task_history().limit() == 0 || query.task_history().limit() > kPageMax) {
-        return invalid("limit is 1 to 1,000");
+        return invalid("limit must be 1 to 1,000");
       }
       return task_of(query).valid() ? Status()
                                     : Status(ErrorCode::kNotFound, "no task has that id");
     case v1::Query::kTaskList:
       if (query.task_list().limit() == 0 || query.task_list().limit() > kPageMax) {
-        return invalid("limit is 1 to 1,000");
+        return invalid("limit must be 1 to 1,000");
       }
       return check_list(query.task_list());
     case v1::Query::kQueueShow:
@@ -151,7 +152,7 @@ Status QueryService::check(const v1::Query& query) {
     case v1::Query::WHAT_NOT_SET:
       break;
   }
-  return invalid("the query asks nothing that this manager knows");
+  return invalid("this manager does not know this kind of query");
 }
 
 Status QueryService::check_task(TaskId task) {
@@ -175,7 +176,7 @@ void QueryService::ask(const QuestionPtr& question) {
   }
   v1::ChannelQuery query;
   *query.mutable_query() = question->query;
-  // Where the payload is does not need the ledger; whether there is such a task does.
+  // The ledger is only asked whether the task exists. The task id locates the payload.
   if (question->query.has_task_payload()) {
     query.mutable_query()->mutable_task_show()->set_task(question->query.task_payload().task());
   }
@@ -193,8 +194,8 @@ void QueryService::on_answer(const QuestionPtr& question, const Status& status,
   if (outcome.ok() && answer.what_case() == v1::ChannelAnswer::kAnswer) {
     outcome = status_from_wire(answer.answer().code(), answer.answer().message());
   }
-  // A task above created_hi: the ledger will hear of it, unless its shard says that there is none
-  // (R4).
+  // The task is at or above created_hi. It may be confirmed but not yet reported, so retry unless
+  // its shard is local and has no such offset.
   if (const TaskId task = task_of(question->query);
       outcome.code() == ErrorCode::kUnavailable && task) {
     if (const Status none = check_task(task); !none.ok()) return fail(*question, none);
@@ -231,7 +232,8 @@ void QueryService::complete(v1::Answer& answer) const {
   for (v1::TaskInfo& task : *answer.mutable_tasks()->mutable_task()) complete(task);
 }
 
-// A center that listens on all addresses does not know where it is; this manager has found it.
+// A center that listens on all addresses does not know its own. Use the one that this manager
+// connected to.
 void QueryService::complete(v1::CenterInfo& center) const {
   const auto told = parse_address(center.address());
   if (told.ok() && told.value().is_any()) center.set_address(link_.address().to_string());
@@ -263,8 +265,8 @@ void QueryService::fetch_result(const QuestionPtr& question, std::uint64_t index
 
 void QueryService::limit_fetch(const QuestionPtr& question) {
   question->timer = context_.call_after(question->deadline - context_.loop.now(), [this, question] {
-    fail(*question,
-         Status(ErrorCode::kDeadlineExceeded, "the manager that keeps it did not answer in time"));
+    fail(*question, Status(ErrorCode::kDeadlineExceeded,
+                           "the manager that stores the record did not answer in time"));
   });
 }
 
@@ -289,7 +291,7 @@ void QueryService::fetch_payload(const QuestionPtr& question, v1::Answer answer)
 void QueryService::send_result(Question& question, std::uint64_t index,
                                const v1::ResultPlace& place, const Result<ResultContent>& found) {
   if (!found.ok()) {
-    // The ledger points to it, so it exists: where it should be it was not found.
+    // The ledger points to this record, so a missing record means data loss.
     const bool missing = found.status().code() == ErrorCode::kNotFound;
     return fail(question, missing ? Status(ErrorCode::kDataLoss, "the result record is missing")
                                   : found.status());
@@ -314,13 +316,12 @@ void QueryService::fail(Question& question, const Status& status) {
 
 void QueryService::send(Question& question, const v1::Answer& answer, std::string_view payload) {
   if (std::exchange(question.answered, true)) return;
-  if (const auto open = open_.find(question.peer); question.counted && --open->second == 0)
+  if (const auto open = open_.find(question.reply.connection());
+      question.counted && --open->second == 0)
     open_.erase(open);
   context_.loop.cancel(std::exchange(question.timer, 0));
-  ServerConnection* peer = server_->find(question.peer);
-  if (peer == nullptr) return;
-  if (payload.empty()) return peer->send(v1::ANSWER, question.request, answer);
-  peer->send(v1::ANSWER, question.request, answer, {&payload, 1});
+  if (payload.empty()) return question.reply(answer);
+  question.reply(answer, {&payload, 1});
 }
 
 }  // namespace baton::manager

@@ -1,6 +1,7 @@
-// QueryService: QUERY of clients. The center knows the answers; this passes the questions on, waits
-// for tasks that the ledger has not heard of yet (R4), fills in where payloads are, and fetches
-// results and payloads.
+// QueryService: serves QUERY requests of clients.
+//
+// It forwards each query to the center, retries for tasks that have not been reported to the ledger
+// yet, adds the location of payloads, and fetches results and payloads.
 #pragma once
 
 #include <cstddef>
@@ -12,7 +13,7 @@
 #include "proto/broker.pb.h"
 #include "proto/center.pb.h"
 
-#include "common/net/server.h"
+#include "common/net/reply.h"
 #include "manager/service/center_link.h"
 #include "manager/service/members.h"
 #include "manager/service/record_source.h"
@@ -23,34 +24,30 @@ namespace baton::manager {
 
 class QueryService {
  public:
-  // So that one client cannot take all the places for waiting that the center has.
+  // Keeps one client from using up the center's capacity for waiting queries.
   static constexpr std::size_t kOpenPerConnectionMax = 1024;
 
   QueryService(ServiceContext& context, ShardLogs& logs, CenterLink& link, RecordSource& records,
                const Members& members);
 
-  void set_server(Server& server) { server_ = &server; }
-
-  // Not ok: not understood (see ServerHandler::on_frame).
-  Status on_query(ServerConnection& peer, const Frame& frame);
-  // Questions that wait are answered as unavailable, new ones too.
+  Status on_query(const v1::Query& query, Reply<v1::Answer> reply);
+  // After this call, new queries and retries fail with unavailable.
   void drain() { draining_ = true; }
 
  private:
   struct Question {
-    ConnectionId peer = 0;
-    std::uint64_t request = 0;
+    Reply<v1::Answer> reply;
     v1::Query query;
     MonoTime deadline{};
-    Duration pause{};         // before it is asked again
-    Loop::TimerId timer = 0;  // of the deadline, while a record is fetched
-    bool counted = false;     // in open_
+    Duration pause{};         // The delay before the next retry.
+    Loop::TimerId timer = 0;  // Enforces the deadline while a record is fetched.
+    bool counted = false;     // Whether open_ includes this question.
     bool answered = false;
   };
   using QuestionPtr = std::shared_ptr<Question>;
 
   [[nodiscard]] static Status check(const v1::Query& query);
-  // not_found when the shard is ours and its current epoch has no such offset (R4).
+  // Returns not_found if the task's shard is local and has no such offset.
   [[nodiscard]] Status check_task(TaskId task);
   void ask(const QuestionPtr& question);
   void ask_again(const QuestionPtr& question, const Status& why);
@@ -65,7 +62,7 @@ class QueryService {
   void fetch_payload(const QuestionPtr& question, v1::Answer answer);
   void limit_fetch(const QuestionPtr& question);
   void fail(Question& question, const Status& status);
-  // Only the first answer to a question leaves.
+  // Does nothing if the question has already been answered.
   void send(Question& question, const v1::Answer& answer, std::string_view payload = {});
 
   ServiceContext& context_;
@@ -73,10 +70,8 @@ class QueryService {
   CenterLink& link_;
   RecordSource& records_;
   const Members& members_;
-  Server* server_ = nullptr;
   bool draining_ = false;
-  std::map<ConnectionId, std::size_t>
-      open_;  // questions of each connection that are not answered yet
+  std::map<ConnectionId, std::size_t> open_;  // The number of unanswered questions.
 };
 
 }  // namespace baton::manager

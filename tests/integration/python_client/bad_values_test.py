@@ -125,7 +125,7 @@ def B2_a_produce_that_is_wrong_as_a_whole():
         "below the window": (dict(producer=uuid(4), seq=4, resolved_below=5), window),
         "beyond the window": (dict(producer=uuid(5), seq=1025, resolved_below=1), window),
         "over the end of the window": (dict(producer=uuid(6), seq=1024, resolved_below=1, length=[1, 0]), window),
-        "moved by nobody": (dict(moved=True), "names its producer"),
+        "moved by nobody": (dict(moved=True), "must name its producer"),
         "65 shards": (dict(producer=uuid(2), seq=1, moved=True, maybe_at=[1] * 65), "more than 64 shards"),
         "shard 0": (dict(producer=uuid(2), seq=1, moved=True, maybe_at=[0]), "cannot exist"),
         "a shard that cannot be": (dict(producer=uuid(2), seq=1, moved=True, maybe_at=[1 << 20]), "cannot exist"),
@@ -594,7 +594,7 @@ def B38_a_query_for_nothing():
     from_a_newer_client.MergeFromString(b"\xfa\x3f\x02\x08\x01")  # field 1023, which no version has
     for what in (broker.Query(), from_a_newer_client, broker.Query(timeout_ms=1000)):
         answer = cluster.link.ask(broker.QUERY, what, broker.ANSWER, broker.Answer)
-        expect_refused((name(answer.code), answer.message), "asks nothing that this manager knows")
+        expect_refused((name(answer.code), answer.message), "does not know this kind of query")
     expect(len(from_a_newer_client.SerializeToString()), 5, "it was sent")
 
 
@@ -627,16 +627,16 @@ def B40_lists():
         for limit in (1, 1000):
             expect(listing(limit=limit), ("OK", ""))
         for limit in (0, 1001, U32):
-            expect_refused(listing(limit=limit), "limit is 1 to 1,000", what=f"limit {limit}")
+            expect_refused(listing(limit=limit), "limit must be 1 to 1,000", what=f"limit {limit}")
     right = dict(reason_has=b"x" * 1024, order_key=TEXT_MAX, fair_key=TEXT_MAX, queue="q" * 200, cursor=str(one))
     expect(tasks(**right), ("OK", ""))
     expect(tasks(state=0), ("OK", ""))  # whatever their state
-    for words, fields in (("no state of a task", dict(state=99)), ("no state of a task", dict(state=-1)),
+    for words, fields in (("known task state", dict(state=99)), ("known task state", dict(state=-1)),
                           ("reason_has is over", dict(reason_has=b"x" * 1025)),
                           ("order_key is over", dict(order_key=TEXT_MAX + "x")), ("fair_key is over", dict(fair_key=TEXT_MAX + "x")),
                           ("queue name may only", dict(queue="a b")), ("queue name is empty", dict(queue="")),
-                          ("queue name has 201", dict(queue="q" * 201)), ("no list has had this cursor", dict(cursor="x y")),
-                          ("no list has had this cursor", dict(cursor="-1"))):
+                          ("queue name has 201", dict(queue="q" * 201)), ("cursor is not valid", dict(cursor="x y")),
+                          ("cursor is not valid", dict(cursor="-1"))):
         expect_refused(tasks(**fields), words)
     for wrong, words in (("a b", "queue name may only"), ("q" * 201, "queue name has 201")):
         expect_refused(queues(cursor=wrong), words)
@@ -743,10 +743,10 @@ def B54_what_waits_for_the_ledger_is_of_a_producer():
     waits = [broker.TaskOptions(key=b"k54"), broker.TaskOptions(order_key="o"), broker.TaskOptions(after=[(1 << 44) + 1])]
     said = ends("plain54", [*waits, broker.TaskOptions()])
     for one in said[:3]:
-        expect_refused(one, "names its producer")
+        expect_refused(one, "must name its producer")
     expect(said[3], ("OK", ""))
     set_queue(queue="ordered54", ordered=True)
-    await_condition(lambda: "names its producer" in ends("ordered54", [broker.TaskOptions()])[0][1], 20, "the rule is known")
+    await_condition(lambda: "must name its producer" in ends("ordered54", [broker.TaskOptions()])[0][1], 20, "the rule is known")
     # What the manager takes still reaches the ledger.
     expect(item(b"after", "plain54", key=b"its own"), ("OK", ""))
 

@@ -1,4 +1,4 @@
-// PRODUCE with options: what is stored, what the ledger is told, what waits for it, what is refused.
+// Tests of PRODUCE with options: storing, reporting, waiting for the ledger, and refusals.
 #include <catch2/catch.hpp>
 
 #include "common/base/content_hash.h"
@@ -18,7 +18,7 @@ class OptionsWorld : public NodeWorld {
     producer = client();
   }
 
-  // A request for these items with their options: none, one, or one each.
+  // Builds a request with no options, one set for all items, or one set per item.
   static v1::Produce request(std::uint64_t seq, const std::vector<std::string>& payloads,
                              const std::vector<v1::TaskOptions>& options) {
     v1::Produce request = produce_request(seq, payloads);
@@ -55,7 +55,7 @@ v1::Winner refused(v1::ErrorCode code) {
   return winner;
 }
 
-TEST_CASE_METHOD(OptionsWorld, "the ledger is told what a task asks for") {
+TEST_CASE_METHOD(OptionsWorld, "a report contains the task's options") {
   v1::TaskOptions options;
   options.set_priority(9);
   options.set_time_to_live_ms(60'000);
@@ -83,7 +83,7 @@ TEST_CASE_METHOD(OptionsWorld, "the ledger is told what a task asks for") {
   CHECK(run.payload_bytes(1) == 5);
 }
 
-TEST_CASE_METHOD(OptionsWorld, "tasks without options are told as ever") {
+TEST_CASE_METHOD(OptionsWorld, "a task without options is reported without them") {
   produce_with(1, {"abc", "def"}, {});
   const v1::CreatedRun run = run_at(1);
   CHECK(run.priority() == 5);
@@ -98,8 +98,7 @@ v1::TaskOptions with_delay(Millis delay) {
   return options;
 }
 
-TEST_CASE_METHOD(OptionsWorld,
-                 "the ledger is told what is left of a delay, whatever calendars say") {
+TEST_CASE_METHOD(OptionsWorld, "a report contains the remaining delay, regardless of wall clocks") {
   center.silent = {v1::Command::kCreated};
   produce_with(1, {"a", "b"}, {with_delay(60s), with_delay(1s)});
   jump_wall(-300s);
@@ -123,8 +122,7 @@ TEST_CASE_METHOD(OptionsWorld,
   CHECK(told.run(1).options().delay_ms() == 0);
 }
 
-TEST_CASE_METHOD(OptionsWorld,
-                 "a name and a bound of all attempts have limits, and outlive a crash") {
+TEST_CASE_METHOD(OptionsWorld, "name and max_total_attempts are validated, and survive a crash") {
   std::vector<v1::TaskOptions> options(3);
   options[0].set_name(std::string(200, 'n'));
   options[0].set_max_total_attempts(1000);
@@ -216,12 +214,11 @@ TEST_CASE_METHOD(OptionsWorld, "a center of 0.1.0 is told when a delay will be o
   CHECK(center.last(v1::Command::kCreated).created().run(0).options().delay_ms() > 50'000);
 }
 
-TEST_CASE_METHOD(OptionsWorld,
-                 "after its machine started anew a manager measures delays by calendar") {
+TEST_CASE_METHOD(OptionsWorld, "after a reboot a manager measures delays by the wall clock") {
   center.silent = {v1::Command::kCreated};
   produce_with(1, {"a"}, {with_delay(60s)});
   cut_power();
-  run_for(1s);  // what was on its way has arrived
+  run_for(1s);  // Let messages in flight arrive.
   boot = Uuid{2, 2};
   clock.mono_offset = 1s - scheduler.now();
   std::uint64_t least = 0;
@@ -243,7 +240,7 @@ TEST_CASE_METHOD(OptionsWorld,
   CHECK(left <= least + 5'000);
 }
 
-TEST_CASE_METHOD(OptionsWorld, "equal options share a run, a task with a key is one of its own") {
+TEST_CASE_METHOD(OptionsWorld, "equal options share a run, and a task with a key gets its own") {
   v1::TaskOptions urgent;
   urgent.set_priority(9);
   produce_with(1, {"a", "b", "c", "d", "e"},
@@ -262,7 +259,7 @@ TEST_CASE_METHOD(OptionsWorld, "equal options share a run, a task with a key is 
 }
 
 TEST_CASE_METHOD(OptionsWorld,
-                 "what has a key, an order, a parent or a task before it waits for the ledger") {
+                 "a task with a key, an order, a parent or a predecessor waits for the ledger") {
   v1::TaskOptions child;
   child.set_parent(task(9).value());
   child.set_parent_token(77);
@@ -283,7 +280,8 @@ TEST_CASE_METHOD(OptionsWorld,
   }
 }
 
-TEST_CASE_METHOD(OptionsWorld, "a moved task with a key does not wait by its nature alone") {
+TEST_CASE_METHOD(OptionsWorld,
+                 "a moved task with a key is reported as moved, not merely as waiting") {
   v1::Produce moved = request(1, {"a"}, {with_key("k")});
   moved.set_moved(true);
   moved.add_maybe_at(9);
@@ -310,7 +308,7 @@ TEST_CASE_METHOD(OptionsWorld, "a key that is known names the task that has it")
   CHECK(produced.run(0).state() == v1::DONE);
 }
 
-TEST_CASE_METHOD(OptionsWorld, "a key of other content is a conflict that says so") {
+TEST_CASE_METHOD(OptionsWorld, "reusing a key with different content is a conflict") {
   center.winner_script[1] = refused(v1::CONFLICT);
   const v1::Produced produced = produce_with(1, {"a"}, {with_key("k")});
   CHECK(produced.run(0).code() == v1::CONFLICT);
@@ -342,10 +340,9 @@ TEST_CASE_METHOD(OptionsWorld, "one request answers plain and waiting items toge
   CHECK(produced.run(2).first_task() == task(3).value());
 }
 
-TEST_CASE_METHOD(
-    OptionsWorld,
-    "while the ledger is away a request with a waiting item ends in time, and its plain "
-    "items are told as stored") {
+TEST_CASE_METHOD(OptionsWorld,
+                 "without the ledger a waiting item times out, and the plain items of its request "
+                 "are confirmed") {
   center.stop();
   run_for(std::chrono::seconds(1));
   v1::Produce late = request(1, {"a", "b"}, {v1::TaskOptions(), with_key("k")});
@@ -356,7 +353,7 @@ TEST_CASE_METHOD(
   CHECK(produced.run(1).code() == v1::DEADLINE_EXCEEDED);
 }
 
-TEST_CASE_METHOD(OptionsWorld, "what waited in an earlier life is reported as void") {
+TEST_CASE_METHOD(OptionsWorld, "a record that waited before a restart is reported as void") {
   center.silent = {v1::Command::kCreated};
   v1::Produce late = request(1, {"a", "b"}, {with_key("k"), v1::TaskOptions()});
   late.set_timeout_ms(200);
@@ -373,7 +370,7 @@ TEST_CASE_METHOD(OptionsWorld, "what waited in an earlier life is reported as vo
   CHECK_FALSE(run_at(2).is_void());
 }
 
-TEST_CASE_METHOD(OptionsWorld, "after a restart the log tells the ledger the same") {
+TEST_CASE_METHOD(OptionsWorld, "a report rebuilt from the log after a restart is the same") {
   v1::TaskOptions options;
   options.set_priority(2);
   options.set_not_before_wall_ms(1'900'000'000'000);
@@ -389,7 +386,7 @@ TEST_CASE_METHOD(OptionsWorld, "after a restart the log tells the ledger the sam
   start_registered();
 
   v1::CreatedRun again = run_at(1);
-  // What the producer has resolved is not in the record.
+  // The record does not contain resolved_below.
   again.set_resolved_below(first.resolved_below());
   CHECK(again.SerializeAsString() == first.SerializeAsString());
 }
@@ -408,15 +405,15 @@ TEST_CASE_METHOD(OptionsWorld, "a waiting task that is repeated in the same life
   CHECK(produce_with(1, {"a"}, {with_key("k")}).run(0).first_task() == task(1).value());
 }
 
-// ---- refused ----
+// ---- refusals ----
 
-TEST_CASE_METHOD(OptionsWorld, "options are for no item, once for all, or for each item") {
+TEST_CASE_METHOD(OptionsWorld, "a request has no options, one set, or one set per item") {
   producer->say(v1::PRODUCE, 9, request(1, {"a", "b", "c"}, {{}, {}}),
                 std::vector<std::string_view>{"a", "b", "c"});
   CHECK(producer->await_message<v1::Error>(v1::ERROR, 9).code() == v1::INVALID_ARGUMENT);
 }
 
-TEST_CASE_METHOD(OptionsWorld, "what waits for the ledger is not taken from nobody") {
+TEST_CASE_METHOD(OptionsWorld, "a task that waits for the ledger must name its producer") {
   v1::QueueRule rule;
   rule.set_queue("in-order");
   rule.set_ordered(true);
@@ -445,7 +442,8 @@ TEST_CASE_METHOD(OptionsWorld, "what waits for the ledger is not taken from nobo
   until([&] { return center.created_hi == 2; });
 }
 
-TEST_CASE_METHOD(OptionsWorld, "an item with a wrong option is refused alone, and for good") {
+TEST_CASE_METHOD(OptionsWorld,
+                 "an item with an invalid option is refused individually and permanently") {
   v1::TaskOptions wrong;
   wrong.set_priority(11);
   const v1::Produced produced =
@@ -459,7 +457,7 @@ TEST_CASE_METHOD(OptionsWorld, "an item with a wrong option is refused alone, an
   CHECK(produced.run(2).first_task() == task(2).value());
 }
 
-TEST_CASE_METHOD(OptionsWorld, "every wrong option is refused with a sentence that names it") {
+TEST_CASE_METHOD(OptionsWorld, "every invalid option is refused with a message that names it") {
   struct Wrong {
     const char* named;
     std::function<void(v1::TaskOptions&)> set;
@@ -545,8 +543,8 @@ class CopyWorld : public OptionsWorld {
   }
 
   v1::TaskState state = v1::DEAD;
-  bool kept = true;        // its payload
-  bool forgotten = false;  // its row is gone
+  bool kept = true;        // Whether the original's payload is kept.
+  bool forgotten = false;  // Whether the ledger has dropped the original's row.
   std::vector<v1::Query> asked;
 };
 
@@ -600,7 +598,7 @@ TEST_CASE_METHOD(CopyWorld,
   CHECK(produced.run(0).message().find("keep all") != std::string::npos);
 }
 
-TEST_CASE_METHOD(CopyWorld, "copies of one request are no more at once than there is room for") {
+TEST_CASE_METHOD(CopyWorld, "the copies of one request stay within the memory limit") {
   const std::string large(std::size_t{1} << 20, 'x');
   produce_with(1, {large}, {});
   constexpr int kCopies = 100;
@@ -611,7 +609,7 @@ TEST_CASE_METHOD(CopyWorld, "copies of one request are no more at once than ther
   CHECK(produced.run(0).code() == v1::OK);
   CHECK(produced.run(0).count() == 64);
   CHECK(produced.run(1).code() == v1::RETRY_LATER);
-  // The room is there again.
+  // The memory for copies has been released.
   CHECK(copy(task(1), 200).run(0).code() == v1::OK);
 }
 
@@ -630,7 +628,7 @@ TEST_CASE_METHOD(CopyWorld, "a task that has not ended cannot be copied") {
   }
 }
 
-TEST_CASE_METHOD(CopyWorld, "a copy of what never was, or is not kept any more, is not_found") {
+TEST_CASE_METHOD(CopyWorld, "a copy of a task that is unknown or not kept is not_found") {
   CHECK(copy(task(7), 1).run(0).code() == v1::NOT_FOUND);
 
   FakeManager peer(scheduler, network, logger, center.cluster);
@@ -650,8 +648,7 @@ TEST_CASE_METHOD(CopyWorld,
   CHECK(copy(task(1), 3).run(0).code() == v1::OK);
 }
 
-TEST_CASE_METHOD(CopyWorld,
-                 "without the center copies are unavailable, other items of a request not") {
+TEST_CASE_METHOD(CopyWorld, "without the center only the copies in a request are unavailable") {
   produce_with(1, {"a"}, {});
   center.stop();
   run_for(std::chrono::seconds(1));

@@ -1,0 +1,123 @@
+#include "manager/service/dispatcher.h"
+
+#include <utility>
+
+#include "proto/events.pb.h"
+#include "proto/peer.pb.h"
+
+#include "common/net/frame.h"
+#include "manager/service/act_service.h"
+#include "manager/service/center_duties.h"
+#include "manager/service/courier.h"
+#include "manager/service/event_relay.h"
+#include "manager/service/peer_service.h"
+#include "manager/service/produce_service.h"
+#include "manager/service/query_service.h"
+#include "manager/service/session_service.h"
+#include "manager/service/wire.h"
+
+namespace baton::manager {
+namespace {
+
+// Far more than a valid FOLLOW needs. It keeps clients from flooding the channel to the center.
+constexpr std::size_t kFollowBytesMax = 2048;
+
+}  // namespace
+
+Dispatcher::Dispatcher(ServiceContext& context, ServerOptions options, Services services)
+    : services_(std::move(services)),
+      server_(context.loop, context.logger, *this, std::move(options)) {}
+
+template <typename Service, typename Message, typename Answer>
+Status Dispatcher::serve(ConnectionId id, const Frame& frame, Service& service,
+                         Status (Service::*method)(const Message&, Reply<Answer>)) {
+  Message message;
+  BATON_RETURN_IF_ERROR(parse_metadata(frame.metadata, message));
+  return (service.*method)(message, {server_, id, frame.request_id});
+}
+
+Result<v1::HelloOk> Dispatcher::on_hello(ServerConnection&, const v1::Hello& hello) {
+  return services_.greet(hello);
+}
+
+Status Dispatcher::on_frame(ServerConnection& connection, const Frame& frame) {
+  return connection.role() == v1::ROLE_MANAGER ? on_peer_frame(connection, frame)
+                                               : on_client_frame(connection, frame);
+}
+
+Status Dispatcher::on_client_frame(ServerConnection& connection, const Frame& frame) {
+  const ConnectionId id = connection.id();
+  switch (frame.type) {
+    case v1::PRODUCE:
+      BATON_RETURN_IF_ERROR(parse_metadata(frame.metadata, produce_));
+      return services_.produce.on_produce(produce_, frame.payload, {server_, id, frame.request_id});
+    case v1::PRODUCER_RESOLVED:
+      return on_producer_resolved(id, frame);
+    case v1::OPERATIONS:
+      BATON_RETURN_IF_ERROR(parse_metadata(frame.metadata, operations_));
+      return services_.sessions.on_operations(operations_, frame.payload,
+                                              {server_, id, frame.request_id});
+    case v1::ATTACH:
+      return serve(id, frame, services_.sessions, &SessionService::on_attach);
+    case v1::DEMAND:
+      return serve(id, frame, services_.sessions, &SessionService::on_demand);
+    case v1::END_WAIT:
+      return serve(id, frame, services_.sessions, &SessionService::on_end_wait);
+    case v1::HEARTBEAT:
+      return serve(id, frame, services_.sessions, &SessionService::on_heartbeat);
+    case v1::ACT:
+      return serve(id, frame, services_.acts, &ActService::on_act);
+    case v1::QUERY:
+      return serve(id, frame, services_.queries, &QueryService::on_query);
+    case v1::FOLLOW:
+      if (frame.metadata.size() > kFollowBytesMax) {
+        return Status(ErrorCode::kInvalidArgument, "a FOLLOW may have at most 2,048 bytes");
+      }
+      return serve(id, frame, services_.events, &EventRelay::on_follow);
+    default:
+      connection.refuse_type(frame);
+      return {};
+  }
+}
+
+Status Dispatcher::on_peer_frame(ServerConnection& connection, const Frame& frame) {
+  switch (frame.type) {
+    case v1::PEER_FETCH:
+      return serve(connection.id(), frame, services_.peers, &PeerService::on_fetch);
+    case v1::PEER_BEAT: {
+      v1::PeerBeat beat;
+      BATON_RETURN_IF_ERROR(parse_metadata(frame.metadata, beat));
+      services_.peers.on_beat(beat, connection.id(), connection.hello().name());
+      return {};
+    }
+    default:
+      connection.refuse_type(frame);
+      return {};
+  }
+}
+
+Status Dispatcher::on_producer_resolved(ConnectionId id, const Frame& frame) {
+  v1::ProducerResolved resolved;
+  BATON_RETURN_IF_ERROR(parse_metadata(frame.metadata, resolved));
+  const ProducerId producer(from_wire(resolved.producer()));
+  if (!producer) return {};
+  services_.produce.resolve(id, producer, ProducerSeq(resolved.resolved_below()));
+  services_.duties.report_resolved(resolved);
+  return {};
+}
+
+void Dispatcher::on_drained(ServerConnection& connection) {
+  if (connection.role() != v1::ROLE_CLIENT) return;
+  services_.courier.go_on(connection.id());
+  services_.events.on_drained(connection.id());
+}
+
+void Dispatcher::on_closed(ServerConnection& connection, const Status&) {
+  if (connection.role() != v1::ROLE_CLIENT) return services_.peers.on_closed(connection.id());
+  services_.produce.on_closed(connection.id());
+  services_.sessions.on_closed(connection.id());
+  services_.events.on_closed(connection.id());
+  services_.courier.go_on(connection.id());
+}
+
+}  // namespace baton::manager

@@ -1,0 +1,65 @@
+// Dispatcher: the one place where frames from a manager's port become typed requests.
+//
+// It owns the Server, parses each frame, and calls the responsible service with the message and a
+// Reply (common/net/reply.h). It also tells the services when a connection drains or closes.
+#pragma once
+
+#include <functional>
+
+#include "proto/broker.pb.h"
+
+#include "common/net/server.h"
+#include "manager/service/service_context.h"
+
+namespace baton::manager {
+
+class ActService;
+class CenterDuties;
+class Courier;
+class EventRelay;
+class PeerService;
+class ProduceService;
+class QueryService;
+class SessionService;
+
+class Dispatcher final : private ServerHandler {
+ public:
+  // The services are not used before the server listens, so they may be constructed later.
+  struct Services {
+    ProduceService& produce;
+    SessionService& sessions;
+    Courier& courier;
+    ActService& acts;
+    QueryService& queries;
+    EventRelay& events;
+    PeerService& peers;
+    CenterDuties& duties;
+    std::function<Result<v1::HelloOk>(const v1::Hello&)> greet;
+  };
+
+  Dispatcher(ServiceContext& context, ServerOptions options, Services services);
+
+  [[nodiscard]] Server& server() { return server_; }
+
+ private:
+  Result<v1::HelloOk> on_hello(ServerConnection& connection, const v1::Hello& hello) override;
+  Status on_frame(ServerConnection& connection, const Frame& frame) override;
+  void on_drained(ServerConnection& connection) override;
+  void on_closed(ServerConnection& connection, const Status& reason) override;
+
+  Status on_client_frame(ServerConnection& connection, const Frame& frame);
+  Status on_peer_frame(ServerConnection& connection, const Frame& frame);
+  Status on_producer_resolved(ConnectionId id, const Frame& frame);
+  // Parses the frame as the message that `method` takes, and calls it.
+  template <typename Service, typename Message, typename Answer>
+  Status serve(ConnectionId id, const Frame& frame, Service& service,
+               Status (Service::*method)(const Message&, Reply<Answer>));
+
+  const Services services_;
+  // The two most frequent requests are reused to avoid allocations.
+  v1::Produce produce_;
+  v1::Operations operations_;
+  Server server_;
+};
+
+}  // namespace baton::manager

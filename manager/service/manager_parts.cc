@@ -1,0 +1,161 @@
+#include "manager/service/manager_parts.h"
+
+#include <utility>
+#include <vector>
+
+#include "common/base/limits.h"
+
+namespace baton::manager {
+namespace {
+
+ServerOptions server_options(const ManagerOptions& manager) {
+  ServerOptions options;
+  options.listen = manager.listen;
+  options.connections_max = manager.connections_max;
+  options.handshakes_max = manager.handshakes_max;
+  options.payload_bytes_max = manager.payload_bytes_max;
+  options.frame_bytes_max = frame_bytes_max_of(manager.payload_bytes_max);
+  return options;
+}
+
+ProduceService::Options produce_options(const ManagerOptions& manager) {
+  ProduceService::Options options;
+  options.payload_bytes_max = manager.payload_bytes_max;
+  options.dedup.producers_max = manager.producers_max;
+  return options;
+}
+
+}  // namespace
+
+ManagerParts::ManagerParts(ServiceContext& shared, Transport& transport, ShardLogs& shard_logs,
+                           const ManagerOptions& options,
+                           std::function<void(const Status&)> on_failed)
+    : context(shared),
+      logs(shard_logs),
+      fail(std::move(on_failed)),
+      identity(context.logger, logs, members, options.name, options.advertise),
+      dispatcher(context, server_options(options), services()),
+      link(context, transport, logs, options.centers, context.random.next(), link_events()),
+      registrar(context, link, logs, registrar_events()),
+      duties(context, logs, link, members, duties_hooks()),
+      sender(context, link, sender_events()),
+      sealed(context, logs, link),
+      damage(context, logs, sealed, link),
+      rules(context, link),
+      peer_links(context, transport, logs, members, [this] { duties.refresh_members(); }),
+      records(context, logs, peer_links),
+      copies(context, logs, link, records),
+      disk(context, logs, options.data, options.disk_free_min),
+      produce(
+          context, sender, rules, std::bind_front(&TaskCopies::fetch, &copies), disk,
+          [this] { return registrar.may_append(); }, produce_options(options)),
+      peers(context, logs, frame_bytes_max_of(options.payload_bytes_max)),
+      courier(context, dispatcher.server(), logs, peer_links, records, relay,
+              frame_bytes_max_of(options.payload_bytes_max), [this] { sessions.changed(); }),
+      sessions(context, dispatcher.server(), logs, link, relay, results, courier,
+               [this] { return registrar.may_append(); }),
+      queries(context, logs, link, records, members),
+      acts(context, logs, peer_links, link, [this] { return registrar.registered(); }),
+      events(link),
+      collector(context, logs, link, results),
+      audit(context, logs, link, [this] { return collector.busy(); }) {}
+
+Status ManagerParts::start(Transport& transport) {
+  BATON_RETURN_IF_ERROR(dispatcher.server().listen(transport));
+  BATON_RETURN_IF_ERROR(identity.on_listening(dispatcher.server().address()));
+  if (LogStore* log = logs.active(); log != nullptr) BATON_RETURN_IF_ERROR(on_shard_opened(*log));
+  link.start();
+  return {};
+}
+
+Dispatcher::Services ManagerParts::services() {
+  const auto greet = [this](const v1::Hello& hello) {
+    return identity.greet(hello, registrar.may_append() && rules.known());
+  };
+  return {produce, sessions, courier, acts, queries, events, peers, duties, greet};
+}
+
+CenterLink::Events ManagerParts::link_events() {
+  CenterLink::Events hooks;
+  hooks.on_open = [this] { on_center_open(); };
+  hooks.on_closed = [this] { on_center_closed(); };
+  hooks.on_grants = [this](const v1::ChannelGrants& grants) {
+    rules.on_rules(grants);
+    sessions.on_grants(grants);
+    if (grants.ask() != 0) duties.on_asked(grants.ask());
+  };
+  hooks.on_foreign = fail;
+  return hooks;
+}
+
+Registrar::Events ManagerParts::registrar_events() {
+  Registrar::Events hooks;
+  hooks.on_shard_opened = [this](LogStore& log) {
+    if (const Status status = on_shard_opened(log); !status.ok()) fail(status);
+  };
+  hooks.on_registered = [this](Incarnation incarnation, Offset created_hi) {
+    on_registered(incarnation, created_hi);
+  };
+  hooks.on_failed = fail;
+  return hooks;
+}
+
+CenterDuties::Hooks ManagerParts::duties_hooks() {
+  return {.registered = [this] { return registrar.registered(); },
+          .sessions = [this] { return relay.sessions(); },
+          .on_members = [this] { peer_links.update(); }};
+}
+
+CreatedSender::Events ManagerParts::sender_events() {
+  CreatedSender::Events hooks;
+  hooks.on_reported = [this](ShardId shard, Offset created_hi,
+                             const std::vector<LedgerVerdict>& verdicts) {
+    collector.set_created_hi(shard, created_hi);
+    rules.reported(created_hi);
+    produce.reported(shard, created_hi, verdicts);
+  };
+  // The ledger disagrees about this shard. Registering again reveals what it expects.
+  hooks.on_stuck = [this] {
+    link.reconnect(
+        Status(ErrorCode::kConflict, "the center does not accept what this manager reports"));
+  };
+  hooks.on_failed = fail;
+  return hooks;
+}
+
+void ManagerParts::on_center_open() {
+  if (const Status status = identity.on_center_reached(link.seen_host()); !status.ok()) {
+    return fail(status);
+  }
+  registrar.set_address(members.self()->to_string());
+  registrar.channel_open();
+}
+
+void ManagerParts::on_center_closed() {
+  duties.channel_closed();
+  registrar.channel_closed();
+  sender.channel_closed();
+  sealed.channel_closed();
+  rules.channel_closed();
+  sessions.channel_down();
+}
+
+Status ManagerParts::on_shard_opened(LogStore& log) {
+  sender.open(log);
+  rules.shard_changed();
+  return produce.open(log);
+}
+
+void ManagerParts::on_registered(Incarnation incarnation, Offset created_hi) {
+  context.logger.info("registered",
+                      {kv("shard", logs.active()->shard()), kv("epoch", logs.active()->epoch()),
+                       kv("incarnation", incarnation), kv("created_hi", created_hi)});
+  duties.report_durable_ends(peers.durable_ends());
+  sender.registered(created_hi);
+  sealed.registered();
+  rules.registered();
+  sessions.channel_up();
+  duties.registered();
+}
+
+}  // namespace baton::manager

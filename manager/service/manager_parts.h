@@ -1,0 +1,97 @@
+// ManagerParts: constructs the parts of a manager and routes events between them.
+//
+//   Dispatcher ─► ProduceService ─► ShardLogs ─► CreatedSender ─┐
+//              ─► SessionService ─► SessionRelay ───────────────┤
+//              ─► QueryService, ActService, EventRelay ─────────┼─► CenterLink ─► center
+//              ─► PeerService ─► ShardLogs                      │
+//   Registrar, CenterDuties, QueueRules, GarbageCollector ──────┘
+//
+//   grants ─► Courier ─► ShardLogs or PeerLinks ─► consumer
+#pragma once
+
+#include <functional>
+
+#include "manager/core/result_watch.h"
+#include "manager/core/session_relay.h"
+#include "manager/service/act_service.h"
+#include "manager/service/center_duties.h"
+#include "manager/service/center_link.h"
+#include "manager/service/courier.h"
+#include "manager/service/created_sender.h"
+#include "manager/service/damage_reports.h"
+#include "manager/service/disk_watch.h"
+#include "manager/service/dispatcher.h"
+#include "manager/service/event_relay.h"
+#include "manager/service/garbage_collector.h"
+#include "manager/service/live_audit.h"
+#include "manager/service/manager_node.h"
+#include "manager/service/members.h"
+#include "manager/service/node_identity.h"
+#include "manager/service/peer_links.h"
+#include "manager/service/peer_service.h"
+#include "manager/service/produce_service.h"
+#include "manager/service/query_service.h"
+#include "manager/service/queue_rules.h"
+#include "manager/service/record_source.h"
+#include "manager/service/registrar.h"
+#include "manager/service/sealed_shards.h"
+#include "manager/service/service_context.h"
+#include "manager/service/session_service.h"
+#include "manager/service/shard_logs.h"
+#include "manager/service/task_copies.h"
+
+namespace baton::manager {
+
+struct ManagerParts {
+  // Nothing listens or connects until start().
+  ManagerParts(ServiceContext& shared, Transport& transport, ShardLogs& shard_logs,
+               const ManagerOptions& options, std::function<void(const Status&)> on_failed);
+  ManagerParts(const ManagerParts&) = delete;
+  ManagerParts& operator=(const ManagerParts&) = delete;
+
+  // Starts listening and connecting to the center. Call once.
+  Status start(Transport& transport);
+
+  ServiceContext& context;
+  ShardLogs& logs;
+  const std::function<void(const Status&)> fail;
+  SessionRelay relay;
+  ResultWatch results;
+  Members members;
+  NodeIdentity identity;
+  Dispatcher dispatcher;  // Before the services, which send through its server.
+  CenterLink link;
+  Registrar registrar;
+  CenterDuties duties;
+  CreatedSender sender;
+  SealedShards sealed;
+  DamageReports damage;
+  QueueRules rules;
+  PeerLinks peer_links;
+  RecordSource records;
+  TaskCopies copies;
+  DiskWatch disk;
+  ProduceService produce;
+  PeerService peers;
+  Courier courier;
+  SessionService sessions;
+  QueryService queries;
+  ActService acts;
+  EventRelay events;
+  GarbageCollector collector;
+  LiveAudit audit;
+
+ private:
+  Dispatcher::Services services();
+  CenterLink::Events link_events();
+  Registrar::Events registrar_events();
+  CenterDuties::Hooks duties_hooks();
+  CreatedSender::Events sender_events();
+
+  void on_center_open();
+  void on_center_closed();
+  Status on_shard_opened(LogStore& log);
+  void on_registered(Incarnation incarnation, Offset created_hi);
+};
+
+}  // namespace baton::manager

@@ -1,0 +1,50 @@
+// The outcomes of produced items, and how they become a PRODUCED answer.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <span>
+#include <string>
+
+#include "proto/broker.pb.h"
+
+#include "common/base/ids.h"
+#include "common/net/reply.h"
+#include "manager/service/service_context.h"
+
+namespace baton::manager {
+
+// The usual retry delay. A full disk or table does not recover quickly.
+inline constexpr std::uint32_t kProduceRetryAfterMs = 500;
+
+// The outcome of `count` consecutive items.
+struct ProduceOutcome {
+  std::size_t count = 0;
+  ErrorCode code = ErrorCode::kOk;
+  TaskId first{};
+  std::string message{};
+  std::uint32_t retry_after_ms = 0;
+  bool waits = false;  // The items are stored, but the ledger has yet to decide on them.
+  bool duplicate = false;
+  v1::TaskState state = v1::STATE_NONE;
+};
+
+// Where the answer to a PRODUCE goes, and when the request arrived.
+struct ProduceCaller {
+  Reply<v1::Produced> reply{};
+  MonoTime arrived{};
+};
+
+class ProduceAnswers {
+ public:
+  explicit ProduceAnswers(ServiceContext& context) : context_(context) {}
+
+  // Sends the answer and counts its items in the metrics, unless the connection is closed.
+  void send(const ProduceCaller& caller, std::span<const ProduceOutcome> runs, ShardId shard);
+
+ private:
+  ServiceContext& context_;
+  v1::Produced answer_;  // Reused to avoid allocations.
+};
+
+}  // namespace baton::manager
