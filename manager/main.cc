@@ -28,20 +28,21 @@ int main(int argc, char** argv) {
   spec.http_serves = "the REST API, the page, health and metrics";
   spec.add_flags = [&](CLI::App& app) {
     baton::add_addresses_flag(app, "--center", options.centers,
-                              "Where the center is, HOST:PORT[,HOST:PORT]")
+                              "Address of the center, HOST:PORT[,HOST:PORT]")
         ->required();
     app.add_option("--name", options.name,
                    "Name of this manager, fixed at its first start; by default its address")
         ->type_name("NAME");
-    baton::add_address_flag(app, "--advertise", advertise,
-                            "Where managers and clients reach this one; by default what it listens "
-                            "on or, if that is all addresses, where the center sees it")
+    baton::add_address_flag(
+        app, "--advertise", advertise,
+        "Address at which managers and clients reach this manager; by default the --listen address "
+        "or, if that is a wildcard, the address that the center sees")
         ->default_str("");
     baton::add_bytes_flag(app, "--payload-max", payload_max,
                           "Largest payload of a task, up to 16MiB");
     disk_free_min_flag =
         baton::add_bytes_flag(app, "--disk-free-min", disk_free_min,
-                              "Room on the disk below which no new tasks are taken; by default "
+                              "Refuse new tasks when free disk space falls below this; by default "
                               "1GiB, or an eighth of a smaller disk")
             ->default_str("");
   };

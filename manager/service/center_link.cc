@@ -11,19 +11,20 @@
 namespace baton::manager {
 namespace {
 
-// The center answers within the query's own time or not at all; this much is left for the way back.
+// The center answers within the query's timeout or not at all. This allows for the answer's transit
+// time.
 constexpr Duration kQuerySlack = std::chrono::milliseconds(200);
-// Attempts follow each other quickly; the log says that they fail only so often.
+// Connection attempts are frequent, so failures are logged only at this interval.
 constexpr Duration kUnreachableEvery = std::chrono::seconds(60);
-// Well within the grace that leases have after a start of the center (R15): claims whose consumers have
-// waited for it are renewed in time.
+// Well below the grace period that leases get after a center starts, so that waiting consumers can
+// renew their claims in time.
 constexpr Duration kRetryMax = std::chrono::seconds(2);
 
 std::string position(Generation generation, Lsn index) {
   return std::to_string(generation.value()) + "/" + std::to_string(index.value());
 }
 
-// HELLO_OK; a number for one of a later version.
+// Returns a name such as HELLO_OK, or the number of a type that this build does not know.
 std::string frame_type_text(v1::FrameType type) {
   const std::string& name = v1::FrameType_Name(type);
   return name.empty() ? std::to_string(type) : name;
@@ -95,7 +96,7 @@ Status CenterLink::on_hello_ok(const v1::HelloOk& hello) {
   note_position(generation, index);
   seen_host_ = hello.seen_host();
   features_ = {hello.feature().begin(), hello.feature().end()};
-  // Liveness both ways, also while nothing is asked: claims wait for grants.
+  // Check liveness even when no request is open, because consumers wait for pushed grants.
   channel_->set_outstanding(true);
   ++context_.metrics.center_connections;
   unreachable_ = false;
@@ -107,7 +108,8 @@ Status CenterLink::on_hello_ok(const v1::HelloOk& hello) {
   return {};
 }
 
-// Whoever of the two finds it first: a center refuses HELLO with these codes for nothing else.
+// Conflict means a foreign cluster and data_loss a ledger that went back, whether the center or
+// on_hello_ok() detected it. A HELLO fails with these codes for no other reason.
 void CenterLink::on_attempt_failed(const Status& reason) {
   if (reason.code() == ErrorCode::kConflict || reason.code() == ErrorCode::kDataLoss) {
     return events_.on_foreign(reason);
@@ -115,7 +117,7 @@ void CenterLink::on_attempt_failed(const Status& reason) {
   tell_unreachable(reason);
 }
 
-// The first failed attempt since there was a center, then one now and then.
+// Logs the first failure of an outage, and then one per kUnreachableEvery.
 void CenterLink::tell_unreachable(const Status& reason) {
   const MonoTime now = context_.loop.now();
   if (unreachable_ && now - unreachable_told_ < kUnreachableEvery) return;
@@ -165,7 +167,7 @@ void CenterLink::on_answer(const Frame& frame) {
   finish_query(frame.request_id, Status(), answer);
 }
 
-// The center did not understand a frame, or refused it before it was a proposal.
+// The center could not parse a frame, or refused it without proposing it.
 void CenterLink::on_error(const Frame& frame) {
   v1::Error error;
   if (Status status = parse_metadata(frame.metadata, error); !status.ok()) return reconnect(status);

@@ -1,9 +1,9 @@
 // CenterLink: the manager's channel to the center.
 //
-// Finds the center, ends the manager when that is of another cluster or its ledger went back (R20),
-// whichever of the two sees it first, carries command frames and queries, each answered or failed
-// exactly once. What must survive a lost channel is repeated by whoever owns it (SessionRelay,
-// CreatedReporter), not here.
+// It connects to the center and carries commands and queries, each of which is answered or failed
+// exactly once. It repeats nothing: after a lost channel the owner of a command (SessionRelay,
+// CreatedReporter) resends it. If the center belongs to another cluster or its ledger went back,
+// the manager must exit, because that ledger does not describe this store.
 #pragma once
 
 #include <cstdint>
@@ -30,10 +30,10 @@ namespace baton::manager {
 class CenterLink {
  public:
   struct Events {
-    std::function<void()> on_open;    // an acceptable center answered HELLO
-    std::function<void()> on_closed;  // after everything unanswered was failed
+    std::function<void()> on_open;    // An acceptable center answered HELLO.
+    std::function<void()> on_closed;  // Called after all open requests have failed.
     std::function<void(const v1::ChannelGrants&)> on_grants;
-    // The center must not be served by this data directory: the process ends with this sentence.
+    // The center does not match this data directory. The process must exit with this error.
     std::function<void(const Status&)> on_foreign;
   };
 
@@ -46,43 +46,45 @@ class CenterLink {
   // Drops the connection and looks for the center again.
   void reconnect(const Status& reason) { channel_->reconnect(reason); }
 
-  // Of this life; carried by every frame but those of `before_registration`.
+  // Sets the incarnation that send() puts into every frame. send_before_registration() omits it.
   void set_incarnation(Incarnation incarnation) { incarnation_ = incarnation; }
   [[nodiscard]] Incarnation incarnation() const { return incarnation_; }
 
-  // `done` gets ok and one outcome per command, or the error of the whole frame; unavailable when
-  // the channel is closed first (it may have been applied) or is not open.
+  // `done` receives ok and one outcome per command, or an error for the whole frame. The error is
+  // unavailable if the channel is not open or closes first; in the latter case the commands may
+  // have been applied.
   using OutcomesDone = std::function<void(const Status&, const v1::ChannelOutcomes&)>;
   void send(v1::ChannelCommands& commands, OutcomesDone done);
   void send_before_registration(v1::ChannelCommands& commands, OutcomesDone done);
 
-  // `done` gets ok and the answer (whose own code may be an error), or unavailable /
-  // deadline_exceeded.
+  // `done` receives ok and the answer, whose own code may be an error. Without an answer it
+  // receives the center's refusal, unavailable or deadline_exceeded.
   using AnswerDone = std::function<void(const Status&, const v1::ChannelAnswer&)>;
   void query(v1::ChannelQuery& query, Duration timeout, AnswerDone done);
 
-  // `done` gets ok and the metadata of EVENTS, the center's refusal, or unavailable; nothing after
-  // cancel_follow() of the number that is returned. REQUIRES: is_open().
+  // `done` receives ok and a serialized v1::Events, the center's refusal, or unavailable. Returns
+  // an id for cancel_follow(), after which `done` is not called. REQUIRES: is_open().
   using EventsDone = std::function<void(const Status&, std::string_view events)>;
   std::uint64_t follow(const v1::Follow& question, EventsDone done);
   void cancel_follow(std::uint64_t request);
 
   void send_beat(const v1::ChannelBeat& beat);
 
-  // The center of the current or last attempt.
+  // Returns the address of the current or last connection attempt.
   [[nodiscard]] Address address() const { return channel_->address(); }
-  // The host by which the center sees this manager; empty before its first word, and from one of 0.1.0.
+  // Returns this manager's host as the center sees it. Empty before the first HELLO_OK, and with a
+  // 0.1.0 center.
   [[nodiscard]] const std::string& seen_host() const { return seen_host_; }
 
-  // Whether it takes lengths of time from managers: one of 0.1.0 refuses them.
+  // Returns true if the center accepts delays as durations. A 0.1.0 center refuses them.
   [[nodiscard]] bool takes_delays() const { return !seen_host_.empty(); }
 
-  // Whether the center that was reached last announced the feature (common/base/features.h).
+  // Returns true if the most recently reached center announced `feature` (common/base/features.h).
   [[nodiscard]] bool center_has(std::string_view feature) const {
     return features_.contains(feature);
   }
 
-  // The highest ledger position that any answer carried.
+  // The highest ledger position seen in any answer.
   [[nodiscard]] Generation generation_seen() const { return generation_; }
   [[nodiscard]] Lsn index_seen() const { return index_; }
 
@@ -114,12 +116,12 @@ class CenterLink {
   Incarnation incarnation_;
   Generation generation_;
   Lsn index_;
-  bool unreachable_ = false;  // and the log says so
+  bool unreachable_ = false;  // Whether the current outage has been logged.
   MonoTime unreachable_told_{};
   std::map<std::uint64_t, OutcomesDone> commands_;
   std::map<std::uint64_t, PendingQuery> queries_;
   std::map<std::uint64_t, EventsDone> follows_;
-  v1::ChannelOutcomes outcomes_;  // reused
+  v1::ChannelOutcomes outcomes_;  // Reused to avoid allocations.
   v1::ChannelGrants grants_;
 };
 

@@ -11,7 +11,7 @@
 namespace baton::manager {
 namespace {
 
-// A center that is short of room refuses created batches for a while.
+// A center that is low on disk space refuses reports for a while.
 constexpr Duration kPauseAfterRefusal = std::chrono::milliseconds(200);
 constexpr Duration kPauseAfterReadError = std::chrono::seconds(1);
 
@@ -31,7 +31,7 @@ ReportRun to_report(const StoredRun& run) {
   return report;
 }
 
-// A center without the feature "task_search" refuses a report that has a type.
+// A center without the feature "task_search" refuses reports that contain a type or a name.
 void drop_labels(CreatedBatch& batch) {
   for (ReportRun& run : batch.runs) {
     run.options.type.clear();
@@ -53,8 +53,7 @@ void CreatedSender::open(LogStore& log, Epoch epoch) {
 
 void CreatedSender::registered(Offset created_hi) {
   ++turn_;
-  // The answer to a repeated register may be the first one's: what was confirmed since then stays
-  // so.
+  // A repeated registration may get the answer to the first one, so never move created_hi back.
   reporter_->start(std::max(created_hi, reporter_->created_hi()));
   events_.on_reported(log_->shard(), reporter_->created_hi(), {});
   pump();
@@ -110,11 +109,11 @@ void CreatedSender::on_created(std::uint64_t batch, const v1::CreatedOutcome& ou
   for (const v1::QueueIdentity& queue : outcome.queue()) {
     reporter_->learn_queue(queue.name(), QueueId(queue.id()));
   }
-  // A center that is short of room: later. The ledger has refused nothing.
+  // The center is low on disk space. The ledger has not seen the batch, so send it again later.
   if (outcome.code() == v1::RETRY_LATER) {
     if (!std::exchange(postponed_, true)) {
       context_.logger.warn("the center postpones new tasks: no consumer gets them yet",
-                           {kv("hint", "its disk is nearly full: its own log tells more")});
+                           {kv("hint", "its disk is nearly full; see the center's log")});
     }
     return pause();
   }
@@ -129,12 +128,12 @@ void CreatedSender::on_created(std::uint64_t batch, const v1::CreatedOutcome& ou
   if (reporter_->stuck()) return events_.on_stuck();
   context_.metrics.tasks_reported += reporter_->created_hi().value() - before.value();
 
-  std::vector<LedgerVerdict> winners;
+  std::vector<LedgerVerdict> verdicts;
   for (const v1::Winner& winner : outcome.winner()) {
-    winners.push_back({Offset(winner.offset()), TaskId(winner.task()), from_wire(winner.code()),
-                       winner.duplicate(), winner.state()});
+    verdicts.push_back({Offset(winner.offset()), TaskId(winner.task()), from_wire(winner.code()),
+                        winner.duplicate(), winner.state()});
   }
-  events_.on_reported(log_->shard(), reporter_->created_hi(), winners);
+  events_.on_reported(log_->shard(), reporter_->created_hi(), verdicts);
   pump();
 }
 
@@ -150,7 +149,7 @@ void CreatedSender::scan() {
 
 void CreatedSender::on_scanned(Offset from, Result<std::vector<StoredRun>> found) {
   const Status status = found.ok() && found.value().empty()
-                            ? Status(ErrorCode::kDataLoss, "the log has none of them")
+                            ? Status(ErrorCode::kDataLoss, "the log does not contain them")
                             : found.status();
   std::vector<ReportRun> runs;
   if (status.ok()) {
@@ -160,14 +159,15 @@ void CreatedSender::on_scanned(Offset from, Result<std::vector<StoredRun>> found
     }
   }
   reporter_->scanned(std::move(runs));
-  // The question may be older than the ledger's word that it has them: then nothing is lost.
+  // If the ledger acknowledged these tasks during the scan, a failed scan loses nothing.
   if (status.ok() || from < reporter_->created_hi()) return pump();
   if (status.code() == ErrorCode::kUnavailable) {
     context_.logger.warn("log cannot be read now", {kv("status", status)});
     context_.call_after(kPauseAfterReadError, [this] { pump(); });
     return;
   }
-  // To go on would leave tasks unreported that their producers believe to be safe (I1, I17).
+  // Stop the manager: continuing would leave tasks unreported that their producers believe to be
+  // safe.
   events_.on_failed(Status(status.code(), "tasks of shard " +
                                               std::to_string(log_->shard().value()) +
                                               " from offset " + std::to_string(from.value()) +
@@ -176,7 +176,7 @@ void CreatedSender::on_scanned(Offset from, Result<std::vector<StoredRun>> found
                                               status.message()));
 }
 
-// Confirmed tasks that were lost before anybody but their producer knew of them.
+// Logs confirmed tasks whose records were damaged before the ledger learned of them.
 void CreatedSender::alarm_unreadable(const StoredRun& run) {
   context_.logger.error("records damaged before they were reported",
                         {kv("shard", log_->shard()), kv("from", run.first), kv("tasks", run.count),

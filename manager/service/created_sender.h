@@ -1,4 +1,5 @@
-// CreatedSender: runs the CreatedReporter of the active shard over the link (R1, R3).
+// CreatedSender: reports the stored tasks of one shard to the ledger, in order and without gaps.
+// CreatedReporter decides what to send; this class sends it and reads the log.
 #pragma once
 
 #include <functional>
@@ -12,47 +13,48 @@
 
 namespace baton::manager {
 
-// The ledger's word about a record that waited for it.
+// The ledger's decision on a record that waited for it.
 struct LedgerVerdict {
   Offset offset;
-  TaskId task;  // none: refused with `code`
+  TaskId task;  // Unset if the record was refused with `code`.
   ErrorCode code = ErrorCode::kOk;
-  bool duplicate = false;  // named by its idempotency key
+  bool duplicate = false;  // The idempotency key already named this task.
   v1::TaskState state = v1::STATE_NONE;
 };
 
 class CreatedSender {
  public:
   struct Events {
-    // created_hi moved: every record below that waited and is not among the winners of this call or
-    // an earlier one has an unknown outcome.
+    // Reports the ledger's created_hi. A waiting record below it has an unknown outcome unless this
+    // call or an earlier one contained its verdict.
     std::function<void(ShardId, Offset created_hi, const std::vector<LedgerVerdict>&)> on_reported;
-    // The ledger refuses again and again: the shard must be registered anew.
+    // The ledger keeps refusing reports. The shard must be registered again.
     std::function<void()> on_stuck;
-    // Tasks that were confirmed and that the ledger has not heard of cannot be read, and not for
-    // damage, which is reported as such: the process ends with this sentence.
+    // Confirmed but unreported tasks cannot be read, and the sender cannot continue. Damaged
+    // records do not cause this; they are reported to the ledger as unreadable.
     std::function<void(const Status&)> on_failed;
   };
 
   CreatedSender(ServiceContext& context, CenterLink& link, Events events);
 
-  // The log whose tasks are reported from now on. REQUIRES: nothing was appended to it in this
-  // life.
+  // Switches to reporting the tasks of `log`. REQUIRES: nothing was appended since `log` was
+  // opened.
   void open(LogStore& log) { open(log, log.epoch()); }
-  // The same for a log that is reported under another epoch than its own: that of a sealed shard.
+  // Like open(log), for a sealed shard, which is reported under the epoch that the ledger knows.
   void open(LogStore& log, Epoch epoch);
   void registered(Offset created_hi);
   void channel_closed();
 
-  // REQUIRES: as CreatedReporter::stored, of the open log.
+  // Queues a durable run of the open log. REQUIRES: see CreatedReporter::stored().
   void stored(ReportRun run);
-  // Sends what can be sent; called after a group of stored().
+  // Sends as much as possible. Call it after a group of stored() calls.
   void pump();
 
-  // Null before the first shard.
+  // Returns null before the first open().
   [[nodiscard]] const CreatedReporter* reporter() const { return reporter_.get(); }
 
-  // Whether the ledger will take a task with these options and honour them all (R1).
+  // Returns an error unless the ledger will accept and honor all of `options`. Check this before
+  // storing a task, because a confirmed task can never be refused.
   [[nodiscard]] Status check_options(const TaskOptions& options) const;
 
  private:
@@ -71,9 +73,9 @@ class CreatedSender {
   LogStore* log_ = nullptr;
   Epoch epoch_;
   std::unique_ptr<CreatedReporter> reporter_;
-  std::uint64_t turn_ = 0;        // raised by every open, registration and loss of the channel
-  bool postponed_ = false;        // by the center, and the log says so
-  v1::ChannelCommands commands_;  // reused
+  std::uint64_t turn_ = 0;        // Incremented to invalidate pending callbacks.
+  bool postponed_ = false;        // Whether the center is postponing reports (logged once).
+  v1::ChannelCommands commands_;  // Reused to avoid allocations.
 };
 
 }  // namespace baton::manager

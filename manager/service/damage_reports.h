@@ -1,7 +1,8 @@
-// DamageReports: tells the ledger which records were found damaged or missing, at start and in the
-// background, so that they are quarantined before they are handed out.
+// DamageReports: reports damaged or missing records to the ledger, so that their tasks are
+// quarantined instead of granted. The logs find such records at start and in the background.
 //
-// A log names each offset once; it is kept here until the ledger has answered.
+// A log returns each damaged offset only once, so this class keeps it until the ledger has
+// answered.
 #pragma once
 
 #include <map>
@@ -24,12 +25,12 @@ class DamageReports {
   DamageReports(ServiceContext& context, ShardLogs& logs, SealedShards& sealed, CenterLink& link)
       : context_(context), logs_(logs), sealed_(sealed), link_(link) {}
 
-  // Called a few times a second while registered: at most one message at a time.
+  // Call a few times a second while registered. At most one report is in flight.
   void tick();
 
  private:
   void gather();
-  // Under which epoch the ledger hears of the shard; none: not yet.
+  // Returns the epoch to report the shard under, or nullopt if it is not known yet.
   [[nodiscard]] std::optional<Epoch> epoch_of(ShardId shard);
   void send(ShardId shard, Epoch epoch);
   void on_outcome(ShardId shard, const std::vector<Offset>& sent, const Status& status,

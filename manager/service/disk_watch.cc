@@ -5,10 +5,10 @@
 namespace baton::manager {
 namespace {
 
-// A payload is written to the log, and once more when that becomes a table.
+// A payload is written twice: to LevelDB's log, and later to a table.
 constexpr std::uint64_t kWrites = 2;
-// Files of the store are looked at on the loop. Where there are very many, listing their names alone
-// takes a while, and it takes longer until few are left.
+// Measuring the store blocks the loop. Measure a large store less often: listing its files is slow,
+// and it takes longer to shrink.
 constexpr Duration kCountEvery = std::chrono::seconds(1);
 constexpr Duration kCountManyEvery = std::chrono::seconds(10);
 
@@ -18,7 +18,7 @@ void DiskWatch::look() {
   const std::uint64_t stored = disk_.stored;
   disk_ = logs_.disk();
   disk_.stored = stored;
-  floor_ = floor_said_.value_or(disk_floor(disk_.total));
+  floor_ = configured_floor_.value_or(disk_floor(disk_.total));
   admitted_ = 0;
   if (!is_disk_low(disk_, floor_, state_ != State::kRoom)) return change(State::kRoom);
   const MonoTime now = context_.loop.now();
@@ -41,7 +41,7 @@ void DiskWatch::change(State state) {
   context_.logger.warn(
       "disk almost full, new tasks are refused",
       {kv("folder", folder_), kv("free_bytes", disk_.free), kv("floor_bytes", floor_),
-       kv("hint", state == State::kLow ? "tasks that are worked off make room" : kDiskAdvice)});
+       kv("hint", state == State::kLow ? "consume tasks to free space" : kDiskAdvice)});
 }
 
 Status DiskWatch::admit(std::uint64_t bytes) {
@@ -53,8 +53,7 @@ Status DiskWatch::admit(std::uint64_t bytes) {
       "manager " + logs_.identity().name +
       " takes no new tasks, its disk is nearly full: " + disk_text(folder_, disk_, floor_) + "; ";
   if (state_ != State::kFull) {
-    return Status(ErrorCode::kRetryLater,
-                  why + "tasks that are worked off make room, or " + kDiskAdvice);
+    return Status(ErrorCode::kRetryLater, why + "consume tasks to free space, or " + kDiskAdvice);
   }
   if (room_elsewhere_) {
     return Status(ErrorCode::kRetryLater, why + "go to another manager, or " + kDiskAdvice);

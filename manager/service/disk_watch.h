@@ -1,10 +1,8 @@
-// DiskWatch: whether new tasks may be stored, as far as the disk goes.
+// DiskWatch: decides whether the disk has room for new tasks.
 //
-//   room above the floor     yes, as much as is there
-//   below it, held by tasks  retry_later: consumers make room
-//   below it for good        denied, at once: no waiting helps. But retry_later while another manager
-//                            may have room: clients go there
-// Everything that frees room goes on below the floor.
+// Tasks are admitted while free space is above the floor. Below it they get retry_later if
+// consuming the stored tasks would free enough space, or if another manager may have room.
+// Otherwise waiting cannot help and they are denied. Operations that free space are never refused.
 #pragma once
 
 #include <cstdint>
@@ -20,20 +18,20 @@ namespace baton::manager {
 
 class DiskWatch {
  public:
-  // No floor: the one that fits the disk.
+  // If `floor` is unset, it is derived from the size of the disk.
   DiskWatch(ServiceContext& context, ShardLogs& logs, std::string folder,
             std::optional<std::uint64_t> floor)
-      : context_(context), logs_(logs), folder_(std::move(folder)), floor_said_(floor) {}
+      : context_(context), logs_(logs), folder_(std::move(folder)), configured_floor_(floor) {}
 
-  // Looks at the disk, and tells the log when it has become too full or has room again.
+  // Measures the disk and logs any change of state.
   void look();
-  // Whether another manager may take what is refused here; true until told otherwise.
+  // Sets whether another manager may have room. The default is true.
   void set_room_elsewhere(bool room) { room_elsewhere_ = room; }
   [[nodiscard]] bool is_low() const { return state_ != State::kRoom; }
-  // Below the floor for good.
+  // Returns true if free space is below the floor and consuming tasks would not change that.
   [[nodiscard]] bool is_full() const { return state_ == State::kFull; }
 
-  // Ok: so many bytes may be stored, and are counted until the next look.
+  // Returns ok if `bytes` may be stored, and counts them as used until the next look().
   Status admit(std::uint64_t bytes);
 
  private:
@@ -44,14 +42,14 @@ class DiskWatch {
   ServiceContext& context_;
   ShardLogs& logs_;
   const std::string folder_;
-  const std::optional<std::uint64_t> floor_said_;
+  const std::optional<std::uint64_t> configured_floor_;
 
   State state_ = State::kRoom;
   DiskFacts disk_;
   std::uint64_t floor_ = 0;
-  std::uint64_t admitted_ = 0;  // bytes, since the last look
+  std::uint64_t admitted_ = 0;  // Bytes admitted since the last look().
   bool room_elsewhere_ = true;
-  std::optional<MonoTime> counted_at_;  // disk_.stored
+  std::optional<MonoTime> counted_at_;  // When disk_.stored was measured.
 };
 
 }  // namespace baton::manager

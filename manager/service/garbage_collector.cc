@@ -10,11 +10,11 @@ namespace baton::manager {
 namespace {
 
 constexpr Duration kQueryTimeout = std::chrono::seconds(5);
-// A stretch of which more than a quarter lives is not worth copying yet.
+// A stretch is not worth copying while more than a quarter of it is live.
 constexpr std::uint64_t kLiveShareMax = 4;
 constexpr Duration kAskAgain = std::chrono::seconds(30);
 constexpr Duration kAskAgainSoon = std::chrono::seconds(5);
-// Survivors end some day, too.
+// Surviving records eventually become garbage too.
 constexpr Duration kAskAboutSurvivors = std::chrono::minutes(10);
 constexpr std::size_t kStretchesConsidered = 256;
 constexpr std::size_t kSettleMax = 1024;
@@ -23,7 +23,8 @@ constexpr std::size_t kResultsPerQuery = 8192;
 SettleVerdict verdict_from_wire(v1::SettleVerdict verdict) {
   if (verdict == v1::KEEP) return SettleVerdict::kKeep;
   if (verdict == v1::DROP) return SettleVerdict::kDrop;
-  return SettleVerdict::kOpen;  // also one that this build does not know: never drop by mistake
+  // This includes unknown verdicts, so that nothing is dropped by mistake.
+  return SettleVerdict::kOpen;
 }
 
 }  // namespace
@@ -82,8 +83,8 @@ std::optional<Stretch> GarbageCollector::candidate(LogStore& log) const {
     return wait == not_before_.end() || context_.loop.now() >= wait->second;
   };
   for (Stretch& stretch : log.closed_stretches(kStretchesConsidered, is_due)) {
-    // Strictly below: record created_hi - 1 stays, and with it what proves this store at register.
-    // Of a sealed shard only the center knows created_hi.
+    // The stretch must end strictly below created_hi, because registration needs the CRC of record
+    // created_hi - 1. For a sealed shard, only the center knows created_hi.
     const bool has_tasks = stretch.from < stretch.to;
     const bool is_known =
         known == created_hi_.end() ? &log != logs_.active() : stretch.to < known->second;
@@ -123,8 +124,8 @@ void GarbageCollector::ask(const QuestionPtr& question) {
 
 void GarbageCollector::on_live(const QuestionPtr& question, std::size_t results,
                                const v1::ChannelAnswer& answer) {
-  // An answer from before something we were told could call a task dead that is not even known
-  // there.
+  // Ignore an answer older than a ledger position already seen: it could omit a live task that the
+  // ledger did not know yet.
   const bool recent = Lsn(answer.index()) >= question->index_seen;
   const bool first = question->results_asked == 0;
   if (!recent || (first && !note_tasks(*question, answer.live())) ||
@@ -174,7 +175,8 @@ bool GarbageCollector::worth_collecting(const Question& question) {
 
 void GarbageCollector::collect(const QuestionPtr& question) {
   LogStore* log = logs_.find(question->shard);
-  // The position is durable before anything that it allowed is gone (R20).
+  // Save the ledger position before deleting anything, so that an older ledger, which would still
+  // need these records, is refused later.
   if (Status status = logs_.note_ledger(link_.generation_seen(), link_.index_seen());
       !status.ok()) {
     busy_ = false;

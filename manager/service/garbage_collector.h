@@ -1,10 +1,9 @@
-// GarbageCollector: asks the ledger what may go, and lets it go (R16, R17).
+// GarbageCollector: asks the ledger which records are still needed, and deletes the rest.
 //
-// A closed stretch of a log is a candidate once the ledger knows all of its tasks. The ledger names
-// the live offsets and results in it; when little is left the stretch is collected, which copies
-// the survivors first. A result whose ack may still be applied counts as live. Records at or above
-// created_hi are never judged, nor is the record below it, whose CRC the next registration needs
-// (R2).
+// A closed stretch of a log becomes a candidate once the ledger knows all of its tasks. The ledger
+// lists its live offsets and results. If few are left, they are copied and the stretch is dropped.
+// A result whose ack may still be applied counts as live. Records at or above created_hi are never
+// collected, nor is the one just below it, whose CRC the next registration needs.
 #pragma once
 
 #include <cstdint>
@@ -28,20 +27,20 @@ class GarbageCollector {
   GarbageCollector(ServiceContext& context, ShardLogs& logs, CenterLink& link, ResultWatch& results)
       : context_(context), logs_(logs), link_(link), results_(results) {}
 
-  // Called a few times a second while registered: asks at most one question of each kind at a time.
+  // Call a few times a second while registered. At most one query of each kind is in flight.
   void tick();
-  // From the question about a stretch to the end of its collection.
+  // Returns true from the first query about a stretch to the end of its collection.
   [[nodiscard]] bool busy() const { return busy_; }
-  // created_hi of a shard, as far as this manager heard.
+  // Records the latest created_hi that the ledger returned for `shard`.
   void set_created_hi(ShardId shard, Offset created_hi) { created_hi_[shard] = created_hi; }
 
  private:
-  // What is asked about, exactly as it was when it was asked, and what was learned so far. A
-  // stretch with very many results is asked about in several queries.
+  // A copy of the stretch from the time of the first query, and the answers so far. A stretch with
+  // many results needs several queries.
   struct Question {
     ShardId shard;
     Stretch stretch;
-    Lsn index_seen;  // no answer may be older than this
+    Lsn index_seen;  // Answers older than this are ignored.
     std::size_t results_asked = 0;
     std::vector<Offset> live;
     std::vector<ResultRecordId> live_results;
@@ -53,7 +52,7 @@ class GarbageCollector {
   [[nodiscard]] std::optional<Stretch> candidate(LogStore& log) const;
   void ask(const QuestionPtr& question);
   void on_live(const QuestionPtr& question, std::size_t results, const v1::ChannelAnswer& answer);
-  // False: the answer does not fit the question.
+  // Both return false if the answer does not match the question.
   bool note_tasks(Question& question, const v1::LiveAnswer& answer) const;
   bool note_results(Question& question, std::size_t results, const v1::LiveAnswer& answer) const;
   [[nodiscard]] static bool worth_collecting(const Question& question);
@@ -65,9 +64,9 @@ class GarbageCollector {
   CenterLink& link_;
   ResultWatch& results_;
   std::map<ShardId, Offset> created_hi_;
-  // Stretches that are not asked about for now: mostly alive, or just collected.
+  // When to ask again about stretches that were mostly live or have just been collected.
   std::map<std::pair<ShardId, Lsn>, MonoTime> not_before_;
-  bool busy_ = false;  // with one stretch, from the question to the end of its collection
+  bool busy_ = false;
   bool settling_ = false;
 };
 

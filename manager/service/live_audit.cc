@@ -5,10 +5,10 @@
 namespace baton::manager {
 namespace {
 
-// A start has more urgent things to ask.
+// Leave the first minute to more urgent queries.
 constexpr Duration kBeginAfter = std::chrono::minutes(1);
 constexpr Duration kQueryTimeout = std::chrono::seconds(5);
-// Bounds the answer: half as many runs at worst.
+// Limits the answer, which contains at most half as many runs.
 constexpr std::uint64_t kOffsetsPerQuestion = 65'536;
 
 }  // namespace
@@ -34,8 +34,8 @@ void LiveAudit::ask(LogStore& log, Offset from, Offset to) {
   query.mutable_live()->set_from(from.value());
   query.mutable_live()->set_to(to.value());
   asking_ = true;
-  // An answer from before a collection, or from before what allowed one, may call live what went
-  // since.
+  // Ignore an answer that predates a collection or the ledger position that allowed it: it may list
+  // records as live that were rightly dropped since.
   link_.query(query, kQueryTimeout,
               [this, &log, from, to, seen = link_.index_seen(),
                collected = context_.metrics.stretches_collected](const Status& status,

@@ -1,9 +1,8 @@
-// LiveAudit: compares once in a life, slowly, what the ledger calls live with what the store has
-// (R17).
+// LiveAudit: checks that garbage collection has dropped no live task. It runs slowly, once after
+// each start.
 //
-// What a collection did not drop is looked at by the store itself, whose records name every task. So
-// the ledger is asked about the dropped offsets only: one that it calls live is a hole, which the
-// store names as damaged and DamageReports tells.
+// The store verifies the records that it still has, so the audit asks the ledger only about dropped
+// offsets. If one of them is live, the store marks it as damaged and DamageReports reports it.
 #pragma once
 
 #include <cstdint>
@@ -20,17 +19,17 @@ namespace baton::manager {
 
 class LiveAudit {
  public:
-  // `collecting`: a collection may be dropping offsets just now.
+  // `collecting` returns true while a collection may be dropping offsets.
   LiveAudit(ServiceContext& context, ShardLogs& logs, CenterLink& link,
             std::function<bool()> collecting)
       : context_(context), logs_(logs), link_(link), collecting_(std::move(collecting)) {}
 
-  // Called a few times a second while registered: at most one question at a time.
+  // Call a few times a second while registered. At most one query is in flight.
   void tick();
 
  private:
   void ask(LogStore& log, Offset from, Offset to);
-  // False: the answer proves nothing, the same is asked again.
+  // Returns false if the answer is inconsistent. The query is then repeated.
   bool compare(LogStore& log, Offset from, Offset to, const v1::LiveAnswer& live);
 
   ServiceContext& context_;
@@ -39,7 +38,7 @@ class LiveAudit {
   const std::function<bool()> collecting_;
   MonoTime begin_at_{};
   std::set<ShardId> done_;
-  Offset next_{1};  // of the first shard that is not done
+  Offset next_{1};  // The next offset to check in the first unfinished shard.
   bool asking_ = false;
 };
 

@@ -1,5 +1,5 @@
-// What a manager counts; its last log line tells the numbers. A plain struct: the node owns it,
-// everything runs on its loop.
+// The counters of a manager, which it also prints in its last log line. They need no locks, because
+// only the node's loop uses them.
 #pragma once
 
 #include <cstdint>
@@ -11,30 +11,30 @@
 namespace baton::manager {
 
 struct ManagerMetrics {
-  // Producing. Items of PRODUCED, by what it said: ok, or something else.
+  // Producing. Every item of a PRODUCED answer counts as confirmed or refused.
   std::uint64_t tasks_confirmed = 0;
   std::uint64_t tasks_refused = 0;
-  std::uint64_t tasks_repeated = 0;  // produced again, found stored already
-  std::uint64_t tasks_reported = 0;  // that the ledger confirmed to know
-  Histogram confirm;                 // from PRODUCE to PRODUCED, for each confirmed task
+  std::uint64_t tasks_repeated = 0;  // Produced again and found already stored.
+  std::uint64_t tasks_reported = 0;  // Acknowledged by the ledger.
+  Histogram confirm;                 // Time from PRODUCE to PRODUCED, per confirmed task.
   // Consuming.
   std::uint64_t claims_delivered = 0;
-  std::uint64_t claims_delivered_from_peers = 0;  // of them, with a payload from another manager
+  std::uint64_t claims_delivered_from_peers = 0;  // Those whose payload came from another manager.
   std::uint64_t given_back_undelivered = 0;
   std::uint64_t given_back_unreachable = 0;
   std::uint64_t given_back_damaged = 0;
   std::uint64_t operations = 0;
   std::uint64_t heartbeats = 0;
-  // For other managers.
+  // Serving other managers.
   std::uint64_t payloads_served = 0;
-  // Garbage.
+  // Garbage collection.
   std::uint64_t stretches_collected = 0;
   std::uint64_t results_settled = 0;
   // How often the center was reached.
   std::uint64_t center_connections = 0;
 };
 
-// The keys are the names above.
+// Returns the counters, keyed by their member names.
 inline std::vector<LogField> log_fields(const ManagerMetrics& metrics) {
   return {kv("tasks_confirmed", metrics.tasks_confirmed),
           kv("tasks_refused", metrics.tasks_refused),

@@ -1,4 +1,4 @@
-// Members: where the shards of the cluster are, as the center last told.
+// Members: the center's latest list of managers and their shards.
 #pragma once
 
 #include <map>
@@ -17,11 +17,12 @@ namespace baton::manager {
 
 class Members {
  public:
-  // Where others reach this manager: not known at once when it listens on all addresses.
+  // The address at which others reach this manager. It is unset at first if the manager listens on
+  // all addresses.
   void set_self(Address self) { self_ = std::move(self); }
   [[nodiscard]] const std::optional<Address>& self() const { return self_; }
 
-  // `own_name`: this manager is in the answer too.
+  // Replaces the list. `own_name` identifies this manager in the answer.
   void update(const v1::MembersAnswer& answer, const std::string& own_name, MonoTime now) {
     known_ = true;
     peers_.clear();
@@ -43,7 +44,7 @@ class Members {
     Address address;
     bool online = false;
   };
-  // Null when the center has not named the shard.
+  // Returns null if the center has not listed the shard.
   [[nodiscard]] const Place* find(ShardId shard) const {
     const auto found = shards_.find(shard);
     return found == shards_.end() ? nullptr : &found->second;
@@ -54,11 +55,11 @@ class Members {
     Address address;
   };
   [[nodiscard]] const std::vector<Peer>& peers() const { return peers_; }
-  // The center has told at least once.
+  // Returns true once the center has sent a list.
   [[nodiscard]] bool known() const { return known_; }
-  // By name, when each other manager was last up, of those that this one has ever seen so.
+  // Returns when each other manager was last seen online, by name.
   [[nodiscard]] const std::map<std::string, MonoTime>& others() const { return others_; }
-  // HOST:PORT of every manager that is up, this one first.
+  // Returns HOST:PORT of every online manager, this one first.
   [[nodiscard]] std::vector<std::string> addresses() const {
     std::vector<std::string> addresses;
     if (self_) addresses.push_back(self_->to_string());

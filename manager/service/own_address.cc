@@ -7,7 +7,8 @@ namespace {
 
 bool is_ipv6(const std::string& host) { return host.find(':') != std::string::npos; }
 
-// A listener on 0.0.0.0 has no IPv6 addresses. One with a zone (fe80::1%eth0) means nothing elsewhere.
+// A listener on 0.0.0.0 does not serve IPv6. An address with a zone (fe80::1%eth0) is meaningless
+// on other machines.
 bool serves(const Address& listen, const std::string& host) {
   return !host.empty() && host.find('%') == std::string::npos &&
          (is_ipv6(listen.host) || !is_ipv6(host));
@@ -17,10 +18,11 @@ bool serves(const Address& listen, const std::string& host) {
 
 Status check_advertise(const Address& advertise) {
   if (!advertise.is_any() && advertise.port != 0) return {};
-  return Status(ErrorCode::kInvalidArgument,
-                "--advertise " + advertise.to_string() +
-                    " is no address that others can connect to: give the name or address of this "
-                    "machine, and the port");
+  return Status(
+      ErrorCode::kInvalidArgument,
+      "--advertise " + advertise.to_string() +
+          " is not an address that others can connect to: give the name or address of this "
+          "machine, and the port");
 }
 
 bool is_known_at_start(const AddressFacts& facts) {
@@ -42,9 +44,9 @@ Result<Address> own_address(const AddressFacts& facts) {
   for (const std::string& host : hosts) listed += (listed.empty() ? "" : ", ") + host;
   return Status(ErrorCode::kConflict,
                 "--listen " + facts.listen.to_string() +
-                    " does not say by which address others reach this manager, the center is on "
-                    "this machine too, and the machine has several addresses (" +
-                    listed + "): say --advertise HOST:PORT");
+                    " leaves this manager's address ambiguous, because the center is on the same "
+                    "machine and the machine has several addresses (" +
+                    listed + "): pass --advertise HOST:PORT");
 }
 
 }  // namespace baton::manager

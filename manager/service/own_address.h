@@ -1,13 +1,12 @@
-// The address by which others reach this manager: what it tells the ledger, and through that every
-// peer and every client.
+// Chooses the address that this manager registers with the ledger, and that peers and clients use.
+// The first rule that applies wins:
 //
-//   --advertise given    that one
-//   --listen HOST:PORT   that one
-//   --listen 0.0.0.0     the one by which the center sees this manager. A center that sees it over
-//                        loopback is on this machine: then it is the address by which the machine
-//                        reaches others (own_hosts.h), or, where it has none, loopback, since nobody
-//                        else can come
-//   several to choose    nobody can know it: refused, --advertise says it
+// 1. The --advertise address.
+// 2. The --listen address, unless it is a wildcard such as 0.0.0.0.
+// 3. The address that the center sees, unless it is loopback.
+// 4. The machine's only external address (own_hosts.h), or loopback if it has none.
+//
+// If rule 4 finds several addresses, the user must choose one with --advertise.
 #pragma once
 
 #include <optional>
@@ -20,19 +19,19 @@
 namespace baton::manager {
 
 struct AddressFacts {
-  Address listen;  // with the port that was given
+  Address listen;  // Contains the port that was actually bound.
   std::optional<Address> advertise;
-  std::vector<std::string> hosts;  // of this machine, without loopback
-  std::string seen_host;           // by the center; empty: it has not said
+  std::vector<std::string> hosts;  // This machine's addresses, without loopback.
+  std::string seen_host;           // The host that the center sees; empty if unknown.
 };
 
-// invalid_argument: nobody could connect to it.
+// Returns invalid_argument if the address is a wildcard or has no port.
 Status check_advertise(const Address& advertise);
 
-// Whether own_address() needs no center.
+// Returns true if own_address() does not depend on the center.
 bool is_known_at_start(const AddressFacts& facts);
 
-// conflict: none can be known; the sentence says what to do.
+// Returns conflict, with advice for the user, if the address is ambiguous.
 Result<Address> own_address(const AddressFacts& facts);
 
 }  // namespace baton::manager

@@ -10,13 +10,12 @@
 namespace baton::manager {
 namespace {
 
-// A peer that is alive answers from its disk well within this; a dead one is noticed by the
-// channel.
+// A live peer reads its disk and answers well within this time. The channel detects a dead one.
 constexpr Duration kFetchTimeout = std::chrono::seconds(2);
-// A grant that waits longer for a connection is better given to somebody else.
+// If connecting takes longer, the task is better granted to another consumer.
 constexpr Duration kConnectPatience = kPeerDeadAfter;
 constexpr std::size_t kWaitingMax = 1024;
-// One that has just died is known to be down well before this: then there is nothing to tell.
+// The center marks a dead peer offline well before this, so a crash causes no warning.
 constexpr Duration kTellUnreachableAfter = std::chrono::seconds(3);
 constexpr Duration kTellUnreachableEvery = std::chrono::seconds(60);
 
@@ -74,7 +73,8 @@ void PeerLinks::fetch(ShardId shard, v1::PeerFetch request, PendingFetch pending
   Link& link = open_link(place->name, place->address);
   if (link.channel->is_open()) return send(link, request, std::move(pending));
   if (link.waiting.size() >= kWaitingMax) {
-    return post_failed(std::move(pending), "too much waits for a manager that does not answer");
+    return post_failed(std::move(pending),
+                       "too many requests are waiting for a manager that does not answer");
   }
   link.waiting.emplace_back(std::move(request), std::move(pending));
   if (link.waiting.size() > 1) return;
@@ -84,10 +84,11 @@ void PeerLinks::fetch(ShardId shard, v1::PeerFetch request, PendingFetch pending
   });
 }
 
-// Right after a start the member list is empty, and later up to a second old.
+// Holds a fetch for an unknown shard. The member list is empty right after a start, and can later
+// be up to a second old.
 void PeerLinks::ask_where(ShardId shard, v1::PeerFetch request, PendingFetch pending) {
   if (stopped_ || unplaced_.size() >= kWaitingMax) {
-    return post_failed(std::move(pending), "the manager that keeps it is not known");
+    return post_failed(std::move(pending), "the manager that stores the record is not known");
   }
   const std::uint64_t id = ++last_unplaced_;
   pending.timer = context_.call_after(kConnectPatience, [this, id] { give_up_unplaced(id); });
@@ -112,7 +113,7 @@ void PeerLinks::give_up_unplaced(std::uint64_t id) {
   if (found == unplaced_.end()) return;
   const PendingFetch pending = std::move(found->pending);
   unplaced_.erase(found);
-  pending.done(failed(pending.items, "the manager that keeps it is not known"));
+  pending.done(failed(pending.items, "the manager that stores the record is not known"));
 }
 
 void PeerLinks::post_failed(PendingFetch pending, const char* why) {
@@ -149,7 +150,8 @@ PeerLinks::Link& PeerLinks::open_link(const std::string& name, const Address& ad
   return link;
 }
 
-// Whoever answers there must be the one that is meant: it alone knows whether a record is gone.
+// Verifies the peer's identity, because only the owner of a shard can tell whether a record is
+// gone.
 Status PeerLinks::on_hello(Link& link, const v1::HelloOk& hello) {
   if (ClusterId(from_wire(hello.cluster())) != logs_.identity().cluster) {
     return Status(ErrorCode::kConflict, "the manager there belongs to another cluster");
@@ -170,11 +172,11 @@ void PeerLinks::on_failed(Link& link, const Status& reason) {
   if (told || now - *link.failing_since < kTellUnreachableAfter) return;
   link.unreachable_told = now;
   const std::optional<Address>& self = members_.self();
-  context_.logger.warn(
-      "a manager that is up cannot be reached: its tasks do not come here",
-      {kv("peer", link.name), kv("peer_address", link.address.to_string()),
-       kv("manager", logs_.identity().name), kv("address", self ? self->to_string() : ""),
-       kv("reason", reason), kv("hint", "what the peer says to --advertise must lead to it")});
+  context_.logger.warn("a manager that is up cannot be reached: its tasks do not come here",
+                       {kv("peer", link.name), kv("peer_address", link.address.to_string()),
+                        kv("manager", logs_.identity().name),
+                        kv("address", self ? self->to_string() : ""), kv("reason", reason),
+                        kv("hint", "check that the peer is reachable at its --advertise address")});
 }
 
 void PeerLinks::on_open(Link& link) {
@@ -204,7 +206,8 @@ void PeerLinks::on_frame(Link& link, const Frame& frame) {
   if (frame.type == v1::PEER_FETCHED) return on_fetched(link, frame);
   const auto found = link.fetches.find(frame.request_id);
   if (frame.type != v1::ERROR || found == link.fetches.end()) return;
-  finish(link, frame.request_id, failed(found->second.items, "the manager refused to serve it"));
+  finish(link, frame.request_id,
+         failed(found->second.items, "the manager refused to send the record"));
 }
 
 void PeerLinks::on_fetched(Link& link, const Frame& frame) {
@@ -213,7 +216,7 @@ void PeerLinks::on_fetched(Link& link, const Frame& frame) {
   v1::PeerFetched fetched;
   Status status = parse_metadata(frame.metadata, fetched);
   if (status.ok() && static_cast<std::size_t>(fetched.item_size()) != found->second.items) {
-    status = Status(ErrorCode::kInvalidArgument, "the answer has another number of items");
+    status = Status(ErrorCode::kInvalidArgument, "the answer has the wrong number of items");
   }
   std::vector<std::uint32_t> lengths;
   for (const v1::FetchedItem& item : fetched.item()) {
@@ -248,11 +251,11 @@ void PeerLinks::finish(Link& link, std::uint64_t request, std::vector<Result<Rec
 
 void PeerLinks::fail_all(Link& link) {
   for (auto& [request, pending] : std::exchange(link.waiting, {})) {
-    pending.done(failed(pending.items, "the manager that keeps it does not answer"));
+    pending.done(failed(pending.items, "the manager that stores the record does not answer"));
   }
   for (auto& [id, pending] : std::exchange(link.fetches, {})) {
     context_.loop.cancel(pending.timer);
-    pending.done(failed(pending.items, "the manager that keeps it does not answer"));
+    pending.done(failed(pending.items, "the manager that stores the record does not answer"));
   }
 }
 
@@ -268,7 +271,7 @@ void PeerLinks::update() {
     Link& link = *entry.second;
     const auto is_it = [&link](const Members::Peer& peer) { return peer.address == link.address; };
     if (std::any_of(peers.begin(), peers.end(), is_it)) return false;
-    if (!link.fetches.empty() || !link.waiting.empty()) return false;  // closed at the next update
+    if (!link.fetches.empty() || !link.waiting.empty()) return false;  // A later update closes it.
     return true;
   });
   place_waiting();

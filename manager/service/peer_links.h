@@ -1,9 +1,9 @@
-// PeerLinks: channels to the other managers, for payloads and result records that are kept there.
+// PeerLinks: channels to the other managers, used to fetch their payloads and result records.
 //
-// A link exists to every manager that the center calls up, and tells it how far this manager's
-// shards are durable (R2: register compares). Fetches on a link are in flight together; when the
-// link breaks, or no answer comes in time, they fail. A manager that is up, and yet cannot be reached
-// at the address that it has told, is named in the log.
+// There is a link to every manager that the center lists as online. Links also carry the durable
+// ends of the local shards, which lets registration detect a rolled-back store. Fetches on a link
+// run concurrently, and fail when it breaks or they time out. A warning is logged if an online
+// manager cannot be reached at its registered address.
 #pragma once
 
 #include <cstdint>
@@ -26,20 +26,21 @@ namespace baton::manager {
 
 class PeerLinks {
  public:
-  // `refresh_members` asks the center for its members now; update() follows when it answers.
+  // `refresh_members` asks the center for the member list. Call update() when the list arrives.
   PeerLinks(ServiceContext& context, Transport& transport, ShardLogs& logs, const Members& members,
             std::function<void()> refresh_members);
 
-  // One entry per task asked for, in order. A whole fetch that failed: every entry unavailable. A
-  // shard that is not known yet is asked for first.
+  // `done` receives one entry per task, in order. If the whole fetch fails, every entry is
+  // unavailable. An unknown shard is first looked up at the center.
   void fetch_tasks(ShardId shard, const std::vector<TaskId>& tasks,
                    std::function<void(LogStore::Tasks)> done);
   void fetch_result(ShardId shard, const ResultRecordId& id,
                     std::function<void(Result<ResultContent>)> done);
 
-  // The members are others now: opens links to new ones, closes those to members that are gone.
+  // Opens links to new members and closes links to members that are gone.
   void update();
-  // Sends how far the shards here are durable and whether the disk is `full`, where that has changed.
+  // Sends each peer the durable ends of the local shards and whether the disk is `full`, if they
+  // have changed.
   void beat(bool full);
   void stop();
 
@@ -56,7 +57,7 @@ class PeerLinks {
     Fetched done;
     Loop::TimerId timer = 0;
   };
-  // For a shard that the center has not named yet.
+  // A fetch from a shard that the center has not listed yet.
   struct UnplacedFetch {
     std::uint64_t id = 0;
     ShardId shard;
@@ -70,7 +71,7 @@ class PeerLinks {
     MonoTime unreachable_told{};
     std::unique_ptr<Channel> channel;
     std::map<std::uint64_t, PendingFetch> fetches;
-    // Asked while the channel was connecting.
+    // Fetches requested while the channel was connecting.
     std::vector<std::pair<v1::PeerFetch, PendingFetch>> waiting;
     std::map<ShardId, Offset> told;
     bool told_full = false;
@@ -97,9 +98,9 @@ class PeerLinks {
   ShardLogs& logs_;
   const Members& members_;
   const std::function<void()> refresh_members_;
-  std::vector<UnplacedFetch> unplaced_;  // the oldest first
+  std::vector<UnplacedFetch> unplaced_;  // Oldest first.
   std::uint64_t last_unplaced_ = 0;
-  std::map<std::string, std::unique_ptr<Link>> links_;  // by address
+  std::map<std::string, std::unique_ptr<Link>> links_;  // Keyed by address.
   bool stopped_ = false;
 };
 

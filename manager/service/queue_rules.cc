@@ -45,7 +45,7 @@ void QueueRules::ask_page(const std::string& cursor) {
       [this, cursor, channel = channel_](const Status& status, const v1::ChannelAnswer& answer) {
         if (channel != channel_) return;
         if (status.ok() && answer.code() == v1::OK) return on_page(answer.queue_rules());
-        // A center that does not know the question has no rules.
+        // A center too old to know this query has no rules.
         const bool older =
             status.code() == ErrorCode::kInvalidArgument || answer.code() == v1::INVALID_ARGUMENT;
         if (older) return on_page({});
@@ -84,7 +84,7 @@ bool QueueRules::may_ever_take(std::string_view queue, std::uint64_t payload_byt
 
 std::string QueueRules::final_refusal(const std::string& queue) const {
   const QueueRule* rule = credit_.find_rule(queue);
-  return "the payload is larger than queue " + queue + " ever takes: its max_bytes is " +
+  return "the payload is larger than queue " + queue + " allows: its max_bytes is " +
          std::to_string(rule == nullptr ? 0 : rule->max_bytes);
 }
 

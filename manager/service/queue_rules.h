@@ -1,7 +1,8 @@
-// QueueRules: keeps QueueCredit in step with the center (R7, R22).
+// QueueRules: keeps QueueCredit in step with the center, so that the manager knows which queues are
+// ordered and how much it may store in limited ones.
 //
-// After each registration the rules of all queues are asked for, page by page; changes are pushed.
-// What QueueCredit wants is borrowed with commands, and asked for again when the channel was lost.
+// After each registration it fetches all rules, page by page; the center pushes later changes. It
+// borrows the credit that QueueCredit asks for, and asks again after a lost channel.
 #pragma once
 
 #include <cstdint>
@@ -24,25 +25,25 @@ class QueueRules {
   void on_rules(const v1::ChannelGrants& grants);
   void reported(Offset created_hi) { credit_.reported(created_hi); }
   void shard_changed() { credit_.shard_changed(); }
-  // Called a few times a second while registered.
+  // Call a few times a second while registered.
   void tick() { borrow(); }
 
-  // All rules were told once in this life: nothing is confirmed before.
+  // Returns true once all rules have been fetched. No task is confirmed before that.
   [[nodiscard]] bool known() const { return known_; }
   [[nodiscard]] const QueueRule* find(std::string_view queue) const {
     return credit_.find_rule(queue);
   }
-  // As QueueCredit::take and stored; asks at once when it is not enough.
+  // See QueueCredit::take() and stored(). If take() finds too little credit, it borrows more.
   bool take(std::string_view queue, std::uint64_t payload_bytes);
   void stored(std::string_view queue, Offset end, CreditAmount amount) {
     credit_.stored(queue, end, amount);
   }
-  // The sentence for a task that found no credit, and when to try again.
+  // The error message and the retry delay for a task that take() refused.
   [[nodiscard]] std::string refusal(const std::string& queue) const;
   [[nodiscard]] std::uint32_t retry_after_ms(std::string_view queue) const;
-  // False: max_bytes of the queue is less than that, however empty the queue is.
+  // Returns false if the payload alone exceeds the queue's max_bytes.
   [[nodiscard]] bool may_ever_take(std::string_view queue, std::uint64_t payload_bytes) const;
-  // The sentence for a payload of which may_ever_take said no.
+  // Returns the error message for a payload that may_ever_take() refused.
   [[nodiscard]] std::string final_refusal(const std::string& queue) const;
 
  private:
@@ -56,9 +57,9 @@ class QueueRules {
   CenterLink& link_;
   QueueCredit credit_;
   bool known_ = false;
-  bool registered_ = false;  // on this channel
+  bool registered_ = false;  // Applies to the current channel.
   bool borrowing_planned_ = false;
-  std::uint64_t channel_ = 0;  // raised by every registration and loss of the channel
+  std::uint64_t channel_ = 0;  // Incremented to invalidate pending callbacks.
 };
 
 }  // namespace baton::manager

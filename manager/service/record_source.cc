@@ -5,18 +5,19 @@
 namespace baton::manager {
 namespace {
 
-// "Not here, ask again" of a peer: for who waits for one record the manager that has it is away.
+// A peer answers retry_later if it does not have the shard. To the caller, that means that the
+// owner is unavailable.
 template <class Record>
-Result<Record> final_word(Result<Record> record) {
+Result<Record> without_retry_later(Result<Record> record) {
   if (record.ok() || record.status().code() != ErrorCode::kRetryLater) return record;
-  return Status(ErrorCode::kUnavailable, "the manager that keeps it is away");
+  return Status(ErrorCode::kUnavailable, "the manager that stores the record is unavailable");
 }
 
 }  // namespace
 
 void RecordSource::fetch_task(TaskId task, TaskDone done) {
   const auto hand_on = [done = std::move(done)](LogStore::Tasks tasks) {
-    done(final_word(std::move(tasks.front())));
+    done(without_retry_later(std::move(tasks.front())));
   };
   if (LogStore* log = logs_.find(task.shard()); log != nullptr) {
     return log->read_tasks({task.offset()}, 1, context_.guarded(hand_on));
@@ -26,7 +27,7 @@ void RecordSource::fetch_task(TaskId task, TaskDone done) {
 
 void RecordSource::fetch_result(ShardId shard, const ResultRecordId& id, ResultDone done) {
   const auto hand_on = [done = std::move(done)](Result<ResultContent> record) {
-    done(final_word(std::move(record)));
+    done(without_retry_later(std::move(record)));
   };
   if (LogStore* log = logs_.find(shard); log != nullptr) {
     return log->read_record(id, context_.guarded(hand_on));

@@ -1,7 +1,7 @@
-// RecordSource: single records by name, from the local logs or from the manager that keeps them.
+// RecordSource: reads single records from the local logs or from the manager that stores them.
 //
-// For what is no delivery of a batch of payloads (that is Courier): results, checkpoints, and tasks
-// that somebody looks at or copies.
+// It is used for results, checkpoints, and tasks that are inspected or copied. Courier reads the
+// batches of payloads for delivery.
 #pragma once
 
 #include <functional>
@@ -17,8 +17,8 @@ class RecordSource {
   RecordSource(ServiceContext& context, ShardLogs& logs, PeerLinks& peers)
       : context_(context), logs_(logs), peers_(peers) {}
 
-  // `done` is called later, once: the record; not_found, data_loss, or unavailable while the manager
-  // that keeps it does not answer.
+  // Calls `done` once, later, with the record, not_found, data_loss, or unavailable if the record's
+  // manager does not answer.
   using TaskDone = std::function<void(Result<StoredTask>)>;
   void fetch_task(TaskId task, TaskDone done);
   using ResultDone = std::function<void(Result<ResultContent>)>;

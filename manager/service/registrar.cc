@@ -89,7 +89,7 @@ void Registrar::on_register_outcome(const v1::RegisterOutcome& outcome) {
   const RegisterAnswer answer = from_wire(outcome);
   if (answer.verdict != RegisterResult::kRegistered &&
       answer.verdict != RegisterResult::kExpected) {
-    // Somebody else has the shard, or it is another's: nothing is confirmed any more.
+    // This store may not own the shard, so stop confirming tasks.
     may_append_ = false;
     context_.logger.warn("registration refused", {kv("verdict", to_string(answer.verdict)),
                                                   kv("shard", logs_.active()->shard())});
@@ -118,8 +118,8 @@ void Registrar::act(const Registration::RetryAt& step) {
 }
 
 void Registrar::act(const Registration::Registered& step) {
-  // What was seen is on disk before anything relies on it: a center that is behind it later is
-  // refused.
+  // Save the ledger position before relying on it, so that a center with an older ledger is refused
+  // later.
   if (Status status = logs_.note_ledger(link_.generation_seen(), link_.index_seen());
       !status.ok()) {
     return events_.on_failed(status);
@@ -137,7 +137,7 @@ void Registrar::send(v1::ChannelCommands& commands, std::function<void(const v1:
                     const Status& status, const v1::ChannelOutcomes& outcomes) {
         if (attempt != attempt_) return;
         if (status.ok() && outcomes.outcome_size() == 1) return done(outcomes.outcome(0));
-        if (!link_.is_open()) return;  // the next channel starts again
+        if (!link_.is_open()) return;  // Registration restarts on the next channel.
         context_.logger.warn("registration failed", {kv("status", status)});
         link_.reconnect(status);
       });

@@ -1,7 +1,8 @@
-// Registrar: runs the Registration machine over the link and the store.
+// Registrar: executes the steps of the Registration state machine against the center and the store.
 //
-// Produces are accepted once the active shard was registered in this life (R2), and from then on
-// also while the center is away; a refusal ends that at once.
+// Appending is allowed only after the active shard has been registered since the manager's start,
+// because a stale store would reuse task ids. It stays allowed while the center is away, and ends
+// as soon as a registration is refused.
 #pragma once
 
 #include <functional>
@@ -18,23 +19,24 @@ namespace baton::manager {
 class Registrar {
  public:
   struct Events {
-    // A new log is the active one; it may not be appended to yet.
+    // A new log has become active. Appending to it is not allowed yet.
     std::function<void(LogStore&)> on_shard_opened;
     std::function<void(Incarnation, Offset created_hi)> on_registered;
-    std::function<void(const Status&)> on_failed;  // the process ends with this sentence
+    std::function<void(const Status&)> on_failed;  // The process must exit with this error.
   };
 
   Registrar(ServiceContext& context, CenterLink& link, ShardLogs& logs, Events events);
 
-  // Where clients and peers reach this manager. REQUIRES: called before the first channel_open().
+  // Sets the address at which clients and peers reach this manager. Call it before the first
+  // channel_open().
   void set_address(std::string address) { address_ = std::move(address); }
 
-  // Of the link.
+  // Call these when the link to the center opens or closes.
   void channel_open();
   void channel_closed();
 
   [[nodiscard]] bool may_append() const { return may_append_; }
-  // Registered on the current channel.
+  // Returns true if registration has succeeded on the current channel.
   [[nodiscard]] bool registered() const { return machine_.registered(); }
 
  private:
@@ -49,7 +51,7 @@ class Registrar {
   void act(const Registration::Registered& step);
   void act(const Registration::Failed& step);
   void on_register_outcome(const v1::RegisterOutcome& outcome);
-  // Sends one command; its outcome is dropped when the channel is another one by then.
+  // Sends one command. `done` is not called if the channel has changed in the meantime.
   void send(v1::ChannelCommands& commands, std::function<void(const v1::Outcome&)> done);
   [[nodiscard]] ShardFacts facts() const;
 
@@ -60,7 +62,7 @@ class Registrar {
   Events events_;
   Registration machine_;
   bool may_append_ = false;
-  std::uint64_t attempt_ = 0;  // raised by every new channel
+  std::uint64_t attempt_ = 0;  // Incremented to invalidate pending callbacks.
 };
 
 }  // namespace baton::manager

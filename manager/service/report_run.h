@@ -1,5 +1,5 @@
-// report_run: what the ledger is told of a stored run; the same from what was just appended and from
-// what a scan of the log finds (R1, R6).
+// Builds the report that the ledger gets for a run of stored tasks. Appending and scanning the log
+// both use it, so that a report is the same after a restart.
 #pragma once
 
 #include <span>
@@ -9,8 +9,8 @@
 
 namespace baton::manager {
 
-// `content_hash` has one per task. `first`, `crc_last`, `stored_at` and resolved_below are the
-// caller's.
+// `content_hash` has one entry per task. The caller sets `first`, `crc_last`, `stored_at` and
+// `resolved_below`.
 ReportRun report_run(const TaskAttributes& attributes, std::span<const std::uint64_t> content_hash);
 
 }  // namespace baton::manager

@@ -1,9 +1,8 @@
-// SealedShards: the shards that this store no longer appends to, and what the ledger still has to
-// learn of them (R2).
+// SealedShards: reports the remaining tasks of shards that are only read.
 //
-// A store that was rolled back is sealed with the tail that it has: confirmed and durable, but
-// perhaps not reported. After each registration the ledger is asked how far it knows every sealed
-// shard, and the rest is reported like that of the active one, under the epoch that it names.
+// When a store was rolled back, its shard is sealed. The tail may contain tasks that are confirmed
+// and durable but unreported. After each registration this class asks the ledger for the created_hi
+// and epoch of every sealed shard, and reports the rest under that epoch.
 #pragma once
 
 #include <cstdint>
@@ -27,22 +26,21 @@ class SealedShards {
   void registered();
   void channel_closed();
 
-  // The epoch under which the ledger hears of the shard; none until the ledger has told it.
+  // Returns the shard's epoch in the ledger, or nullopt until the ledger has answered.
   [[nodiscard]] std::optional<Epoch> epoch_of(ShardId shard) const;
 
  private:
   void ask(LogStore& log);
   void on_known(LogStore& log, Offset created_hi, Epoch epoch);
-  CreatedSender& open_lane(LogStore& log, Epoch epoch);
+  CreatedSender& open_sender(LogStore& log, Epoch epoch);
   void give_up(LogStore& log, const Status& why);
 
   ServiceContext& context_;
   ShardLogs& logs_;
   CenterLink& link_;
   std::map<ShardId, Epoch> epochs_;
-  std::map<ShardId, std::unique_ptr<CreatedSender>>
-      lanes_;                  // only of shards with something to report
-  std::uint64_t channel_ = 0;  // raised by every registration and loss of the channel
+  std::map<ShardId, std::unique_ptr<CreatedSender>> senders_;
+  std::uint64_t channel_ = 0;  // Incremented to invalidate pending callbacks.
 };
 
 }  // namespace baton::manager

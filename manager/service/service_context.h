@@ -1,4 +1,4 @@
-// What the parts of a ManagerNode share. The node owns all of it and outlives its parts.
+// ServiceContext: the facilities that all parts of a manager share. They outlive those parts.
 #pragma once
 
 #include <memory>
@@ -17,23 +17,23 @@ struct ServiceContext {
   Logger& logger;
   Random& random;
   ManagerMetrics& metrics;
-  std::weak_ptr<const void> alive;  // expires when the node is destroyed
-  Uuid boot{};                      // NodeContext::boot
+  std::weak_ptr<const void> alive;  // Expires when the node is destroyed.
+  Uuid boot{};                      // See NodeContext::boot.
 
   [[nodiscard]] MachineTime machine_time() const {
-    // 64 bits of it tell the starts of one machine apart.
+    // 64 bits of the boot id are enough to distinguish the boots of one machine.
     return {31 * boot.hi + boot.lo,
             std::chrono::duration_cast<Millis>(loop.now().time_since_epoch()), loop.wall_now()};
   }
 
-  // A callback that does nothing once the node is gone.
+  // Wraps `callback` so that it does nothing once the node is destroyed.
   template <class Callback>
   auto guarded(Callback callback) const {
     return [alive = alive, callback = std::move(callback)](auto&&... arguments) mutable {
       if (!alive.expired()) callback(std::forward<decltype(arguments)>(arguments)...);
     };
   }
-  // Runs `closure` on the loop in a later turn, if the node still lives.
+  // Runs `closure` in a later turn of the loop, unless the node is destroyed first.
   void post(Closure closure) const { loop.post(guarded(std::move(closure))); }
   Loop::TimerId call_after(Duration delay, Closure closure) const {
     return loop.call_after(delay, guarded(std::move(closure)));

@@ -23,8 +23,9 @@ Result<std::unique_ptr<ShardLogs>> ShardLogs::open(NodeContext context, const st
   return logs;
 }
 
-// A shard is listed before anything of it is written: one that is not was forgotten by an identity
-// that is older than the store, and so would be its tasks.
+// A shard is listed in the identity before any of its records are written. An unlisted shard
+// therefore means that the identity file is older than the store, and ignoring it would lose its
+// tasks.
 Status ShardLogs::check_all_listed() const {
   Status outcome;
   const Status read = for_each_log(*store_, [&](std::uint32_t log) {
@@ -36,7 +37,7 @@ Status ShardLogs::check_all_listed() const {
     outcome = Status(ErrorCode::kDataLoss,
                      "the identity in the data directory " + data_dir_->path() +
                          " does not list shard " + std::to_string(log) +
-                         ", which the store has: put the file back that was there last");
+                         ", which the store contains: restore the latest identity file");
   });
   return outcome.ok() ? read : outcome;
 }
@@ -75,7 +76,7 @@ Result<LogStore*> ShardLogs::open_shard(ShardId shard) {
     return Status(ErrorCode::kConflict, "the center names shard " + std::to_string(shard.value()) +
                                             ", which this store keeps as sealed");
   }
-  // The identity first: a log that nobody lists would be forgotten by a crash in between.
+  // Save the identity first, so that a crash cannot leave an unlisted log behind.
   Identity identity = data_dir_->identity();
   for (Identity::Shard& known : identity.shards) known.sealed = true;
   identity.shards.push_back({shard, false});
@@ -90,7 +91,8 @@ Result<LogStore*> ShardLogs::open_shard(ShardId shard) {
 void ShardLogs::set_on_failed(std::function<void(const Status&)> on_failed) {
   on_failed_ = std::move(on_failed);
   for (auto& [shard, log] : logs_) watch(*log);
-  // The listener may be called on any thread, and after this is gone: it only posts to the loop.
+  // The listener may run on any thread, even after this object is destroyed, so it only posts to
+  // the loop.
   store_->add_on_failed([&loop = context_.loop, tell = gate_.on_loop([this] {
     fail(store_->failure());
   })](const Status&) { loop.post(tell); });

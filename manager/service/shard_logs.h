@@ -1,8 +1,8 @@
-// ShardLogs: the data directory of a manager with the payload logs in it.
+// ShardLogs: a manager's data directory and the payload logs in it.
 //
-// One log is active (it may be appended to once its shard is registered); those of sealed shards
-// are only read. The identity file says which is which, what the store is called, and how far the
-// ledger was when it was last seen (R20).
+// One log is active and accepts appends once its shard is registered. Logs of sealed shards are
+// only read. The identity file lists the shards, the manager's name, and the last ledger position
+// seen, which reveals a ledger that went back.
 #pragma once
 
 #include <functional>
@@ -26,30 +26,30 @@ namespace baton::manager {
 
 class ShardLogs {
  public:
-  // Opens the directory and the logs of every shard in it, each with `log_options` but for its own
-  // identity. `random` and what the context refers to outlive this. data_loss also when the store
-  // has a shard that the identity does not list.
+  // Opens the directory and the log of every shard in it. The shard fields of `log_options` are
+  // ignored. `random` and the objects in `context` must outlive the result. Returns data_loss if,
+  // among other damage, the store contains a shard that the identity does not list.
   static Result<std::unique_ptr<ShardLogs>> open(NodeContext context, const std::string& path,
                                                  Random& random, PayloadLog::Options log_options);
 
   [[nodiscard]] const Identity& identity() const { return data_dir_->identity(); }
   Status set_name(const std::string& name);
   Status set_cluster(ClusterId cluster);
-  // Durable when it returns ok; a position behind the one that is kept changes nothing.
+  // Saves the ledger position durably, unless the saved one is newer.
   Status note_ledger(Generation generation, Lsn index);
 
-  // Null before the first enrolment.
+  // Returns null before the first enrollment.
   [[nodiscard]] LogStore* active() { return active_; }
-  // Null when the shard is not kept here.
+  // Returns null if the shard is not stored here.
   [[nodiscard]] LogStore* find(ShardId shard);
   [[nodiscard]] const std::map<ShardId, std::unique_ptr<LogStore>>& all() const { return logs_; }
 
-  // The shard becomes the active one; the one before it, if any, is sealed. Blocks. conflict when
-  // the shard is kept here and sealed.
+  // Makes `shard` the active shard and seals the previous one. Blocks on disk I/O. Returns conflict
+  // if `shard` is already sealed here.
   Result<LogStore*> open_shard(ShardId shard);
 
-  // Called once, posted, with the first write or sync error of any log, or of the directory itself,
-  // which may be there before any log is.
+  // `on_failed` is posted once, with the first write or sync error of any log or of the store
+  // itself, which can fail before a log exists.
   void set_on_failed(std::function<void(const Status&)> on_failed);
   [[nodiscard]] const Histogram& syncs() const { return store_->syncs(); }
   [[nodiscard]] DiskFacts disk() const { return store_->disk(); }
@@ -74,7 +74,7 @@ class ShardLogs {
   std::map<ShardId, std::unique_ptr<LogStore>> logs_;
   LogStore* active_ = nullptr;
   std::function<void(const Status&)> on_failed_;
-  JobGate gate_;  // last: closes before anything above goes
+  JobGate gate_;  // Declared last, so that it closes before the other members are destroyed.
 };
 
 }  // namespace baton::manager

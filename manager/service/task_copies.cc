@@ -10,14 +10,14 @@
 namespace baton::manager {
 namespace {
 
-// As people read it.
+// Returns the state's name in lower case, for messages.
 std::string name_of(v1::TaskState state) {
   std::string name = v1::TaskState_Name(state);
   std::ranges::transform(name, name.begin(), [](unsigned char c) { return std::tolower(c); });
   return name;
 }
 
-// What the center said of the task that is to be copied.
+// Returns ok if the center's answer allows the task to be copied.
 Status verdict(const Status& status, const v1::ChannelAnswer& answer) {
   BATON_RETURN_IF_ERROR(status);
   BATON_RETURN_IF_ERROR(status_from_wire(answer.code(), answer.message()));
@@ -27,15 +27,17 @@ Status verdict(const Status& status, const v1::ChannelAnswer& answer) {
     case v1::DONE:
     case v1::DEAD:
     case v1::CANCELLED:
-      // It may still be there by chance: that it is not kept must not depend on that.
+      // Follow the ledger even if the record still exists, so that the outcome does not depend on
+      // when garbage is collected.
       if (task.payload_kept()) return {};
-      return Status(ErrorCode::kNotFound,
-                    task.queue().empty()
-                        ? "the task has finished, and nothing of it is kept"
-                        : "the payload is not kept: queue " + task.queue() +
-                              " keeps it of finished tasks when it is set to keep all");
+      return Status(
+          ErrorCode::kNotFound,
+          task.queue().empty()
+              ? "the task has finished, and nothing of it is kept"
+              : "the payload is not kept: queue " + task.queue() +
+                    " keeps the payloads of finished tasks only if it is set to keep all");
     case v1::VOID:
-      return Status(ErrorCode::kNotFound, "the task never was one");
+      return Status(ErrorCode::kNotFound, "the task is void: it was never created");
     default:
       return Status(ErrorCode::kConflict, "only a task that has ended can be copied, this one is " +
                                               name_of(task.state()));

@@ -1,6 +1,6 @@
-// TaskCopies: what a copy of an ended task is made of (retry_of).
+// TaskCopies: fetches the original of a copy (retry_of).
 //
-// The ledger says whether the task has ended, its manager whether it still keeps it.
+// It asks the ledger whether the task has ended, and then reads it from the manager that stores it.
 #pragma once
 
 #include <functional>
@@ -15,8 +15,9 @@ class TaskCopies {
   TaskCopies(ServiceContext& context, ShardLogs& logs, CenterLink& link, RecordSource& records)
       : context_(context), logs_(logs), link_(link), records_(records) {}
 
-  // `done` is called later, once: the task; conflict when it has not ended, not_found when there is
-  // none or it is not kept any more, else unavailable, deadline_exceeded or data_loss.
+  // Calls `done` once, later, with the task or an error: conflict if the task has not ended,
+  // not_found if it does not exist or is not kept, otherwise unavailable, deadline_exceeded or
+  // data_loss.
   void fetch(TaskId task, Duration timeout, RecordSource::TaskDone done);
 
  private:

@@ -222,7 +222,7 @@ def a_disk_filled_by_tasks_is_emptied_by_consumers():
                      timeout=200)
         stored = len(done.stdout.split())
         assert 50 < stored < 400 and two.alive(), f"{stored} stored: {done.stderr[-500:]}"
-        assert "worked off" in done.stderr, done.stderr[-500:]
+        assert "consume tasks" in done.stderr, done.stderr[-500:]
         taken = baton("consume", "-q", "q", "-n", stored, "--exec", "head -c 4", "--manager", two.address,
                       timeout=200).stdout
         assert len(taken) >= 4 * stored

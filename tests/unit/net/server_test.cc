@@ -1,5 +1,5 @@
-// The server against well-behaved and bad peers, over real loopback sockets: the bad-input table of
-// docs/protocol.md, row by row.
+// Tests the server with well-behaved and misbehaving clients over real loopback sockets. Covers
+// every row of the bad-input table in docs/protocol.md.
 #include "common/net/server.h"
 
 #include <catch2/catch.hpp>
@@ -19,47 +19,46 @@ using testing::NetWorld;
 using testing::ping_bytes;
 using testing::RawClient;
 
-// Serves one request: PRODUCE is answered by PRODUCED with the same payload. QUERY makes it send
-// `flood` bytes.
+// Answers PRODUCE with a PRODUCED that has the same payload, and QUERY with `flood` bytes.
 class EchoHandler final : public ServerHandler {
  public:
-  Result<v1::HelloOk> on_hello(ServerConnection& peer, const v1::Hello& hello) override {
-    REQUIRE(peer.role() == hello.role());  // known before it is let in
+  Result<v1::HelloOk> on_hello(ServerConnection& connection, const v1::Hello& hello) override {
+    REQUIRE(connection.role() == hello.role());  // The role is set before on_hello().
     if (hello.name() == "refused") return Status(ErrorCode::kDenied, "not you");
-    peer.set_data(std::make_unique<Name>(hello.name()));
+    connection.set_data(std::make_unique<Name>(hello.name()));
     v1::HelloOk answer;
     answer.set_name("echo");
     return answer;
   }
-  void on_open(ServerConnection& peer) override { opened.push_back(peer.id()); }
-  Status on_frame(ServerConnection& peer, const Frame& frame) override {
+  void on_open(ServerConnection& connection) override { opened.push_back(connection.id()); }
+  Status on_frame(ServerConnection& connection, const Frame& frame) override {
     switch (frame.type) {
       case v1::PRODUCE: {
         v1::Produce request;
         BATON_RETURN_IF_ERROR(parse_metadata(frame.metadata, request));
         const std::string_view payload[] = {frame.payload};
-        peer.send(v1::PRODUCED, frame.request_id, v1::Produced(), payload);
+        connection.send(v1::PRODUCED, frame.request_id, v1::Produced(), payload);
         return {};
       }
       case v1::QUERY: {
         const std::string bytes(flood, 'x');
         const std::string_view payload[] = {bytes};
-        peer.send(v1::ANSWER, frame.request_id, v1::Answer(), payload);
-        queued = peer.bytes_queued();
-        behind = peer.is_behind();
+        connection.send(v1::ANSWER, frame.request_id, v1::Answer(), payload);
+        queued = connection.bytes_queued();
+        behind = connection.is_behind();
         return {};
       }
       default:
-        peer.refuse_type(frame);
+        connection.refuse_type(frame);
         return {};
     }
   }
-  void on_drained(ServerConnection& peer) override {
-    CHECK_FALSE(peer.is_behind());
+  void on_drained(ServerConnection& connection) override {
+    CHECK_FALSE(connection.is_behind());
     ++drained;
   }
-  void on_closed(ServerConnection& peer, const Status& reason) override {
-    closed.push_back(peer.data<Name>()->text + ": " + reason.to_string());
+  void on_closed(ServerConnection& connection, const Status& reason) override {
+    closed.push_back(connection.data<Name>()->text + ": " + reason.to_string());
   }
 
   struct Name : ServerConnection::Data {
@@ -67,7 +66,7 @@ class EchoHandler final : public ServerHandler {
     std::string text;
   };
   std::size_t flood = 0;
-  std::size_t queued = 0;  // right behind the flood
+  std::size_t queued = 0;  // Bytes queued right after the flood was sent.
   bool behind = false;
   int drained = 0;
   std::vector<ConnectionId> opened;
@@ -93,7 +92,7 @@ class ServerWorld : public NetWorld {
       return client.frames().size() >= count;
     });
   }
-  // Until the client saw the end, and the server's own report of it, posted before, has run.
+  // Waits until the client has seen the close and the server has reported it.
   bool wait_closed(RawClient& client) {
     const bool closed = wait([&] {
       client.read();
@@ -103,7 +102,7 @@ class ServerWorld : public NetWorld {
     loop.post([&] { reported = true; });
     return wait([&] { return reported; }) && closed;
   }
-  // Says HELLO and waits for the answer.
+  // Sends HELLO and waits for the answer.
   std::unique_ptr<RawClient> enter(int receive_buffer_bytes = 0) {
     auto client = std::make_unique<RawClient>(port(), receive_buffer_bytes);
     client->write(hello_bytes());
@@ -111,7 +110,7 @@ class ServerWorld : public NetWorld {
     REQUIRE(client->frames()[0].type == v1::HELLO_OK);
     return client;
   }
-  // Sends `bytes` on a new connection; everything that came back until it was closed.
+  // Sends `bytes` on a new connection and returns everything received until it closed.
   std::string answer_to(const std::string& bytes) {
     RawClient client(port());
     client.write(bytes);
@@ -130,7 +129,7 @@ v1::Error error_of(const KeptFrame& frame) {
   return error;
 }
 
-// The one ERROR frame in what a connection received after its HELLO_OK, if any.
+// Returns the single ERROR frame that the client received.
 v1::Error last_error(const RawClient& client) {
   const auto frames = client.frames();
   REQUIRE_FALSE(frames.empty());
@@ -157,7 +156,7 @@ std::string produce_bytes(std::uint64_t request_id, std::string_view payload) {
   return frame_bytes(v1::PRODUCE, request_id, v1::Produce(), payload);
 }
 
-// ---- the good -----------------------------------------------------------------------------------
+// ---- well-behaved clients -----------------------------------------------------------------------
 
 TEST_CASE("HELLO is answered with version and limits, then requests are served") {
   ServerWorld world;
@@ -187,7 +186,7 @@ TEST_CASE("HELLO and requests may come in one packet") {
   CHECK(client.frames()[1].payload.size() == 100'000);
 }
 
-TEST_CASE("the handler hears of every open and close, with the peer's own data") {
+TEST_CASE("the handler sees every open and close, with the connection's data") {
   ServerWorld world;
   v1::Hello hello;
   hello.set_version_min(1);
@@ -199,20 +198,20 @@ TEST_CASE("the handler hears of every open and close, with the peer's own data")
     client.write(frame_bytes(v1::HELLO, 1, hello));
     REQUIRE(world.wait_frames(client, 1));
     REQUIRE(world.handler.opened.size() == 1);
-    ServerConnection* peer = world.server->find(world.handler.opened[0]);
-    REQUIRE(peer != nullptr);
-    CHECK(peer->role() == v1::ROLE_MANAGER);
-    CHECK(peer->hello().name() == "m1");
+    ServerConnection* connection = world.server->find(world.handler.opened[0]);
+    REQUIRE(connection != nullptr);
+    CHECK(connection->role() == v1::ROLE_MANAGER);
+    CHECK(connection->hello().name() == "m1");
     CHECK(world.counters().open == 1);
   }
   REQUIRE(world.wait([&] { return world.handler.closed.size() == 1; }));
-  CHECK(world.handler.closed[0] == "m1: unavailable: the peer closed the connection");
+  CHECK(world.handler.closed[0] == "m1: unavailable: the other end closed the connection");
   CHECK(world.server->find(world.handler.opened[0]) == nullptr);
   CHECK(world.counters().open == 0);
   CHECK(world.counters().closed_by_other_end == 1);
 }
 
-// ---- bytes that are no frames -------------------------------------------------------------------
+// ---- malformed frames ---------------------------------------------------------------------------
 
 TEST_CASE("foreign protocols are closed at once, without a byte, and named in the log") {
   ServerWorld world;
@@ -227,7 +226,7 @@ TEST_CASE("foreign protocols are closed at once, without a byte, and named in th
   CHECK(world.handler.opened.empty());
 }
 
-TEST_CASE("another frame version is told which one is spoken") {
+TEST_CASE("a frame of another version is answered with the supported one") {
   ServerWorld world;
   std::string bytes = hello_bytes();
   bytes[3] = 2;
@@ -256,7 +255,7 @@ TEST_CASE("a frame over the stated limit is refused from its header") {
   CHECK(last_error(*client).limit() == kPayloadBytesDefaultMax + kFrameMetadataBytesMax);
 }
 
-TEST_CASE("a peer that goes on sending its oversize frame still reads why it was refused") {
+TEST_CASE("a client that keeps sending an oversize frame still receives the refusal") {
   ServerWorld world;
   const auto client = world.enter();
   const std::string oversize = produce_bytes(1, std::string(std::size_t{4} << 20, 'x'));
@@ -306,14 +305,14 @@ TEST_CASE("a frame that stays unfinished is cut off, also after HELLO") {
   CHECK(world.handler.closed.size() == 1);
 }
 
-// ---- frames that are no requests ----------------------------------------------------------------
+// ---- malformed requests -------------------------------------------------------------------------
 
 TEST_CASE("metadata that cannot be parsed is answered, and the third time closed") {
   ServerWorld world;
   const auto client = world.enter();
   v1::Goodbye text;
   text.set_reason("\x22\x7f");
-  // In Produce, field 1 is a message, and this text is none.
+  // Field 1 of Produce is a message, and this text does not parse as one.
   const std::string bad = frame_bytes(v1::PRODUCE, 41, text);
 
   client->write(bad);
@@ -373,7 +372,7 @@ TEST_CASE("a second HELLO closes the connection") {
   CHECK(world.counters().closed_second_hello == 1);
 }
 
-TEST_CASE("a HELLO without a common version is told the versions") {
+TEST_CASE("a HELLO without a common version is answered with the supported versions") {
   ServerWorld world;
   v1::Hello hello;
   hello.set_version_min(2);
@@ -397,7 +396,7 @@ TEST_CASE("a HELLO of a newer client that still speaks version 1 is welcome") {
   CHECK(client.frames()[0].type == v1::HELLO_OK);
 }
 
-TEST_CASE("a HELLO that is none, or names no role, is refused") {
+TEST_CASE("a HELLO that is malformed or has no role is refused") {
   ServerWorld world;
   CHECK(error_in(world.answer_to(frame_bytes(v1::HELLO, 1, v1::Hello()))).code() ==
         v1::INVALID_ARGUMENT);
@@ -408,7 +407,7 @@ TEST_CASE("a HELLO that is none, or names no role, is refused") {
   CHECK(error_in(world.answer_to(bytes)).code() == v1::INVALID_ARGUMENT);
 }
 
-TEST_CASE("the handler's refusal reaches the peer, who is never open") {
+TEST_CASE("the handler's refusal is sent, and the connection never opens") {
   ServerWorld world;
   v1::Hello hello;
   hello.set_version_min(1);
@@ -440,7 +439,7 @@ TEST_CASE("no HELLO in time closes the connection, also when bytes trickle in") 
   CHECK(last_error(silent).code() == v1::DEADLINE_EXCEEDED);
 }
 
-TEST_CASE("of too many unfinished handshakes the oldest goes first") {
+TEST_CASE("with too many unfinished handshakes, the oldest is closed") {
   ServerOptions options;
   options.handshakes_max = 3;
   ServerWorld world(options);
@@ -473,11 +472,11 @@ TEST_CASE("beyond the connection limit a HELLO gets retry_later with a time") {
   CHECK(world.enter() != nullptr);
 }
 
-// ---- peers that do not read ---------------------------------------------------------------------
+// ---- slow readers -------------------------------------------------------------------------------
 
-TEST_CASE("who does not read gets no more requests served, and goes on after reading") {
+TEST_CASE("requests of a slow reader are paused until it reads") {
   ServerWorld world;
-  world.handler.flood = std::size_t{3} << 20;  // above the soft limit, below the hard one
+  world.handler.flood = std::size_t{3} << 20;  // Between the soft and the hard limit.
   const auto client = world.enter(4096);
   client->write(frame_bytes(v1::QUERY, 1, v1::Query()));
   REQUIRE(world.wait([&] { return world.counters().frames_out == 2; }));
@@ -497,7 +496,8 @@ TEST_CASE("who does not read gets no more requests served, and goes on after rea
 TEST_CASE("a burst that the kernel takes at once ends the pause at once") {
   ServerOptions options;
   options.queue_bytes_soft = 1000;
-  options.stalled_after = std::chrono::minutes(10);  // its sweep, which also looks, comes too late
+  // Keep the periodic sweep from ending the pause.
+  options.stalled_after = std::chrono::minutes(10);
   ServerWorld world(options);
   world.handler.flood = 5000;
   const auto client = world.enter();
@@ -507,8 +507,7 @@ TEST_CASE("a burst that the kernel takes at once ends the pause at once") {
   CHECK(world.wait_frames(*client, 3));
 }
 
-TEST_CASE(
-    "a peer is behind above the soft limit, not at it, and whoever is behind gets on_drained") {
+TEST_CASE("a connection is behind only above the soft limit, and then gets on_drained") {
   const std::size_t over = GENERATE(std::size_t{0}, std::size_t{1});
   ServerOptions options;
   options.queue_bytes_soft = 5000;
@@ -523,21 +522,21 @@ TEST_CASE(
   CHECK(world.handler.drained == (over == 1 ? 1 : 0));
 }
 
-TEST_CASE("beyond the hard limit, a peer that does not read is cut off") {
+TEST_CASE("a slow reader is closed beyond the hard limit") {
   ServerWorld world;
   world.handler.flood = std::size_t{1} << 20;
   const auto client = world.enter(4096);
-  ServerConnection* peer = world.server->find(world.handler.opened[0]);
-  REQUIRE(peer != nullptr);
+  ServerConnection* connection = world.server->find(world.handler.opened[0]);
+  REQUIRE(connection != nullptr);
   const std::string bytes(std::size_t{1} << 20, 'x');
   const std::string_view payload[] = {bytes};
-  for (int i = 0; i < 12; ++i) peer->send(v1::TASKS, 0, v1::Tasks(), payload);
+  for (int i = 0; i < 12; ++i) connection->send(v1::TASKS, 0, v1::Tasks(), payload);
 
   REQUIRE(world.wait([&] { return world.handler.closed.size() == 1; }));
   CHECK(world.counters().closed_slow_reader == 1);
 }
 
-TEST_CASE("a peer that makes no progress is cut off, one that is only slow is not") {
+TEST_CASE("a stalled reader is closed, but one that makes progress is not") {
   ServerOptions options;
   options.stalled_after = milliseconds(300);
   ServerWorld world(options);
@@ -568,8 +567,8 @@ TEST_CASE("a flood of requests is served in bounded memory") {
   REQUIRE(world.wait([&] {
     if (sent < total)
       sent += client->write_some(std::string_view(burst).substr(sent % burst.size(), 1 << 18));
-    if (ServerConnection* peer = world.server->find(world.handler.opened[0])) {
-      queued_max = std::max(queued_max, peer->bytes_queued());
+    if (ServerConnection* connection = world.server->find(world.handler.opened[0])) {
+      queued_max = std::max(queued_max, connection->bytes_queued());
     }
     if (queued_max > 0 || sent > (2 << 20)) client->read();
     return client->bytes().size() >= total;
@@ -578,9 +577,9 @@ TEST_CASE("a flood of requests is served in bounded memory") {
   CHECK(world.counters().closed_slow_reader == 0);
 }
 
-// ---- the end ------------------------------------------------------------------------------------
+// ---- stopping -----------------------------------------------------------------------------------
 
-TEST_CASE("drain says GOODBYE, sends what is queued, closes and accepts nobody more") {
+TEST_CASE("drain sends GOODBYE and queued output, closes, and stops accepting") {
   ServerWorld world;
   const auto client = world.enter();
   RawClient waiting(world.port());
@@ -605,7 +604,7 @@ TEST_CASE("drain says GOODBYE, sends what is queued, closes and accepts nobody m
   CHECK(world.wait([&] { return status.code() == ErrorCode::kUnavailable; }));
 }
 
-TEST_CASE("after GOODBYE a peer is still served until the drain") {
+TEST_CASE("after GOODBYE a connection is still served until the drain") {
   ServerWorld world;
   const auto client = world.enter();
   world.server->say_goodbye("moving");
@@ -622,7 +621,7 @@ TEST_CASE("after GOODBYE a peer is still served until the drain") {
   CHECK(world.wait([&] { return drained; }));
 }
 
-TEST_CASE("drain does not wait for ever for who does not read") {
+TEST_CASE("drain does not wait forever for a stalled reader") {
   ServerOptions options;
   options.drain_flush = milliseconds(100);
   ServerWorld world(options);
@@ -635,7 +634,7 @@ TEST_CASE("drain does not wait for ever for who does not read") {
   CHECK(world.loop.run_until([&] { return drained; }, milliseconds(900)));
 }
 
-TEST_CASE("drain of a server without peers ends as well") {
+TEST_CASE("drain finishes on a server without connections") {
   ServerWorld world;
   bool drained = false;
   world.server->drain([&] { drained = true; });
@@ -643,7 +642,7 @@ TEST_CASE("drain of a server without peers ends as well") {
   CHECK(world.wait([&] { return drained; }));
 }
 
-TEST_CASE("a handler's close is told to the peer and reported once") {
+TEST_CASE("a handler's close is sent to the other end and reported once") {
   ServerWorld world;
   const auto client = world.enter();
   world.server->find(world.handler.opened[0])->close(Status(ErrorCode::kConflict, "replaced"));

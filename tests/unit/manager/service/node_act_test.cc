@@ -1,4 +1,4 @@
-// ACT, and the questions about single tasks and queues.
+// Tests of ACT, and of queries about single tasks and queues.
 #include <catch2/catch.hpp>
 
 #include "tests/unit/manager/service/node_world.h"
@@ -51,7 +51,7 @@ class ActWorld : public NodeWorld {
   std::uint64_t request_ = 100;
 };
 
-TEST_CASE_METHOD(ActWorld, "a connection may have 1,024 questions open, and no more") {
+TEST_CASE_METHOD(ActWorld, "a connection may have at most 1,024 open queries") {
   center.on_query = [](const v1::Query&) { return v1::ChannelAnswer(); };
   v1::Query query;
   query.mutable_center_status();
@@ -85,7 +85,7 @@ TEST_CASE_METHOD(ActWorld, "each task of an act has its own outcome, in order") 
 }
 
 TEST_CASE_METHOD(ActWorld,
-                 "a task that the ledger has not heard of yet is asked for again, alone") {
+                 "an act is retried only for the tasks that the ledger does not know yet") {
   const TaskId far(ShardId(9), Offset(4));
   center.acted[far.value()] = {item(v1::UNAVAILABLE), item(v1::UNAVAILABLE),
                                item(v1::OK, v1::CANCELLED)};
@@ -96,7 +96,7 @@ TEST_CASE_METHOD(ActWorld,
   CHECK(center.last(v1::Command::kActOn).act_on().task_size() == 1);
 }
 
-TEST_CASE_METHOD(ActWorld, "a task that never comes is unavailable when the time is over") {
+TEST_CASE_METHOD(ActWorld, "a task that is never reported is unavailable at the timeout") {
   const TaskId far(ShardId(9), Offset(4));
   center.acted[far.value()] = {item(v1::UNAVAILABLE)};
   v1::Act patient = act({far});
@@ -104,14 +104,13 @@ TEST_CASE_METHOD(ActWorld, "a task that never comes is unavailable when the time
   CHECK(say(patient).run(0).code() == v1::UNAVAILABLE);
 }
 
-TEST_CASE_METHOD(ActWorld, "a task that the shard here does not have is not_found at once") {
+TEST_CASE_METHOD(ActWorld, "a task missing from the local shard is not_found at once") {
   center.acted[task(7).value()] = {item(v1::UNAVAILABLE)};
   CHECK(say(act({task(7)})).run(0).code() == v1::NOT_FOUND);
   CHECK(center.count(v1::Command::kActOn) == 1);
 }
 
-TEST_CASE_METHOD(ActWorld,
-                 "a task that its shard elsewhere does not have is not_found before long") {
+TEST_CASE_METHOD(ActWorld, "a task missing from a peer's shard is soon not_found") {
   const TaskId far(ShardId(9), Offset(4));
   FakeManager peer(scheduler, network, logger, center.cluster);
   peer.codes[far.value()] = v1::NOT_FOUND;
@@ -136,7 +135,7 @@ TEST_CASE_METHOD(ActWorld, "without the center an act is unavailable") {
   CHECK(say(act({task(1)})).run(0).code() == v1::UNAVAILABLE);
 }
 
-TEST_CASE_METHOD(ActWorld, "wrong acts are refused whole") {
+TEST_CASE_METHOD(ActWorld, "an invalid act is refused as a whole") {
   CHECK(refused(act({})) == v1::INVALID_ARGUMENT);
   CHECK(refused(act({task(1)}, v1::ACTION_NONE)) == v1::INVALID_ARGUMENT);
   CHECK(refused(act({task(1)}, static_cast<v1::TaskAction>(50))) == v1::INVALID_ARGUMENT);
@@ -147,9 +146,9 @@ TEST_CASE_METHOD(ActWorld, "wrong acts are refused whole") {
   CHECK(center.count(v1::Command::kActOn) == 0);
 }
 
-// ---- questions ----
+// ---- queries ----
 
-TEST_CASE_METHOD(ActWorld, "a payload is asked for with its task, and follows the answer") {
+TEST_CASE_METHOD(ActWorld, "a payload query returns the task and its payload") {
   std::vector<v1::Query> asked;
   center.on_query = [&](const v1::Query& query) {
     asked.push_back(query);
@@ -173,8 +172,7 @@ TEST_CASE_METHOD(ActWorld, "a payload is asked for with its task, and follows th
   CHECK(answer(query).code() == v1::UNAVAILABLE);
 }
 
-TEST_CASE_METHOD(ActWorld,
-                 "waiting and explaining are the center's to answer, for tasks that are") {
+TEST_CASE_METHOD(ActWorld, "wait and explain queries for existing tasks go to the center") {
   v1::Query wait;
   wait.mutable_task_wait()->set_task(task(1).value());
   v1::Query explain;
@@ -250,13 +248,13 @@ TEST_CASE_METHOD(ActWorld,
     CHECK(set(wrongs[i]) == v1::INVALID_ARGUMENT);
   }
   CHECK(asked == 0);
-  // What it means together with the queue's other settings only the ledger knows.
+  // Only the ledger can check this against the queue's other settings.
   CHECK(set([](S& s) { s.set_backoff_min_ms(3'600'000); }) == v1::OK);
   CHECK(set([](S& s) { s.set_backoff_max_ms(1); }) == v1::OK);
   CHECK(asked == 2);
 }
 
-TEST_CASE_METHOD(ActWorld, "questions about queues are passed on when they name one") {
+TEST_CASE_METHOD(ActWorld, "queue queries with a valid name go to the center") {
   std::vector<v1::Query> asked;
   center.on_query = [&](const v1::Query& query) {
     asked.push_back(query);
@@ -301,7 +299,7 @@ TEST_CASE_METHOD(ActWorld, "filters of a list are bounded") {
   CHECK(list([](auto& l) { l.set_fair_key(std::string(201, 'x')); }) == v1::INVALID_ARGUMENT);
 }
 
-TEST_CASE_METHOD(ActWorld, "a cursor that no list has had is refused, and not taken for the end") {
+TEST_CASE_METHOD(ActWorld, "an invalid cursor is refused, not treated as the end of the list") {
   v1::Query tasks;
   tasks.mutable_task_list()->set_queue("mail");
   tasks.mutable_task_list()->set_limit(10);

@@ -1,3 +1,4 @@
+// Tests of sessions and of the delivery of granted tasks.
 #include "tests/unit/manager/service/node_world.h"
 
 namespace baton::manager {
@@ -32,7 +33,7 @@ class ConsumeWorld : public NodeWorld {
     enroll_peer();
     run_for(std::chrono::milliseconds(1500));
   }
-  // The ledger says that the peer keeps the result of its task.
+  // Makes the ledger answer that the result is stored at the peer.
   void result_at_peer() {
     center.on_query = [this](const v1::Query&) {
       v1::ChannelAnswer answer;
@@ -119,7 +120,7 @@ TEST_CASE_METHOD(ConsumeWorld, "a result is waited for no longer than the questi
   CHECK(consumer->await_message<v1::Answer>(v1::ANSWER, 68).code() == v1::DEADLINE_EXCEEDED);
   CHECK(scheduler.now() - begun < std::chrono::milliseconds(400));
   run_for(std::chrono::seconds(3));
-  CHECK_FALSE(consumer->has(v1::ANSWER));  // one question, one answer
+  CHECK_FALSE(consumer->has(v1::ANSWER));  // The query is answered only once.
 }
 
 TEST_CASE_METHOD(ConsumeWorld, "a manager tells its peers how far it is durable") {
@@ -133,7 +134,7 @@ TEST_CASE_METHOD(ConsumeWorld, "a manager tells its peers how far it is durable"
 TEST_CASE_METHOD(
     ConsumeWorld,
     "a payload whose manager does not answer is given back as unreachable and its number dies") {
-  add_peer_member();  // nobody listens there
+  add_peer_member();  // Nothing listens at its address.
   consume(*consumer);
   center.grant(grant(1, at_peer));
   CHECK(given_back() == v1::UNREACHABLE);
@@ -199,11 +200,10 @@ TEST_CASE_METHOD(
   CHECK(answer.payload == "done");
 }
 
-TEST_CASE_METHOD(ConsumeWorld,
-                 "operations that are wrong are refused one by one beside those that go on") {
+TEST_CASE_METHOD(ConsumeWorld, "invalid operations are refused while the others proceed") {
   consume(*consumer);
   v1::Operations operations = one(v1::ACK, 1, task(1), 1001);
-  *operations.add_operation() = one(v1::EXTEND, 2, task(1), 1001).operation(0);  // a lease of 0
+  *operations.add_operation() = one(v1::EXTEND, 2, task(1), 1001).operation(0);  // The lease is 0.
   *operations.add_operation() = one(v1::OPERATION_NONE, 3, task(1), 1001).operation(0);
   consumer->say(v1::OPERATIONS, 60, operations);
   const auto done = consumer->await_message<v1::OperationsDone>(v1::OPERATIONS_DONE, 60);
@@ -231,7 +231,7 @@ TEST_CASE_METHOD(ConsumeWorld,
         v1::UNAVAILABLE);
 }
 
-TEST_CASE_METHOD(ConsumeWorld, "a refused attach or heartbeat carries the ledger's own sentence") {
+TEST_CASE_METHOD(ConsumeWorld, "a refused attach or heartbeat carries the ledger's message") {
   v1::AttachOutcome full;
   full.set_code(v1::RETRY_LATER);
   full.set_message("too many sessions");
@@ -253,8 +253,7 @@ TEST_CASE_METHOD(ConsumeWorld, "a refused attach or heartbeat carries the ledger
   CHECK(done.message() == "more than 1,024 tokens");
 }
 
-TEST_CASE_METHOD(ConsumeWorld,
-                 "a session that moved away is closed with the ledger's own sentence") {
+TEST_CASE_METHOD(ConsumeWorld, "a session that moved away is closed with the ledger's message") {
   consume(*consumer);
   v1::ResyncState moved;
   moved.set_code(v1::CONFLICT);
@@ -311,7 +310,7 @@ TEST_CASE_METHOD(ConsumeWorld,
   for (std::uint64_t n = 1; n <= 30; ++n) center.grant(grant(n, task(n + 2)));
   run_for(std::chrono::seconds(3));
   CHECK_FALSE(consumer->closed());
-  // Who waits for the client to read does nothing meanwhile: what happens is beats and pings.
+  // The manager is idle while it waits for the client to read: only beats and pings occur.
   const std::uint64_t before = scheduler.events();
   run_for(std::chrono::seconds(1));
   CHECK(scheduler.events() - before < 150);
@@ -329,11 +328,11 @@ TEST_CASE_METHOD(ConsumeWorld,
     bytes += heard.payload.size();
   }
   CHECK(bytes == 30 * large.size());
-  CHECK(scheduler.now() - begun < std::chrono::milliseconds(500));  // no sweep had to help
+  // Faster than the periodic sweep.
+  CHECK(scheduler.now() - begun < std::chrono::milliseconds(500));
 }
 
-TEST_CASE_METHOD(ConsumeWorld,
-                 "what waits for a client that reads slowly is given back when it hangs up") {
+TEST_CASE_METHOD(ConsumeWorld, "tasks held for a slow reader are given back when it disconnects") {
   const std::string large(400'000, 'L');
   for (std::uint64_t seq = 3; seq < 13; ++seq) produce(*consumer, seq, {large});
   consume(*consumer);
@@ -344,10 +343,10 @@ TEST_CASE_METHOD(ConsumeWorld,
   consumer->hang_up();
   until([&] { return center.count(v1::Command::kGiveBack) > 0; });
   run_for(std::chrono::milliseconds(300));
-  CHECK(center.count(v1::Command::kGiveBack) < 10);  // some were sent
+  CHECK(center.count(v1::Command::kGiveBack) < 10);  // Some tasks were delivered.
   bool done = false;
   drain(&done);
-  until([&] { return done; }, std::chrono::seconds(1));  // nothing waits any more
+  until([&] { return done; }, std::chrono::seconds(1));  // Nothing is left to wait for.
 }
 
 TEST_CASE_METHOD(ConsumeWorld, "the end of a wait is confirmed by the ledger") {
@@ -386,8 +385,7 @@ TEST_CASE_METHOD(ConsumeWorld, "a manager serves its payloads to peers of its ow
   CHECK(stranger.await_message<v1::Error>(v1::ERROR).code() == v1::DENIED);
 }
 
-TEST_CASE_METHOD(ConsumeWorld,
-                 "durable ends that peers told are reported when the center is found") {
+TEST_CASE_METHOD(ConsumeWorld, "durable ends from peers are reported when the center is reached") {
   const auto peer = client(v1::ROLE_MANAGER);
   v1::PeerBeat beat;
   v1::ShardEnd& end = *beat.add_end();
@@ -430,9 +428,9 @@ TEST_CASE_METHOD(ConsumeWorld, "a manager drains within its time when the center
   until([&] { return done; }, std::chrono::seconds(10));
 }
 
-TEST_CASE_METHOD(ConsumeWorld,
-                 "a question about a task that is nowhere yet is answered when the ledger knows "
-                 "it, or not found here") {
+TEST_CASE_METHOD(
+    ConsumeWorld,
+    "a query for an unreported task waits for the ledger, unless the local shard lacks the task") {
   int asked = 0;
   center.on_query = [&asked](const v1::Query& query) {
     v1::ChannelAnswer answer;
@@ -449,7 +447,7 @@ TEST_CASE_METHOD(ConsumeWorld,
   CHECK(consumer->await_message<v1::Answer>(v1::ANSWER, 66).task().task() == at_peer.value());
   CHECK(asked == 3);
 
-  // The ledger does not know it, and the shard that would have it says that there is none.
+  // The ledger does not know the task, and its shard has no such offset.
   asked = 0;
   query.mutable_task_show()->set_task(task(99).value());
   consumer->say(v1::QUERY, 67, query);

@@ -1,3 +1,4 @@
+// Tests of garbage collection and of the audit that checks it.
 #include "tests/unit/manager/service/node_world.h"
 
 namespace baton::manager {
@@ -11,7 +12,7 @@ class GarbageWorld : public NodeWorld {
     worker = client();
   }
 
-  // More than one stretch of the log, so that the first is closed.
+  // Fills more than one stretch of the log, so that the first is closed.
   void fill() {
     const std::vector<std::string> payloads(800, std::string(256, 'x'));
     for (std::uint64_t i = 0; i < 26; ++i) {
@@ -23,7 +24,7 @@ class GarbageWorld : public NodeWorld {
     }
     until([this] { return center.created_hi == 26 * 800 + 1; });
   }
-  // Only the first offset of whatever is asked about lives.
+  // Makes the ledger report only the first offset of each queried range as live.
   void only_first_lives() {
     center.on_live = [this](const v1::Live& asked) {
       v1::LiveAnswer answer;
@@ -36,7 +37,7 @@ class GarbageWorld : public NodeWorld {
       return answer;
     };
   }
-  // What a grant of the task brings: its payload, or nothing when it is given back.
+  // Grants the task and returns its payload, or an empty string if the grant is given back.
   std::string payload_of(std::uint64_t number, TaskId task) {
     center.grant(grant(number, task));
     return worker->await(v1::TASKS).payload;
@@ -46,13 +47,13 @@ class GarbageWorld : public NodeWorld {
 };
 
 TEST_CASE_METHOD(GarbageWorld,
-                 "a stretch of finished tasks is collected, and what lives in it is still served") {
+                 "a finished stretch is collected, and its live tasks are still served") {
   only_first_lives();
   fill();
   until([this] { return !center.lives.empty(); });
   run_for(std::chrono::seconds(5));
   CHECK(center.lives.front().from() == 1);
-  // Judged once, and never what the next registration needs.
+  // Each offset is queried once, and never the record that the next registration needs.
   for (std::size_t i = 1; i < center.lives.size(); ++i) {
     CHECK(center.lives[i].from() != center.lives[0].from());
   }
@@ -69,8 +70,7 @@ TEST_CASE_METHOD(GarbageWorld,
   CHECK(center.last(v1::Command::kRegister).register_().crc_below() != 0);
 }
 
-TEST_CASE_METHOD(GarbageWorld,
-                 "a task that the ledger calls live and a collection dropped is told") {
+TEST_CASE_METHOD(GarbageWorld, "a live task that a collection dropped is reported") {
   std::uint64_t live_task = 0;
   center.on_live = [&](const v1::Live& asked) {
     v1::LiveAnswer answer;
@@ -84,7 +84,8 @@ TEST_CASE_METHOD(GarbageWorld,
   fill();
   until([this] { return !center.lives.empty(); });
   run_for(std::chrono::seconds(5));
-  live_task = 2;  // in a stretch of which nothing is left, and about which no collection asks again
+  // Its stretch was dropped completely, so the collector will not ask about it again.
+  live_task = 2;
 
   until([this] { return center.count(v1::Command::kQuarantine) > 0; }, std::chrono::minutes(2));
 
@@ -94,7 +95,7 @@ TEST_CASE_METHOD(GarbageWorld,
   CHECK(center.lives.size() == asked);
 }
 
-TEST_CASE_METHOD(GarbageWorld, "an answer from before something that was heard collects nothing") {
+TEST_CASE_METHOD(GarbageWorld, "a stale answer collects nothing") {
   only_first_lives();
   center.answers_behind = 1;
   fill();
@@ -104,7 +105,7 @@ TEST_CASE_METHOD(GarbageWorld, "an answer from before something that was heard c
   CHECK(payload_of(1, task(2)) == std::string(256, 'x'));
 }
 
-TEST_CASE_METHOD(GarbageWorld, "a stretch in which much lives is left alone") {
+TEST_CASE_METHOD(GarbageWorld, "a mostly live stretch is not collected") {
   center.on_live = [this](const v1::Live& asked) {
     v1::LiveAnswer answer;
     answer.set_created_hi(center.created_hi);

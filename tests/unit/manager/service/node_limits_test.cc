@@ -1,4 +1,4 @@
-// Rules of queues at a manager: order and limits (R7, R22).
+// Tests of ordered and limited queues at a manager.
 #include <catch2/catch.hpp>
 
 #include "tests/unit/manager/service/node_world.h"
@@ -122,7 +122,7 @@ TEST_CASE_METHOD(LimitsWorld, "bytes are limited, too") {
 }
 
 TEST_CASE_METHOD(LimitsWorld,
-                 "a payload that no queue of that limit ever takes is refused for good") {
+                 "a payload larger than the queue's byte limit is refused permanently") {
   v1::QueueRule rule;
   rule.set_queue("mail");
   rule.set_max_bytes(10);
@@ -134,10 +134,11 @@ TEST_CASE_METHOD(LimitsWorld,
   CHECK(first.run(0).code() == v1::TOO_LARGE);
   CHECK(first.run(0).message().find("mail") != std::string::npos);
   CHECK(first.run(0).message().find("max_bytes is 10") != std::string::npos);
-  CHECK(first.run(1).code() == v1::RETRY_LATER);  // it would fit, and credit is only asked for now
+  // It would fit, but credit has only just been requested.
+  CHECK(first.run(1).code() == v1::RETRY_LATER);
   borrowed(1);
 
-  // Somebody raises the limit. What was borrowed under the old one stays.
+  // The limit is raised. Credit borrowed under the old limit stays valid.
   const std::size_t asked = center.count(v1::Command::kBorrow);
   rule.set_max_bytes(20);
   v1::ChannelGrants news;
@@ -163,7 +164,8 @@ TEST_CASE_METHOD(LimitsWorld, "a payload that would fit waits for room, however 
   }
 }
 
-TEST_CASE_METHOD(LimitsWorld, "credit is spent on without the center, and asked for anew with it") {
+TEST_CASE_METHOD(LimitsWorld,
+                 "credit stays usable without the center, and is borrowed again when it returns") {
   limit_tasks(10);
   begin();
   produce(1, {"a"});
@@ -213,7 +215,7 @@ TEST_CASE_METHOD(
     "produces again from there") {
   limit_tasks(3);
   begin();
-  // Without credit: refused, and all behind it, in the same request and in later ones.
+  // Without credit the task is refused, and so are all later ones, in this and later requests.
   CHECK(produce_ordered(1, {"a", "b"}).run(0).code() == v1::RETRY_LATER);
   borrowed(1);
   const v1::Produced later = produce_ordered(3, {"c"});
@@ -254,7 +256,7 @@ TEST_CASE_METHOD(LimitsWorld,
   run_for(std::chrono::milliseconds(50));
   center.silent.clear();
   center.drop_connections();
-  // The ledger has made a task of the first one meanwhile, and names that.
+  // Meanwhile the ledger has made a task of the first record, and returns that task.
   center.winners[2] = task(1).value();
   const v1::Produced again = produce(*producer, produce_request(1, {"a", "b"}), {"a", "b"});
   REQUIRE(again.run_size() == 2);
@@ -269,14 +271,14 @@ TEST_CASE_METHOD(LimitsWorld,
                  "an ordered task that was refused with its whole request is not overtaken") {
   options.producers_max = 1;
   begin();
-  CHECK(produce(1, {"a"}).run(0).code() == v1::OK);  // this producer is active
+  CHECK(produce(1, {"a"}).run(0).code() == v1::OK);  // This producer is active.
   v1::Produce other = ordered_request(1, {"x"});
   other.mutable_producer()->set_lo(4711);
   const std::string_view payload = "x";
   producer->say(v1::PRODUCE, 77, other, {&payload, 1});
   CHECK(producer->await_message<v1::Error>(v1::ERROR, 77).code() == v1::RETRY_LATER);
 
-  run_for(std::chrono::seconds(61));  // the first one is silent, and forgotten: there is room
+  run_for(std::chrono::seconds(61));  // The idle first producer is forgotten, which makes room.
   v1::Produce later = ordered_request(2, {"y"});
   later.mutable_producer()->set_lo(4711);
   const v1::Produced produced = produce(*producer, later, {"y"});

@@ -1,4 +1,4 @@
-// What a consumer may say with its operations, and what a delivery tells it.
+// Tests of a consumer's operations, and of the contents of a delivery.
 #include <set>
 
 #include <catch2/catch.hpp>
@@ -19,7 +19,7 @@ class OperationsWorld : public NodeWorld {
     consume(*consumer);
   }
 
-  // The news that the claim of this grant is lost.
+  // Adds a notice that the claim of this grant is lost.
   static void lose(v1::ChannelGrants& news, const v1::Grant& given,
                    v1::LostCause cause = v1::LOST_CANCELLED) {
     v1::SessionLostClaim& lost = *news.add_lost();
@@ -48,7 +48,7 @@ class OperationsWorld : public NodeWorld {
     REQUIRE(done.outcome_size() == 1);
     return done.outcome(0);
   }
-  // What the ledger got of the last operation.
+  // Returns the last operation as the ledger received it.
   [[nodiscard]] v1::LedgerOperation forwarded() const {
     return center.last(v1::Command::kOperations).operations().operation(0);
   }
@@ -100,14 +100,14 @@ TEST_CASE_METHOD(OperationsWorld, "a nack may name its delay, or make the task d
   CHECK_FALSE(forwarded().has_delay_ms());
 }
 
-TEST_CASE_METHOD(OperationsWorld, "an ack may say what a failed child means") {
+TEST_CASE_METHOD(OperationsWorld, "an ack may set the policy for failed children") {
   v1::Operation ack = operation(v1::ACK);
   ack.set_on_failed_child(v1::WAIT);
   CHECK(say(ack).code() == v1::OK);
   CHECK(forwarded().on_failed_child() == v1::WAIT);
 }
 
-TEST_CASE_METHOD(OperationsWorld, "a result comes back with the content type that its ack said") {
+TEST_CASE_METHOD(OperationsWorld, "a result is returned with the content type of its ack") {
   v1::Operation ack = operation(v1::ACK, "{}");
   ack.set_content_type("application/json");
   say(ack, "{}");
@@ -148,7 +148,7 @@ TEST_CASE_METHOD(LateSyncs, "nothing overtakes a checkpoint that is being synced
     consumer->say(v1::OPERATIONS, 60 + operations.operation(0).seq(), operations, {&checkpoint, 1});
   };
   say_save("half");
-  say_save("");  // there is none any more: nothing to sync
+  say_save("");  // This clears the checkpoint, so there is nothing to sync.
   consumer->await(v1::OPERATIONS_DONE, 61);
   consumer->await(v1::OPERATIONS_DONE, 62);
 
@@ -170,7 +170,7 @@ TEST_CASE_METHOD(OperationsWorld, "a checkpoint is a record before the ledger he
   CHECK(told.result_lsn() > 0);
   CHECK(told.result_bytes() == 4);
 
-  // And none: the next attempt begins anew.
+  // An empty checkpoint makes the next attempt start from scratch.
   save = operation(v1::SAVE);
   save.set_checkpoint(true);
   CHECK(say(save).code() == v1::OK);
@@ -197,7 +197,7 @@ TEST_CASE_METHOD(OperationsWorld, "a checkpoint whose save got no answer is sett
   CHECK(center.settled[0].task() == task(1).value());
 }
 
-TEST_CASE_METHOD(OperationsWorld, "wrong operations are refused alone, with a sentence") {
+TEST_CASE_METHOD(OperationsWorld, "an invalid operation is refused individually, with a message") {
   struct Wrong {
     const char* named;
     v1::OperationKind kind;
@@ -220,7 +220,7 @@ TEST_CASE_METHOD(OperationsWorld, "wrong operations are refused alone, with a se
       {"lease", v1::EXTEND, [](auto& o) { o.set_lease_ms(UINT32_MAX); }},
       {"percent", v1::SAVE, [](auto& o) { o.set_percent(101); }},
       {"progress", v1::SAVE, [](auto& o) { o.set_progress(std::string(201, 'x')); }},
-      {"a save has", v1::SAVE, [](auto&) {}},
+      {"a save needs", v1::SAVE, [](auto&) {}},
   };
   for (const Wrong& wrong : wrongs) {
     v1::Operation bad = operation(wrong.kind);
@@ -246,8 +246,7 @@ TEST_CASE_METHOD(OperationsWorld, "a checkpoint or result over a MiB is too larg
 
 // ---- deliveries ----
 
-TEST_CASE_METHOD(OperationsWorld,
-                 "a delivery says what its producer asked for, where that is any") {
+TEST_CASE_METHOD(OperationsWorld, "a delivery contains the task's options, if it has any") {
   v1::Produce request = produce_request(3, {"third"});
   v1::TaskOptions& options = *request.add_options();
   options.set_priority(8);
@@ -269,7 +268,7 @@ TEST_CASE_METHOD(OperationsWorld,
 }
 
 TEST_CASE_METHOD(OperationsWorld,
-                 "a delivery tells the real lease and the attempts that were cut off") {
+                 "a delivery contains the actual lease and the number of expiries") {
   v1::Grant given = grant(1, task(1));
   given.set_lease_ms(45'000);
   given.set_expiries(2);
@@ -328,7 +327,7 @@ TEST_CASE_METHOD(OperationsWorld, "a checkpoint out of reach: the grant is given
   v1::ResultPlace& place = *given.mutable_checkpoint();
   place.set_task(task(1).value());
   place.set_token(7);
-  place.set_shard(9);  // nobody knows it
+  place.set_shard(9);  // This shard is unknown.
   place.set_lsn(3);
   center.grant(given);
 
@@ -338,7 +337,7 @@ TEST_CASE_METHOD(OperationsWorld, "a checkpoint out of reach: the grant is given
 }
 
 TEST_CASE_METHOD(OperationsWorld,
-                 "a lost checkpoint is told to the log, the task comes without it") {
+                 "a lost checkpoint is logged, and the task is delivered without it") {
   v1::Grant given = grant(1, task(1));
   v1::ResultPlace& place = *given.mutable_checkpoint();
   place.set_task(task(1).value());
@@ -353,7 +352,7 @@ TEST_CASE_METHOD(OperationsWorld,
   CHECK(logger.has("checkpoint lost"));
 }
 
-TEST_CASE_METHOD(OperationsWorld, "claims that end without the consumer are told to it") {
+TEST_CASE_METHOD(OperationsWorld, "a consumer is notified of claims that it has lost") {
   v1::ChannelGrants news;
   for (const std::uint64_t number : {1U, 2U})
     lose(news, grant(number, task(number)), v1::LOST_TIMEOUT);
@@ -374,7 +373,7 @@ TEST_CASE_METHOD(OperationsWorld,
   lose(news, news.grant(0));
   center.push(news);
 
-  // Its number has died, so that the slot is free; the ledger needs no telling.
+  // The grant's number is reported as dead, which frees the slot. The ledger needs no message.
   std::set<std::uint64_t> delivered;
   std::set<std::uint64_t> died;
   while (delivered.size() + died.size() < 2) {
@@ -390,7 +389,7 @@ TEST_CASE_METHOD(OperationsWorld,
 TEST_CASE_METHOD(OperationsWorld,
                  "a payload that is gone is no damage when the claim was lost meanwhile") {
   v1::ChannelGrants news;
-  *news.add_grant() = grant(1, task(77));  // ended elsewhere, and collected
+  *news.add_grant() = grant(1, task(77));  // The task ended elsewhere and was collected.
   lose(news, news.grant(0));
   center.push(news);
   CHECK(consumer->await_message<v1::Tasks>(v1::TASKS).died(0) == 1);
@@ -421,7 +420,7 @@ TEST_CASE_METHOD(OperationsWorld,
   CHECK(tasks.died(0) == 1);
 }
 
-TEST_CASE_METHOD(OperationsWorld, "claims of an earlier connection are told to nobody") {
+TEST_CASE_METHOD(OperationsWorld, "lost claims of an earlier connection are not announced") {
   v1::ChannelGrants news;
   v1::SessionLostClaim& lost = *news.add_lost();
   *lost.mutable_session() = grant(1, task(1)).session();

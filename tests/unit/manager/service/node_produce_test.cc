@@ -1,3 +1,4 @@
+// Tests of producing: confirmation, repeats, reports and refusals.
 #include "common/base/content_hash.h"
 #include "tests/unit/manager/service/node_world.h"
 
@@ -27,7 +28,7 @@ TEST_CASE_METHOD(NodeWorld,
   CHECK(created.crc_last() != 0);
 }
 
-// A disk that is full of what is no task of this manager's.
+// A world whose disk is filled by other files than this manager's tasks.
 class FullWorld : public NodeWorld {
  public:
   static constexpr std::uint64_t kFloor = std::uint64_t{64} << 20;
@@ -81,7 +82,7 @@ TEST_CASE_METHOD(FullWorld,
   run_for(std::chrono::milliseconds(300));
   CHECK(produce_one(*producer, 2).code() == v1::DENIED);
 
-  peer->hang_up();  // it may have been given room
+  peer->hang_up();  // A disconnected peer may have gained room.
   run_for(std::chrono::milliseconds(300));
   CHECK(produce_one(*producer, 3).code() == v1::RETRY_LATER);
 }
@@ -97,11 +98,11 @@ TEST_CASE_METHOD(FullWorld, "no more is taken at once than the disk has room for
   CHECK(large(1).code() == v1::OK);
   const v1::ProducedRun refused = large(2);
   CHECK(refused.code() == v1::RETRY_LATER);
-  CHECK(refused.message().find("worked off") != std::string::npos);
+  CHECK(refused.message().find("consume tasks") != std::string::npos);
 }
 
 TEST_CASE_METHOD(NodeWorld,
-                 "what was confirmed survives a power cut and is reported by the next life") {
+                 "confirmed tasks survive a power cut and are reported after the restart") {
   center.start();
   start_registered();
   const auto producer = client();
@@ -115,8 +116,7 @@ TEST_CASE_METHOD(NodeWorld,
   CHECK_FALSE(center.last(v1::Command::kCreated).created().run(0).is_void());
 }
 
-TEST_CASE_METHOD(NodeWorld,
-                 "what is damaged before it was reported is quarantined, and the rest reported") {
+TEST_CASE_METHOD(NodeWorld, "damaged unreported tasks are quarantined, and the rest are reported") {
   options.stretch_bytes = 16 << 10;
   center.start();
   start_registered();
@@ -132,7 +132,7 @@ TEST_CASE_METHOD(NodeWorld,
   start_registered();
   until([&] { return center.created_hi == 11; });
 
-  std::map<std::uint64_t, v1::CreatedRun> runs;  // by offset of the first
+  std::map<std::uint64_t, v1::CreatedRun> runs;  // Keyed by the first offset.
   for (const v1::Command& command : center.commands) {
     if (!command.has_created()) continue;
     std::uint64_t at = command.created().from();
@@ -174,7 +174,7 @@ TEST_CASE_METHOD(NodeWorld, "the same number with another payload is a conflict"
   CHECK(produce(*producer, 1, {"other"}).run(0).code() == v1::CONFLICT);
 }
 
-// A produce of one task that may be stored elsewhere; request 50.
+// Sends request 50, which produces one task that may also be stored at another shard.
 void say_moved(ScriptedConnection& producer, std::uint32_t timeout_ms = 0) {
   v1::Produce request = NodeWorld::produce_request(1, {"a"});
   request.set_moved(true);
@@ -225,8 +225,7 @@ TEST_CASE_METHOD(NodeWorld,
   CHECK(center.last(v1::Command::kCreated).created().run(0).is_void());
 }
 
-TEST_CASE_METHOD(NodeWorld,
-                 "a moved produce whose answer was lost is told to come again, not its own id") {
+TEST_CASE_METHOD(NodeWorld, "a moved produce whose verdict was lost must be retried") {
   center.start();
   start_registered();
   const auto producer = client();
@@ -338,7 +337,7 @@ TEST_CASE_METHOD(NodeWorld,
   const auto refused = [&](const v1::Produce& request) {
     producer->say(v1::PRODUCE, 70, request, pieces);
     const auto error = producer->await_message<v1::Error>(v1::ERROR, 70);
-    CHECK(error.retry_after_ms() == 0);  // trying again makes no sense
+    CHECK(error.retry_after_ms() == 0);  // A retry cannot succeed.
     return error.code();
   };
   v1::Produce bad_queue = produce_request(1, {"a"});
@@ -380,7 +379,7 @@ TEST_CASE_METHOD(NodeWorld, "a repetition is not confirmed before what it repeat
   CHECK(metrics().tasks_confirmed == 0);
 }
 
-TEST_CASE_METHOD(NodeWorld, "what counts as confirmed is what a producer was told to be") {
+TEST_CASE_METHOD(NodeWorld, "only tasks confirmed to a producer count as confirmed") {
   center.start();
   start_registered();
   const auto producer = client();

@@ -1,3 +1,4 @@
+// Tests of a manager's registration and its links to the center and to peers.
 #include "tests/unit/manager/service/node_world.h"
 
 namespace baton::manager {
@@ -23,8 +24,7 @@ TEST_CASE_METHOD(NodeWorld, "a manager finds a center that starts later") {
   CHECK(center.last(v1::Command::kEnroll).enroll().address() == "m1:7101");
 }
 
-TEST_CASE_METHOD(NodeWorld,
-                 "how far its shard goes a manager tells also when asked before it is registered") {
+TEST_CASE_METHOD(NodeWorld, "a probe that arrives before registration is answered afterwards") {
   const auto tells = [this](std::uint64_t number) {
     return std::ranges::any_of(center.beats, [&](const v1::ChannelBeat& beat) {
       return beat.asked() == number && beat.shard() == kShard && beat.durable_end() == 2;
@@ -40,7 +40,7 @@ TEST_CASE_METHOD(NodeWorld,
   until([&] { return tells(7); });
   CHECK(center.beats.front().asked() == 7);
 
-  // Another center counts its questions anew, and this one has not asked yet.
+  // A restarted center numbers its probes from the start, and this one has not sent any yet.
   center.silent = {v1::Command::kRegister};
   center.ask = 9;
   center.drop_connections();
@@ -126,8 +126,8 @@ TEST_CASE_METHOD(
   CHECK(center.last(v1::Command::kRegister).register_().shard() == 8);
 }
 
-// The next life is told that it was rolled back, and gets shard 8; `known` is how far the ledger
-// knows the old one, and its epoch there is 8.
+// Restarts the manager, which learns that it was rolled back and gets shard 8. For the old shard,
+// the ledger has created_hi `known` and epoch 8.
 void roll_back(NodeWorld& world, std::uint64_t known) {
   FakeCenter& center = world.center;
   center.register_script = {refused(v1::REGISTER_ROLLED_BACK)};
@@ -151,8 +151,7 @@ void roll_back(NodeWorld& world, std::uint64_t known) {
 }
 
 TEST_CASE_METHOD(NodeWorld,
-                 "what a sealed shard's store has and nobody reported is reported under the "
-                 "epoch that the ledger names") {
+                 "unreported tasks of a sealed shard are reported under the ledger's epoch") {
   center.start();
   start_registered();
   const auto producer = client();
@@ -160,7 +159,7 @@ TEST_CASE_METHOD(NodeWorld,
   until([&] { return center.created_hi == 2; });
   center.silent = {v1::Command::kCreated};
   produce(*producer, 2, {"confirmed", "too"});
-  until([&] { return center.count(v1::Command::kCreated) == 2; });  // heard, and not answered
+  until([&] { return center.count(v1::Command::kCreated) == 2; });  // Received but not answered.
   kill();
   center.silent.clear();
   center.commands.clear();
@@ -177,7 +176,7 @@ TEST_CASE_METHOD(NodeWorld,
   CHECK(created.run(0).queue() == "mail");
 }
 
-TEST_CASE_METHOD(NodeWorld, "damage is told again until the ledger has answered") {
+TEST_CASE_METHOD(NodeWorld, "damage is reported again until the ledger answers") {
   options.stretch_bytes = 16 << 10;
   center.start();
   start_registered();
@@ -257,7 +256,7 @@ TEST_CASE_METHOD(
              Catch::StartsWith(foreign ? "foreign cluster: " : "ledger went back: "));
 }
 
-TEST_CASE_METHOD(NodeWorld, "a manager says once that its center cannot be reached, and why") {
+TEST_CASE_METHOD(NodeWorld, "a manager logs once why its center cannot be reached") {
   REQUIRE(start().ok());
   until([&] { return logger.has("center cannot be reached"); }, std::chrono::seconds(1));
   CHECK(logger.lines.back().find("reason=unavailable: ") != std::string::npos);
@@ -309,7 +308,7 @@ TEST_CASE_METHOD(NodeWorld, "a manager keeps the name of its first start") {
 }
 
 TEST_CASE_METHOD(NodeWorld,
-                 "a name that another store has ends the manager with the center's sentence") {
+                 "a name used by another store stops the manager with the center's message") {
   v1::EnrollOutcome conflict;
   conflict.set_code(v1::CONFLICT);
   conflict.set_message("the name m1 belongs to another store");
@@ -337,7 +336,7 @@ TEST_CASE_METHOD(NodeWorld, "HELLO_OK lists every manager that is up, this one f
   CHECK(hello.manager(1) == "m2:7101");
 }
 
-// The whole line that begins so; empty: there is none.
+// Returns the log line that starts with `event`, or an empty string.
 std::string line_of(const LineLogger& logger, std::string_view event) {
   const auto found =
       std::find_if(logger.lines.begin(), logger.lines.end(),
@@ -347,12 +346,12 @@ std::string line_of(const LineLogger& logger, std::string_view event) {
 
 constexpr std::string_view kUnreachable = "a manager that is up cannot be reached";
 
-TEST_CASE_METHOD(NodeWorld, "a manager that is up and cannot be reached is named, with this one") {
-  enroll_peer();  // and nobody is there
+TEST_CASE_METHOD(NodeWorld, "an unreachable online peer is logged with both addresses") {
+  enroll_peer();  // Nothing listens at its address.
   center.start();
   start_registered();
   run_for(std::chrono::seconds(2));
-  CHECK_FALSE(logger.has(kUnreachable));  // it may have died just now
+  CHECK_FALSE(logger.has(kUnreachable));  // The peer may have only just died.
   run_for(std::chrono::seconds(20));
   CHECK(logger.count(kUnreachable) == 1);
   const std::string line = line_of(logger, kUnreachable);
@@ -360,7 +359,7 @@ TEST_CASE_METHOD(NodeWorld, "a manager that is up and cannot be reached is named
         std::string::npos);
 }
 
-TEST_CASE_METHOD(NodeWorld, "whoever answers at another manager's address is not taken for it") {
+TEST_CASE_METHOD(NodeWorld, "a different manager at a peer's address is rejected") {
   enroll_peer();
   FakeManager other(scheduler, network, logger, center.cluster);
   other.name = "other";
@@ -371,7 +370,7 @@ TEST_CASE_METHOD(NodeWorld, "whoever answers at another manager's address is not
   CHECK(other.beats.empty());
 }
 
-TEST_CASE_METHOD(NodeWorld, "what is advertised is told instead of what is listened on") {
+TEST_CASE_METHOD(NodeWorld, "the advertised address replaces the listen address") {
   options.advertise = Address{"door.example", 80};
   options.name.clear();
   center.start();

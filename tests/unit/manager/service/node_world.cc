@@ -37,7 +37,7 @@ std::ptrdiff_t LineLogger::count(std::string_view event) const {
                        [event](const std::string& line) { return line.starts_with(event); });
 }
 
-// ---- ScriptedConnection -----------------------------------------------------------------------------------
+// ---- ScriptedConnection -------------------------------------------------------------------------
 
 ScriptedConnection::ScriptedConnection(sim::SimScheduler& scheduler, sim::SimNetwork& network,
                                        const std::string& host)
@@ -130,7 +130,7 @@ Result<v1::HelloOk> FakeManager::on_hello(ServerConnection&, const v1::Hello&) {
   return ok;
 }
 
-Status FakeManager::on_frame(ServerConnection& peer, const Frame& frame) {
+Status FakeManager::on_frame(ServerConnection& connection, const Frame& frame) {
   if (frame.type == v1::PEER_BEAT) return parse_metadata(frame.metadata, beats.emplace_back());
   if (frame.type != v1::PEER_FETCH) return {};
   ++fetches;
@@ -159,7 +159,7 @@ Status FakeManager::on_frame(ServerConnection& peer, const Frame& frame) {
     item.set_length(static_cast<std::uint32_t>(pieces.back().size()));
     item.set_content_type(content_types[result.task()]);
   }
-  if (answers) peer.send(v1::PEER_FETCHED, frame.request_id, answer, pieces);
+  if (answers) connection.send(v1::PEER_FETCHED, frame.request_id, answer, pieces);
   return {};
 }
 
@@ -173,7 +173,7 @@ struct NodeWorld::Life {
   sim::SimLoop loop;
   sim::SimWorker worker;
   sim::SimTransport transport;
-  std::unique_ptr<ManagerNode> node;  // destroyed first
+  std::unique_ptr<ManagerNode> node;  // Destroyed first.
 };
 
 NodeWorld::NodeWorld() {
@@ -265,12 +265,12 @@ void NodeWorld::until(const std::function<bool()>& done, Duration limit) {
 }
 
 std::unique_ptr<ScriptedConnection> NodeWorld::client(v1::Role role, const std::string& name) {
-  auto peer = std::make_unique<ScriptedConnection>(scheduler, network,
-                                                   "client" + std::to_string(++clients_));
-  peer->connect({"m1", 7101});
-  peer->say(v1::HELLO, 1, hello(role, name));
-  peer->hello_ok = peer->await_message<v1::HelloOk>(v1::HELLO_OK);
-  return peer;
+  auto connection = std::make_unique<ScriptedConnection>(scheduler, network,
+                                                         "client" + std::to_string(++clients_));
+  connection->connect({"m1", 7101});
+  connection->say(v1::HELLO, 1, hello(role, name));
+  connection->hello_ok = connection->await_message<v1::HelloOk>(v1::HELLO_OK);
+  return connection;
 }
 
 v1::Produce NodeWorld::produce_request(std::uint64_t seq,

@@ -1,5 +1,5 @@
-// NodeWorld: one real ManagerNode on a simulated disk and network, a scripted center, and clients
-// that speak frames. Time is the scheduler's.
+// NodeWorld: one real ManagerNode with simulated time, disk and network, a scripted center, and
+// clients that send raw frames.
 #pragma once
 
 #include <deque>
@@ -27,13 +27,13 @@ class LineLogger final : public Logger {
   void write(LogLevel level, std::string_view event, std::span<const LogField> fields) override;
   [[nodiscard]] bool enabled(LogLevel level) const override { return level >= LogLevel::kInfo; }
   [[nodiscard]] bool has(std::string_view event) const { return count(event) > 0; }
-  // Lines that begin so.
+  // Counts the lines that start with `event`.
   [[nodiscard]] std::ptrdiff_t count(std::string_view event) const;
 
   std::vector<std::string> lines;
 };
 
-// A connection on which the test says and hears every frame.
+// A connection on which the test sends and receives every frame itself.
 class ScriptedConnection {
  public:
   struct Heard {
@@ -54,8 +54,8 @@ class ScriptedConnection {
   void stop_reading() { connection_->pause_reading(); }
   void go_on_reading() { connection_->resume_reading(); }
 
-  // Runs the world until a frame of the type (and request, if not 0) comes; it is taken out. Fails
-  // the test when none comes within 3 s.
+  // Runs until a frame of this type (and request id, unless 0) arrives, then removes and returns
+  // it. Fails the test after 3 s.
   Heard await(v1::FrameType type, std::uint64_t request = 0);
   template <class Message>
   Message await_message(v1::FrameType type, std::uint64_t request = 0) {
@@ -83,26 +83,26 @@ class ScriptedConnection {
   bool closed_ = false;
 };
 
-// Another manager: serves what the test put into it.
+// A peer that serves the records that the test has given it.
 class FakeManager final : private ServerHandler {
  public:
   FakeManager(sim::SimScheduler& scheduler, sim::SimNetwork& network, Logger& logger, Uuid cluster);
   ~FakeManager() override;
 
-  std::string name;                               // what it calls itself; empty: it does not say
-  std::map<std::uint64_t, std::string> payloads;  // by task
-  std::map<std::uint64_t, std::string> results;   // likewise
+  std::string name;                               // Its name in HELLO_OK. May be empty.
+  std::map<std::uint64_t, std::string> payloads;  // This and the following maps are keyed by task.
+  std::map<std::uint64_t, std::string> results;
   std::map<std::uint64_t, v1::TaskOptions> options;
   std::map<std::uint64_t, std::string> content_types;
-  std::map<std::uint64_t, v1::ErrorCode> result_codes;  // instead of a result
+  std::map<std::uint64_t, v1::ErrorCode> result_codes;  // Sent instead of a result.
   bool answers = true;
-  std::map<std::uint64_t, v1::ErrorCode> codes;  // instead of a payload
+  std::map<std::uint64_t, v1::ErrorCode> codes;  // Sent instead of a payload.
   std::size_t fetches = 0;
   std::vector<v1::PeerBeat> beats;
 
  private:
   Result<v1::HelloOk> on_hello(ServerConnection&, const v1::Hello&) override;
-  Status on_frame(ServerConnection& peer, const Frame& frame) override;
+  Status on_frame(ServerConnection& connection, const Frame& frame) override;
   void on_closed(ServerConnection&, const Status&) override {}
 
   const Uuid cluster_;
@@ -118,18 +118,18 @@ class NodeWorld {
   NodeWorld();
   ~NodeWorld();
 
-  // The center knows a manager at "peer:7101" with shard 9; the one here will when it asks.
+  // Adds a manager at "peer:7101" with shard 9 to the center's member list.
   void enroll_peer();
 
-  // The manager's process.
-  Status start();  // what open() said
+  // These control the manager's process.
+  Status start();  // Returns the status of ManagerNode::open().
   void start_registered();
   void kill();
   void cut_power();
-  // While it is down: changes one byte of the batch, where the text stands.
+  // Corrupts the first byte of `text` in the batch. REQUIRES: the manager is down.
   void spoil_batch(Lsn lsn, std::string_view text);
   void drain(bool* done);
-  // Somebody sets its calendar.
+  // Moves the manager's wall clock.
   void jump_wall(Millis by);
   [[nodiscard]] bool up() const { return life_ != nullptr; }
   [[nodiscard]] const ManagerMetrics& metrics() const;
@@ -140,10 +140,10 @@ class NodeWorld {
 
   std::unique_ptr<ScriptedConnection> client(v1::Role role = v1::ROLE_CLIENT,
                                              const std::string& name = "");
-  // The answer to `request`, with these payloads.
+  // Sends `request` with these payloads and returns the answer.
   v1::Produced produce(ScriptedConnection& client, v1::Produce request,
                        const std::vector<std::string>& payloads);
-  // All runs that were reported, by the offset of their first task.
+  // Returns all reported runs, keyed by their first offset.
   [[nodiscard]] std::map<std::uint64_t, v1::CreatedRun> created_runs() const;
   static v1::Produce produce_request(std::uint64_t seq, const std::vector<std::string>& payloads);
   v1::Produced produce(ScriptedConnection& client, std::uint64_t seq,
@@ -160,8 +160,8 @@ class NodeWorld {
   sim::SimEnv env;
   FakeCenter center{scheduler, network, logger};
   ManagerOptions options;
-  Status failure;  // what on_failed said
-  // Of the manager's machine, from its next start on.
+  Status failure;  // The status passed to on_failed.
+  // The clock and boot id of the manager's machine. Changes apply at its next start.
   sim::SimClock clock;
   Uuid boot{1, 1};
 

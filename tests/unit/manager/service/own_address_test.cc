@@ -1,3 +1,4 @@
+// Tests of how a manager chooses its own address.
 #include "manager/service/own_address.h"
 
 #include <catch2/catch.hpp>
@@ -17,7 +18,7 @@ std::string told(const AddressFacts& facts) {
                       : std::string(to_string(address.status().code()));
 }
 
-TEST_CASE("what is advertised, or listened on, is the address") {
+TEST_CASE("the advertised or listen address is used as given") {
   AddressFacts facts = all_addresses("10.0.0.1");
   facts.seen_host = "10.9.9.9";
   CHECK(is_known_at_start(facts));
@@ -29,7 +30,7 @@ TEST_CASE("what is advertised, or listened on, is the address") {
   CHECK(told(facts) == "a.example:80");
 }
 
-TEST_CASE("a manager on all addresses is where the center sees it") {
+TEST_CASE("a manager on all addresses uses the one that the center sees") {
   AddressFacts facts = all_addresses();
   CHECK_FALSE(is_known_at_start(facts));
   facts.seen_host = "10.0.0.7";
@@ -41,12 +42,12 @@ TEST_CASE("a manager on all addresses is where the center sees it") {
   CHECK(told(facts) == "[fd00::7]:7101");
 }
 
-TEST_CASE("seen over loopback, or not at all, it is where its machine is") {
+TEST_CASE("if the center sees loopback or nothing, the machine's address is used") {
   for (const char* seen : {"127.0.0.1", "::1", ""}) {
     CAPTURE(seen);
     AddressFacts facts = all_addresses("::");
     facts.seen_host = seen;
-    CHECK(told(facts) == "127.0.0.1:7101");  // nobody else can come
+    CHECK(told(facts) == "127.0.0.1:7101");  // No other machine can connect anyway.
     facts.hosts = {"10.0.0.7"};
     CHECK(told(facts) == "10.0.0.7:7101");
     facts.hosts = {"10.0.0.7", "172.17.0.1"};
@@ -57,8 +58,7 @@ TEST_CASE("seen over loopback, or not at all, it is where its machine is") {
   }
 }
 
-TEST_CASE(
-    "an address that the listener does not serve, or that means nothing elsewhere, is not told") {
+TEST_CASE("unserved and link-local addresses are not used") {
   AddressFacts facts = all_addresses();
   facts.hosts = {"10.0.0.7"};
   for (const char* seen : {"fd00::7", "fe80::1%eth0"}) {
@@ -67,7 +67,7 @@ TEST_CASE(
   }
 }
 
-TEST_CASE("nobody can connect to all addresses, or to port 0") {
+TEST_CASE("a wildcard address or port 0 cannot be advertised") {
   CHECK(check_advertise({"a.example", 7101}).ok());
   CHECK(check_advertise({"0.0.0.0", 7101}).code() == ErrorCode::kInvalidArgument);
   CHECK(check_advertise({"::", 7101}).code() == ErrorCode::kInvalidArgument);
