@@ -25,5 +25,8 @@ if(TARGET baton::manager_service AND TARGET baton::center_service AND TARGET bat
       service/node_registration_test.cc
       service/node_world.cc
       service/own_address_test.cc
+      service/produce_parts_test.cc
+      service/services_test.cc
+      service/session_service_test.cc
     LIBRARIES baton::center_service baton::manager_service baton::sim_world baton::sim_env)
 endif()

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "proto/events.pb.h"
+
 #include "center/service/hello_check.h"
 #include "center/storage/command_codec.h"
 #include "common/base/check.h"
@@ -48,23 +50,23 @@ void FakeCenter::grant(const v1::Grant& grant) {
 
 void FakeCenter::push(const v1::ChannelGrants& grants) {
   server_->for_each(
-      [&grants](ServerConnection& peer) { peer.send(v1::CHANNEL_GRANTS, 0, grants); });
+      [&grants](ServerConnection& connection) { connection.send(v1::CHANNEL_GRANTS, 0, grants); });
 }
 
 void FakeCenter::say(v1::FrameType type) { say(type, 0, v1::Ping()); }
 
 void FakeCenter::say(v1::FrameType type, std::uint64_t request,
                      const google::protobuf::MessageLite& message) {
-  server_->for_each([&](ServerConnection& peer) { peer.send(type, request, message); });
+  server_->for_each([&](ServerConnection& connection) { connection.send(type, request, message); });
 }
 
 void FakeCenter::drop_connections() {
-  server_->for_each([](ServerConnection& peer) {
-    peer.close(Status(ErrorCode::kUnavailable, "dropped by the test"));
+  server_->for_each([](ServerConnection& connection) {
+    connection.close(Status(ErrorCode::kUnavailable, "dropped by the test"));
   });
 }
 
-Result<v1::HelloOk> FakeCenter::on_hello(ServerConnection& peer, const v1::Hello& hello) {
+Result<v1::HelloOk> FakeCenter::on_hello(ServerConnection& connection, const v1::Hello& hello) {
   BATON_RETURN_IF_ERROR(refusal);
   if (checks_hello) {
     BATON_RETURN_IF_ERROR(
@@ -76,25 +78,27 @@ Result<v1::HelloOk> FakeCenter::on_hello(ServerConnection& peer, const v1::Hello
   ok.set_name("center");
   ok.set_generation(generation);
   ok.set_index(index);
-  if (const auto seen = parse_address(peer.address()); seen.ok() && !is_of_0_1_0)
+  if (const auto seen = parse_address(connection.address()); seen.ok() && !is_of_0_1_0)
     ok.set_seen_host(seen.value().host);
   if (!is_of_0_1_0) {
     ok.add_feature(std::string(kBearerClaims));
     ok.add_feature(std::string(kTaskSearch));
   }
+  if (has_event_feed) ok.add_feature(std::string(kEventFeed));
   return ok;
 }
 
-Status FakeCenter::on_frame(ServerConnection& peer, const Frame& frame) {
-  if (frame.type == v1::CHANNEL_COMMANDS) on_commands(peer, frame);
-  if (frame.type == v1::CHANNEL_QUERY) on_question(peer, frame);
+Status FakeCenter::on_frame(ServerConnection& connection, const Frame& frame) {
+  if (frame.type == v1::CHANNEL_COMMANDS) on_commands(connection, frame);
+  if (frame.type == v1::CHANNEL_QUERY) on_question(connection, frame);
+  if (frame.type == v1::FOLLOW) connection.send(v1::EVENTS, frame.request_id, v1::Events());
   if (frame.type == v1::CHANNEL_BEAT) {
     BATON_RETURN_IF_ERROR(parse_metadata(frame.metadata, beats.emplace_back()));
   }
   return {};
 }
 
-void FakeCenter::on_commands(ServerConnection& peer, const Frame& frame) {
+void FakeCenter::on_commands(ServerConnection& connection, const Frame& frame) {
   v1::ChannelCommands sent;
   BATON_CHECK(parse_metadata(frame.metadata, sent).ok());
   v1::ChannelOutcomes outcomes;
@@ -108,13 +112,14 @@ void FakeCenter::on_commands(ServerConnection& peer, const Frame& frame) {
     v1::ChannelGrants asks;
     asks.set_index(index);
     asks.set_ask(ask);
-    peer.send(v1::CHANNEL_GRANTS, 0, asks);
+    connection.send(v1::CHANNEL_GRANTS, 0, asks);
   }
   const auto lists = [](const auto& kinds, const v1::Command& command) {
     return std::find(kinds.begin(), kinds.end(), command.kind_case()) != kinds.end();
   };
   for (const v1::Command& command : sent.command()) {
-    // A center that takes less than a manager stores keeps that manager away for good.
+    // If the real center refused a command that a manager sends, that manager would be stuck
+    // forever.
     const auto decoded = center::decode_command(command);
     BATON_CHECK(decoded.ok() || tells_lies);
     commands.push_back(command);
@@ -122,7 +127,7 @@ void FakeCenter::on_commands(ServerConnection& peer, const Frame& frame) {
     answered = answered && !lists(answers_lost, command);
     if (heard) answer(command, *outcomes.add_outcome());
   }
-  if (heard && answered) peer.send(v1::CHANNEL_OUTCOMES, frame.request_id, outcomes);
+  if (heard && answered) connection.send(v1::CHANNEL_OUTCOMES, frame.request_id, outcomes);
 }
 
 void FakeCenter::answer(const v1::Command& command, v1::Outcome& out) {
@@ -182,7 +187,7 @@ void FakeCenter::answer_act(const v1::ActOn& act, v1::ActOutcome& out) {
   }
 }
 
-// All that is wanted, up to what the queue has left for this manager.
+// Lends what is requested, up to the queue's entry in room_tasks.
 void FakeCenter::answer_borrow(const v1::Borrow& borrow, v1::BorrowOutcome& out) {
   const auto room = room_tasks.find(borrow.queue());
   const std::uint64_t most = room == room_tasks.end() ? UINT64_MAX : room->second;
@@ -225,7 +230,7 @@ void FakeCenter::answer_created(const v1::Created& created, v1::CreatedOutcome& 
   out.set_created_hi(known);
 }
 
-void FakeCenter::on_question(ServerConnection& peer, const Frame& frame) {
+void FakeCenter::on_question(ServerConnection& connection, const Frame& frame) {
   v1::ChannelQuery query;
   BATON_CHECK(parse_metadata(frame.metadata, query).ok());
   v1::ChannelAnswer answer;
@@ -260,7 +265,7 @@ void FakeCenter::on_question(ServerConnection& peer, const Frame& frame) {
     answer = on_query(query.query());
     answer.set_index(index);
   }
-  peer.send(v1::CHANNEL_ANSWER, frame.request_id, answer);
+  connection.send(v1::CHANNEL_ANSWER, frame.request_id, answer);
 }
 
 }  // namespace baton::manager

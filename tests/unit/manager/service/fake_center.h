@@ -1,6 +1,6 @@
-// FakeCenter: a center that answers every command with success unless the test says otherwise,
-// keeps what it was sent, and grants what it is told to. It knows no rules: only the conversation
-// is real.
+// FakeCenter: a scripted center. It answers every command with success unless the test sets another
+// answer, records what it receives, and grants on request. It speaks the real protocol but has no
+// ledger.
 #pragma once
 
 #include <deque>
@@ -22,44 +22,47 @@ class FakeCenter final : private ServerHandler {
  public:
   FakeCenter(sim::SimScheduler& scheduler, sim::SimNetwork& network, Logger& logger);
 
-  // Begins to listen, or is gone with all its connections. The ledger below survives.
+  // start() begins listening and stop() drops all connections. The state below survives both.
   void start();
   void stop();
 
-  // ---- the ledger, as far as it matters to a manager ----
+  // ---- the ledger state that a manager can observe ----
   Uuid cluster{77, 77};
   std::uint32_t generation = 1;
   std::uint64_t index = 10;
   std::uint32_t shard = 5;
   std::uint64_t created_hi = 1;
-  std::map<std::uint32_t, std::uint64_t> sealed_created_hi;  // of shards but `shard`
+  std::map<std::uint32_t, std::uint64_t> sealed_created_hi;  // For shards other than `shard`.
   std::uint64_t incarnation = 900;
-  std::deque<v1::RegisterOutcome> register_script;  // answers before the default one
+  std::deque<v1::RegisterOutcome> register_script;  // Used before the default answer.
   std::deque<v1::EnrollOutcome> enroll_script;
   std::deque<v1::AttachOutcome> attach_script;
-  bool disk_low = false;  // reports of new tasks are postponed
+  bool disk_low = false;  // Postpones reports of new tasks.
   std::deque<v1::SessionHeartbeatOutcome> heartbeat_script;
-  std::map<std::uint64_t, std::uint64_t> winners;     // offset -> task; default: the task itself
-  std::map<std::uint64_t, v1::Winner> winner_script;  // by offset, instead of the above
-  std::vector<v1::QueueRule> rules;                   // told when asked, a page each
-  std::map<std::string, std::uint64_t> room_tasks;  // by queue: what is lent at most; default: all
-  // By task: outcomes of acts on it, the last one for ever; default: cancelled.
+  // Maps an offset to the winning task. By default each record wins itself.
+  std::map<std::uint64_t, std::uint64_t> winners;
+  std::map<std::uint64_t, v1::Winner> winner_script;  // By offset. Overrides `winners`.
+  std::vector<v1::QueueRule> rules;                   // Returned one per page.
+  // The most that each queue lends. Unlimited by default.
+  std::map<std::string, std::uint64_t> room_tasks;
+  // The outcomes of acts on each task. The last one repeats. The default is cancelled.
   std::map<std::uint64_t, std::deque<v1::ActedItem>> acted;
   std::vector<v1::Member> members;
-  std::map<std::uint64_t, v1::ResyncState> resyncs;  // by the session's lo
+  std::map<std::uint64_t, v1::ResyncState> resyncs;  // By the low half of the session id.
   std::function<v1::ChannelAnswer(const v1::Query&)> on_query;
   std::function<v1::LiveAnswer(const v1::Live&)> on_live;
-  std::uint64_t answers_behind = 0;  // how far the index of answers is behind the ledger's
-  // Like the real one, it refuses the HELLO of a manager that is not its own. False: it lets
-  // everybody in, and the manager must look for itself.
+  std::uint64_t answers_behind = 0;  // How far the index in answers lags behind `index`.
+  // If true, refuses the HELLO of a foreign manager as the real center does. If false, the manager
+  // must detect the mismatch itself.
   bool checks_hello = true;
-  bool tells_lies = false;   // then what managers send because of them may be wrong
-  Status refusal;            // not ok: what every HELLO gets
-  bool is_of_0_1_0 = false;  // in what it says in HELLO_OK, and in what it refuses
-  std::uint64_t ask = 0;     // who registers is asked this, a moment before the outcome
-  // Commands of these kinds get no answer (their whole frame does not).
+  bool has_event_feed = false;  // Announces the feed. Every FOLLOW gets an empty page.
+  bool tells_lies = false;      // Tolerates invalid commands, which false answers may cause.
+  Status refusal;               // If not ok, every HELLO gets this error.
+  bool is_of_0_1_0 = false;     // Imitates the HELLO_OK and the refusals of version 0.1.0.
+  std::uint64_t ask = 0;  // If set, this probe is sent just before the outcome of a registration.
+  // A frame that contains one of these commands gets no answer.
   std::vector<v1::Command::KindCase> silent;
-  // These are executed, and the answer to their frame is lost.
+  // These commands are executed, but the answer to their frame is lost.
   std::vector<v1::Command::KindCase> answers_lost;
 
   // ---- what managers sent ----
@@ -76,23 +79,23 @@ class FakeCenter final : private ServerHandler {
   [[nodiscard]] std::size_t count(v1::Command::KindCase kind) const {
     return count([kind](const v1::Command& command) { return command.kind_case() == kind; });
   }
-  // The last command of the kind. REQUIRES: there is one.
+  // Returns the last command of this kind. REQUIRES: there is one.
   [[nodiscard]] const v1::Command& last(v1::Command::KindCase kind) const;
 
-  // ---- what it does ----
+  // ---- actions ----
   void grant(const v1::Grant& grant);
   void push(const v1::ChannelGrants& grants);
-  // A frame that no manager waits for.
+  // Sends a frame to every connected manager.
   void say(v1::FrameType type);
   void say(v1::FrameType type, std::uint64_t request, const google::protobuf::MessageLite& message);
   void drop_connections();
 
  private:
-  Result<v1::HelloOk> on_hello(ServerConnection& peer, const v1::Hello& hello) override;
-  Status on_frame(ServerConnection& peer, const Frame& frame) override;
+  Result<v1::HelloOk> on_hello(ServerConnection& connection, const v1::Hello& hello) override;
+  Status on_frame(ServerConnection& connection, const Frame& frame) override;
   void on_closed(ServerConnection&, const Status&) override {}
-  void on_commands(ServerConnection& peer, const Frame& frame);
-  void on_question(ServerConnection& peer, const Frame& frame);
+  void on_commands(ServerConnection& connection, const Frame& frame);
+  void on_question(ServerConnection& connection, const Frame& frame);
   void answer(const v1::Command& command, v1::Outcome& out);
   void answer_created(const v1::Created& created, v1::CreatedOutcome& out);
   void answer_act(const v1::ActOn& act, v1::ActOutcome& out);

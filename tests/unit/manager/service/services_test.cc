@@ -1,0 +1,133 @@
+// Tests of single services, driven by typed requests without a ManagerNode or a port.
+#include <memory>
+#include <string>
+
+#include <catch2/catch.hpp>
+
+#include "proto/events.pb.h"
+
+#include "manager/service/event_relay.h"
+#include "manager/service/peer_service.h"
+#include "manager/service/produce_service.h"
+#include "manager/service/query_service.h"
+#include "tests/support/fake_outbox.h"
+#include "tests/unit/manager/service/node_world.h"
+
+namespace baton::manager {
+namespace {
+
+// What the services depend on: a log, and an open link to a scripted center.
+struct ServiceBench {
+  ServiceBench() {
+    center.has_event_feed = true;
+    center.start();
+    link.start();
+    settle();
+    REQUIRE(link.is_open());
+  }
+  ~ServiceBench() { loop.kill(); }
+
+  void settle() { scheduler.run_for(Millis(300)); }
+
+  sim::SimScheduler scheduler{1};
+  sim::SimNetwork network{scheduler};
+  LineLogger logger;
+  sim::SimEnv env;
+  FakeCenter center{scheduler, network, logger};
+  sim::SimLoop loop{scheduler, "m1"};
+  sim::SimWorker worker{loop, sim::SimWorker::Mode::kDelayed};
+  sim::SimTransport transport{network, loop, "m1"};
+  Random random{1};
+  ManagerMetrics metrics;
+  std::shared_ptr<int> alive = std::make_shared<int>();
+  ServiceContext context{loop, logger, random, metrics, alive};
+  std::unique_ptr<ShardLogs> logs =
+      ShardLogs::open({loop, worker, transport, env, logger, 7}, "/data", random, {}).value();
+  LogStore& log = *logs->open_shard(ShardId(NodeWorld::kShard)).value();
+  CenterLink link{context, transport, *logs, {{"center", 10000}}, 1, {[] {}, [] {}, {}, {}}};
+  FakeOutbox outbox;
+};
+
+TEST_CASE_METHOD(ServiceBench, "the produce service") {
+  CreatedSender sender(context, link, {});
+  QueueRules rules(context, link);
+  DiskWatch disk(context, *logs, "/data", 0);
+  ProduceService service(context, sender, rules, {}, disk, [] { return true; }, {});
+  sender.open(log);
+  rules.registered();
+  disk.look();
+  REQUIRE(service.open(log).ok());
+  settle();
+  v1::Produce produce = NodeWorld::produce_request(1, {"a", "bc"});
+
+  SECTION("confirms tasks once they are durable") {
+    REQUIRE(service.on_produce(produce, "abc", {outbox, 3, 50}).ok());
+    CHECK(outbox.sent.empty());
+    settle();
+    CHECK(outbox.messages<v1::Produced>().at(0).run(0).first_task() == NodeWorld::task(1).value());
+    CHECK(outbox.sent[0].connection == 3);
+    CHECK(outbox.sent[0].request == 50);
+  }
+  SECTION("leaves a malformed request to the server") {
+    CHECK_FALSE(service.on_produce(produce, "too long", {outbox, 3, 50}).ok());
+    CHECK(outbox.sent.empty());
+  }
+  SECTION("answers an invalid request itself") {
+    produce.clear_queue();
+    CHECK(service.on_produce(produce, "abc", {outbox, 3, 50}).ok());
+    CHECK(outbox.messages<v1::Error>().at(0).code() == v1::INVALID_ARGUMENT);
+  }
+}
+
+TEST_CASE_METHOD(ServiceBench, "the peer service defers payloads that do not fit into the frame") {
+  TaskAttributes attributes;
+  attributes.queue = "mail";
+  const std::string_view payloads[] = {"first", "second"};
+  log.when_durable(log.append_tasks(attributes, payloads).lsn, [](const Status&) {});
+  settle();
+  PeerService service(context, *logs, kFrameMetadataBytesMax + 8);
+  v1::PeerFetch fetch;
+  fetch.add_task(NodeWorld::task(1).value());
+  fetch.add_task(NodeWorld::task(2).value());
+  REQUIRE(service.on_fetch(fetch, {outbox, 1, 50}).ok());
+  settle();
+  CHECK(outbox.messages<v1::PeerFetched>().at(0).item(1).code() == v1::RETRY_LATER);
+  CHECK(outbox.sent[0].payload == "first");
+}
+
+TEST_CASE_METHOD(ServiceBench, "the query service limits open queries per connection") {
+  const Members members;
+  PeerLinks peers(context, transport, *logs, members, [] {});
+  RecordSource records(context, *logs, peers);
+  QueryService service(context, *logs, link, records, members);
+  v1::Query query;
+  query.mutable_queue_show()->set_queue("mail");
+  for (std::uint64_t id = 1; id <= QueryService::kOpenPerConnectionMax + 1; ++id) {
+    REQUIRE(service.on_query(query, {outbox, 1, id}).ok());
+  }
+  REQUIRE(service.on_query(query, {outbox, 2, 1}).ok());
+  REQUIRE(outbox.sent.size() == 1);
+  CHECK(outbox.sent[0].connection == 1);
+  CHECK(outbox.messages<v1::Answer>().at(0).code() == v1::RETRY_LATER);
+}
+
+TEST_CASE_METHOD(ServiceBench, "the event relay holds an answer while its connection is behind") {
+  EventRelay relay(link);
+  outbox.behind.insert(1);
+  REQUIRE(relay.on_follow(v1::Follow(), {outbox, 1, 50}).ok());
+  settle();
+  CHECK(outbox.sent.empty());
+
+  SECTION("and sends it when the connection has caught up") {
+    outbox.behind.clear();
+    relay.on_drained(1);
+    CHECK(outbox.messages<v1::Events>().size() == 1);
+  }
+  SECTION("and fails it when the manager stops") {
+    relay.drain();
+    CHECK(outbox.messages<v1::Error>().at(0).code() == v1::UNAVAILABLE);
+  }
+}
+
+}  // namespace
+}  // namespace baton::manager
