@@ -70,7 +70,7 @@ Result<std::uint64_t> Admin::purge_queue(std::string queue, Duration timeout) {
 }
 
 void Admin::remove_queue(std::string, Duration, std::function<void(const Status&)> done) {
-  done(Status(ErrorCode::kInvalidArgument, "this Admin removes no queues"));
+  done(Status(ErrorCode::kInvalidArgument, "this Admin cannot remove queues"));
 }
 
 Status Admin::remove_queue(std::string queue, Duration timeout) {
@@ -104,7 +104,7 @@ Result<QueuePage> Admin::list_queues(std::string prefix, std::uint32_t limit, st
 }
 
 void Admin::list_consumers(std::uint32_t, std::string, Duration, Callback<ConsumerPage> done) {
-  done(Status(ErrorCode::kUnsupportedVersion, "this Admin lists no consumers"));
+  done(Status(ErrorCode::kUnsupportedVersion, "this Admin cannot list consumers"));
 }
 
 Result<ConsumerPage> Admin::list_consumers(std::uint32_t limit, std::string cursor,

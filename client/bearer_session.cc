@@ -293,7 +293,8 @@ void BearerSession::end_line() {
   message.set_line(line_);
   ends_.insert(link_.send(v1::END_WAIT, message));
   // Line numbers run out after months on one connection. A new attach resets them.
-  if (line_ == UINT32_MAX) link_.reconnect(Status(ErrorCode::kUnavailable, "no line is left"));
+  if (line_ == UINT32_MAX)
+    link_.reconnect(Status(ErrorCode::kUnavailable, "the line numbers are used up"));
 }
 
 }  // namespace baton::client

@@ -24,7 +24,7 @@ void Claim::State::operate(PendingOperation operation) {
   Status refused = check_operation(operation);
   if (refused.ok()) {
     const bool free = operation.ends_claim() ? ended_.set() : !ended_.is_set();
-    if (!free) refused = Status(ErrorCode::kConflict, "the claim was ended before");
+    if (!free) refused = Status(ErrorCode::kConflict, "the claim has already ended");
   }
   if (!refused.ok()) {
     if (!operation.done) return;

@@ -47,14 +47,14 @@ Status validate_queues(const std::vector<std::string>& queues) {
 
 Status validate(const ConsumerOptions& options) {
   BATON_RETURN_IF_ERROR(validate_queues(options.queues));
-  if (options.task && options.queues.size() != 1) return invalid("one task is of one queue");
+  if (options.task && options.queues.size() != 1)
+    return invalid("waiting for one task requires exactly one queue");
   if (options.lease != Millis(0)) BATON_RETURN_IF_ERROR(validate_lease(options.lease));
   if (options.concurrency < 1 || options.concurrency + options.prefetch_max > kSessionWindowMax) {
-    return invalid("concurrency and prefetch are together 1 to " +
-                   std::to_string(kSessionWindowMax));
+    return invalid("concurrency plus prefetch must be 1 to " + std::to_string(kSessionWindowMax));
   }
   if (options.wait_max && *options.wait_max < Duration(0)) {
-    return invalid("a wait is not negative");
+    return invalid("the wait must not be negative");
   }
   return Status();
 }
@@ -272,7 +272,7 @@ void ConsumerEngine::operate(PendingOperation operation) {
   if (!open) {
     if (operation.done) {
       calls_.push_back([done = std::move(operation.done)] {
-        done(OperationResult{Status(ErrorCode::kConflict, "the claim was ended before"), false});
+        done(OperationResult{Status(ErrorCode::kConflict, "the claim has already ended"), false});
       });
     }
   } else {
@@ -280,7 +280,7 @@ void ConsumerEngine::operate(PendingOperation operation) {
     if (places_[held.session].session->lost(operation.token)) {
       if (operation.done) {
         calls_.push_back([done = std::move(operation.done)] {
-          done(OperationResult{Status(ErrorCode::kClaimSuperseded, "the claim was lost before"),
+          done(OperationResult{Status(ErrorCode::kClaimSuperseded, "the claim was already lost"),
                                false});
         });
       }
@@ -293,7 +293,7 @@ void ConsumerEngine::operate(PendingOperation operation) {
       places_[held.session].session->submit(std::move(operation));
     } else if (operation.done) {
       calls_.push_back([done = std::move(operation.done)] {
-        done(OperationResult{manager_too_old("reports of a start"), false});
+        done(OperationResult{manager_too_old("start reports"), false});
       });
     }
   }
@@ -485,7 +485,8 @@ void ConsumerEngine::on_timer() {
   if (ended_) return;
   if (now >= give_up_at_) {
     if (summary_.end == ConsumerEnd::kNothingCame && summary_.status.ok())
-      summary_.status = Status(ErrorCode::kUnavailable, "nobody said that no task would come");
+      summary_.status =
+          Status(ErrorCode::kUnavailable, "the cluster did not confirm the end of the wait");
     finish();
     return;
   }

@@ -66,7 +66,7 @@ Result<EventBatch> batch_of(const v1::Events& page) {
     if (std::cmp_greater(run.label(), page.label_size()) ||
         std::cmp_greater(run.party(), page.party_size()) ||
         batch.events.size() + run.count() > kBatchItemsMax) {
-      return Status(ErrorCode::kBadFrame, "EVENTS has a run that does not fit it");
+      return Status(ErrorCode::kBadFrame, "EVENTS contains an invalid run");
     }
     if (!v1::EventKind_IsValid(run.kind())) continue;  // skip kinds added by a later version
     Event event = first_event_of(run, page);
@@ -89,10 +89,10 @@ Result<EventBatch> batch_of(const v1::Events& page) {
 Status validate(const EventOptions& options) {
   const auto wrong = [](const char* why) { return Status(ErrorCode::kInvalidArgument, why); };
   if (options.after && options.since.ms != 0)
-    return wrong("events begin behind a cursor or at a time, not both");
+    return wrong("events can start after a cursor or at a time, not both");
   if (!options.queue.empty()) BATON_RETURN_IF_ERROR(validate_queue_name(options.queue));
   if (options.type.size() > kTaskTextBytesMax || !is_utf8(options.type))
-    return wrong("a type is at most 200 bytes of UTF-8");
+    return wrong("a type must be at most 200 bytes of UTF-8");
   if (options.task && !options.task.valid()) return wrong("no task has that id");
   return Status();
 }
@@ -190,9 +190,8 @@ Status EventEngine::on_open(const v1::HelloOk& hello) {
   if (std::ranges::find(hello.feature(), kEventFeed) == hello.feature().end()) {
     const std::string address = channel_->address().to_string();
     too_old_.insert(address);
-    return Status(
-        ErrorCode::kUnsupportedVersion,
-        "the manager at " + address + " is of a version without the event feed: upgrade it");
+    return Status(ErrorCode::kUnsupportedVersion,
+                  "the manager at " + address + " is too old for the event feed: upgrade it");
   }
   ++env_.metrics.connections_opened;
   too_old_.clear();
@@ -246,9 +245,9 @@ void EventEngine::ask_after(const ReaderPtr& reader, Duration pause) {
 void EventEngine::ask(const ReaderPtr& reader) {
   if (reader->paused || !channel_->is_open()) return;
   if (reader->cluster && cluster_ && reader->cluster != cluster_) {
-    return refuse(
-        reader, Status(ErrorCode::kConflict, "the manager at " + channel_->address().to_string() +
-                                                 " is of another cluster than the events so far"));
+    return refuse(reader, Status(ErrorCode::kConflict,
+                                 "the manager at " + channel_->address().to_string() +
+                                     " belongs to another cluster than the earlier events"));
   }
   v1::Follow follow = follow_of(reader->options);
   // After an error, ask for an immediate answer to detect the recovery.

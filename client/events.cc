@@ -16,7 +16,7 @@ Result<EventCursor> parse_event_cursor(std::string_view text) {
     read = std::from_chars(read.ptr + 1, end, cursor.n);
   if (read.ec == std::errc() && read.ptr == end) return cursor;
   return Status(ErrorCode::kInvalidArgument,
-                "'" + std::string(text) + "' is no cursor such as 1207 or 1207.3");
+                "'" + std::string(text) + "' is not a cursor such as 1207 or 1207.3");
 }
 
 }  // namespace baton::client

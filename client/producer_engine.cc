@@ -145,11 +145,12 @@ void ProducerEngine::add(std::string queue, std::string payload, const TaskOptio
                            : validate_queue_name(queue);
   if (status.ok() && options != nullptr) status = validate_task_options(*options);
   if (status.ok() && options != nullptr && options->retry_of && !payload.empty()) {
-    status = Status(ErrorCode::kInvalidArgument, "a copy of a task has no payload of its own");
+    status =
+        Status(ErrorCode::kInvalidArgument, "a copy of a task must have no payload of its own");
   }
   if (status.ok() && payload.size() > kPayloadBytesHardMax) {
     status = Status(ErrorCode::kTooLarge, "payload of " + std::to_string(payload.size()) +
-                                              " bytes, at most 16 MiB can be allowed");
+                                              " bytes exceeds the hard limit of 16 MiB");
   }
   Item& item = items_.emplace_back();
   item.self = std::prev(items_.end());
@@ -186,7 +187,7 @@ Status ProducerEngine::on_open(const v1::HelloOk& hello) {
   // The shard must be known before sending, because it decides whether a later resend is plain or
   // moved. A manager without a shard would refuse the tasks anyway.
   if (hello.shard() == 0) {
-    return Status(ErrorCode::kUnavailable, "manager " + hello.name() + " may not store tasks yet");
+    return Status(ErrorCode::kUnavailable, "manager " + hello.name() + " cannot store tasks yet");
   }
   ++env_.metrics.connections_opened;
   shard_ = ShardId(hello.shard());
@@ -230,7 +231,7 @@ void ProducerEngine::on_produced(const Frame& frame) {
   std::uint64_t count = 0;
   for (const v1::ProducedRun& run : produced.run()) count += run.count();
   if (parsed.ok() && count != found->second.count) {
-    parsed = Status(ErrorCode::kBadFrame, "PRODUCED names another number of items than asked");
+    parsed = Status(ErrorCode::kBadFrame, "PRODUCED has the wrong number of items");
   }
   if (!parsed.ok()) {  // the request stays in flight, so on_closed() resends it
     channel_->reconnect(parsed);

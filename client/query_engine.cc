@@ -196,7 +196,7 @@ void QueryEngine::on_acted(Questions::iterator found, const Frame& frame) {
       outcomes.push_back(run);
   }
   if (status.ok() && outcomes.size() != static_cast<std::size_t>(question.act.task_size())) {
-    status = Status(ErrorCode::kBadFrame, "ACTED names another number of tasks than asked");
+    status = Status(ErrorCode::kBadFrame, "ACTED has the wrong number of tasks");
   }
   if (!status.ok()) return on_error(found, std::move(status));
   // Retry if all tasks have a temporary error, for example because the ledger does not know them

@@ -1,4 +1,4 @@
-# A program of its own: it knows nothing of this tree but the installed package.
+# A standalone project that uses only the installed package.
 cmake_minimum_required(VERSION 3.25)
 project(baton_example LANGUAGES CXX)
 find_package(baton 0.1 CONFIG REQUIRED)

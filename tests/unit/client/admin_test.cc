@@ -1,4 +1,4 @@
-// Queries against managers that say what the test tells them to.
+// Tests Admin against scripted managers.
 #include <optional>
 
 #include "common/base/wire_options.h"
@@ -7,7 +7,7 @@
 namespace baton::client {
 namespace {
 
-TEST_CASE("a query is answered with the manager's words translated") {
+TEST_CASE("the manager's answer to a query is converted to library values") {
   ClientWorld world;
   std::optional<Result<TaskInfo>> info;
   world.client().admin().task(TaskId(17), 5s, [&](Result<TaskInfo> got) { info = std::move(got); });
@@ -42,7 +42,7 @@ TEST_CASE("a result comes as bytes") {
   CHECK(result->value().result == std::string("a\0b", 3));
 }
 
-TEST_CASE("an error that is about the question is final") {
+TEST_CASE("a query with a permanent error is not retried") {
   ClientWorld world;
   std::optional<Status> status;
   world.client().admin().remove_manager("m9", 5s, [&](const Status& got) { status = got; });
@@ -56,7 +56,7 @@ TEST_CASE("an error that is about the question is final") {
   CHECK(*status == Status(ErrorCode::kNotFound, "no manager is called m9"));
 }
 
-TEST_CASE("a manager that cannot answer now is left for another") {
+TEST_CASE("a query with a temporary error is retried at another manager") {
   ClientWorld world(2);
   std::optional<Result<CenterInfo>> info;
   world.client().admin().center_status(5s, [&](Result<CenterInfo> got) { info = std::move(got); });
@@ -89,7 +89,7 @@ TEST_CASE("a removal whose answer was lost is not reported as not found") {
   std::optional<Status> status;
   world.client().admin().remove_manager("m9", 5s, [&](const Status& got) { status = got; });
   world.manager().expect(v1::QUERY);
-  world.manager().drop_connections();  // it was done, and nobody could say so
+  world.manager().drop_connections();  // the removal succeeded, but its answer is lost
   v1::Answer answer;
   answer.set_code(v1::NOT_FOUND);
   world.manager().expect(v1::QUERY).answer(v1::ANSWER, answer);
@@ -97,7 +97,7 @@ TEST_CASE("a removal whose answer was lost is not reported as not found") {
   CHECK(*status == Status());
 }
 
-TEST_CASE("a removal that was not taken at first may still be not found") {
+TEST_CASE("a removal that first got retry_later can still fail with not_found") {
   ClientWorld world;
   std::optional<Status> status;
   world.client().admin().remove_manager("m9", 5s, [&](const Status& got) { status = got; });
@@ -175,7 +175,7 @@ TEST_CASE("a list may be filtered by the manager") {
 
 // ---- acting -----------------------------------------------------------------------------------
 
-// What an action on these tasks gives.
+// Starts an action and records its outcomes.
 class Acting {
  public:
   Acting(ClientWorld& world, TaskAction action, const std::vector<std::uint64_t>& tasks) {
@@ -220,7 +220,7 @@ TEST_CASE("an action has an outcome for each task, in their order") {
   CHECK(outcomes[2].state == TaskState::kDone);
 }
 
-TEST_CASE("an action whose answer was lost is repeated, and what it had done is not a conflict") {
+TEST_CASE("a retried action does not report its own earlier effect as a conflict") {
   ClientWorld world;
   Acting acting(world, TaskAction::kCancel, {17, 18});
   world.manager().expect(v1::ACT);
@@ -233,8 +233,7 @@ TEST_CASE("an action whose answer was lost is repeated, and what it had done is 
   CHECK(acting.outcomes->value().at(1).status.code() == ErrorCode::kConflict);
 }
 
-TEST_CASE(
-    "a completion whose answer was lost is done, also when nothing of the task is kept since") {
+TEST_CASE("a retried completion succeeds even if the task's row is gone") {
   ClientWorld world;
   Acting acting(world, TaskAction::kComplete, {17, 18});
   world.manager().expect(v1::ACT);
@@ -247,7 +246,7 @@ TEST_CASE(
   CHECK(acting.outcomes->value().at(1).status.code() == ErrorCode::kConflict);
 }
 
-TEST_CASE("an action that the ledger did not hear of is repeated until its time is over") {
+TEST_CASE("an action that did not reach the ledger is retried until its timeout") {
   ClientWorld world;
   Acting acting(world, TaskAction::kKill, {17, 18});
   world.manager().expect(v1::ACT).answer(v1::ACTED, acted(2, v1::UNAVAILABLE, v1::STATE_NONE));
@@ -257,7 +256,7 @@ TEST_CASE("an action that the ledger did not hear of is repeated until its time 
   CHECK(acting.outcomes->value().at(1).state == TaskState::kDead);
 }
 
-TEST_CASE("an answer that names another number of tasks is an error, not an outcome") {
+TEST_CASE("an answer with the wrong number of tasks is an error") {
   ClientWorld world;
   Acting acting(world, TaskAction::kKill, {17, 18});
   world.manager().expect(v1::ACT).answer(v1::ACTED, acted(1, v1::OK, v1::DEAD));
@@ -265,7 +264,7 @@ TEST_CASE("an answer that names another number of tasks is an error, not an outc
   CHECK(acting.outcomes->status().code() == ErrorCode::kBadFrame);
 }
 
-TEST_CASE("an action on no task, or on too many, is refused here") {
+TEST_CASE("an action on no task or too many tasks is refused locally") {
   ClientWorld world;
   Acting none(world, TaskAction::kCancel, {});
   Acting many(world, TaskAction::kCancel, std::vector<std::uint64_t>(1025, 17));
@@ -274,7 +273,7 @@ TEST_CASE("an action on no task, or on too many, is refused here") {
   CHECK(many.outcomes->status().code() == ErrorCode::kInvalidArgument);
 }
 
-TEST_CASE("an action that no manager takes in time has the last error") {
+TEST_CASE("an action that times out fails with the last error") {
   ClientWorld world;
   Acting acting(world, TaskAction::kCancel, {17});
   world.manager().expect(v1::ACT).refuse(v1::UNAVAILABLE);
@@ -307,7 +306,7 @@ TEST_CASE("a wait goes on, without a pause or another manager, until the task ha
   CHECK_FALSE(world.manager(2).has(v1::QUERY));
 }
 
-TEST_CASE("a task that has not finished in time is told apart from a cluster that is away") {
+TEST_CASE("a wait distinguishes an unfinished task from an unreachable cluster") {
   ClientWorld world;
   std::optional<Result<TaskInfo>> info;
   const auto keep = [&](Result<TaskInfo> got) { info = std::move(got); };
@@ -408,7 +407,7 @@ TEST_CASE("only the settings that are named are changed") {
   CHECK(status->ok());
 }
 
-TEST_CASE("a purge says how many tasks it ends") {
+TEST_CASE("a purge returns the number of cancelled tasks") {
   ClientWorld world;
   std::optional<Result<std::uint64_t>> tasks;
   world.client().admin().purge_queue("mail", 5s,
@@ -422,7 +421,7 @@ TEST_CASE("a purge says how many tasks it ends") {
   CHECK(tasks->value() == 41);
 }
 
-TEST_CASE("a queue that is removed may be gone when that has to be asked for again") {
+TEST_CASE("a retried queue removal succeeds if the queue is already gone") {
   ClientWorld world;
   std::vector<Status> answers;
   const auto remove = [&] {
@@ -450,7 +449,7 @@ TEST_CASE("a queue that is removed may be gone when that has to be asked for aga
   CHECK(answers[1] == Status());
 }
 
-TEST_CASE("states have names, and a wrong name is answered with all of them") {
+TEST_CASE("states have names, and the error for a wrong name lists them all") {
   CHECK(to_string(TaskState::kQuarantined) == "quarantined");
   CHECK(parse_task_state("ready").value() == TaskState::kReady);
   const Status status = parse_task_state("redy").status();
@@ -458,7 +457,7 @@ TEST_CASE("states have names, and a wrong name is answered with all of them") {
   CHECK(status.message().find("delayed, ready, claimed") != std::string::npos);
 }
 
-TEST_CASE("a client needs a manager, and addresses that are some") {
+TEST_CASE("a client needs at least one manager and valid addresses") {
   CHECK(Client::open({.managers = {}}).status().code() == ErrorCode::kInvalidArgument);
   CHECK(Client::open({.managers = {"nonsense"}}).status().code() == ErrorCode::kInvalidArgument);
 }

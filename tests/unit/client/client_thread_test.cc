@@ -1,4 +1,4 @@
-// The client with a thread of its own, over real sockets, called from many threads.
+// Tests the threaded client over real sockets, with calls from many threads.
 #include <atomic>
 #include <future>
 #include <map>
@@ -28,8 +28,8 @@ class QuietLog final : public Logger {
   [[nodiscard]] bool enabled(LogLevel) const override { return false; }
 };
 
-// A manager that confirms everything, hands every task out once and takes every ack. It lives on a
-// thread of its own from start() to its destructor.
+// A manager that confirms every task, delivers it once and accepts every ack. It runs on its own
+// thread from start() until it is destroyed.
 class ObligingManager {
  public:
   ObligingManager() {
@@ -171,7 +171,7 @@ std::unique_ptr<Client> open(const ObligingManager& manager) {
   return std::move(client).value();
 }
 
-TEST_CASE("many threads produce through one producer, and none is let in beyond the bound") {
+TEST_CASE("many threads share one producer without exceeding its limit") {
   ObligingManager manager;
   const auto client = open(manager);
   ProducerOptions options;
@@ -200,12 +200,13 @@ TEST_CASE("many threads produce through one producer, and none is let in beyond 
   producer->close();
 
   CHECK(confirmed == 2000);
-  // Room is given back for a batch before its callbacks run: a batch and the bound may overlap.
+  // A batch frees its room before its callbacks run, so the count can exceed the limit by one
+  // batch.
   CHECK(most <= 2 * 64 + 4);
   CHECK(client->metrics().produced_confirmed == 2000);
 }
 
-TEST_CASE("claims are ended by other threads than the one that got them") {
+TEST_CASE("a claim can be ended on any thread") {
   ObligingManager manager;
   const auto client = open(manager);
   const auto producer = client->make_producer();
@@ -214,7 +215,7 @@ TEST_CASE("claims are ended by other threads than the one that got them") {
   for (auto& outcome : outcomes) REQUIRE(outcome.get().confirmed());
 
   std::vector<std::thread> workers;
-  std::set<std::string> seen;  // by on_task, on the client's thread
+  std::set<std::string> seen;  // written by on_task on the client's thread
   std::atomic<int> acked = 0;
   std::promise<ConsumerSummary> ended;
   ConsumerHandlers handlers;

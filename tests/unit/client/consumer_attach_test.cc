@@ -6,7 +6,7 @@ namespace {
 
 TEST_CASE("a consumer's name goes out as UTF-8 of at most 200 bytes, whatever it was") {
   std::string long_name = "x";
-  for (int i = 0; i < 100; ++i) long_name += "\xc3\xbc";  // its 200th byte is in the middle of one
+  for (int i = 0; i < 100; ++i) long_name += "\xc3\xbc";  // byte 200 splits a character
   const std::vector<std::pair<std::string, std::string>> names = {
       {long_name, long_name.substr(0, 199)},
       {"J\xfcrgen", "J?rgen"},
@@ -18,14 +18,14 @@ TEST_CASE("a consumer's name goes out as UTF-8 of at most 200 bytes, whatever it
   }
 }
 
-TEST_CASE("after a lost connection the held tokens are named, and the total counts from there") {
+TEST_CASE("a new attach lists the held tokens and subtracts them from the credit") {
   ConsumerWorld world;
   world.start_attached(options_for(3));
   world.manager().expect(v1::DEMAND);
   deliver(world.greeted, 1, {{1, 71}, {2, 72}});
   world.await_claims(2);
   world.claim().ack();
-  world.manager().expect(v1::OPERATIONS);  // executed or not: nobody answers
+  world.manager().expect(v1::OPERATIONS);  // left unanswered
   world.manager().drop_connections();
 
   const Received second = world.manager().expect(v1::ATTACH);
@@ -44,7 +44,7 @@ TEST_CASE("after a lost connection the held tokens are named, and the total coun
   CHECK(world.handler.superseded.empty());
 }
 
-TEST_CASE("with every slot held at attach nothing is stated until an answer comes") {
+TEST_CASE("with all slots held at attach, no demand is sent until one is freed") {
   ConsumerWorld world;
   world.start_with_task();
   world.manager().drop_connections();
@@ -69,8 +69,7 @@ TEST_CASE("a held token that is not kept is superseded") {
   CHECK(world.claim(0).superseded());
   CHECK_FALSE(world.claim(1).superseded());
 
-  // The handler ends it nevertheless: refused at once, and given back in case it is current after
-  // all.
+  // The late ack fails locally. The claim is released in case the ledger still has it.
   world.claim(0).ack("late", world.handler.keep());
   const auto message = world.manager().expect(v1::OPERATIONS).as<v1::Operations>();
   CHECK(message.operation(0).kind() == v1::RELEASE);
@@ -79,7 +78,7 @@ TEST_CASE("a held token that is not kept is superseded") {
   CHECK(world.handler.answers[0].status.code() == ErrorCode::kClaimSuperseded);
 }
 
-TEST_CASE("deliveries of another conn_epoch, and numbers that came before, are dropped") {
+TEST_CASE("deliveries with another conn_epoch or a duplicate number are dropped") {
   ConsumerWorld world;
   world.start_attached(options_for(4));
   world.manager().expect(v1::DEMAND);
@@ -110,7 +109,7 @@ TEST_CASE("deliveries before the attach is answered are dropped") {
   CHECK(world.handler.claims.empty());
 }
 
-TEST_CASE("an attach that is refused for now is tried at the others and then more slowly") {
+TEST_CASE("a temporarily refused attach is retried at the other managers, then with a backoff") {
   ConsumerWorld world(2);
   world.start();
   world.manager(1).expect(v1::ATTACH).refuse(v1::UNAVAILABLE);
@@ -131,20 +130,20 @@ TEST_CASE("a conn_epoch that is too low is raised above the ledger's") {
   CHECK(world.manager().expect(v1::ATTACH).as<v1::Attach>().conn_epoch() == 18);
 }
 
-TEST_CASE("a session that is not known any more attaches again") {
+TEST_CASE("a session that the ledger has forgotten attaches again") {
   ConsumerWorld world;
   world.start_attached();
   world.run_for(119s);
   CHECK_FALSE(world.manager().has(v1::HEARTBEAT));
   v1::HeartbeatDone unknown;
   unknown.set_code(v1::NOT_FOUND);
-  const Received heartbeat = world.manager().expect(v1::HEARTBEAT);  // shows that it still waits
+  const Received heartbeat = world.manager().expect(v1::HEARTBEAT);  // the idle heartbeat
   CHECK(heartbeat.as<v1::Heartbeat>().token_size() == 0);
   heartbeat.answer(v1::HEARTBEAT_DONE, unknown);
   CHECK(world.manager().expect(v1::ATTACH).as<v1::Attach>().conn_epoch() == 2);
 }
 
-TEST_CASE("a consumer that no manager takes says so once, and again after it was taken") {
+TEST_CASE("on_cut_off is called once per outage") {
   ClientWorld world;
   world.manager().stop_listening();
   Handler handler;
@@ -176,7 +175,7 @@ TEST_CASE("goodbye moves the session to another manager with its claims") {
   CHECK(held(world.manager(2).expect(v1::ATTACH)) == std::vector<std::uint64_t>{71});
 }
 
-TEST_CASE("a refusal for good ends the consumer with its reason") {
+TEST_CASE("a permanent refusal ends the consumer with its reason") {
   ConsumerWorld world;
   world.start();
   world.manager().expect(v1::ATTACH).refuse(v1::DENIED);
@@ -185,7 +184,7 @@ TEST_CASE("a refusal for good ends the consumer with its reason") {
   CHECK(world.handler.summary->status.code() == ErrorCode::kDenied);
 }
 
-TEST_CASE("what a handler does after a refusal for good is answered, once") {
+TEST_CASE("each operation after a permanent refusal fails once with unavailable") {
   ConsumerWorld world;
   world.start_with_task();
   world.manager().drop_connections();

@@ -1,10 +1,10 @@
-// A consumer that nobody answers for longer than its lease.
+// Tests a consumer that gets no answers for longer than its lease.
 #include "tests/unit/client/consumer_rig.h"
 
 namespace baton::client {
 namespace {
 
-// At work on token 71 under a lease of 3 s, which is believed for 1 s without a heartbeat.
+// The handler holds token 71 with a lease of 3 s, so its first local deadline is after 1 s.
 struct CutOffWorld : ConsumerWorld {
   explicit CutOffWorld(std::optional<CutOff> cut_off) {
     ConsumerOptions options = options_for(1, 3s);
@@ -12,7 +12,7 @@ struct CutOffWorld : ConsumerWorld {
     start_with_task(options);
   }
 
-  // The manager has lost the center, for longer than the lease.
+  // Simulates a manager that cannot reach the center for longer than the lease.
   void cut_off() { answer_heartbeats(10s, v1::UNAVAILABLE); }
   void answer_heartbeats(Duration length, v1::ErrorCode code = v1::OK) {
     const MonoTime end = now() + length;
@@ -48,10 +48,10 @@ TEST_CASE("a handler that finishes when it is cut off keeps its claim, and ends 
   operations.answer(v1::OPERATIONS_DONE, done(operations));
   world.await_answers(1);
   CHECK(world.handler.answers[0].status.ok());
-  CHECK_FALSE(world.manager().has(v1::QUERY));  // it need not ask what the queue says
+  CHECK_FALSE(world.manager().has(v1::QUERY));  // the queue's setting is not needed
 }
 
-TEST_CASE("a claim that went to somebody else meanwhile is lost when the cluster says so") {
+TEST_CASE("an uncertain claim is lost when the cluster reports it lost") {
   CutOffWorld world(CutOff::kFinish);
   world.cut_off();
   v1::HeartbeatDone lost;
@@ -60,7 +60,7 @@ TEST_CASE("a claim that went to somebody else meanwhile is lost when the cluster
   world.run_until([&] { return world.handler.superseded == kOurs; });
 }
 
-TEST_CASE("one that is renewed again is uncertain once more when it is cut off again") {
+TEST_CASE("a renewed claim becomes uncertain again in the next outage") {
   CutOffWorld world(CutOff::kFinish);
   world.cut_off();
   world.manager().expect(v1::HEARTBEAT).answer(v1::HEARTBEAT_DONE, v1::HeartbeatDone());
@@ -69,13 +69,13 @@ TEST_CASE("one that is renewed again is uncertain once more when it is cut off a
   CHECK(world.handler.superseded.empty());
 }
 
-TEST_CASE("without a wish of its own a consumer does what the queue says, as it says it last") {
+TEST_CASE("without a cut_off option a consumer follows the queue's latest setting") {
   CutOffWorld world(std::nullopt);
   const Received question = world.manager().expect(v1::QUERY);
   CHECK(question.as<v1::Query>().queue_show().queue() == "mail");
   question.answer(v1::ANSWER, queue_says(v1::CUT_OFF_STOP));
   world.answer_heartbeats(9s);
-  CHECK_FALSE(world.manager().has(v1::QUERY));  // not with each heartbeat
+  CHECK_FALSE(world.manager().has(v1::QUERY));  // the query is not repeated with every heartbeat
   world.answer_heartbeats(2s);
   SECTION("finish") {
     world.manager().expect(v1::QUERY).answer(v1::ANSWER, queue_says(v1::CUT_OFF_FINISH));
@@ -90,7 +90,7 @@ TEST_CASE("without a wish of its own a consumer does what the queue says, as it 
   }
 }
 
-TEST_CASE("a question that was lost with its connection is asked again at once") {
+TEST_CASE("a query for the queue's setting is resent right after a reconnect") {
   CutOffWorld world(std::nullopt);
   world.manager().expect(v1::QUERY);
   world.manager().drop_connections();
@@ -99,14 +99,14 @@ TEST_CASE("a question that was lost with its connection is asked again at once")
   CHECK(world.manager().count(v1::QUERY) == 1);
 }
 
-TEST_CASE("a consumer that chose to stop does so, whatever the queue says") {
+TEST_CASE("the consumer's option kStop overrides the queue's setting") {
   CutOffWorld world(CutOff::kStop);
   world.cut_off();
   CHECK(world.handler.superseded == kOurs);
   CHECK_FALSE(world.manager().has(v1::QUERY));
 }
 
-TEST_CASE("a task that no handler has begun is not begun on a guess") {
+TEST_CASE("a buffered task with an uncertain claim is released, not started") {
   CutOffWorld world(CutOff::kFinish);
   deliver(world.greeted, 1, {{2, 72}}, 3s);
   world.cut_off();

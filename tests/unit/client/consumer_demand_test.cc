@@ -6,7 +6,7 @@
 namespace baton::client {
 namespace {
 
-TEST_CASE("a consumer attaches, states its window, and hands over what comes") {
+TEST_CASE("a consumer attaches, states its window, and passes deliveries to the handler") {
   ConsumerWorld world;
   world.start_attached(options_for(2, 10s));
   CHECK(world.greeted.as<v1::Attach>().conn_epoch() == 1);
@@ -31,7 +31,7 @@ TEST_CASE("a consumer attaches, states its window, and hands over what comes") {
   CHECK(second.manager == "m1");
 }
 
-TEST_CASE("without a lease of its own a consumer asks for that of the queue") {
+TEST_CASE("without a lease option a consumer requests the queue's lease") {
   ConsumerWorld world;
   ConsumerOptions options;
   options.queues = {"mail"};
@@ -59,8 +59,7 @@ TEST_CASE("options out of their range are refused") {
   CHECK(code(options) == ErrorCode::kInvalidArgument);
 }
 
-TEST_CASE(
-    "a delivery tells the task's options and expiries, and what an attempt before has saved") {
+TEST_CASE("a delivery contains the task's options, expiries, progress and checkpoint") {
   ConsumerWorld world;
   world.start_attached(options_for(2));
   v1::Tasks tasks;
@@ -103,7 +102,7 @@ TEST_CASE(
   CHECK(without.options == TaskOptions());
 }
 
-TEST_CASE("an ack that was refused raises nothing, so that the credit is stated") {
+TEST_CASE("a refused ack does not raise the credit, so a demand follows") {
   ConsumerWorld world;
   world.start_with_task();
   world.claim().ack("", world.handler.keep());
@@ -114,7 +113,7 @@ TEST_CASE("an ack that was refused raises nothing, so that the credit is stated"
   CHECK(world.handler.answers[0].status.code() == ErrorCode::kClaimSuperseded);
 }
 
-TEST_CASE("a demand that the manager cannot take now is sent again, until it is taken") {
+TEST_CASE("a temporarily refused demand is retried until it is accepted") {
   ConsumerWorld world;
   world.start_attached();
   for (int times = 0; times < 3; ++times) {
@@ -131,7 +130,7 @@ TEST_CASE("a demand that the manager cannot take now is sent again, until it is 
   world.await_claims(1);
 }
 
-TEST_CASE("numbers that died raise the total, each once") {
+TEST_CASE("each grant that died raises the credit once") {
   ConsumerWorld world;
   world.start_attached(options_for(3));
   CHECK(total(world.manager().expect(v1::DEMAND)) == 3);
@@ -155,7 +154,7 @@ TEST_CASE("prefetch follows what the handler finishes") {
   deliver(world.greeted, 1, {{1, 71}});
   world.await_claims(1);
   world.claim().ack();
-  // One finished just now: one more is wanted beside the one at work.
+  // One task just finished, so the consumer prefetches one.
   CHECK(total(world.manager().expect(v1::DEMAND)) == 2);
   answer_operation(world.manager());
   CHECK(total(world.manager().expect(v1::DEMAND)) == 3);

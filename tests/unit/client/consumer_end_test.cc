@@ -1,4 +1,4 @@
-// How a consumer ends: nobody may hold what nobody saw.
+// Tests that a consumer which ends gives back every task that its handler never saw.
 
 #include "common/base/random.h"
 #include "tests/unit/client/consumer_rig.h"
@@ -66,7 +66,7 @@ TEST_CASE("a consumer whose connection is lost at its end attaches again before 
   manager.drop_connections();
 
   const Received again = manager.expect(v1::ATTACH);
-  CHECK(held(again).empty());  // what else was granted is free with this
+  CHECK(held(again).empty());  // this frees all other grants
   CHECK_FALSE(world.handler.summary);
   again.answer(v1::ATTACHED, attached(again));
   world.await_end(1s);
@@ -87,7 +87,7 @@ TEST_CASE("a consumer that is done does not wait long for managers that are gone
   CHECK(world.handler.summary->status.ok());
 }
 
-TEST_CASE("when nobody ends its wait, a consumer that is done leaves after 5 s and says so") {
+TEST_CASE("a finished consumer whose END_WAIT is unanswered sends a leaving attach after 5 s") {
   ConsumerWorld world;
   world.start_with_task(one_task_only());
   world.claim().ack();
@@ -126,8 +126,8 @@ TEST_CASE("a consumer that never asked for a task has nothing to give back when 
   CHECK_FALSE(world.manager().has(v1::ATTACH));
 }
 
-// What the ledger does with credit (R10), for one session: it grants as much as it may, at its own
-// pace, before or after the answer to the operation that asked for it.
+// Simulates the ledger's handling of one session's credit. It grants all that the credit allows, at
+// random times before or after it answers the operation that raised the credit.
 class Granting {
  public:
   Granting(ClientWorld& world, std::uint64_t seed)
@@ -138,7 +138,7 @@ class Granting {
     for (const v1::FrameType type : {v1::DEMAND, v1::OPERATIONS, v1::END_WAIT}) {
       while (manager_.has(type)) frames.push_back(manager_.expect(type));
     }
-    std::ranges::sort(frames, {}, &Received::request_id);  // as they were sent
+    std::ranges::sort(frames, {}, &Received::request_id);  // in the order of sending
     for (const Received& frame : frames) take(frame);
     if (random_.below(3) != 0) {
       for (const Received& frame : std::exchange(answers_, {}))
@@ -162,7 +162,7 @@ class Granting {
         if (operation.wants_next()) ++credit_;
       }
       if (random_.below(2) == 0) grant();
-      // The answer may come after those to later frames.
+      // Later frames may be answered first.
       answers_.push_back(frame);
     }
   }
@@ -175,14 +175,14 @@ class Granting {
 
   FakeManager& manager_;
   const Received greeted_;
-  std::vector<Received> answers_;  // that are due
+  std::vector<Received> answers_;  // requests still to be answered
   Random random_;
   std::uint64_t credit_ = 0;
   std::uint64_t granted_ = 0;
   bool ended_ = false;
 };
 
-TEST_CASE("a consumer never allows more tasks than it will take, however they come") {
+TEST_CASE("a consumer's credit never exceeds tasks_max, whatever the timing") {
   constexpr std::uint64_t kTasks = 10;
   for (std::uint64_t seed = 1; seed <= 200; ++seed) {
     INFO("seed " << seed);
@@ -197,7 +197,7 @@ TEST_CASE("a consumer never allows more tasks than it will take, however they co
     for (int turn = 0; turn < 10'000 && !world.handler.summary; ++turn) {
       world.run_for(std::chrono::milliseconds(random.below(random.below(4) == 0 ? 150U : 5U)));
       ledger.turn();
-      // In bursts, as a reader of what is printed makes them.
+      // Ack in bursts, like a program that reads the tasks from a pipe.
       const std::size_t burst = random.below(5);
       for (std::size_t i = 0; i < burst && acked < world.handler.claims.size(); ++i) {
         world.handler.claims[acked++].ack();

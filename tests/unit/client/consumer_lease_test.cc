@@ -71,7 +71,7 @@ TEST_CASE("a claim counts as lost by the client's own deadline, before anybody e
   CHECK(world.client().metrics().claims_superseded == 1);
 }
 
-TEST_CASE("without any answered heartbeat a claim is believed for a third of its lease") {
+TEST_CASE("without an answered heartbeat a claim is lost after a third of its lease") {
   ConsumerWorld world;
   world.start_with_task(options_for(1, 3s));
   const MonoTime arrived = world.now();
@@ -81,7 +81,7 @@ TEST_CASE("without any answered heartbeat a claim is believed for a third of its
   CHECK(world.now() - arrived == 1s);
 }
 
-TEST_CASE("a manager that leaves heartbeats unanswered is changed, and the claim goes along") {
+TEST_CASE("an unanswered heartbeat moves the session and its claim to another manager") {
   ConsumerWorld world(2);
   world.start_attached(options_for(1, 3s));
   deliver(world.greeted, 1, {{1, 71}}, 3s);
@@ -97,7 +97,7 @@ TEST_CASE("a manager that leaves heartbeats unanswered is changed, and the claim
   CHECK(world.handler.superseded.empty());
 }
 
-TEST_CASE("a manager that lacks the center is changed at the first refused heartbeat") {
+TEST_CASE("a refused heartbeat moves the session to another manager") {
   ConsumerWorld world(2);
   world.start_attached(options_for(1, 30s));
   deliver(world.greeted, 1, {{1, 71}});
@@ -124,7 +124,7 @@ TEST_CASE("extend carries the lease and moves the client's own deadline") {
   CHECK(world.handler.superseded.size() == 1);
 }
 
-TEST_CASE("a claim that the manager says is lost ends at once, with its cause") {
+TEST_CASE("CLAIMS_LOST supersedes a claim immediately and gives the cause") {
   const std::vector<std::pair<v1::LostCause, std::optional<LostCause>>> causes = {
       {v1::LOST_CANCELLED, LostCause::kCancelled},
       {v1::LOST_LEASE, LostCause::kLease},
@@ -141,7 +141,7 @@ TEST_CASE("a claim that the manager says is lost ends at once, with its cause") 
     CHECK(world.now() - before < 1s);
     CHECK(world.claim().superseded());
     CHECK(world.claim().lost_cause() == cause);
-    push_lost(world, told);  // twice changes nothing
+    push_lost(world, told);  // a duplicate has no effect
     world.run_for(100ms);
     CHECK(world.handler.superseded.size() == 1);
   }
@@ -160,7 +160,7 @@ TEST_CASE("a lost claim whose ack is on its way is decided by the ack's answer")
   CHECK(world.handler.answers[0].status.ok());
 }
 
-TEST_CASE("an ack that crossed the loss of its claim is refused, and the claim says why") {
+TEST_CASE("a claim that is lost while its ack is in flight reports the cause") {
   const std::vector<std::pair<v1::LostCause, std::optional<LostCause>>> causes = {
       {v1::LOST_CANCELLED, LostCause::kCancelled}, {v1::LOST_NONE, std::nullopt}};
   for (const auto& [told, cause] : causes) {
@@ -175,7 +175,7 @@ TEST_CASE("an ack that crossed the loss of its claim is refused, and the claim s
     world.await_answers(1);
     CHECK(world.claim().superseded());
     CHECK(world.claim().lost_cause() == cause);
-    CHECK(world.handler.superseded.empty());  // it had ended its work
+    CHECK(world.handler.superseded.empty());  // the handler had already ended the claim
   }
 }
 

@@ -39,7 +39,7 @@ TEST_CASE("an ack carries its result and wants the next task, and its answer fre
   CHECK(next.operation(0).kind() == v1::NACK);
 }
 
-TEST_CASE("a nack may name its own delay, or say that the task is dead") {
+TEST_CASE("a nack can set a delay or make the task dead") {
   ConsumerWorld world;
   world.start_with_task();
   world.claim().nack("later", {.delay = Millis(90'000)}, {});
@@ -56,7 +56,7 @@ TEST_CASE("a nack may name its own delay, or say that the task is dead") {
   CHECK_FALSE(nack.has_delay_ms());
 }
 
-TEST_CASE("a delay of zero is a delay, and one below is refused") {
+TEST_CASE("a nack accepts a delay of zero and refuses a negative one") {
   ConsumerWorld world;
   world.start_with_task();
   world.claim().nack("soon", {.delay = Millis(-1)}, world.handler.keep());
@@ -66,7 +66,7 @@ TEST_CASE("a delay of zero is a delay, and one below is refused") {
   CHECK(world.handler.answers[0].status.code() == ErrorCode::kInvalidArgument);
 }
 
-TEST_CASE("an ack says of which type its result is, and what a failed child means") {
+TEST_CASE("an ack carries the content type and the policy for failed children") {
   ConsumerWorld world;
   world.start_with_task();
   world.claim().ack(
@@ -97,13 +97,13 @@ TEST_CASE("progress and a checkpoint are saved while the claim stays") {
   CHECK_FALSE(second.checkpoint());
   CHECK_FALSE(second.has_percent());
   world.claim().save({.checkpoint = ""});
-  CHECK(answer_operation(world.manager()).checkpoint());  // there is none any more
+  CHECK(answer_operation(world.manager()).checkpoint());  // an empty one removes the checkpoint
   world.claim().ack();
   CHECK(answer_operation(world.manager()).kind() == v1::ACK);
   CHECK(world.handler.answers.at(0).status.ok());
 }
 
-TEST_CASE("what cannot be saved is refused, and nothing is sent") {
+TEST_CASE("an invalid save is refused without being sent") {
   ConsumerWorld world;
   world.start_with_task();
   world.claim().save({.percent = 101}, world.handler.keep());
@@ -120,7 +120,7 @@ TEST_CASE("what cannot be saved is refused, and nothing is sent") {
   CHECK_FALSE(world.manager().has(v1::OPERATIONS));
 }
 
-TEST_CASE("a checkpoint that no frame of the manager carries leaves the progress, and says so") {
+TEST_CASE("a save with an oversized checkpoint sends only the progress and fails with too_large") {
   ConsumerWorld world;
   world.manager().set_payload_bytes_max(1000);
   world.start_with_task();
@@ -134,7 +134,7 @@ TEST_CASE("a checkpoint that no frame of the manager carries leaves the progress
   CHECK(world.handler.answers[0].status.code() == ErrorCode::kTooLarge);
 }
 
-TEST_CASE("an operation that asks for patience is repeated with its number until it is answered") {
+TEST_CASE("an operation with a temporary error is retried under the same number") {
   ConsumerWorld world;
   world.start_with_task();
   world.claim().ack("r", world.handler.keep());
@@ -174,7 +174,7 @@ TEST_CASE("a claim is ended once, and a result over the limit leaves it open") {
   CHECK(message.operation(0).kind() == v1::NACK);
 }
 
-TEST_CASE("a result that this manager's frames cannot carry becomes a nack that says so") {
+TEST_CASE("an ack whose result does not fit into a frame becomes a nack and fails with too_large") {
   ConsumerWorld world;
   world.manager().set_payload_bytes_max(1000);
   world.start_with_task();

@@ -14,7 +14,7 @@ ConsumerOptions options_of(std::vector<std::string> queues, std::size_t concurre
   return options;
 }
 
-// The next demands, by the queue that each is for.
+// Returns the next `count` demands by queue name.
 std::map<std::string, Received> demands(FakeManager& manager, std::size_t count) {
   std::map<std::string, Received> found;
   for (std::size_t i = 0; i < count; ++i) {
@@ -27,12 +27,12 @@ std::map<std::string, Received> demands(FakeManager& manager, std::size_t count)
 
 std::uint32_t line(const Received& demand) { return demand.as<v1::Demand>().line(); }
 
-// A manager with a ledger behind it that has tasks in every queue, and gives the lines their turns.
+// Simulates a manager and ledger whose queues never run empty. Lines are served in turn.
 class TurnLedger {
  public:
   explicit TurnLedger(FakeManager& manager) : manager_(manager) {}
 
-  // Takes the consumer's next connection; what it names as held is kept.
+  // Accepts the next ATTACH and keeps the claims that it lists.
   void attach() {
     connection_ = manager_.expect(v1::ATTACH);
     const std::vector<std::uint64_t> named = held(connection_);
@@ -97,7 +97,7 @@ class TurnLedger {
   std::size_t peak_ = 0;
 };
 
-TEST_CASE("a consumer opens a line for each of its queues, and says which queue a task is of") {
+TEST_CASE("a consumer opens one line per queue, and each delivery names its queue") {
   ConsumerWorld world;
   world.start_attached(options_of({"mail", "bulk", "news"}, 4));
   const auto opened = demands(world.manager(), 3);
@@ -130,7 +130,7 @@ TEST_CASE("credit that has grown is stated once, for all lines") {
   CHECK_FALSE(world.manager().has(v1::DEMAND));
 }
 
-TEST_CASE("over several queues no more is held than the concurrency, whatever is lost on the way") {
+TEST_CASE("claims from several queues never exceed the concurrency, even if connections break") {
   const std::uint64_t seed = 11;
   INFO("seed " << seed);
   ConsumerWorld world(1, seed);
@@ -153,7 +153,7 @@ TEST_CASE("over several queues no more is held than the concurrency, whatever is
                     static_cast<std::ptrdiff_t>(random.below(world.handler.claims.size()));
     const Claim claim = *at;
     world.handler.claims.erase(at);
-    CHECK(claim.delivery().queue == claim.delivery().payload);  // as the ledger says
+    CHECK(claim.delivery().queue == claim.delivery().payload);  // the payload names the queue
     ++served[claim.delivery().queue];
     if (random.one_in(4)) {
       claim.nack("failed");
@@ -168,7 +168,7 @@ TEST_CASE("over several queues no more is held than the concurrency, whatever is
   CHECK(world.handler.superseded.empty());
 }
 
-TEST_CASE("after a lost connection all lines are opened anew, with what is held taken off") {
+TEST_CASE("after a reconnect all lines are reopened, with the held claims subtracted") {
   ConsumerWorld world;
   world.start_attached(options_of({"mail", "bulk"}, 3));
   const auto before = demands(world.manager(), 2);
@@ -181,7 +181,7 @@ TEST_CASE("after a lost connection all lines are opened anew, with what is held 
   const auto after = demands(world.manager(), 2);
   for (const auto& [queue, demand] : after) {
     CHECK(total(demand) == 2);
-    CHECK(line(demand) == line(before.at(queue)));  // numbers count anew with the connection
+    CHECK(line(demand) == line(before.at(queue)));  // line numbers restart on each connection
   }
   deliver(second, 2, {{1, 72, "x", line(after.at("mail"))}});
   world.await_claims(2);
@@ -205,8 +205,7 @@ TEST_CASE("with every slot held no line is opened, and all of them are once an a
   for (const auto& [queue, demand] : demands(world.manager(), 2)) CHECK(total(demand) == 1);
 }
 
-TEST_CASE(
-    "a line that is refused for now is opened later under a higher number; the others go on") {
+TEST_CASE("a temporarily refused line is reopened under a higher number; the others continue") {
   ConsumerWorld world;
   world.start_attached(options_of({"new", "mail"}, 1));
   auto opened = demands(world.manager(), 2);
@@ -242,7 +241,7 @@ TEST_CASE(
   CHECK(world.manager().greeted() == 1);
 }
 
-TEST_CASE("a refused growth costs the line that stated it, which is opened anew") {
+TEST_CASE("a refused increase of credit reopens the line that stated it") {
   ConsumerWorld world;
   world.start_attached(options_of({"mail", "bulk"}, 1));
   demands(world.manager(), 2);
@@ -260,7 +259,7 @@ TEST_CASE("a refused growth costs the line that stated it, which is opened anew"
   CHECK(line(again.at("mail")) == 3);
 }
 
-TEST_CASE("a line that is refused for good ends the consumer, with the reason") {
+TEST_CASE("a permanently refused line ends the consumer with the reason") {
   ConsumerWorld world;
   world.start_attached(options_of({"mail", "bulk"}, 1));
   demands(world.manager(), 2).at("bulk").refuse(v1::INVALID_ARGUMENT);
@@ -269,7 +268,7 @@ TEST_CASE("a line that is refused for good ends the consumer, with the reason") 
   CHECK(world.handler.summary->status.code() == ErrorCode::kInvalidArgument);
 }
 
-TEST_CASE("a task of a line that was never opened is no task: the manager is left") {
+TEST_CASE("a delivery for an unknown line is dropped, and the consumer reconnects") {
   ConsumerWorld world;
   world.start_attached(options_of({"mail", "bulk"}, 1));
   demands(world.manager(), 2);
@@ -299,7 +298,7 @@ TEST_CASE("every line is ended, and the consumer ends with the last of them") {
   wait_ended(ends[2]);
   world.run_for(100ms);
   CHECK_FALSE(world.handler.summary.has_value());
-  // What crossed the end of the last line is given back.
+  // A task that arrives while the last line ends is given back.
   deliver(world.greeted, 1, {{1, 71, "x", line(opened.at("bulk"))}});
   const Received released = world.manager().expect(v1::OPERATIONS);
   CHECK(released.as<v1::Operations>().operation(0).kind() == v1::RELEASE);
@@ -310,7 +309,7 @@ TEST_CASE("every line is ended, and the consumer ends with the last of them") {
   CHECK(world.handler.claims.empty());
 }
 
-TEST_CASE("an end of a wait that is refused for now is asked for again") {
+TEST_CASE("a temporarily refused END_WAIT is retried") {
   ConsumerWorld world;
   world.start_attached(options_of({"mail", "bulk"}, 1));
   demands(world.manager(), 2);
@@ -344,14 +343,14 @@ TEST_CASE("tasks_max counts the tasks of all queues") {
   CHECK(world.handler.summary->handled == 3);
 }
 
-TEST_CASE("a wait is over when for so long nothing came of any queue") {
+TEST_CASE("wait_max ends a consumer only if no queue delivered a task") {
   ConsumerWorld world;
   ConsumerOptions options = options_of({"mail", "bulk"}, 1);
   options.wait_max = 2s;
   world.start_attached(options);
   const auto opened = demands(world.manager(), 2);
   for (const char* queue : {"mail", "bulk", "mail"}) {
-    world.run_for(1500ms);  // whichever of them it is, the wait begins anew
+    world.run_for(1500ms);  // a task from any queue restarts the wait
     const auto count = world.handler.claims.size() + 1;
     deliver(world.greeted, 1, {{count, 70 + count, "x", line(opened.at(queue))}});
     world.await_claims(count);
@@ -387,7 +386,7 @@ TEST_CASE("a consumer names 1 to 64 queues, each once, and one when it waits for
         "the queue mail is named twice");
   ConsumerOptions one = options_of({"mail", "bulk"}, 1);
   one.task = TaskId(1071);
-  CHECK(refusal(one).message() == "one task is of one queue");
+  CHECK(refusal(one).message() == "waiting for one task requires exactly one queue");
   one.queues.pop_back();
   CHECK(refusal(one).ok());
 }

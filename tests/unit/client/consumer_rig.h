@@ -1,4 +1,4 @@
-// What tests of the consumer share: a handler that keeps what it gets, and what managers say to it.
+// Shared set-up for the consumer tests: a recording handler, manager messages and ConsumerWorld.
 #pragma once
 
 #include <algorithm>
@@ -12,7 +12,7 @@
 
 namespace baton::client {
 
-// Handlers that keep what they get.
+// Records every call that a consumer makes to its handlers.
 class Handler {
  public:
   std::vector<Claim> claims;
@@ -42,7 +42,7 @@ inline ConsumerOptions options_for(std::size_t concurrency, Millis lease = 30s) 
   return options;
 }
 
-// Greets an attach, keeping nothing or these tokens; returns the attach.
+// Accepts the next ATTACH, confirms the tokens in `kept`, and returns the request.
 inline Received attach(FakeManager& manager, const std::vector<std::uint64_t>& kept = {}) {
   Received request = manager.expect(v1::ATTACH);
   request.answer(v1::ATTACHED, attached(request, kept));

@@ -10,7 +10,7 @@ TEST_CASE("stop with kFinish releases what was not started and lets the handler 
   options.prefetch_max = 3;
   world.start_attached(options);
   CHECK(total(world.manager().expect(v1::DEMAND)) == 1);
-  // Two more come although only one was asked for: they wait their turn.
+  // The two tasks beyond the demand are buffered.
   deliver(world.greeted, 1, {{1, 71}, {2, 72}, {3, 73}});
   world.await_claims(1);
 
@@ -47,7 +47,7 @@ TEST_CASE("stop with kRelease gives back what the handler has") {
   CHECK(released.as<v1::Operations>().operation(0).started());
   released.answer(v1::OPERATIONS_DONE, done(released));
   const Received end = world.manager().expect(v1::END_WAIT);
-  // A task that crossed the end of the wait is given back too.
+  // A task that arrives while the line ends is given back too.
   deliver(world.greeted, 1, {{2, 72}});
   const Received crossed = world.manager().expect(v1::OPERATIONS);
   CHECK(crossed.as<v1::Operations>().operation(0).token() == 72);
@@ -64,7 +64,7 @@ TEST_CASE("stop with kRelease gives back what the handler has") {
   CHECK(world.handler.answers[0].status.code() == ErrorCode::kConflict);
 }
 
-TEST_CASE("when no answer comes the consumer ends with its patience, and says unavailable") {
+TEST_CASE("operations that stay unanswered for the patience of stop() fail with unavailable") {
   ConsumerWorld world;
   world.start_with_task();
   world.claim().ack("", world.handler.keep());
@@ -157,7 +157,7 @@ TEST_CASE("the next task that an ack asked for is given back when the consumer s
   CHECK(world.handler.claims.size() == 1);
 }
 
-TEST_CASE("a consumer that nothing comes to ends after its wait, unless its slots are taken") {
+TEST_CASE("an idle consumer ends after wait_max, which runs only while a slot is free") {
   ConsumerWorld world;
   ConsumerOptions options = options_for(1);
   options.wait_max = 2s;
@@ -185,7 +185,7 @@ TEST_CASE("a consumer that nothing comes to ends after its wait, unless its slot
   CHECK(world.handler.summary->status.ok());
 }
 
-TEST_CASE("a wait of nothing still gives a task that is there the time to come") {
+TEST_CASE("a wait_max of zero still gives a ready task time to arrive") {
   ConsumerWorld world;
   ConsumerOptions options = options_for(1);
   options.wait_max = Duration(0);
@@ -202,7 +202,7 @@ TEST_CASE("a wait of nothing still gives a task that is there the time to come")
   CHECK(world.now() - began < 2s);
 }
 
-TEST_CASE("a wait that ends without any manager says that they were unavailable") {
+TEST_CASE("a wait that ends without a connection reports unavailable") {
   ConsumerWorld world;
   world.manager().stop_listening();
   ConsumerOptions options = options_for(1);
@@ -213,7 +213,7 @@ TEST_CASE("a wait that ends without any manager says that they were unavailable"
   CHECK(world.handler.summary->status.code() == ErrorCode::kUnavailable);
 }
 
-TEST_CASE("a wait that ends while nobody can say that no task comes says so, and does not last") {
+TEST_CASE("a wait whose END_WAIT is unanswered ends soon and reports unavailable") {
   ConsumerWorld world;
   ConsumerOptions options = options_for(1);
   options.wait_max = 2s;

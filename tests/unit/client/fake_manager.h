@@ -1,7 +1,7 @@
-// FakeManager: a manager that says only what a test tells it to. And ClientWorld: a client, some
-// fake managers and simulated time.
+// FakeManager is a manager scripted by the test. ClientWorld connects a client to several of them
+// in simulated time.
 //
-// A fake manager greets, pongs, and keeps every other frame until the test expects it.
+// A fake manager answers HELLO and PING itself and stores all other frames for expect().
 #pragma once
 
 #include <deque>
@@ -37,11 +37,11 @@ struct Received {
     REQUIRE(parse_metadata(metadata, message).ok());
     return message;
   }
-  // Answers it: same request id, same connection.
+  // Replies on the same connection with the same request id.
   void answer(v1::FrameType with, const google::protobuf::MessageLite& message,
               std::string_view bytes = {}) const;
   void refuse(v1::ErrorCode code, std::uint32_t retry_after_ms = 0) const;
-  // Not an answer.
+  // Sends an unsolicited frame on the same connection.
   void push(v1::FrameType with, const google::protobuf::MessageLite& message,
             std::string_view bytes = {}) const;
 };
@@ -54,22 +54,22 @@ class FakeManager {
   FakeManager(const FakeManager&) = delete;
   FakeManager& operator=(const FakeManager&) = delete;
 
-  // The next frame of this type; others before it stay. The test fails when none comes within 10 s.
+  // Waits for the next frame of this type and removes it. Fails the test after 10 s.
   Received expect(v1::FrameType type);
-  // Whether one came, after some time for it to come.
+  // Returns true if a frame of this type is stored.
   [[nodiscard]] bool has(v1::FrameType type) const;
   [[nodiscard]] std::size_t count(v1::FrameType type) const;
   [[nodiscard]] std::size_t connections() const { return connections_.size(); }
   [[nodiscard]] std::size_t greeted() const { return greeted_; }
   [[nodiscard]] std::string address() const { return name_ + ":7101"; }
 
-  // Closes all connections, as a manager that dies; it goes on listening.
+  // Closes all connections as if the manager had crashed, but keeps listening.
   void drop_connections();
   // Refuses connections from now on.
   void stop_listening() { listener_.reset(); }
   void listen();
   void say_goodbye();
-  // In every greeting from now on. Without any it is a manager of 0.1.0.
+  // Adds a feature to later handshakes. A manager without features looks like version 0.1.0.
   void announce(std::string_view feature) { features_.emplace_back(feature); }
   void set_shard(std::uint32_t shard) { shard_ = shard; }
   void set_payload_bytes_max(std::uint64_t bytes) { payload_bytes_max_ = bytes; }
@@ -111,7 +111,7 @@ class ClientWorld {
   [[nodiscard]] EmbeddedContext context() { return {*loop_, *transport_, logger_}; }
   [[nodiscard]] MonoTime now() const { return loop_->now(); }
   void run_for(Duration length) { scheduler_.run_for(length); }
-  // Runs until it holds; the test fails when it does not within `limit`.
+  // Runs until `done` returns true. Fails the test if that takes longer than `limit`.
   void run_until(const std::function<bool()>& done, Duration limit = 10s) {
     REQUIRE(scheduler_.run_until(done, limit));
   }
@@ -126,11 +126,11 @@ class ClientWorld {
   std::unique_ptr<Client> client_;
 };
 
-// ---- answers as managers give them ----------------------------------------------------------
+// ---- typical answers of a manager -----------------------------------------------------------
 
-// All items of the request stored, ids counting up from `first_task`.
+// Confirms all items of the request, with consecutive ids from `first_task`.
 v1::Produced stored(const Received& produce, std::uint64_t first_task, std::uint32_t shard);
-// All items refused with this code.
+// Refuses all items with `code`.
 v1::Produced refused(const Received& produce, v1::ErrorCode code, std::uint32_t retry_after_ms = 0);
 v1::Attached attached(const Received& attach, const std::vector<std::uint64_t>& kept = {});
 v1::OperationsDone done(const Received& operations, v1::ErrorCode code = v1::OK);

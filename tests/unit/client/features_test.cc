@@ -1,4 +1,4 @@
-// What needs a feature of the manager, with managers that have it and that do not.
+// Tests calls that need a manager feature, against managers with and without it.
 #include "common/base/features.h"
 
 #include "client/bearer_claims.h"
@@ -34,7 +34,7 @@ TEST_CASE("a search is sent with all its filters, and never to a manager that wo
         "name_has: \"May\" created_after_wall_ms: 7 parent: 9 started: false");
 }
 
-TEST_CASE("a task fails rather than lose its name or its bound of attempts at an old manager") {
+TEST_CASE("a task with a name or an attempt limit fails at a manager that would ignore it") {
   ClientWorld world;
   const auto producer = world.client().make_producer();
   std::vector<ErrorCode> codes;
@@ -46,7 +46,7 @@ TEST_CASE("a task fails rather than lose its name or its bound of attempts at an
   CHECK(codes == std::vector(2, ErrorCode::kUnsupportedVersion));
 }
 
-TEST_CASE("an old manager hears of no start, and the claim goes on") {
+TEST_CASE("report_start fails at an old manager and leaves the claim open") {
   ConsumerWorld world;
   world.start_attached();
   deliver(world.manager().expect(v1::DEMAND), 1, {{1, 7}});

@@ -1,4 +1,4 @@
-// One client for many callers: none of them holds up the others.
+// Tests that callers who share a client do not delay each other.
 #include <utility>
 
 #include "client/queue_producers.h"
@@ -7,7 +7,7 @@
 namespace baton::client {
 namespace {
 
-TEST_CASE("more waits than a connection takes leave room for other questions") {
+TEST_CASE("waits beyond one connection's limit leave room for other queries") {
   ClientWorld world;
   int answers = 0;
   const auto count = [&](const auto&) { ++answers; };
@@ -19,7 +19,7 @@ TEST_CASE("more waits than a connection takes leave room for other questions") {
   CHECK(world.manager().connections() == 3);
 }
 
-TEST_CASE("a question that keeps failing makes no other one pause") {
+TEST_CASE("a query that keeps failing does not delay other queries") {
   ClientWorld world;
   world.client().admin().task_result(TaskId(17), 30s, [](const auto&) {});
   for (int i = 0; i < 6; ++i) world.manager().expect(v1::QUERY).refuse(v1::UNAVAILABLE);
@@ -30,7 +30,7 @@ TEST_CASE("a question that keeps failing makes no other one pause") {
   CHECK(world.manager().expect(v1::QUERY).as<v1::Query>().has_center_status());
 }
 
-TEST_CASE("a full queue holds up no other, and all its tasks are told why they failed") {
+TEST_CASE("a full queue delays no other queue, and all its tasks fail with the reason") {
   ClientWorld world;
   QueueProducers producers(world.context().loop, world.client(), {.timeout = 2s});
   std::vector<ErrorCode> codes;

@@ -1,4 +1,4 @@
-// The producer against managers that say what the test tells them to.
+// Tests the producer against scripted managers.
 #include <map>
 
 #include "common/base/limits.h"
@@ -7,7 +7,7 @@
 namespace baton::client {
 namespace {
 
-// Produces and keeps the outcomes by payload.
+// Produces tasks and records their outcomes by payload.
 class Outcomes {
  public:
   explicit Outcomes(Producer& producer) : producer_(producer) {}
@@ -47,7 +47,7 @@ std::vector<std::uint32_t> maybe_at(const Received& produce) {
   return {message.maybe_at().begin(), message.maybe_at().end()};
 }
 
-TEST_CASE("tasks of one queue that are produced together travel in one request") {
+TEST_CASE("tasks of one queue that are produced together are sent in one request") {
   ClientWorld world;
   const auto producer = world.client().make_producer();
   Outcomes outcomes(*producer);
@@ -97,7 +97,7 @@ TEST_CASE("a batch has at most 1,024 tasks and what fits a frame") {
   world.run_until([&] { return outcomes.size() == 5; });
 }
 
-TEST_CASE("at most 1,024 numbers are without an outcome, and the rest follows") {
+TEST_CASE("at most 1,024 tasks are in flight, and the rest follow later") {
   ClientWorld world;
   ProducerOptions options;
   options.batch_items_max = 500;
@@ -112,7 +112,7 @@ TEST_CASE("at most 1,024 numbers are without an outcome, and the rest follows") 
   world.run_for(1s);
   CHECK_FALSE(world.manager().has(v1::PRODUCE));
 
-  // The window is about numbers: the oldest one without an outcome holds it up.
+  // The window cannot advance past the oldest unresolved number.
   second.answer(v1::PRODUCED, stored(second, 501, 1));
   world.run_for(1s);
   CHECK_FALSE(world.manager().has(v1::PRODUCE));
@@ -144,8 +144,7 @@ TEST_CASE("a request without an answer is repeated as it was at the same shard")
   CHECK(world.client().metrics().produce_repeats == 2);
 }
 
-TEST_CASE(
-    "after an unknown outcome another shard is asked with moved, and so is the first one then") {
+TEST_CASE("after an unknown outcome a task is sent as moved, even back at its first shard") {
   ClientWorld world(2);
   const auto producer = world.client().make_producer();
   Outcomes outcomes(*producer);
@@ -170,7 +169,7 @@ TEST_CASE(
   CHECK(outcomes.of("a").task == TaskId(42));
 }
 
-TEST_CASE("what was never sent is plain at the manager that takes over") {
+TEST_CASE("a task that was never sent is not marked as moved after a fail-over") {
   ClientWorld world(2);
   const auto producer = world.client().make_producer();
   Outcomes outcomes(*producer);
@@ -187,7 +186,7 @@ TEST_CASE("what was never sent is plain at the manager that takes over") {
   CHECK_FALSE(fresh.as<v1::Produce>().moved());
 }
 
-TEST_CASE("a manager that may not store yet is passed over") {
+TEST_CASE("a manager without a shard is skipped") {
   ClientWorld world(2);
   world.manager(1).set_shard(0);
   const auto producer = world.client().make_producer();
@@ -199,7 +198,7 @@ TEST_CASE("a manager that may not store yet is passed over") {
   CHECK_FALSE(world.manager(1).has(v1::PRODUCE));
 }
 
-TEST_CASE("retry_later stored nothing: the same numbers go again, after the pause, as plain ones") {
+TEST_CASE("after retry_later the same numbers are resent after a pause, without moved") {
   ClientWorld world;
   const auto producer = world.client().make_producer();
   Outcomes outcomes(*producer);
@@ -214,7 +213,7 @@ TEST_CASE("retry_later stored nothing: the same numbers go again, after the paus
   CHECK_FALSE(again.as<v1::Produce>().moved());
 }
 
-TEST_CASE("a manager that keeps asking for patience is left for another, without moved") {
+TEST_CASE("repeated retry_later causes a fail-over, without moved") {
   ClientWorld world(2);
   const auto producer = world.client().make_producer();
   Outcomes outcomes(*producer);
@@ -226,7 +225,7 @@ TEST_CASE("a manager that keeps asking for patience is left for another, without
   CHECK_FALSE(world.manager(2).expect(v1::PRODUCE).as<v1::Produce>().moved());
 }
 
-TEST_CASE("a request that a manager answers with an error as a whole may be stored there") {
+TEST_CASE("a request that is answered with ERROR may have been stored") {
   ClientWorld world(2);
   const auto producer = world.client().make_producer();
   Outcomes outcomes(*producer);
@@ -276,7 +275,7 @@ TEST_CASE("an outcome stays unknown when the connection broke and no manager cam
   CHECK(outcomes.of("never sent").status.code() == ErrorCode::kUnavailable);
 }
 
-TEST_CASE("what only ever got retry_later has failed at its timeout, with that error") {
+TEST_CASE("a task that only got retry_later fails with that error at its timeout") {
   ClientWorld world;
   ProducerOptions options;
   options.timeout = 2s;
@@ -290,7 +289,7 @@ TEST_CASE("what only ever got retry_later has failed at its timeout, with that e
   CHECK(outcomes.of("a").status.code() == ErrorCode::kRetryLater);
 }
 
-TEST_CASE("an item that is refused for good has failed, and its neighbours have not") {
+TEST_CASE("a permanent refusal of one item does not affect its neighbours") {
   ClientWorld world;
   const auto producer = world.client().make_producer();
   Outcomes outcomes(*producer);
@@ -333,7 +332,7 @@ TEST_CASE("a bad queue name and a payload over the manager's limit fail without 
   CHECK(outcomes.of(std::string(11, 'x')).status.code() == ErrorCode::kTooLarge);
 }
 
-TEST_CASE("an idle producer tells that all is resolved, once") {
+TEST_CASE("an idle producer sends PRODUCER_RESOLVED once") {
   ClientWorld world;
   const auto producer = world.client().make_producer();
   Outcomes outcomes(*producer);
@@ -347,8 +346,7 @@ TEST_CASE("an idle producer tells that all is resolved, once") {
   CHECK_FALSE(world.manager().has(v1::PRODUCER_RESOLVED));
 }
 
-TEST_CASE(
-    "closing waits for the outcomes, tells that all is resolved, and refuses what comes later") {
+TEST_CASE("close waits for the outcomes, sends PRODUCER_RESOLVED, and refuses later tasks") {
   ClientWorld world;
   const auto producer = world.client().make_producer();
   Outcomes outcomes(*producer);
@@ -369,7 +367,7 @@ TEST_CASE(
   world.run_until([&] { return world.manager().connections() == 0; });
 }
 
-TEST_CASE("more than the bound is refused at once with retry_later, and room comes with outcomes") {
+TEST_CASE("tasks beyond the limit get retry_later until outcomes free room") {
   ClientWorld world;
   ProducerOptions options;
   options.unresolved_items_max = 2;
@@ -408,7 +406,7 @@ TEST_CASE("a manager that says goodbye gets nothing new, but its answers still c
   CHECK(outcomes.of("a").task == TaskId(5));
 }
 
-TEST_CASE("a living manager that does not answer is left, and the task goes as moved elsewhere") {
+TEST_CASE("a silent manager causes a fail-over, and the task is resent as moved") {
   ClientWorld world(2);
   const auto producer = world.client().make_producer();
   Outcomes outcomes(*producer);
@@ -420,7 +418,7 @@ TEST_CASE("a living manager that does not answer is left, and the task goes as m
 
 // ---- options --------------------------------------------------------------------------------
 
-TEST_CASE("a task without options says nothing about them") {
+TEST_CASE("default options are not sent") {
   ClientWorld world;
   const auto producer = world.client().make_producer();
   Outcomes outcomes(*producer);
@@ -428,7 +426,7 @@ TEST_CASE("a task without options says nothing about them") {
   CHECK(world.manager().expect(v1::PRODUCE).as<v1::Produce>().options_size() == 0);
 }
 
-TEST_CASE("options that all items share travel once") {
+TEST_CASE("options that all items share are sent once") {
   ClientWorld world;
   const auto producer = world.client().make_producer();
   Outcomes outcomes(*producer);
@@ -447,7 +445,7 @@ TEST_CASE("options that all items share travel once") {
   CHECK(message.options(0).time_to_live_ms() == 5000);
 }
 
-TEST_CASE("options that differ travel one for each item") {
+TEST_CASE("options that differ are sent per item") {
   ClientWorld world;
   const auto producer = world.client().make_producer();
   Outcomes outcomes(*producer);
@@ -485,7 +483,7 @@ TEST_CASE("many different options are split into requests whose metadata fits a 
   CHECK(items == 600);
 }
 
-TEST_CASE("what waits for the ledger does not share a request with what does not") {
+TEST_CASE("tasks that wait for the ledger do not share a request with other tasks") {
   ClientWorld world;
   const auto producer = world.client().make_producer();
   Outcomes outcomes(*producer);
@@ -497,7 +495,7 @@ TEST_CASE("what waits for the ledger does not share a request with what does not
   CHECK(second.options(0).key() == "k");
 }
 
-TEST_CASE("an option out of its range fails without being sent, and names itself") {
+TEST_CASE("an option out of range fails locally, and the error names it") {
   ClientWorld world;
   const auto producer = world.client().make_producer();
   Outcomes outcomes(*producer);
@@ -513,7 +511,7 @@ TEST_CASE("an option out of its range fails without being sent, and names itself
   CHECK_FALSE(world.manager().has(v1::PRODUCE));
 }
 
-TEST_CASE("a known key confirms the task that is there, and says where it stands") {
+TEST_CASE("a known idempotency key confirms the existing task and returns its state") {
   ClientWorld world;
   const auto producer = world.client().make_producer();
   Outcomes outcomes(*producer);
@@ -530,7 +528,7 @@ TEST_CASE("a known key confirms the task that is there, and says where it stands
   CHECK(outcomes.of("a").task_state == TaskState::kDone);
 }
 
-TEST_CASE("the ledger's refusal of a key or a parent is final, also of what may be somewhere") {
+TEST_CASE("the ledger's refusal of a key or a parent is final, even after an unknown outcome") {
   ClientWorld world;
   const auto producer = world.client().make_producer();
   Outcomes outcomes(*producer);
@@ -555,7 +553,7 @@ TEST_CASE("the ledger's refusal of a key or a parent is final, also of what may 
   CHECK(outcomes.of("b").status.code() == ErrorCode::kClaimSuperseded);
 }
 
-TEST_CASE("what waits for the ledger is repeated as moved, also at the same shard") {
+TEST_CASE("a task that waits for the ledger is resent as moved, even to the same shard") {
   ClientWorld world;
   const auto producer = world.client().make_producer();
   Outcomes outcomes(*producer);
@@ -568,7 +566,7 @@ TEST_CASE("what waits for the ledger is repeated as moved, also at the same shar
   CHECK(again.as<v1::Produce>().options(0).order_key() == "k");
 }
 
-TEST_CASE("unavailable says nothing about a task that waits for the ledger") {
+TEST_CASE("a task that waits for the ledger may be stored despite unavailable") {
   ClientWorld world;
   const auto producer = world.client().make_producer();
   Outcomes outcomes(*producer);
@@ -578,7 +576,7 @@ TEST_CASE("unavailable says nothing about a task that waits for the ledger") {
   CHECK(world.manager().expect(v1::PRODUCE).as<v1::Produce>().moved());
 }
 
-TEST_CASE("unavailable says nothing about any task: its queue may be ordered") {
+TEST_CASE("any task may be stored despite unavailable, because its queue may be ordered") {
   ClientWorld world(2);
   ProducerOptions options;
   options.timeout = 2s;
@@ -595,7 +593,7 @@ TEST_CASE("unavailable says nothing about any task: its queue may be ordered") {
   CHECK(outcomes.of("a").state == ProduceState::kUnknown);
 }
 
-TEST_CASE("after a refused ordered task it goes first, and nothing new before it") {
+TEST_CASE("a refused task of a series is resent before any new task") {
   ClientWorld world;
   ProducerOptions options;
   options.batch_items_max = 2;
@@ -604,7 +602,7 @@ TEST_CASE("after a refused ordered task it goes first, and nothing new before it
   for (int i = 1; i <= 4; ++i) outcomes.produce("mail", std::to_string(i), in_order("k"));
   const Received first = world.manager().expect(v1::PRODUCE);
   const Received second = world.manager().expect(v1::PRODUCE);
-  v1::Produced half = stored(first, 100, 1);  // 1 is stored, 2 and all behind it are refused
+  v1::Produced half = stored(first, 100, 1);  // item 1 is stored, the rest is refused
   half.mutable_run(0)->set_count(1);
   v1::ProducedRun& rest = *half.add_run();
   rest.set_count(1);
@@ -624,7 +622,7 @@ TEST_CASE("after a refused ordered task it goes first, and nothing new before it
   CHECK(order == std::vector<std::uint64_t>{2, 3, 4, 5});
 }
 
-TEST_CASE("when a refused ordered task is given up, resolved_below says so with the next one") {
+TEST_CASE("when a task of a series is given up, the next request's resolved_below skips it") {
   ClientWorld world;
   ProducerOptions options;
   options.timeout = 2s;
@@ -645,7 +643,7 @@ TEST_CASE("when a refused ordered task is given up, resolved_below says so with 
   CHECK(again.as<v1::Produce>().resolved_below() == 2);
 }
 
-TEST_CASE("an answer that names another number of items counts as none") {
+TEST_CASE("an answer with the wrong number of items is ignored") {
   ClientWorld world(2);
   const auto producer = world.client().make_producer();
   Outcomes outcomes(*producer);

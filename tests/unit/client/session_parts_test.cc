@@ -1,4 +1,4 @@
-// Credit, NumberSet, LeaseTable, OperationQueue: the values that a session is made of.
+// Tests the parts of a session that do no I/O.
 #include <chrono>
 
 #include <catch2/catch.hpp>
@@ -17,7 +17,7 @@ using namespace std::chrono_literals;
 
 constexpr MonoTime kStart{1h};
 
-TEST_CASE("credit states window minus held, and only what has grown") {
+TEST_CASE("credit is the window minus the held claims, and is stated only when it grows") {
   Credit credit;
   credit.set_window(4);
   credit.attach(0);
@@ -39,7 +39,7 @@ TEST_CASE("credit that was refused is stated again") {
   CHECK_FALSE(credit.take_restatement().has_value());
 }
 
-TEST_CASE("a line that is opened states the total that the ledger has, and what has grown once") {
+TEST_CASE("a new line always states the total, and an increase is stated once") {
   Credit credit;
   credit.set_window(4);
   credit.attach(4);
@@ -53,7 +53,7 @@ TEST_CASE("a line that is opened states the total that the ledger has, and what 
   CHECK_FALSE(credit.take_restatement().has_value());
 }
 
-TEST_CASE("a total that is not positive states nothing until answers make it so") {
+TEST_CASE("no credit is stated until the total is positive") {
   Credit credit;
   credit.set_window(2);
   credit.attach(3);
@@ -74,7 +74,7 @@ TEST_CASE("a grant that died frees its slot") {
   CHECK(credit.take_statement() == 2U);
 }
 
-TEST_CASE("what the ledger raised itself is not stated, except by a restatement") {
+TEST_CASE("credit that the ledger raised itself is sent only in a restatement") {
   Credit credit;
   credit.set_window(1);
   credit.attach(0);
@@ -85,7 +85,7 @@ TEST_CASE("what the ledger raised itself is not stated, except by a restatement"
   CHECK_FALSE(credit.take_restatement().has_value());
 }
 
-TEST_CASE("a new attach counts from nothing") {
+TEST_CASE("a new attach resets the credit") {
   Credit credit;
   credit.set_window(3);
   credit.attach(0);
@@ -96,7 +96,7 @@ TEST_CASE("a new attach counts from nothing") {
   CHECK(credit.take_statement() == 2U);
 }
 
-TEST_CASE("each line has numbers of its own, above all that were given, which tell its queue") {
+TEST_CASE("line numbers increase and identify their queue") {
   SessionLines lines({"mail", "bulk", "news"});
   CHECK_FALSE(lines.any_open());
   CHECK(lines.queue_of(1) == nullptr);
@@ -115,7 +115,7 @@ TEST_CASE("each line has numbers of its own, above all that were given, which te
     CHECK(*lines.queue_of(line.number) == line.queue);
     highest = line.number;
   }
-  CHECK(*lines.queue_of(1) == "mail");  // not used any more
+  CHECK(*lines.queue_of(1) == "mail");  // the number of a closed line
   CHECK(*lines.queue_of(3) == "news");
   CHECK(lines.queue_of(highest + 1) == nullptr);
   CHECK(lines.queue_of(0) == nullptr);
@@ -124,7 +124,7 @@ TEST_CASE("each line has numbers of its own, above all that were given, which te
   CHECK(lines.queue_of(1) == nullptr);
 }
 
-TEST_CASE("a line that is left alone is neither opened nor ended until its time") {
+TEST_CASE("a line is neither opened nor ended during its backoff") {
   SessionLines lines({"mail", "bulk"});
   CHECK(lines.next_try(kStart) == MonoTime::max());
   SessionLines::Line& bulk = *lines.to_open(kStart)[1];
@@ -138,7 +138,7 @@ TEST_CASE("a line that is left alone is neither opened nor ended until its time"
   CHECK(lines.to_end(kStart + 1s).size() == 1);
 }
 
-TEST_CASE("an answer is for the line that asked, and what opened none for the one that states") {
+TEST_CASE("an answer belongs to the line that sent the request, or else to the first open line") {
   SessionLines lines({"mail", "bulk"});
   CHECK(lines.demanded_by(7) == nullptr);
   CHECK(lines.ended_by(0) == nullptr);
@@ -171,7 +171,7 @@ TEST_CASE("a grant number counts once, in any order") {
 
 bool gives_up(const std::string& /*queue*/) { return false; }
 
-TEST_CASE("a claim is believed for a third of its lease until a heartbeat is answered") {
+TEST_CASE("a claim's deadline is a third of its lease until a heartbeat is answered") {
   LeaseTable leases;
   leases.add(Token(7), TaskId(1), "mail", 30s, kStart);
   CHECK(leases.heartbeat_due() == kStart + 3750ms);
@@ -198,10 +198,10 @@ TEST_CASE("a claim whose end is on the way has no deadline, but is renewed") {
   CHECK(leases.deadline() == MonoTime::max());
   CHECK(leases.expire(kStart + 1h, gives_up).lost.empty());
   CHECK(leases.to_renew() == std::vector<Token>{Token(7)});
-  CHECK_FALSE(leases.lose(Token(7)));  // nobody works on it
+  CHECK_FALSE(leases.lose(Token(7)));  // the handler has already ended it
 }
 
-TEST_CASE("a claim whose holder goes on is uncertain, once, until it is renewed or lost") {
+TEST_CASE("a claim whose handler continues becomes uncertain once, until it is renewed or lost") {
   LeaseTable leases;
   leases.add(Token(7), TaskId(1), "images", 3s, kStart);
   leases.add(Token(8), TaskId(2), "mail", 3s, kStart);
@@ -293,7 +293,7 @@ TEST_CASE("a batch is bounded in items and bytes, but never empty") {
   CHECK_FALSE(queue.has_to_send());
 }
 
-TEST_CASE("no more operations are on the way than the ledger remembers") {
+TEST_CASE("no more operations are in flight than the ledger remembers") {
   OperationQueue queue;
   for (std::uint64_t token = 1; token <= kSessionOutcomesMax + 5; ++token) queue.add(ack(token));
   std::size_t taken = 0;
@@ -304,7 +304,7 @@ TEST_CASE("no more operations are on the way than the ledger remembers") {
   CHECK(queue.take_to_send(kBatchItemsMax, 1, kStart).size() == 1);
 }
 
-TEST_CASE("what operations say beside their payload fits a frame's metadata") {
+TEST_CASE("the metadata of a batch of operations fits into a frame") {
   OperationQueue queue;
   for (std::uint64_t token = 1; token <= 400; ++token) {
     queue.add(ack(token)).content_type = std::string(kTaskTextBytesMax, 't');
