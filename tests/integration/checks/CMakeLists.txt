@@ -15,3 +15,5 @@ add_test(NAME checks/tidy COMMAND "${PROJECT_SOURCE_DIR}/scripts/tidy.py" "${PRO
 # It uses every core, and a change to the whole tree takes minutes.
 set_tests_properties(checks/tidy PROPERTIES LABELS checks SKIP_RETURN_CODE 77 RUN_SERIAL ON TIMEOUT 1200)
 baton_add_script_test(NAME tidy_finds SCRIPT tidy_test.py KIND checks)
+baton_add_script_test(NAME protocol_tables SCRIPT ../../../scripts/protocol_tables.py KIND checks ARGUMENTS --check)
+baton_add_script_test(NAME protocol_tables_finds SCRIPT protocol_tables_test.py KIND checks)
