@@ -2,7 +2,7 @@ cmake_minimum_required(VERSION 3.25)
 # The version that comes next: what is built between two releases is newer than the last one.
 project(baton VERSION 0.2.0 DESCRIPTION "A distributed task broker" LANGUAGES CXX)
 
-# g++ 12 miscompiles coroutines; docs/decisions/0001-compiler.md has the facts.
+# g++ 12 miscompiles coroutines; docs/decisions.md has the details.
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 13)
   message(FATAL_ERROR "GCC ${CMAKE_CXX_COMPILER_VERSION} miscompiles C++20 coroutines: use 'cmake --preset release' (clang++-19).")
 endif()
