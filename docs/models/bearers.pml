@@ -1,10 +1,9 @@
-/* Bearer claims: such a claim belongs to whoever shows task and token (I5, R9, R11).
+/* Bearer claims, which belong to whoever presents task and token.
 
-   One task, the bearer sessions of two doors, and the session of a native consumer. A door hands a
-   token to its caller, who may show it at either door, at any time, any number of times, also to
-   renew. Tokens are no secret: any that was granted may be shown through any session. Doors lose
-   what they have not handed over, attach again without naming a claim, and one of them may die.
-   Each operation is one step (operations.pml has their numbers, waits.pml the credit). */
+   There is one task, the bearer sessions of two doors, and a native consumer's session. Any
+   granted token may be presented through any session, at any time and repeatedly. Doors lose
+   undelivered grants and attach again without listing claims, and one door may die. Each
+   operation is one step; operations.pml models their numbers, and waits.pml the credit. */
 #include "must.pml"
 hidden byte I5_CURRENT_TOKEN, I5_OWN_SESSION_OR_BEARERS, I5_ANY_BEARER_IS_HEARD, I6_COMPLETED_ONCE;
 hidden byte I11_SAME_ANSWER, R9_ONLY_ITS_BEARER_RENEWS, I19_TASK_IS_DONE;
@@ -83,7 +82,7 @@ inline tick() {
     if :: lease_left == 0 -> end_claim(READY) :: else fi
 }
 
-inline attach_again() {                 /* of the door that drew the claim */
+inline attach_again() {                 /* the door that received the grant */
 #ifdef M_ATTACH_GIVES_BACK
     state = READY;
 #endif

@@ -1,11 +1,10 @@
-/* Children that come with a completion: R8, and the jobs of R21.
+/* Children that appear with their parent's completion, and the jobs that settle them.
 
-   One parent; each of its claims may spawn two children with its completion. A child is stored by some
-   manager, reported to the ledger at any later time, and its consumer may never get the answer. The
-   consumer acks whenever it likes. A lease may end before or after that. What becomes of the children
-   of a claim that ended is a job, one child a step; that a child ended is told to the parent by
-   another. Between any two steps anything else may happen. A child may die once; an operator redrives
-   it, and the parent that died of it. */
+   Each claim of one parent may spawn two children. A child is reported to the ledger at any
+   later time, and the answer may be lost. The consumer acks, or the lease expires, at any time.
+   One job settles the children of an ended claim, one per step. Another notifies the parent when
+   a child ends. Anything may happen between two steps. A child may die; an operator then
+   redrives it, and the parent if that died too. */
 #include "must.pml"
 hidden byte R8_ONLY_UNDER_THE_CURRENT_CLAIM, R8_UNSEEN_BEFORE_THE_ACK, R8_ALL_OR_NONE;
 hidden byte R8_DONE_AFTER_ITS_CHILDREN, I6_COMPLETED_ONCE, I19_EVERY_TASK_IS_DONE;
@@ -22,15 +21,15 @@ hidden byte R8_DONE_AFTER_ITS_CHILDREN, I6_COMPLETED_ONCE, I19_EVERY_TASK_IS_DON
 
 mtype = { none, sent, pending, open, done, dead, gone };        /* a child; gone: void */
 mtype = { ready, claimed, blocked, finished, failed };          /* the parent */
-mtype = { fail, ignore, wait };                                 /* what a dead child means for it */
+mtype = { fail, ignore, wait };                                 /* the parent's policy for a dead child */
 
 mtype parent = ready, policy = fail, child[LAST + 1] = none;
 byte token, acked, completions;
-bool told[LAST + 1];            /* its consumer has been told that the child exists */
+bool told[LAST + 1];            /* the child was confirmed to its consumer */
 /* The ledger's counts, and its jobs. */
 byte count_open, count_failed, count_pending;
-bool births[CLAIMS + 1];        /* the children of this claim, which ended, are looked at */
-bool telling[LAST + 1];         /* it ended, and its parent has not been told */
+bool births[CLAIMS + 1];        /* this ended claim has children to settle */
+bool telling[LAST + 1];         /* the child ended; its parent is not notified yet */
 bool ack_sent[CLAIMS + 1];
 byte exp_left = B_EXP, die_left = B_DIE;
 
@@ -79,7 +78,7 @@ inline create(c, answered) {
     fi
 }
 
-/* One child of a claim that ended: it lives, or it never was. */
+/* Makes one child of an ended claim live or void. */
 inline bear(c) {
     count_pending--;
 #ifdef M_ALL_ARE_BORN
@@ -99,7 +98,7 @@ inline tell(c) {
     judge()
 }
 
-/* Whose parent has not been told yet was never counted as failed. */
+/* A child counts as failed only once its parent has been notified. */
 inline redrive(c) {
     child[c] = open;
     if

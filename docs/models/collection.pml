@@ -1,15 +1,14 @@
-/* Results and garbage: R16, R17, the end of what R18 keeps.
+/* Results and garbage collection.
 
-   One manager, one task whose payload it has, claimed with token 1; the lease may end, then token 2
-   works on it. An ack carries a result: a record that is synced before the ack is sent on. The same
-   ack may be sent again, and then has another record. An ack that was sent stays with the center,
-   also when the manager has given it up (its client and its channel went), until the manager begins
-   a new life, which ends what the old one sent.
+   One manager stores one task, which is claimed with token 1 and, if the lease expires, with
+   token 2. An ack's result is synced before the ack is forwarded, and a repeated ack writes
+   another record. A forwarded ack can reach the ledger until the manager restarts, even if the
+   manager has abandoned it.
 
-   The manager keeps a record while it is in doubt (volatile): its ack has no answer. What was given
-   up is settled by a question. A collection asks which records of a closed stretch are needed,
-   answered at one moment; copies those, syncs, and drops the stretch. A crash comes between any
-   two steps. After a while a finished task's result is forgotten. */
+   A record is in doubt, in memory only, while its ack is unanswered. The manager asks the ledger
+   to settle abandoned acks. A collection asks which records of a closed stretch are needed,
+   copies and syncs those, and drops the stretch. A crash may occur between any two steps. The
+   ledger eventually forgets a finished task's result. */
 #include "must.pml"
 hidden byte I2_PAYLOAD_IS_THERE, I13_NEEDED_RESULT_IS_THERE, I6_COMPLETED_ONCE, I19_TASK_IS_DONE;
 hidden byte R16_EVERY_DOUBT_ENDS;
@@ -29,7 +28,7 @@ bool done, forgotten;
 byte written, attempt[RECORDS + 1];
 bool in_stretch[RECORDS + 1], copied[RECORDS + 1], unsynced[RECORDS + 1];
 bool payload = true, payload_copied, payload_unsynced;
-/* Acks with the center; volatile doubts; acks that were given up. */
+/* Acks in flight, records in doubt, and abandoned acks. */
 bool sent[RECORDS + 1], doubt[RECORDS + 1], given_up[RECORDS + 1];
 /* The collection that is under way. */
 byte step, closed, collections;
@@ -78,7 +77,7 @@ inline apply_ack(r) {
         MUST(I6_COMPLETED_ONCE, completions == 1)
     :: else
     fi;
-    if :: !given_up[r] -> doubt[r] = false :: else fi;  /* the answer finds the manager, or nobody */
+    if :: !given_up[r] -> doubt[r] = false :: else fi;  /* an abandoned ack gets no answer */
     check()
 }
 
@@ -188,9 +187,9 @@ end:
     :: quiet -> break
     :: d_step { !quiet -> quiet = true }
     :: d_step { !quiet && expire_left > 0 && !done && current == 1 -> expire_left--; current = 2 }
-    :: d_step { !quiet && done && !forgotten -> forgotten = true }     /* no row, no result (R18) */
+    :: d_step { !quiet && done && !forgotten -> forgotten = true }     /* the row and its result are dropped */
     GIVE_UP(1) GIVE_UP(2)
-    :: d_step { !quiet && crash_left > 0 ->     /* and a new life begins */
+    :: d_step { !quiet && crash_left > 0 ->     /* the manager restarts */
                 crash_left--;
                 lose_unsynced(1); lose_unsynced(2); lose_unsynced(3);
                 if :: payload_unsynced -> payload_copied = false :: else fi;

@@ -1,16 +1,15 @@
-/* Two running copies of a data directory: R2 (`in use`, `behind`, `seal`), the fence of R9 for dead
+/* Two running copies of a data directory: registration, sealing, and the fencing of earlier
    lives.
 
-   Directory 0 is the original; once, somebody copies it as it is and starts a second manager on the
-   copy. Both have the same store id, shard and epoch counter. Links to the center break (B_LINK),
-   processes crash and open again (B_CRASH). The center declares a life offline when it hears
-   nothing of it. A manager goes on confirming while the center is away; a refused one does not. It
-   waits when the shard is in use, and ends with an error when that lasts. A created message names
-   its epoch and is sent by a life; it may arrive late.
+   Directory 0 is the original. It is copied once, and a second manager starts on the copy with
+   the same store id, shard and epoch counter. Links to the center break (B_LINK), and processes
+   restart (B_CRASH). The center declares a silent life offline. A manager keeps confirming while
+   the center is away, unless it was refused. If its shard is in use, it waits and then exits
+   with an error. Reports may arrive late.
 
-   Not promised (X_): that a store which sealed the shard has the records that the other copy
-   reported at the same offsets. Both confirmed there, which takes a partition of the original and
-   a running copy at once; both then raise an alarm, and the row's payload may be the wrong one. */
+   Not promised (X_): that the store which seals the shard has the records that the other one
+   reported. If the copy runs while the original is cut off, both confirm at the same offsets.
+   Both raise an alarm, but a task may have the wrong payload. */
 #include "must.pml"
 hidden byte I12_ONE_LIFE_IS_ONLINE, I12_CONNECTED_ORIGINAL_IS_NOT_DISTURBED, I12_NO_DEAD_LIFE_IS_HEARD;
 hidden byte I1_CONFIRMED_IS_REPORTED, I2_PAYLOAD_IS_THERE, R2_COPY_RAISES_AN_ALARM;
@@ -28,13 +27,13 @@ hidden byte I1_CONFIRMED_IS_REPORTED, I2_PAYLOAD_IS_THERE, R2_COPY_RAISES_AN_ALA
 byte length[2], uid[2 * LENGTH], epoch[2], last_uid;
 bool exists[2], up[2], link[2], may_append[2];
 byte life[2], last_life;
-bool alarm[2];                  /* it said why it ended, or lost its shard */
+bool alarm[2];                  /* it exited with an error or lost its shard */
 bool over[2];                   /* ended, or works on another shard */
 byte refused_epoch[2], refused_life[2];         /* behind or rolled back against these */
 /* The ledger's view of the shard. row: uid of the record that was reported, its content. */
 byte l_epoch, l_life, created_hi, durable_end, missing_from, row[LENGTH];
 bool online, sealed;
-/* The newest created message of each process: who sent it, what. */
+/* The sender and content of each process's newest report. */
 byte m_life[2], m_epoch[2], m_offset[2], m_uid[2];
 /* Ghosts. */
 bool confirmed[2 * LENGTH], settled;     /* settled: the original was registered, and never away since */
@@ -65,7 +64,7 @@ inline append(p) {
 #define IN_USE online
 #endif
 
-/* created_hi and the CRC are those of now: that a register may be late is in produce.pml. */
+/* Uses the current created_hi and CRC. produce.pml models late registrations. */
 inline do_register(p) {
     MUST(I12_CONNECTED_ORIGINAL_IS_NOT_DISTURBED,
          !settled || (l_life == life[0] && !sealed));
@@ -156,7 +155,7 @@ active proctype world() {
 end:
     do
     :: d_step { !exists[0] -> exists[0] = true; link[0] = true }
-    /* A copy is made of what lies there, and started. */
+    /* The directory is copied, and the copy is started. */
     :: d_step { !quiet && exists[0] && up[0] && !exists[1] ->
                 exists[1] = true; link[1] = true; length[1] = length[0]; epoch[1] = epoch[0];
                 n = 0;
@@ -179,8 +178,8 @@ end:
     od
 }
 
-/* A record that was confirmed is a row of the ledger with its content, or its process (or that of
-   the other copy, when it sealed the shard) has raised an alarm. */
+/* Every confirmed record is in the ledger with its content, unless its process, or the one that
+   sealed the shard, has raised an alarm. */
 #define KNOWN(p, o) (created_hi > (o) && row[o] == uid[AT(p, o)])
 #define SAFE(p, o) \
     (!confirmed[AT(p, o)] || KNOWN(p, o) || alarm[p] || (alarm[0] && p == 1 && sealed))

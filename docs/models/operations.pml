@@ -1,15 +1,13 @@
-/* Operations once, and the end of a session: answered_through and outcomes of R11, removal of R9.
+/* Applying each operation once, and removing silent sessions.
 
-   One session of a client with a window of two. An operation (an ack or a release) is repeated
-   under its number until it is answered; each message also says through which number the client has
-   all answers. Messages are monotone sets: each may arrive at any time, in any order, any number of
-   times, so also an old one with an old answered_through. The ledger keeps OUTCOMES_MAX outcomes.
+   One session has a window of two. It repeats each ack or release under its number until it is
+   answered, and every message carries answered_through. A message that was sent may arrive at
+   any time, in any order and repeatedly. The ledger keeps OUTCOMES_MAX outcomes.
 
-   The client says nothing while it only waits (the library does, the protocol does not ask for it).
-   Its manager may be declared offline: the credit is void, nothing arrives, and when it is back it
-   compares: a session that was removed meanwhile attaches anew. Attach and credit are one step here
-   (sessions.pml has them in detail), and so no attach is late: that one arrives ten minutes of
-   lease time after its channel died is excluded, as frames of a dead life are refused. */
+   The client is silent while it waits, as the protocol allows. Its manager may be declared
+   offline, which voids the credit and blocks all messages. When the manager returns, a session
+   that was removed attaches again. Attach and credit are one step here; sessions.pml has the
+   details. An attach cannot outlive a session, because frames of an earlier life are refused. */
 #include "must.pml"
 hidden byte I5_CURRENT_TOKEN, I6_COMPLETED_ONCE, I11_SAME_ANSWER, R11_TOLD_THE_TRUTH;
 hidden byte R9_REFUSED_ONLY_AFTER_EXPIRY, R9_CLAIM_KEEPS_ITS_SESSION, I19_EVERY_TASK_IS_DONE;
@@ -45,7 +43,7 @@ byte state[TASKS], token[TASKS], newest_token, finished_by[TASKS];
 bool appeared;                          /* task 1 is there; task 0 always is */
 bool exists, open;        /* the session; its line has credit at a manager that is up */
 byte through, outcome[OPS], silent;
-/* Messages: of each operation the answered_through values that it was sent with; the answers. */
+/* Messages: the answered_through values sent with each operation, and the answers. */
 byte sent[OPS], answer[OPS];            /* masks: of values, of verdicts */
 byte op_token[OPS], op_release;         /* op_release: mask of numbers */
 /* The client. flying: tokens on their way to it. */
@@ -115,7 +113,7 @@ inline execute(k) {                     /* leaves the verdict in n */
 #define KEPT_COUNT (KEPT(1) + KEPT(2) + KEPT(3) + KEPT(4) + KEPT(5))
 
 inline tell(k, verdict) {
-    /* A release that is repeated after its session was removed is refused as old (I11). */
+    /* A release repeated after its session was removed is refused as old. */
     MUST(I11_SAME_ANSWER, (answer[k] | BIT(verdict)) == BIT(verdict) ||
                           ((op_release & BIT(k)) && was_removed));
     answer[k] = answer[k] | BIT(verdict)
@@ -125,7 +123,7 @@ inline arrive(k, value) {
     silent = 0;
     if :: value > through -> through = value :: else fi;
     if
-    :: k <= through                     /* it has the answer: none is given again */
+    :: k <= through                     /* the client has the answer already */
     :: k > through && outcome[k] ->
         tell(k, outcome[k])
 #ifdef M_FORGOTTEN_WHEN_TOLD
@@ -175,7 +173,7 @@ inline remove_session() {
 
 /* ---- the client ---- */
 
-inline attach() {                       /* held: what it works on, and what has no answer */
+inline attach() {                       /* held: running and unanswered claims */
     exists = true; open = true; silent = 0; flying = 0;
     t = 0;
     do
@@ -258,7 +256,7 @@ end:
     od
 }
 
-/* An operation that arrives without a session says so, and the client attaches. */
+/* An operation without a session is refused, and the client attaches. */
 #define ARRIVE(k, value) \
     :: d_step { HEARD && (sent[k] & BIT(value)) && NEW(k, value) -> arrive(k, value) }
 #define NEW(k, value) (value > through || (k > through && (!(answer[k] & BIT(outcome[k])) || \
@@ -288,11 +286,11 @@ end:
     :: d_step { !quiet && exp_left > 0 && state[1] == CLAIMED -> exp_left--; end_claim(1, 1) }
     :: d_step { !quiet && off_left > 0 && reachable -> off_left--; reachable = false; open = false;
                 flying = 0 }
-    :: d_step { !reachable -> reachable = true; attach() }      /* compared, or attached anew */
+    :: d_step { !reachable -> reachable = true; attach() }      /* resync, or a new attach */
     od
 }
 
-active proctype again() {               /* what happens also when all is quiet */
+active proctype again() {               /* keeps running after the faults stop */
 end:
     do
     :: d_step { !appeared -> appeared = true; match() }

@@ -1,16 +1,14 @@
-/* Producing once: R1, R2, R5, R6 (registration, created, moved produce, sealing, an old disk).
+/* Producing once: registration, reports, moved produces, sealing and restored disks.
 
-   Two shards, one item of one producer, and a filler that only moves offsets. The producer repeats
-   the item at shard 0 as plain, and after that also at shard 1 and back as `moved`, or gives up. A
-   moved request is always stored anew, as a record that WAITS; plain repetitions are found among
-   plain records. Requests and messages to the ledger may be late, repeated or lost; a request dies
-   with the process that it was sent to. "The center is away" = its steps do not come. `uid` is the
-   content of a record and stands for its CRC.
+   There are two shards, one item (the subject), and a filler that only shifts offsets. The
+   producer repeats the item at shard 0 as plain, then at either shard as moved, or gives up. A
+   moved request is always stored again, as a record that WAITS. Messages may be late, repeated
+   or lost, and a request is lost when its manager dies. An absent center simply takes no steps.
+   `uid` stands for a record's content and CRC.
 
-   A crash may put an older copy of the disk back (B_ROLL): then the shard is sealed, what is known
-   and missing is quarantined, and its owner reports the rest that it has. -DKEYED: the item has a
-   key, which waits like a moved one; ahead of the code, there are no keys yet. Two processes on
-   copies of one directory are in copies.pml; "online" is not modelled here. */
+   A crash may restore an older disk (B_ROLL). The shard is then sealed, its missing tasks are
+   quarantined, and its manager reports the rest. With -DKEYED the item has an idempotency key
+   and waits like a moved one. copies.pml models running copies and online status. */
 #include "must.pml"
 hidden byte I1_CONFIRMED_IS_REPORTED, I2_PAYLOAD_IS_THERE, I10_ONE_TASK, I10_THE_WINNER_IS_TOLD;
 hidden byte I12_HEALTHY_SHARD_IS_NOT_SEALED, I12_NO_OFFSET_TWICE, I19_PRODUCE_ENDS;
@@ -20,7 +18,7 @@ hidden byte R2_LOSS_RAISES_AN_ALARM;
 #define B_CRASH 1               /* crashes of managers */
 #endif
 #ifndef B_ROLL
-#define B_ROLL 0                /* of which so many find an older disk */
+#define B_ROLL 0                /* how many of them restore an older disk */
 #endif
 #ifndef B_FILL
 #define B_FILL 1                /* filler items */
@@ -29,7 +27,7 @@ hidden byte R2_LOSS_RAISES_AN_ALARM;
 #define B_GIVE_UP 0             /* 1: the producer may stop asking, the outcome unknown */
 #endif
 #ifndef TRIES
-#define TRIES 4                 /* times that the producer asks before all is quiet */
+#define TRIES 4                 /* the producer's attempts before the faults stop */
 #endif
 #define LENGTH 4                /* of a shard's log */
 #define AT(s, o) ((s) * LENGTH + (o))
@@ -54,8 +52,8 @@ bool sealed[2], alarm[2]; byte missing_from[2];
 byte winner, winner_uid;        /* the subject's task + 1, its content */
 bool known, waited, resolved;   /* its number is in the table; as moved; resolved_below passed it */
 bool registered_since, caught_up; byte reported_to;     /* shard 0, since it was resolved */
-/* Register messages, the newest of each of two lives; created messages, a record each, the newest
-   and an older one. */
+/* Messages in flight: the newest registration of each of two lives, and two reports of one
+   record each. */
 byte r_epoch[4], r_next[4], r_seen[4], r_uid[4], r_life[4];
 byte c_epoch[2 * LENGTH], c_item[2 * LENGTH], c_kind[2 * LENGTH], c_uid[2 * LENGTH];
 byte o_epoch[2 * LENGTH], o_item[2 * LENGTH], o_kind[2 * LENGTH], o_uid[2 * LENGTH];
@@ -125,7 +123,7 @@ inline take_request(s, waits, lost) {
     o = 0
 }
 
-/* Nobody was told of what waited in an earlier epoch. */
+/* Records that waited in an earlier epoch were never confirmed. */
 inline void_what_waited(s) {
     o = created_hi[s];
     do
@@ -169,7 +167,7 @@ inline note_caught_up(s) {
     fi
 }
 
-/* What becomes of an occurrence of the subject: the first one wins. */
+/* The first occurrence of the subject wins. */
 inline admit(s, n, how, content) {
     if
 #ifndef M_EACH_OCCURRENCE_IS_NEW
@@ -338,7 +336,7 @@ end:
     :: d_step { up[i] && registered[i] && !sealed[i] && created_hi[i] < length[i] &&
                 !IS_SENT(i, epoch[i]) -> send_created(i, epoch[i]) }
 #ifndef M_SEALED_KEEPS_ITS_REST
-    /* The rest of a sealed shard, under the epoch that was stored then; what waited is void. */
+    /* Report the rest of a sealed shard under its stored epoch. Waiting records are void. */
     :: d_step { up[i] && sealed[i] && created_hi[i] < missing_from[i] && !IS_SENT(i, l_epoch[i]) ->
                 void_what_waited(i); send_created(i, l_epoch[i]) }
 #endif
@@ -383,7 +381,7 @@ end:
                 REACHES(1) -> tries++; moved = true; asks_moved[1] = true }
     :: d_step { tries > 0 && tries < TRIES && !settled && !quiet && !gave_up && moved &&
                 !asks_moved[0] && REACHES(0) -> tries++; asks_moved[0] = true }
-    /* When all is quiet, once more, as a living producer would. */
+    /* After the faults stop, the producer retries once more. */
     :: d_step { quiet && !settled && !gave_up && !moved && !asks_plain[0] && MAY_APPEND(0) &&
                 tries < 9 -> tries = 9; asks_plain[0] = true }
     :: d_step { quiet && !settled && !gave_up && moved && !asks_moved[1] && MAY_APPEND(1) &&
@@ -431,7 +429,7 @@ end:
            :: roll_left > 0 && copied[s] ->
                roll_left--;
                rolled[s] = (length[s] > copy_length[s] || epoch[s] > copy_epoch[s]);
-               /* Confirmed after the last report that anybody saw: lost without alarm (R2). */
+               /* A task confirmed after the last report is lost without an alarm. */
                if
                :: told == s + 1 && told_offset >= copy_length[s] && durable_end[s] <= told_offset ->
                    excused = true

@@ -1,16 +1,15 @@
-/* The ledger's own disk: log, snapshots, the cut, the archive, recovery (I3, I6, I11, I14, I16; R19,
-   R20; docs/storage-format.md).
+/* The center's disk: log, snapshots, log cuts, archive and recovery.
 
-   Entries are numbered from 1; an entry carries one request, which may be repeated and has its
-   effect once: a token, told in the answer. The log is written, then synced, then applied, then
-   answered. A snapshot is the state of one moment, written as a file while entries go on; when it
-   is synced one write names it and cuts the log; then the old file goes. The archive is ended and
-   synced before. A crash may come between any two steps, also of a recovery; it takes what was not
-   synced, or a part of it. An older copy of the whole directory may be put back once.
+   Entries are numbered from 1. Each carries one request, which may be repeated but yields one
+   token. An entry is written, synced, applied and then answered. A snapshot captures one moment
+   and is written while entries continue. Once it and the archive are synced, one write names it
+   and cuts the log, and then the old file is deleted. A crash may occur between any two steps,
+   even during recovery, and loses some or all unsynced data. An older directory may be restored
+   once.
 
-   One manager keeps the highest index that it has seen, on disk before it deletes payloads that the
-   ledger called finished, and speaks to no ledger that is behind it. Request 0 creates nothing: it
-   completes the task whose payload the manager then may delete. */
+   One manager records the highest index it has seen before it deletes payloads, and refuses a
+   ledger that is behind it. Request 0 completes the task whose payload the manager may then
+   delete. */
 #include "must.pml"
 hidden byte I3_NO_TOKEN_TWICE, I6_DONE_STAYS_DONE, I9_SAME_STATE_AFTER_REPLAY, I11_SAME_ANSWER;
 hidden byte I13_NOTHING_NEEDED_IS_DELETED, I14_ANSWERED_IS_KEPT, I16_RECOVERY_FINDS_ITS_FILES;
@@ -40,7 +39,7 @@ byte file_index[FILES], file_done[FILES], file_counter[FILES];
 byte file_tokens[FILES * REQUESTS];
 byte archived;                                  /* the archive is synced up to this entry */
 bool file_synced[FILES];
-/* A copy of it from earlier (only what differs then: entries never change). */
+/* An earlier copy of that state, without the entries, which never change. */
 bool copied; byte old_synced, old_named, old_first, old_archived;
 byte old_file_index[FILES]; bool old_file_synced[FILES];
 /* Volatile. */
@@ -107,7 +106,7 @@ inline begin_snapshot() {
 #endif
 }
 
-/* The pages are those of the moment when it began, whatever was applied since. */
+/* A snapshot contains the state at its start, whatever was applied since. */
 inline write_file() {
     file_index[saving_file] = saving;
 #ifdef M_PAGES_OF_NOW
@@ -191,12 +190,12 @@ inline open_store() {
     n = 0
 }
 
-/* All that is synced is applied again before anything is answered. A manager compares with what it
-   has seen. */
+/* All synced entries are replayed before any answer. The manager then checks the ledger's
+   position. */
 inline finish_recovery() {
     recovered = true;
     refuses = (index < seen_volatile);
-    /* What was heard since the position was last kept is forgotten by a manager that restarts. */
+    /* A restarted manager remembers only the position that it saved. */
     MUST(R20_WENT_BACK_IS_NOTICED, refuses || index >= highest_told || restart_left < B_OLD);
     unnoticed = unnoticed || (went_back && !refuses);
     n = 0;
@@ -252,8 +251,8 @@ end:
     od
 }
 
-/* The payload of request 0's task goes when the ledger has called it finished, and when that
-   position is on disk (R17, R20). */
+/* The payload is deleted once the ledger has declared its task finished and the manager has
+   saved that ledger position. */
 active proctype manager() {
 end:
     do

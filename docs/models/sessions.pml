@@ -1,16 +1,15 @@
-/* Sessions, credit, grants and acks: R9, R10, R11, attempts of R14.
+/* Sessions, credit, grants, acks and attempt counts.
 
-   One ledger: an entry is one atomic step and durable. SESSIONS clients with window WINDOW, each
-   connected through one of two managers. A manager and its client's library are one here: within
-   a connection nothing is lost between them, and what the manager's relay announces as died the
-   client counts at once. A manager holds only volatile things, so its crash means that its
-   connections break and what it had in flight is lost.
+   A ledger entry is one atomic, durable step. SESSIONS clients with window WINDOW connect
+   through one of two managers. A manager and its client's library are modelled as one, so
+   nothing is lost between them within a connection. A manager's crash breaks its connections and
+   loses its messages in flight.
 
-   Messages to the ledger are monotone sets: once sent, a message arrives at any later time, in any
-   order, again (B_DUP times), or never. A lease may end at any moment (B_EXP times).
+   A message to the ledger arrives at any later time, in any order, again (B_DUP times), or
+   never. A lease may expire at any moment (B_EXP times).
 
-   Liveness: steps make progress, so "every task is eventually done" = it is done in every end state
-   (the monitor's `timeout`). The adversary may retire at any moment. */
+   Every step makes progress, so liveness means that all tasks are done in every end state (the
+   monitor's `timeout`). The faults may stop at any moment. */
 #include "must.pml"
 hidden byte I3_TOKENS_GROW, I4_ONE_CLAIM, I5_CURRENT_TOKEN, I6_COMPLETED_ONCE, I7_ONE_STATE;
 hidden byte I11_SAME_ANSWER, I19_EVERY_TASK_IS_DONE, R9_REFUSED_ONLY_AFTER_EXPIRY;
@@ -51,9 +50,9 @@ hidden byte R10_CREDIT_KEPT, R10_WINDOW_KEPT, R13_GRANT_FOR_ONE_WHO_HEARS, R14_A
 /* The ledger. number: of the grant since attach, 0 for a claim kept through `held`. */
 byte state[TASKS], token[TASKS], owner[TASKS], number[TASKS], newest_token;
 byte epoch[SESSIONS], credit[SESSIONS], grants[SESSIONS], outcome[SESSIONS * OPS];
-byte served_last;               /* sessions take turns (R12) */
+byte served_last;               /* sessions take turns */
 bool offline[SESSIONS];         /* the session's manager was declared offline */
-/* Ghosts: what the promises are about. */
+/* Ghosts: state that only the assertions read. */
 byte completions[TASKS], highest[TASKS], attempts[TASKS];
 short expired;                  /* tokens whose lease ended */
 /* Sent to the ledger: attach with its held tokens, totals of credit, acks with their token. */
@@ -209,7 +208,7 @@ inline state_total(s) {
     fi
 }
 
-inline connect(s) {                             /* `held`: all without an answer, not only running */
+inline connect(s) {                             /* `held` includes unanswered acks */
     my_epoch[s]++; connected[s] = true; resync[s] = false;
     held[AT(s, my_epoch[s])] = SENT | working[s];
     n = 0; u = 1; q = 0;
@@ -232,7 +231,7 @@ inline connect(s) {                             /* `held`: all without an answer
     n = 0; u = 0; q = 0
 }
 
-/* Numbers that were jumped over are grants that died: each frees a slot. */
+/* Skipped numbers stand for the dead grants that a manager announces. Each frees a slot. */
 inline take_grant(s) {
 #ifndef M_DEATHS_NOT_TOLD
     if
@@ -258,8 +257,8 @@ inline finish(s) {
     n = 0
 }
 
-/* The ledger has raised the credit itself for an ack that it accepted when it was sent first; the
-   total is then stated only with the next statement or heartbeat. */
+/* The ledger raised the credit itself when it first accepted the ack, so the client sends its
+   total only with the next demand or heartbeat. */
 inline take_answer(s, k) {
     unanswered[s] = unanswered[s] & ~BIT(k);
     total[s]++;

@@ -1,16 +1,14 @@
-/* Lease time: R15. Ticks, their cap, the grace of a new term, leader changes.
+/* Lease time: ticks, their cap, the grace period of a new term, and leader changes.
 
-   Every clock is exact (a drift is a factor, not modelled). A leader counts for a tick min(CAP, its
-   own real time since the previous tick that it proposed in this term), the first one counts 0. A
-   claim that is granted or renewed ends at lease time + LEASE + CAP, and not before the grace of
-   the term is over. A tick is committed at any time after it was read, or is lost when its leader
-   goes. An idle leader does not tick, so the first tick after a grant may count idle time: at most
-   CAP.
+   Clocks do not drift. A tick adds the leader's real time since its previous tick in this term,
+   at most CAP; the first tick adds 0. A claim expires at lease time + LEASE + CAP, but not
+   during the grace period. A tick is committed at any later time, or lost with its leader. An
+   idle leader does not tick, so the first tick after a grant may include up to CAP of idle time.
 
-   The grant stands for a renewal too: its age counts from the latest moment from which its client
-   may count its own deadline (when the heartbeat was sent, at the latest when it was proposed).
+   The grant also stands for a renewal. Its age counts from the proposal, the latest moment from
+   which a client may count its own deadline.
 
-   Time has no bound: everything is kept as a distance, up to FAR. */
+   Time is unbounded, because all times are stored as distances of at most FAR. */
 #include "must.pml"
 hidden byte R15_NEVER_AHEAD_OF_REAL_TIME, R15_NO_LEASE_ENDS_EARLY, R15_GRACE_IS_KEPT;
 

@@ -1,16 +1,13 @@
-/* Ending a wait: END_WAIT of R10. Lines of a session, the relay of its manager, a link to the
-   center that breaks.
+/* Ending a wait: a session's lines, its manager's relay, and an unreliable link to the center.
 
-   One session with WINDOW 1 and two lines, attached through one manager; its connection holds (what
-   happens when it breaks is in sessions.pml). Each line is opened once, and ended when the client
-   likes. The manager's relay keeps what is unanswered and sends it again on the next channel; a
-   channel is FIFO and loses what is in it when it breaks. Payloads are handed over in any order and
-   at any time; one may be impossible to fetch, and its grant is then given back. Tasks become ready
-   at any time, by commands of others, also in the very entry that ends the line.
+   One session with WINDOW 1 opens two lines and ends them at any time. Its own connection never
+   breaks; sessions.pml models that. The channel to the center is FIFO and loses its contents
+   when it breaks. The relay then resends all unanswered commands. Payloads arrive in any order,
+   and a grant whose payload cannot be fetched is given back. Tasks become ready at any time,
+   even in the entry that ends a line.
 
-   What the client relies on: after WAIT_ENDED of a line no delivery of that line comes. It leaves
-   when both lines have ended and all that it holds is answered; a claim that is left then blocks
-   its task for a whole lease. */
+   No delivery may follow a line's WAIT_ENDED. The client leaves once both lines have ended and
+   its operations are answered, so a claim left behind would block its task for a whole lease. */
 #include "must.pml"
 hidden byte I19_EVERY_TASK_IS_DONE, R10_NOTHING_AFTER_THE_END, R10_NO_CLAIM_LEFT_BEHIND;
 hidden byte R10_ENDED_LINES_IGNORE_CREDIT, R10_END_IS_ANSWERED;
@@ -110,8 +107,8 @@ inline apply_end(line) {
 
 inline answer_end(line) { if :: link -> down!END_ANSWER(line, 0) :: else fi }
 
-/* An entry: perhaps a command of others that frees a task, then the end of the line. The answer to
-   what ends a wait leaves after the grants of its entry. */
+/* One entry: perhaps another command that frees a task, then the end of the line. The answer is
+   sent after the entry's grants. */
 inline entry_with_end(line, task) {
     if :: task < TASKS -> state[task] = READY; match() :: else fi;
     apply_end(line);
@@ -176,7 +173,7 @@ inline restate() {
     fi
 }
 
-/* "No grant of the line follows": the ledger said so, and the last one was handed over. */
+/* WAIT_ENDED needs both the ledger's answer and the line's last delivery. */
 inline settle(line) {
     if
     :: ending[line] &&
@@ -326,8 +323,8 @@ end:
 
 /* ---- the client ---- */
 
-/* Totals are the session's: what only this line's demand tells, now or on the next channel, goes
-   with the other's. */
+/* The total belongs to the session. If only the ending line carries it, now or on the next
+   channel, move it to the other line. */
 #ifdef M_TOTAL_KEPT_ONLY_IF_UNSENT
 #define KEPT_IF && dirty[line]
 #else
