@@ -3,9 +3,11 @@ add_library(baton_manager_core STATIC
   created_reporter.cc
   dedup_table.cc
   delivery_table.cc
+  grant_sequence.cc
   queue_credit.cc
   registration.cc
   result_watch.cc
-  session_relay.cc)
+  session_relay.cc
+  unanswered_commands.cc)
 add_library(baton::manager_core ALIAS baton_manager_core)
 target_link_libraries(baton_manager_core PUBLIC baton::base PRIVATE baton::warnings)

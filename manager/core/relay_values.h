@@ -1,5 +1,5 @@
-// The values that pass through SessionRelay: what clients ask, what is forwarded to the ledger,
-// what goes back. The service translates them from and to the messages of proto/.
+// The inputs and effects of SessionRelay. The values that it shares with the ledger are in
+// common/base/ledger_values.h.
 #pragma once
 
 #include <cstdint>
@@ -12,7 +12,7 @@
 
 namespace baton::manager {
 
-using CommandId = std::uint64_t;  // of a forwarded command, from 1
+using CommandId = std::uint64_t;  // Numbers the forwarded commands, starting at 1.
 
 // ---- towards the ledger -------------------------------------------------------------------------
 
@@ -30,9 +30,9 @@ struct ResyncItem {
 
 struct ResyncResult {
   SessionId session;
-  Status status;  // conflict: attached elsewhere or later; not_found: removed
+  Status status;  // conflict if attached elsewhere or later, not_found if removed.
   ConnEpoch conn_epoch;
-  GrantNumber grants;  // given out since attach
+  GrantNumber grants;  // The number of grants since the attach.
   std::vector<Grant> claims;
 };
 
@@ -41,9 +41,7 @@ struct ResyncResult {
 struct TellAttached {
   ConnectionId connection = 0;
   std::uint64_t request = 0;
-  Status status;
-  ConnEpoch conn_epoch;
-  std::vector<Token> kept;
+  AttachOutcome outcome;
 };
 
 struct TellWaitEnded {
@@ -61,8 +59,7 @@ struct TellOperationsDone {
 struct TellHeartbeatDone {
   ConnectionId connection = 0;
   std::uint64_t request = 0;
-  Status status;
-  std::vector<Token> lost;
+  HeartbeatOutcome outcome;
 };
 
 struct TellError {
@@ -82,20 +79,22 @@ struct TellLost {
   std::vector<LostClaim> claims;
 };
 
-// The connection has lost its session: it must be closed.
+// Close the connection, because it has lost its session.
 struct TellClose {
   ConnectionId connection = 0;
   Status status;
 };
 
-// The payload must be found and delivered; SessionRelay::delivered or undeliverable ends it.
+// Fetch and deliver the payload. Then call SessionRelay::delivered(), undeliverable() or
+// lost_undelivered().
 struct Deliver {
   ConnectionId connection = 0;
   Grant grant;
-  bool lost = false;  // its claim has ended meanwhile: nobody is to work on it
+  bool lost = false;  // The claim has ended in the meantime, so the task must not be delivered.
 };
 
-// These operations will not be sent any more: their connection ended while the center was away.
+// These operations will get no answer from the ledger: the relay refused them, or their connection
+// closed while the center was away.
 struct Forgotten {
   std::vector<Operation> operations;
 };

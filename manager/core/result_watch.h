@@ -1,10 +1,9 @@
-// ResultWatch: results and checkpoints that were written here and whose ack or save has no answer yet
-// (R16).
+// ResultWatch: protects results and checkpoints from garbage collection while the ack or save that
+// refers to them may still be applied.
 //
-// While it may still be applied its record must not be judged by a garbage collection. One that got
-// no answer within a minute (its client went away while the center did too) is settled by a question:
-// keep, drop, or open (ask again). A record may be named by several operations: those that a client
-// repeated, and saves that share a batch.
+// An operation can remain unanswered if its client disconnects while the center is away. After a
+// minute the manager asks the ledger whether to keep the record, drop it, or ask again later.
+// Several operations can refer to one record: repetitions, and saves in the same batch.
 #pragma once
 
 #include <cstdint>
@@ -12,6 +11,7 @@
 #include <vector>
 
 #include "common/base/ids.h"
+#include "common/base/operation.h"
 #include "common/base/protocol_enums.h"
 #include "common/base/record_kind.h"
 #include "common/base/time.h"
@@ -27,32 +27,37 @@ struct ResultKey {
   friend auto operator<=>(const ResultKey&, const ResultKey&) = default;
 };
 
+// REQUIRES: the operation has a record.
+inline ResultKey result_key_of(const Operation& operation) {
+  return {operation.task, operation.token, operation.record_kind(), operation.result.shard,
+          operation.result.lsn};
+}
+
 class ResultWatch {
  public:
   explicit ResultWatch(Duration settle_after = std::chrono::minutes(1))
       : settle_after_(settle_after) {}
 
-  // Its record is being written. The ack that names it may be sent from now on.
+  // Call when the record is appended, before its operation is sent.
   void written(const ResultKey& key, MonoTime now);
-  // The ledger answered: garbage collection may ask about the record like about any other.
+  // Call when the ledger has answered the operation.
   void answered(const ResultKey& key);
-  // No answer of this process's channel can come any more: the connection that sent it is gone and
-  // the command was dropped. It may be settled.
+  // Call when the operation is dropped without an answer. The record must then be settled.
   void abandoned(const ResultKey& key);
 
-  // Records to ask about now, at most `max`.
+  // Returns up to `max` records to ask the ledger about.
   [[nodiscard]] std::vector<ResultKey> due(MonoTime now, std::size_t max) const;
   void settled(const ResultKey& key, SettleVerdict verdict, MonoTime now);
 
-  // True: a garbage collection must keep it, whatever the ledger says.
+  // Returns true if garbage collection must keep the record, whatever the ledger answers.
   [[nodiscard]] bool in_doubt(const ResultKey& key) const { return open_.contains(key); }
   [[nodiscard]] std::size_t size() const { return open_.size(); }
 
  private:
   struct Open {
     MonoTime ask_at{};
-    std::size_t in_flight = 0;  // operations that name it and may be answered
-    bool abandoned = false;     // one of them was
+    std::size_t in_flight = 0;  // Operations that refer to the record and may still be answered.
+    bool abandoned = false;     // At least one operation was abandoned.
   };
 
   const Duration settle_after_;

@@ -4,19 +4,10 @@
 #include <string>
 #include <utility>
 
-#include "common/base/check.h"
 #include "common/base/limits.h"
 
 namespace baton::manager {
 namespace {
-
-// Numbers that one step may jump over: each is announced, so a broken center must not name 2^60 of
-// them. Clients do not believe more than this either (client/number_set.h).
-constexpr std::uint64_t kNumbersAheadMax = 65'536;
-
-bool is_far_ahead(GrantNumber number, GrantNumber last) {
-  return number > last && number.value() - last.value() > kNumbersAheadMax;
-}
 
 Status center_away() { return Status(ErrorCode::kUnavailable, "the center cannot be reached"); }
 Status stopping() { return Status(ErrorCode::kUnavailable, "the manager is stopping"); }
@@ -29,28 +20,19 @@ Status not_attached() {
 // ---- clients ------------------------------------------------------------------------------------
 
 void SessionRelay::attach(ConnectionId connection, std::uint64_t request, AttachSession attach) {
+  const auto refuse = [&](Status status, ConnEpoch current = {}) {
+    tell(TellAttached{connection, request, {std::move(status), current}});
+  };
   if (connections_.contains(connection)) {
-    tell(TellAttached{connection,
-                      request,
-                      Status(ErrorCode::kInvalidArgument, "this connection has a session already"),
-                      ConnEpoch(),
-                      {}});
-    return;
+    return refuse({ErrorCode::kInvalidArgument, "this connection has a session already"});
   }
   const auto existing = sessions_.find(attach.session);
   if (existing != sessions_.end() && existing->second.conn_epoch >= attach.conn_epoch) {
-    tell(TellAttached{connection,
-                      request,
-                      Status(ErrorCode::kConflict, "a later connection has this session"),
-                      existing->second.conn_epoch,
-                      {}});
-    return;
+    return refuse({ErrorCode::kConflict, "a later connection has this session"},
+                  existing->second.conn_epoch);
   }
-  if (!up_ || draining_) {
-    tell(
-        TellAttached{connection, request, draining_ ? stopping() : center_away(), ConnEpoch(), {}});
-    return;
-  }
+  if (draining_) return refuse(stopping());
+  if (!up_) return refuse(center_away());
   if (existing != sessions_.end()) {
     const ConnectionId old = existing->second.connection;
     end_session(attach.session);
@@ -61,25 +43,23 @@ void SessionRelay::attach(ConnectionId connection, std::uint64_t request, Attach
   session.conn_epoch = attach.conn_epoch;
   session.bearer = attach.bearer;
   connections_[connection] = attach.session;
-  enqueue(std::move(attach), connection, request);
+  commands_.add({std::move(attach), connection, request});
 }
 
 void SessionRelay::leave(ConnectionId connection, std::uint64_t request, AttachSession attach) {
   const Session* session = find(connection);
   if (session == nullptr || session_of(connection) != attach.session ||
       attach.conn_epoch <= session->conn_epoch) {
-    return tell(TellAttached{
-        connection,
-        request,
-        Status(ErrorCode::kInvalidArgument, "only the session of this connection can leave it"),
-        ConnEpoch(),
-        {}});
+    Status status(ErrorCode::kInvalidArgument, "only the session of this connection can leave it");
+    return tell(TellAttached{connection, request, {std::move(status)}});
   }
   end_session(attach.session);
   const SessionClosed closed{attach.session, attach.conn_epoch};
-  enqueue(std::move(attach), connection, request);
-  pending_.back().leaving = true;
-  enqueue(closed, 0, 0);
+  commands_.add({.command = std::move(attach),
+                 .connection = connection,
+                 .request = request,
+                 .leaving = true});
+  commands_.add({closed});
 }
 
 SessionId SessionRelay::session_of(ConnectionId connection) const {
@@ -93,24 +73,24 @@ void SessionRelay::demand(ConnectionId connection, std::uint64_t request, Sessio
   const auto found = session->lines.find(demand.line);
   if (found != session->lines.end()) {
     Line& line = found->second;
-    // An older total: the maximum counts. One that was refused counts nowhere yet.
+    // Only the highest total counts, but a refused one must be forwarded again.
     if (demand.total <= line.demand.total && !line.refused) return;
     line.demand.total = std::max(line.demand.total, demand.total);
     line.refused = false;
     line.request = request;
     line.dirty = true;
   } else {
-    if (demand.line <= session->highest_line) return;  // ended: it ignores credit
+    if (demand.line <= session->highest_line) return;  // The line has ended.
     if (draining_) return tell(TellError{connection, request, stopping()});
     if (!up_) return tell(TellError{connection, request, center_away()});
     if (session->lines.size() >= kSessionLinesMax) {
-      return tell(
-          TellError{connection, request,
-                    Status(ErrorCode::kInvalidArgument,
-                           "a session may have " + std::to_string(kSessionLinesMax) + " lines")});
+      return tell(TellError{
+          connection, request,
+          Status(ErrorCode::kInvalidArgument,
+                 "a session may have at most " + std::to_string(kSessionLinesMax) + " lines")});
     }
     session->highest_line = demand.line;
-    // A new line of a bearer session states the credit anew, also a lower one (R10).
+    // A new line of a bearer session replaces the credit, and may lower it.
     if (session->bearer) session->credit_total = demand.total;
     demand.session = session_of(connection);
     demand.conn_epoch = session->conn_epoch;
@@ -125,19 +105,19 @@ void SessionRelay::end_wait(ConnectionId connection, std::uint64_t request, Line
   if (session == nullptr) return tell(TellError{connection, request, not_attached()});
   const auto found = session->lines.find(line);
   if (found == session->lines.end()) {
-    if (session->ending.contains(line)) return;  // answered when it has ended
-    // Never opened here, or over: no grant of it will come.
+    if (session->ending.contains(line)) return;  // The answer follows when the line has ended.
+    // The line was never opened or has ended, so it gets no more grants.
     session->highest_line = std::max(session->highest_line, line);
     return tell(TellWaitEnded{connection, request, line});
   }
-  // A bearer ends a line to learn that nothing more is ready: the ledger must see its demand first.
+  // A bearer ends a line to learn that no task is ready, so the ledger must see the demand first.
   if (session->bearer && up_ && found->second.dirty) flush_lines();
   const Line ended = std::move(found->second);
   session->lines.erase(found);
-  // Totals are the session's: what this line's demand was to tell goes with another's.
+  // The total belongs to the session, so another line can carry this line's unsent total.
   if (!session->lines.empty()) session->lines.begin()->second.dirty |= ended.dirty;
   mark_lines(session_of(connection), *session);
-  // The ledger never heard of it: no grant of it will come.
+  // The ledger never saw this line, so it gets no grants.
   if (!ended.known) return tell(TellWaitEnded{connection, request, line});
   session->ending[line] = {.request = request, .undelivered = ended.undelivered};
 }
@@ -159,25 +139,25 @@ void SessionRelay::operations(ConnectionId connection, std::uint64_t request,
     return tell(Forgotten{std::move(operations)});
   }
   session->operations_open += operations.size();
-  // In the client's order: the credit that these operations raise comes on top of what was stated
-  // before them. Behind them the ledger would take the larger of the two, and one would be lost.
+  // Keep the client's order. These operations add to the total stated before them. If the total
+  // came after them, the ledger would take the maximum and credit would be lost.
   if (up_ && session->lines_dirty) flush_lines();
-  enqueue(SessionOperations{session_of(connection), answered_through, std::move(operations)},
-          connection, request);
+  commands_.add({SessionOperations{session_of(connection), answered_through, std::move(operations)},
+                 connection, request});
 }
 
 void SessionRelay::heartbeat(ConnectionId connection, std::uint64_t request,
                              std::vector<Token> tokens) {
   if (find(connection) == nullptr) return tell(TellError{connection, request, not_attached()});
-  if (!up_) return tell(TellHeartbeatDone{connection, request, center_away(), {}});
-  enqueue(SessionHeartbeat{session_of(connection), std::move(tokens)}, connection, request);
+  if (!up_) return tell(TellHeartbeatDone{connection, request, {center_away()}});
+  commands_.add({SessionHeartbeat{session_of(connection), std::move(tokens)}, connection, request});
 }
 
 void SessionRelay::drain() {
   draining_ = true;
   for (auto& [id, session] : sessions_) {
     session.lines.clear();
-    enqueue(SessionClosed{id, session.conn_epoch}, 0, 0);
+    commands_.add({SessionClosed{id, session.conn_epoch}});
   }
 }
 
@@ -185,16 +165,16 @@ void SessionRelay::closed(ConnectionId connection) {
   Session* session = find(connection);
   if (session == nullptr) return;
   const SessionClosed closed{session_of(connection), session->conn_epoch};
-  if (session->resyncing && session->credit_total > 0) {
+  if (session->grants.resyncing() && session->credit_total > 0) {
     orphan(*session);
   } else {
     end_session(closed.session);
   }
-  enqueue(closed, 0, 0);
+  commands_.add({closed});
 }
 
-// Its client is gone, and the ledger may have granted it what never came here: the session stays until
-// that is told, and given back since there is nobody to deliver it to.
+// The client is gone, but the ledger may have made grants that never arrived here. Keep the session
+// until the resync reveals them, so that they can be given back.
 void SessionRelay::orphan(Session& session) {
   const ConnectionId connection = std::exchange(session.connection, 0);
   connections_.erase(connection);
@@ -207,11 +187,10 @@ void SessionRelay::orphan(Session& session) {
 
 void SessionRelay::channel_up() {
   up_ = true;
-  unsent_from_ = first_id_;
-  channel_from_ = end_id();
+  commands_.begin_channel();
   for (auto& [id, session] : sessions_) {
-    session.resyncing = session.attached;
-    // Also those that were answered: a manager that was offline has lost its sessions' credit.
+    if (session.attached) session.grants.begin_resync();
+    // Resend answered demand too: the ledger voids the credit of an offline manager's sessions.
     for (auto& [line_id, line] : session.lines) line.dirty = true;
     for (auto& [line_id, ending] : session.ending) ending.forwarded = ending.answered;
     mark_lines(id, session);
@@ -220,36 +199,34 @@ void SessionRelay::channel_up() {
 
 void SessionRelay::channel_down() {
   up_ = false;
-  // Grants of the next channel may come before channel_up(): they wait as well.
-  for (auto& [id, session] : sessions_) session.resyncing = session.attached;
-  std::vector<SessionId> attaching;
-  for (std::size_t i = 0; i < pending_.size(); ++i) {
-    Pending& pending = pending_[i];
-    if (!pending.open) continue;
-    if (std::holds_alternative<SessionHeartbeat>(pending.command)) {
-      tell(TellHeartbeatDone{pending.connection, pending.request, center_away(), {}});
-      pending.open = false;
-      --unanswered_;
-    } else if (const auto* attach = std::get_if<AttachSession>(&pending.command);
-               attach != nullptr && !pending.leaving) {
-      tell(TellAttached{pending.connection, pending.request, center_away(), ConnEpoch(), {}});
-      attaching.push_back(attach->session);
-      pending.open = false;
-      --unanswered_;
-    } else if (std::holds_alternative<SessionDemand>(pending.command) ||
-               std::holds_alternative<SessionEndWait>(pending.command)) {
-      pending.open = false;  // channel_up() marks its line again
-      --unanswered_;
-    }
+  // Begin holding grants back here, because the next channel's can arrive before channel_up().
+  for (auto& [id, session] : sessions_) {
+    if (session.attached) session.grants.begin_resync();
   }
+  std::vector<SessionId> attaching;
+  commands_.remove_if([&](const UnansweredCommands::Entry& pending) {
+    if (std::holds_alternative<SessionHeartbeat>(pending.command)) {
+      tell(TellHeartbeatDone{pending.connection, pending.request, {center_away()}});
+      return true;
+    }
+    const auto* attach = std::get_if<AttachSession>(&pending.command);
+    if (attach != nullptr && !pending.leaving) {
+      tell(TellAttached{pending.connection, pending.request, {center_away()}});
+      attaching.push_back(attach->session);
+      return true;
+    }
+    // channel_up() creates these again from the session's lines.
+    return std::holds_alternative<SessionDemand>(pending.command) ||
+           std::holds_alternative<SessionEndWait>(pending.command);
+  });
   for (const SessionId session : attaching) end_session(session);
 }
 
 std::vector<ResyncItem> SessionRelay::resync_items() const {
   std::vector<ResyncItem> items;
   for (const auto& [id, session] : sessions_) {
-    if (!session.resyncing) continue;
-    items.push_back({id, session.conn_epoch, session.credit_total, session.last_number});
+    if (!session.grants.resyncing()) continue;
+    items.push_back({id, session.conn_epoch, session.credit_total, session.grants.last_number()});
   }
   return items;
 }
@@ -257,10 +234,10 @@ std::vector<ResyncItem> SessionRelay::resync_items() const {
 void SessionRelay::resynced(std::vector<ResyncResult> results) {
   for (ResyncResult& result : results) {
     const auto found = sessions_.find(result.session);
-    if (found == sessions_.end() || !found->second.resyncing) continue;
+    if (found == sessions_.end() || !found->second.grants.resyncing()) continue;
     Session& session = found->second;
-    if (result.status.ok() && is_far_ahead(result.grants, session.last_number)) {
-      result.status = Status(ErrorCode::kInternal, "the center's numbers make no sense");
+    if (result.status.ok() && !session.grants.is_plausible(result.grants)) {
+      result.status = Status(ErrorCode::kInternal, "the center sent an implausible grant number");
     }
     if (!result.status.ok() || result.conn_epoch != session.conn_epoch) {
       const ConnectionId connection = session.connection;
@@ -276,22 +253,14 @@ void SessionRelay::resynced(std::vector<ResyncResult> results) {
   }
 }
 
-// What was granted while the channel was down comes from the answer, what was granted after it from
-// the stream. A number of the first kind without a claim has died, even if its grant did arrive.
+// The ledger's answer decides about numbers up to result.grants: one without a claim has died, even
+// if its grant is held back. Higher numbers come from the held-back grants.
 void SessionRelay::resync_session(Session& session, ResyncResult& result) {
-  session.resyncing = false;
-  std::vector<Grant> held_back = std::move(session.held_back);
-  session.held_back.clear();
+  const std::vector<Grant> held_back = session.grants.end_resync();
   std::sort(result.claims.begin(), result.claims.end(),
             [](const Grant& a, const Grant& b) { return a.number < b.number; });
   for (const Grant& claim : result.claims) receive(session, claim);
-  if (session.last_number < result.grants) {
-    std::vector<GrantNumber> died;
-    for (GrantNumber n = session.last_number.next(); n <= result.grants; n = n.next())
-      died.push_back(n);
-    session.last_number = result.grants;
-    announce_died(session, std::move(died));
-  }
+  announce_died(session, session.grants.skip_through(result.grants));
   for (const Grant& grant : held_back) receive(session, grant);
   std::vector<LineId> ending;
   for (const auto& [line, state] : session.ending) ending.push_back(line);
@@ -302,9 +271,7 @@ void SessionRelay::granted(std::span<const Grant> grants) {
   for (const Grant& grant : grants) {
     Session* session = find(grant.session, grant.conn_epoch);
     if (session == nullptr) {
-      enqueue(GiveBack{grant.task, grant.token, GiveBackReason::kUndelivered}, 0, 0);
-    } else if (session->resyncing) {
-      session->held_back.push_back(grant);
+      give_back(grant, GiveBackReason::kUndelivered);
     } else {
       receive(*session, grant);
     }
@@ -317,27 +284,16 @@ void SessionRelay::lost(std::span<const LostClaim> claims) {
     Session* session = find(claim.session, claim.conn_epoch);
     if (session == nullptr) continue;
     by_connection[session->connection].push_back(claim);
-    for (Grant& grant : session->held_back) {
-      if (grant.token == claim.token) grant.token = Token();  // it died before it could be told
-    }
+    session->grants.mark_lost(claim.token);
   }
   for (auto& [connection, lost] : by_connection) tell(TellLost{connection, std::move(lost)});
 }
 
-// Numbers come in order; those jumped over have died (R10), those not above the last were seen.
 void SessionRelay::receive(Session& session, const Grant& grant) {
-  if (grant.number <= session.last_number) return;
-  if (is_far_ahead(grant.number, session.last_number)) {
-    return static_cast<void>(
-        enqueue(GiveBack{grant.task, grant.token, GiveBackReason::kUndelivered}, 0, 0));
-  }
-  std::vector<GrantNumber> died;
-  for (GrantNumber n = session.last_number.next(); n < grant.number; n = n.next())
-    died.push_back(n);
-  if (!grant.token) died.push_back(grant.number);
+  auto [action, died] = session.grants.receive(grant);
   announce_died(session, std::move(died));
-  session.last_number = grant.number;
-  if (!grant.token) return;
+  if (action == GrantSequence::Action::kGiveBack) give_back(grant, GiveBackReason::kUndelivered);
+  if (action != GrantSequence::Action::kDeliver) return;
   if (const auto line = session.lines.find(grant.line); line != session.lines.end()) {
     ++line->second.undelivered;
   } else if (const auto ending = session.ending.find(grant.line); ending != session.ending.end()) {
@@ -355,56 +311,46 @@ void SessionRelay::announce_died(const Session& session, std::vector<GrantNumber
 std::vector<CommandId> SessionRelay::take_unsent() {
   if (!up_) return {};
   flush_lines();
-  std::vector<CommandId> ids;
-  for (CommandId id = std::max(unsent_from_, first_id_); id < end_id(); ++id) {
-    if (pending_[id - first_id_].open) ids.push_back(id);
-  }
-  unsent_from_ = end_id();
-  return ids;
-}
-
-const RelayCommand& SessionRelay::command(CommandId id) const {
-  BATON_CHECK(id >= first_id_ && id < end_id());
-  return pending_[id - first_id_].command;
+  return commands_.take_unsent();
 }
 
 void SessionRelay::mark_lines(SessionId id, Session& session) {
   if (!std::exchange(session.lines_dirty, true)) dirty_.push_back(id);
 }
 
-// A line's newest total is one command, however often it was renewed meanwhile. Ends go last: the
-// ledger takes the end of a line that it does not have, and then ignores the demand of every lower
-// one that it does not have either.
+// Queues one command per changed line, with the newest total. Ends go last, because after the end
+// of an unknown line the ledger ignores demand for all lower unknown lines.
 void SessionRelay::flush_lines() {
   for (const SessionId id : std::exchange(dirty_, {})) {
     const auto found = sessions_.find(id);
     if (found == sessions_.end()) continue;
     Session& session = found->second;
     session.lines_dirty = false;
-    if (!session.attached) continue;  // attach_answered() marks it again
+    if (!session.attached) continue;  // attach_answered() marks it again.
     for (auto& [line_id, line] : session.lines) {
       if (!std::exchange(line.dirty, false)) continue;
       line.known = true;
       SessionDemand demand = line.demand;
       demand.total = session.credit_total;
-      enqueue(std::move(demand), session.connection, line.request);
+      commands_.add({std::move(demand), session.connection, line.request});
     }
     for (auto& [line_id, ending] : session.ending) {
       if (std::exchange(ending.forwarded, true)) continue;
-      enqueue(SessionEndWait{id, session.conn_epoch, line_id}, session.connection, ending.request);
+      commands_.add(
+          {SessionEndWait{id, session.conn_epoch, line_id}, session.connection, ending.request});
     }
   }
 }
 
-void SessionRelay::attach_answered(CommandId id, const Status& status, ConnEpoch conn_epoch,
-                                   std::vector<Token> kept) {
-  Pending* pending = find_pending(id);
+void SessionRelay::attach_answered(CommandId id, AttachOutcome outcome) {
+  const auto* pending = commands_.find(id);
   if (pending == nullptr) return;
   const auto& attach = std::get<AttachSession>(pending->command);
   if (pending->connection != 0) {
-    tell(TellAttached{pending->connection, pending->request, status, conn_epoch, std::move(kept)});
+    const bool accepted = outcome.status.ok();
+    tell(TellAttached{pending->connection, pending->request, std::move(outcome)});
     if (Session* session = find(attach.session, attach.conn_epoch); session != nullptr) {
-      if (status.ok()) {
+      if (accepted) {
         session->attached = true;
         mark_lines(attach.session, *session);
       } else {
@@ -412,38 +358,38 @@ void SessionRelay::attach_answered(CommandId id, const Status& status, ConnEpoch
       }
     }
   }
-  finish(id);
+  commands_.remove(id);
 }
 
 void SessionRelay::operations_answered(CommandId id, std::vector<OperationOutcome> outcomes) {
-  Pending* pending = find_pending(id);
+  const auto* pending = commands_.find(id);
   if (pending == nullptr) return;
   if (pending->connection != 0) {
     const auto& command = std::get<SessionOperations>(pending->command);
     if (Session* session = find(pending->connection); session != nullptr) {
       session->operations_open -= command.operations.size();
       const bool raised = note_anticipated(*session, command.operations, outcomes);
-      // Maybe executed on an earlier channel, and the raise void since then.
-      if (raised && id < channel_from_ && !session->lines.empty()) {
+      // The operations may have been applied on an earlier channel, whose credit is void.
+      if (raised && commands_.predates_channel(id) && !session->lines.empty()) {
         session->lines.begin()->second.dirty = true;
         mark_lines(command.session, *session);
       }
     }
     tell(TellOperationsDone{pending->connection, pending->request, std::move(outcomes)});
   }
-  finish(id);
+  commands_.remove(id);
 }
 
-// The ledger has raised the credit itself (R10). It forgets that when it declares this manager
-// offline, and the client, which states no total that is known, would not tell it again. True: the
-// total has grown.
+// Mirrors the credit that the ledger added for these operations, and returns true if there was any.
+// The ledger forgets that credit when it declares this manager offline, and the client does not
+// restate a total that it believes is known.
 bool SessionRelay::note_anticipated(Session& session, const std::vector<Operation>& operations,
                                     const std::vector<OperationOutcome>& outcomes) {
   const std::uint64_t before = session.credit_total;
   for (std::size_t i = 0; i < outcomes.size() && i < operations.size(); ++i) {
     const Operation& operation = operations[i];
     const bool done = outcomes[i].seq == operation.seq && outcomes[i].code == ErrorCode::kOk;
-    // A repeated operation counts once; one that was overtaken not at all: less is safe.
+    // Count a repeated operation once and an overtaken one not at all. Too little credit is safe.
     if (!done || operation.seq <= session.raised_through) continue;
     session.raised_through = operation.seq;
     if (operation.wants_next && operation.ends_claim()) ++session.credit_total;
@@ -451,21 +397,21 @@ bool SessionRelay::note_anticipated(Session& session, const std::vector<Operatio
   return session.credit_total > before;
 }
 
-void SessionRelay::heartbeat_answered(CommandId id, const Status& status, std::vector<Token> lost) {
-  Pending* pending = find_pending(id);
+void SessionRelay::heartbeat_answered(CommandId id, HeartbeatOutcome outcome) {
+  const auto* pending = commands_.find(id);
   if (pending == nullptr) return;
   if (pending->connection != 0) {
-    tell(TellHeartbeatDone{pending->connection, pending->request, status, std::move(lost)});
+    tell(TellHeartbeatDone{pending->connection, pending->request, std::move(outcome)});
   }
-  finish(id);
+  commands_.remove(id);
 }
 
 void SessionRelay::answered(CommandId id, const Status& status) {
-  Pending* pending = find_pending(id);
+  const auto* pending = commands_.find(id);
   if (pending == nullptr) return;
   if (const auto* end_wait = std::get_if<SessionEndWait>(&pending->command)) {
     if (Session* session = find(end_wait->session, end_wait->conn_epoch); session != nullptr) {
-      // Refused means that the ledger has no such line: it has ended either way.
+      // A refusal means that the ledger has no such line, so the line has ended either way.
       if (const auto line = session->ending.find(end_wait->line); line != session->ending.end()) {
         line->second.answered = true;
         settle_line(*session, end_wait->line);
@@ -474,7 +420,7 @@ void SessionRelay::answered(CommandId id, const Status& status) {
   } else if (const auto* demand = std::get_if<SessionDemand>(&pending->command)) {
     if (!status.ok()) demand_refused(*demand, pending->connection, pending->request, status);
   }
-  finish(id);
+  commands_.remove(id);
 }
 
 void SessionRelay::demand_refused(const SessionDemand& demand, ConnectionId connection,
@@ -494,12 +440,12 @@ void SessionRelay::delivered(const Grant& grant) {
 }
 
 void SessionRelay::undeliverable(const Grant& grant, GiveBackReason reason) {
-  enqueue(GiveBack{grant.task, grant.token, reason}, 0, 0);
+  give_back(grant, reason);
   lost_undelivered(grant);
 }
 
 void SessionRelay::lost_undelivered(const Grant& grant) {
-  // Not by the connection: another session may be attached to it by now.
+  // Look up by session, because the connection may have attached another one by now.
   Session* session = find(grant.session, grant.conn_epoch);
   if (session == nullptr) return;
   announce_died(*session, {grant.number});
@@ -515,11 +461,12 @@ void SessionRelay::delivery_over(Session& session, LineId line) {
   }
 }
 
-// "No grant of the line follows": only when the ledger said so and the last one was handed over.
+// WAIT_ENDED promises that no more grants of the line follow. Send it only after the ledger has
+// confirmed the end and the last grant has been delivered.
 void SessionRelay::settle_line(Session& session, LineId line) {
   const auto found = session.ending.find(line);
   const EndingLine& ending = found->second;
-  if (!ending.answered || ending.undelivered > 0 || session.resyncing) return;
+  if (!ending.answered || ending.undelivered > 0 || session.grants.resyncing()) return;
   tell(TellWaitEnded{session.connection, ending.request, line});
   session.ending.erase(found);
 }
@@ -539,55 +486,35 @@ SessionRelay::Session* SessionRelay::find(SessionId session, ConnEpoch conn_epoc
   return same ? &found->second : nullptr;
 }
 
-CommandId SessionRelay::enqueue(RelayCommand command, ConnectionId connection,
-                                std::uint64_t request) {
-  const CommandId id = end_id();
-  pending_.push_back({std::move(command), connection, request, true});
-  ++unanswered_;
-  return id;
+void SessionRelay::give_back(const Grant& grant, GiveBackReason reason) {
+  commands_.add({GiveBack{grant.task, grant.token, reason}});
 }
 
-SessionRelay::Pending* SessionRelay::find_pending(CommandId id) {
-  if (id < first_id_ || id >= end_id()) return nullptr;
-  Pending& pending = pending_[id - first_id_];
-  return pending.open ? &pending : nullptr;
-}
-
-void SessionRelay::finish(CommandId id) {
-  pending_[id - first_id_].open = false;
-  --unanswered_;
-  while (!pending_.empty() && !pending_.front().open) {
-    pending_.pop_front();
-    ++first_id_;
-  }
-}
-
-// The connection is gone: nobody waits for its answers. What can only matter to it is not repeated;
-// a client that comes back repeats its operations itself.
+// Discards future answers for a closed connection. While the center is away, also drops its
+// commands: a client that reconnects resends its operations itself.
 void SessionRelay::forget_requests(ConnectionId connection) {
-  for (Pending& pending : pending_) {
-    if (!pending.open || pending.connection != connection) continue;
+  commands_.remove_if([&](UnansweredCommands::Entry& pending) {
+    if (pending.connection != connection) return false;
     pending.connection = 0;
-    if (up_) continue;
-    pending.open = false;
-    --unanswered_;
+    if (up_) return false;
     if (auto* command = std::get_if<SessionOperations>(&pending.command)) {
       tell(Forgotten{std::move(command->operations)});
     }
-  }
+    return true;
+  });
 }
 
 void SessionRelay::end_session(SessionId session) {
   const auto found = sessions_.find(session);
   if (found == sessions_.end()) return;
   // Grants that waited for the resync were never delivered.
-  std::vector<Grant> held_back = std::move(found->second.held_back);
+  const std::vector<Grant> held_back = found->second.grants.end_resync();
   const ConnectionId connection = found->second.connection;
   connections_.erase(connection);
   sessions_.erase(found);
   if (connection != 0) forget_requests(connection);
   for (const Grant& grant : held_back) {
-    enqueue(GiveBack{grant.task, grant.token, GiveBackReason::kUndelivered}, 0, 0);
+    give_back(grant, GiveBackReason::kUndelivered);
   }
 }
 

@@ -1,134 +1,125 @@
-// SessionRelay: between the sessions whose clients are connected here and the ledger (R9-R11, R13).
+// SessionRelay: connects the sessions of this manager's clients to the ledger.
 //
-// It decides nothing about claims: it forwards what clients ask, hands out what is granted, and
-// makes up for what the channel to the center loses. Every forwarded command is kept until it is
-// answered and sent again, in the old order, when the channel is back; then each session's grants
-// are compared with the ledger, and numbers without a claim are announced as died (R10).
+// It forwards requests and hands out grants; only the ledger decides about claims. It also hides
+// losses of the channel to the center: it resends commands (UnansweredCommands), restates credit,
+// and recovers lost grants (GrantSequence).
 //
-// While the center is away heartbeats, attaches and new lines fail at once (R13); operations wait.
+// While the center is away, operations wait. Heartbeats, attaches and new lines fail at once, so
+// that the client can try another manager.
 //
-// Bounds: one session per connection, kSessionLinesMax lines and kSessionOutcomesMax unanswered
-// operations per session; the number of connections is the server's.
+// Bounds: one session per connection; kSessionLinesMax lines and kSessionOutcomesMax unanswered
+// operations per session. The server limits the connections.
 #pragma once
 
 #include <cstdint>
-#include <deque>
 #include <map>
-#include <optional>
 #include <span>
 #include <unordered_map>
+#include <utility>
 #include <vector>
 
 #include "common/base/ids.h"
 #include "common/base/status.h"
+#include "manager/core/grant_sequence.h"
 #include "manager/core/relay_values.h"
+#include "manager/core/unanswered_commands.h"
 
 namespace baton::manager {
 
 class SessionRelay {
  public:
-  // ---- clients; values are validated by the service before ----
+  // ---- client requests, already validated by the service ----
   void attach(ConnectionId connection, std::uint64_t request, AttachSession attach);
-  // The connection's session ends. `attach` tells the ledger what its client has seen, also when the
-  // center is away now; the rest is given back.
+  // Ends the connection's session. The ledger takes back all claims that are not in `attach.held`.
+  // If the center is away, the command waits for it.
   void leave(ConnectionId connection, std::uint64_t request, AttachSession attach);
-  // The session of an attached (or attaching) connection; the other calls fill it in themselves.
+  // Returns the session that the connection has attached or is attaching, if any.
   [[nodiscard]] SessionId session_of(ConnectionId connection) const;
-  // `demand.session` and `conn_epoch` are ignored, as in the calls below.
+  // Overwrites `demand.session` and `demand.conn_epoch` with the connection's.
   void demand(ConnectionId connection, std::uint64_t request, SessionDemand demand);
   void end_wait(ConnectionId connection, std::uint64_t request, LineId line);
   void operations(ConnectionId connection, std::uint64_t request, OpSeq answered_through,
                   std::vector<Operation> operations);
   void heartbeat(ConnectionId connection, std::uint64_t request, std::vector<Token> tokens);
   void closed(ConnectionId connection);
-  // The daemon stops: no new sessions and lines; the open lines end, claims and operations go on.
+  // Prepares for shutdown: ends all lines and refuses new sessions and lines. Claims and operations
+  // continue.
   void drain();
 
   // ---- the channel ----
-  // Registered with the center: what is unanswered is unsent again. Ask for resync_items() and
-  // answer with resynced(); until then grants wait.
+  // Call after registering. All unanswered commands become unsent. Grants are held back until the
+  // caller has sent resync_items() to the ledger and passed the answer to resynced().
   void channel_up();
   void channel_down();
   [[nodiscard]] bool is_up() const { return up_; }
-  // Sessions whose grants are not compared yet.
+  // Returns the sessions that still need a resync.
   [[nodiscard]] std::vector<ResyncItem> resync_items() const;
   void resynced(std::vector<ResyncResult> results);
   void granted(std::span<const Grant> grants);
-  // Told to the connections that still have these sessions, with the same conn_epoch.
+  // Notifies the sessions that are still attached with the same conn_epoch.
   void lost(std::span<const LostClaim> claims);
 
-  // Commands to send now, in this order; none while the channel is down. command() is valid until
-  // the command is answered or the relay is called again.
+  // Returns the commands to send, in order, or none while the channel is down. A reference returned
+  // by command() is valid until the next non-const call.
   std::vector<CommandId> take_unsent();
-  [[nodiscard]] const RelayCommand& command(CommandId id) const;
+  [[nodiscard]] const RelayCommand& command(CommandId id) const { return commands_.command(id); }
 
-  // Answers, by the kind of command. Unknown ids (answered already) are ignored.
-  void attach_answered(CommandId id, const Status& status, ConnEpoch conn_epoch,
-                       std::vector<Token> kept);
+  // Record the ledger's answers. Ids that are already answered are ignored.
+  void attach_answered(CommandId id, AttachOutcome outcome);
   void operations_answered(CommandId id, std::vector<OperationOutcome> outcomes);
-  void heartbeat_answered(CommandId id, const Status& status, std::vector<Token> lost);
-  void answered(CommandId id, const Status& status);  // all others
+  void heartbeat_answered(CommandId id, HeartbeatOutcome outcome);
+  void answered(CommandId id, const Status& status);  // For all other kinds of command.
 
   // ---- delivery ----
   void delivered(const Grant& grant);
-  // Its claim was lost before it was delivered: the client learns that the number died.
+  // Tells the client that the number died, because the claim was lost before delivery.
   void lost_undelivered(const Grant& grant);
-  // Gives the grant back; the client, if it is still there, learns that the number died.
+  // Gives the grant back and tells the client, if connected, that the number died.
   void undeliverable(const Grant& grant, GiveBackReason reason);
 
-  // What to tell clients, in order.
+  // Returns the effects to perform, in order.
   std::vector<RelayEffect> take_effects();
   [[nodiscard]] bool has_effects() const { return !effects_.empty(); }
 
   [[nodiscard]] std::size_t sessions() const { return sessions_.size(); }
-  [[nodiscard]] std::size_t unanswered() const { return unanswered_; }
+  [[nodiscard]] std::size_t unanswered() const { return commands_.size(); }
 
  private:
   struct Line {
     SessionDemand demand;
     std::uint64_t request = 0;
-    bool dirty = true;     // its newest total was not forwarded on this channel
-    bool known = false;    // was forwarded at all: the ledger may have the line
-    bool refused = false;  // its newest total: the client states it again, or more
+    bool dirty = true;     // The newest total has not been forwarded on this channel.
+    bool known = false;    // Demand was forwarded at least once, so the ledger may have the line.
+    bool refused = false;  // The ledger refused the newest total; the client will restate it.
     std::size_t undelivered = 0;
   };
   // A line that the client ended and whose last grants are still being delivered.
   struct EndingLine {
     std::uint64_t request = 0;
     std::size_t undelivered = 0;
-    bool forwarded = false;  // its end, on this channel
+    bool forwarded = false;  // The end was forwarded on this channel.
     bool answered = false;
   };
   struct Session {
-    ConnectionId connection = 0;  // 0: gone, and its grants are not compared yet
+    ConnectionId connection = 0;  // 0 if the client has gone and the resync is still pending.
     ConnEpoch conn_epoch;
     bool bearer = false;
     bool attached = false;
-    bool resyncing = false;
     std::map<LineId, Line> lines;
     std::map<LineId, EndingLine> ending;
     LineId highest_line;
-    std::uint64_t credit_total = 0;  // stated, and raised by the ledger since: never more than
-                                     // what the client allows
-    OpSeq raised_through;            // operations up to here have raised it, if they were to
-    GrantNumber last_number;
-    bool lines_dirty = false;      // listed in dirty_
-    std::vector<Grant> held_back;  // arrived while resyncing
+    // The client's stated total plus the ledger's raises since. Never exceeds what the client
+    // allows.
+    std::uint64_t credit_total = 0;
+    OpSeq raised_through;  // credit_total includes the raises of operations up to this one.
+    GrantSequence grants;
+    bool lines_dirty = false;  // The session is in dirty_.
     std::size_t operations_open = 0;
-  };
-  struct Pending {
-    RelayCommand command;
-    ConnectionId connection = 0;  // 0: nobody waits for the answer
-    std::uint64_t request = 0;
-    bool open = true;
-    bool leaving = false;
   };
 
   Session* find(ConnectionId connection);
   Session* find(SessionId session, ConnEpoch conn_epoch);
-  CommandId enqueue(RelayCommand command, ConnectionId connection, std::uint64_t request);
-  Pending* find_pending(CommandId id);
-  void finish(CommandId id);
+  void give_back(const Grant& grant, GiveBackReason reason);
   void forget_requests(ConnectionId connection);
   void demand_refused(const SessionDemand& demand, ConnectionId connection, std::uint64_t request,
                       const Status& status);
@@ -143,7 +134,6 @@ class SessionRelay {
   void delivery_over(Session& session, LineId line);
   void orphan(Session& session);
   void end_session(SessionId session);
-  [[nodiscard]] CommandId end_id() const { return first_id_ + pending_.size(); }
   template <class T>
   void tell(T effect) {
     effects_.emplace_back(std::move(effect));
@@ -152,14 +142,11 @@ class SessionRelay {
   bool up_ = false;
   bool draining_ = false;
   std::map<SessionId, Session> sessions_;
-  std::unordered_map<ConnectionId, SessionId> connections_;  // looked up only, never iterated
+  // Never iterated: its order is arbitrary.
+  std::unordered_map<ConnectionId, SessionId> connections_;
 
-  std::deque<Pending> pending_;  // ids first_id_ ...
-  CommandId first_id_ = 1;
-  CommandId unsent_from_ = 1;   // commands below were sent on this channel
-  CommandId channel_from_ = 1;  // commands below may have been sent on an earlier one
-  std::size_t unanswered_ = 0;
-  std::vector<SessionId> dirty_;  // sessions with demand or ends of lines that were not forwarded
+  UnansweredCommands commands_;
+  std::vector<SessionId> dirty_;  // Sessions with demand or line ends to forward.
 
   std::vector<RelayEffect> effects_;
 };

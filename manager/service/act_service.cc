@@ -32,28 +32,26 @@ bool same(const v1::ActedRun& run, const v1::ActedItem& item) {
 
 }  // namespace
 
-Status ActService::on_act(ServerConnection& peer, const Frame& frame) {
-  auto acting = std::make_shared<Acting>();
-  BATON_RETURN_IF_ERROR(parse_metadata(frame.metadata, acting->wire));
-  BATON_RETURN_IF_ERROR(check_items("task", acting->wire.task_size(), kBatchItemsMax));
-  if (const Status status = check(acting->wire); !status.ok()) {
-    peer.send_error(frame.request_id, status);
+Status ActService::on_act(const v1::Act& request, Reply<v1::Acted> reply) {
+  BATON_RETURN_IF_ERROR(check_items("task", request.task_size(), kBatchItemsMax));
+  if (const Status status = check(request); !status.ok()) {
+    reply.fail(status);
     return {};
   }
-  acting->peer = peer.id();
-  acting->request = frame.request_id;
-  const std::uint32_t asked = acting->wire.timeout_ms();
+  auto acting = std::make_shared<Acting>();
+  acting->reply = reply;
+  acting->act = act_from_wire(request);
+  const std::uint32_t asked = request.timeout_ms();
   const Duration timeout =
       asked == 0 ? kTimeoutDefault : std::min<Duration>(Millis(asked), kTimeoutMax);
   acting->deadline = context_.loop.now() + timeout;
   acting->pause = kPauseMin;
-  acting->items.resize(static_cast<std::size_t>(acting->wire.task_size()));
-  for (int i = 0; i < acting->wire.task_size(); ++i) {
-    if (TaskId(acting->wire.task(i)).valid()) {
+  acting->items.resize(acting->act.tasks.size());
+  for (std::size_t i = 0; i < acting->act.tasks.size(); ++i) {
+    if (acting->act.tasks[i].valid()) {
       acting->open.push_back(i);
     } else {
-      acting->items[static_cast<std::size_t>(i)] =
-          outcome(ErrorCode::kNotFound, "no task has that id");
+      acting->items[i] = outcome(ErrorCode::kNotFound, "no task has that id");
     }
   }
   act(acting);
@@ -74,11 +72,10 @@ void ActService::act(const ActingPtr& acting) {
   if (!registered_()) fail_open(*acting, ErrorCode::kUnavailable, "the center cannot be reached");
   if (acting->open.empty()) return answer(*acting);
   acting->judged = acting->missing;
+  ActOn remaining{acting->act.action, {}, acting->act.reason};
+  for (const std::size_t i : acting->open) remaining.tasks.push_back(acting->act.tasks[i]);
   v1::ChannelCommands commands;
-  v1::ActOn& act_on = *commands.add_command()->mutable_act_on();
-  act_on.set_action(acting->wire.action());
-  act_on.set_reason(acting->wire.reason());
-  for (const int i : acting->open) act_on.add_task(acting->wire.task(i));
+  to_wire(remaining, commands.add_command()->mutable_act_on());
   link_.send(commands, context_.guarded([this, acting](const Status& status,
                                                        const v1::ChannelOutcomes& outcomes) {
     on_outcome(acting, status, outcomes);
@@ -90,15 +87,15 @@ void ActService::on_outcome(const ActingPtr& acting, const Status& status,
   const bool fits = outcomes.outcome_size() == 1 && outcomes.outcome(0).has_act() &&
                     outcomes.outcome(0).act().item_size() == static_cast<int>(acting->open.size());
   if (!status.ok() || !fits) {
-    // It may have been done: repeating it does no harm.
+    // The act may have been applied, but the client can safely repeat it.
     fail_open(*acting, ErrorCode::kUnavailable,
-              status.ok() ? "the center did not say what became of it" : status.message());
+              status.ok() ? "the center did not report the outcome" : status.message());
     return answer(*acting);
   }
-  std::vector<int> again;
+  std::vector<std::size_t> again;
   for (std::size_t i = 0; i < acting->open.size(); ++i) {
     const v1::ActedItem& item = outcomes.outcome(0).act().item(static_cast<int>(i));
-    acting->items[static_cast<std::size_t>(acting->open[i])] = item;
+    acting->items[acting->open[i]] = item;
     if (item.code() == v1::UNAVAILABLE) again.push_back(acting->open[i]);
   }
   acting->open = std::move(again);
@@ -110,17 +107,17 @@ void ActService::on_outcome(const ActingPtr& acting, const Status& status,
   acting->pause = std::min<Duration>(acting->pause * 2, kPauseMax);
 }
 
-// A task above created_hi: the ledger will hear of it, unless its shard says that there is none. (A
-// shard elsewhere must have said so before the ledger was asked: it may have been collected.)
+// Answers not_found for tasks that neither the ledger nor their shard knows. A peer's answer counts
+// only if it came before the ledger was asked; otherwise the task might have been reported,
+// finished and collected in between.
 void ActService::settle_missing(Acting& acting) const {
-  std::erase_if(acting.open, [&](int i) {
-    const TaskId task(acting.wire.task(i));
+  std::erase_if(acting.open, [&](std::size_t i) {
+    const TaskId task = acting.act.tasks[i];
     LogStore* log = logs_.find(task.shard());
     const bool none =
         log == nullptr ? acting.judged.contains(task) : task.offset() >= log->next_offset();
     if (!none) return false;
-    acting.items[static_cast<std::size_t>(i)] =
-        outcome(ErrorCode::kNotFound, "task " + to_string(task) + " does not exist");
+    acting.items[i] = outcome(ErrorCode::kNotFound, "task " + to_string(task) + " does not exist");
     return true;
   });
 }
@@ -128,8 +125,8 @@ void ActService::settle_missing(Acting& acting) const {
 void ActService::ask_peers(const ActingPtr& acting) {
   if (std::exchange(acting->asked_peers, true)) return;
   std::map<ShardId, std::vector<TaskId>> elsewhere;
-  for (const int i : acting->open) {
-    const TaskId task(acting->wire.task(i));
+  for (const std::size_t i : acting->open) {
+    const TaskId task = acting->act.tasks[i];
     if (logs_.find(task.shard()) == nullptr) elsewhere[task.shard()].push_back(task);
   }
   for (const auto& [shard, tasks] : elsewhere) {
@@ -142,14 +139,12 @@ void ActService::ask_peers(const ActingPtr& acting) {
 }
 
 void ActService::fail_open(Acting& acting, ErrorCode code, const std::string& why) {
-  for (const int i : std::exchange(acting.open, {})) {
-    acting.items[static_cast<std::size_t>(i)] = outcome(code, why);
+  for (const std::size_t i : std::exchange(acting.open, {})) {
+    acting.items[i] = outcome(code, why);
   }
 }
 
 void ActService::answer(const Acting& acting) {
-  ServerConnection* peer = server_->find(acting.peer);
-  if (peer == nullptr) return;
   v1::Acted acted;
   for (const v1::ActedItem& item : acting.items) {
     if (acted.run_size() > 0 && same(acted.run(acted.run_size() - 1), item)) {
@@ -163,7 +158,7 @@ void ActService::answer(const Acting& acting) {
     run.set_message(item.message());
     run.set_state(item.state());
   }
-  peer->send(v1::ACTED, acting.request, acted);
+  acting.reply(acted);
 }
 
 }  // namespace baton::manager

@@ -1,7 +1,8 @@
-// ActService: ACT of clients, what an operator wants done with single tasks.
+// ActService: forwards an operator's action on a list of tasks to the ledger.
 //
-// The ledger decides each task on its own; a task that it has not heard of yet is asked for again
-// until the request's time is over (R4), or its shard's manager says that it has none such.
+// The ledger decides about each task separately. A confirmed task may not have been reported yet,
+// so the service retries unknown tasks until the request times out or their shard turns out not to
+// contain them.
 #pragma once
 
 #include <cstdint>
@@ -14,7 +15,8 @@
 #include "proto/broker.pb.h"
 #include "proto/center.pb.h"
 
-#include "common/net/server.h"
+#include "common/base/ledger_values.h"
+#include "common/net/reply.h"
 #include "manager/service/center_link.h"
 #include "manager/service/peer_links.h"
 #include "manager/service/service_context.h"
@@ -24,7 +26,7 @@ namespace baton::manager {
 
 class ActService {
  public:
-  // `registered`: whether the center takes commands of this manager now.
+  // `registered` returns whether the center currently accepts this manager's commands.
   ActService(ServiceContext& context, ShardLogs& logs, PeerLinks& peers, CenterLink& link,
              std::function<bool()> registered)
       : context_(context),
@@ -33,23 +35,20 @@ class ActService {
         link_(link),
         registered_(std::move(registered)) {}
 
-  void set_server(Server& server) { server_ = &server; }
-
-  // Not ok: not understood (see ServerHandler::on_frame).
-  Status on_act(ServerConnection& peer, const Frame& frame);
-  // What waits is answered as unavailable, and so is what comes.
+  // Returns an error only for a malformed request (see common/net/reply.h).
+  Status on_act(const v1::Act& request, Reply<v1::Acted> reply);
+  // Makes all retries and new requests fail as unavailable.
   void drain() { draining_ = true; }
 
  private:
   struct Acting {
-    ConnectionId peer = 0;
-    std::uint64_t request = 0;
-    v1::Act wire;
-    std::vector<v1::ActedItem> items;  // outcomes, in order
-    std::vector<int> open;             // indexes of those that have none yet
+    Reply<v1::Acted> reply;
+    ActOn act;
+    std::vector<v1::ActedItem> items;  // One outcome per task.
+    std::vector<std::size_t> open;     // Indexes of the tasks without a final outcome.
     bool asked_peers = false;
-    std::set<TaskId> missing;  // at the managers of their shards, as these said
-    std::set<TaskId> judged;   // of these, when the ledger was asked last
+    std::set<TaskId> missing;  // Tasks that a peer did not find in its shard.
+    std::set<TaskId> judged;   // The value of `missing` when the ledger was last asked.
     MonoTime deadline{};
     Duration pause{};
   };
@@ -61,15 +60,14 @@ class ActService {
                   const v1::ChannelOutcomes& outcomes);
   void settle_missing(Acting& acting) const;
   void ask_peers(const ActingPtr& acting);
-  void fail_open(Acting& acting, ErrorCode code, const std::string& why);
-  void answer(const Acting& acting);
+  static void fail_open(Acting& acting, ErrorCode code, const std::string& why);
+  static void answer(const Acting& acting);
 
   ServiceContext& context_;
   ShardLogs& logs_;
   PeerLinks& peers_;
   CenterLink& link_;
   const std::function<bool()> registered_;
-  Server* server_ = nullptr;
   bool draining_ = false;
 };
 

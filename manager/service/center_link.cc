@@ -156,7 +156,7 @@ void CenterLink::on_outcomes(const Frame& frame) {
   const OutcomesDone done = std::move(found->second);
   commands_.erase(found);
   note_position(Generation(outcomes_.generation()), Lsn(outcomes_.index()));
-  done(status_from_wire(outcomes_.code(), outcomes_.message()), outcomes_);
+  done(status_from_wire(outcomes_), outcomes_);
 }
 
 void CenterLink::on_answer(const Frame& frame) {

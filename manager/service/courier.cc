@@ -9,6 +9,23 @@
 #include "manager/service/wire.h"
 
 namespace baton::manager {
+namespace {
+
+// Writes the task options that are of interest to a consumer.
+void to_delivery_options(const TaskOptions& options, v1::Delivery& out) {
+  TaskOptions shown;
+  shown.priority = options.priority;
+  shown.type = options.type;
+  shown.name = options.name;
+  shown.key = options.key;
+  shown.order_key = options.order_key;
+  shown.fair_key = options.fair_key;
+  shown.parent = options.parent;
+  shown.retry_of = options.retry_of;
+  if (shown != TaskOptions()) to_wire(shown, out.mutable_options());
+}
+
+}  // namespace
 
 std::size_t Courier::Parcel::bytes() const {
   const TaskOptions& options = task.options;
@@ -16,10 +33,11 @@ std::size_t Courier::Parcel::bytes() const {
          options.order_key.size() + options.fair_key.size() + options.name.size();
 }
 
-Courier::Courier(ServiceContext& context, ShardLogs& logs, PeerLinks& peers, RecordSource& records,
-                 SessionRelay& relay, std::size_t frame_bytes_max,
+Courier::Courier(ServiceContext& context, Outbox& outbox, ShardLogs& logs, PeerLinks& peers,
+                 RecordSource& records, SessionRelay& relay, std::size_t frame_bytes_max,
                  std::function<void()> relay_changed)
     : context_(context),
+      outbox_(outbox),
       logs_(logs),
       peers_(peers),
       records_(records),
@@ -37,11 +55,10 @@ void Courier::lost(const std::set<Token>& tokens) {
 }
 
 void Courier::pump() {
-  // A connection that is gone needs no payload, but its grants must be given back: they go on too.
+  // The grants of a closed connection proceed too, so that they are given back.
   const auto may_deliver = [this](ConnectionId connection) {
-    const ServerConnection* peer = server_->find(connection);
-    if (peer == nullptr) return true;
-    return !peer->is_behind() && !unread_.contains(connection);
+    if (!outbox_.is_open(connection)) return true;
+    return !outbox_.is_behind(connection) && !unread_.contains(connection);
   };
   while (auto fetch = table_.next_fetch(may_deliver)) start(*fetch);
 }
@@ -85,7 +102,7 @@ void Courier::on_tasks(std::uint64_t fetch, bool local, LogStore::Tasks tasks) {
   std::map<ConnectionId, std::deque<Parcel>> parcels;
   for (std::size_t i = 0; i < items.size(); ++i) {
     const Deliver& delivery = items[i].delivery;
-    // Also its payload may be gone by right: the task may have ended elsewhere, and been collected.
+    // A lost claim's payload may be missing without damage: the task may have been collected.
     if (items[i].fate != DeliveryTable::Fate::kAgain && drop_if_lost(delivery)) continue;
     switch (items[i].fate) {
       case DeliveryTable::Fate::kDeliver: {
@@ -107,7 +124,7 @@ void Courier::on_tasks(std::uint64_t fetch, bool local, LogStore::Tasks tasks) {
         give_back(delivery, GiveBackReason::kUnreachable);
         break;
       case DeliveryTable::Fate::kAgain:
-        break;  // it waits in the table
+        break;  // The table has queued it again.
     }
   }
   for (auto& [connection, group] : parcels) deliver(connection, std::move(group));
@@ -116,7 +133,6 @@ void Courier::on_tasks(std::uint64_t fetch, bool local, LogStore::Tasks tasks) {
 }
 
 void Courier::fetch_checkpoint(Parcel parcel) {
-  ++checkpoints_;
   const Grant& grant = parcel.delivery.grant;
   const ShardId shard = grant.checkpoint.shard;
   const ResultRecordId id{grant.task, grant.checkpoint_token, RecordKind::kCheckpoint,
@@ -130,13 +146,12 @@ void Courier::fetch_checkpoint(Parcel parcel) {
 }
 
 void Courier::on_checkpoint(Parcel parcel, Result<ResultContent> found) {
-  --checkpoints_;
   const ConnectionId connection = parcel.delivery.connection;
   const ErrorCode code = found.status().code();
   if (found.ok()) {
     parcel.checkpoint = std::move(found.value().bytes);
   } else if (code == ErrorCode::kNotFound || code == ErrorCode::kDataLoss) {
-    // The work begins anew, which is what happens without checkpoints.
+    // Deliver the task anyway. The consumer starts its work from the beginning.
     context_.logger.error("checkpoint lost",
                           {kv("task", parcel.delivery.grant.task), kv("status", found.status())});
   } else {
@@ -159,14 +174,14 @@ void Courier::deliver(ConnectionId connection, std::deque<Parcel> parcels) {
 }
 
 void Courier::hand_over(ConnectionId connection, std::deque<Parcel>& parcels) {
-  ServerConnection* peer = server_->find(connection);
-  // The session of the grant, not only the connection: it may have attached another one meanwhile.
-  if (peer == nullptr || relay_.session_of(connection) != parcels.front().delivery.grant.session) {
+  // The connection may have attached another session since the grant.
+  if (!outbox_.is_open(connection) ||
+      relay_.session_of(connection) != parcels.front().delivery.grant.session) {
     for (const Parcel& parcel : parcels) give_back(parcel.delivery, GiveBackReason::kUndelivered);
     return parcels.clear();
   }
   std::erase_if(parcels, [this](const Parcel& parcel) { return drop_if_lost(parcel.delivery); });
-  while (!parcels.empty() && !peer->is_behind()) {
+  while (!parcels.empty() && outbox_.is_open(connection) && !outbox_.is_behind(connection)) {
     std::vector<Parcel> frame;
     std::size_t bytes = 0;
     while (!parcels.empty() && frame.size() < kBatchItemsMax) {
@@ -175,11 +190,11 @@ void Courier::hand_over(ConnectionId connection, std::deque<Parcel>& parcels) {
       frame.push_back(std::move(parcels.front()));
       parcels.pop_front();
     }
-    send(*peer, frame);
+    send(connection, frame);
   }
 }
 
-void Courier::send(ServerConnection& peer, const std::vector<Parcel>& parcels) {
+void Courier::send(ConnectionId connection, const std::vector<Parcel>& parcels) {
   tasks_.Clear();
   pieces_.clear();
   tasks_.set_conn_epoch(parcels.front().delivery.grant.conn_epoch.value());
@@ -192,7 +207,7 @@ void Courier::send(ServerConnection& peer, const std::vector<Parcel>& parcels) {
     pieces_.push_back(parcel.task.payload);
     if (!parcel.checkpoint.empty()) pieces_.push_back(parcel.checkpoint);
   }
-  peer.send(v1::TASKS, 0, tasks_, pieces_);
+  outbox_.push(connection, tasks_, pieces_);
   context_.metrics.claims_delivered += parcels.size();
   for (const Parcel& parcel : parcels) {
     relay_.delivered(parcel.delivery.grant);

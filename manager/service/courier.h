@@ -1,8 +1,8 @@
-// Courier: brings the payloads of grants to their clients, from the local log or from the manager
-// that has them, and gives back what cannot be delivered (DeliveryTable decides).
+// Courier: fetches the payloads of grants from the local log or a peer and sends them to clients.
+// It gives back grants that cannot be delivered. DeliveryTable schedules the fetches.
 //
-// When an earlier attempt saved a checkpoint, that is fetched too, from wherever it was saved, and
-// follows the payload. One that is lost is told to the log, and the task delivered without it.
+// If an earlier attempt saved a checkpoint, that is fetched too and sent after the payload. A lost
+// checkpoint is logged, and the task is delivered without it.
 #pragma once
 
 #include <cstdint>
@@ -16,7 +16,7 @@
 
 #include "proto/broker.pb.h"
 
-#include "common/net/server.h"
+#include "common/net/reply.h"
 #include "manager/core/delivery_table.h"
 #include "manager/core/session_relay.h"
 #include "manager/service/peer_links.h"
@@ -28,23 +28,23 @@ namespace baton::manager {
 
 class Courier {
  public:
-  // `relay_changed`: the relay was told something and has commands to send.
-  Courier(ServiceContext& context, ShardLogs& logs, PeerLinks& peers, RecordSource& records,
-          SessionRelay& relay, std::size_t frame_bytes_max, std::function<void()> relay_changed);
-
-  void set_server(Server& server) { server_ = &server; }
+  // `relay_changed` is called when the relay may have new commands or effects.
+  Courier(ServiceContext& context, Outbox& outbox, ShardLogs& logs, PeerLinks& peers,
+          RecordSource& records, SessionRelay& relay, std::size_t frame_bytes_max,
+          std::function<void()> relay_changed);
 
   void add(Deliver delivery) { table_.add(std::move(delivery)); }
-  // These claims have ended: what of them is not sent yet will not be.
+  // Cancels the unsent deliveries of these claims.
   void lost(const std::set<Token>& tokens);
-  // Starts what can be started; called after a group of add(). A client that is behind with reading
-  // gets no more payloads for now: its grants wait for go_on().
+  // Starts as many fetches as possible; call it after adding deliveries. The grants of a slow
+  // reader wait until go_on().
   void pump();
-  // The client has read what it was behind with, or is gone.
+  // Call when a connection has caught up with reading or has closed.
   void go_on(ConnectionId connection);
 
   [[nodiscard]] bool idle() const {
-    return table_.waiting() == 0 && table_.in_flight() == 0 && checkpoints_ == 0 && unread_.empty();
+    return table_.waiting() == 0 && table_.in_flight() == 0 && without_checkpoint_.empty() &&
+           unread_.empty();
   }
 
  private:
@@ -53,7 +53,7 @@ class Courier {
     StoredTask task;
     std::string checkpoint;
 
-    // In a frame, beside what every delivery takes.
+    // Returns the size in a frame, without the fixed overhead of a delivery.
     [[nodiscard]] std::size_t bytes() const;
   };
 
@@ -62,26 +62,25 @@ class Courier {
   void fetch_checkpoint(Parcel parcel);
   void on_checkpoint(Parcel parcel, Result<ResultContent> found);
   void deliver(ConnectionId connection, std::deque<Parcel> parcels);
-  // Sends parcels until the client is behind; what is left waits in unread_.
+  // Sends parcels until the client falls behind, and leaves the rest in `parcels`.
   void hand_over(ConnectionId connection, std::deque<Parcel>& parcels);
-  void send(ServerConnection& peer, const std::vector<Parcel>& parcels);
-  // True: its claim was lost, and the client was told that its number died.
+  void send(ConnectionId connection, const std::vector<Parcel>& parcels);
+  // If the claim was lost, tells the client that the number died and returns true.
   bool drop_if_lost(const Deliver& delivery);
   void give_back(const Deliver& delivery, GiveBackReason reason);
 
   ServiceContext& context_;
+  Outbox& outbox_;
   ShardLogs& logs_;
   PeerLinks& peers_;
   RecordSource& records_;
   SessionRelay& relay_;
   const std::size_t payload_bytes_per_frame_;
   const std::function<void()> relay_changed_;
-  Server* server_ = nullptr;
   DeliveryTable table_;
-  std::size_t checkpoints_ = 0;  // being fetched, and their parcels:
-  std::set<std::shared_ptr<Parcel>> without_checkpoint_;
-  std::map<ConnectionId, std::deque<Parcel>> unread_;  // fetched for clients that read slowly
-  v1::Tasks tasks_;                                    // reused
+  std::set<std::shared_ptr<Parcel>> without_checkpoint_;  // Their checkpoints are being fetched.
+  std::map<ConnectionId, std::deque<Parcel>> unread_;     // Parcels that wait for slow readers.
+  v1::Tasks tasks_;                                       // Reused to avoid allocations.
   std::vector<std::string_view> pieces_;
 };
 

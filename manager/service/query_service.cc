@@ -190,9 +190,9 @@ void QueryService::ask(const QuestionPtr& question) {
 void QueryService::on_answer(const QuestionPtr& question, const Status& status,
                              const v1::ChannelAnswer& answer) {
   if (!status.ok()) return fail(*question, status);
-  Status outcome = status_from_wire(answer.code(), answer.message());
+  Status outcome = status_from_wire(answer);
   if (outcome.ok() && answer.what_case() == v1::ChannelAnswer::kAnswer) {
-    outcome = status_from_wire(answer.answer().code(), answer.answer().message());
+    outcome = status_from_wire(answer.answer());
   }
   // The task is at or above created_hi. It may be confirmed but not yet reported, so retry unless
   // its shard is local and has no such offset.

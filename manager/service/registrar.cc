@@ -40,9 +40,8 @@ void Registrar::act(const Registration::SendEnroll& step) {
   enroll.set_sealed(step.sealed.value());
   send(commands, [this](const v1::Outcome& outcome) {
     const v1::EnrollOutcome& enrolled = outcome.enroll();
-    run(machine_.enrolled(status_from_wire(enrolled.code(), enrolled.message()),
-                          ShardId(enrolled.shard()), Offset(enrolled.created_hi()),
-                          context_.loop.now()));
+    run(machine_.enrolled(status_from_wire(enrolled), ShardId(enrolled.shard()),
+                          Offset(enrolled.created_hi()), context_.loop.now()));
   });
 }
 
@@ -106,8 +105,7 @@ void Registrar::act(const Registration::SendSeal& step) {
   seal.set_next_offset(step.next_offset.value());
   send(commands, [this](const v1::Outcome& outcome) {
     const v1::SimpleOutcome& sealed = outcome.simple();
-    run(machine_.seal_answered(status_from_wire(sealed.code(), sealed.message()),
-                               context_.loop.now()));
+    run(machine_.seal_answered(status_from_wire(sealed), context_.loop.now()));
   });
 }
 

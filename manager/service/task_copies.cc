@@ -20,8 +20,8 @@ std::string name_of(v1::TaskState state) {
 // Returns ok if the center's answer allows the task to be copied.
 Status verdict(const Status& status, const v1::ChannelAnswer& answer) {
   BATON_RETURN_IF_ERROR(status);
-  BATON_RETURN_IF_ERROR(status_from_wire(answer.code(), answer.message()));
-  BATON_RETURN_IF_ERROR(status_from_wire(answer.answer().code(), answer.answer().message()));
+  BATON_RETURN_IF_ERROR(status_from_wire(answer));
+  BATON_RETURN_IF_ERROR(status_from_wire(answer.answer()));
   const v1::TaskInfo& task = answer.answer().task();
   switch (task.state()) {
     case v1::DONE:

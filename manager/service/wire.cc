@@ -1,7 +1,6 @@
 #include "manager/service/wire.h"
 
 #include <utility>
-#include <variant>
 
 namespace baton::manager {
 namespace {
@@ -42,17 +41,8 @@ void fill(const ReportRun& from, const CreatedReporter& reporter, const MachineT
 
 }  // namespace
 
-Status status_from_wire(v1::ErrorCode code, const std::string& message) {
-  if (code == v1::OK) return {};
-  return Status(from_wire(code), message);
-}
-
 Status center_too_old(const std::string& what) {
   return {ErrorCode::kUnsupportedVersion, "the center is too old for " + what + ": upgrade it"};
-}
-
-void to_wire(const RelayCommand& command, v1::Command& out) {
-  std::visit([&out](const auto& value) { to_wire(value, command_field(value, &out)); }, command);
 }
 
 void to_wire(const CreatedBatch& batch, const CreatedReporter& reporter, const MachineTime& now,
@@ -64,35 +54,11 @@ void to_wire(const CreatedBatch& batch, const CreatedReporter& reporter, const M
   for (const ReportRun& run : batch.runs) fill(run, reporter, now, takes_delays, *out.add_run());
 }
 
-ResyncResult from_wire(const v1::ResyncState& state) {
-  ResyncResult result{SessionId(from_wire(state.session())),
-                      status_from_wire(state),
-                      ConnEpoch(state.conn_epoch()),
-                      GrantNumber(state.grants()),
-                      {}};
-  for (const v1::Grant& claim : state.claim()) result.claims.push_back(grant_from_wire(claim));
-  return result;
-}
-
 RegisterAnswer from_wire(const v1::RegisterOutcome& outcome) {
   const bool known = outcome.result() >= v1::REGISTERED && outcome.result() <= v1::REGISTER_UNKNOWN;
   return {known ? static_cast<RegisterResult>(outcome.result()) : RegisterResult::kUnknown,
           Offset(outcome.created_hi()), Incarnation(outcome.incarnation()), Epoch(outcome.epoch()),
           Life(from_wire(outcome.life()))};
-}
-
-// What a consumer wants to know of what its producer asked for.
-void to_delivery_options(const TaskOptions& options, v1::Delivery& out) {
-  TaskOptions shown;
-  shown.priority = options.priority;
-  shown.type = options.type;
-  shown.name = options.name;
-  shown.key = options.key;
-  shown.order_key = options.order_key;
-  shown.fair_key = options.fair_key;
-  shown.parent = options.parent;
-  shown.retry_of = options.retry_of;
-  if (shown != TaskOptions()) to_wire(shown, out.mutable_options());
 }
 
 }  // namespace baton::manager

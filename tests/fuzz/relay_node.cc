@@ -108,13 +108,13 @@ bool RelayNode::send_some() {
 
 void RelayNode::answer(manager::CommandId id, const center::Outcome& outcome) {
   if (const auto* attach = std::get_if<AttachOutcome>(&outcome)) {
-    return relay_.attach_answered(id, attach->status, attach->conn_epoch, attach->kept);
+    return relay_.attach_answered(id, *attach);
   }
   if (const auto* operations = std::get_if<OperationsOutcome>(&outcome)) {
     return relay_.operations_answered(id, operations->outcomes);
   }
   if (const auto* heartbeat = std::get_if<HeartbeatOutcome>(&outcome)) {
-    return relay_.heartbeat_answered(id, heartbeat->status, heartbeat->lost);
+    return relay_.heartbeat_answered(id, *heartbeat);
   }
   relay_.answered(id, std::get<center::SimpleOutcome>(outcome).status);
 }

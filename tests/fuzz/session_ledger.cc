@@ -381,9 +381,9 @@ class Story {
 
   void hear(const manager::TellAttached& told) {
     Client* client = client_of(told.connection);
-    if (client == nullptr || !told.status.ok()) return;
+    if (client == nullptr || !told.outcome.status.ok()) return;
     client->attached = true;
-    const std::set<Token> kept(told.kept.begin(), told.kept.end());
+    const std::set<Token> kept(told.outcome.kept.begin(), told.outcome.kept.end());
     std::erase_if(client->held, [&](const Claim& claim) { return !kept.contains(claim.token); });
   }
   void hear(const manager::TellOperationsDone& told) {
@@ -405,7 +405,7 @@ class Story {
   void hear(const manager::TellHeartbeatDone& told) {
     Client* client = client_of(told.connection);
     if (client == nullptr) return;
-    const std::set<Token> lost(told.lost.begin(), told.lost.end());
+    const std::set<Token> lost(told.outcome.lost.begin(), told.outcome.lost.end());
     std::erase_if(client->held, [&](const Claim& claim) { return lost.contains(claim.token); });
   }
   void hear(const manager::TellClose& told) {

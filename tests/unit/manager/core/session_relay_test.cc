@@ -10,14 +10,14 @@ namespace {
 const SessionId kSession(Uuid{5, 5});
 constexpr ConnectionId kConnection = 70;
 
-// The relay with one client and a center that answers when it is told to.
+// A relay with one client. The test plays the center.
 class RelayTest {
  public:
   SessionRelay relay;
 
   RelayTest() { relay.channel_up(); }
 
-  // Effects of one kind since the last call; the others are dropped.
+  // Returns the new effects of one kind and drops the others.
   template <class Effect>
   std::vector<Effect> take() {
     std::vector<Effect> found;
@@ -40,8 +40,8 @@ class RelayTest {
     relay.attach(connection, 1, AttachSession{kSession, ConnEpoch(conn_epoch), {}, "test"});
     const auto commands = sent<AttachSession>();
     REQUIRE(commands.size() == 1);
-    relay.attach_answered(commands[0].first, Status(), ConnEpoch(conn_epoch), {});
-    REQUIRE(take<TellAttached>().at(0).status.ok());
+    relay.attach_answered(commands[0].first, {Status(), ConnEpoch(conn_epoch), {}});
+    REQUIRE(take<TellAttached>().at(0).outcome.status.ok());
   }
   void demand(std::uint32_t line, std::uint64_t total, std::uint64_t request = 2) {
     SessionDemand command;
@@ -85,13 +85,13 @@ TEST_CASE_METHOD(RelayTest, "attach is forwarded and answered once") {
   REQUIRE(commands.size() == 1);
   CHECK(commands[0].second.held == std::vector{Token(9)});
 
-  relay.attach_answered(commands[0].first, Status(), ConnEpoch(3), {Token(9)});
+  relay.attach_answered(commands[0].first, {Status(), ConnEpoch(3), {Token(9)}});
 
   const auto told = take<TellAttached>();
   REQUIRE(told.size() == 1);
   CHECK(told[0].request == 11);
-  CHECK(told[0].kept == std::vector{Token(9)});
-  relay.attach_answered(commands[0].first, Status(), ConnEpoch(3), {});
+  CHECK(told[0].outcome.kept == std::vector{Token(9)});
+  relay.attach_answered(commands[0].first, {Status(), ConnEpoch(3), {}});
   CHECK(take<TellAttached>().empty());
 }
 
@@ -99,7 +99,7 @@ TEST_CASE_METHOD(RelayTest, "each line of a bearer reaches the ledger with a tot
   AttachSession bearer{kSession, ConnEpoch(1), {}, "ada"};
   bearer.bearer = true;
   relay.attach(kConnection, 1, bearer);
-  relay.attach_answered(sent<AttachSession>().at(0).first, Status(), ConnEpoch(1), {});
+  relay.attach_answered(sent<AttachSession>().at(0).first, {Status(), ConnEpoch(1), {}});
   demand(1, 10);
   relay.end_wait(kConnection, 3, LineId(1));
   demand(2, 1);
@@ -114,14 +114,14 @@ TEST_CASE_METHOD(RelayTest, "each line of a bearer reaches the ledger with a tot
 TEST_CASE_METHOD(RelayTest, "a second session on one connection is refused") {
   attach();
   relay.attach(kConnection, 4, AttachSession{SessionId(Uuid{6, 6}), ConnEpoch(1), {}, ""});
-  CHECK(take<TellAttached>().at(0).status.code() == ErrorCode::kInvalidArgument);
+  CHECK(take<TellAttached>().at(0).outcome.status.code() == ErrorCode::kInvalidArgument);
 }
 
 TEST_CASE_METHOD(RelayTest,
                  "a later connection takes the session over and the older one is closed") {
   attach(1);
   relay.attach(71, 4, AttachSession{kSession, ConnEpoch(1), {}, ""});
-  CHECK(take<TellAttached>().at(0).status.code() == ErrorCode::kConflict);
+  CHECK(take<TellAttached>().at(0).outcome.status.code() == ErrorCode::kConflict);
 
   relay.attach(71, 5, AttachSession{kSession, ConnEpoch(2), {}, ""});
   const auto closed = take<TellClose>();
@@ -131,8 +131,7 @@ TEST_CASE_METHOD(RelayTest,
   CHECK_FALSE(relay.session_of(kConnection));
 }
 
-TEST_CASE_METHOD(RelayTest,
-                 "who leaves tells the ledger what it holds, also when the center is away") {
+TEST_CASE_METHOD(RelayTest, "a leaving client reports its claims, even when the center is away") {
   attach();
   const AttachSession leave{kSession, ConnEpoch(2), {Token(101)}, "test"};
   relay.channel_down();
@@ -159,18 +158,18 @@ TEST_CASE_METHOD(RelayTest, "only its own connection, with a higher number, lets
   const auto told = take<TellAttached>();
   REQUIRE(told.size() == 3);
   for (const TellAttached& answer : told)
-    CHECK(answer.status.code() == ErrorCode::kInvalidArgument);
+    CHECK(answer.outcome.status.code() == ErrorCode::kInvalidArgument);
   CHECK(relay.take_unsent().empty());
   CHECK(relay.session_of(kConnection) == kSession);
 }
 
 TEST_CASE_METHOD(RelayTest, "an attach that the ledger refuses leaves no session") {
   relay.attach(kConnection, 11, AttachSession{kSession, ConnEpoch(3), {}, ""});
-  relay.attach_answered(sent<AttachSession>()[0].first, Status(ErrorCode::kConflict, "later"),
-                        ConnEpoch(4), {});
+  relay.attach_answered(sent<AttachSession>()[0].first,
+                        {Status(ErrorCode::kConflict, "later"), ConnEpoch(4), {}});
   const auto told = take<TellAttached>();
-  CHECK(told.at(0).status.code() == ErrorCode::kConflict);
-  CHECK(told.at(0).conn_epoch == ConnEpoch(4));
+  CHECK(told.at(0).outcome.status.code() == ErrorCode::kConflict);
+  CHECK(told.at(0).outcome.conn_epoch == ConnEpoch(4));
   CHECK(relay.sessions() == 0);
 }
 
@@ -210,7 +209,7 @@ TEST_CASE_METHOD(RelayTest, "demand that came before the attach was answered lea
   demand(1, 4);
   const auto ids = relay.take_unsent();
   REQUIRE(ids.size() == 1);
-  relay.attach_answered(ids[0], Status(), ConnEpoch(1), {});
+  relay.attach_answered(ids[0], {Status(), ConnEpoch(1), {}});
   CHECK(sent<SessionDemand>().size() == 1);
 }
 
@@ -226,7 +225,7 @@ TEST_CASE_METHOD(RelayTest,
   for (const auto& [id, command] : sent<SessionDemand>()) CHECK(command.line != LineId(5));
 }
 
-TEST_CASE_METHOD(RelayTest, "the end of a wait is told after the last delivery of its line") {
+TEST_CASE_METHOD(RelayTest, "the end of a wait is confirmed after the last delivery of its line") {
   attach();
   demand(1, 4);
   sent<SessionDemand>();
@@ -234,7 +233,7 @@ TEST_CASE_METHOD(RelayTest, "the end of a wait is told after the last delivery o
   relay.end_wait(kConnection, 33, LineId(1));
   const auto commands = sent<SessionEndWait>();
   REQUIRE(commands.size() == 1);
-  give(2);  // crossed it
+  give(2);  // This grant crosses the end of the wait.
   CHECK(take<Deliver>().size() == 2);
 
   relay.answered(commands[0].first, Status());
@@ -260,17 +259,17 @@ TEST_CASE_METHOD(RelayTest,
   REQUIRE(ids.size() == 1);
   const auto& command = std::get<SessionDemand>(relay.command(ids[0]));
   CHECK(command.line == LineId(1));
-  CHECK(command.total == 2);  // the session's, though line 2 told it
+  CHECK(command.total == 2);  // Line 2 stated it, but the total belongs to the session.
 }
 
-TEST_CASE_METHOD(RelayTest, "what an ended line had demanded is told again by another one") {
+TEST_CASE_METHOD(RelayTest, "another line restates the total of an ended line") {
   attach();
   demand(1, 1);
   demand(2, 2);
   REQUIRE(sent<SessionDemand>().size() == 2);
   const bool ends_before_the_loss = GENERATE(false, true);
   if (ends_before_the_loss) relay.end_wait(kConnection, 33, LineId(2));
-  relay.channel_down();  // the ledger may not have heard of any, or has voided the credit since
+  relay.channel_down();  // The ledger may have missed the demand or voided the credit.
   if (!ends_before_the_loss) relay.end_wait(kConnection, 33, LineId(2));
   relay.channel_up();
 
@@ -313,11 +312,11 @@ TEST_CASE_METHOD(RelayTest, "a wait that ends before the session is attached is 
   CHECK(take<TellWaitEnded>().size() == 1);
   const std::vector<CommandId> ids = relay.take_unsent();
   REQUIRE(ids.size() == 1);
-  relay.attach_answered(ids[0], Status(), ConnEpoch(1), {});
+  relay.attach_answered(ids[0], {Status(), ConnEpoch(1), {}});
   CHECK(relay.take_unsent().empty());
 }
 
-TEST_CASE_METHOD(RelayTest, "operations that are refused here are told as forgotten") {
+TEST_CASE_METHOD(RelayTest, "operations that are refused here are reported as forgotten") {
   relay.operations(kConnection, 4, OpSeq(), one_ack(1));
   CHECK(take<Forgotten>().at(0).operations.at(0).seq == OpSeq(1));
   attach();
@@ -341,7 +340,7 @@ TEST_CASE_METHOD(RelayTest,
 
 TEST_CASE_METHOD(RelayTest, "a grant of a session or connection that is not here is given back") {
   attach(2);
-  give(1);  // of conn_epoch 1
+  give(1);  // The grant has conn_epoch 1.
   const auto commands = sent<GiveBack>();
   REQUIRE(commands.size() == 1);
   CHECK(commands[0].second.reason == GiveBackReason::kUndelivered);
@@ -372,12 +371,12 @@ TEST_CASE_METHOD(RelayTest, "a total that was stated before operations goes befo
 }
 
 TEST_CASE_METHOD(RelayTest,
-                 "a grant of a session that was there before ends nothing of the next one") {
+                 "a grant of a connection's previous session does not affect the next one") {
   attach();
   give(1);
-  attach(2, 71);  // the session goes to another connection, and another one comes to its own
+  attach(2, 71);  // The session moves, and another session takes its old connection.
   relay.attach(kConnection, 4, AttachSession{SessionId(Uuid{6, 6}), ConnEpoch(1), {}, ""});
-  relay.attach_answered(sent<AttachSession>().at(0).first, Status(), ConnEpoch(1), {});
+  relay.attach_answered(sent<AttachSession>().at(0).first, {Status(), ConnEpoch(1), {}});
   relay.take_effects();
   relay.lost_undelivered(grant(1));
   relay.undeliverable(grant(1), GiveBackReason::kUnreachable);
@@ -419,14 +418,14 @@ TEST_CASE_METHOD(RelayTest, "without the center heartbeats, attaches and new lin
   sent<SessionHeartbeat>();
 
   relay.channel_down();
-  CHECK(take<TellHeartbeatDone>().at(0).status.code() == ErrorCode::kUnavailable);
+  CHECK(take<TellHeartbeatDone>().at(0).outcome.status.code() == ErrorCode::kUnavailable);
   relay.heartbeat(kConnection, 9, {Token(1)});
   CHECK(take<TellHeartbeatDone>().at(0).request == 9);
   relay.attach(71, 10, AttachSession{SessionId(Uuid{6, 6}), ConnEpoch(1), {}, ""});
-  CHECK(take<TellAttached>().at(0).status.code() == ErrorCode::kUnavailable);
+  CHECK(take<TellAttached>().at(0).outcome.status.code() == ErrorCode::kUnavailable);
   demand(2, 8, 12);
   CHECK(take<TellError>().at(0).request == 12);
-  demand(1, 8);  // more credit for a line that is open is no claim of its own
+  demand(1, 8);  // Raising the credit of an open line does not fail.
   CHECK(take<TellError>().empty());
   relay.channel_up();
   CHECK(sent<SessionDemand>().at(0).second.total == 8);
@@ -437,7 +436,7 @@ TEST_CASE_METHOD(RelayTest,
   relay.attach(kConnection, 1, AttachSession{kSession, ConnEpoch(1), {}, ""});
   sent<AttachSession>();
   relay.channel_down();
-  CHECK(take<TellAttached>().at(0).status.code() == ErrorCode::kUnavailable);
+  CHECK(take<TellAttached>().at(0).outcome.status.code() == ErrorCode::kUnavailable);
   relay.channel_up();
   relay.attach(kConnection, 2, AttachSession{kSession, ConnEpoch(2), {}, ""});
   CHECK(sent<AttachSession>().size() == 1);
@@ -482,7 +481,7 @@ TEST_CASE_METHOD(RelayTest, "what was granted while channel and client were lost
 
   const auto deliveries = take<Deliver>();
   REQUIRE(deliveries.size() == 1);
-  CHECK(deliveries[0].connection == 0);  // nobody's: the courier gives it back
+  CHECK(deliveries[0].connection == 0);  // The courier will give it back.
   CHECK(deliveries[0].grant.token == Token(102));
   CHECK(relay.sessions() == 0);
   relay.undeliverable(deliveries[0].grant, GiveBackReason::kUndelivered);
@@ -591,7 +590,7 @@ TEST_CASE_METHOD(RelayTest,
   attach();
   demand(1, 2);
   sent<SessionDemand>();
-  for (const std::uint64_t seq : {1U, 2U, 2U}) {  // a repetition raises nothing
+  for (const std::uint64_t seq : {1U, 2U, 2U}) {  // A repetition does not raise the credit.
     relay.operations(kConnection, 5, OpSeq(), one_ack_and_next(seq));
     const auto ops = sent<SessionOperations>();
     relay.operations_answered(ops.at(0).first, {{OpSeq(seq), ErrorCode::kOk, "", false}});
@@ -612,7 +611,7 @@ TEST_CASE_METHOD(RelayTest, "an operation answered on a later channel states its
   demand(1, 2);
   sent<SessionDemand>();
   relay.operations(kConnection, 5, OpSeq(), one_ack_and_next(1));
-  sent<SessionOperations>();  // executed, and its raise void, while the channel was gone
+  sent<SessionOperations>();  // The ledger applies it, then voids the credit.
   relay.channel_down();
   relay.channel_up();
   const auto first = sent<SessionOperations>();
@@ -656,7 +655,7 @@ TEST_CASE_METHOD(RelayTest, "requests of a connection without a session are refu
   for (const TellError& error : errors) CHECK(error.status.code() == ErrorCode::kInvalidArgument);
 }
 
-TEST_CASE_METHOD(RelayTest, "saving progress raises no credit, whatever it wants next") {
+TEST_CASE_METHOD(RelayTest, "saving progress raises no credit, even with wants_next") {
   attach();
   demand(1, 4);
   const auto demands = sent<SessionDemand>();
@@ -680,7 +679,7 @@ LostClaim lost_claim(std::uint64_t token, std::uint64_t conn_epoch = 1) {
       Token(token), LostCause::kCancelled};
 }
 
-TEST_CASE_METHOD(RelayTest, "lost claims are told to the connection of their session, together") {
+TEST_CASE_METHOD(RelayTest, "lost claims are sent to the connection of their session, together") {
   attach();
   const std::vector<LostClaim> claims = {lost_claim(101), lost_claim(102)};
   relay.lost(claims);
@@ -693,7 +692,7 @@ TEST_CASE_METHOD(RelayTest, "lost claims are told to the connection of their ses
   CHECK(told[0].claims[1].cause == LostCause::kCancelled);
 }
 
-TEST_CASE_METHOD(RelayTest, "lost claims of another connection or session are told to nobody") {
+TEST_CASE_METHOD(RelayTest, "lost claims of another connection or session are ignored") {
   attach(2);
   LostClaim foreign = lost_claim(101, 2);
   foreign.session = SessionId(Uuid{6, 6});
