@@ -3,14 +3,13 @@
 #include "client/operations.h"
 #include "client/session_wire.h"
 #include "common/base/limits.h"
-#include "common/base/wire_ledger.h"
 
 namespace baton::client {
 namespace {
 
 constexpr Duration kOperationPatience = std::chrono::seconds(10);
-// The ledger forgets a silent session whose manager is cut off, and would then refuse its operations.
-// Long before that the link is dropped, and the next operation attaches again.
+// The ledger forgets an idle session whose manager is cut off, and then refuses its operations.
+// Drop the link long before that, so that the next operation attaches again.
 constexpr Duration kOperationsIdleMax = kSessionIdleMax / 10;
 constexpr std::size_t kOpenOperationsMax = 16'384;
 constexpr std::size_t kOpenOperationBytesMax = std::size_t{128} << 20;
@@ -81,7 +80,7 @@ void BearerOperations::finish(OpSeq seq, OperationResult result) {
 void BearerOperations::turn() {
   const MonoTime now = env_.loop.now();
   expire(now);
-  // With its connection the manager forgets what it keeps for an absent center.
+  // Closing the connection makes the manager drop the operations it holds for an absent center.
   if (now >= sender_.answer_due() || now >= heard_at_ + kOperationsIdleMax) {
     link_.reset();
     sender_.connection_lost();

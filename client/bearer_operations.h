@@ -1,8 +1,8 @@
-// BearerOperations: the operations of all bearers of one client, batched over one session (R11).
+// BearerOperations: batches the operations of all bearers of one client over one session.
 //
-// The session has no name and never claims. An operation is repeated when its connection is lost, and
-// never after an answer: the callers are strangers to each other, and one that keeps failing must not
-// fill the window of all. On the loop only.
+// The session has no name and never claims tasks. An operation is resent after a lost connection,
+// but never after an answer: the callers are independent, and one that keeps failing must not fill
+// the shared window. Use only on the loop thread.
 #pragma once
 
 #include <cstddef>
@@ -19,14 +19,15 @@ namespace baton::client {
 
 class BearerOperations {
  public:
-  // Gets each callback with its result, to run it later.
+  // Receives each callback with its result, and must run it later.
   using Answered = std::function<void(OperationCallback, OperationResult)>;
 
   BearerOperations(BearerEnvironment& environment, Answered answered);
 
-  // retry_later: too many have no answer yet. unavailable: none came within 10 s.
+  // Fails with retry_later if too many operations are unanswered, and with unavailable after 10 s
+  // without an answer.
   void submit(PendingOperation operation);
-  // Nobody has seen it. This is tried for as long as it takes.
+  // Releases a claim that no caller has seen. There is no timeout.
   void give_back(const Delivery& delivery);
 
  private:
@@ -40,11 +41,11 @@ class BearerOperations {
   BearerEnvironment& env_;
   const Answered answered_;
   const Uuid session_;
-  std::optional<BearerLink> link_;  // while it is in use
-  MonoTime heard_at_{};             // of the ledger; or when the link was made
+  std::optional<BearerLink> link_;  // Unset while idle.
+  MonoTime heard_at_{};             // The ledger's last answer, or when the link was made.
   OperationQueue queue_;
-  std::size_t bytes_ = 0;                             // in queue_
-  std::deque<std::pair<MonoTime, OpSeq>> deadlines_;  // in order; some have their answer
+  std::size_t bytes_ = 0;                             // Payload bytes in queue_.
+  std::deque<std::pair<MonoTime, OpSeq>> deadlines_;  // Sorted; may include answered ones.
   OperationSender sender_;
   TurnTimer turns_;
 };

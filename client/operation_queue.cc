@@ -8,8 +8,8 @@
 namespace baton::client {
 namespace {
 
-// One operation in a message takes no more than this beside its text; and what the message itself
-// takes.
+// Upper bounds for the encoded size of one operation without its strings, and for the rest of the
+// message.
 constexpr std::size_t kOperationBytes = 56;
 constexpr std::size_t kMetadataSpare = 1024;
 
@@ -53,7 +53,7 @@ std::size_t OperationQueue::send_all_again() {
 void OperationQueue::send_again(OpSeq seq) {
   PendingOperation* operation = find(seq);
   if (operation == nullptr) return;
-  // The first sending may have been accepted, and its raise spent: a repetition raises nothing.
+  // The first copy may already have raised the credit, and a repetition does not raise it again.
   operation->anticipated = operation->anticipated && !operation->sent;
   to_send_.insert(seq);
 }

@@ -1,7 +1,7 @@
-// OperationQueue: the operations of a session that have no answer yet, numbered without gaps (R11).
+// OperationQueue: the unanswered operations of a session, numbered without gaps.
 //
-// An operation is repeated, under its number, on every connection until it is answered. Values
-// only.
+// An operation is resent on every new connection until it is answered. It keeps its number, so the
+// ledger applies it only once. This class does no I/O.
 #pragma once
 
 #include <cstddef>
@@ -32,43 +32,44 @@ struct PendingOperation : Operation {
 
 class OperationQueue {
  public:
-  // Gives it the next number.
+  // Assigns the next sequence number.
   PendingOperation& add(PendingOperation operation);
 
-  // Null when it is answered, or was never there.
+  // Returns null if the operation is answered or unknown.
   [[nodiscard]] PendingOperation* find(OpSeq seq);
 
-  // Marks it answered and moves answered_through() on. References to it end.
+  // Removes the operation, invalidating references to it, and advances answered_through().
   PendingOperation take_answered(OpSeq seq);
 
-  // A new connection: everything without an answer is to be sent again. Returns how many of those
-  // had been sent before.
+  // Schedules all unanswered operations for a new connection. Returns how many had been sent
+  // before.
   std::size_t send_all_again();
-  // The answer asked for patience, or the request was lost.
+  // Schedules one operation again, after a retriable error or a lost request.
   void send_again(OpSeq seq);
 
-  // The next ones to send, in order, at most `items_max` and, from the second on, within
-  // `bytes_max` of payload and what a frame's metadata may have. They count as sent from now on.
+  // Returns the next batch in order and marks it as sent. The batch has at most `items_max`
+  // operations. Unless it has only one, it also stays within `bytes_max` of payload and a frame's
+  // metadata limit.
   std::vector<PendingOperation*> take_to_send(std::size_t items_max, std::size_t bytes_max,
                                               MonoTime now);
   [[nodiscard]] bool has_to_send() const { return !to_send_.empty(); }
 
-  // We have the answers of all up to this one.
+  // Returns the number up to which all operations are answered.
   [[nodiscard]] OpSeq answered_through() const { return OpSeq(first_.value() - 1); }
   [[nodiscard]] bool empty() const { return operations_.empty(); }
-  // True while the ledger can remember the outcome of one more.
+  // Returns true if the ledger has room to remember this operation's outcome.
   [[nodiscard]] bool may_send(OpSeq seq) const;
-  // Our statement of credit may have met these in either order: none of them is anticipated any
-  // more.
+  // Clears `anticipated` on all sent operations. Call it when they may have reached the ledger
+  // either before or after our stated credit.
   void forget_anticipation();
-  // Claims that are given back unstarted, without an answer so far.
+  // Returns the tokens of unanswered releases whose work never started.
   [[nodiscard]] std::vector<Token> unstarted() const;
-  // The callbacks of all that are unanswered, which then are forgotten.
+  // Drops all unanswered operations and returns their callbacks.
   std::vector<OperationCallback> abandon();
 
  private:
-  OpSeq first_{1};                           // of operations_.front()
-  std::deque<PendingOperation> operations_;  // dense from first_; the front has no answer
+  OpSeq first_{1};                           // The number of operations_.front().
+  std::deque<PendingOperation> operations_;  // Has no gaps. The front is unanswered.
   std::set<OpSeq> to_send_;
 };
 

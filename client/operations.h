@@ -1,4 +1,4 @@
-// Operations as their callers word them, and the limits that are checked before one is sent.
+// Builds operations from the library's public options and validates them before sending.
 #pragma once
 
 #include <string>
@@ -8,12 +8,12 @@
 
 namespace baton::client {
 
-// Task and token are left for the caller to fill in.
+// The caller must fill in the task and the token.
 PendingOperation ack_operation(std::string result, AckOptions options, OperationCallback done);
 PendingOperation nack_operation(std::string reason, NackOptions options, OperationCallback done);
 PendingOperation save_operation(Progress progress, OperationCallback done);
 
-// invalid_argument or too_large, with what is over its limit.
+// Returns invalid_argument or too_large, naming the offending value.
 Status check_operation(const PendingOperation& operation);
 
 }  // namespace baton::client

@@ -1,7 +1,7 @@
-// The ledger's commands: what an entry of the log asks the ledger to do.
+// The commands that log entries contain: one struct per command of proto/center.proto.
 //
-// Plain values, one struct per command of proto/center.proto (center/storage/command_codec.h
-// translates). docs/rules.md has the rules (R1 ...) that comments cite.
+// The structs shared with managers are in common/base/ledger_values.h.
+// center/storage/command_codec.h converts commands to and from their messages.
 #pragma once
 
 #include <cstdint>
@@ -25,7 +25,7 @@ struct Enroll {
   StoreId store;
   std::string name;
   std::string address;
-  ShardId sealed;  // set: that shard was sealed, a new one is wanted
+  ShardId sealed;  // If set, this shard was sealed and the store needs a new one.
 };
 
 struct Register {
@@ -42,23 +42,24 @@ struct Register {
 // `count` tasks with consecutive offsets and the same attributes.
 struct CreatedRun {
   std::uint32_t count = 0;
-  WallTime stored;    // 0: as the whole message says
-  std::string queue;  // empty: queue_id names it
+  WallTime stored;    // 0 means Created::wall.
+  std::string queue;  // If empty, queue_id identifies the queue.
   QueueId queue_id;
   std::uint32_t priority = kPriorityDefault;
-  ProducerId producer;  // none: not part of a producer's sequence
-  ProducerSeq seq;      // of the first task
+  ProducerId producer;  // Unset if the tasks have no sequence numbers.
+  ProducerSeq seq;      // The first task's sequence number.
   ProducerSeq resolved_below;
-  bool waits = false;    // moved: confirmed only by the ledger
-  bool is_void = false;  // waited in an earlier epoch: nobody was told that they exist
+  bool waits = false;    // The manager confirms these tasks only after the ledger has answered.
+  bool is_void = false;  // They waited in an earlier epoch and were never confirmed.
   std::vector<ShardId> maybe_at;
-  std::vector<std::uint64_t> content_hash;  // one per task where `waits`
-  bool unreadable = false;  // damaged before they were reported: quarantined from the start
-  // priority and key in it are not used: they are above, and a hash.
+  std::vector<std::uint64_t> content_hash;  // One per task if `waits` is set.
+  bool unreadable = false;  // They were damaged before being reported, and start quarantined.
+  // options.priority and options.key are unused: see `priority` and `key_hash`.
   TaskOptions options;
-  std::vector<Uuid> key_hash;                // one per task with an idempotency key; else empty
-  std::vector<std::uint32_t> payload_bytes;  // one for all, or one per task; none: not known
-  // It waits by its nature (key, order, parent): no plain record has its number anywhere.
+  std::vector<Uuid> key_hash;                // One per task, or empty without idempotency keys.
+  std::vector<std::uint32_t> payload_bytes;  // One for all, one per task, or empty if unknown.
+  // The tasks wait because of a key, an order or a parent, so no shard has a plain record with the
+  // same sequence number.
   bool only_waits = false;
 };
 
@@ -98,8 +99,7 @@ struct Seal {
 struct TermStart {
   Term term;
   ClusterId cluster;
-  // Of the machine of the center that leads from now on: which start of it this is (none: not
-  // known), and what its monotonic clock and its calendar say.
+  // The boot id (unset if unknown), monotonic clock and wall clock of the new leader's machine.
   Uuid boot{};
   Millis clock{0};
   WallTime wall{};
@@ -107,8 +107,8 @@ struct TermStart {
 
 struct Tick {
   Millis elapsed{0};
-  WallTime wall;      // the median of all clocks
-  Millis own_off{0};  // how far the center's own is ahead of that
+  WallTime wall;      // The median of all wall clocks.
+  Millis own_off{0};  // How far the center's clock is ahead of the median.
 };
 
 struct Remove {
@@ -121,7 +121,7 @@ struct Quarantine {
   std::vector<Offset> offsets;
 };
 
-// Makes the queue if there is none.
+// Creates the queue if it does not exist.
 struct SetQueue {
   std::string queue;
   QueueChange change;
@@ -131,12 +131,13 @@ struct Purge {
   std::string queue;
 };
 
-// Only one that is empty and unused.
+// Fails unless the queue is empty and unused.
 struct RemoveQueue {
   std::string queue;
 };
 
-// A manager's share of what a limited queue may still take; absolute numbers (R22).
+// Requests a manager's share of a limited queue. The numbers are absolute, so repeating the command
+// is harmless.
 struct Borrow {
   std::string queue;
   std::uint64_t have_tasks = 0;
@@ -153,17 +154,17 @@ using Command =
                  ShardOffline, Seal, TermStart, Tick, Remove, Quarantine, Continue, SetQueue, ActOn,
                  Purge, Borrow, RemoveQueue>;
 
-// What one manager sent in one frame. Refused whole (denied) when its incarnation is not the
-// manager's current one, or when the manager was declared offline and has not registered again;
-// incarnation 0 is the center itself, and the only one that enroll and register need.
+// The commands that one manager sent in one frame. The whole batch is denied if its incarnation is
+// stale, or if the manager was declared offline and has not registered again. Incarnation 0 is used
+// by the center itself, and for Enroll and Register.
 struct Batch {
   Incarnation incarnation;
   std::vector<Command> commands;
 };
 
-// The rules that an entry is applied by, for ever: those of the version that wrote it. A change of
-// what an entry does to the ledger gets a new number, and where the rules part ways the code asks
-// for it. 1: 0.1.0. 3: types and names of tasks, bearer sessions, who came and went.
+// An entry is always applied by the rules of the version that wrote it. Any change to the effect of
+// an entry needs a new number, which the code checks where behavior differs. 1 is release 0.1.0. 3
+// adds task types and names, bearer sessions and presence events.
 enum class Rules : std::uint8_t { k1 = 1, k2 = 2, k3 = 3 };
 inline constexpr Rules kRulesNewest = Rules::k3;
 
@@ -172,8 +173,8 @@ struct Entry {
   Lsn index;
   std::vector<Batch> batches;
   Rules rules = kRulesNewest;
-  // What the clock that its term began with said when it was proposed: real time goes on to there
-  // (R15). None: an entry of 0.1.0, or the first of a term.
+  // The leader's monotonic clock (see TermStart) when the entry was proposed; the ledger's real
+  // time advances to it. Unset in entries of 0.1.0 and in the first entry of a term.
   std::optional<Millis> clock = {};
 };
 

@@ -1,9 +1,8 @@
-// Commands between their wire form (proto/center.proto, also what the log stores) and the ledger's
-// values.
+// Converts commands to and from their messages (proto/center.proto), which the log also stores.
 //
-// Every number and name that arrives is checked here, before it can become part of an entry: the
-// ledger sees only values that its types can hold. What is wrong is answered, never stored and
-// never fatal.
+// Decoding validates every number and name before it can enter the log, so the ledger sees only
+// values that its types can hold. An invalid command is refused; it is never stored and never
+// fatal.
 #pragma once
 
 #include "proto/center.pb.h"
@@ -13,16 +12,17 @@
 
 namespace baton::center {
 
-// invalid_argument names the field that is out of its range (docs/protocol.md has the limits).
+// Returns invalid_argument, naming the field, if a limit of docs/protocol.md is exceeded.
 Result<Command> decode_command(const v1::Command& wire);
 
 void encode_command(const Command& command, v1::Command* wire);
 
-// True for what only the center itself may ask for: tick, term start, continue, shard offline, and
-// the removal of a manager, which a client asks for by a query.
+// Returns true for commands that only the center may propose: tick, term start, continue, shard
+// offline, and remove (which clients request through a query).
 bool is_center_command(const v1::Command& wire);
 
-// How many tasks, sessions or tokens the command may touch: what an entry is filled by (R21).
+// Returns how many tasks, sessions or tokens the command may touch. This limits the work in one
+// entry.
 std::size_t command_weight(const v1::Command& wire);
 
 }  // namespace baton::center

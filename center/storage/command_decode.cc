@@ -11,7 +11,7 @@
 namespace baton::center {
 namespace {
 
-// Longest host name (253) with a port.
+// The longest host name (253 bytes) plus a port.
 constexpr std::size_t kAddressBytesMax = 260;
 
 Status invalid(const char* what) { return Status(ErrorCode::kInvalidArgument, what); }
@@ -20,7 +20,7 @@ Status check(bool condition, const char* what) { return condition ? Status() : i
 
 bool is_shard(std::uint32_t shard) { return shard >= 1 && shard <= kShardIdMax; }
 bool is_offset(std::uint64_t offset) { return offset >= 1 && offset <= kOffsetMax; }
-// One past the last offset is a bound, too.
+// A bound may be one past the last offset.
 bool is_bound(std::uint64_t offset) { return offset >= 1 && offset <= kOffsetMax + 1; }
 bool is_uuid(const v1::Uuid& uuid) { return uuid.hi() != 0 || uuid.lo() != 0; }
 bool is_task(std::uint64_t task) { return TaskId(task).valid(); }
@@ -30,7 +30,7 @@ Result<Command> decode(const v1::Enroll& wire) {
   BATON_RETURN_IF_ERROR(validate_manager_name(wire.name()));
   BATON_RETURN_IF_ERROR(
       check(wire.address().size() <= kAddressBytesMax, "enroll: address too long"));
-  BATON_RETURN_IF_ERROR(check(wire.sealed() <= kShardIdMax, "enroll: sealed is no shard"));
+  BATON_RETURN_IF_ERROR(check(wire.sealed() <= kShardIdMax, "enroll: sealed is not a valid shard"));
   return Command(Enroll{StoreId(from_wire(wire.store())), wire.name(), wire.address(),
                         ShardId(wire.sealed())});
 }
@@ -58,18 +58,18 @@ Result<Command> decode(const v1::Register& wire) {
 Status check_producer(const v1::CreatedRun& wire) {
   if (!is_uuid(wire.producer()))
     return check(!wire.waits(), "created: a waiting run has no producer");
-  // With this a manager checks before it confirms: what it confirmed is never refused here (R1).
+  // Managers run the same check before confirming, so a confirmed task is never refused here.
   BATON_RETURN_IF_ERROR(validate_producer_seqs(wire.seq(), wire.count()));
-  // What waits is told apart from another use of the same number by its content (R5).
+  // The content hash distinguishes a repetition from another task with the same sequence number.
   const int hashes = wire.waits() ? static_cast<int>(wire.count()) : 0;
   return check(wire.content_hash_size() == hashes,
                "created: content_hash must be one per waiting task");
 }
 
-// The manager checked the same before it confirmed (R1).
+// Managers run the same checks before confirming, so a confirmed task is never refused here.
 Status check_options(const v1::CreatedRun& wire, const TaskOptions& options) {
   BATON_RETURN_IF_ERROR(validate_task_options(options));
-  BATON_RETURN_IF_ERROR(check(options.key.empty(), "created: options that are not the ledger's"));
+  BATON_RETURN_IF_ERROR(check(options.key.empty(), "created: options must not contain the key"));
   const int keys = static_cast<int>(2 * wire.count());
   BATON_RETURN_IF_ERROR(check(wire.key_hash_size() == 0 || wire.key_hash_size() == keys,
                               "created: key_hash must be two per task"));
@@ -78,12 +78,12 @@ Status check_options(const v1::CreatedRun& wire, const TaskOptions& options) {
                               "created: payload_bytes must be one, or one per task"));
   const bool needs_ledger = options.waits_for_ledger() || wire.key_hash_size() > 0;
   return check(!needs_ledger || wire.waits() || wire.is_void() || wire.unreadable(),
-               "created: a task that the ledger decides about does not wait for it");
+               "created: a task with a key, an order or relations must wait for the ledger");
 }
 
 Result<CreatedRun> decode_run(const v1::CreatedRun& wire) {
-  BATON_RETURN_IF_ERROR(
-      check(wire.count() >= 1 && wire.count() <= kCreatedTasksMax, "created: count of a run"));
+  BATON_RETURN_IF_ERROR(check(wire.count() >= 1 && wire.count() <= kCreatedTasksMax,
+                              "created: count of a run out of range"));
   if (wire.queue().empty()) {
     BATON_RETURN_IF_ERROR(check(wire.queue_id() != 0, "created: no queue"));
   } else {
@@ -117,7 +117,7 @@ Result<CreatedRun> decode_run(const v1::CreatedRun& wire) {
     run.key_hash.push_back(Uuid{wire.key_hash(i), wire.key_hash(i + 1)});
   }
   for (const std::uint32_t shard : wire.maybe_at()) {
-    BATON_RETURN_IF_ERROR(check(is_shard(shard), "created: maybe_at names no shard"));
+    BATON_RETURN_IF_ERROR(check(is_shard(shard), "created: maybe_at contains an invalid shard"));
     run.maybe_at.emplace_back(shard);
   }
   return run;
@@ -197,7 +197,7 @@ Status check_operation(const v1::LedgerOperation& wire) {
   if (wire.kind() == v1::EXTEND) BATON_RETURN_IF_ERROR(validate_lease(Millis(wire.lease_ms())));
   if (wire.result_lsn() != 0) {
     BATON_RETURN_IF_ERROR(
-        check(is_shard(wire.result_shard()), "operation: result_shard is no shard"));
+        check(is_shard(wire.result_shard()), "operation: result_shard is not a valid shard"));
     BATON_RETURN_IF_ERROR(
         check(wire.result_bytes() <= kResultBytesMax, "operation: result too large"));
   }
@@ -294,7 +294,7 @@ Result<Command> decode(const v1::Quarantine& wire) {
 Result<Command> decode(const v1::SetQueue& wire) {
   BATON_RETURN_IF_ERROR(validate_queue_name(wire.queue()));
   const QueueChange change = queue_change_from_wire(wire.settings());
-  // Each value is checked here; what they mean together, when they are applied.
+  // The ledger validates the combined settings when it applies the change.
   BATON_RETURN_IF_ERROR(check(changed(QueueSettings(), change).keep <= KeepFinished::kAll,
                               "set_queue: unknown keep"));
   return Command(SetQueue{wire.queue(), change});
@@ -305,7 +305,7 @@ Result<Command> decode(const v1::ActOn& wire) {
       check(wire.action() >= v1::CANCEL && wire.action() <= v1::KILL, "act_on: unknown action"));
   BATON_RETURN_IF_ERROR(
       check(wire.task_size() >= 1 && wire.task_size() <= static_cast<int>(kBatchItemsMax),
-            "act_on: 1 to 1024 tasks"));
+            "act_on: needs 1 to 1024 tasks"));
   BATON_RETURN_IF_ERROR(check(wire.reason().size() <= kReasonBytesMax, "act_on: reason too long"));
   return Command(act_from_wire(wire));
 }
@@ -381,7 +381,7 @@ Result<Command> decode_command(const v1::Command& wire) {
     case v1::Command::KIND_NOT_SET:
       break;
   }
-  return invalid("a command that this center does not know");
+  return invalid("this center does not know the command");
 }
 
 bool is_center_command(const v1::Command& wire) {
@@ -405,7 +405,7 @@ std::size_t command_weight(const v1::Command& wire) {
       return std::max<std::size_t>(tasks, 1);
     }
     case v1::Command::kAttach:
-      return kSessionWindowMax;  // all that the session claims may come back
+      return kSessionWindowMax;  // All of the session's claims may be given back.
     case v1::Command::kOperations:
       return 1 + static_cast<std::size_t>(wire.operations().operation_size());
     case v1::Command::kHeartbeat:

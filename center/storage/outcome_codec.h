@@ -1,4 +1,4 @@
-// What the ledger answers, in the wire form of proto/center.proto.
+// Converts the ledger's outcomes to their messages (proto/center.proto).
 #pragma once
 
 #include "proto/center.pb.h"
@@ -10,8 +10,8 @@ namespace baton::center {
 
 void encode_outcome(const Outcome& outcome, v1::Outcome* wire);
 
-// The answer to a command that never reached the ledger, in the shape that this kind of command is
-// always answered in. `status` is not ok.
+// Writes the outcome for a command that was refused before it reached the ledger, using the message
+// that its kind of command expects. REQUIRES: !status.ok().
 void encode_refusal(const v1::Command& command, const Status& status, v1::Outcome* wire);
 
 }  // namespace baton::center

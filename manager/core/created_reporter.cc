@@ -8,13 +8,13 @@
 namespace baton::manager {
 namespace {
 
-// Runs are merged up to the stretch in which the ledger keeps the order of created (R12).
+// The ledger keeps creation order in pieces of at most this many tasks, so merging stops here.
 constexpr std::uint32_t kRunTasksMax = 1024;
-// Queue names whose ids are remembered; more than that and the rest travel by name.
+// The ids of this many queues are remembered. Other queues are reported by name.
 constexpr std::size_t kQueuesMax = 65'536;
 
-// What was stored in the same slice of time may be told as one: it seems younger than it is by no
-// more than that.
+// Tasks stored in the same time slice may share a run, which makes them look up to this much
+// younger.
 constexpr std::int64_t kSliceMs = 100;
 
 bool continues(const ReportRun& run, const ReportRun& next) {
@@ -28,7 +28,7 @@ bool continues(const ReportRun& run, const ReportRun& next) {
   return run.queue == next.queue && run.options == next.options && run.taken == next.taken;
 }
 
-// Of two runs that become one.
+// Adds the payload sizes of `next` to those of `run`.
 void join_payload_bytes(ReportRun& run, const ReportRun& next) {
   std::vector<std::uint32_t>& bytes = run.payload_bytes;
   if (bytes.size() == 1 && bytes == next.payload_bytes) return;
@@ -51,8 +51,8 @@ void CreatedReporter::start(Offset created_hi) {
   rewind_ = false;
   refusals_ = 0;
   in_flight_.clear();
-  // Only a ledger that went back names less than before; the caller checks that. Memory cannot
-  // serve it.
+  // created_hi decreases only if the ledger was rolled back, which the caller checks. The runs in
+  // memory then begin too late.
   if (!runs_.empty() && created_hi < runs_.front().first) {
     runs_.clear();
     tasks_in_memory_ = 0;
@@ -115,7 +115,7 @@ void CreatedReporter::scanned(std::vector<ReportRun> runs) {
   scanning_ = false;
   if (std::exchange(scan_is_stale_, false)) return;
   for (ReportRun& run : runs) {
-    if (run.first != memory_end()) return;  // not what was asked for: ask again
+    if (run.first != memory_end()) return;  // The scan does not fit; it will be repeated.
     run.is_void = run.waits && run.first < life_start_;
     append(std::move(run));
   }
@@ -123,7 +123,7 @@ void CreatedReporter::scanned(std::vector<ReportRun> runs) {
 
 void CreatedReporter::accepted(std::uint64_t batch, Offset created_hi) {
   const auto found = std::find(in_flight_.begin(), in_flight_.end(), batch);
-  if (found == in_flight_.end()) return;  // of a channel that is gone
+  if (found == in_flight_.end()) return;  // The batch was sent on an earlier channel.
   in_flight_.erase(found);
   refusals_ = 0;
   created_hi_ = std::max(created_hi_, std::min(created_hi, stored_end_));
@@ -135,7 +135,7 @@ void CreatedReporter::refused(std::uint64_t batch, Offset created_hi) {
   const auto found = std::find(in_flight_.begin(), in_flight_.end(), batch);
   if (found == in_flight_.end()) return;
   in_flight_.erase(found);
-  // Those sent behind a refused one are refused too: only the first tells something new.
+  // Batches sent after a refused one are refused too, so count only the first.
   if (!rewind_) ++refusals_;
   rewind_ = true;
   created_hi_ = std::max(created_hi_, std::min(created_hi, stored_end_));
@@ -157,7 +157,7 @@ void CreatedReporter::append(ReportRun run) {
   if (!merge(run)) runs_.push_back(std::move(run));
 }
 
-// Only a run that was not sent yet may grow: a batch in flight keeps its bounds.
+// Only an unsent run may grow, because a batch in flight must keep its bounds.
 bool CreatedReporter::merge(const ReportRun& run) {
   if (runs_.empty()) return false;
   ReportRun& last = runs_.back();

@@ -1,12 +1,13 @@
-// CreatedReporter: tells the ledger what a shard has stored, in order and without a gap (R1, R3).
+// CreatedReporter: reports the tasks that a shard has stored to the ledger, in order and without
+// gaps.
 //
-// Durable runs come in, batches of `created` go out, answers move created_hi. At most four batches
-// of 4,096 tasks are in flight. What the ledger has not confirmed is kept in memory up to 64 k
-// tasks; beyond that it is re-read from the log. After the channel was lost everything above
-// created_hi is sent again.
+// It takes durable runs and returns batches for `created` commands; the answers advance created_hi.
+// By default at most four batches of 4,096 tasks are in flight, and up to 65,536 unconfirmed tasks
+// are kept in memory. The rest are read back from the log. After the channel is lost, everything
+// from created_hi on is sent again.
 //
-// Invariant: memory holds the runs of [memory_begin, memory_end), created_hi <= memory_end <=
-// stored_end; everything in [memory_end, stored_end) is in the log only.
+// Invariant: created_hi <= memory_end <= stored_end. Tasks in [memory_end, stored_end) are only in
+// the log.
 #pragma once
 
 #include <cstdint>
@@ -29,22 +30,22 @@ struct ReportRun {
   Offset first;
   std::uint32_t count = 0;
   std::string queue;
-  // Without the key: the ledger gets only its hash.
+  // Omits the idempotency key, because the ledger gets only its hash.
   TaskOptions options;
-  MachineTime taken;  // with a delay: when it began
-  Uuid key_hash;      // with an idempotency key the run is one task; all zero: none
+  MachineTime taken;  // When the delay began, if there is one.
+  Uuid key_hash;      // Zero if there is no idempotency key. A run with a key has exactly one task.
   ProducerId producer;
-  ProducerSeq seq;  // of the first
+  ProducerSeq seq;  // The first task's sequence number.
   ProducerSeq resolved_below;
   bool waits = false;
-  bool only_waits = false;  // by its nature, not because it was moved
+  bool only_waits = false;  // It waits because of its options or queue, not because it was moved.
   bool is_void = false;
   std::vector<ShardId> maybe_at;
-  std::vector<std::uint64_t> content_hash;   // one per task where `waits`
-  std::vector<std::uint32_t> payload_bytes;  // one for all, or one per task; none: not known
-  std::uint32_t crc_last = 0;                // record CRC32C of the last task
-  WallTime stored_at;                        // the last of them
-  bool unreadable = false;  // damaged: nothing else is known, the ledger quarantines them
+  std::vector<std::uint64_t> content_hash;   // One per task if `waits` is set.
+  std::vector<std::uint32_t> payload_bytes;  // One for all, one per task, or empty if unknown.
+  std::uint32_t crc_last = 0;                // The CRC32C of the last task's record.
+  WallTime stored_at;                        // When the last task was stored.
+  bool unreadable = false;  // The records are damaged, so the ledger quarantines the tasks.
 
   [[nodiscard]] Offset end() const { return Offset(first.value() + count); }
 };
@@ -62,44 +63,44 @@ class CreatedReporter {
     std::size_t tasks_in_memory_max = 65'536;
     std::size_t batches_in_flight_max = 4;
     std::size_t batch_tasks_max = kCreatedTasksMax;
-    std::size_t batch_runs_max = 1024;  // keeps the frame below its limit
+    std::size_t batch_runs_max = 1024;  // Keeps a frame below its size limit.
   };
 
-  // `life_start`: next_offset when this life of the process opened the shard. Older records that
-  // waited for the ledger are reported as void: nobody was told that they exist (R6).
+  // `life_start` is the shard's next_offset when this process opened it. Older records that waited
+  // for the ledger are reported as void, because they were never confirmed to a producer.
   CreatedReporter(Offset life_start, Options options);
   explicit CreatedReporter(Offset life_start) : CreatedReporter(life_start, Options{}) {}
 
-  // The shard is registered (or registered again after the channel was lost) and the ledger knows
-  // everything below created_hi. It cannot know more than is stored: a larger number counts as
-  // that.
+  // Call after every registration. The ledger knows all tasks below `created_hi`, which is clamped
+  // to the end of the stored tasks.
   void start(Offset created_hi);
-  // The channel is gone. Nothing leaves until start().
+  // Call when the channel is lost. No batch is returned until the next start().
   void stop();
 
-  // REQUIRES: in order of offset, without a gap, durable, by this life.
+  // REQUIRES: this process stored the run, it is durable, and it begins at stored_end().
   void stored(ReportRun run);
 
-  // The next batch to send, or nothing now.
+  // Returns the next batch, if one can be sent.
   std::optional<CreatedBatch> next_batch();
 
-  // What must be read from the log before reporting can go on; at most one scan at a time.
+  // A range that must be read from the log before reporting can continue. Only one scan runs at a
+  // time.
   struct Scan {
     Offset from;
     std::size_t tasks_max = 0;
   };
   std::optional<Scan> next_scan();
-  // What the log held from the scan's `from` on.
+  // Completes the scan with the runs that were read.
   void scanned(std::vector<ReportRun> runs);
 
-  // The ledger's answer to a batch. A refused one (a gap, or another epoch) is sent again from the
-  // created_hi that it named, once all others in flight are answered.
+  // Record the ledger's answer to a batch. After a refusal (a gap or a wrong epoch), sending
+  // restarts at `created_hi` once all batches in flight are answered.
   void accepted(std::uint64_t batch, Offset created_hi);
   void refused(std::uint64_t batch, Offset created_hi);
-  // Twice refused at the same place: not a gap that sending again could close. Register again.
+  // Returns true after two refusals in a row. Resending will not help: register again.
   [[nodiscard]] bool stuck() const { return refusals_ >= 2; }
 
-  // The ledger gave queue names ids (never reused): runs may carry them instead.
+  // The ledger never reuses a queue id, so runs can carry the id instead of the name.
   void learn_queue(const std::string& name, QueueId id);
   [[nodiscard]] QueueId find_queue(const std::string& name) const;
 
@@ -122,11 +123,11 @@ class CreatedReporter {
 
   bool running_ = false;
   Offset created_hi_{1};
-  Offset sent_{1};        // next offset to send
-  Offset stored_end_{1};  // first offset that is not stored and durable
+  Offset sent_{1};        // The next offset to send.
+  Offset stored_end_{1};  // The first offset that is not durable.
   std::deque<ReportRun> runs_;
   std::size_t tasks_in_memory_ = 0;
-  Offset scan_from_{1};  // memory_end while runs_ is empty
+  Offset scan_from_{1};  // The value of memory_end() while runs_ is empty.
   bool scanning_ = false;
   bool scan_is_stale_ = false;
 

@@ -8,7 +8,7 @@
 namespace baton::manager {
 namespace {
 
-// Most producers have a few numbers open; the ring grows only when they would overwrite each other.
+// Most producers have few unresolved numbers, so a ring starts small and grows on a collision.
 constexpr std::size_t kRingMin = 8;
 
 Status outside_window(std::uint64_t seq, std::uint64_t resolved_below) {
@@ -111,7 +111,7 @@ void DedupTable::grow(Window& window) {
   std::vector<Slot> old = std::move(window.ring);
   window.ring.assign(std::max(kRingMin, old.size() * 2), Slot{});
   slots_ += window.ring.size() - old.size();
-  // Two slots of the smaller ring never share one of the larger.
+  // Entries of the smaller ring cannot collide in the larger one.
   for (const Slot& slot : old) {
     if (slot.seq != 0) window.ring[slot.seq & (window.ring.size() - 1)] = slot;
   }
@@ -141,7 +141,7 @@ bool DedupTable::make_room(MonoTime now) {
   return true;
 }
 
-// Rebuilding at start may meet more producers than there is room for: the newest records win.
+// Rebuilding the table at startup may find more producers than fit. Keep the newest.
 void DedupTable::forget_surplus() {
   while (slots_ > options_.slots_max && windows_.size() > 1) forget_oldest();
 }

@@ -1,16 +1,16 @@
-// DedupTable: which numbers of which producers a shard has stored, so that a repeated produce gives
-// the same task (R5, I10).
+// DedupTable: remembers which sequence numbers a shard has stored for each producer, so that a
+// repeated produce returns the same task.
 //
-// Plain records are in it with their place. Of numbers that waited for the ledger by their nature
-// (R6) it only knows that they did, since they have to wait again when they are repeated, also when
-// nothing asks for it any more: a queue may cease to be ordered. Moved records are in it not at all.
-// Plain records are found in the log again at start; numbers that waited are known for one life of the
-// manager. State may be read before its record is durable; each entry
-// names its batch, and a reply that read it leaves when that batch is durable (R25).
+// For a plain record the table keeps its location. For a number that had to wait for the ledger it
+// keeps only that fact: a repetition must wait too, even if the queue has stopped being ordered.
+// Moved records are not kept. At startup only the plain records are restored from the log.
+//
+// An entry is visible before its record is durable. A reply that depends on an entry must wait
+// until the entry's batch is durable.
 //
 // Bounds: kProducerWindow numbers per producer; producers_max producers and slots_max numbers in
-// all. At the bound the producer that was silent longest is forgotten, if it was silent for
-// idle_min; else a new producer gets retry_later.
+// total. A full table evicts the least recently used producer if that has been idle for idle_min;
+// otherwise a new producer gets retry_later.
 #pragma once
 
 #include <cstdint>
@@ -30,38 +30,38 @@ class DedupTable {
   struct Options {
     std::size_t producers_max = 65'536;
     std::size_t slots_max = std::size_t{1} << 21;  // 64 MiB
-    Duration idle_min = std::chrono::seconds(60);  // R6: a dedup window is at least that long
+    Duration idle_min = std::chrono::seconds(60);  // The guaranteed deduplication window.
   };
   struct Stored {
-    Offset offset;  // none: it waited
+    Offset offset;  // Unset if the number waited for the ledger.
     std::uint64_t content_hash = 0;
-    Lsn lsn;  // of the batch that holds the record
+    Lsn lsn;  // The batch that contains the record.
   };
 
   DedupTable();
   explicit DedupTable(Options options);
 
-  // Whether numbers [first, first + count) of the producer may be judged now; takes note of
-  // resolved_below. invalid_argument: a number is resolved already or outside the window of
-  // kProducerWindow; retry_later: the table is full of active producers. Nothing changed on failure
-  // but resolved_below.
+  // Records `resolved_below`, even on failure, and checks that the table can handle the numbers
+  // [first, first + count). Returns invalid_argument if a number is already resolved or beyond
+  // kProducerWindow, and retry_later if the table is full of active producers.
   Status admit(ProducerId producer, ProducerSeq first, std::size_t count,
                ProducerSeq resolved_below, MonoTime now);
 
-  // Null when the number is not stored as a plain record.
+  // Returns null unless the number is stored as a plain record.
   [[nodiscard]] const Stored* find(ProducerId producer, ProducerSeq seq) const;
-  // Whether the number is one that waited.
+  // Returns true if the number was recorded with record_waiting().
   [[nodiscard]] bool waited(ProducerId producer, ProducerSeq seq) const;
 
-  // Numbers first + i are stored at offset + i with content_hash[i]. A number that is too old for
-  // the window is not kept.
+  // Records that number first + i is stored at offset + i with content_hash[i]. Ignores numbers
+  // that are too old for the window.
   void record(ProducerId producer, ProducerSeq first, Offset offset,
               std::span<const std::uint64_t> content_hash, Lsn lsn);
 
-  // Numbers [first, first + count) are stored as records that wait by their nature.
+  // Records that the numbers [first, first + count) wait for the ledger because of their options or
+  // queue.
   void record_waiting(ProducerId producer, ProducerSeq first, std::size_t count);
 
-  // The producer knows the outcome of everything below.
+  // Records that the producer knows the outcome of all lower numbers.
   void resolve(ProducerId producer, ProducerSeq below);
   [[nodiscard]] ProducerSeq resolved_below(ProducerId producer) const;
 
@@ -70,10 +70,10 @@ class DedupTable {
 
  private:
   struct Slot {
-    std::uint64_t seq = 0;  // 0: empty
+    std::uint64_t seq = 0;  // 0 marks an empty slot.
     Stored stored;
   };
-  // A ring over the producer's numbers, as large as its unresolved numbers need.
+  // A ring indexed by sequence number, large enough for the producer's unresolved numbers.
   struct Window {
     std::vector<Slot> ring;
     std::uint64_t resolved_below = 0;
@@ -92,10 +92,10 @@ class DedupTable {
   void forget_surplus();
 
   Options options_;
-  std::unordered_map<ProducerId, Window> windows_;  // looked up only, never iterated
-  std::list<ProducerId> by_use_;                    // silent longest first
+  std::unordered_map<ProducerId, Window> windows_;  // It is never iterated.
+  std::list<ProducerId> by_use_;                    // Least recently used first.
   std::size_t slots_ = 0;
-  bool any_waited_ = false;  // most tables never see one, and are asked for every item
+  bool any_waited_ = false;  // Saves a lookup per item in the common case that none waited.
 };
 
 }  // namespace baton::manager

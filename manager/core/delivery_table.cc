@@ -16,7 +16,7 @@ DeliveryTable::Fate fate_of(ErrorCode code, bool progress) {
     case ErrorCode::kDataLoss:
       return DeliveryTable::Fate::kDamaged;
     case ErrorCode::kRetryLater:
-      // An answer in which nothing fitted would be asked for ever.
+      // Retrying a fetch that made no progress could loop forever.
       return progress ? DeliveryTable::Fate::kAgain : DeliveryTable::Fate::kUnreachable;
     default:
       return DeliveryTable::Fate::kUnreachable;

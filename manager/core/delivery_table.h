@@ -1,11 +1,11 @@
-// DeliveryTable: the way of a grant from the ledger to its client, via the payload's manager.
+// DeliveryTable: schedules the fetching of payloads for grants.
 //
-// Grants gather per shard and leave as fetches of many tasks, a few fetches per shard at a time.
-// What a fetch brings back decides: deliver, give back as damaged (missing or wrong checksum:
-// quarantined), or give back as unreachable (the payload's manager does not answer). A payload that
-// did not fit into the answer is fetched again.
+// Grants are queued by shard and fetched in batches, with a few fetches per shard in flight. Each
+// grant is then delivered, given back as damaged (the payload is missing or has a wrong checksum),
+// or given back as unreachable (the payload's manager does not answer). A payload that did not fit
+// into the answer is fetched again.
 //
-// Bounds: a connection's grants are bounded by its credit (kSessionWindowMax).
+// Bounds: a connection's grants are limited by its credit (kSessionWindowMax).
 #pragma once
 
 #include <cstdint>
@@ -27,7 +27,7 @@ class DeliveryTable {
   struct Options {
     std::size_t fetches_per_shard_max = 4;
     std::size_t fetch_tasks_max = 256;
-    // A fetch aims at this many bytes, by the average of what the shard gave before.
+    // The target size of a fetch, estimated from the shard's earlier payloads.
     std::size_t fetch_bytes_target = std::size_t{1} << 20;
   };
   struct Fetch {
@@ -35,7 +35,7 @@ class DeliveryTable {
     ShardId shard;
     std::vector<TaskId> tasks;
   };
-  // What became of one task of a fetch.
+  // The result for one task of a fetch.
   enum class Fate : std::uint8_t { kDeliver, kDamaged, kUnreachable, kAgain };
   struct Item {
     Deliver delivery;
@@ -46,11 +46,11 @@ class DeliveryTable {
   explicit DeliveryTable(Options options) : options_(options) {}
 
   void add(Deliver delivery);
-  // Marks what is under way with one of these tokens.
+  // Sets `lost` on the waiting and in-flight deliveries that have one of these tokens.
   void mark_lost(const std::set<Token>& tokens);
 
-  // The next fetch to start, or nothing now. `may_deliver(connection)`: false keeps the grants of a
-  // connection that has enough to read waiting.
+  // Returns the next fetch, if one can start. Grants stay queued while `may_deliver(connection)`
+  // returns false.
   template <class MayDeliver>
   std::optional<Fetch> next_fetch(MayDeliver may_deliver) {
     for (auto& [shard, queue] : shards_) {
@@ -61,9 +61,10 @@ class DeliveryTable {
     return {};
   }
 
-  // The answer: one code per task, in order. ok: delivered by the caller (`bytes` is the size of
-  // all payloads); data_loss, not_found: damaged; retry_later: did not fit, or the shard is not
-  // there; anything else, also for want of any answer: unreachable.
+  // Completes a fetch. `codes` has one entry per task, and `bytes` is the total payload size.
+  // data_loss and not_found mean damaged. retry_later (the payload did not fit, or the shard is not
+  // there) queues the task again, unless all tasks have that code. Any other error means
+  // unreachable.
   std::vector<Item> finish(std::uint64_t fetch, const std::vector<ErrorCode>& codes,
                            std::size_t bytes);
   [[nodiscard]] std::size_t waiting() const { return waiting_; }
@@ -73,7 +74,7 @@ class DeliveryTable {
   struct ShardQueue {
     std::deque<Deliver> waiting;
     std::size_t in_flight = 0;
-    // Before anything was fetched: careful enough for payloads of the largest size.
+    // A running average. It starts high in case the payloads are large.
     std::size_t bytes_per_task = std::size_t{64} << 10;
   };
   struct InFlight {

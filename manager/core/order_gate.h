@@ -1,14 +1,13 @@
-// OrderGate: keeps what a producer sends in order (R7).
+// OrderGate: prevents a producer's ordered items from overtaking one that was refused.
 //
-// When an ordered item was refused, all later ordered items of its producer on that connection are
-// refused too, so that none overtakes it, until the item was produced again and decided, or its
-// producer tells that it has given that number up (resolved_below). Lower numbers pass meanwhile.
+// After a refusal, the producer's later ordered items on that connection are refused too. The gate
+// opens when the item has been sent again and decided, or when the producer gives its number up
+// (resolved_below). Lower numbers always pass.
 //
-// A producer without an id has no numbers to go back to: its refusals count within their request
-// only.
+// A producer without an id has no sequence numbers, so its refusal affects only the same request.
 //
-// Bounds: connections are the server's; kProducersMax producers of a connection, the one that was
-// refused first is let go.
+// Bounds: kProducersMax producers per connection; beyond that the oldest refusal is dropped. The
+// server limits the connections.
 #pragma once
 
 #include <algorithm>
@@ -27,22 +26,22 @@ class OrderGate {
  public:
   static constexpr std::size_t kProducersMax = 64;
 
-  // A request begins.
+  // Call at the start of each request.
   void begin(ConnectionId connection, ProducerId producer, ProducerSeq resolved_below) {
     open_if(connection, producer,
             [&](ProducerSeq refused) { return !producer || refused < resolved_below; });
   }
-  // These items were taken, or refused for good.
+  // Records that these items were accepted or permanently refused.
   void decided(ConnectionId connection, ProducerId producer, ProducerSeq first, std::size_t count) {
     open_if(connection, producer, [&](ProducerSeq refused) {
       return first <= refused && refused.value() - first.value() < count;
     });
   }
-  // The producer knows the outcome of all its numbers below.
+  // Records that the producer knows the outcome of all lower numbers.
   void resolved(ConnectionId connection, ProducerId producer, ProducerSeq below) {
     open_if(connection, producer, [&](ProducerSeq refused) { return refused < below; });
   }
-  // An ordered item was refused, and may be accepted later.
+  // Records that an ordered item was refused but may be accepted later.
   void refused(ConnectionId connection, ProducerId producer, ProducerSeq seq) {
     std::vector<Closed>& closed = closed_[connection];
     const auto found = find(closed, producer);
@@ -53,7 +52,7 @@ class OrderGate {
     if (closed.size() >= kProducersMax) closed.erase(closed.begin());
     closed.push_back({producer, seq});
   }
-  // The refused number, which no higher one may overtake.
+  // Returns the refused number that higher numbers must not overtake, if any.
   [[nodiscard]] std::optional<ProducerSeq> closed_at(ConnectionId connection,
                                                      ProducerId producer) const {
     const auto found = closed_.find(connection);
@@ -63,7 +62,7 @@ class OrderGate {
     if (entry == found->second.end()) return {};
     return entry->seq;
   }
-  // The connection is gone.
+  // Call when the connection has closed.
   void forget(ConnectionId connection) { closed_.erase(connection); }
 
   [[nodiscard]] std::size_t connections() const { return closed_.size(); }

@@ -1,8 +1,8 @@
-// What becomes of each item of a produce request: append it, it is stored already, or its number
-// was used for other content (R5).
+// Classifies each item of a produce request as new, already stored, or in conflict with other
+// content stored under the same sequence number.
 //
-// A moved request is appended anew whatever the table says, and never enters it: only the ledger's
-// answer counts for it.
+// A moved request is always appended and never enters the table, because only the ledger can tell
+// whether it is a duplicate.
 #pragma once
 
 #include <algorithm>
@@ -16,7 +16,7 @@
 
 namespace baton::manager {
 
-// Consecutive sequence numbers of one producer. No producer: nothing can be a repetition.
+// Consecutive sequence numbers of one producer. Without a producer, every item is new.
 struct ProduceNumbers {
   ProducerId producer;
   ProducerSeq seq;
@@ -27,20 +27,20 @@ struct ProduceNumbers {
 
 enum class ItemFate : std::uint8_t {
   kAppend,
-  kStored,    // a repetition: `offset` is its task
-  kConflict,  // the number names a task with other content
+  kStored,    // A repetition of a stored task.
+  kConflict,  // The number belongs to a task with different content.
 };
 
 struct AdmittedRun {
   ItemFate fate = ItemFate::kAppend;
-  std::size_t item = 0;  // index of the first
+  std::size_t item = 0;  // The index of the run's first item.
   std::size_t count = 0;
-  Offset offset{};  // kStored: of the first; the others follow it
-  Lsn lsn{};        // kStored, kConflict: the reply waits until this batch is durable
+  Offset offset{};  // For kStored: the first of the tasks' consecutive offsets.
+  Lsn lsn{};        // For kStored and kConflict: the reply must wait until this batch is durable.
 };
 
-// `content_hash(i)` is called only for items whose number is stored. Errors are those of
-// DedupTable::admit; then nothing may be appended.
+// Calls `content_hash(i)` only for items whose number is already stored. Fails like
+// DedupTable::admit(), in which case nothing may be appended.
 template <class ContentHash>
 Result<std::vector<AdmittedRun>> admit_produce(DedupTable& table, const ProduceNumbers& numbers,
                                                MonoTime now, ContentHash content_hash) {

@@ -31,7 +31,7 @@ void QueueCredit::set_rule(const QueueRule& rule) {
   }
   Queue& queue = found->second;
   queue.told = true;
-  // Credit of a limit that is new, or gone, was never lent.
+  // The credit was lent for a different set of limits.
   if (queue.rule.limits_tasks != rule.limits_tasks ||
       queue.rule.limits_bytes() != rule.limits_bytes())
     void_credit(queue);
@@ -119,7 +119,7 @@ void QueueCredit::roll_window(Queue& queue, MonoTime now) const {
   queue.window_began = now;
 }
 
-// What it would like to have to spend.
+// Returns how much credit the manager wants to hold.
 CreditAmount QueueCredit::target(const Queue& queue) const {
   const auto of = [](std::uint64_t least, std::uint64_t recent, std::uint64_t used,
                      std::uint64_t needed) {
@@ -162,7 +162,7 @@ std::optional<QueueCredit::Ask> QueueCredit::ask(Queue& queue, MonoTime now) {
   question.have += queue.unreported;
   if (wants_more) question.want = target(queue);
   question.want += queue.unreported;
-  // What is given back must not be spent while the answer is on its way.
+  // Credit that is being returned must not be spent while the request is in flight.
   if (gives_back) queue.credit = CreditAmount();
   queue.asking = true;
   queue.counted = queue.unreported;
@@ -176,14 +176,14 @@ void QueueCredit::answered(std::string_view name, CreditAmount lent, MonoTime no
   if (queue == nullptr || !std::exchange(queue->asking, false)) return;
   queue->credit = lent;
   queue->credit -= queue->counted;
-  queue->owes = lent.tasks > 0 || lent.bytes > 0;  // also for what is reported meanwhile
+  queue->owes = lent.tasks > 0 || lent.bytes > 0;  // Even if all of it is already spent.
   queue->ask_at = now + options_.ask_again;
 }
 
 void QueueCredit::failed(std::string_view name, MonoTime now) {
   Queue* queue = find(name);
   if (queue == nullptr || !std::exchange(queue->asking, false)) return;
-  queue->owes = true;  // it may have been applied
+  queue->owes = true;  // The request may have been applied.
   queue->ask_at = now + options_.ask_again;
 }
 

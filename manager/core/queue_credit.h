@@ -1,14 +1,14 @@
-// QueueCredit: which queues have a rule that a manager must keep before it confirms (R7, R22).
+// QueueCredit: the queue rules that a manager enforces, and its share of each limited queue.
 //
-// Of a queue with a limit a manager stores only what the ledger has lent it. Credit is asked for
-// ahead, in absolute numbers that include what is stored and not yet reported, so that a repeated
-// question changes nothing; what was not used for some seconds is given back. Credit dies with the
-// registration under which it was lent, and is spent on while the center is away.
+// A manager stores only as much in a limited queue as the ledger has lent it. It requests credit in
+// advance and returns credit that is unused for some seconds. Requests use absolute numbers that
+// include stored but unreported tasks, so repeating one is harmless. Credit can be spent while the
+// center is away. Registering again voids all credit.
 //
-// Invariant: credit + what was stored and not reported <= what the ledger last lent.
+// Invariant: credit + unreported <= the amount that the ledger last lent.
 //
-// Bounds: rules_max rules, a queue beyond counts as one without a rule; per queue as many stored
-// runs as tasks were lent.
+// Bounds: rules_max rules; further queues are treated as having none. A queue has at most one
+// stored run per task that was lent.
 #pragma once
 
 #include <cstddef>
@@ -26,13 +26,13 @@
 
 namespace baton::manager {
 
-// Tasks and bytes of their payloads.
+// A number of tasks and their payload bytes.
 struct CreditAmount {
   std::uint64_t tasks = 0;
   std::uint64_t bytes = 0;
 
   CreditAmount& operator+=(const CreditAmount& more);
-  // Never below zero.
+  // Saturates at zero.
   CreditAmount& operator-=(const CreditAmount& less);
   friend bool operator==(const CreditAmount&, const CreditAmount&) = default;
 };
@@ -42,8 +42,8 @@ class QueueCredit {
   struct Options {
     CreditAmount ask_min{1024, std::uint64_t{4} << 20};
     Duration idle = std::chrono::seconds(5);
-    Duration ask_again = std::chrono::milliseconds(200);  // after an answer, while more is wanted
-    Duration use_window = std::chrono::seconds(1);        // it asks for what two of them take
+    Duration ask_again = std::chrono::milliseconds(200);  // The pause after an answer.
+    Duration use_window = std::chrono::seconds(1);        // Request twice the usage of one window.
     std::size_t rules_max = 1'000'000;
   };
 
@@ -51,26 +51,27 @@ class QueueCredit {
   explicit QueueCredit(const Options& options) : options_(options) {}
 
   // ---- rules ----
-  // Told by the ledger. One that says nothing ends it.
+  // Sets the queue's rule, or removes it if `rule` is neither ordered nor limited.
   void set_rule(const QueueRule& rule);
-  // A whole list follows; a rule that is not told until its end is no more.
+  // Enclose a complete list of rules. end_list() removes those that were not set in between.
   void begin_list();
   void end_list();
-  // Null: the queue has no rule.
+  // Returns null if the queue has no rule.
   [[nodiscard]] const QueueRule* find_rule(std::string_view queue) const;
   [[nodiscard]] std::size_t rules() const { return queues_.size(); }
 
   // ---- storing ----
-  // Takes credit for one task. False: nothing was taken, and more will be asked for.
+  // Takes credit for one task. If there is too little, takes nothing, schedules a request and
+  // returns false.
   bool take(std::string_view queue, std::uint64_t payload_bytes, MonoTime now);
-  // Tasks for which credit was taken are stored up to `end`.
+  // Records that tasks for which credit was taken are stored below `end`.
   void stored(std::string_view queue, Offset end, CreditAmount amount);
-  // The ledger knows everything below.
+  // Records that the ledger knows all tasks below `created_hi`.
   void reported(Offset created_hi);
-  // Offsets begin anew; what the shard before had is none of this credit's business.
+  // Call when a new shard becomes active. Forgets the unreported tasks of the old one.
   void shard_changed();
   [[nodiscard]] CreditAmount credit(std::string_view queue) const;
-  // A question is on its way: more may be there soon.
+  // Returns true while a request for credit is in flight.
   [[nodiscard]] bool asking(std::string_view queue) const;
 
   // ---- asking ----
@@ -80,13 +81,13 @@ class QueueCredit {
     CreditAmount want;
     friend bool operator==(const Ask&, const Ask&) = default;
   };
-  // What must be asked or given back now; each is answered by exactly one of the next two.
+  // Returns the requests to send. Complete each with either answered() or failed().
   std::vector<Ask> take_asks(MonoTime now);
   void answered(std::string_view queue, CreditAmount lent, MonoTime now);
   void failed(std::string_view queue, MonoTime now);
-  // Nothing that is on its way will be answered.
+  // Forgets the requests in flight.
   void channel_lost();
-  // What was lent under an earlier registration is lent no more.
+  // Voids all credit.
   void registered();
 
  private:
@@ -97,20 +98,20 @@ class QueueCredit {
   };
   struct Queue {
     QueueRule rule;
-    bool told = true;  // since the list began
+    bool told = true;  // The rule was set since begin_list().
     CreditAmount credit;
-    CreditAmount unreported;  // of what is in unreported_
+    CreditAmount unreported;  // This queue's total in unreported_.
 
-    bool hungry = false;  // a task was refused, or credit died, since it last asked
-    CreditAmount needed;  // by the largest task that was refused since then
-    bool owes = false;    // the ledger counts something as lent
+    bool hungry = false;  // A task was refused or credit was voided since the last request.
+    CreditAmount needed;  // The largest task refused since the last request.
+    bool owes = false;    // The ledger may still count something as lent to us.
     bool asking = false;
-    CreditAmount counted;  // asking: in `have`, and stored since
-    MonoTime ask_at{};     // not before
+    CreditAmount counted;  // While asking: unreported at the request, plus taken since.
+    MonoTime ask_at{};     // The earliest time for the next request.
     MonoTime used_at{};
     MonoTime window_began{};
-    CreditAmount used;    // in the current window
-    CreditAmount recent;  // in the one before
+    CreditAmount used;    // Usage in the current window.
+    CreditAmount recent;  // Usage in the previous window.
   };
 
   [[nodiscard]] bool covers(const Queue& queue, const CreditAmount& amount) const;
@@ -125,7 +126,7 @@ class QueueCredit {
 
   Options options_{};
   std::map<std::string, Queue, std::less<>> queues_;
-  std::deque<Stored> unreported_;  // of limited queues, in order of offset
+  std::deque<Stored> unreported_;  // Only limited queues, ordered by offset.
 };
 
 }  // namespace baton::manager

@@ -6,11 +6,10 @@ namespace baton::manager {
 namespace {
 
 constexpr Duration kRetryAfter = std::chrono::milliseconds(100);
-// A disk that gives no answer now.
+// The pause after a temporary read error.
 constexpr Duration kReadAgainAfter = std::chrono::seconds(1);
-// The center takes 600 ms to notice that an earlier life of this store is dead, and longer when it
-// has just restarted itself. Who is refused for longer than this meets a living copy of its data
-// directory.
+// The center needs 600 ms to notice that this store's previous process has died, and longer after
+// its own restart. If it refuses us for longer than this, a copy of the data directory is running.
 constexpr Duration kRefusedMax = std::chrono::seconds(10);
 
 }  // namespace
@@ -39,7 +38,7 @@ Registration::Step Registration::enrolled(const Status& status, ShardId shard, O
   if (shard != facts_.shard) {
     state_ = State::kOpening;
     created_hi_ = created_hi;
-    // Whatever was open is sealed: also when that was answered to an earlier life of this process.
+    // The open shard is sealed, although the seal may have been confirmed to an earlier process.
     return OpenShard{shard, facts_.shard};
   }
   return ask_crc(created_hi);
@@ -48,7 +47,7 @@ Registration::Step Registration::enrolled(const Status& status, ShardId shard, O
 Registration::Step Registration::opened(const ShardFacts& facts) {
   facts_ = facts;
   sealed_ = ShardId();
-  if (state_ != State::kOpening) return Nothing{};  // disconnected meanwhile
+  if (state_ != State::kOpening) return Nothing{};  // The channel was lost in the meantime.
   return ask_crc(created_hi_);
 }
 
@@ -65,7 +64,7 @@ Registration::Step Registration::ask_crc(Offset created_hi) {
 
 Registration::Step Registration::crc_read(const Result<std::uint32_t>& crc, MonoTime now) {
   if (state_ != State::kReadingCrc) return Nothing{};
-  // A store that ends in front of the record needs no proof: the ledger sees it by next_offset.
+  // If the store ends before the record, no CRC is needed: next_offset shows the rollback.
   const bool expected_here = created_hi_ <= facts_.next_offset;
   if (expected_here && crc.status().code() == ErrorCode::kUnavailable) {
     state_ = State::kWaiting;
@@ -73,7 +72,7 @@ Registration::Step Registration::crc_read(const Result<std::uint32_t>& crc, Mono
   }
   state_ = State::kRegistering;
   if (expected_here) unproven_ = crc.status();
-  // 0 is also what was reported of a record that was unreadable even then.
+  // A record that was already unreadable when it was reported also has the CRC 0.
   return SendRegister{created_hi_, crc.ok() ? crc.value() : 0};
 }
 
@@ -95,7 +94,7 @@ Registration::Step Registration::answered(const RegisterAnswer& answer, MonoTime
       return ask_crc(answer.created_hi);
     case RegisterResult::kBehind:
     case RegisterResult::kRolledBack:
-      // Its disk, not its history, is what the ledger does not believe.
+      // The mismatch comes from a read error, not from a rollback, so do not seal.
       if (!unproven_.ok() && answer.verdict == RegisterResult::kRolledBack) return fail_unproven();
       state_ = State::kSealing;
       return SendSeal{facts_.shard, answer.epoch, answer.life, facts_.next_offset};

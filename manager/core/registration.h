@@ -1,29 +1,29 @@
-// Registration: how a store becomes a shard that may append (R2).
+// Registration: the steps by which a store proves that it is current and may append to its shard.
 //
-//   state         what comes                     the next state
+//   state         input                          next state
 //   away          the channel is open            enrolling
 //   enrolling     the shard that is open here    reading_crc
 //                 another shard                  opening
-//                 not now                        waiting
+//                 a temporary error              waiting
 //   opening       it is open                     reading_crc
 //   reading_crc   the record's CRC               registering
-//                 it is behind the end           registering, which will say rolled back
-//                 not readable now               waiting
+//                 the store ends before it       registering (ends as rolled back)
+//                 a temporary read error         waiting
 //                 damaged                        registering without it
 //   registering   registered                     registered
-//                 expected, behind created_hi    reading_crc
-//                 behind, rolled back            sealing, or failed for want of that record
+//                 created_hi differs             reading_crc
+//                 behind, rolled back            sealing, or failed if the record was damaged
 //                 sealed                         enrolling, for a new shard
 //                 in use                         waiting
 //   sealing       sealed                         enrolling, for a new shard
 //                 refused                        waiting
-//   waiting       it is time                     enrolling
+//   waiting       the pause is over              enrolling
 //   any           the channel is lost            away
 //   any           refused for good, or too long  failed
 //
-// A step machine: every input returns what to do next. A wrong disk never appends: it is sealed and
-// the store gets a new shard. Losing the channel goes back to `away`, and the next connection
-// registers the same life again, which is answered as the first time.
+// Every input returns the next step for the caller to perform. An outdated store never appends to
+// its shard: the shard is sealed and the store gets a new one. After the channel is lost, the same
+// life registers again and gets the same answer.
 #pragma once
 
 #include <cstdint>
@@ -37,22 +37,22 @@
 
 namespace baton::manager {
 
-// What the open shard is. All but next_offset are constant while the process lives.
+// Describes the open shard. Only next_offset changes while it is open.
 struct ShardFacts {
-  ShardId shard;  // none: the store has no shard yet
+  ShardId shard;  // Unset if the store has no shard yet.
   Epoch epoch;
   Life life;
   Offset next_offset{1};
 };
 
-// For log lines.
+// Returns the text used in log lines.
 std::string_view to_string(RegisterResult verdict);
 
 struct RegisterAnswer {
   RegisterResult verdict = RegisterResult::kUnknown;
   Offset created_hi;
   Incarnation incarnation;
-  Epoch epoch;  // the registered ones: what a seal names
+  Epoch epoch;  // The epoch and life that the ledger has registered. A seal must quote them.
   Life life;
 };
 
@@ -65,7 +65,7 @@ class Registration {
   };
   struct OpenShard {
     ShardId shard;
-    ShardId sealed;  // set: this one was sealed and is only read from now on
+    ShardId sealed;  // If set, this shard was sealed and becomes read-only.
   };
   struct ReadCrc {
     Offset offset;
@@ -88,7 +88,7 @@ class Registration {
     Offset created_hi;
   };
   struct Failed {
-    Status status;  // the process must end with this sentence
+    Status status;  // The process must exit with this error.
   };
   using Step = std::variant<Nothing, SendEnroll, OpenShard, ReadCrc, SendRegister, SendSeal,
                             RetryAt, Registered, Failed>;
@@ -113,8 +113,8 @@ class Registration {
 
   Step enrolled(const Status& status, ShardId shard, Offset created_hi, MonoTime now);
   Step opened(const ShardFacts& facts);
-  // `crc`: of the record asked for. unavailable: it could not be read now. A store that cannot prove
-  // itself because of its disk is never sealed for it: its other records are whole, and confirmed.
+  // Completes ReadCrc; unavailable means a temporary error. A read error never causes a seal,
+  // because the store's other records are intact and were confirmed to producers.
   Step crc_read(const Result<std::uint32_t>& crc, MonoTime now);
   Step answered(const RegisterAnswer& answer, MonoTime now);
   Step seal_answered(const Status& status, MonoTime now);
@@ -131,9 +131,9 @@ class Registration {
 
   ShardFacts facts_;
   State state_ = State::kAway;
-  ShardId sealed_;  // waiting for the shard that replaces it
+  ShardId sealed_;  // A sealed shard that has no replacement yet.
   Offset created_hi_{1};
-  Status unproven_;  // why the record asked for was not read, or ok
+  Status unproven_;  // The error from reading the CRC, if any.
   MonoTime refused_since_{};
   bool refused_ = false;
 };

@@ -142,8 +142,7 @@ class SessionRelay {
   bool up_ = false;
   bool draining_ = false;
   std::map<SessionId, Session> sessions_;
-  // Never iterated: its order is arbitrary.
-  std::unordered_map<ConnectionId, SessionId> connections_;
+  std::unordered_map<ConnectionId, SessionId> connections_;  // It is never iterated.
 
   UnansweredCommands commands_;
   std::vector<SessionId> dirty_;  // Sessions with demand or line ends to forward.

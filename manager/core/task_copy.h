@@ -1,5 +1,6 @@
-// copy_options: what a copy of an ended task asks for: what that one asked for, but for its
-// relations and its time, and what the request says goes first.
+// Computes the options for a copy of an ended task. The copy inherits the stored options, except
+// for the idempotency key, the start time and relations to other tasks. Given options take
+// precedence.
 #pragma once
 
 #include <utility>

@@ -124,7 +124,7 @@ TEST_CASE("after the channel was lost everything above created_hi is sent again"
   REQUIRE(again);
   CHECK(again->from == second->from);
   CHECK(again->end == second->end);
-  reporter.accepted(second->id, Offset(9999));  // an answer of the old channel means nothing
+  reporter.accepted(second->id, Offset(9999));  // An answer from the old channel is ignored.
   CHECK(reporter.created_hi() == first->end);
 }
 
@@ -182,7 +182,7 @@ TEST_CASE("what this life stored and must read again is not void") {
   waiting.waits = true;
   waiting.content_hash.assign(8, 1);
   reporter.stored(run(1, 8));
-  reporter.stored(run(9, 8));  // does not fit
+  reporter.stored(run(9, 8));  // This run does not fit in memory.
   CHECK(reporter.tasks_in_memory() == 8);
   reporter.start(Offset(1));
   reporter.accepted(reporter.next_batch()->id, Offset(9));
@@ -260,7 +260,7 @@ TEST_CASE(
       case 3:
         if (!random.one_in(20)) break;
         if (!in_flight.empty() && random.one_in(2))
-          deliver();  // its answer is lost with the channel
+          deliver();  // The answer is lost with the channel.
         in_flight.clear();
         reporter.stop();
         reporter.start(Offset(ledger));

@@ -40,7 +40,7 @@ TEST_CASE("a number that was stored is found with its offset, content and batch"
   CHECK(table.find(ProducerId(Uuid{9, 9}), ProducerSeq(8)) == nullptr);
 }
 
-TEST_CASE("a number that waited is known to have, and is not stored as a plain one") {
+TEST_CASE("a number that waited is remembered, but not as a plain record") {
   DedupTable table;
   table.record_waiting(kProducer, ProducerSeq(7), 2);
   store(table, 9, 1, 40, 5);

@@ -59,7 +59,7 @@ TEST_CASE("a fetch decides by its codes") {
   CHECK(again->tasks == std::vector{TaskId(ShardId(1), Offset(5))});
 }
 
-TEST_CASE("a shard that only says retry_later is unreachable, not asked for ever") {
+TEST_CASE("a shard that only answers retry_later counts as unreachable") {
   DeliveryTable table;
   table.add(grant_of(1, 1));
   const auto fetch = table.next_fetch(kAnyone);
@@ -68,7 +68,7 @@ TEST_CASE("a shard that only says retry_later is unreachable, not asked for ever
   CHECK(table.waiting() == 0);
 }
 
-TEST_CASE("the grants of a connection that has enough to read wait, others pass them") {
+TEST_CASE("the grants of a slow reader wait while others pass them") {
   DeliveryTable table;
   table.add(grant_of(1, 1, 8));
   table.add(grant_of(1, 2, 9));
@@ -113,7 +113,7 @@ TEST_CASE("a result is in doubt until its ack is answered") {
   const MonoTime now{std::chrono::seconds(100)};
   watch.written(key, now);
   CHECK(watch.in_doubt(key));
-  CHECK(watch.due(now + std::chrono::hours(1), 10).empty());  // its ack is in flight: never asked
+  CHECK(watch.due(now + std::chrono::hours(1), 10).empty());  // The ack is still in flight.
   watch.answered(key);
   CHECK_FALSE(watch.in_doubt(key));
 }

@@ -63,7 +63,7 @@ TEST_CASE("an ordered queue without a limit needs no credit") {
   CHECK(credit.take_asks(MonoTime{}).empty());
 }
 
-TEST_CASE("a rule that says nothing ends it, and so does a list in which it is missing") {
+TEST_CASE("a rule is removed by an empty rule or by a list that omits it") {
   QueueCredit credit;
   credit.set_rule({"a", true, false, false});
   credit.set_rule({"a", false, false, false});
@@ -101,7 +101,7 @@ TEST_CASE("without credit nothing is taken, and it is asked for") {
   CHECK(world.take_all() == 100);
 }
 
-TEST_CASE("what is stored and not reported counts as had") {
+TEST_CASE("unreported tasks count as held credit") {
   World world;
   world.take();
   world.ask();
@@ -119,7 +119,7 @@ TEST_CASE("what is stored and not reported counts as had") {
   CHECK(world.ask().have.tasks == 5 + 2);
 }
 
-TEST_CASE("what is taken while a question is on its way is not had twice") {
+TEST_CASE("credit spent during a request is deducted from the answer") {
   World world;
   world.take();
   world.ask();
@@ -127,7 +127,7 @@ TEST_CASE("what is taken while a question is on its way is not had twice") {
   world.take();
   world.ask();
   for (int i = 0; i < 5; ++i) REQUIRE(world.take());
-  // The ledger's answer is older than these five.
+  // The ledger's answer does not include these five tasks.
   world.lend(20);
   CHECK(world.credit.credit("mail").tasks == 20 - 1 - 5);
 }
@@ -144,7 +144,7 @@ TEST_CASE("an answer that takes credit away takes no more than there is") {
   CHECK_FALSE(world.take());
 }
 
-TEST_CASE("more is asked for ahead, when half is gone, and twice of what was used lately") {
+TEST_CASE("when half of the credit is spent, twice the recent usage is requested") {
   World world;
   world.take();
   world.ask();
@@ -177,7 +177,7 @@ TEST_CASE("bytes are lent like tasks, and at least what one task needs") {
   CHECK_FALSE(world.take(1));
 }
 
-TEST_CASE("of two limits both must have room") {
+TEST_CASE("a task must fit both limits") {
   World world(true, true);
   world.take();
   world.ask();
@@ -215,8 +215,8 @@ TEST_CASE("what the ledger still counts as lent, though it was reported meanwhil
   world.lend(1);
   REQUIRE(world.take());
   CHECK_FALSE(world.take());
-  CHECK(world.ask().have.tasks == 1);  // stored, and not reported
-  // The report comes to the ledger before the question does: what it lends nobody needs any more.
+  CHECK(world.ask().have.tasks == 1);  // One task is stored but not reported.
+  // The report reaches the ledger before the request, so the credit it lends is not needed.
   world.credit.reported(Offset(world.offset));
   world.lend(1);
   world.now += seconds(6);
@@ -254,7 +254,7 @@ TEST_CASE("giving back is repeated until the ledger has heard it") {
 
 // ---- the channel ----
 
-TEST_CASE("credit is spent on while the center is away, and dies with the next registration") {
+TEST_CASE("credit stays usable while the center is away, and registering again voids it") {
   World world;
   world.take();
   world.ask();
@@ -288,7 +288,7 @@ TEST_CASE("a late answer changes nothing") {
   world.credit.failed("other", world.now);
 }
 
-TEST_CASE("a limit that ended and came back lends nothing of before") {
+TEST_CASE("a limit that is removed and set again starts without credit") {
   World world;
   world.take();
   world.ask();
@@ -312,14 +312,14 @@ TEST_CASE("another shard begins without stored tasks") {
   CHECK(world.ask().have.tasks == 49);
 }
 
-// A ledger that lends and takes away at will, answers late, and forgets with a registration.
+// The model ledger lends and revokes at random, answers late, and voids credit on registration.
 TEST_CASE("a manager never stores more than it was lent") {
   Random random(3);
   std::uint64_t taken = 0;
   for (int round = 0; round < 200; ++round) {
     World world;
-    std::uint64_t share = 0;   // what the ledger counts as lent, at least
-    std::uint64_t stored = 0;  // and not reported
+    std::uint64_t share = 0;   // A lower bound of what the ledger counts as lent.
+    std::uint64_t stored = 0;  // Stored but not reported.
     std::optional<QueueCredit::Ask> open;
     for (int step = 0; step < 300; ++step) {
       world.now += random.one_in(40) ? seconds(6) : milliseconds(random.below(400));

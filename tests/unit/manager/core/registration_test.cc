@@ -47,7 +47,7 @@ TEST_CASE("a store with records proves itself with the CRC of the last reported 
   CHECK(request.crc_below == 0xabcd);
 }
 
-TEST_CASE("a record that the disk does not give now is read again, and nothing is sealed") {
+TEST_CASE("a temporary read error is retried, and nothing is sealed") {
   Registration machine(facts(3, 4, 120));
   machine.connected();
   machine.enrolled(Status(), ShardId(3), Offset(100), kNow);
@@ -161,7 +161,7 @@ TEST_CASE("an earlier life of this store that is not yet known to be dead is wai
   expect<Registration::Registered>(machine.answered(answer(RegisterResult::kRegistered), kNow));
 }
 
-TEST_CASE("a name of another store ends the process with the center's sentence") {
+TEST_CASE("using another store's name ends the process with the center's error") {
   Registration machine{ShardFacts{}};
   machine.connected();
   const auto failed = expect<Registration::Failed>(

@@ -33,7 +33,7 @@ TEST_CASE("a record that two operations name is in doubt until both are answered
   CHECK(watch.size() == 0);
 }
 
-TEST_CASE("what was abandoned is asked about, but not while another operation names it") {
+TEST_CASE("an abandoned record is settled only when no other operation refers to it") {
   ResultWatch watch;
   watch.written(key(1), kStart);
   watch.written(key(1), kStart);

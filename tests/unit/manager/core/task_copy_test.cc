@@ -27,7 +27,7 @@ TaskOptions stored_options() {
   return stored;
 }
 
-TEST_CASE("a copy asks for what the ended task asked for, without its relations, key and time") {
+TEST_CASE("a copy inherits the task's options except for relations, key and start time") {
   TaskOptions given;
   given.retry_of = TaskId(ShardId(1), Offset(4));
 
@@ -44,7 +44,7 @@ TEST_CASE("a copy asks for what the ended task asked for, without its relations,
   CHECK(copy == expected);
 }
 
-TEST_CASE("what the request for a copy says goes first") {
+TEST_CASE("options given for a copy override the inherited ones") {
   TaskOptions given;
   given.retry_of = TaskId(ShardId(1), Offset(4));
   given.priority = 2;
