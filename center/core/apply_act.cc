@@ -19,7 +19,7 @@ Status conflict(const TaskFacts& facts, const char* needed) {
           "the task is " + std::string(to_string(facts.state)) + ", " + needed};
 }
 
-// Whether it waits for a decision about tasks that failed.
+// Returns true if the task is blocked by a failed child or dependency.
 bool is_stuck(const Tables& tables, TaskId task, const TaskFacts& facts) {
   if (facts.state != TaskState::kBlocked) return false;
   if (is_acked(tables, facts)) {
@@ -51,7 +51,7 @@ void redrive(Work& work, TaskId task, const TaskFacts& facts) {
   row.attempt = row.failures = row.expiries = 0;
   forget_reason(tables, task);
   if (facts.options != kNoSlot) {
-    // The times that it had belong to its first life.
+    // The original deadlines do not apply after a redrive.
     OptionsRow& options = tables.task_options.edit(facts.options);
     options.time_to_live_at_ms = options.total_at_ms = options.wait_until_ms = 0;
     options.ready_at_ms = 0;
@@ -154,12 +154,12 @@ ActedItem act_on(Work& work, TaskId task, const ActOn& command) {
     quarantine(work, task, Cause::kRemoved, "");
     facts = facts_of(tables, task);
   }
-  // How it ended the ledger does not know any more.
+  // The task is forgotten, so the ledger cannot tell how it ended.
   if (facts.state == TaskState::kDone && !facts.queue)
     return {{ErrorCode::kConflict, "the task has ended, and nothing of it is kept"},
             TaskState::kNone};
   Status status = act(work, task, facts, command);
-  // What was discarded is not remembered, and neither is all that was cancelled.
+  // A cancelled or discarded task may be forgotten at once, and state_of() would then return done.
   const bool ends = command.action == TaskAction::kDiscard || command.action == TaskAction::kCancel;
   const TaskState state = ends && status.ok() ? TaskState::kCancelled : state_of(tables, task);
   return {std::move(status), state};

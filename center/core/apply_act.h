@@ -1,12 +1,13 @@
-// What operators do with tasks from outside.
+// Applies an operator's actions on tasks: cancel, redrive, discard, resume, complete and kill.
 #pragma once
 
 #include "center/core/work.h"
 
 namespace baton::center {
 
-// One outcome per task: not_found, unavailable (not known yet, R4), conflict (its state does not
-// allow it), or ok. Repeating an action does no harm: what is so already is ok.
+// Returns one outcome per task: ok, not_found, unavailable (its manager has not reported it yet) or
+// conflict (its state does not allow the action). Cancelling a cancelled task that is still kept,
+// or killing a dead one, is ok.
 ActOutcome apply_act(Work& work, const ActOn& command);
 
 }  // namespace baton::center

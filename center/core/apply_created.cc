@@ -15,8 +15,8 @@ namespace {
 
 Status invalid(const char* text) { return {ErrorCode::kInvalidArgument, text}; }
 
-// A manager checks all this with the same code before it confirms, so a failure is a bug over
-// there: the whole message is refused, visibly and without effect.
+// A manager runs the same checks before it confirms a task, so a failure here is a bug in the
+// manager. The whole command is then refused and has no effect.
 Status check_run(const Tables& tables, const CreatedRun& run) {
   if (run.count == 0) return invalid("an empty run");
   if (run.queue.empty() ? !tables.queues.exists(run.queue_id)
@@ -54,7 +54,7 @@ Offset end_of(const Created& command) {
   return Offset(end);
 }
 
-// Whether tasks with these options are plain ones, which cost next to nothing.
+// Returns true if tasks with these options are plain, so that they can be stored as a run.
 bool asks_for_nothing(const Tables& tables, QueueId queue, const TaskOptions& options) {
   const TaskOptions only_label{.type = options.type, .name = options.name};
   const QueueSettings& settings = tables.queues[queue].settings;
@@ -62,7 +62,7 @@ bool asks_for_nothing(const Tables& tables, QueueId queue, const TaskOptions& op
          settings.wait_timeout == Millis(0) && settings.total_timeout == Millis(0);
 }
 
-// Puts the part of one run at or above created_hi into the ledger.
+// Creates the tasks of a run that are at or above created_hi.
 class RunApplier {
  public:
   RunApplier(Work& work, Shard& shard, const Created& command, CreatedOutcome& outcome)
@@ -98,7 +98,8 @@ class RunApplier {
                                 shards());
   }
 
-  // An id of a queue that was removed names another one by now, or makes it: its manager is told.
+  // The id of a removed queue resolves to the current queue of that name, which is created if
+  // needed. The outcome gives the manager the new id.
   QueueId queue_of(const CreatedRun& run) {
     const QueueTable& queues = work_.tables.queues;
     if (run.queue.empty() && queues[run.queue_id].stay == QueueStay::kHere) return run.queue_id;
@@ -111,7 +112,7 @@ class RunApplier {
     return id;
   }
 
-  // When the tasks of the run were stored.
+  // Returns when the tasks of the run were stored.
   WallTime stored(const CreatedRun& run) const {
     return run.stored == WallTime() ? wall_ : run.stored;
   }
@@ -129,7 +130,7 @@ class RunApplier {
     }
   }
 
-  // Tasks [from, from + count) of the run, at the end of the shard.
+  // Appends the tasks [from, from + count) of the run to the shard.
   void create(const CreatedRun& run, std::uint32_t from, std::uint32_t count) {
     const QueueId queue = queue_of(run);
     const bool plain = asks_for_nothing(work_.tables, queue, run.options);
@@ -154,8 +155,8 @@ class RunApplier {
     return run.payload_bytes.size() == 1 ? run.payload_bytes[0] : run.payload_bytes[i];
   }
 
-  // One task that is confirmed by what is decided here: who comes first, by its number (R5) and by
-  // its key (R6).
+  // Decides on a record that waits for the ledger's verdict. Checks its producer number, then its
+  // parent and dependencies, then its idempotency key.
   void admit_waiting(const CreatedRun& run, std::uint32_t i) {
     const TaskId task(shard_.id, shard_.created_hi());
     const auto known = by_number(run, i);
@@ -180,8 +181,8 @@ class RunApplier {
     outcome_.winners.push_back({task.offset(), task, ErrorCode::kOk, false, TaskState::kNone});
   }
 
-  // It becomes void: `answer` says what its producer is told instead, `first` what its key names if it is
-  // for that.
+  // Makes the record void and sends `answer` to its producer. If the idempotency key is the reason,
+  // `first` is the task that owns the key.
   void refuse(TaskId task, const ProducerTable::Answer& answer, const KeyTable::Known* first) {
     create_void(work_, shard_, 1, wall_, Cause::kDuplicate);
     const bool duplicate = first != nullptr && answer.code == ErrorCode::kOk;
@@ -189,7 +190,7 @@ class RunApplier {
                                 duplicate ? state_now(*first) : TaskState::kNone});
   }
 
-  // The task that its number names already, or why it may name none; neither: it is new.
+  // Returns the task that already has this producer number, or an error, or neither if it is new.
   ProducerTable::Answer by_number(const CreatedRun& run, std::uint32_t i) {
     if (!run.producer) return {true, TaskId(), ErrorCode::kOk};
     return work_.tables.producers.find_moved(run.producer, ProducerSeq(run.seq.value() + i),
@@ -202,8 +203,7 @@ class RunApplier {
                                 : find_key(work_, queue_of(run), run.key_hash[i]);
   }
 
-  // The ledger may hear of a task later than of those that run after it, but not of one that its
-  // shard does not have.
+  // A dependency may be reported after its dependent, unless its shard can never report it.
   bool may_exist(TaskId other) const {
     const Shard* shard = work_.tables.members.find_shard(other.shard());
     if (shard == nullptr) return false;
@@ -211,7 +211,8 @@ class RunApplier {
     return !shard->removed && (!shard->sealed || other.offset() < shard->missing_from);
   }
 
-  // Whether the claim that spawns it is current, and has room; whether what it runs after can be.
+  // Checks that the dependencies can exist, and that the parent is claimed and may have another
+  // child.
   Status check_links(TaskId task, const TaskOptions& options) const {
     const Tables& tables = work_.tables;
     for (const TaskId other : options.after) {
@@ -246,7 +247,7 @@ class RunApplier {
                                   duplicate ? state_now(first) : TaskState::kNone});
       return;
     }
-    // Its number names nothing: it was refused, and still would be.
+    // The number maps to no task, so the record was refused. Work out the reason again.
     ErrorCode code = answer.code;
     const TaskId task(shard_.id, offset);
     if (const Status links = check_links(task, run.options); !links.ok()) code = links.code();
@@ -284,7 +285,7 @@ CreatedOutcome apply_created(Work& work, Sender sender, const Created& command) 
   }
   outcome.status = check(work.tables, command);
   if (!outcome.status.ok()) return outcome;
-  // The owner of a sealed shard reports what its store had when it was sealed, and no more (R2).
+  // A sealed shard may report only the records that its store had when it was sealed.
   if (shard->sealed && end_of(command) > shard->missing_from) {
     outcome.status = {ErrorCode::kConflict, "the shard is sealed, and its store ended before"};
     return outcome;

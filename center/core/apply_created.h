@@ -1,4 +1,4 @@
-// Commands of producing: created, producer_done (R1, R5, R6).
+// Applies the commands that report new tasks and the progress of their producers.
 #pragma once
 
 #include "center/core/work.h"

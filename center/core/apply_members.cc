@@ -55,7 +55,7 @@ RegisterOutcome answer(RegisterResult result, const Tables& tables, const Shard&
 bool is_rolled_back(const Shard& shard, const Register& command) {
   if (command.next_offset < shard.created_hi() || command.next_offset < shard.durable_end)
     return true;
-  // A record that was reported as unreadable proves nothing about its store.
+  // A record that was reported as unreadable has no CRC to compare.
   const bool can_prove = shard.created_hi() > Offset(1) && shard.crc_last != 0;
   return can_prove && command.created_hi_seen == shard.created_hi() &&
          command.crc_below != shard.crc_last;
@@ -68,7 +68,7 @@ RegisterResult judge(const Shard& shard, const Register& command) {
   if (shard.online) return RegisterResult::kInUse;
   if (command.epoch <= shard.epoch) return RegisterResult::kBehind;
   if (is_rolled_back(shard, command)) return RegisterResult::kRolledBack;
-  // Compared at last: what has certainly lost records need not ask again to learn it.
+  // Checked last, so that a store that has clearly lost records finds out without a second request.
   return command.created_hi_seen == shard.created_hi() ? RegisterResult::kRegistered
                                                        : RegisterResult::kExpected;
 }
@@ -82,7 +82,7 @@ void set_online(Work& work, Shard& shard, bool online) {
   tell_manager_changed(work, shard.manager);
 }
 
-// Tasks of all shards that the manager serves may be granted now.
+// Offers the tasks of all available shards of the manager.
 void offer_shards(Work& work, const Manager& manager) {
   for (const ShardId id : manager.shards) {
     if (work.tables.members.is_available(work.tables.members.shard(id))) offer_shard(work, id);
@@ -92,7 +92,7 @@ void offer_shards(Work& work, const Manager& manager) {
 void begin_life(Work& work, Shard& shard, const Register& command) {
   Tables& tables = work.tables;
   Manager& manager = tables.members.manager(shard.manager);
-  end_connections(work, shard.manager);  // of the life before
+  end_connections(work, shard.manager);  // those of the previous incarnation
   tables.lent.forget_manager(shard.manager);
   tables.members.begin_life(shard.manager);
   shard.epoch = command.epoch;
@@ -141,7 +141,7 @@ RegisterOutcome apply_register(Work& work, const Register& command) {
   Shard* shard = tables.members.find_shard(command.shard);
   if (shard == nullptr || shard->removed || shard->store != command.store) return {};  // unknown
   if (!command.epoch || !command.life || command.next_offset.value() > kOffsetMax + 1)
-    return {};  // nonsense
+    return {};  // invalid values
   const RegisterResult result = judge(*shard, command);
   if (result != RegisterResult::kRegistered) return answer(result, tables, *shard);
   const bool same_life = command.epoch == shard->epoch && command.life == shard->life;
@@ -233,7 +233,7 @@ SimpleOutcome apply_quarantine(Work& work, Sender sender, const Quarantine& comm
   if (command.offsets.size() > kEntryTasksMax)
     return {{ErrorCode::kTooLarge, "more offsets than one entry may touch"}};
   for (const Offset offset : command.offsets) {
-    if (!offset || offset >= shard->created_hi()) continue;  // found again when it is delivered
+    if (!offset || offset >= shard->created_hi()) continue;  // delivery will detect it again
     quarantine(work, TaskId(shard->id, offset), Cause::kDamaged,
                "its manager found the payload damaged or missing");
   }

@@ -1,5 +1,4 @@
-// Commands of membership: enroll, register, seal, shard_offline, report, remove, quarantine (R2,
-// R13).
+// Applies the commands about managers and their shards.
 #pragma once
 
 #include "center/core/work.h"
@@ -14,10 +13,11 @@ SimpleOutcome apply_seal(Work& work, const Seal& command);
 SimpleOutcome apply_remove(Work& work, const Remove& command);
 SimpleOutcome apply_quarantine(Work& work, Sender sender, const Quarantine& command);
 
-// Goes on with sealing, within the budget.
+// Continues to quarantine the missing tasks of sealed and removed shards, within the budget.
 void continue_seals(Work& work);
 
-// Remembers when a shard has reported all that it had at its last register (R5).
+// Checks whether the shard has reported everything it had when it last registered. If so, forgets
+// the moved producer numbers that no shard can report again.
 void note_caught_up(Tables& tables, Shard& shard);
 
 }  // namespace baton::center

@@ -14,9 +14,9 @@
 namespace baton::center {
 namespace {
 
-// Where a task stands that an operation names.
+// The result of looking up the claim that an operation refers to.
 struct Found {
-  Verdict verdict = Verdict::kOk;  // kOk: claimed, with exactly this token
+  Verdict verdict = Verdict::kOk;  // kOk if the task is claimed with this token
   std::uint32_t row = kNoSlot;
   bool finished = false;
 };
@@ -24,19 +24,19 @@ struct Found {
 Found find_claim(const Tables& tables, TaskId task, Token token) {
   const Shard* shard = task.valid() ? tables.members.find_shard(task.shard()) : nullptr;
   if (shard == nullptr) return {Verdict::kNotFound};
-  // Never granted by this ledger, and perhaps not reported yet (R4).
+  // The task was never granted, but its manager may still report it.
   if (task.offset() >= shard->created_hi()) return {Verdict::kUnknownYet};
   const TaskFacts facts = facts_of(tables, task);
   const bool acked = facts.row != kNoSlot && tables.rows[facts.row].acked;
-  // Its own work is done, whatever becomes of its children: to its holder it is finished.
+  // For its holder an acked parent is finished, whatever happens to its children.
   if (facts.state == TaskState::kDone || acked) return {Verdict::kSuperseded, kNoSlot, true};
   if (facts.state != TaskState::kClaimed || tables.rows[facts.row].token != token)
     return {Verdict::kSuperseded};
   return {Verdict::kOk, facts.row};
 }
 
-// Grows with each failure up to the cap; the last part is spread by the token, so that tasks which
-// failed together do not come back together.
+// The backoff grows with each failure, up to the maximum. Jitter derived from the token keeps tasks
+// that failed together from returning together.
 std::int64_t backoff_ms(const QueueSettings& settings, const TaskRow& row) {
   const std::int64_t most = settings.backoff_max.count();
   std::int64_t full = settings.backoff_min.count();
@@ -67,7 +67,7 @@ void nack(Work& work, std::uint32_t slot, const Operation& operation) {
   }
 }
 
-// Progress for those who look, and a checkpoint for the next attempt; the last one of each counts.
+// Stores progress and a checkpoint, each replacing the previous one.
 void save(Work& work, std::uint32_t slot, const Operation& operation) {
   Tables& tables = work.tables;
   const TaskRow& row = tables.rows[slot];
@@ -115,7 +115,7 @@ Verdict execute_on_claim(Work& work, std::uint32_t slot, const Operation& operat
   return Verdict::kBadOperation;
 }
 
-// A claim is its session's alone, but bearer sessions act for each other (I5).
+// Only the holder may act on a claim, except that bearer sessions may act for each other.
 bool may_act(const Tables& tables, std::uint32_t session, std::uint32_t row) {
   const std::uint32_t holder = tables.rows[row].session;
   return holder == session || (tables.sessions[holder].bearer && tables.sessions[session].bearer);
@@ -124,10 +124,10 @@ bool may_act(const Tables& tables, std::uint32_t session, std::uint32_t row) {
 Verdict execute(Work& work, std::uint32_t session, const Operation& operation) {
   const Found found = find_claim(work.tables, operation.task, operation.token);
   if (found.verdict == Verdict::kOk && may_act(work.tables, session, found.row)) {
-    see_session(work, work.tables.rows[found.row].session);  // a sign of its holder's life
+    see_session(work, work.tables.rows[found.row].session);  // keeps the holder's session alive
     return execute_on_claim(work, found.row, operation);
   }
-  // No token was ever given for it, and a bearer's caller may just have mistyped.
+  // No token was ever issued for this task, so the bearer's caller has probably mistyped the id.
   if (found.verdict == Verdict::kUnknownYet && work.tables.sessions[session].bearer)
     return Verdict::kNotFound;
   if (found.verdict == Verdict::kNotFound || found.verdict == Verdict::kUnknownYet)
@@ -139,7 +139,7 @@ Verdict execute(Work& work, std::uint32_t session, const Operation& operation) {
   return Verdict::kSuperseded;
 }
 
-// Of a caller whose session is not known (any more): it holds no claim, but may ask how one ended.
+// An unknown session holds no claims, but it can still learn how a claim ended.
 Verdict execute_without_session(Work& work, const SessionId& session, const Operation& operation) {
   const Found found = find_claim(work.tables, operation.task, operation.token);
   if (found.verdict == Verdict::kNotFound || found.verdict == Verdict::kUnknownYet)
@@ -153,8 +153,8 @@ Verdict execute_without_session(Work& work, const SessionId& session, const Oper
   return Verdict::kSuperseded;
 }
 
-// The next task is asked for with the operation: credit that the client's own message will only
-// repeat.
+// Adds one credit if the operation asks for the next task. The client's next demand includes the
+// same credit in its total, so it is not counted twice.
 void anticipate_credit(Work& work, std::uint32_t slot, const Operation& operation) {
   const Session& session = work.tables.sessions[slot];
   const Manager& manager = work.tables.members.manager(session.manager);
@@ -207,7 +207,7 @@ SimpleOutcome apply_give_back(Work& work, Sender sender, const GiveBack& command
   Tables& tables = work.tables;
   const Found found = find_claim(tables, command.task, command.token);
   if (found.verdict != Verdict::kOk) return {{ErrorCode::kClaimSuperseded, "the claim is over"}};
-  // Another manager delivers to the session now; what this one could not deliver is told there.
+  // If the session has moved, its new manager is responsible for the claim.
   const Session& session = tables.sessions[tables.rows[found.row].session];
   if (session.manager != sender.manager)
     return {{ErrorCode::kConflict, "the session is attached elsewhere"}};

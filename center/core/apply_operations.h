@@ -1,4 +1,4 @@
-// Operations on claims: ack, nack, release, extend, and what a manager gives back (R11, R13, R14).
+// Applies consumers' operations on their claims, and takes back grants that were not delivered.
 #pragma once
 
 #include "center/core/work.h"

@@ -12,8 +12,8 @@
 namespace baton::center {
 namespace {
 
-// How much a queue may save up: a tenth of a second, or one claim. Ticks are no further apart while
-// claims exist, so that the rate is reached; and in no time are more begun than it allows and this.
+// Returns the largest burst: a tenth of a second's credit, but at least one claim. Ticks come at
+// least that often while claims exist, so the queue can reach its full rate.
 std::int64_t rate_credit_max(const QueueSettings& settings) {
   return std::max<std::int64_t>(Queue::kClaimCredit,
                                 std::int64_t{settings.max_rate} * Queue::kClaimCredit / 10);
@@ -37,7 +37,7 @@ void keep_indexes(Work& work, Queue& queue, const QueueSettings& before) {
   tables.jobs.fair_limits[queue.id].clear();
 }
 
-// Looks at the queue's fairness keys from a name on. False: the budget ended before the keys.
+// Updates the queue's fairness keys, starting at `name`. Returns false if the budget ran out.
 bool update_turns_from(Work& work, QueueId id, std::string& name) {
   Tables& tables = work.tables;
   Queue& queue = tables.queues.edit(id);
@@ -57,7 +57,7 @@ bool is_waiting_here(const Tables& tables, TaskId task, QueueId queue) {
           facts.state == TaskState::kBlocked);
 }
 
-// Looks at the tasks of one shard; true when it has come to the mark.
+// Purges the tasks of one shard below `end`. Returns false if the budget ran out.
 bool purge_shard(Work& work, QueueId queue, JobTable::Purge& purge, const Shard& shard,
                  Offset end) {
   if (shard.removed) return true;
@@ -69,14 +69,14 @@ bool purge_shard(Work& work, QueueId queue, JobTable::Purge& purge, const Shard&
       cancel(work, purge.next, Cause::kPurged, "");
       at = shard.tasks.next_live(at.next());
     } else {
-      // A page of tasks that are all alike is passed at once.
+      // Skip a uniform page in one step.
       at = shard.tasks.next_live(shard.tasks.same_until(at));
     }
   }
   return true;
 }
 
-// False when the budget ended before the work.
+// Continues a purge. Returns false if the budget ran out.
 bool go_on(Work& work, QueueId queue, JobTable::Purge& purge) {
   while (!purge.ends.empty()) {
     const auto [id, end] = *purge.ends.begin();
@@ -87,7 +87,7 @@ bool go_on(Work& work, QueueId queue, JobTable::Purge& purge) {
   return true;
 }
 
-// What the change says of the end of a pause.
+// Updates the end of a timed pause after the settings have changed.
 void set_pause_end(Work& work, Queue& queue, const QueueChange& change) {
   if (change.paused_until || !queue.settings.paused) queue.pause_real_end_ms = 0;
   if (!change.paused_for || !queue.settings.paused) return;
@@ -131,7 +131,7 @@ SimpleOutcome apply_set_queue(Work& work, const SetQueue& command) {
   QueueSettings wanted = changed(
       known ? tables.queues[known].settings : first_settings(work, command.queue), command.change);
   if (Status valid = validate_queue_settings(wanted); !valid.ok()) return {valid};
-  // Resuming ends what a pause until then wanted.
+  // Resuming clears the end time of the pause.
   if (!wanted.paused) wanted.paused_until = WallTime();
   const QueueId id = find_or_make_queue(work, command.queue);
   if (!id) return {{ErrorCode::kRetryLater, "too many queues"}};
@@ -156,7 +156,7 @@ PurgeOutcome apply_purge(Work& work, const Purge& command) {
   const QueueId id = tables.queues.find(command.queue);
   if (!id) return {{ErrorCode::kNotFound, "no queue '" + command.queue + "'"}, 0};
   Queue& queue = tables.queues.edit(id);
-  // One that is at work already takes what has come since into its marks.
+  // A purge that is already running restarts, and also covers the tasks created since it began.
   JobTable::Purge& purge = tables.jobs.purges[id];
   purge.ends.clear();
   for (const Shard& shard : tables.members.shards()) {
@@ -201,7 +201,8 @@ BorrowOutcome apply_borrow(Work& work, Sender sender, const Borrow& command) {
   const QueueSettings& settings = queue.settings;
   const LentTable::Lent all = tables.lent.total(id);
   const LentTable::Lent own = tables.lent.find(id, sender.manager);
-  // What it has cannot be taken back; more it gets while there is room for it beside all others.
+  // Capacity that a manager already has cannot be revoked. It gets more only if the limit leaves
+  // room.
   const auto lend = [](std::uint64_t limit, std::uint64_t taken, std::uint64_t others,
                        std::uint64_t have, std::uint64_t want) {
     if (limit == 0) return std::uint64_t{0};

@@ -1,4 +1,4 @@
-// Commands about whole queues: settings, purge, and what managers may store (R21, R22).
+// Applies the commands about whole queues: settings, purges, and lending capacity to managers.
 #pragma once
 
 #include "center/core/work.h"
@@ -9,20 +9,20 @@ SimpleOutcome apply_set_queue(Work& work, const SetQueue& command);
 PurgeOutcome apply_purge(Work& work, const Purge& command);
 BorrowOutcome apply_borrow(Work& work, Sender sender, const Borrow& command);
 
-// Goes on with purges, within the budget.
+// Continues running purges, within the budget.
 void continue_purges(Work& work);
-// Changed limits of fairness keys that were not brought to all of them, within the budget.
+// Applies a changed max_per_fair_key to the remaining fairness keys, within the budget.
 void continue_fair_limits(Work& work);
 
-// The end of the queue's pause, if it has one, enters its index, or leaves it.
+// Adds the end of the queue's pause, if it has one, to the deadlines, or removes it.
 void enter_pause_end(Tables& tables, const Queue& queue);
 void leave_pause_end(Tables& tables, const Queue& queue);
-// When its pause ends by itself, as the calendar is now; 0: never, or it is not paused.
+// Returns the calendar time at which the pause ends, or 0 if there is no timed pause.
 WallTime paused_until(const Tables& tables, const Queue& queue);
 
-// Queues whose pause is over, and those whose rate lets claims begin again.
+// Ends the pauses that are due, and refills the credit of rate-limited queues.
 void open_queues(Work& work, std::int64_t elapsed_ms);
-// Whether a queue has tasks and consumers and waits only for its rate.
+// Returns true if the queue has ready tasks and waiting lines, but no rate credit.
 bool waits_for_rate(const Tables& tables, QueueId queue);
 
 QueueRule rule_of(const Queue& queue);

@@ -14,10 +14,10 @@
 namespace baton::center {
 namespace {
 
-// How many queues there may be for waiting alone to create one, of the 16 M that there can be.
+// A demand creates its queue only while there are fewer queues than this. There are 16 million ids.
 constexpr std::size_t kQueuesByDemandMax = std::size_t{1} << 20;
 
-// The slot of a session that is attached through the sender by this very connection.
+// The slot of a session that is attached through the sender with the given conn_epoch, or an error.
 struct Attached {
   std::uint32_t slot = kNoSlot;
   Status status;
@@ -59,8 +59,8 @@ std::vector<Token> kept_of(const Session& session, const std::vector<Token>& hel
   return kept;
 }
 
-// Claims that the client never received, or does not want, are free at once; the others keep no
-// number. Of a bearer's claims the client cannot know who has them.
+// Requeues the claims that are not in `held`, and clears the grant numbers of the rest. A bearer
+// keeps all its claims, because it cannot know which callers still work on them.
 void sort_out_claims(Work& work, std::uint32_t slot, std::vector<Token> held) {
   std::sort(held.begin(), held.end());
   std::vector<std::uint32_t> gone;
@@ -107,7 +107,7 @@ Status check_demand(const SessionDemand& command) {
   return command.lease == Millis(0) ? Status() : validate_lease(command.lease);
 }
 
-// The line's slot in the session, or kNoSlot.
+// Returns the slot of the session's line, or kNoSlot.
 std::uint32_t find_line(const Tables& tables, const Session& session, LineId id) {
   const auto at = std::lower_bound(
       session.lines.begin(), session.lines.end(), id,
@@ -132,7 +132,7 @@ Status open_line(Work& work, std::uint32_t slot, const SessionDemand& command) {
   line.queue = queue;
   line.task = command.task;
   session.last_line = command.line;
-  session.lines.push_back(tables.lines.add(line));  // ids only rise: in order
+  session.lines.push_back(tables.lines.add(line));  // stays sorted, because ids increase
   return {};
 }
 
@@ -182,7 +182,7 @@ SimpleOutcome apply_demand(Work& work, Sender sender, const SessionDemand& comma
   if (line == kNoSlot) {
     if (Status status = open_line(work, attached.slot, command); !status.ok()) return {status};
     line = session.lines.back();
-    // Each new line of a bearer states its credit anew: the next caller may want less (R10).
+    // A bearer's new line resets the credit, because the next caller may want fewer tasks.
     if (session.bearer) session.credit = std::max(session.grants, command.total);
     if (session.bearer && !session.wants_more()) update_waiting(tables, attached.slot);
   }
@@ -203,7 +203,7 @@ SimpleOutcome apply_end_wait(Work& work, Sender sender, const SessionEndWait& co
     remove_line(tables, attached.slot, line);
   } else if (Session& session = tables.sessions.edit(attached.slot);
              session.last_line < command.line) {
-    session.last_line = command.line;  // its demand, should it still come, is ignored
+    session.last_line = command.line;  // so that a late demand for this line is ignored
   }
   return {};
 }
@@ -247,9 +247,9 @@ bool drop_idle_session(Work& work) {
   const std::uint32_t slot = idle.top().id;
   const Session& session = tables.sessions[slot];
   const std::int64_t at = session.seen_ms + kSessionIdleMax.count();
-  // A claim keeps its session until the lease decides. A line with credit means that the session's
-  // manager is up and has not seen the connection close: its consumer waits, and has nothing to
-  // send meanwhile. A bearer that was forgotten would be refused claims that are current.
+  // Keep a session with claims until their leases end. Keep one that waits with credit, because its
+  // consumer is connected and has nothing to send. Keep a connected bearer, because its operations
+  // on valid claims would otherwise be refused.
   const bool in_use = !session.claims.empty() || (session.wants_more() && !session.lines.empty()) ||
                       (session.bearer && is_reachable(tables, session));
   if (at <= work.now_ms() && !in_use) {

@@ -1,4 +1,4 @@
-// Commands of sessions: attach, demand, end_wait, closed, heartbeat (R9, R10).
+// Applies the commands of sessions: attach, demand, end_wait, closed and heartbeat.
 #pragma once
 
 #include "center/core/work.h"
@@ -11,11 +11,11 @@ SimpleOutcome apply_end_wait(Work& work, Sender sender, const SessionEndWait& co
 SimpleOutcome apply_closed(Work& work, Sender sender, const SessionClosed& command);
 HeartbeatOutcome apply_heartbeat(Work& work, const SessionHeartbeat& command);
 
-// A sign of life of the session: it is not removed for another 10 minutes of lease time.
+// Records activity of the session, which keeps it for another 10 minutes of lease time.
 void see_session(Work& work, std::uint32_t session);
 
-// Looks at one session that may be idle and removes it if it is; false when there was none to look
-// at.
+// Checks the next session whose idle deadline has passed, and removes it if it is still idle.
+// Returns false if there is no such session.
 bool drop_idle_session(Work& work);
 
 }  // namespace baton::center

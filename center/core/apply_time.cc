@@ -52,7 +52,7 @@ void end_delay(Work& work, TaskId task) {
   unblock(work, task, Cause::kDelayOver);
 }
 
-// A task that waits has waited long enough: which of its times is over decides what it becomes.
+// Ends the first task that has waited too long. Its new state depends on which deadline has passed.
 void end_waiting(Work& work) {
   Tables& tables = work.tables;
   const TaskId task = tables.waiting_ends.begin()->first.second;
@@ -68,7 +68,7 @@ void end_waiting(Work& work) {
   kill(work, task, Cause::kWaitTimeout, "wait timeout: it waited too long for a consumer");
 }
 
-// Everything that is due, as far as the budget goes.
+// Runs all due deadlines and unfinished jobs, within the budget.
 void do_due(Work& work) {
   Tables& tables = work.tables;
   while (lease_is_due(tables) && work.spend()) expire_claim(work, tables.lease_ends.top().id);
@@ -98,8 +98,8 @@ void set_calendar(Work& work, const Tick& command) {
   Counters& counters = work.tables.counters;
   if (counters.last_wall.ms != 0) {
     const std::int64_t moved = command.wall.ms - counters.last_wall.ms;
-    // A tick at the cap may follow any idle time, and the first of a term any time at all: only a
-    // clock that went back is certain to have jumped then.
+    // A capped tick, or the first tick of a term, may follow a gap of any length. In that case only
+    // a backward jump can be detected.
     const bool measured = command.elapsed > Millis(0) && command.elapsed < kTickCap;
     const bool forward = measured && moved - command.elapsed.count() > kCalendarJumpMs;
     work.effects.calendar_jumped |= forward || moved < -kCalendarJumpMs;
@@ -110,9 +110,9 @@ void set_calendar(Work& work, const Tick& command) {
   counters.calendar = std::max(counters.calendar, command.wall);
 }
 
-// For how long nobody led. Between two processes on a machine that did not start anew its clock says
-// so; else only a calendar can, and the one to compare with is that of the same machine, which may
-// always have been wrong by as much.
+// Returns how long no center was leading. Uses the monotonic clock unless the machine has rebooted.
+// Otherwise compares the machine's wall clock with its own earlier reading, so that a constant
+// error cancels out.
 std::int64_t away_ms(const Counters& counters, const TermStart& command) {
   if (command.boot && command.boot == counters.boot)
     return command.clock.count() - counters.clock_ms;
@@ -136,7 +136,7 @@ SimpleOutcome apply_term_start(Work& work, const TermStart& command) {
   if (!counters.cluster) counters.cluster = command.cluster;
   counters.term = std::max(counters.term, command.term);
   counters.grace_until_ms = counters.lease_ms + kGraceAfterTermStart.count();
-  if (command.clock == Millis(0)) return {};  // 0.1.0 did not say
+  if (command.clock == Millis(0)) return {};  // entries of 0.1.0 have no clock reading
   const std::int64_t away = std::max<std::int64_t>(0, away_ms(counters, command));
   counters.real_ms += away;
   counters.away_ms += away;
@@ -174,11 +174,11 @@ namespace {
 
 constexpr std::int64_t kNever = std::numeric_limits<std::int64_t>::max();
 
-// The time without a center is counted from the last entry. So there is one now and then while real
-// time matters: what was idle before a restart is taken for an outage up to this.
+// An outage is measured from the last entry, so idle time before a restart counts as outage.
+// Ticking at least this often while real time matters bounds that error.
 constexpr std::int64_t kClockGapMaxMs = 600'000;
 
-// Lease time at which something is due.
+// Returns the next deadline in lease time.
 std::int64_t next_lease_ms(const Tables& tables) {
   std::int64_t next = kNever;
   const auto wait_for = [&](std::int64_t at) { next = std::min(next, at); };
@@ -195,7 +195,7 @@ std::int64_t next_lease_ms(const Tables& tables) {
   return next;
 }
 
-// The same in calendar time.
+// Returns the next deadline in calendar time.
 std::int64_t next_calendar_ms(const Tables& tables) {
   std::int64_t next = kNever;
   if (!tables.not_before.empty()) next = tables.not_before.begin()->first.first;
@@ -203,7 +203,7 @@ std::int64_t next_calendar_ms(const Tables& tables) {
   return next;
 }
 
-// The same in real time; no later than its clock must be read again.
+// Returns the next deadline in real time, at most kClockGapMaxMs away.
 std::int64_t next_real_ms(const Tables& tables) {
   std::int64_t next = kNever;
   if (!tables.backoff_ends.empty()) next = tables.backoff_ends.top().deadline;

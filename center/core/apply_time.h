@@ -1,11 +1,11 @@
-// Time: term starts, ticks, and everything that waits for lease time (R15, R21).
+// Advances the ledger's clocks, and runs the deadlines and jobs that are due.
 #pragma once
 
 #include "center/core/work.h"
 
 namespace baton::center {
 
-// Real time goes on to what the clock says.
+// Advances real time to the given reading of the center's monotonic clock.
 void read_clock(Work& work, Millis clock);
 
 SimpleOutcome apply_term_start(Work& work, const TermStart& command);
@@ -13,7 +13,7 @@ SimpleOutcome apply_tick(Work& work, const Tick& command);
 SimpleOutcome apply_continue(Work& work);
 
 [[nodiscard]] TickPlan plan_ticks(const Tables& tables);
-// Whether something is due, or left over, that the next Tick or Continue would do.
+// Returns true if a deadline is due or a job is unfinished.
 [[nodiscard]] bool has_work_left(const Tables& tables);
 
 }  // namespace baton::center

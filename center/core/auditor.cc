@@ -39,7 +39,7 @@ void Auditor::RowMap::erase(Row* row) {
   const std::size_t mask = rows_.size() - 1;
   auto hole = static_cast<std::size_t>(row - rows_.data());
   for (std::size_t at = (hole + 1) & mask; rows_[at].task; at = (at + 1) & mask) {
-    // What may not stand before its home stays.
+    // A row must not move before its home slot.
     const std::size_t distance = (at - home(rows_[at].task)) & mask;
     if (distance < ((at - hole) & mask)) continue;
     rows_[hole] = rows_[at];
@@ -111,7 +111,7 @@ TaskState Auditor::state_of(TaskId task) const {
   return state_in(in, task.offset(), rows_.find(task));
 }
 
-// What has a row is in none of the sets.
+// A task with a row is in none of the sets.
 TaskState Auditor::state_in(const Shard& in, Offset offset, const RowMap::Row* row) {
   if (row != nullptr) return row->state;
   if (in.finished.contains(offset.value())) return TaskState::kDone;
@@ -142,7 +142,7 @@ std::uint64_t Auditor::finished_tasks() const {
   return tasks;
 }
 
-// Finished offsets of a shard as they are, whichever way the runs were put together.
+// Returns the runs of the set with adjacent ones merged, so that equal sets compare equal.
 std::vector<RunSet::Run> Auditor::joined(const RunSet& set) {
   std::vector<RunSet::Run> runs;
   set.for_each_run([&](const RunSet::Run& run) {
@@ -167,7 +167,7 @@ std::string Auditor::disagreement(const Ledger& ledger) const {
     const Shard theirs = i < other.shards_.size() ? other.shards_[i] : Shard();
     if (ours.created_hi != theirs.created_hi) {
       return name(i, std::min(ours.created_hi, theirs.created_hi).value()) +
-             ": it was created for one of ledger and transitions only";
+             ": the ledger and the transitions disagree on whether it exists";
     }
     const std::vector<RunSet::Run> a = joined(ours.finished);
     const std::vector<RunSet::Run> b = joined(theirs.finished);
@@ -179,13 +179,13 @@ std::string Auditor::disagreement(const Ledger& ledger) const {
                                : a[k].first != b[k].first
                                    ? std::min(a[k].first, b[k].first)
                                    : a[k].first + std::min(a[k].count, b[k].count);
-      return name(i, at) + ": it is finished for one of ledger and transitions only";
+      return name(i, at) + ": the ledger and the transitions disagree on whether it is finished";
     }
   }
   std::string found;
   ledger.visit_rows([&](TaskId task, TaskState state, Token, bool) {
     const TaskState here = state_of(task);
-    // Of what has ended, transitions leave no more than that.
+    // The shadow state stores every final state as done.
     const bool both_ended = here == TaskState::kDone && is_final(state);
     const bool same = here == state || here == TaskState::kNone || both_ended;
     if (!same && found.empty()) {
@@ -193,7 +193,7 @@ std::string Auditor::disagreement(const Ledger& ledger) const {
               " in the ledger and " + std::string(to_string(here)) + " by its transitions";
     }
   });
-  // And nothing that we know of may be missing there.
+  // Check the other direction too.
   const TaskId missing = first_unknown_to(other);
   if (found.empty() && missing) {
     found = "task " + to_string(missing) + ": it is " + std::string(to_string(state_of(missing))) +
@@ -202,7 +202,7 @@ std::string Auditor::disagreement(const Ledger& ledger) const {
   return found;
 }
 
-// The first task of ours that is more than ready, and of which the other knows nothing.
+// Returns the first task that is in a state other than ready here, but unknown to `other`.
 TaskId Auditor::first_unknown_to(const Auditor& other) const {
   TaskId first;
   const auto look = [&](TaskId task) {
@@ -232,7 +232,7 @@ std::uint64_t Auditor::check(Lsn index, const std::vector<Transition>& transitio
   for (const Transition& transition : transitions) {
     const TaskId first = transition.first;
     if (!is_legal(transition.from, transition.to, transition.cause)) {
-      violated(transition, first, "no task goes that way for that reason");
+      violated(transition, first, "this transition is not allowed for this cause");
     }
     if (is_note(transition)) continue;
     if (!first.valid() || transition.count == 0 ||
@@ -287,7 +287,7 @@ void Auditor::check_moved(TaskId task, const Transition& transition) {
     const bool again = transition.to == TaskState::kDone;
     return violated(transition, task, again ? "it was completed before" : "it is finished");
   }
-  // Claims from before the start are known, but where nothing is.
+  // begin_at() knows all claims, so an unknown claim is trusted only after begin_anywhere().
   const bool taken_on_trust =
       state == TaskState::kNone && (begun_late_ || transition.from != TaskState::kClaimed);
   if (state != transition.from && !taken_on_trust) {
@@ -304,7 +304,7 @@ void Auditor::check_moved(TaskId task, const Transition& transition) {
   set_state(in, task, row, transition);
 }
 
-// Its own work is done once and for all; the rest is its children's.
+// An acked parent must never become runnable again.
 void Auditor::check_ack(const Transition& transition, const RowMap::Row* row, TaskId task) {
   if (row == nullptr || !row->acked || is_final(transition.to)) return;
   if (transition.to != TaskState::kBlocked && transition.to != TaskState::kDead)
@@ -328,7 +328,7 @@ void Auditor::check_token(const Transition& transition, const RowMap::Row* row) 
   }
 }
 
-// `row` is the task's, or null.
+// `row` is the task's row, or null.
 void Auditor::set_state(Shard& in, TaskId task, RowMap::Row* row, const Transition& by) {
   counts_.completions += by.to == TaskState::kDone;
   const bool acks = by.cause == Cause::kAck && by.to == TaskState::kBlocked;

@@ -1,21 +1,19 @@
-// Auditor: watches the transitions of every entry and says when a promise is broken (I3, I4, I6,
-// I7).
+// Auditor: checks the transitions of every entry against the ledger's guarantees.
 //
-// It believes nothing that the ledger's tables say: its own shadow state is made of transitions
-// alone. It checks that tasks are created once and without a gap (offsets are dense), that a task
-// is where the transition says it comes from, that the step is one of transition_rules.h, that at
-// most one claim exists, starts once and ends with its own token, that tokens grow over all tasks,
-// and that nothing follows a completion: neither that of a task nor that of a parent whose children
-// still work, which is never handed out again.
+// It does not trust the ledger's tables, and builds a shadow state from transitions alone. It
+// checks:
+// - each task is created once, and offsets have no gaps;
+// - each transition starts from the task's actual state and is allowed by transition_rules.h;
+// - a task has at most one claim, which starts once and ends with its own token;
+// - tokens increase across all tasks;
+// - a finished task never changes again, and an acked parent is never granted again.
 //
-// Started over a ledger that was restored (begin_at) it knows what is finished, claimed, delayed or
-// was tried before, and takes the word of the first transition of any other task that is older
-// than the start; from then on it knows that one too.
+// After begin_at() it knows which tasks are finished, claimed, delayed or were tried before. For
+// any other existing task it trusts the first transition and checks the following ones.
 //
-// Memory: a slot of 24 bytes, at most half of them empty, for each task that is claimed, held,
-// pending, dead or done but for its children (of those the ledger keeps more), and runs of
-// finished, quarantined, delayed and blocked offsets, 8 bytes each, which join where neighbours are
-// alike.
+// Memory: each claimed, held, pending, dead or acked task takes a 24-byte slot in a hash table that
+// is at most half full. Finished, quarantined, delayed and blocked tasks take 8 bytes per run of
+// offsets.
 #pragma once
 
 #include <cstdint>
@@ -29,7 +27,7 @@
 namespace baton::center {
 
 struct AuditViolation {
-  Lsn index;  // the entry that broke it
+  Lsn index;  // the entry that contains the transition
   Transition transition;
   std::string what;
 };
@@ -38,30 +36,29 @@ class Auditor {
  public:
   Auditor();
 
-  // Forgets everything and knows what `ledger` says. Looks at each shard once and at each row once.
+  // Resets the shadow state to the state of `ledger`. Visits each shard and each row once.
   void begin_at(const Ledger& ledger);
-  // Forgets everything and takes each task's first transition on trust, whichever it is: for a
-  // history whose beginning is lost.
+  // Clears the shadow state and trusts the first transition of every task. Use it for a history
+  // whose beginning is lost.
   void begin_anywhere();
-  // The transitions of the entry at `index`, in order. Returns how many promises it broke; after a
-  // violation the transition is believed, so that one mistake is one violation.
+  // Checks the transitions of one entry and returns the number of violations. A wrong transition is
+  // still applied to the shadow state, so that one mistake counts only once.
   std::uint64_t check(Lsn index, const std::vector<Transition>& transitions);
 
   [[nodiscard]] std::uint64_t violations() const { return violations_; }
-  // Of the first one; REQUIRES: violations() > 0.
+  // REQUIRES: violations() > 0.
   [[nodiscard]] const AuditViolation& first() const { return first_; }
   [[nodiscard]] const AuditViolation& last() const { return last_; }
 
-  // Where the ledger holds another view of what is finished, or of where a task is that is not
-  // plain: one sentence about the first; empty when they agree. REQUIRES: it saw every transition
-  // of the ledger, or began at it.
+  // Compares the shadow state with the ledger. Describes the first difference, or returns an empty
+  // string. REQUIRES: the auditor has seen every transition since the ledger's start or begin_at().
   [[nodiscard]] std::string disagreement(const Ledger& ledger) const;
 
-  // What is known of a task; kNone: not created yet, or from before the start and not met since.
+  // Returns kNone if the task does not exist, or predates the audit and has not changed since.
   [[nodiscard]] TaskState state_of(TaskId task) const;
   [[nodiscard]] std::size_t memory_bytes() const;
 
-  // What was seen since the start.
+  // Totals since the audit began.
   struct Counts {
     std::uint64_t entries = 0;
     std::uint64_t created = 0;
@@ -69,27 +66,26 @@ class Auditor {
     std::uint64_t completions = 0;
   };
   [[nodiscard]] const Counts& counts() const { return counts_; }
-  // Of all that was created, void ones too, and of what of it is not finished: the difference is
-  // what was completed or void, so nothing is lost when it adds up.
+  // The number of tasks created and finished. Both include void tasks.
   [[nodiscard]] std::uint64_t known_tasks() const;
   [[nodiscard]] std::uint64_t finished_tasks() const;
 
  private:
-  // Tasks by id, for all that are in another state than most. Linear probing; erasing moves what
-  // follows back, so a lookup ends at the first empty slot.
+  // A hash table of the tasks that cannot be stored as runs. It uses linear probing. Erasing shifts
+  // the following rows back, so a lookup can stop at the first empty slot.
   class RowMap {
    public:
     struct Row {
-      TaskId task;  // none: empty
+      TaskId task;  // unset in an empty slot
       Token token;
       TaskState state = TaskState::kNone;
-      bool acked = false;    // its own work was done
-      bool started = false;  // claimed: its start was told
+      bool acked = false;    // the task is a parent that was acked
+      bool started = false;  // the current claim has reported its start
     };
     RowMap() : rows_(16) {}
     [[nodiscard]] Row* find(TaskId task);
     [[nodiscard]] const Row* find(TaskId task) const;
-    Row& put(TaskId task);  // found, or made
+    Row& put(TaskId task);  // finds or inserts the row
     void erase(Row* row);
     void clear();
     template <class Visit>
@@ -103,19 +99,19 @@ class Auditor {
    private:
     [[nodiscard]] std::size_t home(TaskId task) const;
     void grow();
-    std::vector<Row> rows_;  // a power of two
+    std::vector<Row> rows_;  // the size is a power of two
     std::size_t used_ = 0;
   };
   struct Shard {
     Offset created_hi{1};
-    Offset known_from{1};  // tasks below are from before the start
-    bool adopted = false;  // nothing was known of it when its first transition came
+    Offset known_from{1};  // tasks below this offset predate the audit
+    bool adopted = false;  // created_hi is exact, so a gap is a violation
     RunSet finished;       // done or void
     RunSet quarantined;
     RunSet delayed;
     RunSet blocked;
 
-    // Where tasks in the state stand that have no row; null: such tasks have one.
+    // Returns the set for tasks in `state`, or null if that state has none.
     [[nodiscard]] RunSet* plain(TaskState state) {
       switch (state) {
         case TaskState::kQuarantined:
@@ -142,11 +138,11 @@ class Auditor {
   [[nodiscard]] TaskId first_unknown_to(const Auditor& other) const;
   void violated(const Transition& transition, TaskId task, std::string what);
 
-  std::vector<Shard> shards_;  // by id - 1; few
+  std::vector<Shard> shards_;  // indexed by id - 1
   RowMap rows_;
   Token newest_;
-  bool begun_late_ = false;  // shards that it does not know may be older than it
-  Lsn index_;                // being checked
+  bool begun_late_ = false;  // unknown shards may predate the audit
+  Lsn index_;                // the entry being checked
   std::uint64_t violations_ = 0;
   AuditViolation first_;
   AuditViolation last_;

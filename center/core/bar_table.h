@@ -1,5 +1,5 @@
-// BarTable: which managers cannot reach which shards for now (R13). Their sessions get no tasks of
-// them.
+// BarTable: the shards from which a manager has failed to fetch payloads. While a pair is barred,
+// the manager's sessions get no tasks of that shard.
 #pragma once
 
 #include <algorithm>
@@ -17,16 +17,16 @@ class BarTable {
  public:
   static constexpr std::int64_t kFirstMs = 1'000;
   static constexpr std::int64_t kLongestMs = 30'000;
-  // A pair that was well for so long after its bar starts from the shortest again.
+  // A bar is forgotten this long after it ends, so the next one starts at kFirstMs again.
   static constexpr std::int64_t kForgetMs = 30'000;
 
   struct Bar {
     std::int64_t until_ms = 0;
     std::int64_t length_ms = 0;
-    bool over = false;  // its end was noticed: tasks were offered again
+    bool over = false;  // expire() has reported the end of this bar
   };
   using Key = std::pair<std::uint32_t, ShardId>;  // manager slot, shard
-  using Bars = std::map<Key, Bar>;                // ordered: the same everywhere
+  using Bars = std::map<Key, Bar>;                // ordered, so iteration is deterministic
 
   [[nodiscard]] bool empty() const { return bars_.empty(); }
   [[nodiscard]] bool is_barred(std::uint32_t manager, ShardId shard) const {
@@ -35,7 +35,8 @@ class BarTable {
     return bar != bars_.end() && !bar->second.over;
   }
 
-  // The payload could not be fetched. What was on its way when the bar began tells nothing new.
+  // Bars the pair for twice as long as last time. Failures during a bar are ignored, because those
+  // fetches started before it.
   void unreachable(std::uint32_t manager, ShardId shard, std::int64_t now_ms) {
     Bar& bar = bars_[{manager, shard}];
     if (bar.length_ms > 0 && !bar.over) return;
@@ -44,14 +45,14 @@ class BarTable {
     bar.over = false;
   }
 
-  // A new life of the manager or of the shard: what barred them from anybody is over.
+  // Removes all bars of a manager and its shard after the manager has restarted.
   void clear(std::uint32_t manager, ShardId shard) {
     std::erase_if(bars_, [&](const auto& entry) {
       return entry.first.first == manager || entry.first.second == shard;
     });
   }
 
-  // Bars that ended by now; those that ended long ago are forgotten.
+  // Ends the bars that are due and returns their shards. Deletes bars that ended long ago.
   std::vector<ShardId> expire(std::int64_t now_ms) {
     std::vector<ShardId> opened;
     for (auto& [key, bar] : bars_) {
@@ -66,7 +67,7 @@ class BarTable {
     return opened;
   }
 
-  // When expire() has something to do next.
+  // Returns when expire() next has work to do.
   [[nodiscard]] std::optional<std::int64_t> next_ms() const {
     std::optional<std::int64_t> next;
     for (const auto& [key, bar] : bars_) {

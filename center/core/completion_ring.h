@@ -1,7 +1,6 @@
-// CompletionRing: which of the last million claims ended with an accepted ack (R11).
+// CompletionRing: remembers which of the last million claims were acked, to answer repeated acks.
 //
-// Tokens count up, so the place of a claim is its token modulo the size: no search, no order to
-// keep.
+// Tokens are consecutive, so a claim is stored at its token modulo the size of the ring.
 #pragma once
 
 #include <cstdint>
@@ -26,7 +25,7 @@ class CompletionRing {
     items_.edit(at) = {token, task};
   }
 
-  // Whether this claim is known to have completed the task.
+  // Returns true if this claim is known to have completed the task.
   [[nodiscard]] bool has(TaskId task, Token token) const {
     const std::size_t at = token.value() % kSize;
     return token && at < items_.size() && items_[at].token == token && items_[at].task == task;

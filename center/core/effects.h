@@ -1,4 +1,4 @@
-// What applying an entry brings about: answers, grants, transitions.
+// Effects: the results of applying an entry, such as outcomes, grants and transitions.
 #pragma once
 
 #include <cstdint>
@@ -30,7 +30,7 @@ struct RegisterOutcome {
   RegisterResult result = RegisterResult::kUnknown;
   Offset created_hi;
   Incarnation incarnation;
-  Epoch epoch;  // the registered ones
+  Epoch epoch;  // the epoch and life that are registered
   Life life;
 };
 
@@ -38,8 +38,8 @@ struct Winner {
   Offset offset;
   TaskId task;
   ErrorCode code = ErrorCode::kOk;
-  bool duplicate = false;              // by its idempotency key
-  TaskState state = TaskState::kNone;  // duplicate: of the winner
+  bool duplicate = false;              // the idempotency key already belongs to `task`
+  TaskState state = TaskState::kNone;  // if duplicate, the state of `task`
 };
 
 struct CreatedOutcome {
@@ -51,7 +51,7 @@ struct CreatedOutcome {
 
 struct ActedItem {
   Status status;
-  TaskState state = TaskState::kNone;  // of the task afterwards
+  TaskState state = TaskState::kNone;  // the task's state after the action
 };
 
 struct ActOutcome {
@@ -65,7 +65,7 @@ struct PurgeOutcome {
 
 struct BorrowOutcome {
   Status status;
-  std::uint64_t tasks = 0;  // what the manager has now
+  std::uint64_t tasks = 0;  // the manager's total after this command
   std::uint64_t bytes = 0;
   QueueRule rule;
 };
@@ -89,29 +89,29 @@ enum class Cause : std::uint8_t {
   kDamaged = 12,
   kSealed = 13,
   kRemoved = 14,     // its manager was removed
-  kSuperseded = 15,  // no change: an operation with an old token was refused; recorded
-  kDuplicate = 16,   // void: the producer's number already names another task
+  kSuperseded = 15,  // no change: an operation with an old token was refused
+  kDuplicate = 16,   // void: the record was refused, or another task has its number or key
   kExtended = 17,
   kCancelled = 18,
-  kKilled = 19,         // dead by its holder's, or an operator's, word
+  kKilled = 19,         // dead: requested by the holder or an operator
   kExpiriesSpent = 20,  // dead: too many attempts were cut off
   kTotalTimeout = 21,   // dead
   kWaitTimeout = 22,    // dead
   kTimeToLive = 23,     // cancelled
-  kUncertain = 24,      // held: its attempt was cut off, and its queue wants a person to look
+  kUncertain = 24,      // held: the attempt was cut off, and the queue has on_uncertain=hold
   kRedriven = 25,
   kDiscarded = 26,
   kResumed = 27,
-  kCompleted = 28,  // done by an operator's word
+  kCompleted = 28,  // done: declared by an operator
   kPurged = 29,
   kDelayOver = 30,
-  kUnblocked = 31,  // its turn in its ordering key has come, or what it runs after has finished
-  kDependencyFailed = 32,  // dead: a task that it was to run after
+  kUnblocked = 31,         // it got its ordering key, or its dependencies have finished
+  kDependencyFailed = 32,  // dead: a task that it runs after has failed
   kChildrenDone = 33,
   kChildFailed = 34,
   kParentAcked = 35,
-  kParentGone = 36,  // void: the claim that spawned it ended otherwise
-  kSaved = 37,       // no change: a checkpoint
+  kParentGone = 36,  // void: the claim that spawned it ended without an ack
+  kSaved = 37,       // no change: a checkpoint was saved
   kStarted = 38,     // no change: its holder has reported that the work began
 };
 std::string_view to_string(Cause cause);
@@ -126,33 +126,35 @@ struct Transition {
   Cause cause = Cause::kCreated;
   Token token;
   SessionId session;
-  // Ledger::queue_name() names it. None: the task is void from the start, or was forgotten before;
-  // or, in an entry before Rules::k3, the tasks are of several queues.
+  // See Ledger::queue_name(). Unset if the task is void from the start or already forgotten. Before
+  // Rules::k3 it is also unset if the tasks belong to several queues.
   QueueId queue{};
-  std::uint32_t type = 0;  // Effects::type_of() names it; 0: none
+  std::uint32_t type = 0;  // see Effects::type_of(); 0 means no type
 
-  // Whether `next` says the same of the tasks right behind, whatever their queue and type.
+  // Returns true if `next` is the same step for the directly following tasks, ignoring queue and
+  // type.
   [[nodiscard]] bool leads_to(const Transition& next) const {
     return first.value() + count == next.first.value() && from == next.from && to == next.to &&
            cause == next.cause && token == next.token && session == next.session;
   }
 };
 
-// Somebody came or went. A center only comes: its end leaves no entry.
+// A consumer, manager or center went up or down. A center only goes up, because stopping writes no
+// entry.
 struct Presence {
   enum class Who : std::uint8_t { kConsumer = 1, kManager = 2, kCenter = 3 };
   Who who = Who::kConsumer;
   bool up = false;
-  SessionId session{};     // of a consumer
-  std::string consumer{};  // its name
+  SessionId session{};     // consumers only
+  std::string consumer{};  // the consumer's name
   std::string manager{};   // the manager, or where the consumer is or was attached
 
   friend bool operator==(const Presence&, const Presence&) = default;
 };
 
 struct BatchEffects {
-  // Not ok: the whole batch was refused (its manager's incarnation is not current) and `outcomes`
-  // is empty.
+  // An error if the whole batch was refused because its manager is offline or has restarted.
+  // `outcomes` is then empty.
   Status status;
   std::vector<Outcome> outcomes;  // one per command, in order
 };
@@ -161,16 +163,16 @@ struct Effects {
   std::vector<BatchEffects> batches;  // one per batch of the entry, in order
   std::vector<Grant> grants;
   std::vector<LostClaim> lost;
-  std::vector<QueueRule> rules;  // that changed
+  std::vector<QueueRule> rules;  // the rules that changed
   std::vector<Transition> transitions;
-  // Wall readings moved by more than 60 s between two ticks: an alarm.
+  // The wall clock jumped by more than 60 s between two ticks. The service raises an alarm.
   bool calendar_jumped = false;
 
   // The next four are empty before Rules::k3.
-  std::vector<std::string> types{};  // that the transitions name, each once
+  std::vector<std::string> types{};  // the distinct task types in `transitions`
   std::vector<Presence> presence{};  // in order
-  std::vector<Millis> waited{};      // for each grant of a first attempt: since the task was stored
-  std::vector<Millis> ran{};         // for each attempt that ended and counts: since its grant
+  std::vector<Millis> waited{};      // time from storing to grant, for each first attempt
+  std::vector<Millis> ran{};         // duration of each attempt that ended and counts
 
   [[nodiscard]] std::string_view type_of(const Transition& transition) const {
     return transition.type == 0 ? std::string_view() : types[transition.type - 1];

@@ -1,4 +1,4 @@
-// Ledger::explain: why a task is where it is, in a sentence for people.
+// Ledger::explain: describes for people why a task is in its state.
 #include <algorithm>
 #include <string>
 #include <utility>
@@ -13,7 +13,7 @@
 namespace baton::center {
 namespace {
 
-// Tenths of a second matter of what is over soon.
+// Shows tenths of a second for spans under a minute.
 std::string in_time(Millis span) {
   if (span >= std::chrono::minutes(1)) return to_text(Millis(span.count() / 1000 * 1000));
   const std::int64_t tenths = (span.count() + 99) / 100;
@@ -71,7 +71,7 @@ class Explainer {
       case TaskState::kReady:
         return ready();
       default:
-        return {ExplainCode::kFinished, "it is not known any more", {}};
+        return {ExplainCode::kFinished, "the ledger has forgotten it", {}};
     }
   }
 
@@ -81,11 +81,10 @@ class Explainer {
   Explanation delayed() const {
     if (facts_.row != kNoSlot) {
       return {ExplainCode::kBackoff,
-              "it failed" + because() + " and is tried again in " + in_time(view_.ready_in),
+              "it failed" + because() + " and will be retried in " + in_time(view_.ready_in),
               {}};
     }
-    return {
-        ExplainCode::kDelayed, "it is not to run before another " + in_time(view_.ready_in), {}};
+    return {ExplainCode::kDelayed, "it is delayed for another " + in_time(view_.ready_in), {}};
   }
 
   Explanation blocked() const {
@@ -93,8 +92,9 @@ class Explainer {
     if (facts_.order_key != kNoSlot) {
       const TaskId holder = tables_.order_keys[facts_.order_key].holder;
       if (!holder)
-        return {
-            ExplainCode::kOrderKey, "its ordering key is being handed on to the next in line", {}};
+        return {ExplainCode::kOrderKey,
+                "its ordering key is being passed to the next task of its series",
+                {}};
       if (holder != task_) {
         return {ExplainCode::kOrderKey,
                 "task " + to_string(holder) + ", which is " +
@@ -126,10 +126,11 @@ class Explainer {
     if (options != nullptr && options->after_failed > 0 &&
         options->after_failed == options->after_open) {
       return {ExplainCode::kDecision,
-              "a task that it runs after failed: redrive that, or resume or kill this one", other};
+              "a task that it runs after failed: redrive that task, or resume or kill this one",
+              other};
     }
     std::string sentence =
-        "it runs after " + count_of(view_.blocked_on, "task", "tasks") + " that did not finish";
+        "it runs after " + count_of(view_.blocked_on, "unfinished task", "unfinished tasks");
     if (other) sentence += ", one of them " + to_string(other) + standing(other);
     return {ExplainCode::kAfter, std::move(sentence), other};
   }
@@ -141,7 +142,7 @@ class Explainer {
     return ", which is " + std::string(to_string(state_of(tables_, other)));
   }
 
-  // Of those that it runs after one that failed, if it waits for a decision about that.
+  // Returns a failed dependency if there is one, and otherwise the first dependency.
   TaskId first_dependency() const {
     const FamilyTable& families = tables_.families;
     TaskId first;
@@ -170,14 +171,14 @@ class Explainer {
       return {ExplainCode::kNoConsumer,
               "no consumer waits for a task of " + name + ": " +
                   (queue.claimed == 0
-                       ? "nobody works on it"
+                       ? "none of its tasks is claimed"
                        : count_of(queue.claimed, "claim is", "claims are") + " being worked on"),
               {}};
     }
     return limited(queue, name);
   }
 
-  // When a pause ends by itself.
+  // Describes the remaining time of a timed pause.
   std::string until(const Queue& queue) const {
     const WallTime end = paused_until(tables_, queue);
     if (end.ms == 0) return "";
@@ -188,46 +189,45 @@ class Explainer {
   Explanation limited(const Queue& queue, const std::string& name) const {
     const QueueSettings& settings = queue.settings;
     if (settings.max_in_flight > 0 && queue.claimed >= settings.max_in_flight) {
-      return {
-          ExplainCode::kInFlightLimit,
-          name + " has as many claims as it may have: " + std::to_string(settings.max_in_flight),
-          {}};
+      return {ExplainCode::kInFlightLimit,
+              name + " has reached its limit of claims: " + std::to_string(settings.max_in_flight),
+              {}};
     }
     if (settings.max_rate > 0 && queue.rate_credit < Queue::kClaimCredit) {
       return {
           ExplainCode::kRateLimit,
-          name + " begins no more than " + std::to_string(settings.max_rate) + " claims a second",
+          name + " is limited to " + count_of(settings.max_rate, "claim", "claims") + " a second",
           {}};
     }
     if (queue.changing_turns) {
-      return {ExplainCode::kFairKeyLimit,
-              name + " is being given another limit of claims of one fairness key",
-              {}};
+      return {ExplainCode::kFairKeyLimit, name + " is still applying a new max_per_fair_key", {}};
     }
     if (settings.max_per_fair_key > 0 && facts_.fair_key != kNoSlot &&
         tables_.fair_keys[facts_.fair_key].claimed >= settings.max_per_fair_key) {
       return {ExplainCode::kFairKeyLimit,
-              "fairness key '" + view_.fair_key + "' has as many claims as it may have: " +
-                  std::to_string(settings.max_per_fair_key),
+              "fairness key '" + view_.fair_key +
+                  "' has reached its limit of claims: " + std::to_string(settings.max_per_fair_key),
               {}};
     }
     if (queue.ring_size == 0) {
       return {ExplainCode::kNoConsumer,
-              "those who wait for " + name + " wait for one other task each",
+              "all consumers of " + name + " are waiting for other, specific tasks",
               {}};
     }
     if (is_barred_from_all(queue)) {
-      return {ExplainCode::kBarred,
-              "the managers of those who wait could not fetch its payload and will try again",
-              {}};
+      return {
+          ExplainCode::kBarred,
+          "the managers of the waiting consumers could not fetch its payload and will try again",
+          {}};
     }
     return {ExplainCode::kTurn,
-            std::to_string(queue.ready) + " of " + name + (queue.ready == 1 ? " is" : " are") +
-                " ready: its turn will come",
+            count_of(queue.ready, "task", "tasks") + " of " + name +
+                (queue.ready == 1 ? " is" : " are") + " ready: its turn will come",
             {}};
   }
 
-  // Whether nobody who waits may have it for now (R13). Only the first in the ring are looked at.
+  // Returns true if the waiting lines are all barred from the task's shard. Checks a limited
+  // number.
   [[nodiscard]] bool is_barred_from_all(const Queue& queue) const {
     constexpr int kLookedAt = 1024;
     if (tables_.bars.empty()) return false;
@@ -250,7 +250,7 @@ class Explainer {
 
 namespace {
 
-// How far the tasks that a task waits for are followed.
+// The longest chain of waiting tasks that is followed.
 constexpr std::size_t kStepsMax = 64;
 
 bool descends_from(const Tables& tables, TaskId task, TaskId ancestor) {
@@ -263,8 +263,7 @@ bool descends_from(const Tables& tables, TaskId task, TaskId ancestor) {
   return false;
 }
 
-// A child of the parent that waits for others; none is found where too many tasks have options to
-// look at them all.
+// Returns a blocked child of the parent. The search is bounded, so it may miss one.
 TaskId find_blocked_child(const Tables& tables, TaskId parent) {
   constexpr std::uint32_t kLookedAt = 1U << 16;
   const auto slots = static_cast<std::uint32_t>(tables.task_options.slots());
@@ -277,13 +276,13 @@ TaskId find_blocked_child(const Tables& tables, TaskId parent) {
   return {};
 }
 
-// Follows what a task waits for. A parent waits for its children: it closes a circle when one of
-// those before it is one of them.
+// Detects a deadlock by following what each task waits for. A parent that waits for its children
+// closes a circle if one of its descendants is earlier in the chain.
 class Circle {
  public:
   Circle(const Tables& tables, TaskId task) : tables_(tables), chain_{task} {}
 
-  // The tasks that wait for each other, in that order; none: no circle was found.
+  // Returns the tasks of the circle in order, or an empty vector.
   std::vector<TaskId> find(const Explanation& first) {
     Explanation said = first;
     while (chain_.size() < kStepsMax) {

@@ -1,4 +1,4 @@
-// FairTable: the fairness keys with unfinished tasks: who a queue is shared between.
+// FairTable: the fairness keys that have unfinished tasks.
 #pragma once
 
 #include <cstdint>
@@ -9,19 +9,19 @@
 namespace baton::center {
 
 struct FairKey {
-  QueueId queue;  // none: the slot is free
+  QueueId queue;  // unset in a free slot
   std::string name;
-  std::uint64_t serial = 0;  // in the order of first use: breaks ties
-  std::uint32_t weight = 1;  // as the last task of it said
+  std::uint64_t serial = 0;  // order of first use; breaks ties
+  std::uint32_t weight = 1;  // set by the key's newest task
   std::uint32_t claimed = 0;
-  std::uint64_t tasks = 0;  // unfinished
+  std::uint64_t tasks = 0;  // unfinished or dead
 
   [[nodiscard]] bool in_use() const { return static_cast<bool>(queue); }
 };
 
 class FairTable : public NamedTable<FairKey> {
  public:
-  // The key's slot, made when it is new.
+  // Returns the key's slot, adding the key if it is new.
   std::uint32_t intern(QueueId queue, const std::string& name) {
     const std::uint32_t known = find(queue, name);
     return known == kNoSlot ? add(FairKey{queue, name, ++last_serial_, 1, 0, 0}) : known;

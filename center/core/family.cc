@@ -24,7 +24,7 @@ std::string name_of(TaskId task) { return "task " + to_string(task); }
 
 // ---- tasks that run after others ----
 
-// The failure of `ended` counts for the task, until somebody decides.
+// Counts the dependency `ended` as failed. The task waits for a redrive or an operator.
 void count_failed(Work& work, TaskId task, TaskId ended, const TaskFacts& facts) {
   FamilyTable::Told* told = work.tables.families.dependents.edit({ended, task});
   if (told->failed) return;
@@ -32,14 +32,14 @@ void count_failed(Work& work, TaskId task, TaskId ended, const TaskFacts& facts)
   ++work.tables.task_options.edit(facts.options).after_failed;
 }
 
-// `ended` keeps the task from nothing any more.
+// Removes the dependency on `ended`, and unblocks the task if it was the last one.
 void count_finished(Work& work, TaskId task, TaskId ended, const TaskFacts& facts) {
   Tables& tables = work.tables;
   OptionsRow& options = tables.task_options.edit(facts.options);
   if (tables.families.dependents.find({ended, task})->failed) --options.after_failed;
   tables.families.undepend(task, ended);
   --options.after_open;
-  // One that nobody sees yet begins with its parent's ack.
+  // A pending child also has to wait for its parent's ack.
   if (options.after_open == 0 && facts.state != TaskState::kPending)
     unblock(work, task, Cause::kUnblocked);
 }
@@ -51,7 +51,7 @@ void count_revived(Work& work, TaskId task, TaskId revived, const TaskFacts& fac
   --work.tables.task_options.edit(facts.options).after_failed;
 }
 
-// REQUIRES: the pair exists, which only a task that still waits has.
+// REQUIRES: the task depends on `ended`, which implies that it still waits.
 void tell_dependent(Work& work, TaskId task, TaskId ended, Ending ending) {
   const TaskFacts facts = facts_of(work.tables, task);
   if (ending == Ending::kRevived) return count_revived(work, task, ended, facts);
@@ -69,13 +69,13 @@ void tell_dependent(Work& work, TaskId task, TaskId ended, Ending ending) {
 
 // ---- parents ----
 
-// REQUIRES: the telling names a parent.
+// REQUIRES: telling.parent is set.
 void tell_parent(Work& work, const JobTable::Telling& telling) {
   Tables& tables = work.tables;
   Family* family = tables.families.families.edit(telling.parent);
   if (family == nullptr) return;
   if (telling.ending == Ending::kDied) {
-    // It may come back: its options remember that it was counted.
+    // Remember that the death was counted, so that a redrive can undo it.
     const TaskFacts facts = facts_of(tables, telling.task);
     OptionsRow& options = tables.task_options.edit(facts.options);
     if (options.failed_in != 0) return;
@@ -86,15 +86,15 @@ void tell_parent(Work& work, const JobTable::Telling& telling) {
   judge_parent(work, telling.parent);
 }
 
-// ---- tellings ----
+// ---- notices ----
 
-// A death that was taken back before it was told concerns nobody.
+// The notice of a death is obsolete if the task was redriven or discarded in the meantime.
 bool is_overtaken(const Tables& tables, const JobTable::Telling& telling) {
   return telling.ending == Ending::kDied &&
          facts_of(tables, telling.task).state != TaskState::kDead;
 }
 
-// One of those that the front telling concerns; false when there are no more.
+// Delivers the first queued notice to its next recipient. Returns false if none is left.
 bool tell_one(Work& work) {
   Tables& tables = work.tables;
   JobTable::Telling& front = tables.jobs.tellings.front();
@@ -113,9 +113,9 @@ bool tell_one(Work& work) {
   return true;
 }
 
-// ---- children that come with a completion ----
+// ---- pending children ----
 
-// Its idempotency key, if it has one, is its own from now on; false: another task has it.
+// Gives the child its idempotency key, if it has one. Returns false if another task owns the key.
 bool take_own_key(Work& work, TaskId child, const TaskFacts& facts, const Unborn& unborn) {
   if (!unborn.has_key) return true;
   if (find_key(work, facts.queue, unborn.key).task) return false;
@@ -123,7 +123,7 @@ bool take_own_key(Work& work, TaskId child, const TaskFacts& facts, const Unborn
   return true;
 }
 
-// Its life begins, or it turns out that another task has its key. True: it began.
+// Starts the child. If another task owns its key, makes it void and returns false.
 bool begin_life(Work& work, TaskId child, const TaskFacts& facts, const Unborn& unborn) {
   if (!take_own_key(work, child, facts, unborn)) {
     transition(work, child, TaskState::kVoid, Cause::kDuplicate);
@@ -134,12 +134,12 @@ bool begin_life(Work& work, TaskId child, const TaskFacts& facts, const Unborn& 
   return true;
 }
 
-// From now on its parent hears of its end.
+// After this call, the parent is notified when the child ends.
 void set_born(Tables& tables, const TaskFacts& facts) {
   if (facts.options != kNoSlot) tables.task_options.edit(facts.options).unborn = false;
 }
 
-// A child that has failed already when its parent is acked.
+// Counts a child that failed before its parent was acked.
 void count_stillborn(Work& work, Family& family, const TaskFacts& facts) {
   ++family.failed;
   if (facts.state == TaskState::kDead)
@@ -149,7 +149,7 @@ void count_stillborn(Work& work, Family& family, const TaskFacts& facts) {
 void bear(Work& work, const JobTable::Birth& birth, TaskId child) {
   Tables& tables = work.tables;
   const Unborn unborn = *tables.families.pending.find({birth.parent, child});
-  if (unborn.token > birth.token) return;  // of a claim that came later: its own end will decide
+  if (unborn.token > birth.token) return;  // spawned by a later claim, whose end decides
   tables.families.pending.erase({birth.parent, child});
   Family* family = tables.families.families.edit(birth.parent);
   if (family != nullptr) --family->pending;
@@ -158,7 +158,7 @@ void bear(Work& work, const JobTable::Birth& birth, TaskId child) {
   if (!birth.acked) {
     if (waits || facts.state == TaskState::kDead)
       transition(work, child, TaskState::kVoid, Cause::kParentGone);
-    // One that was acked meanwhile, in a later claim, is judged when all is told.
+    // If a later claim has acked the parent, keep the family for judge_parent().
     const bool none = family != nullptr && family->open + family->pending + family->failed == 0;
     if (none && !is_acked(tables, facts_of(tables, birth.parent)))
       tables.families.families.erase(birth.parent);
@@ -166,7 +166,8 @@ void bear(Work& work, const JobTable::Birth& birth, TaskId child) {
     set_born(tables, facts);
     if (begin_life(work, child, facts, unborn) && family != nullptr) ++family->open;
   } else {
-    // It died, was cancelled, or lost its payload before it could begin. Who died may come back.
+    // The child died, was cancelled or lost its payload while pending. A dead child can be
+    // redriven, so it needs its key.
     if (facts.state == TaskState::kDead && !take_own_key(work, child, facts, unborn))
       return transition(work, child, TaskState::kVoid, Cause::kDuplicate);
     set_born(tables, facts);
@@ -201,7 +202,7 @@ void continue_telling(Work& work) {
   }
 }
 
-// ---- a task begins ----
+// ---- new tasks ----
 
 void join_family(Work& work, TaskId task, const TaskOptions& options, OptionsRow& row) {
   Tables& tables = work.tables;
@@ -239,7 +240,7 @@ void keep_key(Work& work, TaskId child, TaskId parent, const Uuid& key,
   unborn->has_key = true;
 }
 
-// ---- decisions ----
+// ---- operators ----
 
 void ignore_failed(Work& work, TaskId task, const TaskFacts& facts) {
   Tables& tables = work.tables;

@@ -1,8 +1,8 @@
-// Family: what the end of a task, or of a claim, means for others: the next of its ordering key,
-// the tasks that run after it, its parent and its children (R7, R8).
+// Family: applies the end of a task or claim to the task's parent, children and dependents (the
+// tasks that run after it).
 //
-// One task may be waited for by any number of others: what an entry may not tell them goes on with
-// the next one (R21), in the order in which it happened.
+// A task can have any number of dependents, so notices are queued as jobs (family_notices.h). They
+// are delivered in order, over several entries if necessary.
 #pragma once
 
 #include "center/core/task_facts.h"
@@ -10,29 +10,23 @@
 
 namespace baton::center {
 
-// What waits to be told, within the budget.
+// Delivers queued notices, within the budget.
 void continue_telling(Work& work);
 
-// ---- a task begins ----
-
-// Counts the new task with its parent and with those that it runs after.
+// Links a new task to its parent and its dependencies.
 void join_family(Work& work, TaskId task, const TaskOptions& options, OptionsRow& row);
-// Some of what the new task is to run after have failed already.
+// Applies a new task's failure policy to the dependencies that have already failed.
 void tell_failed(Work& work, TaskId task, const TaskOptions& options);
-// The new child comes with the completion of its parent, and has this idempotency key.
+// Stores a pending child's idempotency key, which the child takes when its parent is acked.
 void keep_key(Work& work, TaskId child, TaskId parent, const Uuid& key, std::uint64_t content_hash);
 
-// ---- decisions ----
-
-// An operator decided that the failed ones of what the task waits for count as finished. Noted also
-// when it goes on waiting.
+// Treats the failed children or dependencies of a blocked task as finished, at an operator's
+// request. Records a transition even if the task stays blocked.
 void ignore_failed(Work& work, TaskId task, const TaskFacts& facts);
 
-// ---- parents and children ----
-
-// What the failure of a child means for the parent. REQUIRES: it has, or had, children.
+// Returns the parent's policy for failed children. REQUIRES: it has or had children.
 FailurePolicy policy_of_parent(const Tables& tables, TaskId parent, const TaskFacts& facts);
-// A parent whose own work is done ends when its children have, or as its policy says.
+// Ends an acked parent if its children have ended, or if one has failed and its policy is to fail.
 void judge_parent(Work& work, TaskId parent);
 
 }  // namespace baton::center

@@ -1,5 +1,4 @@
-// FamilyTable: which tasks wait for which others: parents for their children, tasks for those they
-// run after.
+// FamilyTable: the links between parents and children, and between tasks and their dependencies.
 #pragma once
 
 #include <cstdint>
@@ -11,40 +10,40 @@
 
 namespace baton::center {
 
-// Of a parent that has, or had, children.
+// The children of one parent, counted by state.
 struct Family {
   std::uint32_t open = 0;     // children that have not ended
-  std::uint32_t failed = 0;   // that ended otherwise than done, and that nobody decided about
-  std::uint32_t pending = 0;  // that come with a completion: not born yet
-  // Counts the decisions about failed ones, from 1: who failed before the last does not count any
-  // more (OptionsRow::failed_in).
+  std::uint32_t failed = 0;   // children that failed since the last resume
+  std::uint32_t pending = 0;  // children that start when the parent is acked
+  // Incremented each time an operator resumes the parent. Failures from before that are ignored
+  // (see OptionsRow::failed_in).
   std::uint32_t decision = 1;
   FailurePolicy policy = FailurePolicy::kDefault;
 };
 
-// A child that is unseen until its parent's claim is acked.
+// A pending child, which cannot run until the claim that spawned it is acked.
 struct Unborn {
-  Token token;                     // of that claim
-  Uuid key;                        // its idempotency key, which it takes when it is born
-  std::uint64_t content_hash = 0;  // with the key
+  Token token;                     // that claim's token
+  Uuid key;                        // the idempotency key that the child takes then
+  std::uint64_t content_hash = 0;  // valid if has_key
   bool has_key = false;
 };
 
 struct FamilyTable {
   struct Nothing {};
   struct Told {
-    bool failed = false;  // the one that waits counts it as failed
+    bool failed = false;  // the dependent has counted this dependency as failed
   };
   template <class Value>
   using Pairs = PagedMap<std::pair<TaskId, TaskId>, Value>;
 
   PagedMap<TaskId, Family> families;  // by parent
   Pairs<Unborn> pending;              // (parent, child)
-  // Each `after` from both ends: (task, one that runs after it) and the other way round.
+  // Each `after` link is stored twice: as (dependency, dependent) and as (dependent, dependency).
   Pairs<Told> dependents;
   Pairs<Nothing> dependencies;
 
-  // The first pair of `pairs` with this first half and a second one not below `from`; none: no task.
+  // Returns the smallest x >= `from` for which (of, x) is in `pairs`, or no task.
   template <class Value>
   static TaskId next(const Pairs<Value>& pairs, TaskId of, TaskId from) {
     const auto at = pairs.lower_bound({of, from});

@@ -5,7 +5,7 @@
 namespace baton::center {
 namespace {
 
-// The row that must go because there are too many; kNoSlot when there are not.
+// Returns the row to delete if a limit is exceeded, or kNoSlot.
 std::uint32_t surplus_of(const Tables& tables, const Queue& queue) {
   const QueueSettings& settings = queue.settings;
   const bool too_many = queue.done_rows > settings.keep_count;
@@ -24,13 +24,13 @@ std::uint64_t finished_bytes(const Tables& tables, std::uint32_t slot) {
 }
 
 bool keeps_row(const QueueSettings& settings, Cause cause, bool has_result) {
-  // Whoever purges or discards wants to see them no more.
+  // The point of purging or discarding is to get rid of the tasks.
   if (cause == Cause::kPurged || cause == Cause::kDiscarded) return false;
   switch (settings.keep) {
     case KeepFinished::kNone:
       return false;
     case KeepFinished::kResults:
-      // Few are cancelled one by one, and who did it should be able to see it.
+      // Explicit cancellations are rare, and the operator should be able to see the outcome.
       return has_result || cause == Cause::kCancelled;
     case KeepFinished::kAll:
       break;

@@ -1,5 +1,5 @@
-// Finished rows: which finished tasks are remembered, and for how long (R18): as their queue's
-// settings say, and a million in all.
+// Finished rows: decides which finished tasks are remembered, and for how long. The settings of
+// each queue apply, and an overall limit of a million rows.
 #pragma once
 
 #include <cstdint>
@@ -8,28 +8,30 @@
 
 namespace baton::center {
 
-// Whether a task that ended so keeps a row.
+// Returns true if a task that finished for this cause keeps its row.
 bool keeps_row(const QueueSettings& settings, Cause cause, bool has_result);
 
-// What the row keeps on managers: its result, and its payload if it may be retried.
+// Returns the bytes that the row keeps alive on managers: the result, and the payload if it is
+// kept.
 std::uint64_t finished_bytes(const Tables& tables, std::uint32_t row);
 
-// The row has just become done or cancelled.
+// Adds a row that has just become done or cancelled.
 void add_finished(Tables& tables, std::uint32_t row);
 
-// The oldest rows of all queues that are over their age go, as far as the budget lets them.
+// Deletes rows that are older than their queue's keep_age, within the budget.
 void forget_aged(Work& work);
-// Whether forget_aged() has something to do by now.
+// Returns true if forget_aged() has work to do.
 bool finished_row_is_due(const Tables& tables);
 
-// The row of a finished task goes; the task stays finished.
+// Deletes the row of a finished task. The task stays finished.
 void forget_done(Work& work, std::uint32_t row);
-// Finished rows that the queue's settings do not allow (any more) go, as far as the budget lets.
+// Deletes the oldest rows while a limit is exceeded. If the budget runs out, the rest becomes a
+// job.
 void forget_surplus(Work& work, QueueId queue);
-// What of that was left over.
+// Continues those jobs, within the budget.
 void continue_forgetting(Work& work);
 
-// Enters when the queue's oldest row is due; again whenever that changed, or its settings.
+// Schedules the expiry of the queue's oldest row. Call it when that row or keep_age changes.
 void update_kept_end(Tables& tables, QueueId queue);
 
 }  // namespace baton::center

@@ -1,5 +1,5 @@
-// FinishedTable: the rows of finished tasks that are kept, in order of finishing: of each queue, and
-// of all (R18). finished_rows.h says which are, and for how long.
+// FinishedTable: links the rows of finished tasks in the order they finished, per queue and
+// overall. finished_rows.h decides which rows are kept, and for how long.
 #pragma once
 
 #include <cstdint>
@@ -13,9 +13,9 @@ class FinishedTable {
  public:
   static constexpr std::uint32_t kMax = 1'000'000;
 
-  // The row has just become done.
+  // Appends a row that has just finished.
   void add(RowTable& rows, Queue& queue, std::uint32_t slot);
-  // Takes the row out of the order. REQUIRES: the oldest of its queue (the oldest of all is).
+  // Unlinks the row. REQUIRES: it is the oldest of its queue.
   void remove(RowTable& rows, Queue& queue, std::uint32_t slot);
 
   [[nodiscard]] std::uint32_t size() const { return size_; }

@@ -10,10 +10,10 @@
 namespace baton::center {
 namespace {
 
-constexpr std::uint32_t kLinesLookedAt = 16;  // by a task that would like its own manager
+constexpr std::uint32_t kLinesLookedAt = 16;  // how far a task searches for a local line
 constexpr std::uint32_t kOvertakenMax = 1024;
 
-// A task that may be granted, and how it stands in the order of its queue.
+// A task that may be granted, with its rank in the queue.
 struct Candidate {
   std::uint64_t order = 0;
   ShardId shard;
@@ -50,8 +50,8 @@ void grant(Work& work, TaskId task, std::uint32_t line) {
 
 // ---- the order within a queue ----
 
-// Visits the levels in the order in which they may be granted from, until `visit` is true: the
-// highest priority first, but one that gave way to others often enough has its turn (ageing).
+// Visits the levels, highest priority first, until `visit` returns true. A level that has been
+// passed over often enough goes before all others (ageing).
 template <class Visit>
 void each_level(const Queue& queue, Visit&& visit) {
   const Level* top = nullptr;
@@ -75,7 +75,7 @@ void each_level(const Queue& queue, Visit&& visit) {
   }
 }
 
-// Visits the level's lanes in order of their turns, until `visit` is true.
+// Visits the level's lanes in order of turn, until `visit` returns true.
 template <class Visit>
 bool each_lane(const Level& level, Visit&& visit) {
   if (level.fair.empty()) return visit(level.plain, kNoSlot);
@@ -87,7 +87,7 @@ bool each_lane(const Level& level, Visit&& visit) {
 
 // ---- tasks pick lines ----
 
-// The line that a task of `shard` goes to; kNoSlot when no line of the queue may have it.
+// Returns the line that gets a task of `shard`, or kNoSlot if all lines are barred from it.
 std::uint32_t pick_line(const Tables& tables, const Queue& queue, ShardId shard) {
   const std::uint32_t home = tables.members.shard(shard).manager;
   std::uint32_t first = kNoSlot;
@@ -107,7 +107,7 @@ struct Pick {
   std::uint32_t line = kNoSlot;
 };
 
-// The oldest task of the lane that some line may have, where no line may have the very oldest.
+// The slow path of pick_oldest(), for when all lines are barred from the oldest task.
 std::optional<Pick> pick_past_bars(const Tables& tables, const Queue& queue, const Lane& lane) {
   std::vector<Candidate> heads;
   for (const ReadyShard& ready : lane.shards) {
@@ -121,7 +121,7 @@ std::optional<Pick> pick_past_bars(const Tables& tables, const Queue& queue, con
   return std::nullopt;
 }
 
-// The oldest task of the lane that some line may have.
+// Returns the oldest task of the lane that some line may take.
 std::optional<Pick> pick_oldest(const Tables& tables, const Queue& queue, const Lane& lane) {
   std::optional<Candidate> oldest;
   for (const ReadyShard& ready : lane.shards) {
@@ -145,7 +145,7 @@ std::optional<Pick> pick_from_queue(const Tables& tables, const Queue& queue) {
   return pick;
 }
 
-// False when the budget ended before the work.
+// Grants the queue's ready tasks. Returns false if the budget ran out.
 bool match_queue(Work& work, QueueId id) {
   while (true) {
     const Queue& queue = work.tables.queues[id];
@@ -159,7 +159,7 @@ bool match_queue(Work& work, QueueId id) {
 
 // ---- lines pick tasks ----
 
-// What a line of `manager` takes from a lane: the oldest task, or a local one that may overtake it.
+// The task that a line takes from a lane: the oldest, or a local one that may overtake it.
 struct LanePick {
   TaskId task;
   std::uint32_t priority = 0;
@@ -206,7 +206,7 @@ std::optional<TaskId> pick_for_manager(Tables& tables, QueueId id, std::uint32_t
   return pick->task;
 }
 
-// Whether the one task that a line waits for can be granted to it.
+// Returns true if the specific task that a line waits for can be granted to it.
 bool may_have(const Tables& tables, std::uint32_t line, TaskId task) {
   const Shard* shard = tables.members.find_shard(task.shard());
   if (shard == nullptr || !task.valid() || task.offset() >= shard->created_hi()) return false;
@@ -230,8 +230,8 @@ std::optional<TaskId> pick_for_line(Tables& tables, std::uint32_t slot) {
   return pick_for_manager(tables, line.queue, tables.sessions[line.session].manager);
 }
 
-// Where the turn of the session's lines is: with the one after that which was served last, or with
-// that one while it has not had its queue's weight.
+// Returns the index of the line to serve next. A line keeps the turn for as many grants as its
+// queue's weight.
 std::size_t turn_of(const Tables& tables, const Session& session) {
   const std::vector<std::uint32_t>& lines = session.lines;
   const auto next = std::find_if(lines.begin(), lines.end(), [&](std::uint32_t slot) {
@@ -242,7 +242,7 @@ std::size_t turn_of(const Tables& tables, const Session& session) {
   return static_cast<std::size_t>(next - lines.begin());
 }
 
-// One grant for the session: its lines take turns.
+// Picks the session's next grant, trying its lines in turn.
 std::optional<Pick> pick_for_session(Tables& tables, const Session& session) {
   const std::vector<std::uint32_t>& lines = session.lines;
   const std::size_t start = turn_of(tables, session);
@@ -259,14 +259,13 @@ void match_task(Work& work, TaskId task) {
   if (found == by_task.end()) return;
   for (const std::uint32_t line : found->second) {
     if (!may_have(work.tables, line, task)) continue;
-    work.spend();  // at most one per line, so never put off
+    work.spend();  // never deferred, since there is at most one such grant per line
     grant(work, task, line);
     return;
   }
 }
 
-// The budget is spent: what the session's lines could have is looked for from the queues' side
-// later.
+// Called when the budget has run out. Queues jobs that will match the session's queues later.
 void remember_session(Work& work, const Session& session) {
   const std::vector<std::uint32_t> lines = session.lines;
   for (const std::uint32_t slot : lines) {
@@ -304,7 +303,7 @@ bool has_ready_in(const Queue& queue, ShardId shard) {
                      [shard](const Level& level) { return level.has_ready_in(shard); });
 }
 
-// Offers the shard's tasks, queue by queue. Returns the queue to go on with, or none.
+// Offers the shard's tasks, queue by queue. Returns the queue to continue at, or an unset id.
 QueueId offer_from(Work& work, ShardId shard, QueueId from) {
   const Tables& tables = work.tables;
   for (QueueId id = from; tables.queues.exists(id); id = id.next()) {

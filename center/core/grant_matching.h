@@ -1,29 +1,31 @@
-// Grant matching: which waiting line gets which ready task (R10, R12, R13).
+// Grant matching: decides which waiting line gets which ready task.
 //
-// Runs at the end of every command that made a grant possible, inside the apply. Two directions,
-// since at rest there are either tasks without lines or lines without tasks (but for barred pairs):
-// - tasks came: the oldest of the highest priority picks a line, its own manager's among the next
-//   16 if there is one;
-// - credit came: the session's lines take turns and pick a task, a local one if that is within the
-//   bound.
+// It runs after every command, inside the same entry. Between commands a queue normally has either
+// ready tasks or waiting lines, so matching starts from whichever side is new.
+//
+// When tasks arrive, the oldest of the highest priority picks a line. Among the next 16 lines it
+// prefers one on the manager that stores its payload.
+//
+// When credit arrives, the session's lines take turns to pick a task. They prefer a local task, but
+// only a limited number of those may overtake older ones.
 #pragma once
 
 #include "center/core/work.h"
 
 namespace baton::center {
 
-// Matches what the commands since the last call have brought together, within the entry's budget;
-// what is left becomes a job.
+// Makes the grants that have become possible since the last call. If the budget runs out, the rest
+// becomes a job.
 void settle_matches(Work& work);
 
-// The shard's tasks may be granted again: settle_matches() will offer those of all queues, as far
-// as the budget lets them be looked for now.
+// Offers the ready tasks of a shard that has become available. If the budget runs out, the
+// remaining queues become a job.
 void offer_shard(Work& work, ShardId shard);
 
-// Takes up jobs of matching and offering again, within the budget.
+// Continues the jobs of the two functions above, within the budget.
 void continue_matches(Work& work);
 
-// Puts all lines of the session into their rings, or takes them out, as its credit says.
+// Adds the session's lines to their rings if it can take more grants, and removes them otherwise.
 void update_waiting(Tables& tables, std::uint32_t session);
 
 }  // namespace baton::center

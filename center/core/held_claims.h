@@ -1,4 +1,4 @@
-// HeldClaims: the claims of one session by token. Tokens only grow, so a new one goes to the end.
+// HeldClaims: the claims of one session, sorted by token. Tokens increase, so adding is an append.
 #pragma once
 
 #include <algorithm>
@@ -13,25 +13,25 @@ class HeldClaims {
  public:
   struct Item {
     Token token;
-    std::uint32_t row = kNoSlot;  // kNoSlot: ended; it goes when enough have
+    std::uint32_t row = kNoSlot;  // kNoSlot marks an ended claim until the next compaction
   };
 
   [[nodiscard]] std::size_t size() const { return live_; }
   [[nodiscard]] bool empty() const { return live_ == 0; }
 
-  // kNoSlot when the session has no such claim.
+  // Returns the claim's row, or kNoSlot.
   [[nodiscard]] std::uint32_t find(Token token) const {
     const auto at = place(token);
     return at != items_.end() && at->token == token ? at->row : kNoSlot;
   }
 
-  // REQUIRES: the token is above all before.
+  // REQUIRES: the token is greater than all earlier ones.
   void add(Token token, std::uint32_t row) {
     items_.push_back({token, row});
     ++live_;
   }
 
-  // REQUIRES: it is there. Constant time on average: most claims end in the order they began.
+  // Compaction takes amortized constant time. REQUIRES: the claim exists.
   void remove(Token token) {
     items_[static_cast<std::size_t>(place(token) - items_.begin())].row = kNoSlot;
     --live_;
@@ -40,7 +40,7 @@ class HeldClaims {
     }
   }
 
-  // The row slots, oldest token first.
+  // Calls `visit(token, row)` for each claim, oldest first.
   template <class Visit>
   void for_each(Visit&& visit) const {
     for (const Item& item : items_) {

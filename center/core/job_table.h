@@ -1,4 +1,4 @@
-// JobTable: work that an entry was not allowed to finish, as cursors in the state (R21).
+// JobTable: work that did not fit the budget of an entry, stored as cursors for later entries.
 #pragma once
 
 #include <cstdint>
@@ -12,56 +12,54 @@
 
 namespace baton::center {
 
-// What became of a task, for those that wait for it.
+// What happened to a task that other tasks wait for.
 enum class Ending : std::uint8_t {
   kDone = 1,
-  kFailed = 2,   // for good
-  kDied = 3,     // it may come back
-  kRevived = 4,  // it has
+  kFailed = 2,   // permanently
+  kDied = 3,     // the task may still be redriven
+  kRevived = 4,  // the task was redriven
 };
 
 struct JobTable {
-  // Queues with tasks and lines that may still belong together.
+  // Queues in which more grants may be possible.
   std::set<QueueId> match_queues;
-  // Shards whose tasks may be granted again: the next queue to look at.
+  // Shards that have become available, each with the next queue to offer.
   std::map<ShardId, QueueId> offer_shards;
-  // Shards that were sealed or removed, whose missing tasks are being quarantined: the next offset
-  // to look at.
+  // Sealed or removed shards whose missing tasks are being quarantined, each with the next offset.
   std::map<ShardId, Offset> seal_shards;
-  // Queues that are being purged: their tasks below these marks, from `next` on.
+  // A running purge. It covers the offsets below `ends` and continues at `next`.
   struct Purge {
     std::map<ShardId, Offset> ends;
     TaskId next;
   };
   std::map<QueueId, Purge> purges;
-  // Tasks that ended, or came back, and that others wait for: the next of them to tell. In the order
-  // in which it happened.
+  // A notice to the parent and dependents of a task that ended or was redriven. Delivered in order.
   struct Telling {
     TaskId task;
     Ending ending = Ending::kDone;
-    TaskId parent;  // to be told first; none: told already, or there is none
-    TaskId next;    // of those that run after it, the first that may not have been told
+    TaskId parent;  // notified first; unset afterwards, or if there is none
+    TaskId next;    // the dependent to continue at
   };
   std::deque<Telling> tellings;
-  // Claims that ended: what becomes of the children that were to come with their completion.
+  // A notice to the pending children of a claim that has ended.
   struct Birth {
     TaskId parent;
-    Token token;  // of the claim
+    Token token;  // the claim's token
     bool acked = false;
-    TaskId next;  // of its children, the first that may not have been looked at
+    TaskId next;  // the child to continue at
   };
   std::deque<Birth> births;
-  // Ordering keys that nobody holds, with a line that was not followed to its first live task.
+  // Ordering keys whose next holder has not been found yet.
   std::deque<std::uint32_t> free_keys;
-  // Queues whose dead tasks hold their ordering keys no more: the name of the next key to look at.
+  // Queues whose dead tasks must release their ordering keys, each with the name of the next key.
   std::map<QueueId, std::string> dead_keys;
-  // Lines of ordering keys in which too many have gone: the place of the next to look at.
+  // Ordering keys whose series has too many stale entries, each with the place to continue at.
   std::map<std::uint32_t, TaskSeries::Place> sweep_series;
-  // Queues whose `max_per_fair_key` was changed: the name of the next fairness key to look at.
+  // Queues whose `max_per_fair_key` has changed, each with the name of the next fairness key.
   std::map<QueueId, std::string> fair_limits;
-  // Queues that keep more finished rows than they may.
+  // Queues that have too many finished rows.
   std::set<QueueId> surplus_queues;
-  // Queues that were removed, and still keep something. (Their own word in a snapshot.)
+  // Removed queues that still have rows or keys. A snapshot stores this as Queue::stay.
   std::set<QueueId> leaving_queues;
 
   [[nodiscard]] bool empty() const {

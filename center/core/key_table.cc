@@ -8,7 +8,7 @@
 namespace baton::center {
 namespace {
 
-// Keys that one new key may push out: more than one, so that what is too much goes in the end.
+// How many keys one new key may evict. It is more than one so that a surplus shrinks.
 constexpr int kPushedOut = 4;
 
 std::uint32_t seconds_up(std::int64_t ms) { return static_cast<std::uint32_t>((ms + 999) / 1000); }
@@ -53,7 +53,7 @@ KeyTable::Known KeyTable::find(QueueId queue, const Uuid& hash, std::int64_t now
 
 void KeyTable::add(QueueId queue, const Uuid& hash, const Known& known, std::int64_t now_ms,
                    const Limits& limits) {
-  // What the key named before goes with those around it.
+  // The key's old entry stays in the list until it is evicted.
   if (const std::uint32_t slot = find_slot(queue, hash); slot != kNoSlot) unindex(slot);
   const std::uint64_t count = std::min<std::uint64_t>(limits.count, kKeysPerQueueMax);
   for (int i = 0; i < kPushedOut; ++i) {
@@ -63,7 +63,7 @@ void KeyTable::add(QueueId queue, const Uuid& hash, const Known& known, std::int
     if (!too_many && !is_over(entries_[list.first].at_s, now_ms, limits)) break;
     forget_oldest(queue);
   }
-  if (size_ >= kKeysMax) return;  // other queues have taken all: this key is not remembered
+  if (size_ >= kKeysMax) return;  // other queues use all the space, so the key is not remembered
   append({queue, hash, known.task, known.content_hash, seconds_up(now_ms), known.cancelled});
 }
 

@@ -1,12 +1,11 @@
-// KeyTable: which task an idempotency key names (R6).
+// KeyTable: maps idempotency keys to tasks.
 //
-// Keys are 128-bit hashes, per queue. A queue remembers each for its window of lease time, but at
-// most so many, and the cluster at most kKeysMax: the oldest goes first. What is over its window is
-// as good as gone, and leaves when others come: each pushes out a few at most (R21), so that a queue
-// which is to remember fewer than it does comes down to that over the next ones.
+// Keys are 128-bit hashes and belong to a queue. A queue remembers a key for its window, up to a
+// maximum count; the cluster remembers at most kKeysMax. The oldest key is evicted first. Eviction
+// is lazy, to bound the work per entry: lookups ignore expired keys, and each new key evicts at
+// most a few. A lowered limit therefore takes effect gradually.
 //
-// 44 bytes a key in the order of coming, found by its hash and by its task: at most 67 with both
-// indexes (R27).
+// A key takes 44 bytes, or at most 67 including the indexes by hash and by task.
 #pragma once
 
 #include <cstdint>
@@ -25,7 +24,7 @@ class KeyTable {
   struct Known {
     TaskId task;
     std::uint64_t content_hash = 0;
-    bool cancelled = false;  // the task was, and nothing else of it is kept
+    bool cancelled = false;  // the task was cancelled and has been forgotten
   };
   // The keys of one queue, oldest first.
   struct List {
@@ -38,30 +37,30 @@ class KeyTable {
     std::uint64_t count = 0;
   };
 
-  // No task: the key is not known, or over its window.
+  // The task of the result is unset if the key is unknown or has expired.
   [[nodiscard]] Known find(QueueId queue, const Uuid& hash, std::int64_t now_ms,
                            const Limits& limits) const;
-  // Remembers the key, and pushes out a few of those that are over or too many. It names nothing but
-  // this task from now on.
+  // Maps the key to a task, replacing any earlier mapping. Evicts a few expired or surplus keys.
   void add(QueueId queue, const Uuid& hash, const Known& known, std::int64_t now_ms,
            const Limits& limits);
 
-  // The task was cancelled and is forgotten: if it has a key, that tells.
+  // Marks the task's key, if it has one, as belonging to a cancelled task.
   void forget_cancelled(TaskId task);
-  // REQUIRES: the queue has one.
+  // REQUIRES: the queue has a key.
   void forget_oldest(QueueId queue);
 
   [[nodiscard]] List list(QueueId queue) const;
-  // How far back the keys of the queue reach: the window, or less when there were too many.
+  // Returns how far back the queue's keys reach. This is less than the window if there are too
+  // many.
   [[nodiscard]] std::int64_t effective_window_ms(QueueId queue, std::int64_t now_ms,
                                                  const Limits& limits) const;
   [[nodiscard]] std::size_t size() const { return size_; }
 
-  // ---- snapshots: all keys of all queues, in the order of coming within a queue ----
+  // ---- snapshots: the keys of each queue, oldest first ----
   struct Item {
     QueueId queue;
     Uuid hash;
-    TaskId task;  // none: the key was over its window, and came again
+    TaskId task;  // unset if the key was reused for a newer task
     std::uint64_t content_hash = 0;
     std::uint32_t at_s = 0;
     bool cancelled = false;
@@ -77,13 +76,13 @@ class KeyTable {
   }
 
  private:
-  // Halves of 64-bit numbers, so that 44 bytes are not padded to 48.
+  // 64-bit numbers are split in halves so that the struct is not padded to 48 bytes.
   struct Entry {
     std::uint32_t hash[4] = {};
     std::uint32_t content[2] = {};
-    std::uint32_t task[2] = {};    // none: in no index
-    std::uint32_t at_s = 0;        // lease time in seconds, rounded up
-    std::uint32_t queue : 24 = 0;  // 0: free
+    std::uint32_t task[2] = {};    // 0 if the entry is in no index
+    std::uint32_t at_s = 0;        // Counters::led_ms() in seconds, rounded up
+    std::uint32_t queue : 24 = 0;  // 0 in a free slot
     std::uint32_t cancelled : 8 = 0;
     std::uint32_t newer = kNoSlot;
   };
@@ -97,11 +96,11 @@ class KeyTable {
     halves[1] = static_cast<std::uint32_t>(number);
   }
   [[nodiscard]] static std::uint64_t place_of(QueueId queue, const Uuid& hash);
-  // Of the slot's key, and of its task.
+  // These return the hash functions of the two indexes.
   [[nodiscard]] auto place_of_hash() const;
   [[nodiscard]] auto place_of_task() const;
   [[nodiscard]] std::uint32_t find_slot(QueueId queue, const Uuid& hash) const;
-  // The key names nothing any more; its place in the list stays.
+  // Removes the entry from both indexes. It stays in its queue's list.
   void unindex(std::uint32_t slot);
   void append(const Item& item);
 

@@ -22,7 +22,7 @@ void LabelTable::release(std::uint32_t number) {
   if (number == kNone) return;
   Label& label = labels_.edit(number - 1);
   if (--label.tasks > 0) return;
-  // Moved out, so that the free slot does not keep the room of its texts.
+  // Move the strings out so that the free slot does not keep their memory.
   const Label gone = std::move(label);
   if (gone.name.empty()) nameless_.erase(gone.type);
   text_bytes_ -= gone.type.size() + gone.name.size();

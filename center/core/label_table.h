@@ -1,7 +1,7 @@
-// LabelTable: the types and names of tasks. A task's page has the number of its label.
+// LabelTable: the types and names of tasks. A task's page stores the number of its label.
 //
-// All tasks of one type that have no name share a label, and so do neighbours of the same type and
-// name. A label goes with the last of its tasks.
+// All unnamed tasks of one type share a label, as do adjacent tasks with the same type and name.
+// Labels are reference counted.
 #pragma once
 
 #include <cstdint>
@@ -24,9 +24,10 @@ class LabelTable {
  public:
   static constexpr std::uint32_t kNone = 0;  // neither type nor name
 
-  // The label for these texts, made when it is new. `neighbour`: that of the task before.
+  // Returns a label with these texts, adding one if needed. `neighbour` is the previous task's
+  // label.
   std::uint32_t intern(const std::string& type, const std::string& name, std::uint32_t neighbour);
-  // So many tasks more have the label; one less has. Both do nothing for kNone.
+  // use() adds references and release() drops one. Both ignore kNone.
   void use(std::uint32_t number, std::uint64_t tasks);
   void release(std::uint32_t number);
 
@@ -39,7 +40,7 @@ class LabelTable {
   // Numbers are [1, last()].
   [[nodiscard]] std::size_t last() const { return labels_.slots(); }
 
-  // False: it cannot be a label beside those that are there. Its tasks are counted with use().
+  // Returns false if the label is invalid or a duplicate. The caller adds references with use().
   [[nodiscard]] bool restore(std::uint32_t number, Label label);
   void finish_restore() { labels_.finish_restore(); }
   [[nodiscard]] std::size_t memory_bytes() const {

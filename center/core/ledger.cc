@@ -21,8 +21,9 @@ namespace {
 
 Status denied(const char* text) { return {ErrorCode::kDenied, text}; }
 
-// Who may send what: a manager its own commands, the center (no incarnation) those of time and
-// membership. Both may say what does not depend on who says it: enroll, register, seal, report.
+// Checks that the sender may issue a command, and calls its handler. Only the center may advance
+// time or declare managers offline or removed. Only managers may speak for sessions and producers.
+// Either may enroll, register, seal and report.
 class Dispatcher {
  public:
   Dispatcher(Work& work, Sender sender) : work_(work), sender_(sender) {}
@@ -79,7 +80,7 @@ class Dispatcher {
   Outcome operator()(const ProducerDone& c) {
     return of_manager([&] { return apply_producer_done(work_, c); });
   }
-  // Of a client, by a manager or by the center that it was asked through.
+  // Operators' commands, which arrive through a manager or directly at the center.
   Outcome operator()(const SetQueue& command) { return apply_set_queue(work_, command); }
   Outcome operator()(const ActOn& command) { return apply_act(work_, command); }
   Outcome operator()(const Purge& command) { return apply_purge(work_, command); }
@@ -118,8 +119,8 @@ class Dispatcher {
   const Sender sender_;
 };
 
-// Frames of a life that is over, or that was declared offline and has not registered again, have no
-// effect: no late message may revive what it belonged to (R9).
+// Refuses a batch from an old incarnation, or from a manager that was declared offline and has not
+// registered again. Otherwise a late message could revive state that has ended.
 Status find_sender(const Tables& tables, const Batch& batch, Sender& sender) {
   if (!batch.incarnation) return {};
   sender.manager = tables.members.find_by_incarnation(batch.incarnation);

@@ -1,4 +1,4 @@
-// The list of consumers, and how many are in each state. The cursor is the id of the next session.
+// Lists and counts consumers. The cursor is the id of the next session.
 #include <algorithm>
 
 #include "center/core/ledger.h"
@@ -8,8 +8,7 @@ namespace baton::center {
 namespace {
 
 constexpr std::size_t kHeldShownMax = 16;
-// A page ends early after so many sessions were looked at, or with so many names of queues in it: it
-// must be quick, and fit a frame.
+// A page ends early at either limit, so that it is quick to build and fits in a frame.
 constexpr std::size_t kSessionsLookedAtMax = 32'768;
 constexpr std::size_t kQueueNamesMax = 2048;
 
@@ -47,7 +46,8 @@ ConsumerInfo consumer_view(const Tables& tables, const Session& session) {
 Result<ConsumerPage> Ledger::list_consumers(std::string_view cursor, std::size_t limit) const {
   const Tables& tables = *tables_;
   const Result<Uuid> from = cursor.empty() ? Result<Uuid>(Uuid()) : parse_uuid(cursor);
-  if (!from.ok()) return Status(ErrorCode::kInvalidArgument, "no list has had this cursor");
+  if (!from.ok())
+    return Status(ErrorCode::kInvalidArgument, "the cursor is not valid for this list");
   ConsumerPage page;
   std::size_t looked_at = 0;
   std::size_t names = 0;

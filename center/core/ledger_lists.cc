@@ -1,4 +1,4 @@
-// The lists of the ledger: tasks by queue and state, queues by name. Both go on from a cursor.
+// Lists tasks by queue and state, and queues by name, one page at a time.
 #include <algorithm>
 #include <charconv>
 #include <optional>
@@ -12,10 +12,10 @@
 namespace baton::center {
 namespace {
 
-// A page ends early after so many offsets were looked at: the loop must not stand still.
+// A page ends early after this many offsets, so that a query cannot stall the event loop.
 constexpr std::uint64_t kOffsetsLookedAtMax = std::uint64_t{1} << 20;
 
-// The cursor of a task list is the id of the first task not looked at.
+// The cursor of a task list is the id of the next task to examine.
 std::optional<TaskId> parse_cursor(std::string_view cursor) {
   if (cursor.empty()) return TaskId(ShardId(1), Offset(1));
   std::uint64_t value = 0;
@@ -42,7 +42,7 @@ class TaskLister {
   }
 
  private:
-  // Returns the first offset not looked at.
+  // Returns the next offset to examine.
   Offset list_shard(const Shard& shard, Offset from) {
     Offset at = shard.tasks.next_live(from);
     while (at < shard.created_hi()) {
@@ -51,7 +51,7 @@ class TaskLister {
       const TaskId task(shard.id, at);
       const TaskSieve::Fit fit = sieve_.fit(task);
       if (fit == TaskSieve::Fit::kYes) page_.tasks.push_back(task_view(tables_, task));
-      // A page of tasks that are all alike is passed at once.
+      // Skip a uniform page in one step.
       const Offset next =
           fit == TaskSieve::Fit::kNoneAlike ? shard.tasks.same_until(at) : at.next();
       at = shard.tasks.next_live(next);
@@ -66,7 +66,7 @@ class TaskLister {
   TaskPage page_;
 };
 
-// Of more fairness keys than this in one priority, only those that have the next turns are looked at.
+// If a level has more lanes than this, only those with the next turns are examined.
 constexpr std::size_t kLanesLookedAtMax = 256;
 
 // Within a lane the first task of each shard is its oldest.

@@ -1,4 +1,4 @@
-// What history and audit look at: the ledger's clocks, who is who, and which tasks are not plain.
+// Queries for the history and the auditor: clocks, names, and the tasks that are not plain.
 #include "center/core/ledger.h"
 #include "center/core/tables.h"
 #include "center/core/task_facts.h"
@@ -6,7 +6,7 @@
 namespace baton::center {
 namespace {
 
-// Tasks without a row that wait for something else than a consumer.
+// Visits the delayed, blocked and pending tasks that have no row.
 void visit_unclaimed(const Tables& tables, const Ledger::VisitRow& visit) {
   for (const Shard& shard : tables.members.shards()) {
     const TaskPages& pages = shard.tasks;

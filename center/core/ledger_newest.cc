@@ -1,8 +1,7 @@
-// The list of tasks, newest first: every shard is read backwards, and they are merged by the times
-// at which their tasks were stored.
+// Lists tasks newest first, by reading every shard backwards and merging by timestamp.
 //
-// The cursor names the next task of each shard that has some left, joined by "-". So it holds whatever
-// comes, ends or happens to clocks meanwhile.
+// The cursor contains the next task id of each unfinished shard, joined by "-". It stays valid when
+// tasks are created or end, and when clocks change.
 #include <algorithm>
 #include <charconv>
 #include <limits>
@@ -17,9 +16,9 @@
 namespace baton::center {
 namespace {
 
-// A step looks at one task, at a page that is gone or all alike, or at some forgotten tasks.
-constexpr std::uint64_t kStepsOfPageMax = std::uint64_t{1} << 18;  // some milliseconds
-constexpr std::uint64_t kStepsOfTurnMax = 1024;  // then another shard may be newer
+// One step examines a task, a freed or uniform page, or a few forgotten tasks.
+constexpr std::uint64_t kStepsOfPageMax = std::uint64_t{1} << 18;  // a few milliseconds
+constexpr std::uint64_t kStepsOfTurnMax = 1024;  // then check whether another shard is newer
 constexpr std::uint64_t kForgottenPerStep = 32;
 
 Result<std::vector<TaskId>> places_of(const Tables& tables, std::string_view cursor) {
@@ -40,7 +39,7 @@ Result<std::vector<TaskId>> places_of(const Tables& tables, std::string_view cur
     const bool sound = error == std::errc() && (next == end || *next == '-') && shard != nullptr &&
                        task.offset() < shard->created_hi() &&
                        (places.empty() || places.back().shard() < task.shard());
-    if (!sound) return Status(ErrorCode::kInvalidArgument, "no list has had this cursor");
+    if (!sound) return Status(ErrorCode::kInvalidArgument, "the cursor is not valid for this list");
     places.push_back(task);
     if (next == end) return places;
     at = next + 1;
@@ -71,19 +70,19 @@ class NewestLister {
   }
 
  private:
-  // Where a shard's reading stands. What is left of it was stored no later than `stored`.
+  // The read position in a shard. The remaining tasks were stored no later than `stored`.
   struct Head {
     WallTime stored;
     ShardId shard;
     Offset at;
-    bool fits = false;  // false: not looked at yet
+    bool fits = false;  // false if the task at `at` has not been examined yet
 
     friend bool operator<(const Head& a, const Head& b) {
       return std::tie(a.stored, a.shard) < std::tie(b.stored, b.shard);
     }
   };
 
-  // Back to the next task that fits, or for one turn.
+  // Moves back to the next matching task, for at most kStepsOfTurnMax steps.
   void search(Head& head) {
     const TaskPages& tasks = tables_.members.shard(head.shard).tasks;
     const std::uint64_t until = steps_ + kStepsOfTurnMax;

@@ -6,12 +6,12 @@
 
 namespace baton::center {
 
-// Pages of a snapshot, taken at one index and unaffected by what is applied later. The pages may be
-// fetched a few at a time between two applies: what they share with the ledger is copied on write.
+// A snapshot shows the state at one index. Entries may be applied between calls to next_page(),
+// because memory shared with the ledger is copied on write.
 class LedgerSnapshot {
  public:
   virtual ~LedgerSnapshot() = default;
-  // The next page (at most 64 KiB), or nothing after the last.
+  // Returns the next page (at most 64 KiB), or nullopt after the last.
   virtual std::optional<std::string> next_page() = 0;
 };
 

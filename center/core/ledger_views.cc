@@ -1,5 +1,4 @@
-// What can be seen of the ledger: find, settle, live, resync, managers, totals. Lists are in
-// ledger_lists.cc.
+// Queries about single tasks, sessions, managers and totals. Lists are in ledger_lists.cc.
 #include <algorithm>
 #include <utility>
 
@@ -124,10 +123,10 @@ SessionView Ledger::resync(SessionId id, ConnEpoch conn_epoch, Incarnation manag
 
 SettleVerdict Ledger::settle(TaskId task, Token token, RecordKind kind, ShardId shard,
                              Lsn lsn) const {
-  // What a newer Baton wrote is judged by one that knows it.
+  // Keep records of an unknown kind, which a newer version may have written.
   if (kind != RecordKind::kResult && kind != RecordKind::kCheckpoint) return SettleVerdict::kKeep;
   const Tables& tables = *tables_;
-  // A claim that this ledger has not granted yet says nothing: keep the record and ask again.
+  // This token has not been issued yet, so the manager must keep the record and ask again.
   if (token > tables.counters.newest_token()) return SettleVerdict::kOpen;
   const Shard* of_task = task.valid() ? tables.members.find_shard(task.shard()) : nullptr;
   if (of_task == nullptr || task.offset() >= of_task->created_hi()) return SettleVerdict::kOpen;
@@ -150,7 +149,7 @@ SettleVerdict Ledger::settle(TaskId task, Token token, RecordKind kind, ShardId 
 
 LiveOffsets Ledger::live(ShardId id, Offset from, Offset to) const {
   LiveOffsets live;
-  live.created_hi = Offset(1);  // of an unknown shard nothing may go
+  live.created_hi = Offset(1);  // nothing may be deleted from an unknown shard
   const Shard* shard = tables_->members.find_shard(id);
   if (shard == nullptr) return live;
   live.created_hi = shard->created_hi();

@@ -1,5 +1,5 @@
-// LentTable: what managers have borrowed of limited queues (R22): tasks and bytes that they may
-// still store, or have stored and not reported.
+// LentTable: the capacity that managers have borrowed from limited queues. It covers the tasks and
+// bytes that they may still store, and those they have stored but not yet reported.
 #pragma once
 
 #include <algorithm>
@@ -39,7 +39,7 @@ class LentTable {
       lent_[{queue, manager}] = lent;
     }
   }
-  // What it had borrowed has become tasks of the ledger.
+  // Subtracts tasks that the manager has reported; the queue itself counts them from then on.
   void reported(QueueId queue, std::uint32_t manager, std::uint64_t tasks, std::uint64_t bytes) {
     const auto at = lent_.find({queue, manager});
     if (at == lent_.end()) return;
@@ -54,7 +54,7 @@ class LentTable {
     std::erase_if(lent_, [queue](const auto& entry) { return entry.first.first == queue; });
   }
 
-  using All = std::map<Key, Lent>;  // ordered: the same everywhere
+  using All = std::map<Key, Lent>;  // ordered, so iteration is deterministic
   [[nodiscard]] const All& all() const { return lent_; }
 
  private:

@@ -1,8 +1,7 @@
-// LineTable: the waits of sessions for tasks, and the ring of each queue (R10, R12).
+// LineTable: the lines in which sessions wait for tasks, and each queue's ring of lines.
 //
-// A line is in its queue's ring exactly while its session has credit. The ring is in order of turn:
-// who joins, or was served, goes to its end. A line for one task only is not in the ring but found
-// by that task.
+// A line is in its queue's ring exactly while its session has credit. A line that joins or was just
+// served goes to the end. A line that waits for one specific task is indexed by that task instead.
 #pragma once
 
 #include <cstdint>
@@ -17,13 +16,13 @@
 namespace baton::center {
 
 struct Line {
-  LineId id;  // none: the slot is free
+  LineId id;  // unset in a free slot
   std::uint32_t session = kNoSlot;
   QueueId queue;
   std::uint32_t lease_ms = 0;
-  TaskId task;  // set: only this task
+  TaskId task;  // if set, the line waits only for this task
   bool waiting = false;
-  // Waiting: place in the ring, lower first; tells the order after a restore.
+  // The position of a waiting line in the ring, lowest first. Used to rebuild the ring on restore.
   std::uint64_t turn = 0;
   std::uint32_t before = kNoSlot;
   std::uint32_t after = kNoSlot;
@@ -32,34 +31,34 @@ struct Line {
 class LineTable {
  public:
   std::uint32_t add(Line line);
-  // REQUIRES: not waiting.
+  // REQUIRES: the line is not waiting.
   void remove(std::uint32_t slot);
 
   const Line& operator[](std::uint32_t slot) const { return lines_[slot]; }
   Line& edit(std::uint32_t slot) { return lines_.edit(slot); }
   [[nodiscard]] std::size_t slots() const { return lines_.size(); }
 
-  // How many name the queue, waiting or not.
+  // Returns the number of lines on the queue, waiting or not.
   [[nodiscard]] std::uint32_t count(QueueId queue) const {
     return queue.value() < counts_.size() ? counts_[queue.value()] : 0;
   }
 
-  // Joins or leaves; nothing happens when it is so already.
+  // Makes the line start or stop waiting. Both are idempotent.
   void wait(QueueTable& queues, std::uint32_t slot);
   void leave(QueueTable& queues, std::uint32_t slot);
-  // Goes to the end of its ring. REQUIRES: waiting.
+  // Moves the line to the end of its ring. REQUIRES: it is waiting.
   void served(QueueTable& queues, std::uint32_t slot);
 
-  // Lines that wait for one task, by task, each in order of turn.
+  // For each task, the lines that wait for just that task, in order of turn.
   using ByTask = std::map<TaskId, std::vector<std::uint32_t>>;
   [[nodiscard]] const ByTask& by_task() const { return by_task_; }
-  // The same lines by queue, and the task that each waits for.
+  // The same lines as (queue, task, slot).
   using OneTaskLines = std::set<std::tuple<QueueId, TaskId, std::uint32_t>>;
   [[nodiscard]] const OneTaskLines& one_task_lines() const { return one_task_lines_; }
 
   [[nodiscard]] std::uint64_t last_turn() const { return last_turn_; }
   void restore(std::uint32_t slot, Line line);
-  // Links the rings again, by turn.
+  // Rebuilds the rings in order of turn.
   void finish_restore(QueueTable& queues, std::uint64_t last_turn);
 
   [[nodiscard]] std::size_t memory_bytes() const {

@@ -1,5 +1,4 @@
-// MemberTable: the managers and shards of the cluster, who is up, and how much of each shard is
-// known.
+// MemberTable: the managers and shards of the cluster, with the tasks of each shard.
 #pragma once
 
 #include <cstdint>
@@ -19,14 +18,14 @@ struct Shard {
   Epoch epoch;  // 0 before the first register
   Life life;
   bool online = false;
-  bool sealed = false;    // readable, never appended to; what its store has may still be reported
-  bool sealing = false;   // the job that quarantines what is missing still runs
-  bool removed = false;   // with its manager: what was unfinished counts as quarantined
-  Offset missing_from;    // sealed: tasks at or above it have no payload
-  Offset durable_end{1};  // highest that anybody reported
+  bool sealed = false;         // read-only; records already in its store may still be reported
+  bool sealing = false;        // its missing tasks are still being quarantined
+  bool removed = false;        // its manager was removed; unfinished tasks count as quarantined
+  Offset missing_from;         // if sealed, tasks at or above this offset have no payload
+  Offset durable_end{1};       // the highest value ever reported
   std::uint32_t crc_last = 0;  // of record created_hi - 1; 0 when that was reported as unreadable
-  // For moved numbers (R5): the entry of the last register whose life has reported all that it had
-  // then.
+  // The entry and next offset of the last registration, and the entry of the last registration
+  // whose records have all been reported. ProducerTable uses them to forget moved numbers.
   Lsn registered_at;
   Offset registered_next;
   Lsn caught_up_at;
@@ -34,21 +33,21 @@ struct Shard {
   TaskPages tasks;
 
   [[nodiscard]] Offset created_hi() const { return tasks.end(); }
-  // Sealed, and nothing of it is to come.
+  // Returns true if the shard is sealed and has nothing left to report.
   [[nodiscard]] bool all_reported() const { return sealed && created_hi() >= missing_from; }
-  // Not known to be gone: payloads at or above are missing.
+  // Returns true if the shard was sealed without this payload.
   [[nodiscard]] bool is_missing(Offset offset) const { return sealed && offset >= missing_from; }
 };
 
 struct Manager {
-  std::string name;  // stays with the slot once removed, as sessions and shards name it
+  std::string name;  // kept after removal, because sessions and shards still refer to it
   std::string address;
   StoreId store;
   Incarnation incarnation;      // 0 before the first register
   std::vector<ShardId> shards;  // the last one is appended to
   bool online = false;
   bool removed = false;
-  WallTime since;  // up or down since then
+  WallTime since;  // when the manager last went up or down
   std::uint64_t sessions = 0;
 };
 
@@ -56,14 +55,14 @@ class MemberTable {
  public:
   static constexpr std::uint32_t kManagersMax = 1U << 16;
 
-  // Null when there is none.
+  // Returns null if there is no such shard.
   [[nodiscard]] const Shard* find_shard(ShardId id) const {
     return id && id.value() <= shards_.size() ? &shards_[id.value() - 1] : nullptr;
   }
   [[nodiscard]] Shard* find_shard(ShardId id) {
     return id && id.value() <= shards_.size() ? &shards_[id.value() - 1] : nullptr;
   }
-  // REQUIRES: it exists.
+  // REQUIRES: the shard exists.
   [[nodiscard]] const Shard& shard(ShardId id) const { return shards_[id.value() - 1]; }
   [[nodiscard]] Shard& shard(ShardId id) { return shards_[id.value() - 1]; }
   [[nodiscard]] const std::vector<Shard>& shards() const { return shards_; }
@@ -71,27 +70,27 @@ class MemberTable {
   [[nodiscard]] const std::vector<Manager>& managers() const { return managers_; }
   [[nodiscard]] const Manager& manager(std::uint32_t slot) const { return managers_[slot]; }
   [[nodiscard]] Manager& manager(std::uint32_t slot) { return managers_[slot]; }
-  // kNoManager when there is none.
+  // The lookups return kNoManager if nothing matches.
   static constexpr std::uint32_t kNoManager = 0xffffffffU;
   [[nodiscard]] std::uint32_t find_by_name(std::string_view name) const;
-  [[nodiscard]] std::uint32_t find_by_store(StoreId store) const;  // also removed ones
+  [[nodiscard]] std::uint32_t find_by_store(StoreId store) const;  // includes removed managers
   [[nodiscard]] std::uint32_t find_by_incarnation(Incarnation incarnation) const;
 
   std::uint32_t add_manager(Manager manager);
-  // The manager's new shard: the one it appends to from now on.
+  // Adds a shard and makes it the manager's current one.
   Shard& add_shard(std::uint32_t manager);
   [[nodiscard]] bool full() const {
     return managers_.size() >= kManagersMax || shards_.size() >= kShardIdMax;
   }
-  // A new incarnation for the manager; the one before is dead.
+  // Gives the manager a new incarnation and invalidates the previous one.
   Incarnation begin_life(std::uint32_t manager);
   [[nodiscard]] Incarnation last_incarnation() const { return last_incarnation_; }
 
-  // The shard that a manager appends to.
+  // Returns the shard that the manager appends to.
   [[nodiscard]] Shard& current_shard(const Manager& manager) {
     return shard(manager.shards.back());
   }
-  // Whether tasks of the shard may be granted: somebody is there to serve their payloads (R13).
+  // Returns true if the shard's payloads can be served, so that its tasks may be granted.
   [[nodiscard]] bool is_available(const Shard& shard) const {
     if (shard.removed || shard.sealing) return false;
     return shard.sealed ? managers_[shard.manager].online : shard.online;
@@ -105,9 +104,9 @@ class MemberTable {
   [[nodiscard]] std::size_t memory_bytes() const;
 
  private:
-  std::vector<Manager> managers_;                        // by slot; few
-  std::vector<Shard> shards_;                            // by id - 1; few
-  PagedMap<Incarnation, std::uint32_t> by_incarnation_;  // only current ones
+  std::vector<Manager> managers_;                        // indexed by slot
+  std::vector<Shard> shards_;                            // indexed by id - 1
+  PagedMap<Incarnation, std::uint32_t> by_incarnation_;  // current incarnations only
   Incarnation last_incarnation_;
 };
 

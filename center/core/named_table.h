@@ -1,6 +1,6 @@
-// NamedTable<Key>: the keys of queues (ordering keys, fairness keys), by slot and by name.
+// NamedTable<Key>: ordering keys or fairness keys, found by slot or by queue and name.
 //
-// Key has `queue`, `name` and in_use().
+// Key must have `queue`, `name` and in_use().
 #pragma once
 
 #include <cstdint>
@@ -19,27 +19,27 @@ class NamedTable : public SlotTable<Key> {
  public:
   using Names = PagedMap<std::pair<QueueId, std::string>, std::uint32_t>;
 
-  // The key's slot; kNoSlot: there is none.
+  // Returns the key's slot, or kNoSlot.
   [[nodiscard]] std::uint32_t find(QueueId queue, const std::string& name) const {
     const std::uint32_t* known = by_name_.find({queue, name});
     return known == nullptr ? kNoSlot : *known;
   }
-  // In the order of queues, and of names within one.
+  // Sorted by queue, then by name.
   [[nodiscard]] const Names& names() const { return by_name_; }
 
-  // How many the queue has.
+  // Returns the number of keys in the queue.
   [[nodiscard]] std::uint32_t count(QueueId queue) const {
     return queue.value() < counts_.size() ? counts_[queue.value()] : 0;
   }
 
-  // REQUIRES: its name is new in its queue.
+  // REQUIRES: the queue has no key with this name.
   std::uint32_t add(Key key) {
     const std::pair<QueueId, std::string> name(key.queue, key.name);
     const std::uint32_t slot = SlotTable<Key>::add(std::move(key));
     name_slot(name, slot);
     return slot;
   }
-  // REQUIRES: nothing names it any more.
+  // REQUIRES: no task refers to the key.
   void remove(std::uint32_t slot) {
     const QueueId queue = (*this)[slot].queue;
     by_name_.erase({queue, (*this)[slot].name});

@@ -1,4 +1,5 @@
-// OperationOutcomes: what became of a session's operations, until the client has the answers (R11).
+// OperationOutcomes: keeps the outcomes of a session's operations until the client has received
+// them, so that a retried operation gets its first answer and does not run twice.
 #pragma once
 
 #include <algorithm>
@@ -10,15 +11,15 @@
 
 namespace baton::center {
 
-// How an operation ended. Kept in snapshots: numbers are never reused.
+// How an operation ended. Snapshots store these numbers, so never reuse one.
 enum class Verdict : std::uint8_t {
   kOk = 0,
-  kFinishedUnknown = 1,  // ok: the task is finished, by whom is no longer known
+  kFinishedUnknown = 1,  // ok: the task is finished, but it is unknown by which claim
   kSuperseded = 2,
   kNotFound = 3,
   kBadLease = 4,
   kBadOperation = 5,
-  // Not outcomes: the operation may come again and is then executed.
+  // These two are not stored, so a retry executes the operation.
   kUnknownYet = 6,
   kTooMany = 7,
 };
@@ -40,7 +41,7 @@ class OperationOutcomes {
   [[nodiscard]] std::size_t size() const { return items_.size() - begin_; }
   [[nodiscard]] bool full() const { return size() >= kSessionOutcomesMax; }
 
-  // Forgets what the client has; numbers up to `seq` are never executed again. Only ever rises.
+  // Forgets the outcomes up to `seq`. Those operations are never executed again.
   void answered(OpSeq seq) {
     if (seq <= answered_through_) return;
     answered_through_ = seq;
@@ -51,13 +52,13 @@ class OperationOutcomes {
     }
   }
 
-  // Null when `seq` was not executed.
+  // Returns null if no outcome is stored for `seq`.
   [[nodiscard]] const Item* find(OpSeq seq) const {
     const auto at = place(seq);
     return at != items_.end() && at->seq == seq ? &*at : nullptr;
   }
 
-  // REQUIRES: not there, above answered_through.
+  // REQUIRES: `seq` is new and greater than answered_through().
   void add(OpSeq seq, Verdict verdict) {
     items_.insert(items_.begin() + (place(seq) - items_.begin()), Item{seq, verdict});
   }
@@ -74,7 +75,7 @@ class OperationOutcomes {
   }
 
   OpSeq answered_through_;
-  std::vector<Item> items_;  // by seq, those before begin_ are forgotten
+  std::vector<Item> items_;  // sorted by seq; items before begin_ are forgotten
   std::size_t begin_ = 0;
 };
 

@@ -1,7 +1,6 @@
-// OptionsTable: the tasks that ask for more than fits beside their value (task_value.h).
+// OptionsTable: the options of tasks that need more space than a value and an extra (task_value.h).
 //
-// While such a task was never claimed, its state is here too; afterwards its row has it and points
-// here for the rest.
+// The options row also stores the task's state until the task gets a row in the RowTable.
 #pragma once
 
 #include <cstdint>
@@ -13,14 +12,14 @@
 namespace baton::center {
 
 struct OptionsRow {
-  TaskId task;                         // none: the slot is free
-  TaskState state = TaskState::kNone;  // of a task without a row
-  // When it may become ready: calendar time, or real time after a delay; 0: at once.
+  TaskId task;                         // unset in a free slot
+  TaskState state = TaskState::kNone;  // valid only while the task has no row
+  // The earliest start, in real time if has_delay and in calendar time otherwise. 0 means at once.
   std::int64_t ready_at_ms = 0;
-  // Lease time; 0: never.
+  // The next three are deadlines in lease time. 0 means never.
   std::int64_t time_to_live_at_ms = 0;
   std::int64_t total_at_ms = 0;
-  std::int64_t wait_until_ms = 0;  // of this stay in ready
+  std::int64_t wait_until_ms = 0;  // set while the task is ready
   std::int64_t wait_timeout_ms = 0;
   std::int64_t attempt_timeout_ms = 0;
   std::uint32_t max_attempts = 0;
@@ -28,20 +27,20 @@ struct OptionsRow {
   std::uint32_t max_total_attempts = 0;
   std::uint32_t order_key = kNoSlot;
   std::uint32_t fair_key = kNoSlot;
-  // Of `after`: those that have not finished, and of these those that never will by themselves.
+  // The number of dependencies that are not done, and how many of those have failed.
   std::uint32_t after_open = 0;
   std::uint32_t after_failed = 0;
-  // Dead, and counted as failed by its parent: in which decision's time (Family::decision).
+  // The value of Family::decision when the parent counted this task's death, or 0 if it has not.
   std::uint32_t failed_in = 0;
   FailurePolicy on_failed = FailurePolicy::kDefault;
   bool has_delay = false;  // ready_at_ms is real time
-  bool unborn = false;     // comes with a completion that is not decided about
+  bool unborn = false;     // a pending child whose parent has not been acked yet
   TaskId parent;
   Token parent_token;
   TaskId retry_of;
 
   [[nodiscard]] bool in_use() const { return static_cast<bool>(task); }
-  // The earliest of the ends that wait for a task that is ready, delayed or blocked; 0: none.
+  // Returns the earliest deadline that applies while the task waits in state `in`, or 0.
   [[nodiscard]] std::int64_t waiting_end_ms(TaskState in) const {
     std::int64_t end = 0;
     const auto also = [&end](std::int64_t at) {

@@ -1,8 +1,8 @@
-// OrderTable: the ordering keys in use (R7).
+// OrderTable: the ordering keys in use.
 //
-// A key has a holder, the one task of it that may be handed out, and a line of tasks behind it in
-// the order in which the ledger heard of them. A key that no task names is forgotten; dead tasks do,
-// since they may come back.
+// The tasks of one key form a series. Only its holder may be granted; the others wait in the order
+// they were reported. A key is deleted when no task refers to it. Dead tasks keep their reference,
+// because they can be redriven.
 #pragma once
 
 #include <cstdint>
@@ -15,18 +15,18 @@
 namespace baton::center {
 
 struct OrderKey {
-  QueueId queue;     // none: the slot is free
-  std::string name;  // empty: the one key of an ordered queue
+  QueueId queue;     // unset in a free slot
+  std::string name;  // empty for the implicit key of an ordered queue
   TaskId holder;
-  TaskSeries series;        // some may have ended while waiting, or have come again further back
-  std::uint64_t tasks = 0;  // that name it and have not gone
+  TaskSeries series;        // the tasks behind the holder; may contain stale entries
+  std::uint64_t tasks = 0;  // reference count
 
   [[nodiscard]] bool in_use() const { return static_cast<bool>(queue); }
 };
 
 class OrderTable : public NamedTable<OrderKey> {
  public:
-  // The key's slot, made when it is new.
+  // Returns the key's slot, adding the key if it is new.
   std::uint32_t intern(QueueId queue, const std::string& name) {
     const std::uint32_t known = find(queue, name);
     if (known != kNoSlot) return known;

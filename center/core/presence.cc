@@ -31,14 +31,14 @@ void set_connected(Work& work, std::uint32_t slot, bool connected) {
 void set_consuming(Work& work, std::uint32_t slot) {
   if (!work.since(Rules::k3) || work.tables.sessions[slot].present) return;
   work.tables.sessions.edit(slot).consumes = true;
-  set_connected(work, slot, true);  // not known of one that was adopted without lines
+  set_connected(work, slot, true);  // adopt_sessions() misses connections that had no lines
 }
 
 void tell_manager_changed(Work& work, std::uint32_t manager) {
   if (!work.since(Rules::k3)) return;
   const Manager& changed = work.tables.members.manager(manager);
   work.effects.presence.push_back({Presence::Who::kManager, changed.online, {}, {}, changed.name});
-  // By id: the order of slots differs after a restore.
+  // Iterate by id, because the order of slots can differ after a restore.
   const SessionTable& sessions = work.tables.sessions;
   for (auto at = sessions.by_id().begin(); !at.done(); ++at) {
     if (sessions[at->second].manager == manager) tell_if_changed(work, at->second);

@@ -1,7 +1,7 @@
-// Presence: which consumers are there, and telling who came or went. Nothing before Rules::k3.
+// Presence: reports consumers, managers and centers that come or go. Inactive before Rules::k3.
 //
-// A consumer is there while its connection is open and its manager up. A bearer session is a consumer
-// from its first demand on: until then it only acts on the claims of others.
+// A consumer is present while its connection is open and its manager is up. A bearer session counts
+// as a consumer from its first demand; until then it only acts on the claims of other sessions.
 #pragma once
 
 #include <cstdint>
@@ -10,22 +10,22 @@
 
 namespace baton::center {
 
-// For so long a consumer that went is still listed, in lease time.
+// How long a consumer stays listed after it has left, in lease time.
 inline constexpr Millis kListedAfterGoing = std::chrono::seconds(60);
 
-// Whether the session's connection is open, at a manager that is up.
+// Returns true if the session's connection is open and its manager is up.
 bool is_reachable(const Tables& tables, const Session& session);
 
-// The session has attached, or its connection is over.
+// Records that the session has attached or lost its connection.
 void set_connected(Work& work, std::uint32_t session, bool connected);
-// The session has demanded tasks.
+// Records that the session has asked for tasks.
 void set_consuming(Work& work, std::uint32_t session);
-// The manager came or went, and with it its consumers.
+// Reports that the manager, and its consumers with it, went up or down.
 void tell_manager_changed(Work& work, std::uint32_t manager);
 void tell_center_came(Work& work);
 
-// At the first entry of Rules::k3: sessions with lines count as connected, and claims as old as lease
-// time says. Nobody is told.
+// Upgrades existing sessions at the first entry of Rules::k3, without emitting events. Sessions
+// with lines count as connected, and the age of a claim is taken from lease time.
 void adopt_sessions(Tables& tables);
 
 }  // namespace baton::center

@@ -10,7 +10,7 @@ namespace {
 
 bool cannot_come_again(const MovedNumber& number, const MemberTable& members, ShardId id) {
   const Shard* shard = members.find_shard(id);
-  // A removed shard reports nothing any more, a sealed one only what its store still has.
+  // A removed shard reports nothing, and a sealed one only what its store already has.
   return shard == nullptr || shard->removed || shard->all_reported() ||
          shard->caught_up_at > number.resolved_at;
 }
@@ -27,9 +27,9 @@ bool cannot_come_again(const MovedNumber& number, const MemberTable& members) {
 }
 
 void add_places(MovedNumber& number, const std::vector<ShardId>& maybe_at, bool only_waits) {
-  if (only_waits) return;  // no plain record of it exists anywhere
+  if (only_waits) return;  // no shard has a plain record with this number
   number.moved = true;
-  constexpr std::size_t kPlacesMax = 64;  // more are as good as any
+  constexpr std::size_t kPlacesMax = 64;  // a longer list is treated as "any shard"
   if (maybe_at.empty() || number.maybe_at.size() + maybe_at.size() > kPlacesMax)
     number.anywhere = true;
   if (number.anywhere) {
@@ -109,7 +109,7 @@ std::vector<ProducerTable::Run> ProducerTable::admit_plain(ProducerId id, Produc
 
 void ProducerTable::add_plain(Producer& producer, std::uint64_t seq, TaskId first,
                               std::uint32_t count) {
-  if (seq + count <= producer.resolved_below) return;  // nobody will repeat it
+  if (seq + count <= producer.resolved_below) return;  // the producer will not retry these numbers
   PlainNumbers run{seq, first, count};
   run.forget_below(producer.resolved_below);
   const auto at =
@@ -151,7 +151,7 @@ ProducerTable::Answer ProducerTable::find_moved(ProducerId id, ProducerSeq seq,
     add_moved(producer, std::move(number), index, shards);
     return answer;
   }
-  // Its producer knows the outcome by another way and waits for nothing: no new task.
+  // The producer already knows the outcome of this number, so do not create a task.
   if (seq.value() < producer.resolved_below) return {false, TaskId(), ErrorCode::kNotFound};
   return {true, TaskId(), ErrorCode::kOk};
 }
@@ -208,7 +208,8 @@ void ProducerTable::resolve(Producer& producer, std::uint64_t below, Lsn index,
     ++gone;
   if (gone > 0) forget_plain(producer, gone);
   if (!producer.plain.empty()) producer.plain.front().forget_below(below);
-  // What only waits cannot come as a plain record: as soon as it is resolved it makes no new task.
+  // A number that was never moved has no plain record that could arrive late, so it need not
+  // linger.
   std::erase_if(producer.moved,
                 [below](const MovedNumber& n) { return n.seq < below && !n.moved; });
   for (MovedNumber& number : producer.moved) {
@@ -224,7 +225,7 @@ void ProducerTable::linger(const Producer& producer, MovedNumber& number, Lsn in
   lingering_.insert({index, producer.id, number.seq}, Nothing{});
   if (lingering_.size() <= kLingeringMax) return;
   const auto [at, victim, seq] = lingering_.begin()->first;
-  if (victim == producer.id) return;  // it is being changed; the next one goes instead
+  if (victim == producer.id) return;  // the caller is editing this producer; evict later
   Producer& other = edit(victim);
   forget_moved(other, place_moved(other, seq));
   remove_if_empty(victim);
@@ -258,7 +259,7 @@ bool ProducerTable::drop_idle(std::int64_t now_ms, Lsn index, std::uint32_t shar
 }
 
 void ProducerTable::drop_one(Lsn index, std::uint32_t shards) {
-  constexpr int kLookedAt = 64;  // then one that was seen lately has to go
+  constexpr int kLookedAt = 64;  // after this many, evict a producer even if it is active
   for (int i = 0; i < kLookedAt && !idle_.empty() && put_off(edit(idle_.begin()->first.second));
        ++i) {
   }

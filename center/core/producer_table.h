@@ -1,10 +1,11 @@
-// ProducerTable: which task each number of each producer names (R5, I10).
+// ProducerTable: maps each producer's sequence numbers to tasks, so that a retry makes no second
+// task.
 //
-// The first occurrence that the ledger applies wins. Plain numbers are forgotten once the
-// producer's resolved_below has passed them. Moved numbers linger on until no shard can still
-// report another occurrence: every shard that may have one has registered a later epoch and
-// reported all it had, or is gone. All is bounded; what is evicted first is what was resolved, or
-// seen, longest ago.
+// The first occurrence that the ledger applies wins. A plain number is forgotten once the
+// producer's resolved_below has passed it. A moved number (one retried at another shard) lingers
+// until no shard can report another occurrence: each candidate shard has registered again and
+// reported all it had, or is gone. All tables are bounded, and evict what was resolved or seen
+// longest ago.
 #pragma once
 
 #include <cstdint>
@@ -19,18 +20,18 @@
 
 namespace baton::center {
 
-// Numbers [seq, seq + count) of plain records name tasks [first, first + count).
+// Maps the plain numbers [seq, seq + count) to the tasks [first, first + count).
 struct PlainNumbers {
   std::uint64_t seq = 0;
   TaskId first;
   std::uint32_t count = 0;
 
-  // Whether `next` goes on where this ends.
+  // Returns true if `next` can be merged into this run.
   [[nodiscard]] bool joins(const PlainNumbers& next) const {
     return seq + count == next.seq && first.value() + count == next.first.value() &&
            count < kProducerWindow;
   }
-  // REQUIRES: its last number is not below `below`.
+  // REQUIRES: the last number of the run is at least `below`.
   void forget_below(std::uint64_t below) {
     if (below <= seq) return;
     const auto gone = static_cast<std::uint32_t>(below - seq);
@@ -40,23 +41,23 @@ struct PlainNumbers {
   }
 };
 
-// One number that was produced as moved at least once.
+// A number whose record waited for the ledger's verdict, for example because it was moved.
 struct MovedNumber {
   std::uint64_t seq = 0;
   TaskId task;            // the winner
-  bool has_hash = false;  // the winner is a record that waits, whose content is known
+  bool has_hash = false;  // the winner waited for the ledger, so its content hash is known
   std::uint64_t content_hash = 0;
-  Lsn resolved_at;                // the entry in which resolved_below passed it; none: not yet
-  std::uint32_t shards_then = 0;  // resolved: shards with an id up to this existed
-  std::vector<ShardId> maybe_at;  // sorted; empty: any shard
-  bool anywhere = false;          // some occurrence said nothing about where else it may be
-  bool moved = false;             // some occurrence was moved: plain ones may exist
+  Lsn resolved_at;                // the entry in which resolved_below passed it, if any
+  std::uint32_t shards_then = 0;  // the number of shards at resolved_at
+  std::vector<ShardId> maybe_at;  // the shards that may have another occurrence, sorted
+  bool anywhere = false;          // any shard may have one
+  bool moved = false;             // an occurrence was moved, so plain records may exist
 };
 
 struct Producer {
   ProducerId id;
   std::uint64_t resolved_below = 0;
-  std::int64_t idle_at_ms = 0;  // lease time; its place in the order of idleness, 0 for none
+  std::int64_t idle_at_ms = 0;  // lease time of the next idle check, or 0
   std::int64_t seen_ms = 0;
   std::vector<PlainNumbers> plain;  // by seq
   std::vector<MovedNumber> moved;   // by seq
@@ -70,7 +71,7 @@ class ProducerTable {
   static constexpr std::size_t kMovedPerProducerMax = 1024;
   static constexpr std::size_t kLingeringMax = 1U << 18;
 
-  // Consecutive numbers that were all new (and now name the tasks given), or all taken.
+  // Consecutive numbers that were either all new or all duplicates.
   struct Run {
     std::uint32_t count = 0;
     bool is_new = false;
@@ -79,36 +80,38 @@ class ProducerTable {
 
   struct Answer {
     bool is_new = false;
-    TaskId task;  // the winner; none: refused
+    TaskId task;  // the winner; unset if the record is refused
     ErrorCode code = ErrorCode::kOk;
   };
-  // What a number that waits names already. New (is_new, without a task): nothing yet. Conflict: it
-  // names other content; not_found: it was resolved long ago. `maybe_at`: where plain records of it
-  // may be; empty: anywhere, or nowhere if `only_waits`.
+  // Looks up the number of a record that waits for the ledger. Returns the existing task, or is_new
+  // if there is none. Fails with conflict if that task has other content, and with not_found if the
+  // number was already resolved. `maybe_at` lists the shards that may have a plain record of the
+  // number. An empty list means any shard, or none if `only_waits`.
   Answer find_moved(ProducerId id, ProducerSeq seq, std::uint64_t content_hash,
                     const std::vector<ShardId>& maybe_at, bool only_waits, Lsn index,
                     std::uint32_t shards);
-  // The number names `task` from now on. REQUIRES: find_moved() has just found nothing.
+  // Maps the number to `task`. REQUIRES: find_moved() has just returned is_new.
   void admit_moved(ProducerId id, ProducerSeq seq, TaskId task, std::uint64_t content_hash,
                    const std::vector<ShardId>& maybe_at, bool only_waits, Lsn index,
                    std::uint32_t shards);
-  // What a moved number is answered with when its record is reported again.
+  // Returns the answer for a record that is reported a second time.
   [[nodiscard]] Answer answer_moved(ProducerId id, ProducerSeq seq,
                                     std::uint64_t content_hash) const;
 
-  // A sign of life at lease time `now_ms`, and how far the producer knows the outcomes.
+  // Records that the producer was active at lease time `now_ms` and knows all outcomes below
+  // `resolved_below`.
   void seen(ProducerId id, ProducerSeq resolved_below, std::int64_t now_ms, Lsn index,
             std::uint32_t shards);
 
-  // Forgets moved numbers that no shard can report any more. Called when one has caught up or is
+  // Forgets moved numbers that no shard can report again. Call it when a shard catches up or is
   // gone.
   void sweep(const MemberTable& members);
 
-  // Lease time at which drop_idle() has something to look at; 0 for never.
+  // Returns the lease time at which drop_idle() next has work, or 0.
   [[nodiscard]] std::int64_t next_idle_ms() const {
     return idle_.empty() ? 0 : idle_.begin()->first.first;
   }
-  // Looks at one producer that may be idle; false when there was none by `now_ms`.
+  // Checks the next producer whose idle deadline has passed. Returns false if there is none.
   bool drop_idle(std::int64_t now_ms, Lsn index, std::uint32_t shards);
 
   [[nodiscard]] std::size_t size() const { return producers_.size(); }
@@ -133,12 +136,12 @@ class ProducerTable {
   void linger(const Producer& producer, MovedNumber& number, Lsn index, std::uint32_t shards);
   void forget_moved(Producer& producer, std::size_t at);
   void forget_plain(Producer& producer, std::size_t count);
-  // Moves its turn to be looked at to 10 min after it was last seen; false when it stands there
+  // Moves the idle deadline to 10 minutes after the last activity. Returns false if it is there
   // already.
   bool put_off(Producer& producer);
-  // Room for a new producer.
+  // Evicts a producer to make room for a new one.
   void drop_one(Lsn index, std::uint32_t shards);
-  // Everything it had is resolved; what does not linger is gone.
+  // Treats all numbers of the producer as resolved, and keeps only the lingering ones.
   void drop(ProducerId id, Lsn index, std::uint32_t shards);
   void remove_if_empty(ProducerId id);
 

@@ -24,7 +24,7 @@ QueueId find_or_make_queue(Work& work, const std::string& name) {
 QueueId queue_of_confirmed(Work& work, const std::string& name) {
   if (const QueueId id = find_or_make_queue(work, name)) return id;
   const QueueId id = work.tables.queues.intern(kLostAndFoundQueue);
-  BATON_CHECK(id);  // by the first rules it could be missing: memory ended long before
+  BATON_CHECK(id);  // Rules::k1 reserves no id, but memory runs out long before the ids do
   return id;
 }
 

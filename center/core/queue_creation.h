@@ -1,5 +1,7 @@
-// A queue is made by the first who names it. Ids are never reused, so that they can run out: the last
-// one is kept for `lost+found`, where the tasks go that were confirmed for a queue which cannot be made.
+// Queue creation: a queue is created when its name is first used.
+//
+// Ids are never reused, so they can run out. The last id is reserved for `lost+found`, which takes
+// confirmed tasks whose queue cannot be created.
 #pragma once
 
 #include <string>
@@ -9,16 +11,16 @@
 
 namespace baton::center {
 
-// Where tasks go that name no queue at a door. It keeps all that finish.
+// The queue for tasks that arrive at a door without a queue name. It keeps all finished tasks.
 inline constexpr std::string_view kKeepingQueue = "default";
 
-// What a queue of this name is made with.
+// Returns the initial settings for a queue with this name.
 QueueSettings first_settings(const Work& work, std::string_view name);
 
-// None when there are too many queues.
+// Returns an unset id if there are too many queues.
 QueueId find_or_make_queue(Work& work, const std::string& name);
 
-// The same for tasks that were confirmed already, which must go somewhere: lost+found then.
+// Like find_or_make_queue(), but falls back to lost+found, because confirmed tasks need a queue.
 QueueId queue_of_confirmed(Work& work, const std::string& name);
 
 }  // namespace baton::center

@@ -9,7 +9,7 @@
 namespace baton::center {
 namespace {
 
-// "2 dead tasks, 1 consumer": what must go before the queue can.
+// Lists what prevents the removal, for example "2 dead tasks, 1 consumer".
 std::string in_the_way(const Tables& tables, QueueId id) {
   const Queue& queue = tables.queues[id];
   std::string all;
@@ -26,7 +26,7 @@ std::string in_the_way(const Tables& tables, QueueId id) {
   return all;
 }
 
-// REQUIRES: no task is in it, so that all of these would find nothing to do.
+// REQUIRES: the queue has no tasks, so these jobs have nothing left to do.
 void forget_jobs(JobTable& jobs, QueueId id) {
   jobs.match_queues.erase(id);
   jobs.purges.erase(id);
@@ -35,7 +35,7 @@ void forget_jobs(JobTable& jobs, QueueId id) {
   jobs.surplus_queues.erase(id);
 }
 
-// False: the budget ended before.
+// Deletes the queue's finished rows and keys. Returns false if the budget ran out.
 bool forget_kept(Work& work, QueueId id) {
   Tables& tables = work.tables;
   while (tables.queues[id].done_rows > 0) {
@@ -60,7 +60,7 @@ SimpleOutcome apply_remove_queue(Work& work, const RemoveQueue& command) {
     return {{ErrorCode::kConflict, "queue '" + command.queue + "' is in use: " + others}};
   if (command.queue == kLostAndFoundQueue && tables.queues.ids_left() == 0)
     return {{ErrorCode::kConflict, "no queue can be made any more: tasks of new ones come here"}};
-  // Managers and indexes hear that it has no settings of its own.
+  // Reset the settings, which updates the indexes and notifies the managers.
   apply_set_queue(work, {command.queue, change_to(QueueSettings())});
   tables.lent.forget_queue(id);
   forget_jobs(tables.jobs, id);

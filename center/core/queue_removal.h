@@ -1,15 +1,14 @@
-// Queue removal: a queue that nobody uses goes, with its settings, its keys and what it keeps of
-// finished tasks.
+// Queue removal: deletes an unused queue with its settings, keys and finished rows.
 #pragma once
 
 #include "center/core/work.h"
 
 namespace baton::center {
 
-// conflict: it is in use; the sentence says by what.
+// Fails with conflict if the queue is in use; the message lists what uses it.
 SimpleOutcome apply_remove_queue(Work& work, const RemoveQueue& command);
 
-// What removed queues keep is forgotten, within the budget.
+// Deletes the remaining rows and keys of removed queues, within the budget.
 void continue_removals(Work& work);
 
 }  // namespace baton::center

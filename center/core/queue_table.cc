@@ -10,7 +10,7 @@ namespace baton::center {
 
 namespace {
 
-// The step of a lane of weight 1: divisible by many weights, and far from overflow.
+// The stride of a lane of weight 1. It is divisible by many weights and far from overflowing.
 constexpr std::uint64_t kTurnStep = 1'000'000;
 
 std::size_t memory_of(const Lane& lane) {
@@ -69,7 +69,7 @@ void Queue::put_back(TaskId task, std::uint32_t priority, std::uint32_t fair_key
   if (fair_key != kNoSlot && in.fair.find(fair_key) == nullptr) {
     Lane lane;
     lane.serial = key->serial;
-    // As if it had had its turn just now: who never waits with more than one task gains nothing.
+    // Start as if the lane had just had a turn, so that submitting tasks one by one gains nothing.
     lane.pass = in.pass + kTurnStep / key->weight;
     if (in.fair.empty() && in.plain.ready > 0) enter_turns(in, in.plain, kNoSlot);
     in.fair.insert(fair_key, std::move(lane));
@@ -98,7 +98,7 @@ void Queue::take(TaskId task, std::uint32_t priority, std::uint32_t fair_key) {
   drop_if_empty(in, fair_key);
 }
 
-// A lane without tasks keeps nothing: put_back() says where it starts when it comes back.
+// An empty lane keeps no state. put_back() assigns a new pass when it gets a task again.
 void Queue::drop_if_empty(Level& in, std::uint32_t fair_key) {
   if (fair_key != kNoSlot) in.fair.erase(fair_key);
   if (!in.fair.empty()) return;
@@ -135,7 +135,7 @@ void Queue::restore_lane(Level& in, std::uint32_t fair_key, std::uint32_t overta
   Lane& lane = in.edit_lane(fair_key);
   leave_turns(in, lane);
   lane.overtaken = overtaken;
-  lane.pass = pass;  // behind the others, if it was passed over
+  lane.pass = pass;  // may be below the level's pass if the lane was skipped
   if (in_turn && lane.ready > 0 && !in.fair.empty()) take_place(in, lane, fair_key);
 }
 

@@ -1,12 +1,11 @@
-// QueueTable: the queues, their names and settings, and which of their tasks are ready.
+// QueueTable: the queues with their names, settings, counters and ready tasks.
 //
-// A name is interned at its first use and its id never reused. Ready tasks are kept per (priority,
-// fairness key, shard) as runs, so that an offline shard is skipped whole and a backlog costs 8
-// bytes per run (R27).
+// A name gets an id at its first use, and ids are never reused. Ready tasks are stored as runs per
+// (priority, fairness key, shard), so an offline shard is skipped in one step and a backlog costs 8
+// bytes per run.
 //
-// A queue that was removed has no name any more: who uses that makes another one. It leaves once all
-// is forgotten that it kept, and then only what it was called is known, since managers may still name
-// it by its id.
+// Removing a queue frees its name at once; using the name again creates a new queue. After the old
+// queue's rows and keys are deleted, only its name is kept, because managers may still use its id.
 #pragma once
 
 #include <cstdint>
@@ -30,37 +29,38 @@ struct ReadyShard {
 
 // The ready tasks of one priority and one fairness key (or none).
 struct Lane {
-  // Grants that passed by an older task, less those of the oldest since (R12).
+  // Incremented when a local task overtakes an older one, decremented when the oldest is granted.
   std::uint32_t overtaken = 0;
   std::uint64_t ready = 0;
   std::vector<ReadyShard> shards;  // by shard id; may have empty sets
-  // Among other lanes: where it stands in the order of turns, and whether it is in it.
+  // The lane's position in Level::turns; in_turn is true while it is listed there.
   std::uint64_t pass = 0;
-  std::uint64_t serial = 0;  // of its fairness key; 0: of those without
+  std::uint64_t serial = 0;  // the serial of its fairness key, or 0 for the plain lane
   bool in_turn = false;
 
   RunSet& in_shard(ShardId shard);
-  // Null when the shard has none.
+  // Returns null if the lane has no task in the shard.
   [[nodiscard]] const RunSet* find_shard(ShardId shard) const;
 };
 
 // The ready tasks of one priority of a queue.
 //
-// Without fairness keys there is only the plain lane. With them lanes take turns: each stands at a
-// pass, the lowest is next, and a grant moves it on by a step divided by its weight (stride
-// scheduling), so that a lane's share does not depend on how much waits in it.
+// Without fairness keys there is only the plain lane. Otherwise lanes take turns by stride
+// scheduling: the lane with the lowest pass is next, and a grant advances its pass by a step
+// divided by its weight. A lane's share therefore does not depend on its backlog.
 struct Level {
   std::uint32_t priority = 0;
-  // Grants to higher priorities since this one, with something ready, had its own (ageing).
+  // Ageing: grants to higher priorities that this level has waited through since its own last
+  // grant.
   std::uint32_t passed = 0;
   std::uint64_t ready = 0;
   Lane plain;
-  PagedMap<std::uint32_t, Lane> fair;  // by slot of the fairness key; those with ready tasks
-  // Lanes that may be next; only kept while there are fair ones. (pass, serial) to slot, kNoSlot
-  // for the plain lane.
+  PagedMap<std::uint32_t, Lane> fair;  // the non-empty lanes, by slot of the fairness key
+  // Maps (pass, serial) to the slot of each eligible lane, or to kNoSlot for the plain lane.
+  // Maintained only while `fair` is not empty.
   using Turns = PagedMap<std::pair<std::uint64_t, std::uint64_t>, std::uint32_t>;
   Turns turns;
-  std::uint64_t pass = 0;  // where the lane stood that had the last turn
+  std::uint64_t pass = 0;  // the pass of the lane that had the last turn
 
   [[nodiscard]] const Lane& lane(std::uint32_t fair_key) const {
     return fair_key == kNoSlot ? plain : *fair.find(fair_key);
@@ -83,59 +83,59 @@ struct Queue {
   std::uint64_t quarantined = 0;
   std::uint64_t held = 0;
   std::uint64_t blocked = 0;
-  std::uint64_t acked = 0;  // of these: their own work is done
+  std::uint64_t acked = 0;  // blocked tasks that only wait for their children
   std::uint64_t pending = 0;
-  std::uint64_t done = 0;       // ever
-  std::uint64_t cancelled = 0;  // ever
-  std::uint64_t created = 0;    // ever
-  std::uint64_t died = 0;       // since Rules::k3
-  std::uint64_t bytes = 0;      // of the payloads of unfinished tasks
+  std::uint64_t done = 0;       // total
+  std::uint64_t cancelled = 0;  // total
+  std::uint64_t created = 0;    // total
+  std::uint64_t died = 0;       // total since Rules::k3
+  std::uint64_t bytes = 0;      // payload bytes of unfinished tasks
 
   QueueSettings settings;
-  // A pause for so long is over at this real time; 0: paused_until counts.
+  // The real time at which a pause with a duration ends. If 0, settings.paused_until applies.
   std::int64_t pause_real_end_ms = 0;
   QueueStay stay = QueueStay::kHere;
-  bool is_set = false;           // by somebody: it is listed though it never had a task
-  bool purging = false;          // a purge is at work: nothing is granted until it has gone through
-  bool changing_turns = false;   // by a new max_per_fair_key: nothing is granted until all have it
-  std::int64_t rate_credit = 0;  // while the rate is limited: claims that may begin, in thousandths
-  std::vector<Level> levels;     // highest priority first; those that were ever used
+  bool is_set = false;           // was configured, so it is listed even without tasks
+  bool purging = false;          // no grants until the running purge has finished
+  bool changing_turns = false;   // no grants until a new max_per_fair_key is fully applied
+  std::int64_t rate_credit = 0;  // claims that the rate limit still allows, in thousandths
+  std::vector<Level> levels;     // every priority ever used, highest first
 
   // The ring of lines that wait for any task (line_table.h): oldest turn first.
   std::uint32_t ring_first = kNoSlot;
   std::uint32_t ring_last = kNoSlot;
   std::uint32_t ring_size = 0;
-  std::uint32_t waiting = 0;  // lines with credit, those for one task included
+  std::uint32_t waiting = 0;  // lines with credit, including those that wait for one task
 
-  // Done tasks whose rows are kept, oldest first (finished_table.h).
+  // The kept rows of finished tasks, oldest first (finished_table.h).
   std::uint32_t done_first = kNoSlot;
   std::uint32_t done_last = kNoSlot;
   std::uint32_t done_rows = 0;
-  std::uint64_t done_bytes = 0;  // of the payloads and results of those
-  std::int64_t kept_end_ms = 0;  // its entry in Tables::kept_ends; 0: none
+  std::uint64_t done_bytes = 0;  // their payload and result bytes
+  std::int64_t kept_end_ms = 0;  // the queue's entry in Tables::kept_ends, or 0
 
   Level& level(std::uint32_t priority);
-  // New tasks at the end of their shard, without fairness keys.
+  // Adds ready tasks without a fairness key at the end of their shard.
   void add_ready(ShardId shard, Offset first, std::uint64_t count, std::uint32_t priority);
-  // `key`: null for a task without a fairness key, whose slot is then kNoSlot.
+  // Adds one ready task. Without a fairness key, `fair_key` is kNoSlot and `key` is null.
   void put_back(TaskId task, std::uint32_t priority, std::uint32_t fair_key, const FairKey* key);
-  // REQUIRES: it is there.
+  // Removes a task from the ready set. REQUIRES: it is in the set.
   void take(TaskId task, std::uint32_t priority, std::uint32_t fair_key);
-  // The fairness key was given a claim, or one of its claims ended: it may or may not have turns.
+  // Makes the key's lanes eligible or not, depending on its claims and max_per_fair_key.
   void update_turns(std::uint32_t fair_key, const FairKey& key);
-  // A turn of the lane is over.
+  // Advances the lane's pass after a grant.
   void had_turn(Level& level, std::uint32_t fair_key, std::uint32_t weight);
 
   [[nodiscard]] std::uint64_t unfinished() const {
     return ready + delayed + claimed + held + blocked + pending;
   }
-  // Puts the lane where it stood in a snapshot.
+  // Restores the lane's position from a snapshot.
   void restore_lane(Level& level, std::uint32_t fair_key, std::uint32_t overtaken,
                     std::uint64_t pass, bool in_turn);
 
-  // Whether it is told of: not while nobody ever used the name, nor waits for tasks of it.
+  // Returns true if the queue appears in lists.
   [[nodiscard]] bool is_shown() const { return created > 0 || waiting > 0 || is_set; }
-  // Whether a task of it may be granted now, as far as the queue goes.
+  // Returns true if nothing at the level of the queue prevents a grant.
   [[nodiscard]] bool is_open() const {
     return !settings.paused && !purging && !changing_turns &&
            (settings.max_in_flight == 0 || claimed < settings.max_in_flight) &&
@@ -155,27 +155,26 @@ class QueueTable {
   QueueTable() = default;
   explicit QueueTable(std::uint32_t ids_max) : ids_max_(ids_max) {}
 
-  // The id of `name`, made when it is new. None when there are too many queues.
+  // Returns the id of `name`, creating the queue if needed. The id is unset if none is left.
   QueueId intern(std::string_view name);
-  // None when no such queue exists.
+  // Returns an unset id if there is no such queue.
   [[nodiscard]] QueueId find(std::string_view name) const;
-  // Whether a queue ever had the id.
+  // Returns true if the id was ever assigned.
   [[nodiscard]] bool exists(QueueId id) const { return id && id.value() <= queues_.size(); }
-  // What it is, or was, called. REQUIRES: exists(id).
+  // Also works for a removed queue. REQUIRES: exists(id).
   [[nodiscard]] const std::string& name(QueueId id) const;
   [[nodiscard]] std::uint32_t size() const { return static_cast<std::uint32_t>(queues_.size()); }
 
-  // How many more can be made.
   [[nodiscard]] std::uint32_t ids_left() const { return ids_max_ - size(); }
 
-  // REQUIRES: exists(id). One that is gone has nothing in it, nor an id.
+  // Returns an empty queue without an id if the queue is kGone. REQUIRES: exists(id).
   const Queue& operator[](QueueId id) const { return *queues_[id.value() - 1]; }
-  // REQUIRES: not gone.
+  // REQUIRES: the queue is not kGone.
   Queue& edit(QueueId id) { return queues_[id.value() - 1].edit(); }
 
-  // It begins to leave. REQUIRES: it is here.
+  // Frees the queue's name and marks it kLeaving. REQUIRES: it is kHere.
   void remove(QueueId id);
-  // It is gone. REQUIRES: it leaves, and nothing names it.
+  // Marks the queue kGone. REQUIRES: it is kLeaving, and nothing refers to it.
   void drop(QueueId id);
 
   using ByName = PagedMap<std::string, QueueId>;

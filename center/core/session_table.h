@@ -1,4 +1,5 @@
-// SessionTable: the sessions, which belong to no manager and outlive connections (R9 - R11).
+// SessionTable: the sessions of consumers. A session outlives its connections and can change
+// managers.
 #pragma once
 
 #include <cstdint>
@@ -15,26 +16,26 @@ namespace baton::center {
 
 struct Session {
   SessionId id;
-  std::uint64_t serial = 0;  // in the order of first attach: breaks ties
+  std::uint64_t serial = 0;  // order of first attach; breaks ties
   std::string consumer;
   ConnEpoch conn_epoch;
-  std::uint32_t manager = 0;  // slot; where it is attached
-  Incarnation incarnation;    // of that manager, at the attach
+  std::uint32_t manager = 0;  // slot of the manager it is attached through
+  Incarnation incarnation;    // that manager's incarnation at the attach
   std::uint64_t credit = 0;   // grants allowed since attach
-  std::uint64_t grants = 0;   // given since attach, never more than credit
-  std::int64_t seen_ms = 0;   // lease time of the last sign of life
-  LineId last_line;  // highest line id of this conn_epoch: lower ones that are not there have ended
-  LineId served_line;                // the line that got the last grant
-  std::uint32_t served_count = 0;    // and how many it got in a row
+  std::uint64_t grants = 0;   // grants made since attach; never more than credit
+  std::int64_t seen_ms = 0;   // lease time of the last activity
+  LineId last_line;           // highest line id in this conn_epoch; missing lower ids have ended
+  LineId served_line;         // the line that got the last grant
+  std::uint32_t served_count = 0;    // consecutive grants to served_line
   std::vector<std::uint32_t> lines;  // slots, by line id
   OperationOutcomes outcomes;
   HeldClaims claims;
-  bool bearer = false;  // its claims belong to every bearer session that shows task and token
-  // presence.h keeps these.
-  bool connected = false;  // its manager has not said that the connection closed, nor ended
-  bool consumes = false;   // it is not a bearer session that never demanded
-  bool present = false;    // as was told last
-  std::int64_t listed_until_ms = 0;  // lease time, after it went
+  bool bearer = false;  // any bearer session may act on its claims, given task and token
+  // Maintained by presence.h.
+  bool connected = false;  // the connection has not closed, and its manager has not restarted
+  bool consumes = false;   // false for a bearer session that never asked for tasks
+  bool present = false;    // the value last reported in Effects::presence
+  std::int64_t listed_until_ms = 0;  // lease time; set when the consumer leaves
 
   [[nodiscard]] bool wants_more() const {
     return grants < credit && claims.size() < kSessionWindowMax;
@@ -43,10 +44,10 @@ struct Session {
 
 class SessionTable {
  public:
-  // Far above what the connections of a cluster can carry; a new session is then refused.
+  // New sessions are refused beyond this, which is far more than a cluster has connections for.
   static constexpr std::size_t kSessionsMax = 1U << 18;
 
-  // kNoSlot when there is none.
+  // Returns the session's slot, or kNoSlot.
   [[nodiscard]] std::uint32_t find(const SessionId& id) const {
     const std::uint32_t* slot = by_id_.find(id);
     return slot == nullptr ? kNoSlot : *slot;
@@ -56,7 +57,7 @@ class SessionTable {
   [[nodiscard]] bool full() const { return size() >= kSessionsMax; }
 
   const Session& operator[](std::uint32_t slot) const { return *sessions_[slot]; }
-  // Valid until the next add().
+  // The reference is valid until the next add().
   Session& edit(std::uint32_t slot) { return sessions_[slot].edit(); }
   [[nodiscard]] std::size_t slots() const { return sessions_.size(); }
   [[nodiscard]] bool used(std::uint32_t slot) const {
@@ -64,10 +65,11 @@ class SessionTable {
   }
 
   std::uint32_t add(Session session);
-  // REQUIRES: without lines and claims.
+  // REQUIRES: the session has no lines and no claims.
   void remove(std::uint32_t slot);
 
-  // When each may be removed at the earliest; looked at again then, not at every sign of life.
+  // The earliest time each session may be removed. It is updated when it is reached, not on every
+  // activity.
   DeadlineHeap& idle() { return idle_; }
   [[nodiscard]] const DeadlineHeap& idle() const { return idle_; }
 

@@ -1,7 +1,8 @@
-// SlotIndex: finds the rows of a table by something that they say: an open hash table of their slots.
+// SlotIndex: an open-addressing hash index over the slots of a table.
 //
-// The table hashes and compares: `place` is the hash of what is looked for, `place_of(slot)` that of
-// a row. Nothing iterates over an index, so its order shows nowhere.
+// The table supplies hashing and comparison: `place` is the hash of the key to find, and
+// `place_of(slot)` returns the hash of a row. The index cannot be iterated, so its order has no
+// effect.
 #pragma once
 
 #include <algorithm>
@@ -15,7 +16,7 @@ namespace baton::center {
 
 class SlotIndex {
  public:
-  // The slot that `is` says yes to; kNoSlot when there is none.
+  // Returns the slot for which `is(slot)` is true, or kNoSlot.
   template <class Is>
   [[nodiscard]] std::uint32_t find(std::uint64_t place, Is&& is) const {
     if (slots_.empty()) return kNoSlot;
@@ -24,7 +25,7 @@ class SlotIndex {
     return slots_[at];
   }
 
-  // REQUIRES: it is not there.
+  // REQUIRES: the slot is not in the index.
   template <class PlaceOf>
   void add(std::uint32_t slot, PlaceOf&& place_of) {
     if (slots_.empty() || (size_ + 1) * 4 > slots_.size() * 3) grow(place_of);
@@ -32,7 +33,8 @@ class SlotIndex {
     ++size_;
   }
 
-  // Closes the gap, so that nobody's search ends at it too early. REQUIRES: it is there.
+  // Shifts later entries back so that no search stops at the gap. REQUIRES: the slot is in the
+  // index.
   template <class PlaceOf>
   void remove(std::uint32_t slot, PlaceOf&& place_of) {
     std::size_t gap = place_of(slot) & mask();
@@ -73,7 +75,7 @@ class SlotIndex {
     }
   }
 
-  PagedVector<std::uint32_t> slots_;  // a power of two; kNoSlot: empty
+  PagedVector<std::uint32_t> slots_;  // the size is a power of two; kNoSlot means empty
   std::size_t size_ = 0;
 };
 

@@ -1,8 +1,8 @@
-// SlotTable<Row>: rows found by small numbers, which are used again.
+// SlotTable<Row>: rows addressed by small, reusable slot numbers.
 //
-// Row has in_use(): false for Row{}, which is what a free slot holds. A copy shares its pages until
-// they are edited (R26). Which slot is taken next shows nowhere outside: it may differ after a
-// restore, so nothing that can be seen may depend on the order of slots.
+// A free slot contains Row{}, whose in_use() must be false. Copies share pages until they are
+// edited. Slots may be handed out in a different order after a restore, so no visible behaviour may
+// depend on slot numbers.
 #pragma once
 
 #include <cstddef>
@@ -20,7 +20,7 @@ inline constexpr std::uint32_t kNoSlot = 0xffffffffU;
 template <class Row>
 class SlotTable {
  public:
-  // REQUIRES: the row is in use; fewer than TaskValue::kRowMax are.
+  // REQUIRES: row.in_use(), and the table has fewer than TaskValue::kRowMax rows.
   std::uint32_t add(Row row) {
     BATON_CHECK(row.in_use());
     ++used_;

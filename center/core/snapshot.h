@@ -1,13 +1,13 @@
-// Snapshots: the ledger's tables as pages of bytes, each with its own checksum (R26).
+// Snapshots: the ledger's tables as pages of bytes, each with its own checksum.
 //
-// A page: magic "BLSN" · version u16 · section u16 · number u32 (from 0) · items u32 · bytes u32 ·
-// items · CRC32C u32 over all before. Little-endian. The last page is of section kEnd. Within an
-// item all numbers are varints; snapshot_fields.h lists the fields. What can be derived (ready
-// sets, rings, heaps) is not stored but built again, and compared with the counts that are.
+// Page layout, little-endian: magic "BLSN" · version u16 · section u16 · number u32 (from 0) ·
+// items u32 · bytes u32 · items · CRC32C u32 of everything before it. The last page has section
+// kEnd. Numbers inside items are varints; snapshot_fields.h lists the fields. Derived state (ready
+// sets, rings, heaps) is rebuilt on restore and checked against the stored counts.
 //
-// To change an item: raise kSnapshotVersion, keep reading and writing the version before, add golden
-// bytes to the tests. A ledger that has only seen entries of 0.1.0 (Rules::k1) is written in version
-// 2, as 0.1.0 wrote it, and one that has seen none of Rules::k3 in version 3.
+// To change an item, raise kSnapshotVersion, keep reading and writing the previous version, and add
+// golden bytes to the tests. The version that is written depends on the rules of the latest entry,
+// so a ledger with only entries of 0.1.0 is written exactly as 0.1.0 wrote it.
 #pragma once
 
 #include <cstdint>
@@ -60,10 +60,10 @@ constexpr std::uint16_t snapshot_version_of(Rules rules) {
   return rules == Rules::k2 ? 3 : kSnapshotVersion;
 }
 
-// Takes a copy that shares all pages with `tables`; the bytes are made as they are asked for.
+// Takes a copy-on-write copy of `tables`. Pages are encoded on demand.
 std::unique_ptr<LedgerSnapshot> write_snapshot(const Tables& tables);
 
-// data_loss names the first page that is wrong, or what does not fit together.
+// Fails with data_loss, naming the first damaged page or the inconsistency.
 Result<Tables> read_snapshot(const std::vector<std::string>& pages);
 
 }  // namespace baton::center

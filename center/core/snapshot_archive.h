@@ -1,4 +1,4 @@
-// Writing and reading the items of a snapshot through one list of fields each (snapshot_fields.h).
+// SnapshotWriter and SnapshotReader: encode and decode the fields that snapshot_fields.h lists.
 #pragma once
 
 #include <concepts>
@@ -22,7 +22,7 @@ class SnapshotWriter {
   static constexpr bool kReads = false;
   SnapshotWriter(std::string& out, std::uint16_t version) : out_(out), version_(version) {}
 
-  // Whether fields that came with this version of the format are there.
+  // Returns true if the snapshot has the fields that were added in `version`.
   [[nodiscard]] bool since(std::uint16_t version) const { return version_ >= version; }
 
   template <SnapshotNumber T>
@@ -44,7 +44,7 @@ class SnapshotWriter {
   void list(const std::vector<T>& items, Each&& each) {
     out_.varint(items.size());
     for (const T& item : items)
-      each(*this, const_cast<T&>(item));  // `each` serves both ways; writing leaves it
+      each(*this, const_cast<T&>(item));  // `each` also serves the reader; it changes nothing here
   }
 
  private:
@@ -89,7 +89,7 @@ class SnapshotReader {
   void operator()(std::string& text) { text = std::string(in_.sized()); }
   template <class T, class Each>
   void list(std::vector<T>& items, Each&& each) {
-    const std::uint64_t count = in_.varint_max(in_.remaining());  // an item has a byte at least
+    const std::uint64_t count = in_.varint_max(in_.remaining());  // at least 1 byte per item
     items.clear();
     for (std::uint64_t i = 0; i < count && in_.ok(); ++i) each(*this, items.emplace_back());
   }

@@ -1,5 +1,5 @@
-// The fields of every snapshot item, in the order of their bytes. One list serves writing and
-// reading.
+// The fields of every snapshot item, in the order they are stored. Writer and reader share these
+// lists.
 #pragma once
 
 #include <utility>
@@ -19,7 +19,7 @@ void fields(Archive& ar, Counters& c) {
     ar(c.rules), ar(c.real_ms), ar(c.away_ms), ar(c.own_wall), ar(c.wall_at_ms), ar(c.boot);
     ar(c.clock_ms);
   } else if constexpr (Archive::kReads) {
-    // All that was known of real time was lease time, which only ticks moved.
+    // Before version 3, real time was the same as lease time.
     c.real_ms = c.wall_at_ms = c.lease_ms;
     c.own_wall = c.last_wall;
   }
@@ -35,7 +35,7 @@ void fields(Archive& ar, Manager& m) {
   ar(m.online), ar(m.removed), ar(m.since), ar(m.sessions);
 }
 
-// Its task pages are items of their own; `end` is created_hi.
+// The shard's task pages are separate items. `end` is its created_hi.
 template <class Archive>
 void fields(Archive& ar, Shard& s, Offset& end) {
   ar(s.id), ar(s.manager), ar(static_cast<Uuid&>(s.store)), ar(s.epoch),
@@ -45,7 +45,7 @@ void fields(Archive& ar, Shard& s, Offset& end) {
   ar(s.registered_at), ar(s.registered_next), ar(s.caught_up_at), ar(s.waiting), ar(end);
 }
 
-// A page's values are runs of equal ones, and so are its columns.
+// The values and columns of a page are run-length encoded.
 struct ValueRun {
   std::uint32_t count = 0;
   TaskValue value;
@@ -92,7 +92,7 @@ void fields(Archive& ar, TaskPageItem& item, TaskPages::Page& page) {
 
 template <class Archive>
 void fields(Archive& ar, QueueSettings& settings) {
-  constexpr int kOfVersion2 = 29;  // those that came later stand behind them
+  constexpr int kOfVersion2 = 29;  // newer settings come after these
   int number = 0;
   for_each_setting([&](const char*, auto setting, auto) {
     if (number++ < kOfVersion2 || ar.since(3)) ar(settings.*setting);
@@ -118,7 +118,7 @@ void fields(Archive& ar, Queue& q) {
   if (ar.since(4)) ar(q.died);
 }
 
-// A fairness key's lane in one priority: what the tasks in it do not say.
+// The part of a lane that cannot be rebuilt from its tasks.
 struct LaneItem {
   std::uint32_t priority = 0;
   std::uint32_t overtaken = 0;
@@ -145,14 +145,14 @@ void fields(Archive& ar, std::uint32_t& slot, OptionsRow& o) {
   if (ar.since(4)) ar(o.max_total_attempts);
 }
 
-// The line of a key may be long: a part of it with each item.
+// An ordering key with a part of its series. A long series takes several items.
 struct OrderItem {
   std::uint32_t slot = 0;
   QueueId queue;
   std::string name;
   TaskId holder;
   std::uint64_t tasks = 0;
-  TaskSeries::Place next = 1;  // of the next to come
+  TaskSeries::Place next = 1;  // the place that the next task will get
   struct Place {
     TaskId task;
     TaskSeries::Place at = 0;
@@ -225,7 +225,7 @@ void fields(Archive& ar, std::uint32_t& number, Label& label) {
   ar(number), ar(label.type), ar(label.name);
 }
 
-// The labels of one page. Those of tasks that are finished, or still to come, mean nothing.
+// The labels of one page. Entries for finished or future tasks are meaningless.
 struct LabelRunsItem {
   ShardId shard;
   std::uint64_t page = 0;
@@ -237,7 +237,7 @@ void fields(Archive& ar, LabelRunsItem& item) {
   ar.list(item.labels, [](auto& a, NumberRun& run) { a(run.count), a(run.number); });
 }
 
-// Lines and claims come back from their own items. Outcomes: as (seq, verdict).
+// A session's lines and claims are restored from their own items.
 struct SessionItem {
   std::uint32_t slot = 0;
   std::int64_t idle_at_ms = 0;
@@ -277,7 +277,7 @@ void fields(Archive& ar, ProducerId& producer, MovedNumber& n) {
   if (ar.since(2)) {
     ar(n.moved);
   } else {
-    n.moved = true;  // nothing else waited then
+    n.moved = true;  // in version 1 only moved records waited for the ledger
   }
 }
 
@@ -295,14 +295,14 @@ enum class JobKind : std::uint8_t {
   kMatchQueue = 1,
   kOfferShard = 2,
   kSealShard = 3,
-  kPurge = 4,       // subject: queue; next: task; others: shards, each and its end; several a queue
-  kTelling = 5,     // subject: Ending; next: of those to tell; others: task, parent
+  kPurge = 4,       // subject: queue; next: task; others: (shard, end) pairs; may repeat
+  kTelling = 5,     // subject: Ending; next: dependent; others: task, parent
   kBirth = 6,       // subject: acked; next: child; others: parent, token
   kFreeKey = 7,     // subject: slot of the ordering key
-  kDeadKeys = 8,    // subject: queue; name: of the next key
+  kDeadKeys = 8,    // subject: queue; name: the next ordering key
   kSurplus = 9,     // subject: queue
-  kSweep = 10,      // subject: slot of the ordering key; next: place in its line
-  kFairLimit = 11,  // subject: queue; name: of the next key
+  kSweep = 10,      // subject: slot of the ordering key; next: place in its series
+  kFairLimit = 11,  // subject: queue; name: the next fairness key
 };
 struct JobItem {
   JobKind kind = JobKind::kMatchQueue;
@@ -324,8 +324,7 @@ void fields(Archive& ar, TaskId& task, std::string& reason) {
   ar(task), ar(reason);
 }
 
-// Numbers that belong to no item: the last line turn, the last incarnation, the ring of finished
-// rows.
+// Table-wide values that belong to no other item.
 struct Loose {
   std::uint64_t last_turn = 0;
   Incarnation last_incarnation;

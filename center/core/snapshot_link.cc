@@ -65,7 +65,7 @@ class SnapshotLinker {
     return {};
   }
 
-  // Claims go back to their sessions, deadlines into their heaps.
+  // Checks the rows, and adds the claims to their sessions and to the lease deadlines.
   Status link_rows() {
     std::vector<std::pair<Token, std::uint32_t>> claims;
     for (std::size_t i = 0; i < t_.rows.slots(); ++i) {
@@ -77,9 +77,9 @@ class SnapshotLinker {
                          shard->tasks.get(row.task.offset()) == TaskValue::row(slot);
       if (!known) return inconsistent_snapshot("a row without its task");
       if (is_finished(row) && !is_linked(row))
-        return inconsistent_snapshot("a finished row linked to nothing");
+        return inconsistent_snapshot("a finished row has a broken link");
       if (!has_wishes(row.options, row.order_key, row.fair_key))
-        return inconsistent_snapshot("a row that asks for what is not there");
+        return inconsistent_snapshot("a row refers to missing options or keys");
       if (row.state != TaskState::kClaimed) continue;
       if (!t_.sessions.used(row.session))
         return inconsistent_snapshot("a claim without its session");
@@ -101,7 +101,7 @@ class SnapshotLinker {
            (fair_key == kNoSlot || t_.fair_keys.in_use(fair_key));
   }
 
-  // Whether what the task's value points to is there and points back.
+  // Returns true if everything that the value refers to exists and belongs to this task.
   [[nodiscard]] bool is_whole(TaskId task, TaskValue value, std::uint32_t extra) const {
     switch (value.kind()) {
       case TaskValue::Kind::kFinished:
@@ -128,7 +128,7 @@ class SnapshotLinker {
     return false;
   }
 
-  // The indexes hold what the pages say.
+  // Rebuilds the indexes of waiting tasks from the pages.
   Status find_waiting_tasks() {
     for (const Shard& shard : t_.members.shards()) {
       for (Offset at = shard.tasks.next_live(Offset(1)); at < shard.created_hi();) {
@@ -137,7 +137,7 @@ class SnapshotLinker {
             value.kind() == TaskValue::Kind::kReady ? shard.tasks.same_until(at) : at.next();
         const TaskId task(shard.id, at);
         if (!is_whole(task, value, shard.tasks.extra(at)))
-          return inconsistent_snapshot("a task without what it points to");
+          return inconsistent_snapshot("a task refers to a missing row, queue or key");
         enter(task, until.value() - at.value(), value);
         at = shard.tasks.next_live(until);
       }
@@ -152,7 +152,7 @@ class SnapshotLinker {
     return {};
   }
 
-  // Version 1 left them ready in the pages of a removed shard, and counted them as quarantined.
+  // Version 1 stored the tasks of a removed shard as ready, but counted them as quarantined.
   void quarantine_removed() {
     for (const Shard& known : t_.members.shards()) {
       if (!known.removed) continue;
@@ -204,7 +204,7 @@ class SnapshotLinker {
     for (auto at = families.dependents.begin(); !at.done(); ++at) {
       const TaskId task = at->first.second;
       const bool waits = is_known(task) && facts_of(t_, task).options != kNoSlot;
-      if (!waits) return inconsistent_snapshot("a task runs after others that does not wait");
+      if (!waits) return inconsistent_snapshot("a task with dependencies is not waiting");
     }
     for (const JobTable::Telling& telling : t_.jobs.tellings) {
       if (telling.ending == Ending::kDied && !is_known(telling.task))
@@ -224,7 +224,7 @@ class SnapshotLinker {
     return {};
   }
 
-  // Turns and deadlines of queues, and how much their finished tasks take.
+  // Rebuilds each queue's turns, deadlines and bytes of finished rows.
   void link_queues() {
     for (std::uint32_t slot = 0; slot < t_.rows.slots(); ++slot) {
       const TaskRow& row = t_.rows[slot];

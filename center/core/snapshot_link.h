@@ -1,4 +1,4 @@
-// What is read from a snapshot before it is one ledger again, and how it becomes that.
+// Turns the items read from a snapshot into complete tables, and checks their consistency.
 #pragma once
 
 #include <cstdint>
@@ -12,9 +12,9 @@
 
 namespace baton::center {
 
-// All items of a snapshot: what stands in the tables by itself, and what is to be compared or linked.
+// The contents of a snapshot before the indexes are rebuilt.
 struct SnapshotItems {
-  // What a queue said of itself. Its counts are counted again; lanes come to be with their tasks.
+  // A queue's stored counts, to compare with a recount, and its lanes, to restore after its tasks.
   struct Said {
     std::uint64_t ready = 0;
     std::uint64_t delayed = 0;
@@ -28,15 +28,14 @@ struct SnapshotItems {
   std::vector<Producer> producers;                       // by id, with their numbers
   std::vector<Said> said;                                // by queue
   std::map<std::uint32_t, std::vector<LaneItem>> lanes;  // by slot of the fairness key
-  bool is_old = false;                                   // of version 1
+  bool is_old = false;                                   // the snapshot has version 1
 };
 
-// data_loss: the pages are whole, and do not fit together.
+// Returns a data_loss error for pages that are intact but contradict each other.
 Status inconsistent_snapshot(std::string_view what);
 
-// Builds again what can be derived: ready sets, rings, heaps, indexes.
-//
-// data_loss says what points to nothing, or differs from what was counted when it was written.
+// Rebuilds the derived state: ready sets, rings, heaps and indexes. Fails with data_loss if a
+// reference dangles or a count differs from the stored one.
 Result<Tables> link_snapshot(SnapshotItems items);
 
 }  // namespace baton::center

@@ -1,3 +1,4 @@
+// read_snapshot(): checks the pages of a snapshot and decodes their items.
 #include <algorithm>
 #include <string>
 #include <utility>
@@ -30,7 +31,7 @@ Result<PageHeader> open_page(std::string_view page, std::size_t number) {
   PageHeader header;
   header.version = in.u16();
   if (header.version < kSnapshotVersionMin || header.version > kSnapshotVersion)
-    return damaged(number, "of another version");
+    return damaged(number, "unsupported version");
   header.section = static_cast<SnapshotSection>(in.u16());
   const std::uint32_t stored_number = in.u32();
   header.items = in.u32();
@@ -43,7 +44,7 @@ Result<PageHeader> open_page(std::string_view page, std::size_t number) {
 
 class SnapshotLoader {
  public:
-  // Reads one item of the section. A reader that fails, or false, means damage.
+  // Reads one item. The item is damaged if this returns false or the reader has failed.
   bool read(SnapshotSection section, SnapshotReader& ar) {
     switch (section) {
       case SnapshotSection::kCounters:
@@ -475,7 +476,7 @@ Result<Tables> read_snapshot(const std::vector<std::string>& pages) {
     BATON_ASSIGN_OR_RETURN(const PageHeader header, open_page(pages[i], i));
     SnapshotReader ar(header.bytes, header.version);
     for (std::uint32_t item = 0; item < header.items; ++item) {
-      if (!loader.read(header.section, ar) || !ar.ok()) return damaged(i, "an item makes no sense");
+      if (!loader.read(header.section, ar) || !ar.ok()) return damaged(i, "an item is invalid");
     }
     if (!ar.at_end()) return damaged(i, "more bytes than items");
     const bool is_end = header.section == SnapshotSection::kEnd;

@@ -1,3 +1,4 @@
+// write_snapshot(): encodes a copy of the tables, one page at a time.
 #include <functional>
 #include <optional>
 #include <utility>
@@ -9,10 +10,10 @@
 namespace baton::center {
 namespace {
 
-// A page is full from here on: the largest item still fits into 64 KiB.
+// No item is added to a page of this size, so even the largest item keeps it within 64 KiB.
 constexpr std::size_t kPageFullBytes = std::size_t{32} << 10;
 
-// Appends one item to the bytes; false when there is none left.
+// Writes the next item. Returns false if none is left.
 using NextItem = std::function<bool(SnapshotWriter&)>;
 
 struct Section {
@@ -20,7 +21,7 @@ struct Section {
   NextItem next_item;
 };
 
-// The items of something that is numbered [0, count()): `write(ar, i)` is false for a gap.
+// Iterates over the indexes [0, count()). `write(ar, i)` returns false for an unused index.
 template <class Count, class Write>
 NextItem each_of(Count count, Write write) {
   return [count, write, i = std::size_t{0}](SnapshotWriter& ar) mutable {
@@ -40,7 +41,7 @@ std::vector<ValueRun> runs_of(const TaskPages::Values& values) {
   return runs;
 }
 
-// Both columns of a page, one after the other for its offsets.
+// Run-length encodes the columns of a page, in order of offset.
 std::vector<NumberRun> runs_of(const std::array<TaskPages::Column, TaskPages::kRuns>& columns) {
   std::vector<NumberRun> runs;
   const auto add = [&runs](std::uint32_t count, std::uint32_t number) {
@@ -122,7 +123,7 @@ class Snapshot final : public LedgerSnapshot {
     add_pages(SnapshotSection::kTaskPages, write_task_page);
   }
 
-  // At most one item for each page of each shard: `write` is false for none.
+  // Adds at most one item per task page. `write` returns false if it skips the page.
   template <class Write>
   void add_pages(SnapshotSection id, Write write) {
     auto next = [this, write, at = std::size_t{0},
@@ -270,7 +271,7 @@ class Snapshot final : public LedgerSnapshot {
          }});
   }
 
-  // What tasks ask for, and the keys that they name.
+  // Adds task options, ordering keys, fairness keys and idempotency keys.
   void add_wishes() {
     add(
         SnapshotSection::kTaskOptions, [this] { return t_.task_options.slots(); },
@@ -303,7 +304,7 @@ class Snapshot final : public LedgerSnapshot {
                          }});
   }
 
-  // A part of the key's line with each item.
+  // Writes an ordering key with the next part of its series.
   bool write_order_key(SnapshotWriter& ar, std::uint32_t& slot, TaskSeries::Place& from) const {
     constexpr std::size_t kPart = 1024;
     while (slot < t_.order_keys.slots() && !t_.order_keys.in_use(slot)) ++slot;
@@ -377,7 +378,7 @@ class Snapshot final : public LedgerSnapshot {
                          }});
   }
 
-  // Marks are many where shards are: one item for so many that it stays far smaller than a page.
+  // A purge has one end offset per shard. Split them over several items so that each fits a page.
   static void add_purge(std::vector<JobItem>& jobs, QueueId queue, const JobTable::Purge& purge) {
     constexpr std::size_t kNumbersMax = 1'024;
     const auto begin = [&] {

@@ -1,4 +1,5 @@
-// Tables: the whole state of the ledger. A copy shares its pages until they are edited (R26).
+// Tables: the whole state of the ledger. Copies share pages until they are edited, which makes
+// starting a snapshot cheap.
 #pragma once
 
 #include <cstdint>
@@ -30,49 +31,49 @@
 
 namespace baton::center {
 
-// Plain numbers, all in one place so that a snapshot cannot forget one.
+// All scalar state, kept together so that a snapshot cannot miss a field.
 struct Counters {
   Lsn index;
   ClusterId cluster;
   Generation generation{1};
   Term term;
-  std::uint64_t grants = 0;  // ever; the counter in tokens
+  std::uint64_t grants = 0;  // total; also the counter part of tokens
   std::uint64_t completions = 0;
   std::uint64_t superseded = 0;
-  std::uint64_t created = 0;   // ever, void ones too; the order of tasks between shards (R12)
-  std::uint64_t sessions = 0;  // ever
+  std::uint64_t created = 0;   // total, including void tasks; orders tasks across shards
+  std::uint64_t sessions = 0;  // total
   std::uint64_t claimed = 0;
   std::uint64_t waiting = 0;  // ready or delayed
   std::int64_t lease_ms = 0;  // lease time since the first entry
-  // Real time since then. It is lease time for as long as all entries are of Rules::k1.
+  // Real time since the first entry. Equals lease time while all entries use Rules::k1.
   std::int64_t real_ms = 0;
-  std::int64_t away_ms = 0;  // of it, the time in which nobody led
+  std::int64_t away_ms = 0;  // the part of real_ms in which no center was leading
   std::int64_t grace_until_ms = 0;
   WallTime calendar;
   WallTime last_wall;  // as proposed by the last tick; 0 before the first
-  // The center's own calendar then, and the real time of that tick.
+  // The center's own wall clock at the last tick, and the real time of that tick.
   WallTime own_wall;
   std::int64_t wall_at_ms = 0;
-  // The machine whose monotonic clock measures real time, and what that said last; 0: nothing yet.
+  // The boot id of the machine that measures real time, and its last monotonic reading (0 if none).
   Uuid boot;
   std::int64_t clock_ms = 0;
   std::uint64_t state_hash = 0;
-  Rules rules = Rules::k1;  // the newest that any entry was applied by
+  Rules rules = Rules::k1;  // the rules of the latest entry
   OutcomeTotals outcomes;
 
-  // That of the last grant: generation (12 bits) . grant counter (52).
+  // Returns the token of the last grant: 12 bits of generation, then 52 bits of grant counter.
   [[nodiscard]] Token newest_token() const {
     return Token((std::uint64_t{generation.value()} << 52) | grants);
   }
-  // Real time in which there was a center: what lease time would be if it always ticked.
+  // Returns real time without the outages of the center.
   [[nodiscard]] std::int64_t led_ms() const { return real_ms - away_ms; }
-  // What the calendar says at this real time, if nobody sets it.
+  // Converts real time to calendar time, assuming that the wall clocks are not adjusted.
   [[nodiscard]] WallTime calendar_at(std::int64_t at_ms) const {
     return {calendar.ms + at_ms - wall_at_ms};
   }
 };
 
-// What was saved of a claimed task for its next attempt.
+// The location of the data that a claim saved for the task's next attempt.
 struct Checkpoint {
   ResultPlace place;
   Token token;
@@ -82,14 +83,14 @@ struct Progress {
   std::string text;
 };
 
-// Where a finished task came from, which its options said before.
+// A task's parent, and the task it is a copy of. Outlives the task's options.
 struct Origin {
   TaskId parent;
   TaskId retry_of;
 };
 
 struct Tables {
-  // Deadlines that are kept in order, with the task they belong to.
+  // Deadlines is a sorted set of (time, task).
   struct Nothing {};
   using Deadlines = PagedMap<std::pair<std::int64_t, TaskId>, Nothing>;
 
@@ -104,7 +105,7 @@ struct Tables {
   FinishedTable finished;
   BarTable bars;
   JobTable jobs;
-  PagedMap<TaskId, std::string> reasons;  // of the last nack, or why a task is quarantined
+  PagedMap<TaskId, std::string> reasons;  // why a task is in its state, for people
   DeadlineHeap lease_ends;                // claimed rows
   DeadlineHeap backoff_ends;              // delayed rows, in real time
 
@@ -117,16 +118,15 @@ struct Tables {
   PagedMap<TaskId, Checkpoint> checkpoints;
   PagedMap<TaskId, Progress> progress;
   LabelTable labels;
-  PagedMap<TaskId, Origin> origins;  // of finished rows that have one
-  // Tasks without a row that wait for their time: one of the calendar, or the end of a delay, which
-  // is real time.
+  PagedMap<TaskId, Origin> origins;  // for finished rows that have an origin
+  // Delayed tasks without a row. `not_before` is in calendar time and `delays` in real time.
   Deadlines not_before;
   Deadlines delays;
-  Deadlines waiting_ends;  // lease time: tasks that wait and will be ended if they wait too long
+  Deadlines waiting_ends;  // lease time at which waiting tasks time out
   std::set<std::pair<std::int64_t, QueueId>> pause_ends;       // calendar time
   std::set<std::pair<std::int64_t, QueueId>> pause_real_ends;  // real time
-  std::set<std::pair<std::int64_t, QueueId>> kept_ends;  // lease time: the oldest finished rows
-  std::set<QueueId> rated_queues;                        // those with a limit of their rate
+  std::set<std::pair<std::int64_t, QueueId>> kept_ends;        // lease time; oldest finished row
+  std::set<QueueId> rated_queues;                              // queues with a rate limit
 
   [[nodiscard]] std::size_t memory_bytes() const {
     return members.memory_bytes() + queues.memory_bytes() + rows.memory_bytes() +

@@ -10,14 +10,13 @@
 namespace baton::center {
 namespace {
 
-// At the end of their shard.
 void append(Work& work, Shard& shard, std::uint64_t count, TaskValue value, WallTime created) {
   Counters& counters = work.tables.counters;
   shard.tasks.append(count, value, counters.created + 1, created, counters.rules);
   counters.created += count;
 }
 
-// Of the tasks that were just appended.
+// Labels the `count` tasks that were just appended.
 void give_label(Work& work, Shard& shard, std::uint64_t count, const TaskOptions& options) {
   LabelTable& labels = work.tables.labels;
   const Offset first(shard.created_hi().value() - count);
@@ -33,13 +32,13 @@ NewTasks new_run(std::uint64_t count, QueueId queue, std::uint32_t priority) {
           .count = static_cast<std::uint32_t>(count)};
 }
 
-// Lease time, in so long; 0: never.
+// Converts the task's timeout, or else its queue's, to a deadline in lease time. 0 means never.
 std::int64_t in_lease(const Work& work, Millis stated, Millis of_queue) {
   const Millis span = stated == Millis(0) ? of_queue : stated;
   return span == Millis(0) ? 0 : work.now_ms() + span.count();
 }
 
-// Whether the task asks for something that only a row of options can hold.
+// Returns true if the task has an option that only an options row can store.
 bool wants_options(const TaskOptions& options, const QueueSettings& settings) {
   return options.wait_timeout + settings.wait_timeout != Millis(0) ||
          options.total_timeout + settings.total_timeout != Millis(0) ||
@@ -99,7 +98,7 @@ void create_task(Work& work, Shard& shard, QueueId queue, std::uint32_t priority
                  const TaskOptions& options, std::uint32_t bytes, WallTime created) {
   Tables& tables = work.tables;
   const TaskId task(shard.id, shard.created_hi());
-  // Ready for a moment, so that its page is there.
+  // The value is a placeholder that keeps the page alive until transition() stores the real one.
   append(work, shard, 1, TaskValue::ready(queue, priority), created);
   shard.tasks.set_payload_bytes(task.offset(), 1, bytes);
   give_label(work, shard, 1, options);

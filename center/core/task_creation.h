@@ -1,4 +1,4 @@
-// Task creation: the moves at the end of a shard, where tasks begin (task_moves.h has the rest).
+// Task creation: appends tasks to a shard and decides their first state.
 #pragma once
 
 #include <cstdint>
@@ -8,11 +8,11 @@
 
 namespace baton::center {
 
-// Tasks that have at most a type and a name: ready from the start. `bytes`: of each payload.
+// Creates ready tasks with no options but a type and a name. `bytes` is the size of each payload.
 void create_ready(Work& work, Shard& shard, std::uint64_t count, QueueId queue,
                   std::uint32_t priority, const TaskOptions& options, std::uint32_t bytes,
                   WallTime created);
-// One task with what it asks for. REQUIRES: its parent's claim is current, if it names one.
+// Creates one task with options. REQUIRES: if it has a parent, the parent's claim is current.
 void create_task(Work& work, Shard& shard, QueueId queue, std::uint32_t priority,
                  const TaskOptions& options, std::uint32_t bytes, WallTime created);
 void create_void(Work& work, Shard& shard, std::uint64_t count, WallTime created, Cause cause);

@@ -1,4 +1,4 @@
-// TaskFacts: what the ledger knows of one task, from wherever its tables keep it.
+// TaskFacts: a uniform description of a task, whichever tables it is stored in.
 #pragma once
 
 #include <cstdint>
@@ -15,32 +15,33 @@ struct TaskFacts {
   std::uint32_t options = kNoSlot;
   std::uint32_t order_key = kNoSlot;
   std::uint32_t fair_key = kNoSlot;
-  // delayed: ready then, by the calendar (its not_before) or in real time (its delay or backoff)
+  // When a delayed task becomes ready: calendar time for not_before, real time for a delay or
+  // backoff.
   std::int64_t ready_at_ms = 0;
-  bool has_delay = false;  // the latter, without a row
-  // Lease time at which a task with nothing else to say has lived long enough; 0: never.
+  bool has_delay = false;  // the task has no row, and ready_at_ms is real time
+  // Lease time at which the time to live ends, if the task has no options row. 0 means never.
   std::int64_t mortal_at_ms = 0;
 
-  // Not claimed, and not ended: it is in an index of those that wait.
+  // Returns true for the states that waiting.h handles.
   [[nodiscard]] bool waits() const {
     return state == TaskState::kReady || state == TaskState::kDelayed ||
            state == TaskState::kBlocked || state == TaskState::kPending;
   }
 };
 
-// REQUIRES: below its shard's created_hi. The state is the ledger's own: that of a removed shard's
-// task is not what everybody sees (task_view.h).
+// Returns the stored state. For a removed shard it can differ from the visible one (task_view.h).
+// REQUIRES: the task is below its shard's created_hi.
 TaskFacts facts_of(const Tables& tables, TaskId task);
 
-// Whether the task's shard was removed before it ended: it is about to be quarantined, and counts as
-// that already.
+// Returns true if the task's shard was removed and a job is about to quarantine the task. It
+// already counts as quarantined.
 bool is_lost(const Tables& tables, TaskId task, const TaskFacts& facts);
 
 // Returns kBlocked if the task waits for its ordering key or a dependency, kDelayed if it waits only
 // for its start time, and kReady otherwise.
 TaskState waiting_state(const Tables& tables, TaskId task, const TaskFacts& facts);
 
-// Whether its own work is done: it waits, or waited, for its children, and needs its payload no more.
+// Returns true for a parent that was acked. It never runs again, and depends only on its children.
 inline bool is_acked(const Tables& tables, const TaskFacts& facts) {
   return facts.row != kNoSlot && tables.rows[facts.row].acked;
 }
@@ -49,18 +50,18 @@ inline std::uint32_t payload_bytes(const Tables& tables, TaskId task) {
   return tables.members.shard(task.shard()).tasks.payload_bytes(task.offset());
 }
 
-// Its type and name; both are empty once it is forgotten.
+// Returns the task's type and name. Both are empty once the task is forgotten.
 inline const Label& label_of(const Tables& tables, TaskId task) {
   return tables.labels[tables.members.shard(task.shard()).tasks.label(task.offset())];
 }
 
-// For how long the task has been there, by the calendar; 0 while there is none.
+// Returns the calendar time since the task was stored, or 0 if that is unknown.
 Millis age_of(const Tables& tables, TaskId task);
 
-// Its parent and what it is a copy of, for as long as the task is kept.
+// Returns the task's origin, which is empty once the task is forgotten.
 Origin origin_of(const Tables& tables, TaskId task, const TaskFacts& facts);
 
-// The task's row of options, or null.
+// Returns the task's options row, or null.
 inline const OptionsRow* options_of(const Tables& tables, const TaskFacts& facts) {
   return facts.options == kNoSlot ? nullptr : &tables.task_options[facts.options];
 }

@@ -1,4 +1,4 @@
-// Task keys: what an idempotency key means in its queue (R6).
+// Task keys: looks up and assigns idempotency keys according to the settings of their queue.
 #pragma once
 
 #include "center/core/work.h"
@@ -7,13 +7,13 @@ namespace baton::center {
 
 KeyTable::Limits key_limits(const Tables& tables, QueueId queue);
 
-// The task that the key was given to last, whatever became of that; none: it is not known.
+// Returns the last task that was given the key, in whatever state, or no task.
 KeyTable::Known last_named(const Work& work, QueueId queue, const Uuid& hash);
-// The task that the key names; none: a new task may have it. A task that failed counts as none where
-// the queue frees the keys of such (`failed_keys`).
+// Returns the task that owns the key, or no task if the key is free. With failed_keys=free, a
+// failed task does not own its key.
 KeyTable::Known find_key(const Work& work, QueueId queue, const Uuid& hash);
 
-// From now on it names this task.
+// Gives the key to `task`.
 void name_task(Work& work, QueueId queue, const Uuid& hash, const KeyTable::Known& task);
 
 }  // namespace baton::center

@@ -13,17 +13,18 @@ std::size_t run_of(std::uint64_t offset) {
   return offset % TaskPages::kPageTasks / TaskPages::kRunTasks;
 }
 
-// Half the span of an extra to either side of the first time of a run.
+// The base is half an extra's range below the first time of a run, so earlier times fit too.
 constexpr std::int64_t kBaseBelow = std::int64_t{1} << 31;
 
-// Of times of this kind, by run.
+// Returns the per-run bases for times of this kind.
 template <class Page>
 auto& bases_of(Page& page, TaskValue::Kind kind) {
   if (kind == TaskValue::Kind::kNotBefore) return page.calendar_base;
   return kind == TaskValue::Kind::kDelayed ? page.real_base : page.lease_base;
 }
 
-// The number of tasks that were just appended. `columns_at(offset)`: those of its page, or null.
+// Sets a column to `number` for tasks that were just appended. `columns_at(offset)` returns the
+// columns of that page, or null.
 template <class ColumnsAt>
 void append_numbers(Offset first, std::uint64_t count, std::uint32_t number,
                     ColumnsAt&& columns_at) {
@@ -33,7 +34,7 @@ void append_numbers(Offset first, std::uint64_t count, std::uint32_t number,
     TaskPages::Columns* columns = columns_at(at);
     if (columns == nullptr) continue;
     TaskPages::Column& column = (*columns)[run_of(at)];
-    // The first tasks of a run speak for those that are still to come.
+    // Assume that the rest of the run will have the same number as its first task.
     if (at == 1 || at % kRun == 0) column = {number, {}};
     column.fill(at % kRun, end - at, number);
   }
@@ -127,7 +128,7 @@ std::uint32_t TaskPages::payload_bytes(Offset offset) const {
 
 void TaskPages::set_payload_bytes(Offset first, std::uint64_t count, std::uint32_t bytes) {
   append_numbers(first, count, bytes, [this](std::uint64_t at) {
-    return find(at) == nullptr ? nullptr : &edit(at).bytes;  // none: finished from the start
+    return find(at) == nullptr ? nullptr : &edit(at).bytes;  // the page may be freed already
   });
 }
 
@@ -171,7 +172,7 @@ void TaskPages::append(std::uint64_t count, TaskValue value, std::uint64_t order
     }
     if (!value.finished()) page.live += static_cast<std::uint32_t>(part);
     for (std::uint64_t at = end_; at < end_ + part; at = (at / kRunTasks + 1) * kRunTasks) {
-      // The first task of a run gives it its order, whoever comes later.
+      // The first task of a run determines the order of the whole run.
       if (at == 1 || at % kRunTasks == 0)
         page.order[at % kPageTasks / kRunTasks] = order + (at - end_);
     }
@@ -185,7 +186,7 @@ void TaskPages::append(std::uint64_t count, TaskValue value, std::uint64_t order
 
 bool TaskPages::begin_page_if_new(std::uint64_t number, std::uint64_t order) {
   if (pages_.empty()) first_page_ = number;
-  // A snapshot has no trace of pages that are gone: after a restore the last ones lack an entry.
+  // Snapshots omit freed pages, so trailing entries may be missing after a restore.
   if (pages_.size() < number - first_page_) pages_.resize(number - first_page_);
   if (pages_.size() > number - first_page_) return false;
   Page page;
@@ -205,7 +206,7 @@ TaskPages::Values& TaskPages::make_values(Page& page, std::uint64_t number,
 }
 
 void TaskPages::drop_if_finished(std::uint64_t number) {
-  if (end_ < (number + 1) * kPageTasks) return;  // more will come into it
+  if (end_ < (number + 1) * kPageTasks) return;  // the page is not full yet
   pages_[number - first_page_].reset();
   labels_.erase(number);
   std::size_t gone = 0;

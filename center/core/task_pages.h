@@ -1,10 +1,9 @@
 // TaskPages: the tasks of one shard, by offset, in pages of 4,096.
 //
-// A page whose tasks are all alike is one value; only a mixed one has an array of four bytes per
-// offset. The same holds for each run of 1,024 and its columns: the extras of tasks that ask for
-// one thing more than a plain one (task_value.h), the sizes of payloads, labels. When tasks were
-// stored is kept once for those that came together. Pages whose tasks are all finished cost nothing.
-// end() is created_hi: the first offset not known.
+// A page of identical tasks stores one value; only a mixed page has an array of four bytes per
+// task. Extras (task_value.h), payload sizes and labels are compressed the same way, per run of
+// 1,024. Tasks that were stored together share one timestamp. A page is freed when all its tasks
+// are finished. end() is the shard's created_hi, the first unknown offset.
 #pragma once
 
 #include <array>
@@ -23,9 +22,9 @@ namespace baton::center {
 class TaskPages {
  public:
   static constexpr std::uint64_t kPageTasks = 4096;
-  // Order between shards is kept per run of so many offsets (R12).
+  // The order of tasks across shards is tracked per run of this many offsets.
   static constexpr std::uint64_t kRunTasks = 1024;
-  // When tasks of entries of 0.1.0 (Rules::k1) were stored is kept for blocks of so many.
+  // Under Rules::k1, this many tasks share one timestamp.
   static constexpr std::uint64_t kBlockTasks = 64;
 
   using Values = std::array<TaskValue, kPageTasks>;
@@ -33,7 +32,7 @@ class TaskPages {
   static constexpr std::size_t kBlocks = kPageTasks / kBlockTasks;
   using Times = std::array<std::int64_t, kBlocks>;
 
-  // A number for each offset of a run: one for all, or an array.
+  // One number per offset of a run, stored once if all are equal.
   struct Column {
     using Numbers = std::array<std::uint32_t, kRunTasks>;
     std::uint32_t uniform = 0;
@@ -45,26 +44,26 @@ class TaskPages {
     void fill(std::uint64_t first, std::uint64_t count, std::uint32_t number);
   };
   using Columns = std::array<Column, kRuns>;
-  // From a place in its run on, tasks were stored at a time: the time in milliseconds, and the place
-  // in the lower ten bits.
+  // Each step is the timestamp of the tasks from one position in a run onwards. The low ten bits
+  // are the position, and the rest is the time in milliseconds.
   using Steps = std::vector<std::uint64_t>;
   static constexpr std::uint64_t step_of(std::uint64_t offset, WallTime stored) {
     return static_cast<std::uint64_t>(stored.ms) * kRunTasks + offset % kRunTasks;
   }
 
   struct Page {
-    std::uint32_t live = 0;  // not finished
-    TaskValue uniform;       // of every known offset of the page, while there are no values
-    Times created{};         // when the last of each block was stored that no step speaks of
-    std::array<Cow<Steps>, kRuns> steps;  // in the order of their places
+    std::uint32_t live = 0;  // the number of tasks that are not finished
+    TaskValue uniform;       // the value of all known offsets while `values` is null
+    Times created{};         // the latest timestamp in each block, for tasks without a step
+    std::array<Cow<Steps>, kRuns> steps;  // sorted by position
     std::array<std::uint64_t, kRuns> order{};
-    // Times are kept in extras as milliseconds after these; the first task that needs one sets it.
-    // 0: none did.
+    // An extra stores a time as milliseconds after one of these bases. A base is 0 until the first
+    // task needs it.
     std::array<std::int64_t, kRuns> calendar_base{};
     std::array<std::int64_t, kRuns> lease_base{};
     std::array<std::int64_t, kRuns> real_base{};
     std::array<Column, kRuns> extras;
-    std::array<Column, kRuns> bytes;  // of payloads
+    std::array<Column, kRuns> bytes;  // payload sizes
     Cow<Values> values;
   };
 
@@ -73,62 +72,63 @@ class TaskPages {
   // REQUIRES: offset < end().
   [[nodiscard]] TaskValue get(Offset offset) const;
   void set(Offset offset, TaskValue value);
-  // Where the task stands between those of other shards: lower is older. REQUIRES: not finished.
+  // Returns the task's rank across shards; lower is older. REQUIRES: it is not finished.
   [[nodiscard]] std::uint64_t order(Offset offset) const {
     return find(offset.value())->order[offset.value() % kPageTasks / kRunTasks];
   }
-  // When the task was stored. One of Rules::k1: no earlier than that, and no later than the last of
-  // its block of 64 was. Zero for a page that is gone.
+  // Returns when the task was stored, or zero if its page was freed. Under Rules::k1 this is the
+  // latest time in the task's block.
   [[nodiscard]] WallTime created(Offset offset) const;
 
-  // REQUIRES for the next four: not finished.
+  // REQUIRES for the next four: the task is not finished.
   [[nodiscard]] std::uint32_t extra(Offset offset) const;
   void set_extra(Offset offset, std::uint32_t extra);
-  // The time in the extra of a task of kind kNotBefore, kDelayed or kMortal.
+  // Returns the time in the extra of a task of kind kNotBefore, kDelayed or kMortal.
   [[nodiscard]] std::int64_t time(Offset offset, TaskValue::Kind kind) const;
-  // False, and no change, when the time is too far from the others of its run for four bytes.
+  // Returns false and stores nothing if the time is too far from the run's base to fit four bytes.
   bool set_time(Offset offset, TaskValue::Kind kind, std::int64_t at_ms);
-  // Zero for a page that is gone.
+  // Returns zero if the page was freed.
   [[nodiscard]] std::uint32_t payload_bytes(Offset offset) const;
-  // REQUIRES: within one call's append.
+  // REQUIRES: the tasks were added by the last append().
   void set_payload_bytes(Offset first, std::uint64_t count, std::uint32_t bytes);
-  // 0: it has none, or is finished.
+  // Returns 0 if the task has no label or is finished.
   [[nodiscard]] std::uint32_t label(Offset offset) const;
-  // REQUIRES: for all tasks that are appended unfinished, in their order.
+  // Must be called, in order, for all tasks that are appended unfinished.
   void set_label(Offset first, std::uint64_t count, std::uint32_t label);
 
-  // Adds `count` tasks at end(). `order` is that of the first, and grows by one per task.
+  // Adds `count` tasks at end(). `order` is the rank of the first, and grows by one per task.
   void append(std::uint64_t count, TaskValue value, std::uint64_t order, WallTime created,
               Rules rules = kRulesNewest);
 
-  // The first offset at or after `from` that is not finished, or end().
+  // Returns the first offset at or after `from` that is not finished, or end().
   [[nodiscard]] Offset next_live(Offset from) const;
-  // The end of the run of known offsets from `from` on (not finished) that are certain to have
-  // its value: more than one for a uniform page.
+  // Returns the end of a range that starts at `from` and has a single value: the end of a uniform
+  // page, or else the next offset. REQUIRES: the task at `from` is not finished.
   [[nodiscard]] Offset same_until(Offset from) const;
-  // The same two backwards, within the page of `from`: the last offset at or before it that is not
-  // finished, else the one before the page (0 before the first); the last before its run.
+  // The same two searches backwards, within one page. last_live_in_page() returns the offset before
+  // the page if it finds nothing (0 for the first page). before_same() returns the offset before
+  // the range.
   [[nodiscard]] Offset last_live_in_page(Offset from) const;
   [[nodiscard]] Offset before_same(Offset from) const;
 
   // ---- snapshots ----
   [[nodiscard]] std::uint64_t first_page() const { return first_page_; }
   [[nodiscard]] std::size_t page_count() const { return pages_.size(); }
-  // Null for a page that is gone. REQUIRES: i < page_count().
+  // Returns null if the page was freed. REQUIRES: i < page_count().
   [[nodiscard]] const Page* page(std::size_t i) const { return pages_[i] ? &*pages_[i] : nullptr; }
-  // The offsets of page number `page` that are known: [first, last).
+  // The known offsets of a page are [known_first, known_last).
   [[nodiscard]] std::uint64_t known_first(std::uint64_t page) const {
     return page == 0 ? 1 : page * kPageTasks;
   }
   [[nodiscard]] std::uint64_t known_last(std::uint64_t page) const {
     return std::min(end_, (page + 1) * kPageTasks);
   }
-  // REQUIRES: empty; page numbers rise from call to call; offsets of the page below `end`.
+  // Call restore_end() on an empty object, then restore the pages below `end` in ascending order.
   void restore_end(Offset end) { end_ = end.value(); }
   void restore_page(std::uint64_t number, Page page);
-  // By page number; only of pages that have had a task with a label (label_table.h).
+  // Labels by page number, for the pages that ever had a labelled task (label_table.h).
   [[nodiscard]] const PagedMap<std::uint64_t, Columns>& labels() const { return labels_; }
-  // False: there is no such page.
+  // Returns false if there is no such page.
   [[nodiscard]] bool restore_labels(std::uint64_t number, Columns labels);
 
   [[nodiscard]] std::size_t memory_bytes() const;
@@ -141,18 +141,18 @@ class TaskPages {
     return page ? &*page : nullptr;
   }
   Page& edit(std::uint64_t offset) { return pages_[offset / kPageTasks - first_page_].edit(); }
-  // Makes the page of end_ the last one; true if it was not there yet.
+  // Adds the page that contains end_ if it is missing. Returns true if it did.
   bool begin_page_if_new(std::uint64_t number, std::uint64_t order);
-  // The tasks of one page from `first` on were stored then.
+  // Sets the timestamp of `count` tasks within one page.
   static void set_created(Page& page, std::uint64_t first, std::uint64_t count, WallTime created,
                           Rules rules);
-  // Gives the page an array, filled for what is known.
+  // Expands a uniform page into an array.
   Values& make_values(Page& page, std::uint64_t number, std::uint64_t known_end);
   void drop_if_finished(std::uint64_t number);
 
   std::uint64_t end_ = 1;
   std::uint64_t first_page_ = 0;
-  std::vector<Cow<Page>> pages_;  // from first_page_ on; empty ones are finished
+  std::vector<Cow<Page>> pages_;  // starts at first_page_; null for a freed page
   PagedMap<std::uint64_t, Columns> labels_;
 };
 

@@ -1,9 +1,9 @@
-// TaskSeries: tasks that wait for one thing in the order of coming, each with a place that is never
-// used again.
+// TaskSeries: the tasks that wait for an ordering key, in order of arrival. Each has a unique
+// place.
 //
-// Kept in chunks that copies share until they are edited (R26): a short line is as small as a
-// vector, and one of a million tasks is not copied for a single push. A task that waits no more
-// stays until it comes to the front, or is swept out.
+// Copies share chunks until they are edited, so a short series is as small as a vector and a push
+// never copies a long one. A task that stops waiting stays until it reaches the front or is swept
+// out.
 #pragma once
 
 #include <algorithm>
@@ -19,14 +19,14 @@ namespace baton::center {
 
 class TaskSeries {
  public:
-  using Place = std::uint32_t;  // from 1 on; 0 is none. Wraps after four billion, far beyond a line
+  using Place = std::uint32_t;  // starts at 1; wraps around, but no series is that long
 
   [[nodiscard]] bool empty() const { return size_ == 0; }
   [[nodiscard]] std::size_t size() const { return size_; }
   // REQUIRES: not empty.
   [[nodiscard]] TaskId first() const { return front().task(); }
   [[nodiscard]] Place first_place() const { return front().place; }
-  // Of the next to come.
+  // Returns the place that the next push() assigns.
   [[nodiscard]] Place next_place() const { return next_; }
 
   Place push(TaskId task) {
@@ -35,7 +35,7 @@ class TaskSeries {
     ++size_;
     return next_++;
   }
-  // Forgets the first. REQUIRES: not empty.
+  // Removes the first task. REQUIRES: not empty.
   void pop() {
     --size_;
     if (++begin_ < chunks_.front()->size()) return;
@@ -43,9 +43,9 @@ class TaskSeries {
     begin_ = 0;
   }
 
-  // Looks at `count` tasks from place `from` on, or at all that are left in one chunk, and forgets
-  // those of which `stays(task, place)` says no. Moves `from` behind them. Returns how many it looked
-  // at: none at the end of the line.
+  // Examines up to `count` tasks of one chunk, starting at `from`, and removes those for which
+  // `stays(task, place)` is false. Advances `from` past them. Returns the number examined, which is
+  // 0 at the end of the series.
   template <class Stays>
   std::size_t sweep(Place& from, std::size_t count, Stays&& stays) {
     const auto [number, first] = find(from);
@@ -65,7 +65,7 @@ class TaskSeries {
     return last - first;
   }
 
-  // Until `visit(task, place)` says false.
+  // Calls `visit(task, place)` in order until it returns false.
   template <class Visit>
   void for_each(Visit&& visit) const {
     if (!empty()) for_each_from(first_place(), visit);
@@ -80,7 +80,7 @@ class TaskSeries {
     }
   }
 
-  // REQUIRES: places rise; the next to come is told last.
+  // REQUIRES: places increase from call to call, and restore_next() is called last.
   void restore(TaskId task, Place place) {
     next_ = place;
     push(task);
@@ -94,7 +94,7 @@ class TaskSeries {
   }
 
  private:
-  // 12 bytes.
+  // The id is split in halves so that an entry takes 12 bytes.
   struct Entry {
     Entry(TaskId id, Place at)
         : low(static_cast<std::uint32_t>(id.value())),
@@ -109,11 +109,11 @@ class TaskSeries {
   static constexpr std::size_t kChunk = kPageBytesMax / sizeof(Entry);
 
   [[nodiscard]] const Entry& front() const { return (*chunks_.front())[begin_]; }
-  // Whether `place` comes before `other`, also where the numbers have wrapped between them.
+  // Returns true if `place` comes before `other`, even if the numbers wrapped between them.
   [[nodiscard]] bool before(Place place, Place other) const {
     return next_ - place > next_ - other;
   }
-  // Chunk and position of the first at `from` or behind it; the number of chunks: there is none.
+  // Returns the chunk and position of the first task at or after `from`, or {chunks_.size(), 0}.
   [[nodiscard]] std::pair<std::size_t, std::size_t> find(Place from) const {
     const auto chunk = std::partition_point(
         chunks_.begin(), chunks_.end(),
@@ -139,8 +139,8 @@ class TaskSeries {
     }
   }
 
-  std::vector<Cow<Chunk>> chunks_;  // none is empty
-  std::size_t begin_ = 0;           // of the first chunk, those that have gone
+  std::vector<Cow<Chunk>> chunks_;  // no chunk is empty
+  std::size_t begin_ = 0;           // the number of entries popped from the first chunk
   std::size_t size_ = 0;
   Place next_ = 1;
 };

@@ -1,4 +1,4 @@
-// TaskSieve: whether a task belongs into a list, decided without making its view.
+// TaskSieve: tests tasks against the filter of a list without building their views.
 #pragma once
 
 #include <cstdint>
@@ -12,13 +12,14 @@ class TaskSieve {
   enum class Fit : std::uint8_t {
     kYes,
     kNo,
-    kNoneAlike,  // by its queue or state: nor does any task of its shard with the same value
+    kNoneAlike,  // wrong queue or state, as are all tasks of the shard with the same value
   };
 
-  // No queue: all; kNone: any state. What is referred to outlives the sieve.
+  // An unset queue matches all queues, and kNone all states. `tables` and `filter` must outlive the
+  // sieve.
   TaskSieve(const Tables& tables, QueueId queue, TaskState state, const TaskFilter& filter);
 
-  // REQUIRES: not forgotten.
+  // REQUIRES: the task has not been forgotten.
   [[nodiscard]] Fit fit(TaskId task) const;
 
  private:
@@ -28,7 +29,7 @@ class TaskSieve {
   const Tables& tables_;
   const QueueId queue_;
   const TaskFilter& filter_;
-  std::uint32_t states_ = 0;  // a bit for each that passes
+  std::uint32_t states_ = 0;  // one bit for each matching state
 };
 
 }  // namespace baton::center

@@ -1,9 +1,9 @@
-// TaskValue: what a shard's pages know about one task, in four bytes.
+// TaskValue: the four bytes that a shard's pages store for each task.
 //
-// A plain task (never claimed, or given back undelivered) is only its queue and priority. One that
-// asks for a single thing more has that in four bytes beside it, its extra (task_pages.h); one that
-// asks for several has a row of options (options_table.h); one that was claimed has a row of its
-// own (row_table.h). Zero is "finished": absence costs nothing and is the answer for ever (R11).
+// A plain task (no options, no attempts) needs only its queue and priority. A single simple option
+// fits in four more bytes, the task's extra (task_pages.h). More options need an options row
+// (options_table.h), and a task that has been claimed needs a row (row_table.h). Zero means
+// finished, so the ledger remembers forever, at no cost, that a task must not run again.
 #pragma once
 
 #include <cstdint>
@@ -24,11 +24,11 @@ class TaskValue {
     kOrdered = 6,    // ready, and holds its ordering key; extra: the key's slot
     kQueued = 7,     // blocked by the holder of its ordering key; extra: the key's slot
     kFair = 8,       // ready; extra: the slot of its fairness key
-    kOptions = 9,    // extra: the slot of its options, which say the state too
+    kOptions = 9,    // extra: the slot of its options row, which also stores the state
     kDelayed = 10,   // extra: when it becomes ready, real time
   };
 
-  // Larger queue ids would not fit; the queue table hands out none.
+  // Larger queue ids would not fit, so QueueTable never assigns them.
   static constexpr std::uint32_t kQueueIdMax = (1U << 24) - 1;
   static constexpr std::uint32_t kRowMax = (1U << 28) - 1;
 
@@ -39,7 +39,7 @@ class TaskValue {
   static constexpr TaskValue quarantined(QueueId queue, std::uint32_t priority) {
     return waiting(Kind::kQuarantined, queue, priority);
   }
-  // REQUIRES: a kind that says queue and priority.
+  // REQUIRES: `kind` is neither kFinished nor kRow.
   static constexpr TaskValue waiting(Kind kind, QueueId queue, std::uint32_t priority) {
     return TaskValue(kind, (priority << 24) | queue.value());
   }

@@ -9,7 +9,7 @@ Millis left_until(std::int64_t at_ms, std::int64_t now_ms) {
   return Millis(std::max<std::int64_t>(0, at_ms - now_ms));
 }
 
-// For people also the end of a delay is a time of the calendar: if nobody sets that meanwhile.
+// The end of a delay is shown as calendar time, assuming that the wall clocks are not adjusted.
 WallTime not_before_of(const Counters& now, std::int64_t ready_at_ms, bool has_delay) {
   return has_delay && ready_at_ms != 0 ? now.calendar_at(ready_at_ms) : WallTime{ready_at_ms};
 }
@@ -119,7 +119,7 @@ TaskView task_view(const Tables& tables, TaskId task) {
   TaskView view;
   view.task = task;
   view.state = seen_state(tables, task, facts);
-  if (!facts.queue) return view;  // finished, and nothing is kept
+  if (!facts.queue) return view;  // finished and forgotten
   view.queue = tables.queues[facts.queue].name;
   view.priority = facts.priority;
   view.created = shard.tasks.created(task.offset());

@@ -1,26 +1,25 @@
-// TaskView of one task, from wherever the tables keep what is known of it.
+// Task views: describes a task as clients and managers see it.
 #pragma once
 
 #include "center/core/task_facts.h"
 
 namespace baton::center {
 
-// REQUIRES: below its shard's created_hi.
+// REQUIRES: the task is below its shard's created_hi.
 TaskView task_view(const Tables& tables, TaskId task);
 
-// The state that everybody sees: the flag of a removed shard counts too.
-// REQUIRES: as above.
+// Returns the visible state, in which the waiting tasks of a removed shard are already quarantined.
+// REQUIRES: the task is below its shard's created_hi.
 TaskState state_of(const Tables& tables, TaskId task);
 TaskState seen_state(const Tables& tables, TaskId task, const TaskFacts& facts);
 
-// Why the task is in the state that is seen, if anybody said.
+// Returns why the task is in its visible state, or an empty string.
 std::string_view reason_of(const Tables& tables, TaskId task, TaskState seen);
 
-// What a manager is told of a claim. REQUIRES: the row is claimed by the session.
+// Describes a claim for the session's manager. REQUIRES: the session holds the row.
 Grant grant_of(const Tables& tables, const Session& session, const TaskRow& row);
 
-// Whether the task's payload may still be wanted. Not that of a finished one whose row is kept for
-// its result, nor that of one that only waits for its children.
+// Returns false for a finished task whose row is kept without its payload.
 bool needs_payload(const Tables& tables, TaskValue value);
 
 }  // namespace baton::center

@@ -83,7 +83,7 @@ constexpr Rule kRules[] = {
     {Cause::kTimeToLive, kPending, kCancelled},
     {Cause::kTimeToLive, kHeld, kCancelled},
 
-    // Done itself; what becomes of its children decides the rest.
+    // Parents and dependents, whose end depends on other tasks.
     {Cause::kAck, kClaimed, kBlocked},
     {Cause::kChildrenDone, kBlocked, kDone},
     {Cause::kChildFailed, kBlocked, kDead},
@@ -116,7 +116,7 @@ constexpr Rule kRules[] = {
     {Cause::kKilled, kHeld, kDead},
 };
 
-// The same as bits, by cause and state: it is asked for every transition.
+// kRules as a bit table by cause and state, because every transition is looked up.
 constexpr std::size_t kCauses = 256;
 constexpr std::size_t kStates = 32;
 constexpr auto kLegal = [] {
@@ -128,14 +128,13 @@ constexpr auto kLegal = [] {
   return legal;
 }();
 
-// How a claim ended, by the cause of its end. A cause that is not here leaves it uncertain: better
-// one warning too many.
+// How a claim ended, by cause. A cause that is not listed counts as uncertain, to be safe.
 enum class Ended : std::uint8_t {
   kTold,
-  kTakenBack,    // told, and the attempt does not count
-  kAsked,        // told; the operation says whether the attempt counts
+  kTakenBack,    // the attempt does not count
+  kAsked,        // the operation decides whether the attempt counts
   kCutOff,       // uncertain
-  kSeeTheEntry,  // the cause tells why the task is where it is, not how the claim ended
+  kSeeTheEntry,  // the cause explains the new state, but not how the claim ended
 };
 struct EndRule {
   Cause cause;
@@ -164,7 +163,7 @@ Ended ended_by(Cause cause) {
   return rule == std::end(kEnds) ? Ended::kCutOff : rule->ended;
 }
 
-// Of the entry's commands of one kind, the first that `fits`.
+// Returns the entry's first command of type T for which `fits` is true, or null.
 template <class T, class Fits>
 const T* find_command(const Entry& entry, Fits&& fits) {
   for (const Batch& batch : entry.batches) {
@@ -176,7 +175,8 @@ const T* find_command(const Entry& entry, Fits&& fits) {
   return nullptr;
 }
 
-// The manager could not deliver the task, or the session attached without the claim.
+// Returns true if the manager could not deliver the task, or the session attached without the
+// claim.
 bool was_given_back(const Entry& entry, const Transition& transition) {
   const bool given_back = find_command<GiveBack>(entry, [&](const GiveBack& command) {
     return command.task == transition.first && command.token == transition.token;
@@ -189,7 +189,8 @@ bool was_given_back(const Entry& entry, const Transition& transition) {
   return given_back || left_out;
 }
 
-// The first operation of any session that would end the claim: bearers act for each other.
+// Returns the first operation that would end the claim. Searches all sessions, because bearers act
+// for each other.
 const Operation* find_ending(const Entry& entry, const Transition& transition) {
   const Operation* found = nullptr;
   find_command<SessionOperations>(entry, [&](const SessionOperations& command) {
@@ -275,7 +276,7 @@ bool takes_attempt_back(const Transition& transition, const Entry& entry) {
   return was_given_back(entry, transition);
 }
 
-// Of several the last that decided something: an extend may stand before the nack.
+// Prefers the last operation that ends the claim, because an extend may precede a nack.
 const Operation* find_operation(const Entry& entry, const Transition& transition) {
   if (transition.cause == Cause::kStarted) return nullptr;
   const Operation* found = nullptr;

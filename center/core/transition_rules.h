@@ -1,8 +1,8 @@
-// What may become of a task, and what the end of an attempt says: the one table that the auditor,
-// `baton audit verify` and the history of a task go by.
+// The legal transitions, and what each means for the attempt that it ends. Used by the auditor,
+// `baton audit verify` and the history of a task.
 //
-// It is written down a second time on purpose: the ledger's code does not read it, so that a
-// mistake there is found here. A new cause or state gets its lines in transition_rules.cc.
+// This duplicates the ledger's logic on purpose. The ledger never reads these rules, so they can
+// detect its mistakes. Add every new cause or state to transition_rules.cc.
 #pragma once
 
 #include <string_view>
@@ -12,31 +12,30 @@
 
 namespace baton::center {
 
-// Whether a task may go from one state to another for that reason. What creates tasks comes from
-// kNone; what only notes something (kExtended, kSuperseded) changes no state.
+// Returns true if a task may go from one state to the other for this cause. A new task comes from
+// kNone. Causes that only record something (kExtended, kSuperseded) have from == to.
 bool is_legal(TaskState from, TaskState to, Cause cause);
 
-// No state is changed, and the task need not be in `from`.
+// Returns true for the record of a refused operation, which implies nothing about the task's state.
 bool is_note(const Transition& transition);
-// Nothing more may become of a task in such a state.
+// Returns true if a task can never leave this state.
 bool is_final(TaskState state);
 
-// What became of the attempt when its claim ended with `transition`.
+// How a transition ended an attempt.
 enum class AttemptEnd : std::uint8_t {
   kNone = 0,       // no claim ended
-  kTold = 1,       // its holder said so, or never had it
-  kUncertain = 2,  // it was cut off: its holder may still be working
+  kTold = 1,       // the holder ended the claim, or never received it
+  kUncertain = 2,  // the claim was cut off, and its holder may still be working
 };
-// `entry` is the one that brought the transition about: where the cause does not tell how the claim
-// ended (the payload was found to be gone on the way back), its commands do.
+// `entry` is the entry that caused the transition. Its commands are consulted when the cause does
+// not show how the claim ended, for example when the returning task's payload was gone.
 AttemptEnd attempt_end(const Transition& transition, const Entry& entry);
-// The attempt is taken back, as if it had never been (R14).
+// Returns true if the attempt does not count, because the task was not delivered or not started.
 bool takes_attempt_back(const Transition& transition, const Entry& entry);
 
-// Why an operator acted on the task of this transition, as he said it; empty when it was nobody's
-// act.
+// Returns the reason that an operator gave for this transition, or an empty string.
 std::string_view act_reason(const Entry& entry, const Transition& transition);
-// What a session, or a bearer for it, said in `entry` about its claim; null when nothing.
+// Returns the operation in `entry` on the transition's claim, or null. Any bearer may have sent it.
 const Operation* find_operation(const Entry& entry, const Transition& transition);
 
 }  // namespace baton::center

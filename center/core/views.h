@@ -1,4 +1,4 @@
-// What can be seen of the ledger from outside: plain copies, true at one index.
+// The results of queries to the ledger. Each is a copy of the state at one index.
 #pragma once
 
 #include <algorithm>
@@ -64,7 +64,7 @@ struct RulePage {
 struct Explanation {
   ExplainCode because = ExplainCode::kTurn;
   std::string sentence;
-  TaskId other;  // the task that it waits for, if it is one
+  TaskId other;  // the task that this one waits for, if any
 };
 
 struct QueuePage {
@@ -77,7 +77,7 @@ struct ShardView {
   Epoch epoch;
   Life life;
   Offset created_hi;
-  Offset durable_end;  // highest that anybody reported
+  Offset durable_end;  // the highest value ever reported
   bool online = false;
   bool sealed = false;
   bool removed = false;
@@ -92,29 +92,29 @@ struct ManagerView {
   std::vector<ShardView> shards;
   std::uint64_t sessions = 0;
   bool online = false;
-  WallTime since;  // up or down since then (calendar time of the ledger)
+  WallTime since;  // calendar time at which the manager last went up or down
 };
 
 struct SessionView {
-  Status status;  // not_found: removed; conflict: attached elsewhere or by a later connection
+  Status status;  // not_found if removed; conflict if attached by another connection
   ConnEpoch conn_epoch;
-  GrantNumber grants;  // given out since attach
+  GrantNumber grants;  // grants made since attach
   std::uint64_t credit_total = 0;
-  std::vector<Grant> claims;  // above the number asked for
+  std::vector<Grant> claims;  // the claims with a number above the requested one
 };
 
 struct ConsumerTotals {
-  std::uint64_t busy = 0;  // holds claims; it is connected, or they are a bearer's
+  std::uint64_t busy = 0;  // holds claims, and is connected or a bearer
   std::uint64_t idle = 0;  // connected, without claims
-  std::uint64_t away = 0;  // the others of the list
+  std::uint64_t away = 0;  // all other listed consumers
 };
 
-// What became of tasks, over all queues, since the first entry of Rules::k3. None ever falls.
+// Totals over all queues since the first entry of Rules::k3. They never decrease.
 struct OutcomeTotals {
-  std::uint64_t created = 0;  // without those that are void from the start
+  std::uint64_t created = 0;  // excludes tasks that are void from the start
   std::uint64_t done = 0;
   std::uint64_t dead = 0;       // a redriven task may die again
-  std::uint64_t cancelled = 0;  // without the discarded, which were counted before
+  std::uint64_t cancelled = 0;  // excludes discarded tasks, which count as dead or quarantined
   std::uint64_t quarantined = 0;
   std::uint64_t uncertain = 0;  // attempts that were cut off
 
@@ -128,17 +128,17 @@ struct LiveOffsets {
   };
   Offset created_hi;
   std::vector<Run> runs;
-  Epoch epoch;  // of the shard
+  Epoch epoch;  // the shard's registered epoch
 };
 
-// Where the ledger's clocks stand (R15).
+// The current values of the ledger's clocks.
 struct LedgerTimes {
   Millis lease{0};    // since the first entry
   WallTime calendar;  // 0 before the first tick
   friend bool operator==(const LedgerTimes&, const LedgerTimes&) = default;
 };
 
-// Who a session is for people. Empty where that is not known (any more).
+// The display names of a session. They are empty if the session is unknown.
 struct SessionName {
   SessionId session;
   std::string consumer;
@@ -150,14 +150,14 @@ struct LedgerTotals {
   std::uint64_t waiting = 0;  // ready or delayed
   std::uint64_t claimed = 0;
   std::uint64_t sessions = 0;
-  std::uint64_t grants = 0;  // ever
+  std::uint64_t grants = 0;  // total since the first entry
   std::uint64_t completions = 0;
   std::uint64_t superseded = 0;
-  std::size_t memory_bytes = 0;  // of containers that grow with tasks
+  std::size_t memory_bytes = 0;  // memory of the containers that grow with tasks
   Millis lease_time{0};
 };
 
-// Tasks that go on only when something is done about them, or about others. Counted over all queues.
+// Tasks in all queues that wait for an operator or for other tasks.
 struct StuckTotals {
   std::uint64_t held = 0;
   std::uint64_t blocked = 0;
@@ -166,12 +166,12 @@ struct StuckTotals {
 
 // When the service must propose the next tick.
 struct TickPlan {
-  bool needed = false;      // false: nothing waits for lease time, an idle cluster does not sync
-  Millis max_gap{0};        // at most this long after the tick before
+  bool needed = false;  // false if nothing waits for lease time, so an idle cluster does not sync
+  Millis max_gap{0};    // the longest allowed time since the previous tick
   Millis next_deadline{0};  // lease time left until something is due; ticks may come earlier
-  // Something waits for the calendar: a tick is needed when a wall clock has come to this.
+  // If set, a tick is needed when the wall clock reaches this time.
   std::optional<WallTime> calendar_deadline = {};
-  // Something waits for real time: the same when the clock that entries are timed by has.
+  // If set, a tick is needed when the center's monotonic clock reaches this value.
   std::optional<Millis> clock_deadline = {};
 };
 

@@ -1,15 +1,14 @@
-// What happens to the sessions of a manager that is gone: their credit is void, their claims are
-// not (R10).
+// Voids the credit of sessions whose manager or connection is gone. Their claims stay valid.
 #pragma once
 
 #include "center/core/work.h"
 
 namespace baton::center {
 
-// The manager went offline: no more grants until its sessions state their totals again.
+// Stops grants to the sessions of an offline manager until they state their credit again.
 void void_credit(Work& work, std::uint32_t manager);
 
-// That life of the manager is over, and with it every connection to it: lines end too.
+// Disconnects the sessions of a manager that has restarted or was removed, and ends their lines.
 void end_connections(Work& work, std::uint32_t manager);
 
 // Ends all lines of a session and voids its credit.

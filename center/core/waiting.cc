@@ -15,17 +15,17 @@ bool store_small(TaskPages& pages, Offset offset, const TaskFacts& facts) {
   const bool ordered = facts.order_key != kNoSlot;
   const bool fair = facts.fair_key != kNoSlot;
   const bool mortal = facts.mortal_at_ms != 0;
-  const int wishes = int{ordered} + int{fair} + int{mortal};
+  const int options = int{ordered} + int{fair} + int{mortal};
   const auto store = [&](Kind kind) {
     pages.set(offset, TaskValue::waiting(kind, facts.queue, facts.priority));
     return true;
   };
-  if (wishes == 0 && ready) return store(Kind::kReady);
-  if (wishes == 0 && facts.state == TaskState::kDelayed) {
+  if (options == 0 && ready) return store(Kind::kReady);
+  if (options == 0 && facts.state == TaskState::kDelayed) {
     const Kind kind = facts.has_delay ? Kind::kDelayed : Kind::kNotBefore;
     return pages.set_time(offset, kind, facts.ready_at_ms) && store(kind);
   }
-  if (wishes != 1 || facts.ready_at_ms != 0) return false;
+  if (options != 1 || facts.ready_at_ms != 0) return false;
   if (mortal && ready)
     return pages.set_time(offset, Kind::kMortal, facts.mortal_at_ms) && store(Kind::kMortal);
   if (ordered && (ready || facts.state == TaskState::kBlocked)) {

@@ -1,5 +1,4 @@
-// Work: one entry while it is being applied: the state, what comes of it, and what must be looked
-// at.
+// Work: the context in which one entry is applied: the tables, the effects so far and the budget.
 #pragma once
 
 #include <cstdint>
@@ -19,27 +18,27 @@ struct Work {
   Tables& tables;
   Effects& effects;
 
-  // Tasks that grants and jobs of this entry may still touch; the rest goes on with Continue (R21).
+  // How many more tasks the grants and jobs of this entry may touch. This keeps entries short; a
+  // Continue entry does the rest.
   std::uint32_t budget = kEntryTasksMax;
-  // The entry says what real time it is; else a tick's lease time is all that is known to have
-  // passed.
+  // True if the entry has a clock reading. Otherwise ticks advance real time along with lease time.
   bool is_timed = false;
 
-  // Since the last settle_matches(): where a task and a line may have found each other.
+  // Candidates for grants, collected for the next settle_matches().
   std::vector<TaskId> wanted_tasks;           // ready, and a line waits for just this one
   std::vector<QueueId> ready_queues;          // got ready tasks while lines wait
   std::vector<std::uint32_t> eager_sessions;  // got credit or a line
 
-  std::map<std::string, std::uint32_t> type_numbers;  // of effects.types
+  std::map<std::string, std::uint32_t> type_numbers;  // maps a type to its number in effects.types
 
-  // Lease time, and real time.
+  // now_ms() is lease time, real_ms() is real time.
   [[nodiscard]] std::int64_t now_ms() const { return tables.counters.lease_ms; }
   [[nodiscard]] std::int64_t real_ms() const { return tables.counters.real_ms; }
   [[nodiscard]] Lsn index() const { return tables.counters.index; }
-  // Whether the entry is applied by these rules or newer ones.
+  // Returns true if the entry uses these rules or newer ones.
   [[nodiscard]] bool since(Rules rules) const { return tables.counters.rules >= rules; }
 
-  // False when nothing is left; else one task less.
+  // Takes one task from the budget. Returns false if the budget is used up.
   bool spend() {
     if (budget == 0) return false;
     --budget;
@@ -47,7 +46,7 @@ struct Work {
   }
 };
 
-// The manager that sent a batch; none for the center itself.
+// The manager that sent a batch, or kNoManager for the center itself.
 struct Sender {
   std::uint32_t manager = MemberTable::kNoManager;
   [[nodiscard]] bool is_manager() const { return manager != MemberTable::kNoManager; }

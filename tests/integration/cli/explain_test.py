@@ -43,11 +43,11 @@ def a_task_that_waits_for_a_consumer_its_time_its_queue_or_a_limit():
     paused, = produce("held", {"payload": "x"})
     rated = produce("rated", *[{"payload": str(n)} for n in range(20)])
     expect_because(nobody, "ready", "no_consumer", "no consumer waits")
-    expect_because(later, "delayed", "delayed", "not to run before another ")
+    expect_because(later, "delayed", "delayed", "delayed for another ")
     expect_because(paused, "ready", "paused", "queue 'held' is paused")
     worker = Worker(TRIO, "rated")
     await_condition(lambda: TRIO.queue("rated")["ready"] < 20, 30, "the first is claimed")
-    expect_because(rated[-1], "ready", "rate_limit", "no more than 1 claims a second")
+    expect_because(rated[-1], "ready", "rate_limit", "limited to 1 claim a second")
     worker.signal(signal.SIGTERM)
     worker.finish(143)
 
@@ -56,7 +56,7 @@ def a_task_that_others_are_before():
     later, ready = produce("turns", {"payload": "x", "delay": "1h"}, {"payload": "y"})
     worker = Worker(TRIO, "turns", "--task", later)  # who waits, waits for another task
     await_condition(lambda: TRIO.queue("turns")["waiting"], 30, "it waits")
-    expect_because(ready, "ready", "no_consumer", "wait for one other task")
+    expect_because(ready, "ready", "no_consumer", "waiting for other, specific tasks")
     worker.signal(signal.SIGTERM)
     worker.finish(143)
 
@@ -70,7 +70,7 @@ def a_task_that_runs_failed_or_is_over():
     worker.ended.touch()
     worker.finish(0)
     row = expect_because(runs, "delayed", "backoff", "exit code 3")
-    assert re.search("tried again in (1h|59m)", row["sentence"]), row
+    assert re.search("retried in (1h|59m)", row["sentence"]), row
     TRIO.consume("work", 1)
     expect_because(turn, "done", "finished", "it is done")
     dead, = produce("once", {"payload": "x"})

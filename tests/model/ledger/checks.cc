@@ -149,7 +149,7 @@ Complaint same(const Grant& a, const Grant& b) {
   return {};
 }
 
-// In the order in which they were lost.
+// The order of the lost claims must match too.
 Complaint same_lost(const std::vector<LostClaim>& a, const std::vector<LostClaim>& b) {
   BATON_SAME("lost claims", a.size(), b.size());
   for (std::size_t i = 0; i < a.size(); ++i) {
@@ -176,7 +176,7 @@ Complaint same_rules(const std::vector<QueueRule>& a, const std::vector<QueueRul
 using Change =
     std::tuple<TaskId, TaskState, TaskState, Cause, Token, SessionId, QueueId, std::string>;
 
-// One per task. Refused operations are compared by their count.
+// Returns one change per task. Refused operations are compared only by their count.
 std::vector<Change> changes_of(const Effects& effects) {
   std::vector<Change> changes;
   for (const Transition& t : effects.transitions) {
@@ -196,7 +196,7 @@ std::string text(const Change& change) {
          ") " + text(token) + " in " + text(queue) + " of type " + text(type);
 }
 
-// Names the first that only one of them has.
+// Reports the first change that only one side has.
 Complaint same_changes(const std::vector<Change>& mine, const std::vector<Change>& theirs) {
   for (std::size_t i = 0; i < std::max(mine.size(), theirs.size()); ++i) {
     const bool same = i < mine.size() && i < theirs.size() && mine[i] == theirs[i];
@@ -219,7 +219,7 @@ std::vector<std::string> presence_of(const Effects& effects) {
 
 // ---- state ----
 
-// What it asked for, and what is said of it, while somebody may still decide about it.
+// Compares the options and details of a task that an operator can still act on.
 Complaint same_wishes(const TaskView& view, const TaskId id, const OracleTask& task,
                       const Oracle& expected) {
   if (task.finished() || task.state == TaskState::kQuarantined) return {};
@@ -355,7 +355,7 @@ Complaint same_live(const Ledger& real, ShardId id, const Oracle& expected) {
   return {};
 }
 
-// Page by page, each task that is kept comes once.
+// Checks that paging through the list returns each kept task exactly once.
 Complaint same_list(const Ledger& real, const Oracle& expected) {
   std::vector<TaskId> wanted;
   for (const auto& [id, task] : expected.tasks) {
@@ -454,10 +454,10 @@ Complaint InvariantChecker::check(const Entry& entry, const Effects& effects) {
   return check_completions(entry, effects);
 }
 
-// Whoever completed a task asked for it in this entry, with that token, and held the claim.
+// Checks that each completion was requested in this entry by the holder, with the right token.
 Complaint InvariantChecker::check_completions(const Entry& entry, const Effects& effects) {
   std::set<std::tuple<SessionId, TaskId, Token>> asked;
-  std::set<std::pair<TaskId, Token>> shown;  // by bearers
+  std::set<std::pair<TaskId, Token>> shown;  // claims that bearers presented
   for (const Batch& batch : entry.batches) {
     for (const Command& command : batch.commands) {
       const auto* c = std::get_if<SessionOperations>(&command);
@@ -547,7 +547,7 @@ Complaint InvariantChecker::check_grant(const Grant& grant) {
   task.last_token = grant.token;
   const Session& session = sessions_[grant.session];
   if (grant.conn_epoch == session.conn_epoch && grant.number.value() > session.allowed) {
-    return complain("R10: grant ", text(grant.number), " where ", text(session.allowed),
+    return complain("credit exceeded: grant ", text(grant.number), " where ", text(session.allowed),
                     " were allowed");
   }
   return {};
@@ -556,7 +556,7 @@ Complaint InvariantChecker::check_grant(const Grant& grant) {
 Complaint InvariantChecker::check_operations(const SessionOperations& asked,
                                              const OperationsOutcome& answered) {
   Session& session = sessions_[asked.session];
-  // It may have been removed meanwhile: what it is answered until it attaches again is not kept.
+  // The session may have been removed, so its outcomes may not be stored until it attaches again.
   if (now_ms_ - session.heard_ms >= 600'000) {
     session.answers.clear();
     session.unsure = true;

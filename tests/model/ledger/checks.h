@@ -1,7 +1,7 @@
-// What the model test checks after every entry: that two ledgers say the same, and that the
+// The checks that the model test runs after every entry: ledger and oracle agree, and the
 // invariants hold.
 //
-// Each check returns what is wrong, or nothing.
+// Each check returns a description of the problem, if it finds one.
 #pragma once
 
 #include <map>
@@ -15,18 +15,17 @@ namespace baton::center::model {
 
 using Complaint = std::optional<std::string>;
 
-// The same outcomes (but for messages), grants in the same order, and the same transitions, in any
-// order.
+// Compares outcomes (except their messages), grants in order, and transitions in any order.
 Complaint compare_effects(const Effects& real, const Effects& expected);
 
-// The same state of every task, queue and session, and of every count.
+// Compares every task, queue, session and counter.
 Complaint compare_state(const Ledger& real, const Oracle& expected);
 
-// Looks only at what goes in and comes out, and knows no more of the ledger than the invariants of
-// docs/guarantees.md say: I3 tokens grow; I4 one claim per task; I5 an accepted operation carries
-// the current token and session, or both sessions are bearers; I6 one completion; I7 no grant of a
-// task that is not ready; I8 an expiry is of the current token; and no session gets more than its
-// credit.
+// Checks the invariants of docs/guarantees.md from entries and effects alone:
+// - tokens increase, and a task has at most one claim and one completion;
+// - an accepted operation has the current token and comes from the holder, or both are bearers;
+// - only ready tasks are granted, and an expiry affects only the current token;
+// - no session gets more grants than its credit.
 class InvariantChecker {
  public:
   Complaint check(const Entry& entry, const Effects& effects);
@@ -42,7 +41,7 @@ class InvariantChecker {
   Complaint check_grant(const Grant& grant);
   Complaint check_operations(const SessionOperations& asked, const OperationsOutcome& answered);
   Complaint check_completions(const Entry& entry, const Effects& effects);
-  // What the session allows by its own words, so far.
+  // Tracks the credit that each session has stated.
   Complaint hear(const Command& command, const Outcome& outcome);
   void hear(const AttachSession& asked, const AttachOutcome& answered);
   void hear(const SessionDemand& asked, const SimpleOutcome& answered);
@@ -51,8 +50,8 @@ class InvariantChecker {
     ConnEpoch conn_epoch;
     std::uint64_t allowed = 0;  // grants since attach
     std::int64_t heard_ms = 0;
-    bool bearer = false;  // it may be one
-    bool unsure = false;  // whether it still exists
+    bool bearer = false;  // the session may be a bearer
+    bool unsure = false;  // the session may have been removed
     std::map<OpSeq, ErrorCode> answers;
   };
 

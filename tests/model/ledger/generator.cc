@@ -5,7 +5,7 @@
 namespace baton::center::model {
 namespace {
 
-constexpr std::uint64_t kPageTasks = 4096;  // of the ledger's pages of tasks
+constexpr std::uint64_t kPageTasks = 4096;  // the size of the ledger's task pages
 
 constexpr std::uint64_t kManagers = 3;
 constexpr std::uint64_t kSessions = 5;
@@ -19,7 +19,7 @@ Entry Generator::next(Lsn index) {
   if (index == Lsn(1) || random_.one_in(60)) return term_start(index);
   clock_ += chance(3) ? roll(60'000) : roll(800);
   entry.clock = Millis(clock_);
-  if (random_.one_in(150)) {  // so long that the silent are forgotten
+  if (random_.one_in(150)) {  // long enough for idle sessions and producers to be removed
     Batch idle;
     for (int i = 0; i < 640; ++i)
       idle.commands.push_back(Tick{Millis(1000), WallTime{1'000'000 + oracle_.now}});
@@ -31,7 +31,7 @@ Entry Generator::next(Lsn index) {
   return entry;
 }
 
-// The center was away, and perhaps its machine.
+// Restarts the center, and sometimes reboots its machine.
 Entry Generator::term_start(Lsn index) {
   const std::int64_t away = roll(20'000);
   clock_ += away;
@@ -80,7 +80,7 @@ Command Generator::center_command() {
   }
   if (chance(4)) return TermStart{Term(2), ClusterId(uuid(1, 2))};
   if (chance(5)) return Continue{};
-  if (chance(2)) return manager_command("m1");  // which the center may not send
+  if (chance(2)) return manager_command("m1");  // invalid from the center
   return member_command();
 }
 
@@ -106,7 +106,8 @@ Command Generator::member_command() {
   return Report{shard, Offset(known.created_hi)};
 }
 
-// Mostly the next life of the shard, sometimes a repeated, late, copied or rolled back one.
+// Usually registers the shard's next life, and sometimes a repeated, late, copied or rolled-back
+// one.
 Command Generator::shard_register() {
   const ShardId shard = any_shard();
   const OracleShard& known = oracle_.shards.at(shard);
@@ -159,14 +160,14 @@ Command Generator::manager_command(const std::string& manager) {
                       {Offset(1 + random_.below(oracle_.shards.at(shard).created_hi + 1))}};
   }
   if (dice < 97 && any_shard()) return member_command();
-  return Tick{Millis(10), WallTime{1}};  // which a manager may not send
+  return Tick{Millis(10), WallTime{1}};  // invalid from a manager
 }
 
 Command Generator::created(const std::string& manager) {
   const auto found = oracle_.managers.find(manager);
   ShardId shard =
       found == oracle_.managers.end() || chance(2) ? any_shard() : found->second.shards.back();
-  // What is left of one that was sealed.
+  // Sometimes report the rest of a sealed shard.
   if (found != oracle_.managers.end() && chance(10)) shard = any(found->second.shards);
   Created c;
   c.shard = shard;
@@ -183,7 +184,7 @@ Command Generator::created(const std::string& manager) {
     c.runs.push_back(run());
     if (!c.runs.back().is_void && !c.runs.back().unreadable) add_wishes(c.runs.back());
   }
-  // At a border often once more: a whole page that is finished from the start.
+  // At a page boundary, often add a whole page that is finished from the start.
   if (fills_left_ > 0 && chance(created_hi % kPageTasks == 0 ? 60 : 2)) {
     --fills_left_;
     c.from = Offset(created_hi);
@@ -305,7 +306,7 @@ Command Generator::operations() {
   }
   SessionOperations c;
   c.session = any_session();
-  // Mostly the holder of something.
+  // Usually pick a session that was granted a task.
   if (!grants_.empty() && chance(85))
     c.session =
         grants_[grants_.size() - 1 - random_.below(std::min<std::size_t>(grants_.size(), 12))]
@@ -339,7 +340,7 @@ ShardId Generator::any_shard() {
   return ShardId(static_cast<std::uint32_t>(1 + random_.below(oracle_.shards.size())));
 }
 
-// One of them is used so seldom that it is empty at times.
+// One queue is used so rarely that it is sometimes empty.
 std::string Generator::any_queue() {
   return chance(4) ? "default" : "q" + std::to_string(1 + random_.below(3));
 }

@@ -1,6 +1,6 @@
-// Generator: random entries that mostly make sense, and sometimes do not.
+// Generator: makes random entries, most of them valid.
 //
-// It looks at the oracle to know what exists, and remembers old tokens, so that late and repeated
+// It reads the oracle to know what exists, and remembers old tokens, so that late and repeated
 // messages are as common as on a bad network.
 #pragma once
 
@@ -16,17 +16,17 @@ namespace baton::center::model {
 
 inline Uuid uuid(std::uint64_t kind, std::uint64_t n) { return Uuid{kind << 32 | n, n}; }
 
-// What the tasks and queues of a run may ask for beside the plain.
+// The optional features that a run uses.
 struct Wishes {
   explicit Wishes(Random random);
 
-  bool removes = false;  // managers for good
+  bool removes = false;  // removal of managers
   bool times = false;    // delays and timeouts, attempts and backoffs
   bool keys = false;     // idempotency keys
   bool order = false;    // ordering keys
   bool shares = false;   // fairness keys
   bool limits = false;   // pauses, limits, weights
-  bool acts = false;     // what operators do; what is remembered
+  bool acts = false;     // operators' actions and retention
   bool family = false;   // parents, children, tasks after others
   bool saves = false;    // progress and checkpoints
   bool labels = false;   // types and names
@@ -39,10 +39,10 @@ class Generator {
       : random_(seed), wishes_(random_.fork()), oracle_(oracle) {}
 
   Entry next(Lsn index);
-  // It also makes void tasks up to the very end of a page, `times` times: whole pages come and go, and
-  // their borders are met. Such a run is slow, since the oracle looks at every task.
+  // Fills a page to its end with void tasks, `times` times, to exercise page boundaries and freed
+  // pages. This is slow, because the oracle scans every task.
   void fill_pages(int times) { fills_left_ = times; }
-  // What the last entry brought: tokens to hold, acknowledge and abuse later.
+  // Remembers the granted tokens, for later valid and invalid operations.
   void learn(const Effects& effects);
 
  private:
@@ -96,12 +96,12 @@ class Generator {
   Random random_;
   const Wishes wishes_;
   const Oracle& oracle_;
-  std::vector<Grant> grants_;  // all ever, newest last
+  std::vector<Grant> grants_;  // all grants so far, newest last
   std::map<SessionId, std::uint64_t> seqs_;
   std::map<ProducerId, std::uint64_t> producer_seqs_;
   std::uint64_t lives_ = 0;
-  std::uint64_t boot_ = 1;          // of the center's machine ...
-  std::int64_t clock_ = 3'600'000;  // ... and its clock
+  std::uint64_t boot_ = 1;          // the boot id of the center's machine
+  std::int64_t clock_ = 3'600'000;  // its monotonic clock
   int fills_left_ = 0;
 };
 

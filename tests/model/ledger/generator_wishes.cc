@@ -1,10 +1,10 @@
-// What the tasks and queues of a run are told beside the plain: options, settings, acts.
+// Generates task options, queue settings and operators' actions.
 #include <algorithm>
 
 #include "tests/model/ledger/generator.h"
 
 namespace baton::center::model {
-// Each run meets some of it, and that often.
+// Each run enables only some features, so that it uses those often.
 Wishes::Wishes(Random random) {
   removes = random.one_in(4);
   keys = random.one_in(2);
@@ -43,7 +43,7 @@ void Generator::add_wishes(CreatedRun& run) {
       run.payload_bytes.push_back(static_cast<std::uint32_t>(random_.below(100)));
   }
   const bool has_key = wishes_.keys && chance(40);
-  if (chance(1)) options.max_attempts = 1001;  // more than there may be
+  if (chance(1)) options.max_attempts = 1001;  // above the limit
   if (!has_key && !options.parent && options.after.empty() && options.order_key.empty()) return;
   if (!run.waits) {
     run.waits = run.only_waits = true;
@@ -78,8 +78,7 @@ void Generator::add_relations(TaskOptions& options) {
   if (claimed && chance(60)) {
     options.parent = claimed;
     options.parent_token = oracle_.tasks.at(claimed).token;
-    if (chance(10))
-      options.parent_token = grant_of(any_session()).token;  // of a claim that is over
+    if (chance(10)) options.parent_token = grant_of(any_session()).token;  // probably a stale token
     options.with_completion = chance(50);
   }
   if (chance(50)) return;
@@ -90,8 +89,8 @@ void Generator::add_relations(TaskOptions& options) {
   }
 }
 
-// A task to run after; none when the one that was thought of is forgotten, and failed: that counts
-// as done, which the oracle does not forget.
+// Picks a dependency. Returns no task if the pick has failed and is forgotten, because the ledger
+// treats that as done while the oracle remembers the failure.
 TaskId Generator::may_run_after() {
   const ShardId shard = any_shard();
   if (!shard) return {};
@@ -104,7 +103,7 @@ TaskId Generator::may_run_after() {
   return forgotten ? TaskId() : id;
 }
 
-// Of all states alike, so that the rare ones are met; now and then one that is long finished.
+// Picks every state equally often, so that rare ones are covered, and sometimes a finished task.
 TaskId Generator::any_task() {
   std::map<TaskState, std::vector<TaskId>> by_state;
   for (const auto& [id, task] : oracle_.tasks) by_state[task.state].push_back(id);
@@ -114,7 +113,7 @@ TaskId Generator::any_task() {
   return any(at->second);
 }
 
-// None when there is none.
+// Returns no task if none is claimed.
 TaskId Generator::any_claimed(bool parents) {
   std::vector<TaskId> found;
   for (const auto& [id, task] : oracle_.tasks) {
@@ -123,7 +122,7 @@ TaskId Generator::any_claimed(bool parents) {
   return found.empty() ? TaskId() : any(found);
 }
 
-// The ack of a parent, by its holder: it is what most of what children can do begins with.
+// Returns a valid ack of the parent, which most behaviour of children depends on.
 Command Generator::ack_of(TaskId parent) {
   const OracleTask& task = oracle_.tasks.at(parent);
   Operation op = operation(task.session);
@@ -167,7 +166,7 @@ Command Generator::set_queue() {
       c.change.failed_keys = static_cast<FailedKeys>(random_.below(2));
     if (chance(20)) c.change.ageing = static_cast<std::uint32_t>(any<int>({0, 1, 3, 32}));
   }
-  if (chance(3)) c.change.attempt_timeout = Millis(0);  // which it may not be
+  if (chance(3)) c.change.attempt_timeout = Millis(0);  // invalid
   if (chance(3)) c.queue = "not a name";
   return c;
 }
@@ -233,7 +232,7 @@ Command Generator::act() {
   return c;
 }
 
-// Mostly one that may go, if there is one.
+// Usually picks a queue that can be removed, if there is one.
 Command Generator::remove_queue() {
   std::vector<std::string> unused;
   for (const auto& [name, queue] : oracle_.of_queue) {

@@ -1,7 +1,6 @@
-// The ledger against the oracle: random entries, crashes in between (restore from a snapshot, then
-// replay).
+// Compares the ledger with the oracle on random entries, with crashes in between.
 //
-// BATON_SEED repeats one run; BATON_MODEL_RUNS makes more.
+// BATON_SEED repeats one run; BATON_MODEL_RUNS sets the number of runs.
 #include <map>
 #include <set>
 
@@ -15,7 +14,7 @@
 namespace baton::center::model {
 namespace {
 
-// One ledger and its snapshots. A snapshot's pages are read while entries go on being applied.
+// A ledger whose snapshots are read while further entries are applied.
 class CrashingLedger {
  public:
   explicit CrashingLedger(Random random) : random_(random) {}
@@ -29,8 +28,7 @@ class CrashingLedger {
     return effects;
   }
 
-  // kill -9: what is left is the last complete snapshot and the log. Complains when the replay
-  // differs.
+  // Restores the last complete snapshot and replays the log. Complains if the result differs.
   Complaint crash() {
     const std::uint64_t hash = ledger_.state_hash();
     Ledger restored;
@@ -73,10 +71,10 @@ class CrashingLedger {
   std::vector<Entry> log_;
   std::unique_ptr<LedgerSnapshot> reading_;
   std::vector<std::string> new_pages_;
-  std::vector<std::string> pages_;  // of the last complete snapshot
+  std::vector<std::string> pages_;  // the last complete snapshot
 };
 
-// Runs one seed; the first complaint, if any.
+// Runs one seed and returns the first complaint, if any.
 Complaint run(std::uint64_t seed, std::uint64_t entries) {
   Random random(seed);
   Oracle oracle;
@@ -85,7 +83,7 @@ Complaint run(std::uint64_t seed, std::uint64_t entries) {
   if (fills_pages) generator.fill_pages(5);
   CrashingLedger real(random.fork());
   InvariantChecker checker;
-  // One auditor sees everything, the other begins anew over each restored ledger.
+  // One auditor sees everything; the other restarts from each restored ledger.
   Auditor auditor;
   Auditor restarted;
   for (std::uint64_t i = 1; i <= entries; ++i) {
@@ -128,7 +126,7 @@ TEST_CASE("the ledger does what the oracle does, through crashes") {
   }
 }
 
-// Runs an oracle with a mistake planted until the invariants alone complain.
+// Returns true if the invariants alone detect the planted mistake.
 bool breaks_invariants(Mistake mistake) {
   for (std::uint64_t seed = 1; seed <= 20; ++seed) {
     Random random(seed);
@@ -145,7 +143,7 @@ bool breaks_invariants(Mistake mistake) {
   return false;
 }
 
-// All oracles with a mistake planted beside a right one; who differs once is found.
+// Runs all faulty oracles beside a correct one. A mistake is detected at the first difference.
 TEST_CASE("the comparison tells a ledger with any mistake planted from a right one") {
   std::set<int> hidden;
   for (int n = 1; n <= static_cast<int>(kLastMistake); ++n) hidden.insert(n);

@@ -8,7 +8,7 @@ namespace {
 SimpleOutcome simple(Status status) { return {std::move(status)}; }
 Status denied() { return {ErrorCode::kDenied, ""}; }
 
-// The default outcome of a command that its sender may not send.
+// Returns the outcome for a command that its sender may not issue.
 Outcome refused(const Command& command) {
   if (std::holds_alternative<Created>(command)) return CreatedOutcome{denied(), {}, {}, {}};
   if (std::holds_alternative<AttachSession>(command)) return AttachOutcome{denied(), {}, {}};

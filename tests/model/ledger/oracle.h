@@ -1,8 +1,8 @@
-// Oracle: a second ledger that is slow and obviously right, to compare the real one with.
+// Oracle: a slow but obviously correct ledger to compare the real one with.
 //
-// Plain maps, everything searched for from the beginning each time, no pages, no runs, no
-// snapshots. It shares only the command and effect types with the real one. `Mistake` plants a
-// fault, to prove that the comparison, or the invariants, would notice.
+// It uses plain maps and linear searches, and has no pages, runs or snapshots. It shares only the
+// command and effect types with the real ledger. `Mistake` plants a fault, to prove that the
+// comparison or the invariants would detect it.
 #pragma once
 
 #include <cstdint>
@@ -24,7 +24,7 @@ enum class Mistake {
   kNoFencing,          // an ack is accepted whatever its token
   kAnySession,         // an ack is accepted from any session
   kCreditAdds,         // credit is added instead of taken as a maximum
-  kOldCredit,          // attach keeps the credit of the connection before
+  kOldCredit,          // attach keeps the previous connection's credit
   kRepeatAnticipates,  // a repeated operation asks for a next task again
   kRunsTwice,          // a repeated operation is executed again
   kKeepsClaims,        // attach keeps claims that the client never received
@@ -34,60 +34,60 @@ enum class Mistake {
   kForgetsMoved,       // moved numbers are forgotten like plain ones
   kNoCap,              // a lease ends without the tick cap
   kNoGrace,            // leases end right after a term start
-  kDeadLife,           // frames of a dead life are accepted
+  kDeadLife,           // batches of an old incarnation are accepted
   kOfflineGrants,      // tasks of offline shards are granted
   kExpiryCounts,       // an expiry counts as a failure
   kNoLocality,         // a line takes the oldest task, wherever it is
   kNoTurns,            // a task takes the first line, whoever was served last
   kNoAgeing,           // a lower priority never has its turn
   kEarly,              // a delayed task is ready at once
-  kImmortal,           // a time to live ends nothing
-  kWaitsForEver,       // a wait timeout ends nothing
-  kTotalIsForgotten,   // a total timeout ends nothing
+  kImmortal,           // the time to live is ignored
+  kWaitsForEver,       // the wait timeout is ignored
+  kTotalIsForgotten,   // the total timeout is ignored
   kRenewsForEver,      // heartbeats go past the attempt timeout
   kQueueAttempts,      // a task's own number of attempts is ignored
   kNackIsNack,         // a nack's own delay is ignored
-  kDoubledBackoff,     // whatever factor the queue states
+  kDoubledBackoff,     // the backoff doubles regardless of the queue's factor
   kKeysForEver,        // an idempotency key is remembered for longer than its window
-  kKeysWithoutLimit,   // more keys are remembered than the queue wants
+  kKeysWithoutLimit,   // key_count is ignored
   kAnyContent,         // the same key with other content is a duplicate
   kTwoHolders,         // a task runs beside the holder of its ordering key
   kBackoffFreesKey,    // a task that backs off gives its ordering key up
   kDeadHoldsNothing,   // on_dead=hold is ignored
   kNoShares,           // fairness keys are ignored
-  kNoWeights,          // they all weigh the same
-  kKeyWithoutLimit,    // a fairness key has any number of claims
-  kPauseLeaks,         // a paused queue grants to those who ask for one task
+  kNoWeights,          // all fairness keys have the same weight
+  kKeyWithoutLimit,    // max_per_fair_key is ignored
+  kPauseLeaks,         // a paused queue grants to lines that wait for one task
   kPauseForEver,       // a pause does not end at its time
   kNoFlightLimit,      // max_in_flight is ignored
   kNoRate,             // max_rate is ignored
-  kNoShareOfLines,     // a session's lines have a turn each, whatever their queues weigh
-  kLendsTooMuch,       // what others have borrowed is lent once more
+  kNoShareOfLines,     // the weights of queues are ignored
+  kLendsTooMuch,       // capacity lent to one manager is lent again
   kCancelLeavesClaim,  // a claimed task cannot be cancelled
   kRedriveRemembers,   // a redriven task keeps its attempts
-  kPurgesHeld,         // a purge cancels what is held, too
+  kPurgesHeld,         // a purge also cancels held tasks
   kNeverHolds,         // on_uncertain=hold is ignored
   kKeepsAll,           // finished rows are kept beyond keep_count
   kKeepsLong,          // finished rows are kept beyond keep_age
-  kChildrenSeen,       // a child that comes with a completion lives at once
-  kOrphansLive,        // such a child lives when its claim ended otherwise
+  kChildrenSeen,       // a pending child starts at once
+  kOrphansLive,        // a pending child starts although the claim was not acked
   kParentHurries,      // a parent is done with its ack
   kPolicyOfTask,       // an ack's policy is ignored
   kAfterAny,           // a task that runs after several begins after the first
-  kFailureIsEnd,       // a failed one of `after` counts as done, whatever the policy
+  kFailureIsEnd,       // a failed dependency counts as done, whatever the policy
   kAnyParent,          // a child may be spawned under a claim that is over
   kCheckpointOfClaim,  // a checkpoint is forgotten with its claim
-  kProgressOfClaim,    // progress is
-  kComesBackTooLate,   // a claim that is given back runs again though the task's time is over
-  kAwayIsNothing,      // what is delayed waits longer by the time in which nobody led
-  kNewBootIsNothing,   // the same only when the machine started anew
+  kProgressOfClaim,    // progress is forgotten with its claim
+  kComesBackTooLate,   // a returned task runs again although its time is over
+  kAwayIsNothing,      // delays stand still during an outage of the center
+  kNewBootIsNothing,   // the same, but only if the machine rebooted
   kDelayByLease,       // delays and pauses stand still while nothing ticks
   kFailuresKeepKeys,   // failed_keys=free is ignored
   kKeepsQuarantined,   // a quarantined task cannot be discarded
-  kQueueRemembers,     // a queue that is made anew has the settings of the one that was removed
+  kQueueRemembers,     // a recreated queue has the settings of the removed one
   kBearersAlone,       // a bearer session acts on its own claims only
-  kBearersTakeAll,     // it acts on those of ordinary sessions too
-  kBearerGivesBack,    // its attach gives claims back
+  kBearersTakeAll,     // a bearer session may act on ordinary sessions' claims
+  kBearerGivesBack,    // a bearer's attach returns its claims
   kStartsAgain,        // every renewal is a start
   kNoTotalAttempts,    // max_total_attempts is ignored
 };
@@ -99,24 +99,24 @@ class Oracle {
 
   Effects apply(const Entry& entry);
 
-  // ---- looked at by the generator and the comparison ----
-  std::map<TaskId, OracleTask> tasks;  // every one ever reported
+  // ---- read by the generator and the comparison ----
+  std::map<TaskId, OracleTask> tasks;  // every task ever reported
   std::map<ShardId, OracleShard> shards;
   std::map<std::string, OracleManager> managers;  // removed ones under "removed:<name>:<n>"
   std::map<SessionId, OracleSession> sessions;
   std::map<ProducerId, OracleProducer> producers;
-  std::vector<std::string> queues;  // id - 1; removed ones by names that nobody may use
+  std::vector<std::string> queues;  // indexed by id - 1; removed queues get an invalid name
   std::map<std::string, OracleQueue> of_queue;
   std::int64_t now = 0;   // lease time
   std::int64_t real = 0;  // real time
-  std::int64_t led = 0;   // of it, that with a center
+  std::int64_t led = 0;   // real time without outages of the center
   std::int64_t calendar = 0;
-  // What the calendar says at a real time, if nobody sets it.
+  // Converts real time to calendar time.
   [[nodiscard]] std::int64_t calendar_at(std::int64_t at) const { return calendar + at - wall_at_; }
   std::uint64_t superseded = 0;  // operations executed and refused for their token
 
   [[nodiscard]] bool is_online(const std::string& manager) const;
-  // The state that is told of it: what is finished and not remembered is just done.
+  // Returns the visible state, in which a forgotten task is done.
   [[nodiscard]] TaskState seen(TaskId task) const;
   [[nodiscard]] std::uint64_t count(const std::string& queue, TaskState state) const;
   [[nodiscard]] std::uint64_t bytes_of(const std::string& queue) const;
@@ -127,14 +127,14 @@ class Oracle {
   [[nodiscard]] std::size_t children_with(TaskId parent, Bond bond) const;
   [[nodiscard]] std::size_t children_pending(TaskId parent) const;
   [[nodiscard]] QueueRule rule_of(const std::string& queue) const;
-  // Whether it may be removed: somebody used it, and nothing is in it.
+  // Returns true if the queue exists and can be removed.
   [[nodiscard]] bool is_unused(const std::string& queue) const;
 
  private:
   bool has(Mistake mistake) const { return mistake_ == mistake; }
   BatchEffects apply_batch(const Batch& batch);
   Outcome apply_command(const std::string& from, const Command& command);
-  // Who is there: managers without a session, and consumers.
+  // The managers (with an unset session) and consumers that are present.
   using Present = std::set<std::pair<std::string, SessionId>>;
   [[nodiscard]] Present present() const;
   void tell_presence();
@@ -184,7 +184,7 @@ class Oracle {
   ErrorCode check_links(TaskId id, const TaskOptions& options) const;
   OracleKey* find_key(const std::string& queue, const Uuid& hash);
   [[nodiscard]] bool is_free(const std::string& queue, const OracleKey* key) const;
-  // Of the task that a key names: that it was cancelled is not forgotten.
+  // Returns the state reported for a key's task. Unlike seen(), it remembers a cancellation.
   [[nodiscard]] TaskState told_of(TaskId task) const;
   OracleKey* find_key(const Arrival& arrival);
   void add_key(const std::string& queue, const Uuid& hash, TaskId task, std::uint64_t content);
@@ -259,7 +259,7 @@ class Oracle {
   void note_resumed(TaskId id);
 
   // oracle_family.cc
-  bool enter_key(TaskId id);
+  bool join_series(TaskId id);
   void release_key(TaskId id);
   bool takes_key(TaskId id);
   void tell_lost(ShardId shard, std::uint64_t from);
@@ -329,21 +329,20 @@ class Oracle {
   std::uint64_t fair_serial_ = 0;
   std::uint64_t incarnations_ = 0;
   std::int64_t grace_until_ = 0;
-  std::int64_t clock_ = 0;  // what measures real time said this last
+  std::int64_t clock_ = 0;  // the last reading of the monotonic clock
   Uuid boot_;
-  std::int64_t own_wall_ =
-      0;  // the center's calendar at the last tick, which was at this real time
+  std::int64_t own_wall_ = 0;  // the center's own wall clock at the last tick
   std::int64_t wall_at_ = 0;
-  bool timed_ = false;  // the entry says what time it is
+  bool timed_ = false;  // the entry has a clock reading
   std::map<std::pair<std::string, ShardId>, Bar> bars_;
-  std::set<TaskId> alive_;                          // not finished: who else could still change
-  std::set<TaskId> claimed_;                        // of these, the claimed ones
+  std::set<TaskId> alive_;                          // the tasks that are not finished
+  std::set<TaskId> claimed_;                        // the claimed tasks
   std::map<TaskId, std::vector<TaskId>> children_;  // by parent
-  std::deque<Birth> births_;      // claims that ended, whose children have not been told
-  std::deque<Telling> tellings_;  // tasks that ended, of which nobody has been told
-  std::vector<std::pair<std::string, QueueId>> names_;  // that a created has used so far
-  std::map<QueueId, std::string> former_names_;         // of removed queues
-  // Since the last settle: tasks that may be granted, queues that have some, sessions with credit.
+  std::deque<Birth> births_;      // ended claims whose children have not been notified
+  std::deque<Telling> tellings_;  // ended tasks that have not been announced
+  std::vector<std::pair<std::string, QueueId>> names_;  // queue names in the current Created
+  std::map<QueueId, std::string> former_names_;         // the names of removed queues
+  // Candidates for the next settle(): tasks, queues with ready tasks, and sessions with credit.
   std::vector<TaskId> wanted_;
   std::vector<std::string> offered_;
   std::vector<SessionId> eager_;

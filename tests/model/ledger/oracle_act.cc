@@ -1,4 +1,4 @@
-// What operators do with tasks from outside (R11).
+// The oracle's handling of operators' actions on tasks.
 #include "tests/model/ledger/oracle.h"
 
 namespace baton::center::model {
@@ -80,13 +80,13 @@ Status Oracle::redrive(TaskId id) {
   task.redriven = true;
   task.after.clear();
   task.ttl_at = task.total_at = 0;
-  if (task.bond) task.bond = Bond::kOpen;  // also when somebody had decided about it
+  if (task.bond) task.bond = Bond::kOpen;  // even if an operator has dismissed its failure
   for (const TaskId other : alive_) {
     const auto bond = tasks[other].after.find(id);
     if (bond != tasks[other].after.end() && bond->second == Bond::kFailed)
       bond->second = Bond::kOpen;
   }
-  const bool goes_on = !task.acked && enter_key(id);
+  const bool goes_on = !task.acked && join_series(id);
   move(id, goes_on ? TaskState::kReady : TaskState::kBlocked, Cause::kRedriven, task.token, {});
   judge_parent(id);
   return {};
@@ -120,7 +120,7 @@ Status Oracle::resume(TaskId id, const std::string& reason) {
   return {};
 }
 
-// It was decided, and the task waits on.
+// Records a resume that leaves the task blocked.
 void Oracle::note_resumed(TaskId id) {
   effects_.transitions.push_back(
       {id, 1, TaskState::kBlocked, TaskState::kBlocked, Cause::kResumed, Token(), SessionId()});

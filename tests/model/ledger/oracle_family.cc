@@ -1,4 +1,4 @@
-// Who waits for whom: ordering keys, tasks after tasks, parents and children (R7, R8).
+// The oracle's series, dependencies, parents and children.
 #include <algorithm>
 
 #include "tests/model/ledger/oracle.h"
@@ -14,8 +14,8 @@ FailurePolicy or_fail(FailurePolicy policy) {
 
 // ---- ordering keys ----
 
-// The task holds its key, or stands at the end of the line.
-bool Oracle::enter_key(TaskId id) {
+// Gives the task its ordering key and returns true, or appends the task to the series.
+bool Oracle::join_series(TaskId id) {
   const OracleTask& task = tasks[id];
   if (!task.order_key) return true;
   OracleOrderKey& key = queue_of(task).order_keys[*task.order_key];
@@ -39,7 +39,7 @@ void Oracle::release_key(TaskId id) {
   unblock(key.holder, Cause::kUnblocked);
 }
 
-// A task that nothing keeps from it any more goes on.
+// Moves the task on if nothing blocks it.
 void Oracle::unblock(TaskId id, Cause cause) {
   OracleTask& task = tasks[id];
   if (task.acked || shards[id.shard()].removed) return;
@@ -54,7 +54,7 @@ void Oracle::unblock(TaskId id, Cause cause) {
   if (next != task.state) move(id, next, cause, {}, {});
 }
 
-// Its idempotency key, if it has one, is its own from its birth on; false: another task has it.
+// Gives a pending child its idempotency key. Returns false if another task owns the key.
 bool Oracle::takes_key(TaskId id) {
   const OracleTask& task = tasks[id];
   if (!task.birth_key) return true;
@@ -64,7 +64,7 @@ bool Oracle::takes_key(TaskId id) {
   return true;
 }
 
-// Nothing of the shard from this offset on will ever be: who runs after it hears that it failed.
+// Announces that the shard's offsets starting at `from` will never be done.
 void Oracle::tell_lost(ShardId shard, std::uint64_t from) {
   std::set<TaskId> lost;
   for (const TaskId id : alive_) {
@@ -89,7 +89,7 @@ void Oracle::told_end(TaskId id, TaskState from, TaskState to) {
     if (!holds_on) release_key(id);
   }
   task.after.clear();
-  if (from == TaskState::kDead) return;  // they were told when it died
+  if (from == TaskState::kDead) return;  // its death was already announced
   tellings_.push_back({id, to != TaskState::kDone, task.bond.has_value()});
 }
 
@@ -108,7 +108,7 @@ void Oracle::tell_dependent(TaskId id, TaskId ended, bool failed) {
   }
   task.after[ended] = Bond::kOver;
   if (has(Mistake::kAfterAny)) task.after.clear();
-  // One that nobody sees yet begins with its parent's ack.
+  // A pending child also has to wait for its parent's ack.
   if (task.blocked_on() == 0 && task.state != TaskState::kPending) unblock(id, Cause::kUnblocked);
 }
 
@@ -125,7 +125,7 @@ std::size_t Oracle::children_with(TaskId parent, Bond bond) const {
   return found;
 }
 
-// One that ended before its birth is counted until then, too.
+// Includes children that ended while they were pending.
 std::size_t Oracle::children_pending(TaskId parent) const {
   std::size_t found = 0;
   for (const TaskId child : children_of(parent)) found += tasks.at(child).unborn ? 1 : 0;
@@ -156,8 +156,7 @@ void Oracle::tell_parent(TaskId child, bool failed) {
   judge_parent(tasks[child].options.parent);
 }
 
-// What ended in this command is told: first claims to the children that were to come with their
-// completion, then tasks to those that wait for them.
+// Delivers the notices of this command: first to pending children, then to parents and dependents.
 void Oracle::do_jobs() {
   while (!births_.empty()) {
     const Birth birth = births_.front();
@@ -180,7 +179,7 @@ void Oracle::do_jobs() {
         if (lives) task.bond = Bond::kFailed;
       } else if (takes_key(child)) {
         task.bond = Bond::kOpen;
-        enter_key(child);
+        join_series(child);
         unblock(child, Cause::kParentAcked);
       } else {
         end(child, TaskState::kVoid, Cause::kDuplicate);

@@ -1,4 +1,4 @@
-// Whose turn it is within a queue: priorities and their ageing, fairness keys and their shares (R12).
+// The oracle's order within a queue: priorities, ageing and fairness.
 #include <algorithm>
 #include <tuple>
 
@@ -7,7 +7,7 @@
 namespace baton::center::model {
 namespace {
 
-constexpr std::uint64_t kStep = 1'000'000;  // of a lane of weight 1
+constexpr std::uint64_t kStep = 1'000'000;  // the stride of a lane of weight 1
 
 }  // namespace
 
@@ -23,7 +23,7 @@ void Oracle::enter_ready(TaskId id) {
     plain.in_turn = true;
   };
   if (!key.empty() && !level.lanes.contains(key)) {
-    // One step behind the one served last.
+    // Start one stride after the lane that was served last.
     const std::uint32_t weight = has(Mistake::kNoWeights) ? 1 : queue.fair_keys[key].weight;
     level.lanes[key].pass = level.pass + kStep / weight;
     let_plain_in();
@@ -46,13 +46,13 @@ void Oracle::leave_ready(TaskId id) {
   lane.in_turn = false;
   if (!key.empty()) level.lanes.erase(key);
   if (level.is_shared()) return;
-  // Nothing is shared any more.
+  // No fairness keys are left.
   level.pass = 0;
   level.lanes[""].pass = 0;
   level.lanes[""].in_turn = false;
 }
 
-// A fairness key has no turns while it has as many claims as it may.
+// A fairness key gets no turns while it is at max_per_fair_key.
 void Oracle::refresh_turns(const std::string& name, const std::string& key) {
   OracleQueue& queue = of_queue[name];
   const std::uint32_t most = queue.settings.max_per_fair_key;
@@ -66,7 +66,7 @@ void Oracle::refresh_turns(const std::string& name, const std::string& key) {
   }
 }
 
-// REQUIRES: the task is ready still.
+// REQUIRES: the task is still ready.
 void Oracle::had_turn(const OracleTask& task) {
   OracleQueue& queue = queue_of(task);
   OracleLevel& level = queue.levels[task.priority];
@@ -96,7 +96,7 @@ bool Oracle::key_is_full(const OracleTask& task) const {
          queue.fair_keys.at(task.options.fair_key).claimed >= most;
 }
 
-// A grant of this task's priority: those below, with something ready, have waited once more.
+// Counts a grant against every lower priority that has ready tasks.
 void Oracle::pass_levels(const OracleTask& task) {
   OracleQueue& queue = queue_of(task);
   if (queue.settings.ageing == 0) return;
@@ -106,7 +106,7 @@ void Oracle::pass_levels(const OracleTask& task) {
   }
 }
 
-// The highest priority first, but one that gave way for long enough goes before all.
+// Returns the levels, highest priority first, except that an aged level goes before all others.
 Oracle::Levels Oracle::levels_in_order(const std::string& name) {
   OracleQueue& queue = of_queue[name];
   const std::uint64_t ageing = queue.settings.ageing;
@@ -126,7 +126,7 @@ Oracle::Levels Oracle::levels_in_order(const std::string& name) {
   return order;
 }
 
-// Those that may be next, the lowest pass first; of equal ones the key that was used first.
+// Returns the eligible lanes, lowest pass first. The older key wins a tie.
 Oracle::Lanes Oracle::lanes_in_order(const std::string& name, OracleLevel& level) {
   if (!level.is_shared()) return {&level.lanes[""]};
   std::map<std::tuple<std::uint64_t, std::uint64_t>, OracleLane*> order;

@@ -1,4 +1,4 @@
-// Tasks and lines find each other (R10, R12).
+// The oracle's matching of tasks and lines.
 #include <algorithm>
 #include <tuple>
 
@@ -21,7 +21,7 @@ void Oracle::update_waiting(const SessionId& id) {
   }
 }
 
-// The lines that wait for any task of the queue (or only for this one), by turn.
+// Returns the lines that wait for any task of the queue, or just for `only`, in order of turn.
 Oracle::Ring Oracle::ring(const std::string& queue, TaskId only) const {
   std::map<std::uint64_t, std::pair<SessionId, LineId>> by_turn;
   for (const auto& [id, session] : sessions) {
@@ -139,8 +139,7 @@ void Oracle::match_queue(const std::string& queue) {
   }
 }
 
-// The lane's oldest task that some line may have, to the line on its own manager among the next 16,
-// else to the next.
+// Grants the lane's oldest task that some line may take. Prefers a local line among the next 16.
 bool Oracle::match_lane(const std::string& queue, const OracleLane& lane) {
   for (const TaskId id : oldest_first(lane.tasks)) {
     Ring may;
@@ -179,7 +178,7 @@ std::optional<TaskId> Oracle::pick(const SessionId& session, const OracleLine& l
   return std::nullopt;
 }
 
-// The oldest that the manager may have, or its own oldest while such overtakings are few.
+// Picks the oldest task that the manager may take, or its oldest local one if that may overtake.
 std::optional<TaskId> Oracle::pick_from(OracleLane& lane, const std::string& manager) {
   std::vector<TaskId> waiting = oldest_first(lane.tasks);
   std::erase_if(waiting, [&](TaskId id) { return !may_have(manager, id); });
@@ -196,7 +195,7 @@ std::optional<TaskId> Oracle::pick_from(OracleLane& lane, const std::string& man
   return oldest;
 }
 
-// The session's lines, the one whose turn it is first.
+// Returns the session's lines in order of turn.
 std::vector<LineId> Oracle::turns_of(const OracleSession& session) const {
   std::vector<LineId> before;
   std::vector<LineId> after;

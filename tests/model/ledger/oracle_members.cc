@@ -1,3 +1,4 @@
+// The oracle's managers and shards.
 #include <algorithm>
 #include <tuple>
 
@@ -90,7 +91,7 @@ void Oracle::offer_shards(const std::string& manager) {
   }
 }
 
-// Its tasks may be granted again: first those that somebody waits for in particular.
+// Offers the shard's tasks, starting with those that a line waits for specifically.
 void Oracle::offer_shard(ShardId shard) {
   std::set<QueueId> found;
   for (const TaskId id : alive_) {
@@ -191,7 +192,7 @@ Status Oracle::quarantine(const std::string& from, const Quarantine& c) {
   return {};
 }
 
-// Its payload is gone. What is claimed may still be finished, and a parent that was acked needs none.
+// Handles a lost payload. A claimed task may still be acked, and an acked parent needs no payload.
 void Oracle::quarantine(TaskId id, Cause cause) {
   OracleTask& task = tasks[id];
   if (task.state == TaskState::kClaimed) task.damaged = true;
@@ -232,7 +233,7 @@ void Oracle::sweep() {
                                             [&](ShardId s) { return gone(number, s); });
     });
   }
-  // Nothing is known any more of a producer that is idle.
+  // Forget idle producers.
   std::erase_if(producers,
                 [](const auto& p) { return !p.second.active && p.second.numbers.empty(); });
 }

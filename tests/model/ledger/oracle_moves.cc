@@ -1,4 +1,4 @@
-// Tasks go from state to state; what ends is remembered, or not.
+// The oracle's state changes, and its retention of finished tasks.
 #include <algorithm>
 
 #include "tests/model/ledger/oracle.h"
@@ -38,8 +38,7 @@ bool Oracle::is_gone(TaskId id) {
   return shards[id.shard()].removed || is_missing(id) || tasks[id].damaged;
 }
 
-// Out of claimed, delayed or held: ready, unless its payload is known to be gone, or its time is
-// over.
+// Makes a claimed, delayed or held task ready, unless its payload is gone or its time is over.
 void Oracle::come_back(TaskId id, Cause cause, Token token, SessionId session) {
   OracleTask& task = tasks[id];
   if (shards[id.shard()].removed) {
@@ -57,7 +56,7 @@ void Oracle::come_back(TaskId id, Cause cause, Token token, SessionId session) {
   } else {
     move(id, TaskState::kReady, cause, token, session);
     if (task.attempt + task.failures + task.expiries > 0) return;
-    // As if it had never been claimed.
+    // Treat the task as never claimed.
     task.token = Token();
     task.reason = "";
   }

@@ -1,4 +1,4 @@
-// What holders do with their claims, and managers with claims that they cannot deliver (R11, R14).
+// The oracle's operations on claims, and its handling of undelivered grants.
 #include <algorithm>
 
 #include "common/base/hash64.h"
@@ -12,7 +12,7 @@ OperationOutcome outcome_of(const Operation& op, ErrorCode code, bool unknown = 
   return {op.seq, code, "", unknown};
 }
 
-// Grows with each failure; a part of it is spread by the token.
+// The backoff grows with each failure, and has jitter derived from the token.
 std::int64_t backoff(const QueueSettings& settings, std::uint32_t failures, Token token) {
   std::int64_t full = settings.backoff_min.count();
   for (std::uint32_t i = 1; i < failures && full < settings.backoff_max.count(); ++i)
@@ -42,7 +42,7 @@ OperationsOutcome Oracle::operations(const SessionOperations& c) {
     const bool repeated = session.outcomes.contains(op.seq);
     if (!repeated || has(Mistake::kRunsTwice)) session.outcomes[op.seq] = execute(c.session, op);
     const OperationOutcome result = session.outcomes[op.seq];
-    // Not final: it may come again.
+    // Do not store this outcome, so that a retry is executed.
     if (result.code == ErrorCode::kUnavailable) session.outcomes.erase(op.seq);
     outcome.outcomes.push_back(result);
     const bool current = !session.manager.empty() && is_online(session.manager) &&
@@ -73,7 +73,7 @@ OperationOutcome Oracle::execute(const SessionId& session, const Operation& op) 
   const bool holder =
       may_act(session, task) || (has(Mistake::kAnySession) && op.kind == OperationKind::kAck);
   if (claimed && token && holder && session) return execute_claim(task, op.task, op);
-  // To its holder a parent that was acked is finished, too.
+  // For its holder an acked parent is finished.
   const bool finished =
       (task.finished() && !(task.state == TaskState::kCancelled && task.kept)) || task.acked;
   if (finished && op.kind == OperationKind::kAck && task.completed_by.contains(op.token))
@@ -127,7 +127,7 @@ void Oracle::start(OracleTask& task, TaskId id) {
       {id, 1, TaskState::kClaimed, TaskState::kClaimed, Cause::kStarted, task.token, task.session});
 }
 
-// Of failures, or of expiries.
+// `count` is the number of failures or of expiries.
 bool Oracle::is_spent(const OracleTask& task, std::uint32_t count, std::uint32_t own,
                       std::uint32_t of_its_queue) const {
   const std::uint32_t total = has(Mistake::kNoTotalAttempts) ? 0 : task.options.max_total_attempts;
@@ -144,7 +144,7 @@ void Oracle::ack(OracleTask& task, TaskId id, const Operation& op) {
   task.acked = true;
   task.policy = op.on_failed_child == FailurePolicy::kDefault ? task.policy : op.on_failed_child;
   task.ttl_at = 0;  // it was claimed in time
-  release_key(id);  // its own work is done
+  release_key(id);  // an acked parent does not hold up its series
   move(id, TaskState::kBlocked, Cause::kAck, op.token, session);
   judge_parent(id);
 }
@@ -182,7 +182,7 @@ void Oracle::save(OracleTask& task, TaskId id, const Operation& op) {
       {id, 1, TaskState::kClaimed, TaskState::kClaimed, Cause::kSaved, task.token, task.session});
 }
 
-// Its session loses the claim without its own doing.
+// Notifies the session that it has lost the claim.
 void Oracle::lose(TaskId id, LostCause cause) {
   const OracleTask& task = tasks[id];
   const OracleSession& session = sessions[task.session];

@@ -1,4 +1,4 @@
-// What managers report, and which of it becomes tasks (R1, R5, R6).
+// The oracle's creation and deduplication of tasks.
 #include <algorithm>
 #include <tuple>
 
@@ -105,7 +105,7 @@ CreatedOutcome Oracle::created(const std::string& from, const Created& c) {
   return outcome;
 }
 
-// Its queue's name; the manager is told the id of a name that it used.
+// Returns the run's queue name. If the run used a name, the outcome gives the manager its id.
 std::string Oracle::name_queue(const CreatedRun& run) {
   const auto former = former_names_.find(run.queue_id);
   if (run.queue.empty() && former == former_names_.end()) return queues[run.queue_id.value() - 1];
@@ -115,7 +115,7 @@ std::string Oracle::name_queue(const CreatedRun& run) {
   return called;
 }
 
-// Tasks share the order of the first of their 1,024-aligned stretch of offsets.
+// Each aligned block of 1,024 offsets shares the order of its first task.
 void Oracle::append(const Arrival& arrival) {
   const TaskId id = arrival.task;
   ++shards[id.shard()].created_hi;
@@ -132,7 +132,7 @@ void Oracle::append_void(const Arrival& arrival, Cause cause) {
   tellings_.push_back({arrival.task, true, false});
 }
 
-// A task that nobody waits to hear about.
+// Admits a record that does not wait for the ledger's verdict.
 void Oracle::admit(const Arrival& arrival, const std::string& manager) {
   const CreatedRun& run = arrival.run;
   if (run.unreadable) {
@@ -200,13 +200,13 @@ void Oracle::begin(TaskId id) {
   TaskState state = TaskState::kReady;
   if (pending) {
     state = TaskState::kPending;
-  } else if (!enter_key(id) || task.blocked_on() > 0) {
+  } else if (!join_series(id) || task.blocked_on() > 0) {
     state = TaskState::kBlocked;
   } else if (is_early(task)) {
     state = TaskState::kDelayed;
   }
   move(id, state, Cause::kCreated, {}, {});
-  // Some of those that it is to run after have failed already.
+  // Handle dependencies that have already failed.
   for (const TaskId other : task.options.after) {
     if (!tasks.contains(other) || other == id) continue;
     const TaskState ended = seen(other);
@@ -249,14 +249,14 @@ bool Oracle::admit_plain(const CreatedRun& run, std::uint64_t seq, TaskId task) 
 }
 
 void Oracle::add_places(OracleNumber& number, const CreatedRun& run, std::uint64_t seq) {
-  if (run.only_waits) return;  // no plain record of it exists anywhere
+  if (run.only_waits) return;  // no shard has a plain record with this number
   if (!number.moved && seq < producers[run.producer].resolved_below) linger(number);
   number.moved = true;
   number.anywhere |= run.maybe_at.empty();
   number.maybe_at.insert(run.maybe_at.begin(), run.maybe_at.end());
 }
 
-// What its number names already, or that it may name nothing; nothing: it is new.
+// Returns the task that already has this number, or a refusal, or nullopt if the number is new.
 std::optional<Winner> Oracle::known_number(const Arrival& arrival) {
   const CreatedRun& run = arrival.run;
   if (!run.producer) return std::nullopt;
@@ -286,9 +286,9 @@ void Oracle::admit_number(const Arrival& arrival, TaskId task) {
   add_places(number, run, seq);
 }
 
-// ---- what waits for the answer ----
+// ---- records that wait for the ledger's verdict ----
 
-// By its number, then its relations, then its key (R6).
+// Checks the producer number, then parent and dependencies, then the idempotency key.
 Winner Oracle::admit_waiting(const Arrival& arrival, const std::string& manager) {
   const CreatedRun& run = arrival.run;
   const auto refuse = [&](Winner winner) {
@@ -316,7 +316,7 @@ Winner Oracle::admit_waiting(const Arrival& arrival, const std::string& manager)
   return {offset, arrival.task, ErrorCode::kOk};
 }
 
-// Of a task that the ledger has heard of before, in whatever way it was decided.
+// Answers for a record that was reported before.
 Winner Oracle::answer_again(const Arrival& arrival) {
   const CreatedRun& run = arrival.run;
   const std::uint64_t content = run.content_hash[arrival.i];
@@ -337,7 +337,7 @@ Winner Oracle::answer_again(const Arrival& arrival) {
     if (winner.duplicate) winner.state = told_of(winner.task);
     return winner;
   }
-  // Its number names nothing: it was refused, and still would be.
+  // The number maps to no task, so the record was refused. Work out the reason again.
   if (const ErrorCode code = check_links(arrival.task, run.options); code != ErrorCode::kOk)
     winner.code = code;
   if (first != nullptr && first->content != content) winner.code = ErrorCode::kConflict;
@@ -369,7 +369,7 @@ ErrorCode Oracle::check_links(TaskId id, const TaskOptions& options) const {
 OracleKey* Oracle::find_key(const std::string& queue_name, const Uuid& hash) {
   OracleQueue& queue = of_queue[queue_name];
   const std::int64_t window = queue.settings.key_window.count();
-  // A key that was over and came again is there twice: the newer one counts.
+  // A key that expired and was reused is listed twice. The newer entry counts.
   const auto key = std::find_if(queue.keys.rbegin(), queue.keys.rend(),
                                 [&](const OracleKey& key) { return key.hash == hash; });
   if (key == queue.keys.rend()) return nullptr;
@@ -377,7 +377,7 @@ OracleKey* Oracle::find_key(const std::string& queue_name, const Uuid& hash) {
   return over ? nullptr : &*key;
 }
 
-// Whether a new task may have the key: it names none, or one that failed where that frees it.
+// Returns true if the key is unused, or its task has failed and the queue frees such keys.
 bool Oracle::is_free(const std::string& queue, const OracleKey* key) const {
   if (key == nullptr) return true;
   const TaskState state = tasks.at(key->task).state;

@@ -1,4 +1,4 @@
-// Whole queues: their settings, what they let begin, purges, and what managers may store (R21, R22).
+// The oracle's queue settings, limits, purges and lending.
 #include <algorithm>
 
 #include "common/base/limits.h"
@@ -7,7 +7,7 @@
 namespace baton::center::model {
 namespace {
 
-// Of a rate a queue saves up a tenth of a second, or one claim.
+// Returns the largest burst: a tenth of a second's credit, but at least one claim.
 std::int64_t most_saved(const QueueSettings& settings) {
   return std::max<std::int64_t>(1000, std::int64_t{settings.max_rate} * 100);
 }
@@ -66,7 +66,7 @@ bool Oracle::is_open(const std::string& name) const {
          (!fast || has(Mistake::kNoRate));
 }
 
-// Claims may begin again: those who wait look.
+// Offers the queue's tasks to the waiting lines again.
 void Oracle::reopen(const std::string& name) {
   std::set<TaskId> wanted;
   for (const auto& [id, session] : sessions) {
@@ -90,7 +90,7 @@ bool Oracle::waits_for_rate(const std::string& name) const {
 }
 
 void Oracle::open_queues(std::int64_t elapsed) {
-  // Those that end by the calendar first, then those in real time.
+  // End the pauses in calendar time first, then those in real time.
   std::map<std::tuple<bool, std::int64_t, QueueId>, std::string> over;
   for (const auto& [name, queue] : of_queue) {
     const bool is_real = queue.pause_end != 0;

@@ -1,4 +1,4 @@
-// Sessions: who waits, and who holds what (R9, R10).
+// The oracle's sessions, lines and heartbeats.
 #include <algorithm>
 
 #include "common/base/limits.h"
@@ -123,7 +123,7 @@ void Oracle::extend(OracleTask& task, std::int64_t until) {
   task.deadline = std::max(task.deadline, until + (has(Mistake::kNoCap) ? 0 : 1000));
 }
 
-// Heartbeats extend a claim no further.
+// Returns the time past which heartbeats do not renew the claim.
 std::int64_t Oracle::attempt_end(const OracleTask& task) const {
   const Millis own = task.options.attempt_timeout;
   const Millis timeout = own == Millis(0) ? of_queue.at(task.queue).settings.attempt_timeout : own;

@@ -1,4 +1,4 @@
-// What the oracle remembers: plain structs, in plain maps.
+// The oracle's state, as plain structs in plain maps.
 #pragma once
 
 #include <cstdint>
@@ -14,7 +14,7 @@
 
 namespace baton::center::model {
 
-// How a task stands towards one that it waits for: it waits, that has failed, or it waits no more.
+// The state of a link to a child or dependency: still awaited, failed, or resolved.
 enum class Bond { kOpen, kFailed, kOver };
 
 struct OracleTask {
@@ -27,7 +27,7 @@ struct OracleTask {
   GrantNumber number;
   LineId line;
   std::int64_t lease = 0;
-  std::int64_t deadline = 0;  // claimed: lease end; delayed: backoff; finished: when
+  std::int64_t deadline = 0;  // the end of the lease or backoff, or when the task finished
   std::int64_t claimed_at = 0;
   std::uint32_t attempt = 0;
   std::uint32_t failures = 0;
@@ -37,26 +37,26 @@ struct OracleTask {
   bool damaged = false;
   bool started = false;
 
-  // What it asked for; times that it did not state are its queue's.
+  // Unset timeouts default to those of the queue.
   TaskOptions options;
   std::uint32_t bytes = 0;
   std::int64_t delay_end = 0;   // real time; 0: it has no delay
   std::int64_t ttl_at = 0;      // lease time; 0: never
-  std::int64_t total_at = 0;    // the same
-  std::int64_t wait_until = 0;  // the same, of this stay in ready
+  std::int64_t total_at = 0;    // lease time; 0: never
+  std::int64_t wait_until = 0;  // lease time; set while the task is ready
   std::int64_t wait_timeout = 0;
   bool backs_off = false;                  // delayed by a nack, not by its not_before
-  bool redriven = false;                   // so its not_before belongs to a life before
-  std::optional<std::string> reason = "";  // nothing: in the ledger's own words
+  bool redriven = false;                   // if so, not_before does not apply
+  std::optional<std::string> reason = "";  // nullopt if the ledger chooses the text
 
-  std::optional<std::string> order_key;  // in its queue; empty: that of an ordered queue
+  std::optional<std::string> order_key;  // empty for the implicit key of an ordered queue
   std::map<TaskId, Bond> after;
-  std::optional<Bond> bond;  // of a child to its parent; none while it is pending, or never was
-  bool unborn = false;       // comes with a completion that is not decided about
-  std::optional<std::pair<Uuid, std::uint64_t>> birth_key;  // with its content's hash
+  std::optional<Bond> bond;  // the link to the parent; nullopt for a pending or void child
+  bool unborn = false;       // a pending child whose parent has not been acked yet
+  std::optional<std::pair<Uuid, std::uint64_t>> birth_key;  // key and content hash
   bool is_parent = false;                                   // has, or had, children
   bool acked = false;
-  FailurePolicy policy = FailurePolicy::kDefault;  // of the ack
+  FailurePolicy policy = FailurePolicy::kDefault;  // set by the ack
 
   bool kept = false;  // finished, and remembered
   bool keeps_payload = false;
@@ -72,7 +72,7 @@ struct OracleTask {
   [[nodiscard]] bool unfinished() const {
     return waits() || state == TaskState::kClaimed || state == TaskState::kHeld;
   }
-  // Nothing more will happen to it.
+  // Returns true if the state is final.
   [[nodiscard]] bool finished() const {
     return state == TaskState::kDone || state == TaskState::kCancelled || state == TaskState::kVoid;
   }
@@ -81,7 +81,7 @@ struct OracleTask {
     for (const auto& [task, is] : after) count += is == wanted ? 1 : 0;
     return count;
   }
-  // Of those that it runs after, what is not done: it cannot run.
+  // Returns the number of dependencies that still block the task.
   [[nodiscard]] std::size_t blocked_on() const { return after.size() - after_with(Bond::kOver); }
 };
 
@@ -124,7 +124,7 @@ struct OracleSession {
   std::uint64_t credit = 0;
   std::uint64_t grants = 0;
   std::int64_t seen = 0;
-  std::int64_t looked_at = 0;  // lease time at which it is next looked at for being idle
+  std::int64_t looked_at = 0;  // lease time of the next idle check
   LineId last_line;
   LineId served;
   std::uint32_t served_in_a_row = 0;
@@ -165,8 +165,8 @@ struct OracleLane {
 
 struct OracleLevel {
   std::map<std::string, OracleLane> lanes;  // "": the tasks without a fairness key
-  std::uint64_t pass = 0;                   // of the lane that had the last turn
-  std::uint32_t passed = 0;                 // grants above it since its own last one
+  std::uint64_t pass = 0;                   // the pass of the lane that had the last turn
+  std::uint32_t passed = 0;                 // grants to higher priorities since its own last one
 
   [[nodiscard]] bool is_shared() const { return lanes.size() > (lanes.contains("") ? 1U : 0U); }
   [[nodiscard]] std::size_t ready() const {
@@ -179,7 +179,7 @@ struct OracleLevel {
 struct OracleFairKey {
   std::uint64_t serial = 0;
   std::uint32_t weight = 1;
-  std::uint64_t tasks = 0;  // that name it and have not gone
+  std::uint64_t tasks = 0;  // reference count
   std::uint32_t claimed = 0;
 };
 
@@ -192,19 +192,19 @@ struct OracleKey {
   Uuid hash;
   TaskId task;
   std::uint64_t content = 0;
-  std::int64_t at = 0;  // real time with a center, in whole seconds
+  std::int64_t at = 0;  // real time without outages, in whole seconds
 };
 
 struct OracleQueue {
   QueueSettings settings;
-  std::int64_t pause_end = 0;    // real time, of a pause for so long; 0: settings.paused_until
-  bool is_set = false;           // by somebody
+  std::int64_t pause_end = 0;    // real time; if 0, settings.paused_until applies
+  bool is_set = false;           // the queue was configured
   std::int64_t rate_credit = 0;  // in thousandths of a claim
   std::map<std::uint32_t, OracleLevel, std::greater<>> levels;
   std::map<std::string, OracleFairKey> fair_keys;
   std::map<std::string, OracleOrderKey> order_keys;
   std::vector<OracleKey> keys;   // idempotency keys, oldest first
-  std::vector<TaskId> finished;  // that are remembered, oldest first
+  std::vector<TaskId> finished;  // the kept finished tasks, oldest first
   struct Lent {
     std::uint64_t tasks = 0;
     std::uint64_t bytes = 0;

@@ -1,4 +1,4 @@
-// Time, and what is due (R14, R15).
+// The oracle's clocks and deadlines.
 #include <algorithm>
 #include <limits>
 
@@ -40,7 +40,7 @@ void Oracle::begin_term(const TermStart& c) {
   clock_ = c.clock.count();
 }
 
-// Whether its delay, or its time of the calendar, is still to come.
+// Returns true if the task's delay or not_before has not passed yet.
 bool Oracle::is_early(const OracleTask& task) const {
   if (task.redriven || has(Mistake::kEarly)) return false;
   return task.delay_end != 0 ? task.delay_end > real : task.options.not_before.ms > calendar;
@@ -60,7 +60,7 @@ void Oracle::tick(const Tick& c) {
   do_due();
 }
 
-// Lease time at which the task ends if it waits until then; 0: never.
+// Returns the lease time at which the task has waited too long, or 0.
 std::int64_t Oracle::waiting_end(const OracleTask& task) const {
   std::int64_t end = 0;
   for (const std::int64_t at : {task.ttl_at, task.total_at, task.wait_until}) {
@@ -70,7 +70,7 @@ std::int64_t Oracle::waiting_end(const OracleTask& task) const {
 }
 
 void Oracle::do_due() {
-  // The first by (time, number) of those for which `time` says one that is over.
+  // Returns the task with the smallest (time, number) among those whose time has passed.
   const auto first_due = [this](std::int64_t over, auto&& time, auto&& number) {
     std::map<std::pair<std::int64_t, std::uint64_t>, TaskId> due;
     for (const TaskId id : alive_) {
@@ -101,7 +101,7 @@ void Oracle::do_due() {
     const std::int64_t end = waiting_end(task);
     return end == 0 ? kNever : end;
   };
-  // Mostly nothing is.
+  // Usually nothing is due.
   const bool any = std::any_of(alive_.begin(), alive_.end(), [&](TaskId id) {
     const OracleTask& task = tasks[id];
     return lease_end(task) <= now || backoff_end(task) <= real || delay_end(task) <= real ||
@@ -127,7 +127,7 @@ void Oracle::do_due() {
   open_bars();
 }
 
-// The attempt was cut off.
+// Ends a claim whose time has run out.
 void Oracle::expire(TaskId id) {
   OracleTask& task = tasks[id];
   const QueueSettings& settings = queue_of(task).settings;
@@ -150,7 +150,7 @@ void Oracle::expire(TaskId id) {
   come_back(id, attempt ? Cause::kAttemptTimeout : Cause::kExpired, task.token, task.session);
 }
 
-// It has waited for long enough.
+// Ends a task that has waited too long.
 void Oracle::end_wait(TaskId id) {
   OracleTask& task = tasks[id];
   task.reason.reset();

@@ -79,7 +79,7 @@ Conversation::Conversation() {
   verbs_["explain"] = [this](const Words& w) { return explain(w); };
   verbs_["restart"] = [this](const Words&) { return restart(); };
   say("term 1");
-  say("tick 10s");  // out of the grace
+  say("tick 10s");  // skip the grace period
 }
 
 std::string Conversation::say(const std::string& line) {
@@ -224,7 +224,7 @@ std::string Conversation::create(const Words& words) {
   }
   run.options = options_of(words);
   run.payload_bytes = {static_cast<std::uint32_t>(words.number("bytes", 0))};
-  // What waits for the ledger by its nature (R6).
+  // Some options require the ledger's verdict before the task is confirmed.
   run.waits = run.only_waits = run.options.waits_for_ledger();
   for (std::uint32_t i = 0; run.waits && i < run.count; ++i) {
     run.content_hash.push_back(words.number("content", 1));
@@ -345,7 +345,7 @@ std::string Conversation::give_back(const Words& words) {
   return text(std::get<SimpleOutcome>(send(member(words.at(1)).incarnation, command)).status);
 }
 
-// ---- time, looking, restarting ----
+// ---- time, queries, restarts ----
 
 std::string Conversation::tick(const Words& words) {
   for (Millis left = duration_of(words.at(1)); left > Millis(0);

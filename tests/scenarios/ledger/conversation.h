@@ -1,6 +1,6 @@
-// Conversation: a ledger that is talked to in lines of text and answers in lines of text.
+// Conversation: drives a ledger with lines of text, and returns its answers as text.
 //
-// README of conversations/ lists the verbs. Tasks are written shard.offset, tokens #counter.
+// conversations/README.md lists the verbs. Tasks are written as shard.offset, tokens as #counter.
 #pragma once
 
 #include <functional>
@@ -16,11 +16,11 @@ class Conversation {
  public:
   Conversation();
 
-  // The answer to one line: what came of it, then one indented line per grant and transition.
+  // Runs one line. Returns the outcome, then one indented line per grant and transition.
   std::string say(const std::string& line);
 
  private:
-  // The words of a line: plain ones in order, and key=value ones.
+  // A parsed line: positional words and key=value pairs.
   struct Words {
     std::vector<std::string> plain;
     std::map<std::string, std::string> named;
@@ -87,7 +87,7 @@ class Conversation {
   Ledger ledger_;
   Effects effects_;
   std::map<std::string, Member> members_;
-  // Of the last grant of a task, for operations that do not name one.
+  // The last token of each task, which is the default for operations.
   std::map<TaskId, Token> tokens_;
   std::uint64_t lives_ = 0;
   WallTime wall_{1'000'000};

@@ -1,4 +1,4 @@
-// The words of a conversation: tasks, tokens and times as text, and back.
+// Parses and prints the tasks, tokens and times of a conversation.
 #pragma once
 
 #include <string>
@@ -12,15 +12,15 @@ std::string text(TaskId id);
 std::string text(Token token);
 std::string text(const Status& status);
 
-// Each throws std::invalid_argument for what it does not understand.
+// The parsers throw std::invalid_argument on bad input.
 TaskId task_of(const std::string& word);
 Token token_of(const std::string& word);
-// "31s", "100ms", "10m", "1h".
+// Parses durations such as "31s", "100ms", "10m" and "1h".
 Millis duration_of(const std::string& word);
 FailurePolicy policy_of(const std::string& word);
 
 std::vector<std::string> split(const std::string& list);
-// Up to eight letters, readable in the id itself.
+// Packs a name of up to eight letters into an id.
 Uuid uuid_of(const std::string& name);
 
 }  // namespace baton::center::scenario

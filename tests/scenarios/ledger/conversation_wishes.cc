@@ -1,4 +1,4 @@
-// The verbs about what tasks and queues may ask for, and about what operators do.
+// The verbs for task options, queue settings and operators' actions.
 #include <algorithm>
 #include <sstream>
 #include <stdexcept>
@@ -70,7 +70,7 @@ TaskOptions Conversation::options_of(const Words& words) {
   return options;
 }
 
-// Of tasks that only the ledger confirms: what their producer is told.
+// Prints the ledger's verdicts on the records that waited for one.
 std::string Conversation::winners_text(const CreatedOutcome& outcome) {
   std::string answer;
   for (const Winner& winner : outcome.winners) {
@@ -144,7 +144,7 @@ std::string Conversation::explain(const Words& words) const {
   return found.ok() ? found.value().sentence : text(found.status());
 }
 
-// What plain tasks do not have.
+// Prints the fields that plain tasks do not have.
 std::string Conversation::wishes_text(const TaskView& view) {
   std::ostringstream out;
   if (view.started) out << " started";

@@ -1,6 +1,6 @@
-// Runs every file of conversations/: lines to say, "----", the expected answer, an empty line.
+// Runs every file in conversations/. Each step is commands, "----", the answer and an empty line.
 //
-// BATON_REWRITE=1 writes the answers of today into the files; review the diff.
+// BATON_REWRITE=1 writes the actual answers into the files; review the diff.
 #include <algorithm>
 #include <cstdlib>
 #include <filesystem>
@@ -20,7 +20,7 @@ std::string read(const std::filesystem::path& path) {
   return {std::istreambuf_iterator<char>(in), {}};
 }
 
-// The same file with today's answers.
+// Returns the file with the actual answers in place of the expected ones.
 std::string rerun(const std::string& file) {
   Conversation conversation;
   std::ostringstream out;

@@ -1,4 +1,4 @@
-// What operators do with tasks, what a claim may save, and why a task is where it is.
+// Operators' actions, checkpoints and progress, and explain.
 #include <catch2/catch.hpp>
 
 #include "tests/unit/center/ledger_driver.h"
@@ -43,7 +43,7 @@ TEST_CASE("a waiting task is cancelled at once, by whoever asks, and stays so") 
   CHECK(w.act(TaskAction::kRedrive, task) == ErrorCode::kConflict);
 }
 
-TEST_CASE("a claimed task is cancelled from anywhere: its token is dead, and its session hears") {
+TEST_CASE("cancelling a claimed task invalidates its token and notifies its session") {
   World w;
   w.world.add(w.m);
   const Grant grant = w.claim(1);
@@ -104,7 +104,7 @@ TEST_CASE("a dead task is redriven with its attempts forgotten, or discarded for
   }
 }
 
-TEST_CASE("a quarantined task is discarded for good, whoever waited for it was told before") {
+TEST_CASE("a quarantined task is discarded without notifying its dependents again") {
   World w;
   REQUIRE(w.world.set({.keep = KeepFinished::kAll}).ok());
   const TestManager n = w.world.manager(2);
@@ -125,7 +125,7 @@ TEST_CASE("a quarantined task is discarded for good, whoever waited for it was t
   const QueueView queue = w.world.ledger().list_queues("q", "", 1).queues.at(0);
   CHECK(queue.quarantined == 0);
   CHECK(queue.cancelled == 1);
-  CHECK(queue.bytes == 20);  // of the two others
+  CHECK(queue.bytes == 20);  // the two other tasks
   CHECK(w.world.ledger().live(n.shard, Offset(1), Offset(9)).runs.empty());
   CHECK(w.world.state(after) == TaskState::kBlocked);
   CHECK(w.act(TaskAction::kDiscard, task) == ErrorCode::kConflict);
@@ -159,7 +159,7 @@ TEST_CASE("one action has an outcome for each of its tasks") {
   CHECK(outcome.items[2].state == TaskState::kCancelled);
 }
 
-TEST_CASE("what a claim saved is handed to the next attempt, and goes with the task") {
+TEST_CASE("a checkpoint is handed to the next attempt, and deleted with its task") {
   World w;
   w.world.add(w.m);
   const Grant grant = w.claim(1);
@@ -194,7 +194,7 @@ TEST_CASE("what a claim saved is handed to the next attempt, and goes with the t
   CHECK(settle(Lsn(77)) == SettleVerdict::kDrop);
 }
 
-TEST_CASE("what a claim saved goes with a task that is quarantined") {
+TEST_CASE("a checkpoint is deleted when its task is quarantined") {
   World w;
   w.world.create(w.m, 1);
   const Grant grant = w.claim(1);
@@ -246,7 +246,7 @@ TEST_CASE("explain says who waits, and whether any of them could have the task")
           .ok());
   w.world.demand(w.m, 1, 2);
   CHECK(w.why(task) == ExplainCode::kBarred);
-  // A bar elsewhere, or one that is over, is no reason.
+  // An expired bar, or one on another shard, is not given as the reason.
   const TaskId one(other.shard, Offset(1));
   CHECK(w.why(one) == ExplainCode::kNoConsumer);
   REQUIRE(w.world
@@ -258,7 +258,7 @@ TEST_CASE("explain says who waits, and whether any of them could have the task")
 
 TEST_CASE("explain names tasks that wait for each other") {
   World w;
-  // A child runs after x, which waits behind y for a key, which runs after the parent.
+  // The child runs after x, x waits behind y in a series, and y runs after the parent.
   const TaskId parent = w.world.add(w.m, {}, "parents");
   w.world.demand(w.m, 1, 1, "parents", 1);
   const Grant grant = w.world.grants().at(0);

@@ -142,7 +142,7 @@ TEST_CASE_METHOD(AuditedTasks, "a task that was never created is found") {
 }
 
 TEST_CASE_METHOD(AuditedTasks, "a step that does not exist is found") {
-  CHECK(finds(step(5, kReady, kDone, Cause::kAck), "no task goes that way"));
+  CHECK(finds(step(5, kReady, kDone, Cause::kAck), "this transition is not allowed"));
 }
 
 TEST_CASE_METHOD(AuditedTasks, "a grant of a task that is delayed or quarantined is found") {

@@ -1,4 +1,4 @@
-// Bearer sessions, who is there, and what is counted of attempts.
+// Bearer sessions, presence, and the counting and timing of attempts.
 #include <catch2/catch.hpp>
 
 #include "center/core/transition_rules.h"
@@ -45,7 +45,7 @@ struct Doors : LedgerDriver {
 
 }  // namespace
 
-TEST_CASE("history names the holder, and finds what another bearer said") {
+TEST_CASE("history names the holder, and finds the operation of another bearer") {
   Doors w;
   w.create(w.m, 2);
   REQUIRE(w.show(OperationKind::kNack, w.claim()) == ErrorCode::kOk);
@@ -107,7 +107,7 @@ TEST_CASE("total attempts count failures and expiries together, whatever the que
   CHECK(w.ledger().outcome_totals() == OutcomeTotals{.created = 1, .dead = 1, .uncertain = 2});
 }
 
-TEST_CASE("only real comings and goings are told") {
+TEST_CASE("presence is reported only when it changes") {
   Doors w;
   CHECK(w.news() == "");
   w.demand(w.m, 1, 1);

@@ -1,4 +1,4 @@
-// Paged containers, each against the plain one it stands for. BATON_SEED repeats a run.
+// Compares each paged container with its standard counterpart. BATON_SEED repeats a run.
 #include <cstdlib>
 #include <map>
 #include <set>
@@ -89,14 +89,14 @@ TEST_CASE("a run set is a queue that is nearly empty or nearly full, for as long
     std::set<std::uint64_t> plain;
     std::uint64_t next = 1;
     for (int i = 0; i < 20'000; ++i) {
-      next += 1 + random.below(3);  // most are runs of their own
+      next += 1 + random.below(3);  // most values start a new run
       if (random.one_in(2)) {
         REQUIRE(set.insert(next) == plain.insert(next).second);
       } else {
         set.push_back(next, 1);
         plain.insert(next);
       }
-      if (random.one_in(50)) {  // one comes back
+      if (random.one_in(50)) {  // put a value back
         const std::uint64_t back = next - random.below(std::min<std::uint64_t>(next, 20'000));
         REQUIRE(set.insert(back) == plain.insert(back).second);
       }
@@ -116,7 +116,7 @@ TEST_CASE("a run set whose holes are filled has few runs, whatever the order was
   INFO("BATON_SEED=" << seed);
   Random random(seed);
   RunSet set;
-  std::vector<std::uint64_t> open;  // as tasks that some workers have
+  std::vector<std::uint64_t> open;  // like tasks that are still claimed
   for (std::uint64_t next = 1; next <= 200'000; ++next) {
     open.push_back(next);
     if (open.size() < 100) continue;
@@ -145,7 +145,7 @@ TEST_CASE("a run set of more than a run can count is still one set") {
   CHECK(set.memory_bytes() < 1000);
 }
 
-TEST_CASE("what a queue leaves behind keeps no pages of a paged map") {
+TEST_CASE("a paged map that is used as a queue frees its old pages") {
   PagedMap<std::uint64_t, std::uint64_t> map;
   std::size_t left = 0;
   for (std::uint64_t next = 0; next < 400'000; ++next) {
@@ -251,6 +251,6 @@ TEST_CASE("hashes are the same on every machine and differ with any change") {
 
   CHECK(hash.value() != other.value());
   CHECK(hash64(1) != hash64(2));
-  // Backoffs in logs that exist were made with these.
+  // Backoffs in existing logs depend on these values.
   CHECK(hash64(1) == 0x25cb4ec241cfa5b6ULL);
 }

@@ -1,4 +1,4 @@
-// Children and parents (R8), and tasks that run after others.
+// Parents, children and dependencies.
 #include <catch2/catch.hpp>
 
 #include "tests/unit/center/ledger_driver.h"
@@ -88,11 +88,11 @@ TEST_CASE("an ack that is repeated while the children work is the same ack") {
   --w.seq;
   CHECK(w.ack(w.parent) == ErrorCode::kOk);
   CHECK(w.world.ledger().totals().completions == 1);
-  // And a late one of the same claim, by an operation of its own, is told that it was accepted.
+  // A second ack of the same claim with a new operation number succeeds too.
   CHECK(w.ack(w.parent) == ErrorCode::kOk);
 }
 
-TEST_CASE("children that come with the completion are seen by nobody before it, and then at once") {
+TEST_CASE("pending children all start with their parent's ack") {
   World w;
   const TaskId a = w.child(true);
   const TaskId b = w.child(true);
@@ -108,7 +108,7 @@ TEST_CASE("children that come with the completion are seen by nobody before it, 
   CHECK(w.state(w.parent.task) == TaskState::kBlocked);
 }
 
-TEST_CASE("children that were to come with a completion never were when the claim ends otherwise") {
+TEST_CASE("pending children become void when the claim ends without an ack") {
   World w;
   const TaskId a = w.child(true);
   SECTION("nacked") {
@@ -121,7 +121,7 @@ TEST_CASE("children that were to come with a completion never were when the clai
   CHECK(w.world.act(TaskAction::kCancel, a).status.code() == ErrorCode::kConflict);
 }
 
-TEST_CASE("what a failed child means is the parent's to say") {
+TEST_CASE("the parent's policy decides what a failed child means") {
   World w;
   w.child();
   w.child();
@@ -134,7 +134,7 @@ TEST_CASE("what a failed child means is the parent's to say") {
     CHECK(w.world.act(TaskAction::kRedrive, w.parent.task).status.code() == ErrorCode::kConflict);
     REQUIRE(w.world.act(TaskAction::kRedrive, first.task).status.ok());
     REQUIRE(w.world.act(TaskAction::kRedrive, w.parent.task).status.ok());
-    // Its own work is done: it waits for its children, and is never handed out again.
+    // The parent was acked, so it waits for its children and is never granted again.
     CHECK(w.state(w.parent.task) == TaskState::kBlocked);
     w.world.demand(w.m, 1, 9, "parents", 1);
     for (const Grant& grant : w.world.grants()) CHECK(grant.task != w.parent.task);
@@ -175,7 +175,7 @@ TEST_CASE("what a failed child means is the parent's to say") {
   }
 }
 
-TEST_CASE("a claim has no more open children than it may") {
+TEST_CASE("the number of open children is limited") {
   World w;
   for (std::size_t i = 0; i < kChildrenMax; ++i) REQUIRE(w.child(true));
   CHECK_FALSE(w.child(true));
@@ -201,7 +201,7 @@ TEST_CASE("a task that runs after others is ready when the last of them is done"
   CHECK(w.state(w.world.add(w.m, {.after = {a, b}})) == TaskState::kReady);
 }
 
-TEST_CASE("what a failed one means for a task that runs after it is that task's to say") {
+TEST_CASE("a task's own policy decides what a failed dependency means") {
   World w;
   w.world.create(w.m, 1);
   const TaskId a(w.m.shard, Offset(2));
@@ -227,7 +227,7 @@ TEST_CASE("what a failed one means for a task that runs after it is that task's 
     w.ack(w.claim());
     CHECK(w.state(waits) == TaskState::kReady);
   }
-  // Who comes later is told what is known.
+  // A task created later sees the failure at once.
   CHECK(w.state(w.world.add(w.m, {.after = {fails}})) == TaskState::kDead);
 }
 
@@ -241,10 +241,10 @@ TEST_CASE("a task cannot run after one that cannot exist") {
   };
   refused(TaskId(ShardId(77), Offset(1)));                           // no such shard
   refused(TaskId(w.m.shard, w.world.created_hi_of(w.m.shard)));      // itself
-  CHECK(w.world.add(w.m, {.after = {TaskId(n.shard, Offset(9))}}));  // not heard of yet
+  CHECK(w.world.add(w.m, {.after = {TaskId(n.shard, Offset(9))}}));  // not reported yet
   w.world.stop(n);
   REQUIRE(w.world.tell(Incarnation(), Seal{n.shard, n.epoch, n.life, Offset(6)}).ok());
-  refused(TaskId(n.shard, Offset(6)));  // its shard ended before
+  refused(TaskId(n.shard, Offset(6)));  // beyond the end of its shard
   CHECK(w.world.add(w.m, {.after = {TaskId(n.shard, Offset(5))}}));
 }
 
@@ -258,7 +258,7 @@ TEST_CASE(
   w.kill(grants[0]);
   REQUIRE(w.world.act(TaskAction::kResume, after).status.ok());
   CHECK(w.world.view(after).blocked_on == 2);
-  // What was decided about does not count again, whatever becomes of it.
+  // A failure that an operator has dismissed never counts again.
   w.world.restart();
   REQUIRE(w.world.act(TaskAction::kRedrive, grants[0].task).status.ok());
   w.ack(w.claim());
@@ -283,7 +283,7 @@ TEST_CASE("a child that failed, was decided about and runs again is waited for l
   REQUIRE(w.world.act(TaskAction::kResume, w.parent.task).status.ok());
   w.kill(second);
   w.world.restart();
-  // Redriving the one that was decided about leaves the other's failure standing.
+  // Redriving the dismissed child does not clear the other child's failure.
   REQUIRE(w.world.act(TaskAction::kRedrive, a).status.ok());
   CHECK(w.world.view(w.parent.task).children_failed == 1);
   CHECK(w.world.view(w.parent.task).children_open == 2);
@@ -297,7 +297,7 @@ TEST_CASE("a child that failed, was decided about and runs again is waited for l
   CHECK(w.state(w.parent.task) == TaskState::kDone);
 }
 
-TEST_CASE("a death that is taken back before it was told concerns nobody") {
+TEST_CASE("a death has no effect if the task is redriven before the notice is delivered") {
   World w;
   w.world.create(w.m, 1);
   const Grant grant = w.claim();
@@ -330,7 +330,7 @@ TEST_CASE("a death that is taken back before it was told concerns nobody") {
   }
 }
 
-TEST_CASE("a child that is discarded before its death was told has failed all the same") {
+TEST_CASE("a child that is discarded before its death is announced still counts as failed") {
   World w;
   w.world.create(w.m, 1);
   const Grant other = w.claim();
@@ -338,14 +338,14 @@ TEST_CASE("a child that is discarded before its death was told has failed all th
   w.child();
   w.ack(w.parent, FailurePolicy::kIgnore);
   const Grant child = w.claim();
-  w.ack(other);  // more to tell than one entry may
+  w.ack(other);  // more notices than fit one entry
   w.kill(child);
   REQUIRE(w.world.act(TaskAction::kDiscard, child.task).status.ok());
   w.world.settle();
   CHECK(w.state(w.parent.task) == TaskState::kDone);
 }
 
-TEST_CASE("a child that dies before it is born does not live without the completion") {
+TEST_CASE("a child that dies while pending cannot run before its parent's ack") {
   World w;
   TaskOptions options;
   options.parent = w.parent.task;
@@ -365,7 +365,7 @@ TEST_CASE("a child that dies before it is born does not live without the complet
     w.ack(w.claim());
     CHECK(w.state(w.parent.task) == TaskState::kDone);
   }
-  SECTION("it never was when the claim ends otherwise") {
+  SECTION("it becomes void when the claim ends without an ack") {
     w.world.operate(w.m, 1, w.world.operation(++w.seq, OperationKind::kNack, w.parent));
     CHECK(w.world.view(child).queue.empty());
     CHECK(w.world.ledger().list_queues("q", "", 1).queues.at(0).dead == 0);
@@ -373,11 +373,11 @@ TEST_CASE("a child that dies before it is born does not live without the complet
   }
 }
 
-TEST_CASE("nothing waits for what never was") {
+TEST_CASE("a void dependency counts as failed") {
   World w;
   const TaskId child = w.child(true);
   const TaskId after_child = w.world.add(w.m, {.after = {child}});
-  // The ledger hears of the duplicate later than of the task that runs after it.
+  // The duplicate is reported after the task that depends on it.
   const TaskId duplicate(w.m.shard, Offset(w.world.created_hi_of(w.m.shard).value() + 2));
   const TaskId after_duplicate = w.world.add(w.m, {.after = {duplicate}});
   REQUIRE(w.world.add(w.m, {.key = "k"}));
@@ -397,7 +397,7 @@ TEST_CASE("a child that comes with the completion takes its idempotency key when
   };
   const TaskId child = spawn();
   REQUIRE(w.state(child) == TaskState::kPending);
-  SECTION("a child that never was leaves the key to others") {
+  SECTION("a void child leaves the key free") {
     w.world.operate(w.m, 1, w.world.operation(++w.seq, OperationKind::kNack, w.parent));
     CHECK(w.world.add(w.m, {.key = "k"}));
   }
@@ -408,7 +408,7 @@ TEST_CASE("a child that comes with the completion takes its idempotency key when
     CHECK(w.world.last_winner().task == child);
     CHECK(w.world.last_winner().duplicate);
   }
-  SECTION("whoever had the key before it is the task, and the child never was") {
+  SECTION("the child becomes void if another task took the key first") {
     const TaskId first = w.world.add(w.m, {.key = "k"});
     REQUIRE(first);
     REQUIRE(w.ack(w.parent) == ErrorCode::kOk);
@@ -418,7 +418,7 @@ TEST_CASE("a child that comes with the completion takes its idempotency key when
   }
 }
 
-TEST_CASE("a child that died unborn, and whose key is another's by then, is none of its parent's") {
+TEST_CASE("a dead pending child whose key was taken does not count for its parent") {
   World w;
   const TaskId open = w.child();
   const TaskId unborn = w.world.add(w.m, {.total_timeout = 5s,
@@ -438,7 +438,7 @@ TEST_CASE("a child that died unborn, and whose key is another's by then, is none
   CHECK(w.state(w.parent.task) == TaskState::kDone);
 }
 
-TEST_CASE("what a removed manager kept has failed for those that wait for it") {
+TEST_CASE("the tasks of a removed manager count as failed for the tasks that wait for them") {
   World w;
   const TestManager n = w.world.manager(2);
   w.world.create(n, 2);

@@ -1,3 +1,4 @@
+// A grant is made in the same entry that makes it possible.
 #include <catch2/catch.hpp>
 
 #include "tests/unit/center/ledger_driver.h"

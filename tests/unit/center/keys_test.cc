@@ -1,4 +1,4 @@
-// Idempotency keys (R6), ordering keys (R7), fairness keys and priorities.
+// Idempotency keys, ordering keys, fairness keys and priorities.
 #include <cstdlib>
 #include <map>
 
@@ -29,7 +29,7 @@ struct World {
   void nack(const Grant& grant) {
     world.operate(m, 1, world.operation(++seq, OperationKind::kNack, grant));
   }
-  // The claim of a task that session 1 has.
+  // Returns session 1's claim on the task.
   Grant held(TaskId task) {
     Grant grant;
     grant.task = task;
@@ -74,7 +74,7 @@ TEST_CASE("the same key with other content is a conflict, and makes no task") {
   CHECK(w.claim(5).size() == 1);
 }
 
-TEST_CASE("a key is of its queue") {
+TEST_CASE("each queue has its own idempotency keys") {
   World w;
   CHECK(w.world.add(w.m, {.key = "k"}, "a"));
   CHECK(w.world.add(w.m, {.key = "k"}, "b"));
@@ -95,10 +95,10 @@ TEST_CASE("a key is remembered for its window, and no more of them than the queu
 
   CHECK(w.world.add(w.m, {.key = "c"}));
   CHECK(w.world.ledger().find_queue("q").value().keys == 2);
-  CHECK(w.world.add(w.m, {.key = "b"}));  // pushed out by the third
+  CHECK(w.world.add(w.m, {.key = "b"}));  // evicted by the third key
 }
 
-TEST_CASE("a queue that is to remember fewer keys comes down to that, a few with each new one") {
+TEST_CASE("a lowered key_count takes effect gradually, with each new key") {
   World w;
   for (char key = 'a'; key < 'a' + 12; ++key) REQUIRE(w.world.add(w.m, {.key = {key}}));
   REQUIRE(w.world.set({.key_count = 3}).ok());
@@ -106,13 +106,13 @@ TEST_CASE("a queue that is to remember fewer keys comes down to that, a few with
   CHECK(w.world.add(w.m, {.key = "new-1"}));
   w.world.restart();
   CHECK(w.world.ledger().find_queue("q").value().keys == 9);
-  CHECK_FALSE(w.world.add(w.m, {.key = "e"}));  // not yet pushed out
+  CHECK_FALSE(w.world.add(w.m, {.key = "e"}));  // not evicted yet
   CHECK(w.world.add(w.m, {.key = "a"}));
   CHECK(w.world.add(w.m, {.key = "e"}));
   CHECK(w.world.ledger().find_queue("q").value().keys == 3);
 }
 
-TEST_CASE("the key of a task that failed names it still, or is free, as the queue says now") {
+TEST_CASE("the current failed_keys setting decides whether a failed task keeps its key") {
   World w;
   REQUIRE(w.world.set({.max_attempts = 1, .keep = KeepFinished::kNone}).ok());
   const TaskId first = w.world.add(w.m, {.key = "k"});
@@ -135,13 +135,13 @@ TEST_CASE("the key of a task that failed names it still, or is free, as the queu
                                                                : TaskState::kCancelled));
 
   REQUIRE(w.world.set({.failed_keys = FailedKeys::kFree}).ok());
-  const TaskId second = w.world.add(w.n, {.key = "k"}, "q", 8);  // of other content, too
+  const TaskId second = w.world.add(w.n, {.key = "k"}, "q", 8);  // even with other content
   REQUIRE(second);
   w.world.restart();
   CHECK_FALSE(w.world.add(w.m, {.key = "k"}, "q", 8));
   CHECK(w.world.last_winner().task == second);
 
-  // The first may live again: the key is the second's.
+  // The first task can be redriven, but the second keeps the key.
   if (end != "dead") return;
   REQUIRE(w.world.act(TaskAction::kRedrive, first).status.ok());
   CHECK_FALSE(w.world.add(w.m, {.key = "k"}, "q", 8));
@@ -157,7 +157,7 @@ TEST_CASE("where keys of failed tasks are free, one that was redriven has its ke
   CHECK_FALSE(w.world.add(w.m, {.key = "k"}));
   CHECK(w.world.last_winner().task == first);
   w.ack(w.claim(2).at(0));
-  CHECK_FALSE(w.world.add(w.m, {.key = "k"}));  // done is no failure
+  CHECK_FALSE(w.world.add(w.m, {.key = "k"}));  // a done task keeps its key
 }
 
 TEST_CASE("a child that comes with a completion may take the key of a task that failed meanwhile") {
@@ -187,12 +187,12 @@ TEST_CASE("a key that is over its window and comes again names the new task only
   const TaskId again = w.world.add(w.m, {.key = "l"});
   REQUIRE(again);
   w.world.restart();
-  // Its older place is remembered still, and means nothing, also when the window is longer.
+  // The key's old entry is still stored but has no effect, even with a longer window.
   CHECK(w.world.ledger().find_queue("q").value().keys == 9);
   REQUIRE(w.world.set({.key_window = 600s}).ok());
   CHECK_FALSE(w.world.add(w.n, {.key = "l"}));
   CHECK(w.world.last_winner().task == again);
-  // All that is older goes, and it stays.
+  // The reused key outlives all older entries.
   w.world.pass(541s);
   for (char key = 'm'; key < 'm' + 4; ++key) REQUIRE(w.world.add(w.m, {.key = {key}}));
   CHECK(w.world.ledger().find_queue("q").value().keys == 5);
@@ -217,7 +217,7 @@ TEST_CASE("a produce with a key that is repeated under its number gives the same
   const Winner again = w.world.create(w.n, {run}).winners.at(0);
   CHECK(again.task == first.task);
 
-  // Resolved, it makes no new task, whatever still arrives.
+  // Once the number is resolved, a late record makes no new task.
   REQUIRE(w.world.tell(w.m.incarnation, ProducerDone{producer_of(1), ProducerSeq(2)}).ok());
   run.only_waits = true;
   run.maybe_at.clear();
@@ -265,7 +265,7 @@ TEST_CASE("a task keeps its ordering key while it backs off; cancelled and dead 
 
   REQUIRE(w.world.act(TaskAction::kCancel, b).status.ok());
   CHECK(w.world.state(c) == TaskState::kClaimed);
-  // Redriven: it goes to the end of the series.
+  // The redriven task goes to the end of the series.
   REQUIRE(w.world.act(TaskAction::kRedrive, a).status.ok());
   CHECK(w.world.state(a) == TaskState::kBlocked);
   w.world.restart();
@@ -330,7 +330,8 @@ TEST_CASE("a task that died in the series of its key comes back to the end of it
   CHECK(order == std::vector<TaskId>{a, c, b});
 }
 
-TEST_CASE("a series of more ended tasks than an entry may touch is followed to its first live one") {
+TEST_CASE(
+    "a series of more ended tasks than an entry may touch is followed to its first live one") {
   World w;
   const TaskId a = w.ordered("k", w.m);
   std::vector<TaskId> series;
@@ -341,7 +342,7 @@ TEST_CASE("a series of more ended tasks than an entry may touch is followed to i
   REQUIRE(w.world.state(a) == TaskState::kDone);
   REQUIRE(w.world.ledger().wants_continue());
   CHECK(w.world.ledger().explain(series.back()).value().because == ExplainCode::kOrderKey);
-  // Who comes meanwhile stands behind them.
+  // A task created in the meantime waits behind them.
   const TaskId late = w.ordered("k", w.m);
   CHECK(w.world.state(late) == TaskState::kBlocked);
   w.world.restart();
@@ -350,14 +351,14 @@ TEST_CASE("a series of more ended tasks than an entry may touch is followed to i
   CHECK(w.world.state(late) == TaskState::kBlocked);
 }
 
-TEST_CASE("a key whose dead holder alone names it is handed on behind a long series of the gone") {
+TEST_CASE("a dead holder's key is passed on across a long series of stale entries") {
   World w;
   REQUIRE(w.world.set({.max_attempts = 1, .ordered = true}).ok());
   w.world.create(w.m, 1);
   const Grant holder = w.claim(1).at(0);
   for (int i = 0; i < 3; ++i) w.world.create(w.m, 3000);
   REQUIRE(w.world.ask<PurgeOutcome>(Incarnation(), Purge{"q"}).status.ok());
-  // The claim ends while the series still has more of the gone than an entry may touch.
+  // The claim ends while the series has more stale entries than one entry may touch.
   w.nack(holder);
   CHECK(w.world.state(holder.task) == TaskState::kDead);
   w.world.settle();
@@ -367,12 +368,12 @@ TEST_CASE("a key whose dead holder alone names it is handed on behind a long ser
   CHECK(w.claim(2).size() == 1);
 }
 
-TEST_CASE("a series forgets those who left it, and keeps the others in their order") {
+TEST_CASE("a series drops stale entries and keeps the other tasks in order") {
   World w;
   REQUIRE(w.world.set({.keep_count = 0, .ordered = true}).ok());
   w.world.create(w.m, 1);
   const Grant holder = w.claim(1).at(0);
-  // Three that stay, far from each other, and one that comes again further back.
+  // Three tasks stay, far apart, and one is redriven to a later place.
   const TaskId first = w.world.add(w.m);
   w.world.create(w.m, 3000);
   const TaskId again = w.world.add(w.m);
@@ -457,7 +458,7 @@ TEST_CASE("fairness keys share by their weights, those without a key among them"
   w.world.restart();
   for (const Grant& grant : w.claim(100)) ++served[w.world.view(grant.task).fair_key];
   CHECK(served["three"] == 60);
-  // Equals take turns: at no time is one more than a turn ahead.
+  // Keys of equal weight alternate, so neither is ever more than one turn ahead.
   CHECK(std::abs(served["one"] - 20) <= 1);
   CHECK(std::abs(served[""] - 20) <= 1);
 }
@@ -492,7 +493,7 @@ TEST_CASE("a fairness key has no more claims at once than its queue allows") {
   CHECK(w.world.grants().size() == 2);
 }
 
-TEST_CASE("a new limit of fairness keys comes to more of them than one entry may touch") {
+TEST_CASE("a new max_per_fair_key is applied to more keys than one entry may touch") {
   World w;
   REQUIRE(w.world.set({.max_per_fair_key = 1}).ok());
   std::vector<TaskId> waits;
@@ -507,7 +508,7 @@ TEST_CASE("a new limit of fairness keys comes to more of them than one entry may
   REQUIRE(w.world.set({.max_per_fair_key = 2}).ok());
   REQUIRE(w.world.ledger().wants_continue());
   w.world.restart();
-  // Nothing is granted by the old limit meanwhile.
+  // Nothing is granted under the old limit in the meantime.
   CHECK(w.claim(4).empty());
   CHECK(w.world.ledger().explain(waits[1]).value().because == ExplainCode::kFairKeyLimit);
   w.world.send(Incarnation(), Continue{});

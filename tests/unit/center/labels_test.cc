@@ -1,4 +1,4 @@
-// Types and names of tasks, what transitions say of them, and the queue that keeps everything.
+// Types and names of tasks, their use in transitions, and retention in the default queue.
 #include <catch2/catch.hpp>
 
 #include "tests/unit/center/ledger_driver.h"
@@ -22,7 +22,7 @@ CreatedRun labelled(std::uint32_t count, std::string queue, std::string type = "
 
 }  // namespace
 
-TEST_CASE("a transition names queue and type, also when both went in its entry") {
+TEST_CASE("a transition has its queue and type even if both are deleted in its entry") {
   LedgerDriver world;
   world.create(world.manager(1), {labelled(2, "q", "a", "x"), labelled(1, "q", "a", "y"),
                                   labelled(1, "q", "b"), labelled(1, "q")});
@@ -57,7 +57,7 @@ TEST_CASE("tasks of one type and name cost less than a tenth of a byte more than
   CHECK(growth(labelled(1000, "q", "mail", "news")) < growth(labelled(1000, "q")) + 10'000);
 }
 
-TEST_CASE("a name goes with the last row that has it") {
+TEST_CASE("a name is freed with the last row that has it") {
   LedgerDriver world;
   const TestManager m = world.manager(1);
   const auto is_stored = [&] {

@@ -1,5 +1,4 @@
-// LedgerDriver: a ledger with managers, sessions and producers that a test talks about by small
-// numbers.
+// LedgerDriver: drives a ledger in tests. Managers, sessions and producers are small numbers.
 #pragma once
 
 #include <string>
@@ -20,7 +19,7 @@ inline ProducerId producer_of(std::uint64_t n) { return ProducerId(uuid_of(1000 
 inline StoreId store_of(std::uint64_t n) { return StoreId(uuid_of(2000 + n)); }
 inline Life life_of(std::uint64_t n) { return Life(uuid_of(3000 + n)); }
 
-// What a test has to know of one manager.
+// The identity of one manager.
 struct TestManager {
   std::string name;
   StoreId store;
@@ -32,18 +31,18 @@ struct TestManager {
 
 class LedgerDriver {
  public:
-  // Its entries are applied by `rules`.
+  // Entries use the given rules.
   explicit LedgerDriver(Rules rules = kRulesNewest) : rules_(rules) {
     send(Incarnation(), TermStart{Term(1), ClusterId(uuid_of(7))});
-    // Out of the grace after the start, so that tests of leases need not think of it.
+    // Skip the grace period, so that tests of leases can ignore it.
     for (int i = 0; i < 10; ++i) tick(Millis(1000));
   }
 
-  // A newer center goes on with this ledger.
+  // Switches to the newest rules, as an upgraded center does.
   void upgrade() { rules_ = kRulesNewest; }
 
   Ledger& ledger() { return ledger_; }
-  // Effects of the entry applied last.
+  // Returns the effects of the last entry.
   [[nodiscard]] const Effects& effects() const { return effects_; }
   [[nodiscard]] const std::vector<Grant>& grants() const { return effects_.grants; }
   [[nodiscard]] const std::vector<Entry>& log() const { return log_; }
@@ -51,14 +50,15 @@ class LedgerDriver {
   const Effects& apply(std::vector<Batch> batches) {
     log_.push_back(Entry{ledger_.index().next(), std::move(batches), rules_, clock_});
     effects_ = ledger_.apply(log_.back());
-    // Whatever a test is about, no promise may be broken on the way.
+    // Audit every entry of every test.
     if (auditor_.check(log_.back().index, effects_.transitions) != 0) {
       FAIL_CHECK(auditor_.last().what);
     }
     return effects_;
   }
 
-  // One command in an entry of its own; its outcome (which is gone when the batch was refused).
+  // Applies one command in its own entry. Returns its outcome, or the error if the batch was
+  // refused.
   Outcome send(Incarnation from, Command command) {
     apply({Batch{from, {std::move(command)}}});
     if (!effects_.batches[0].status.ok()) return SimpleOutcome{effects_.batches[0].status};
@@ -74,7 +74,7 @@ class LedgerDriver {
 
   // ---- managers ----
 
-  // Enrolled and registered; number n has store n, name "m<n>".
+  // Enrolls and registers a manager with store n and the name "m<n>".
   TestManager manager(std::uint64_t n) {
     TestManager manager;
     manager.name = "m" + std::to_string(n);
@@ -84,7 +84,7 @@ class LedgerDriver {
     start(manager, n * 100);
     return manager;
   }
-  // The next life of its process. The one before must be offline.
+  // Registers the manager's next life. The previous one must be offline.
   RegisterOutcome start(TestManager& manager, std::uint64_t life) {
     const Offset created_hi = created_hi_of(manager.shard);
     Register command{manager.shard, manager.store, manager.epoch.next(),  life_of(life),
@@ -123,8 +123,8 @@ class LedgerDriver {
     return ask<CreatedOutcome>(manager.incarnation, command);
   }
 
-  // One task with these options; one that waits for the ledger gets `content` as its hash. None:
-  // refused, or a duplicate (last_winner says of what).
+  // Creates one task. `content` is its hash if it waits for the ledger's verdict. Returns no task
+  // if it is refused or a duplicate; see last_winner().
   TaskId add(const TestManager& manager, TaskOptions options = {}, const std::string& queue = "q",
              std::uint64_t content = 7, std::uint32_t bytes = 10) {
     CreatedRun run;
@@ -159,7 +159,7 @@ class LedgerDriver {
     return ask<ActOutcome>(Incarnation(), ActOn{action, {task}, reason}).items.at(0);
   }
 
-  // Goes on with a ledger that was restored from a snapshot of this one.
+  // Replaces the ledger with one restored from its snapshot.
   void restart() {
     std::vector<std::string> pages;
     const auto snapshot = ledger_.snapshot();
@@ -171,7 +171,7 @@ class LedgerDriver {
     REQUIRE(auditor_.disagreement(ledger_) == "");
     ledger_ = std::move(restored).value();
   }
-  // Work that entries were not allowed to finish.
+  // Applies Continue entries until no work is left.
   void settle() {
     for (int i = 0; i < 10'000 && ledger_.wants_continue(); ++i) send(Incarnation(), Continue{});
     REQUIRE_FALSE(ledger_.wants_continue());
@@ -216,14 +216,14 @@ class LedgerDriver {
     wall_.ms += elapsed.count();
     send(Incarnation(), Tick{elapsed, wall_});
   }
-  // A center leads from now on, whose machine's clocks say this; so does every entry that follows.
+  // Starts a new term with these clock readings. All later entries have a clock reading.
   void lead(std::uint64_t boot, Millis clock, WallTime wall) {
     clock_.reset();
     REQUIRE(tell(Incarnation(), TermStart{Term(2), {}, uuid_of(boot), clock, wall}).ok());
     clock_ = clock;
     wall_ = wall;
   }
-  // Time passes, and nothing ticks. REQUIRES: lead().
+  // Advances the clocks without a tick. REQUIRES: lead() was called.
   void wait(Millis time) {
     *clock_ += time;
     wall_.ms += time.count();
@@ -231,7 +231,7 @@ class LedgerDriver {
   void set_wall(WallTime wall) { wall_ = wall; }
   [[nodiscard]] WallTime wall() const { return wall_; }
 
-  // Ticks of a second each.
+  // Advances time in ticks of one second.
   void pass(Millis time) {
     for (; time > Millis(1000); time -= Millis(1000)) tick(Millis(1000));
     tick(time);

@@ -1,4 +1,4 @@
-// Looking: lists in pages, live offsets.
+// Queries: paged lists, lookups and live offsets.
 #include <catch2/catch.hpp>
 
 #include "tests/unit/center/ledger_driver.h"

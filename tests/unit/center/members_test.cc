@@ -1,4 +1,4 @@
-// R2, R9, R13: who is a member, and what his lives may do.
+// Enrolling, registering, sealing and removing managers and shards.
 #include <catch2/catch.hpp>
 
 #include "tests/unit/center/ledger_driver.h"
@@ -82,7 +82,7 @@ TEST_CASE(
   CHECK(result_of(world, late) == RegisterResult::kBehind);
   Register unaware = next_register(world, m, 3);
   unaware.created_hi_seen = Offset(2);
-  unaware.crc_below = 8;  // of another record than the ledger would compare it with
+  unaware.crc_below = 8;  // belongs to a different record than the ledger's CRC
   CHECK(result_of(world, unaware) == RegisterResult::kExpected);
 
   CHECK(world.start(m, 4).result == RegisterResult::kRegistered);
@@ -147,13 +147,13 @@ TEST_CASE(
   CHECK(world.grants().size() == 2);
 }
 
-TEST_CASE("what the store of a sealed shard still has is reported by its owner, and no more") {
+TEST_CASE("a sealed shard may report only the records that its store still has") {
   LedgerDriver world;
   TestManager m = world.manager(1);
   const TestManager other = world.manager(2);
   world.create(m, 2);
   world.stop(m);
-  // The store ends at 5: confirmed up to there, reported up to 3; 5 to 7 are lost.
+  // The store ends at offset 5 and has reported up to 3. Offsets 5 to 7 are lost.
   REQUIRE(world.tell(Incarnation(), Report{m.shard, Offset(8)}).ok());
   REQUIRE(result_of(world, next_register(world, m, 2)) == RegisterResult::kRolledBack);
   REQUIRE(world.tell(Incarnation(), Seal{m.shard, m.epoch, m.life, Offset(5)}).ok());

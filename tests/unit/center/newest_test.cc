@@ -24,7 +24,7 @@ struct Listed : LedgerDriver {
     REQUIRE(create(at, {run}).status.ok());
     return task;
   }
-  // Goes on where the last page ended, and begins anew after the last.
+  // Returns the next page, and starts over after the last.
   Ids page(std::size_t limit = 100, const std::string& queue = "") {
     const TaskPage found =
         ledger().list_newest(queue, TaskState::kNone, filter, cursor, limit).value();
@@ -53,7 +53,7 @@ TEST_CASE("pages go from new to old over queues and shards, whatever happens bet
   CHECK(w.page(100, "nobody").empty());
 
   CHECK(w.page(2) == Ids{d, c});
-  w.store(w.n, 15);  // by a clock that was set back
+  w.store(w.n, 15);  // the clock was set back
   w.store(w.manager(3), 60);
   w.send(Incarnation(), Purge{"gone"});
   w.restart();
@@ -68,7 +68,7 @@ TEST_CASE("pages go from new to old over queues and shards, whatever happens bet
   }
 }
 
-TEST_CASE("each filter of the newest tasks lets its own pass") {
+TEST_CASE("each filter of the newest tasks returns only matching tasks") {
   Listed w;
   const TaskId running = w.store(w.m, 10, {.type = "mail", .name = "welcome Ann"});
   const TaskId claimed = w.store(w.m, 20, {.type = "mailing"});

@@ -1,4 +1,4 @@
-// R12, R13: which task, which line.
+// The order of grants: which line gets which task.
 #include <catch2/catch.hpp>
 
 #include "tests/unit/center/ledger_driver.h"

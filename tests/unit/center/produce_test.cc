@@ -1,4 +1,4 @@
-// R1, R5, R6: what exists, and that it exists once.
+// Creating tasks, and deduplicating them by producer number.
 #include <catch2/catch.hpp>
 
 #include "tests/unit/center/ledger_driver.h"
@@ -51,7 +51,7 @@ TEST_CASE("created is applied from created_hi on; what is known is ignored, a ga
   CHECK(world.ask<CreatedOutcome>(m.incarnation, old).status.code() == ErrorCode::kConflict);
 }
 
-TEST_CASE("what was damaged before it was reported is quarantined from the start") {
+TEST_CASE("a task that was damaged before it was reported starts as quarantined") {
   LedgerDriver world;
   TestManager m = world.manager(1);
   world.attach(m, 1);
@@ -75,7 +75,7 @@ TEST_CASE("what was damaged before it was reported is quarantined from the start
   CHECK(world.create(m, 1).created_hi == Offset(4));
 }
 
-TEST_CASE("a store whose last reported record was unreadable need not prove itself by it") {
+TEST_CASE("register skips the CRC check if the last reported record was unreadable") {
   LedgerDriver world;
   TestManager m = world.manager(1);
   CreatedRun damaged;
@@ -89,7 +89,7 @@ TEST_CASE("a store whose last reported record was unreadable need not prove itse
   CHECK(world.start(m, 2).result == RegisterResult::kRegistered);
 }
 
-TEST_CASE("a name is interned once and its id told") {
+TEST_CASE("a queue name is interned once and its id is returned") {
   LedgerDriver world;
   const TestManager m = world.manager(1);
   const auto outcome = world.create(m, 1, "mail");
@@ -168,8 +168,8 @@ TEST_CASE(
   CHECK(world.ledger().find(TaskId(m.shard, Offset(1))).value().state == TaskState::kDone);
   CHECK(ready(world) == 1);
 
-  // The next life of m has reported all that it had: nothing late can come, and nothing is
-  // remembered.
+  // m has restarted and reported all its records. No late one can arrive, so the number is
+  // forgotten.
   world.stop(m);
   world.start(m, 5);
   world.create(m, {plain(1, 1, 1)});
@@ -201,7 +201,7 @@ TEST_CASE("a moved number that its producer has resolved makes no new task") {
   REQUIRE(world.tell(m.incarnation, ProducerDone{producer_of(1), ProducerSeq(9)}).ok());
   const auto outcome = world.create(m, {moved(1, 3, {})});
   CHECK(outcome.winners.at(0).code == ErrorCode::kNotFound);
-  world.create(m, {plain(1, 4, 1)});  // a plain one was confirmed, it must exist
+  world.create(m, {plain(1, 4, 1)});  // a plain record was confirmed, so it must become a task
   CHECK(ready(world) == 1);
 }
 

@@ -1,4 +1,4 @@
-// Queues that nobody uses any more are removed.
+// Removing queues, and running out of queue ids.
 #include "center/core/queue_removal.h"
 
 #include <catch2/catch.hpp>
@@ -71,7 +71,7 @@ TEST_CASE("a queue in which all has finished is removed, with its settings, keys
   CHECK(w.world.view(again).queue == "q");
 }
 
-TEST_CASE("what is in the way of a removal is said, and nothing is changed") {
+TEST_CASE("a refused removal lists what uses the queue, and changes nothing") {
   World w;
   CHECK(w.remove("q").code() == ErrorCode::kNotFound);
   REQUIRE(w.world.set({.max_attempts = 1}).ok());
@@ -114,7 +114,7 @@ TEST_CASE("a manager that knows a removed queue by its id makes it anew, and hea
   CHECK(w.world.ledger().find_queue("q").value().queue.ready == 1);
 }
 
-TEST_CASE("a queue that keeps very much is gone at once, and what it kept goes bit by bit") {
+TEST_CASE("a large queue is removed at once, and its contents are deleted gradually") {
   World w;
   constexpr std::uint32_t kKeys = 5'000;
   for (std::uint32_t i = 0; i < kKeys; ++i) REQUIRE(w.world.add(w.m, {.key = std::to_string(i)}));
@@ -145,7 +145,7 @@ TEST_CASE("other queues go on beside one that was removed") {
 
 namespace {
 
-// The tables alone, with a manager and a session, so that ids can be used up quickly.
+// Bare tables with a manager and a session, so that a test can use up the queue ids quickly.
 struct BareWorld {
   explicit BareWorld(QueueTable queues) {
     tables.queues = std::move(queues);
@@ -206,7 +206,7 @@ TEST_CASE("confirmed tasks of a queue that cannot be made are in lost+found") {
   w.create("a");
   CHECK(w.tables.queues[w.tables.queues.find("a")].ready == 2);
 
-  // They always have a place.
+  // Confirmed tasks always get a queue.
   REQUIRE(apply_purge(w.work, {"lost+found"}).tasks == 2);
   CHECK(apply_remove_queue(w.work, {"lost+found"}).status.code() == ErrorCode::kConflict);
 }

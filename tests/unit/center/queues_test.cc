@@ -1,4 +1,4 @@
-// Settings of queues and what they bring about: pause, limits, retention, purge, weights (R22).
+// Queue settings and their effects: pauses, limits, retention, purges and weights.
 #include <catch2/catch.hpp>
 
 #include "tests/unit/center/ledger_driver.h"
@@ -181,8 +181,8 @@ TEST_CASE("a purge cancels what waits, and neither what is claimed nor what come
 
   const auto purged = w.world.ask<PurgeOutcome>(Incarnation(), Purge{"q"});
   CHECK(purged.status.ok());
-  CHECK(purged.tasks == 10'001);  // the delayed one, too
-  // It takes several entries; meanwhile nothing is granted, and what comes is spared.
+  CHECK(purged.tasks == 10'001);  // includes the delayed task
+  // The purge takes several entries. It blocks grants meanwhile, and spares new tasks.
   const TaskId later = w.world.add(w.m, {});
   w.world.demand(w.m, 1, 2);
   CHECK(w.world.grants().empty());
@@ -199,7 +199,7 @@ TEST_CASE("a purge cancels what waits, and neither what is claimed nor what come
         ErrorCode::kNotFound);
 }
 
-TEST_CASE("what managers may store of a limited queue is never more than its limit together") {
+TEST_CASE("the capacity lent to all managers never exceeds the queue's limit") {
   World w;
   const TestManager n = w.world.manager(2);
   REQUIRE(w.world.set({.max_tasks = 100}).ok());
@@ -212,15 +212,15 @@ TEST_CASE("what managers may store of a limited queue is never more than its lim
   CHECK(borrow(n, 0, 50) == 30);
   CHECK(borrow(n, 30, 50) == 30);
   w.world.restart();
-  // Repeated: the same. What was stored is a task now, and the rest is still lent.
+  // Repeating the request changes nothing. Reported tasks count for the queue; the rest stays lent.
   CHECK(borrow(w.m, 50, 50) == 50);
   w.world.create(w.m, 50);
   CHECK(borrow(n, 30, 31) == 30);
-  // Given back, or dead with its manager's life.
+  // Capacity becomes free when it is returned, or when its manager restarts.
   CHECK(borrow(n, 10, 10) == 10);
   CHECK(borrow(w.m, 0, 100) == 20);
   CHECK(w.world.ledger().list_rules("", 10).rules.size() == 1);
-  // How large a payload may be is told with every change; how many tasks is the ledger's business.
+  // Managers are sent every change of max_bytes, but not the value of max_tasks.
   REQUIRE(w.world.set({.max_bytes = 5}).ok());
   CHECK(w.world.effects().rules == std::vector<QueueRule>{{"q", false, true, 5}});
   REQUIRE(w.world.set({.max_bytes = 6}).ok());
@@ -242,7 +242,7 @@ TEST_CASE("a session that waits on two queues gets from each in proportion to it
   CHECK(of_a == 30);
 }
 
-TEST_CASE("more finished rows than an entry may touch go all the same when fewer are to be kept") {
+TEST_CASE("a lowered limit deletes more finished rows than one entry may touch") {
   World w;
   REQUIRE(w.world.set({.keep = KeepFinished::kAll}).ok());
   for (int i = 0; i < 3; ++i) w.world.create(w.m, 4096);

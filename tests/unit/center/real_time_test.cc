@@ -1,5 +1,5 @@
-// R15: what people ask for as a length of time lasts that long, whatever calendars say, whether
-// anything ticks, and through a time without a center.
+// Delays, backoffs and pauses last as long as requested, regardless of wall clocks, ticks and
+// outages of the center.
 #include <catch2/catch.hpp>
 
 #include "tests/unit/center/ledger_driver.h"
@@ -11,9 +11,9 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr WallTime kNoon{1'010'000};  // what the driver has come to
+constexpr WallTime kNoon{1'010'000};  // the driver's wall clock after set-up
 
-// A center that has just begun to lead, an hour after its machine was started.
+// A center that has just become leader, an hour after its machine booted.
 struct World : LedgerDriver {
   World() {
     m = manager(1);
@@ -31,7 +31,7 @@ struct World : LedgerDriver {
   TestManager m;
 };
 
-// A task that failed and is to be tried again in ten seconds.
+// Returns a task that has failed and will be retried in ten seconds.
 TaskId backing_off(World& w) {
   w.attach(w.m, 1);
   w.demand(w.m, 1, 1);
@@ -44,7 +44,7 @@ TaskId backing_off(World& w) {
 
 }  // namespace
 
-TEST_CASE("a delay lasts as long as it says, to the millisecond, from when it is heard of") {
+TEST_CASE("a delay is exact to the millisecond, counted from the report of the task") {
   World w;
   w.wait(5h);  // nothing has ticked since
   const TaskId task = w.add(w.m, {.delay = 8s});
@@ -56,7 +56,7 @@ TEST_CASE("a delay lasts as long as it says, to the millisecond, from when it is
   CHECK(w.after(1ms, task) == TaskState::kReady);
 }
 
-TEST_CASE("calendars that are set change no delay, but when a time of the calendar comes") {
+TEST_CASE("setting the wall clock affects not_before, but not delays") {
   World w;
   const TaskId delay = w.add(w.m, {.delay = 60s});
   const TaskId at = w.add(w.m, {.not_before = WallTime{kNoon.ms + 60'000}});
@@ -77,19 +77,19 @@ TEST_CASE("a delay goes on while there is no center") {
   const TaskId task = w.add(w.m, {.delay = 60s});
   const TaskId failed = backing_off(w);
 
-  SECTION("its machine ran on: its clock says for how long, whatever its calendar says") {
+  SECTION("without a reboot, the monotonic clock measures the outage") {
     w.lead(1, 1h + 59s, WallTime{kNoon.ms - 500'000});
     CHECK(w.after(0s, failed) == TaskState::kReady);
     CHECK(w.after(999ms, task) == TaskState::kDelayed);
     CHECK(w.after(1ms, task) == TaskState::kReady);
   }
-  SECTION("its machine started anew: its calendar does") {
+  SECTION("after a reboot, the wall clock measures the outage") {
     w.lead(2, 20s, WallTime{kNoon.ms + 59'000});
     CHECK(w.after(0s, failed) == TaskState::kReady);
     CHECK(w.after(999ms, task) == TaskState::kDelayed);
     CHECK(w.after(1ms, task) == TaskState::kReady);
   }
-  SECTION("that went back meanwhile: time does not") {
+  SECTION("real time does not go back with the wall clock") {
     w.lead(2, 20s, WallTime{kNoon.ms - 59'000});
     CHECK(w.after(9'999ms, failed) == TaskState::kDelayed);
     CHECK(w.after(1ms, failed) == TaskState::kReady);
@@ -98,9 +98,9 @@ TEST_CASE("a delay goes on while there is no center") {
   }
 }
 
-TEST_CASE("a calendar that was always wrong by as much tells rightly for how long nobody led") {
+TEST_CASE("a wall clock with a constant error measures an outage correctly") {
   World w;
-  w.send(Incarnation(), Tick{0ms, kNoon, 300s});  // ours is five minutes ahead of the others
+  w.send(Incarnation(), Tick{0ms, kNoon, 300s});  // the center's clock is five minutes ahead
   const TaskId task = w.add(w.m, {.delay = 60s});
   w.lead(2, 20s, WallTime{kNoon.ms + 300'000 + 10'000});
   w.set_wall(WallTime{kNoon.ms + 10'000});
@@ -115,7 +115,7 @@ TEST_CASE("a backoff counts no idle time twice and none too little") {
   CHECK(w.after(1ms, task) == TaskState::kReady);
 }
 
-TEST_CASE("a pause for so long ends then; what is shown of it is a time") {
+TEST_CASE("a pause with a duration ends on time, and is shown as a calendar time") {
   World w;
   w.wait(1h);
   REQUIRE(w.set({.paused = true, .paused_until = WallTime{1}, .paused_for = 10s}).ok());
@@ -145,7 +145,7 @@ TEST_CASE("an idempotency key is remembered for its window, also where nothing t
   REQUIRE(w.set({.key_window = 1h}).ok());
   const TaskId first = w.add(w.m, {.key = "nightly"});
   REQUIRE(first);
-  w.lead(1, 10h, w.wall());  // what came while nobody led is still to be judged
+  w.lead(1, 10h, w.wall());  // retries sent during the outage must still be recognized
   w.wait(59min);
   CHECK_FALSE(w.add(w.m, {.key = "nightly"}));
   w.wait(2min);
@@ -163,7 +163,7 @@ TEST_CASE("where only delays wait a tick is wanted when the first is over, and n
   CHECK(plan.clock_deadline == 1h + 7s);
 }
 
-// What a service does that has nothing else to do: it ticks when the plan says so, and only then.
+// Simulates an idle service, which ticks only when the tick plan requires it.
 std::size_t idle_for(World& w, Millis length) {
   const Millis end = w.ledger().clock() + length;
   std::size_t ticks = 0;
@@ -177,7 +177,7 @@ std::size_t idle_for(World& w, Millis length) {
   return ticks;
 }
 
-TEST_CASE("what was idle before a restart is no outage for an idempotency key") {
+TEST_CASE("idle time before a restart counts towards the window of an idempotency key") {
   World w;
   REQUIRE(w.set({.key_window = 12h}).ok());
   REQUIRE(w.add(w.m, {.key = "nightly"}));
@@ -217,7 +217,7 @@ TEST_CASE("delays and other wishes of one task, and a restored ledger, keep thei
   CHECK(w.after(1ms, far) == TaskState::kReady);
 }
 
-TEST_CASE("what 0.1.0 put off in lease time goes on where it stood") {
+TEST_CASE("a wait that 0.1.0 began in lease time continues after an upgrade") {
   Ledger ledger;
   LedgerDriver old(Rules::k1);
   const TestManager m = old.manager(1);
@@ -241,7 +241,7 @@ TEST_CASE("what 0.1.0 put off in lease time goes on where it stood") {
       one->apply({one->index().next(), {{Incarnation(), {std::move(command)}}}, Rules::k2, clock});
     };
     CHECK(one->find(nack.task).value().ready_in == 6s);
-    // The center was exchanged for a newer one, which took two seconds.
+    // Upgrading the center takes two seconds.
     const WallTime wall{old.wall().ms + 2000};
     apply(TermStart{Term(2), {}, uuid_of(1), 1h, wall}, {});
     CHECK(one->find(nack.task).value().ready_in == 4s);

@@ -1,4 +1,4 @@
-// R9, R10, R11: sessions, credit, operations.
+// Sessions, credit and operations.
 #include <catch2/catch.hpp>
 
 #include "tests/unit/center/ledger_driver.h"
@@ -23,7 +23,7 @@ TaskState state_of(LedgerDriver& world, TaskId task) {
   return world.ledger().find(task).value().state;
 }
 
-// Two tasks claimed by session 1 at manager m, another manager n beside it.
+// Session 1 holds two claims at manager m. Manager n is also up.
 struct TwoClaims {
   TwoClaims() {
     m = world.manager(1);
@@ -54,7 +54,7 @@ TEST_CASE(
   CHECK(c.world.ledger().find(c.second.task).value().attempt == 0);
   CHECK(resync(c.world, c.n, 1, 2).credit_total == 0);
   CHECK(resync(c.world, c.n, 1, 2).grants == GrantNumber(0));
-  CHECK(resync(c.world, c.n, 1, 2).claims.empty());  // the kept one has no number
+  CHECK(resync(c.world, c.n, 1, 2).claims.empty());  // the kept claim has no number
 }
 
 TEST_CASE("a repeated attach has no effect, an older one or one from elsewhere is a conflict") {
@@ -206,11 +206,11 @@ TEST_CASE("a repeated operation gets the first answer, and the next task only on
   CHECK(c.world.operate(c.m, 1, op).code == ErrorCode::kOk);
   CHECK(c.world.grants().empty());
 
-  c.world.demand(c.m, 1, 3);  // the client's own +1 says the same
+  c.world.demand(c.m, 1, 3);  // the client states the same credit
   CHECK(c.world.grants().empty());
 }
 
-TEST_CASE("what the client has the answer of is neither executed nor answered again") {
+TEST_CASE("an operation up to answered_through is neither executed nor answered again") {
   TwoClaims c;
   CHECK(c.world.operate(c.m, 1, ack(1, c.first)).code == ErrorCode::kOk);
   const SessionOperations late{session_of(1), OpSeq(1), {ack(1, c.second)}};

@@ -1,4 +1,4 @@
-// R26: snapshots, and that damage to them is found.
+// Writing and restoring snapshots, and detecting damage to them.
 #include <catch2/catch.hpp>
 
 #include "common/base/crc32c.h"

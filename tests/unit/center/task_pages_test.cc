@@ -1,3 +1,4 @@
+// TaskValue and TaskPages: the compact storage of tasks.
 #include "center/core/task_pages.h"
 
 #include <catch2/catch.hpp>
@@ -118,10 +119,10 @@ TEST_CASE("a copy of the pages does not see what is written later") {
 
 TEST_CASE("after a restore new tasks begin a page of their own, although the last pages are gone") {
   TaskPages pages;
-  pages.append(4095, kPlain, 1, WallTime{1});         // page 0 as a whole
+  pages.append(4095, kPlain, 1, WallTime{1});         // all of page 0
   pages.append(2 * 4096, kPlain, 4096, WallTime{2});  // pages 1 and 2
   for (std::uint64_t at = 4096; at < 3 * 4096; ++at) pages.set(Offset(at), TaskValue());
-  TaskPages restored;  // as a snapshot does it: only pages that are there
+  TaskPages restored;  // like a snapshot, restore only the pages that exist
   restored.restore_end(pages.end());
   restored.restore_page(0, *pages.page(0));
 

@@ -1,4 +1,4 @@
-// R14, R15, R18, R21: lease time, and what waits for it.
+// Lease time: leases, backoffs, ticks, retention and idle sessions.
 #include <catch2/catch.hpp>
 
 #include "tests/unit/center/ledger_driver.h"
@@ -265,11 +265,11 @@ TEST_CASE("a session stays while it holds a claim, or waits at a manager that is
   world.pass(20min);
   CHECK(world.ledger().totals().sessions == 2);
 
-  world.stop(m);  // it waits nowhere now
+  world.stop(m);  // the session stops waiting
   world.pass(20min);
   CHECK(world.ledger().totals().sessions == 1);
 
-  world.pass(40min);  // the lease has decided
+  world.pass(40min);  // the lease has expired
   CHECK(world.ledger().totals().sessions == 0);
 }
 
@@ -281,7 +281,7 @@ TEST_CASE("a clock that jumps raises an alarm, time that merely passed does not"
   world.send(Incarnation(), Tick{Millis(100), WallTime{5'070'000}});
   CHECK(world.effects().calendar_jumped);
   world.send(Incarnation(), Tick{Millis(1000), WallTime{9'000'000}});
-  CHECK_FALSE(world.effects().calendar_jumped);  // after an idle time nobody knows
+  CHECK_FALSE(world.effects().calendar_jumped);  // a jump cannot be told from idle time
   world.send(Incarnation(), Tick{Millis(1000), WallTime{8'000'000}});
   CHECK(world.effects().calendar_jumped);
 }

@@ -1,4 +1,4 @@
-// Delays, times to live and timeouts of tasks that wait, or are worked on.
+// Delays, times to live, timeouts and limits on attempts.
 #include <catch2/catch.hpp>
 
 #include "tests/unit/center/ledger_driver.h"
@@ -16,7 +16,7 @@ struct World {
     world.attach(m, 1);
   }
   TaskId add(TaskOptions options) { return world.add(m, std::move(options)); }
-  // The next task, claimed by session 1.
+  // Claims the next task for session 1.
   Grant claim(std::uint64_t total) {
     world.demand(m, 1, total);
     REQUIRE(world.grants().size() == 1);
@@ -142,7 +142,7 @@ TEST_CASE("a claim never lasts longer than its own attempt timeout, whatever ren
     w.world.send(w.m.incarnation, SessionHeartbeat{session_of(1), {grant.token}});
     w.world.pass(1s);
   }
-  CHECK(w.world.state(grant.task) == TaskState::kClaimed);  // a tick may be so late
+  CHECK(w.world.state(grant.task) == TaskState::kClaimed);  // the deadline includes the tick cap
   w.world.pass(1s);
   CHECK(w.world.state(grant.task) == TaskState::kReady);
   CHECK(w.world.view(grant.task).expiries == 1);
@@ -163,7 +163,7 @@ TEST_CASE("a lease is no longer than what its task has left, but never shorter t
   w.world.pass(4s);
   CHECK(w.world.state(hurried) == TaskState::kDead);
 
-  // The queue's own timeout is a bound of heartbeats only: who asks for a longer lease has it.
+  // The queue's attempt timeout limits only heartbeats. A longer lease is granted in full.
   REQUIRE(w.world.set({.attempt_timeout = 4s}).ok());
   w.add({});
   CHECK(w.claim(3).lease == 30s);
@@ -173,7 +173,7 @@ TEST_CASE("a task that is not finished in its total time is dead, also while it 
   World w;
   const TaskId waiting = w.add({.total_timeout = 40s});
   const TaskId claimed = w.add({.total_timeout = 40s});
-  // Other claims first: then the second task is the one that is worked on.
+  // Cancel the first task, so that the second one is claimed.
   REQUIRE(w.world.act(TaskAction::kCancel, waiting).status.ok());
   const Grant grant = w.claim(1);
   CHECK(grant.task == claimed);
@@ -203,7 +203,7 @@ TEST_CASE("a task that is given back after its total time is dead, whoever else 
   CHECK(w.world.grants().empty());
 }
 
-TEST_CASE("a time to live of 2^31 ms is no other one's") {
+TEST_CASE("a time to live of 2^31 ms does not affect other tasks") {
   World w;
   const std::int64_t now = w.world.ledger().totals().lease_time.count();
   const TaskId longest = w.add({.time_to_live = Millis((std::int64_t{1} << 31) - now)});
@@ -214,7 +214,7 @@ TEST_CASE("a time to live of 2^31 ms is no other one's") {
   w.world.restart();
 }
 
-TEST_CASE("a task's own number of failures goes before the queue's") {
+TEST_CASE("a task's own max_attempts overrides the queue's") {
   World w;
   const TaskId task = w.add({.max_attempts = 1});
   const Grant grant = w.claim(1);
@@ -255,7 +255,7 @@ TEST_CASE("a task that kills its consumers ends dead, counted apart from failure
   CHECK(w.world.view(task).failures == 0);
 }
 
-TEST_CASE("a task's own number of attempts that were cut off goes before the queue's") {
+TEST_CASE("a task's own max_expiries overrides the queue's") {
   World w;
   const TaskId task = w.add({.attempt_timeout = 5s, .max_attempts = 1, .max_expiries = 1});
   w.claim(1);
@@ -264,7 +264,7 @@ TEST_CASE("a task's own number of attempts that were cut off goes before the que
   CHECK(w.world.view(task).reason == "too many attempts were cut off");
 }
 
-TEST_CASE("what is cut off after its manager was removed is not held: nobody could decide it") {
+TEST_CASE("a claim that expires after its manager was removed is not held") {
   World w;
   const TestManager n = w.world.manager(2);
   REQUIRE(w.world.set({.on_uncertain = OnUncertain::kHold}).ok());
@@ -280,7 +280,7 @@ TEST_CASE("what is cut off after its manager was removed is not held: nobody cou
   CHECK(w.world.state(after) == TaskState::kReady);
 }
 
-TEST_CASE("a queue that holds what is uncertain leaves it to a person") {
+TEST_CASE("with on_uncertain=hold a person decides about an expired attempt") {
   World w;
   REQUIRE(w.world.set({.on_uncertain = OnUncertain::kHold}).ok());
   const TaskId task = w.add({});
