@@ -1,41 +1,30 @@
 #include "tests/recovery/ledger_scenarios.h"
 
+#include "tests/recovery/shared_scripts.h"
+
 namespace baton::recovery {
 namespace {
 
 using Machine = LedgerMachine;
 using Scenario = LedgerMachine::Scenario;
 
-constexpr SyncMode kWorker = SyncMode::kWorker;
 constexpr std::uint64_t kSnapshotSoon = 700;  // bytes of log
 constexpr std::uint64_t kSmallSegment = 700;
-constexpr std::size_t kSmallBuffer = 64 << 10;  // the least that LevelDB takes
 
 void begin(Machine& m) {
   m.open();
   m.join();
 }
 
-void first_start(Machine& m) { m.open(); }
+void append(Machine& m, int count) { m.report(count); }
 
-void started_again(Machine& m) {
-  m.open();
-  m.restart();
-  m.restart_after(Death::kKill);
-  m.restart_after(Death::kPowerCut);
-}
+using Shared = SharedScripts<Machine, begin, append>;
+
+void first_start(Machine& m) { m.open(); }
 
 void one_entry(Machine& m) {
   m.open();
   m.tick(Millis(5));
-}
-
-void one_by_one(Machine& m) {
-  begin(m);
-  for (int i = 0; i < 4; ++i) {
-    m.report(1);
-    m.settle();
-  }
 }
 
 void a_group(Machine& m) {
@@ -43,16 +32,6 @@ void a_group(Machine& m) {
   m.report(5);
   m.settle();
   m.report(2, 10);
-}
-
-void while_a_sync_is_in_flight(Machine& m) {
-  begin(m);
-  for (int i = 0; i < 5; ++i) {
-    m.report(2);
-    m.run_some(2);
-    m.report(1);
-    m.run_some(1);
-  }
 }
 
 void claimed_and_acked(Machine& m) {
@@ -93,37 +72,6 @@ void restarted(Machine& m) {
   m.restart();
   m.report(2);
   m.restart();
-  m.report(1);
-}
-
-void killed_with_a_tail(Machine& m) {
-  begin(m);
-  m.report(2);
-  m.settle();
-  m.report(3);
-  m.run_some(1);
-  m.restart_after(Death::kKill);
-  m.report(1);
-}
-
-void killed_twice(Machine& m) {
-  begin(m);
-  m.report(2);
-  m.run_some(1);
-  m.restart_after(Death::kKill);
-  m.report(2);
-  m.run_some(1);
-  m.restart_after(Death::kKill);
-  m.report(1);
-}
-
-void power_cut_with_a_tail(Machine& m) {
-  begin(m);
-  m.report(2);
-  m.settle();
-  m.report(3);
-  m.run_some(1);
-  m.restart_after(Death::kPowerCut);
   m.report(1);
 }
 
@@ -295,24 +243,26 @@ void leveldb_compacts(Machine& m) {
 std::span<const Scenario> ledger_scenarios() {
   static const Scenario kScenarios[] = {
       {.name = "the first start", .script = first_start},
-      {.name = "started again and again", .script = started_again},
+      {.name = "started again and again", .script = Shared::restarted_while_empty},
       {.name = "one entry", .script = one_entry},
-      {.name = "one by one", .script = one_by_one},
+      {.name = "one by one", .script = Shared::one_by_one<4>},
       {.name = "a group shares a sync", .script = a_group},
       {.name = "a group on the worker", .script = a_group, .sync_mode = kWorker},
       {.name = "more comes while a sync is in flight",
-       .script = while_a_sync_is_in_flight,
+       .script = Shared::while_a_sync_is_in_flight,
        .sync_mode = kWorker},
       {.name = "syncs here and there",
-       .script = while_a_sync_is_in_flight,
+       .script = Shared::while_a_sync_is_in_flight,
        .sync_mode = SyncMode::kAlternating},
       {.name = "claimed and acked", .script = claimed_and_acked},
       {.name = "acked over restarts", .script = acked_over_restarts},
       {.name = "leases end", .script = leases_end},
       {.name = "restarted", .script = restarted},
-      {.name = "killed with a tail", .script = killed_with_a_tail, .sync_mode = kWorker},
-      {.name = "killed twice", .script = killed_twice},
-      {.name = "a power cut with a tail", .script = power_cut_with_a_tail},
+      {.name = "killed with a tail",
+       .script = Shared::dies_with_a_tail<Death::kKill>,
+       .sync_mode = kWorker},
+      {.name = "killed twice", .script = Shared::killed_twice},
+      {.name = "a power cut with a tail", .script = Shared::dies_with_a_tail<Death::kPowerCut>},
       {.name = "killed, then a power cut", .script = killed_then_power_cut},
       {.name = "a snapshot", .script = a_snapshot, .snapshot_log_bytes = kSnapshotSoon},
       {.name = "a snapshot while entries come",

@@ -1,5 +1,7 @@
 #include "tests/recovery/payload_scenarios.h"
 
+#include "tests/recovery/shared_scripts.h"
+
 namespace baton::recovery {
 namespace {
 
@@ -7,25 +9,19 @@ using Machine = PayloadMachine;
 using Scenario = PayloadMachine::Scenario;
 
 constexpr std::size_t kSmallStretch = 2 << 10;
-constexpr std::size_t kSmallBuffer = 64 << 10;  // the least that LevelDB takes
-constexpr SyncMode kWorker = SyncMode::kWorker;
 
 void begin(Machine& m) {
   m.open();
   m.add_shard();
 }
 
+void append(Machine& m, int count) { m.put(count); }
+
+using Shared = SharedScripts<Machine, begin, append>;
+
 void one_task(Machine& m) {
   begin(m);
   m.put(1);
-}
-
-void one_by_one(Machine& m) {
-  begin(m);
-  for (int i = 0; i < 6; ++i) {
-    m.put(1);
-    m.settle();
-  }
 }
 
 void a_group(Machine& m) {
@@ -35,17 +31,6 @@ void a_group(Machine& m) {
   m.put_result();
   m.put(1);
   m.settle();
-}
-
-// What comes while a sync is in flight gathers and shares the next one.
-void while_a_sync_is_in_flight(Machine& m) {
-  begin(m);
-  for (int i = 0; i < 5; ++i) {
-    m.put(2);
-    m.run_some(2);
-    m.put(1);
-    m.run_some(1);
-  }
 }
 
 void results(Machine& m) {
@@ -76,38 +61,6 @@ void restarted_twice(Machine& m) {
   m.put(1);
 }
 
-// The tail is in the page cache only: the next life must make it durable before it tells of it.
-void killed_with_a_tail(Machine& m) {
-  begin(m);
-  m.put(2);
-  m.settle();
-  m.put(3);
-  m.run_some(1);
-  m.restart_after(Death::kKill);
-  m.put(1);
-}
-
-void killed_twice(Machine& m) {
-  begin(m);
-  m.put(2);
-  m.run_some(1);
-  m.restart_after(Death::kKill);
-  m.put(2);
-  m.run_some(1);
-  m.restart_after(Death::kKill);
-  m.put(1);
-}
-
-void power_cut_with_a_tail(Machine& m) {
-  begin(m);
-  m.put(2);
-  m.settle();
-  m.put(3);
-  m.run_some(1);
-  m.restart_after(Death::kPowerCut);
-  m.put(1);
-}
-
 void killed_then_power_cut(Machine& m) {
   begin(m);
   m.put(2, 3000);
@@ -118,7 +71,7 @@ void killed_then_power_cut(Machine& m) {
   m.put(1);
 }
 
-// LevelDB's log has blocks of 32 KiB: the record is cut into pieces.
+// The record spans several of LevelDB's 32 KiB log blocks.
 void a_payload_over_blocks(Machine& m) {
   begin(m);
   m.put(1, 100'000);
@@ -158,8 +111,8 @@ void stretches_of_producers(Machine& m) {
   m.put_from(1, 1);
 }
 
-// What a producer sent must still be known: it may send it again. So much that LevelDB has a block
-// for it alone.
+// Dedup records must survive collection, because a producer may resend. These are large enough to
+// get their own LevelDB block.
 void stretches_of_producers_are_collected(Machine& m) {
   begin(m);
   for (int i = 0; i < 2; ++i) {
@@ -206,7 +159,7 @@ void collected_with_survivors(Machine& m) {
   m.read_all();
 }
 
-// The ledger needs the survivors no more.
+// The survivors finish and are collected too.
 void survivors_end(Machine& m) {
   begin(m);
   m.put_result();
@@ -310,7 +263,7 @@ void a_sealed_shard_is_collected(Machine& m) {
   m.read_all();
 }
 
-// LevelDB's memtable is full: it becomes a table while more is written.
+// LevelDB flushes its full memtable while writes continue.
 void the_memtable_is_full(Machine& m) {
   begin(m);
   for (int i = 0; i < 6; ++i) {
@@ -320,7 +273,7 @@ void the_memtable_is_full(Machine& m) {
   m.read_all();
 }
 
-// Four tables of level 0 and LevelDB merges them.
+// Four level-0 tables trigger a compaction.
 void leveldb_compacts(Machine& m) {
   begin(m);
   for (int i = 0; i < 5; ++i) {
@@ -345,14 +298,7 @@ void leveldb_compacts_what_was_collected(Machine& m) {
   m.read_all();
 }
 
-void an_empty_store(Machine& m) {
-  m.open();
-  m.restart();
-  m.restart_after(Death::kKill);
-  m.restart_after(Death::kPowerCut);
-}
-
-// The identity changes while tasks are written: who we are, and how far the ledger was.
+// The identity's shards and ledger position change while tasks are written.
 void the_identity_changes(Machine& m) {
   m.open();
   m.save_position(3);
@@ -379,22 +325,24 @@ void verified_in_the_background(Machine& m) {
 std::span<const Scenario> payload_scenarios() {
   static const Scenario kScenarios[] = {
       {.name = "one task in a new directory", .script = one_task},
-      {.name = "an empty store is restarted", .script = an_empty_store},
-      {.name = "one by one", .script = one_by_one},
+      {.name = "an empty store is restarted", .script = Shared::restarted_while_empty},
+      {.name = "one by one", .script = Shared::one_by_one<6>},
       {.name = "a group shares a sync", .script = a_group},
       {.name = "a group on the worker", .script = a_group, .sync_mode = kWorker},
       {.name = "more comes while a sync is in flight",
-       .script = while_a_sync_is_in_flight,
+       .script = Shared::while_a_sync_is_in_flight,
        .sync_mode = kWorker},
       {.name = "syncs here and there",
-       .script = while_a_sync_is_in_flight,
+       .script = Shared::while_a_sync_is_in_flight,
        .sync_mode = SyncMode::kAlternating},
       {.name = "results of every kind", .script = results},
       {.name = "a clean restart", .script = clean_restart},
       {.name = "restarted twice", .script = restarted_twice},
-      {.name = "killed with a tail", .script = killed_with_a_tail, .sync_mode = kWorker},
-      {.name = "killed twice", .script = killed_twice},
-      {.name = "a power cut with a tail", .script = power_cut_with_a_tail},
+      {.name = "killed with a tail",
+       .script = Shared::dies_with_a_tail<Death::kKill>,
+       .sync_mode = kWorker},
+      {.name = "killed twice", .script = Shared::killed_twice},
+      {.name = "a power cut with a tail", .script = Shared::dies_with_a_tail<Death::kPowerCut>},
       {.name = "killed, then a power cut", .script = killed_then_power_cut},
       {.name = "a payload over several blocks", .script = a_payload_over_blocks},
       {.name = "killed in a payload over several blocks",
