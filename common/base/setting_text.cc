@@ -34,7 +34,7 @@ template <class Enum, std::size_t n>
 Status parse_name(std::string_view text, const std::array<std::string_view, n>& names, Enum& to) {
   const auto* found = std::ranges::find(names, text);
   if (found == names.end())
-    return invalid("'" + std::string(text) + "' is none of " + joined(names, ", "));
+    return invalid("'" + std::string(text) + "' is not one of " + joined(names, ", "));
   to = static_cast<Enum>(found - names.begin());
   return {};
 }
@@ -99,7 +99,7 @@ Status parse_value(std::string_view name, std::string_view text, T& to) {
   const char* end = text.data() + text.size();
   const auto [stopped, error] = std::from_chars(text.data(), end, to);
   if (error == std::errc() && stopped == end) return {};
-  return invalid("'" + std::string(text) + "' is no whole number, or too large a one");
+  return invalid("'" + std::string(text) + "' is not a whole number, or is too large");
 }
 
 template <class T>
@@ -131,8 +131,8 @@ std::string text_of(std::string_view, FailedKeys value) {
 Status settle_pause(QueueChange& change, WallTime now) {
   if (!change.paused_until || change.paused_until->ms == 0) return {};
   if (change.paused && !*change.paused)
-    return invalid("paused_until is for a queue that is paused, and paused is false");
-  if (*change.paused_until <= now) return invalid("paused_until is over already");
+    return invalid("paused_until cannot be combined with paused=false");
+  if (*change.paused_until <= now) return invalid("paused_until is in the past");
   change.paused = true;
   return {};
 }

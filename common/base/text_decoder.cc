@@ -14,8 +14,7 @@ constexpr std::string_view kUtf32LittleMark{"\xff\xfe\0\0", 4};
 constexpr std::array kMarks{kUtf8Mark, kUtf16BigMark, kUtf32LittleMark};
 
 Status damaged() {
-  return {ErrorCode::kInvalidArgument,
-          "it begins as UTF-16, and is damaged: save it as UTF-8 and try again"};
+  return {ErrorCode::kInvalidArgument, "it is malformed UTF-16: save it as UTF-8 and try again"};
 }
 
 void append_utf8(std::uint32_t character, std::string& text) {

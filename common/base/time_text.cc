@@ -64,9 +64,9 @@ class Scanner {
 };
 
 Status not_a_time(std::string_view text) {
-  return {
-      ErrorCode::kInvalidArgument,
-      "'" + std::string(text) + "' is no time such as 2026-12-24T18:00:00Z or +01:00 behind it"};
+  return {ErrorCode::kInvalidArgument,
+          "'" + std::string(text) +
+              "' is not a time such as 2026-12-24T18:00:00Z or 2026-12-24T19:00:00+01:00"};
 }
 
 }  // namespace
@@ -123,7 +123,7 @@ Result<WallTime> parse_when(std::string_view text, WallTime now) {
   if (time.ok()) return time;
   if (const auto duration = parse_from_now(text)) return WallTime{now.ms + duration->count()};
   return Status(ErrorCode::kInvalidArgument,
-                time.status().message() + ", nor a duration from now on such as +10m");
+                time.status().message() + ", nor a duration such as +10m");
 }
 
 std::optional<Millis> parse_from_now(std::string_view text) {

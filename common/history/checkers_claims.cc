@@ -28,7 +28,7 @@ void check_uniqueness(const History& history, std::vector<Violation>& found) {
     if (first) continue;
     found.push_back({"C2",
                      name(event) + " came to process " + std::to_string(event.process) +
-                         ", but before as one of task " + baton::to_string(owner->second.task) +
+                         ", but earlier it came with task " + baton::to_string(owner->second.task) +
                          " to process " + std::to_string(owner->second.process),
                      event.task});
   }
@@ -86,7 +86,7 @@ void check_fence(const History& history, std::vector<Violation>& found) {
       found.push_back({"C2",
                        std::string(to_string(event.action)) + " with " + name(event) +
                            " was accepted, although token " + std::to_string(fence.value()) +
-                           " was out when it was sent",
+                           " was granted before it was sent",
                        event.task});
     }
   }

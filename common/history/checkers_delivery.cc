@@ -66,7 +66,7 @@ bool is_there(const Fates& fates, TaskId task, const DeliveryOptions& options) {
 std::string lost_text(const Fates& fates, TaskId task) {
   const auto fate = fates.by_task.find(task);
   const std::string seen = fate == fates.by_task.end() || !fate->second.seen
-                               ? std::string("nobody knows it")
+                               ? std::string("its state is unknown")
                                : "it is " + std::string(to_string(fate->second.state));
   return "confirmed task " + baton::to_string(task) + " is lost: not completed, and " + seen;
 }

@@ -22,10 +22,10 @@ Linearizability check_linearizability(const History& history, LinearizabilityOpt
       const TaskId task = of_task.front().task;
       if (found.verdict == SearchResult::Verdict::kUndecided) ++result.undecided;
       if (found.verdict == SearchResult::Verdict::kContradiction) {
-        result.violations.push_back({"C5",
-                                     "no order of its events makes task " + baton::to_string(task) +
-                                         " one task: " + found.why,
-                                     task});
+        result.violations.push_back(
+            {"C5",
+             "the events of task " + baton::to_string(task) + " have no valid order: " + found.why,
+             task});
       }
       first = last;
     }

@@ -18,7 +18,7 @@ std::vector<Violation> check_payloads(const History& history) {
     if (produced != content_of.end() && produced->second == event.content) continue;
     found.push_back({"C7",
                      "the payload of task " + baton::to_string(event.task) +
-                         " is not that of the item that it says it is, " + to_string(item),
+                         " differs from that of item " + to_string(item),
                      event.task});
   }
   return found;

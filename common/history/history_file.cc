@@ -107,8 +107,7 @@ class Fields {
     return value.value_or(otherwise);
   }
   void wrong(const std::string& key) {
-    if (status_.ok())
-      status_ = Status(ErrorCode::kInvalidArgument, "\"" + key + "\" is not what it should be");
+    if (status_.ok()) status_ = Status(ErrorCode::kInvalidArgument, "\"" + key + "\" is not valid");
   }
   // Returns the first error, or an error for an unknown field.
   Status finish() {
@@ -148,7 +147,7 @@ class HistoryFiles::Reader {
     const bool history = json.is_object() && json.size() == 1 && json.contains("baton_history") &&
                          json["baton_history"].is_number_unsigned();
     if (!history)
-      return {ErrorCode::kInvalidArgument, "not a history: it begins without baton_history"};
+      return {ErrorCode::kInvalidArgument, "not a history: the first line lacks baton_history"};
     const auto version = json["baton_history"].get<std::uint64_t>();
     if (version == static_cast<std::uint64_t>(kHistoryFileVersion)) return {};
     return {ErrorCode::kUnsupportedVersion, "a history of version " + std::to_string(version) +

@@ -116,7 +116,7 @@ class Search {
               [&](std::size_t a, std::size_t b) { return steps_[a].end < steps_[b].end; });
     std::string text = "after " + std::to_string(longest_->length) + " of " +
                        std::to_string(steps_.size()) + " steps it is " +
-                       to_string(longest_->state) + ", and then cannot be";
+                       to_string(longest_->state) + ", and none of these can follow:";
     for (std::size_t i = 0; i < left.size() && i < kNamed; ++i) {
       text += (i > 0 ? "; " : " ") + to_string(steps_[left[i]]);
     }

@@ -131,8 +131,9 @@ void LocalLog::propose(std::string entry, std::function<void(ProposalFate, Lsn)>
 
 void LocalLog::barrier(std::function<void(Status)> done) {
   if (!leader_ || !failure_.ok()) {
-    const Status status =
-        failure_.ok() ? Status(ErrorCode::kNotLeader, "this center does not lead yet") : failure_;
+    const Status status = failure_.ok()
+                              ? Status(ErrorCode::kNotLeader, "this center is not the leader yet")
+                              : failure_;
     loop_.post(gate_.on_loop([done = std::move(done), status] { done(status); }));
   } else if (proposals_.empty()) {
     loop_.post(gate_.on_loop([done = std::move(done)] { done(Status()); }));

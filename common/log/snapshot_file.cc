@@ -57,10 +57,10 @@ class PieceReader {
 
 Status check_header(const std::string& path, std::string_view bytes, Lsn index) {
   ByteReader in(bytes);
-  if (in.bytes(kMagic.size()) != kMagic) return damaged(path, "it does not begin as a snapshot");
+  if (in.bytes(kMagic.size()) != kMagic) return damaged(path, "it has no snapshot header");
   BATON_RETURN_IF_ERROR(check_format_version("snapshot " + path, in.u8(), kVersion));
   in.bytes(3);
-  if (Lsn(in.u64()) != index) return damaged(path, "it is of another index");
+  if (Lsn(in.u64()) != index) return damaged(path, "it has the wrong index");
   return Status();
 }
 
@@ -129,17 +129,17 @@ Result<std::vector<std::string>> read_pages(PieceReader& file, const std::string
     if (length == kFooterMark) break;
     if (!file.read(4, piece)) return damaged(path, "its end is cut off");
     const std::uint32_t page_crc = ByteReader(piece).u32();
-    if (length > kPageBytesReadMax) return damaged(path, "the length of a page");
+    if (length > kPageBytesReadMax) return damaged(path, "the length of a page is invalid");
     std::string page;
     if (!file.read(length, page)) return damaged(path, "a page is cut off");
-    if (crc32c(page) != page_crc) return damaged(path, "the checksum of a page");
+    if (crc32c(page) != page_crc) return damaged(path, "the checksum of a page is wrong");
     crc = extend_with(crc, page_crc);
     pages.push_back(std::move(page));
   }
   if (!file.read(kFooterBytes, piece)) return damaged(path, "its footer is cut off");
   ByteReader footer(piece);
   if (footer.u64() != pages.size() || footer.u32() != crc)
-    return damaged(path, "its footer does not fit");
+    return damaged(path, "its footer does not match its pages");
   return pages;
 }
 

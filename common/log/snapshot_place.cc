@@ -34,7 +34,7 @@ Result<SnapshotPlace> read_snapshot_place(const KvStore& store) {
   place.index = Lsn(in.u64());
   place.chain = in.u32();
   if (!in.at_end()) {
-    return Status(ErrorCode::kDataLoss, "the place of the ledger's snapshot is damaged");
+    return Status(ErrorCode::kDataLoss, "the record that locates the ledger's snapshot is damaged");
   }
   return place;
 }

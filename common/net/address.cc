@@ -7,7 +7,7 @@ namespace {
 
 Status bad_address(std::string_view text, const char* why) {
   return Status(ErrorCode::kInvalidArgument,
-                "'" + std::string(text.substr(0, 200)) + "' is no HOST:PORT: " + why);
+                "'" + std::string(text.substr(0, 200)) + "' is not HOST:PORT: " + why);
 }
 
 // Requires a numeric address, because "127.evil.example" is a host name.
@@ -46,14 +46,14 @@ Result<Address> parse_address(std::string_view text) {
   if (host.empty()) return bad_address(text, "the host is missing");
   for (const char c : host) {
     if (c <= ' ' || c == ',' || c == 127)
-      return bad_address(text, "the host has a character that no host has");
+      return bad_address(text, "the host contains an invalid character");
   }
 
   const std::string_view digits = text.substr(colon + 1);
   std::uint16_t port = 0;
   const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), port);
   if (error != std::errc{} || end != digits.data() + digits.size()) {
-    return bad_address(text, "the port is a number from 0 to 65535");
+    return bad_address(text, "the port must be a number from 0 to 65535");
   }
   return Address{std::string(host), port};
 }

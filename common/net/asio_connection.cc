@@ -132,8 +132,8 @@ void AsioStream::on_end_of_input() {
   input_ended_ = true;
   if (state_ == State::kLingering) return shut();
   close(decoder_.bytes_buffered() > 0
-            ? Status(ErrorCode::kBadFrame, "the peer closed the connection inside a frame")
-            : Status(ErrorCode::kUnavailable, "the peer closed the connection"));
+            ? Status(ErrorCode::kBadFrame, "the other end closed the connection inside a frame")
+            : Status(ErrorCode::kUnavailable, "the other end closed the connection"));
 }
 
 void AsioStream::take(std::string_view bytes) {

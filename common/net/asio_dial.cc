@@ -26,7 +26,7 @@ AsioDial::AsioDial(std::shared_ptr<AsioShared> shared, Address address, Done don
 
 void AsioDial::start(Duration timeout) {
   timer_ = shared_->loop.call_after(timeout, [self = shared_from_this()] {
-    const char* why = self->addresses_.empty() ? ": its name is still looked up" : "";
+    const char* why = self->addresses_.empty() ? ": the name lookup has not finished" : "";
     self->finish(
         Status(ErrorCode::kDeadlineExceeded, "no answer from " + self->address_.to_string() + why));
   });

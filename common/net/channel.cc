@@ -95,7 +95,7 @@ void Channel::on_hello_answer(const Frame& frame) {
   }
   v1::HelloOk answer;
   if (frame.type != v1::HELLO_OK || frame.request_id != hello_request_) {
-    return end_connection(Status(ErrorCode::kBadFrame, "another frame than HELLO_OK came first"));
+    return end_connection(Status(ErrorCode::kBadFrame, "the first frame was not HELLO_OK"));
   }
   if (const Status parsed = parse_metadata(frame.metadata, answer); !parsed.ok())
     return end_connection(parsed);

@@ -94,7 +94,7 @@ void append_frame(std::string& out, v1::FrameType type, std::uint64_t request_id
 }
 
 Status parse_metadata(std::string_view metadata, google::protobuf::MessageLite& message) {
-  const Status bad(ErrorCode::kInvalidArgument, "metadata is no " + message.GetTypeName());
+  const Status bad(ErrorCode::kInvalidArgument, "metadata is not a valid " + message.GetTypeName());
   if (metadata.size() > kFrameBytesHardMax) return bad;
   google::protobuf::io::CodedInputStream input(
       reinterpret_cast<const std::uint8_t*>(metadata.data()), static_cast<int>(metadata.size()));
@@ -115,13 +115,14 @@ Result<std::vector<std::string_view>> cut_payload(std::string_view payload,
   items.reserve(lengths.size());
   for (const std::uint32_t length : lengths) {
     if (length > payload.size()) {
-      return Status(ErrorCode::kInvalidArgument, "the payload is shorter than its lengths say");
+      return Status(ErrorCode::kInvalidArgument,
+                    "the payload is shorter than its declared lengths");
     }
     items.push_back(payload.substr(0, length));
     payload.remove_prefix(length);
   }
   if (!payload.empty()) {
-    return Status(ErrorCode::kInvalidArgument, "the payload is longer than its lengths say");
+    return Status(ErrorCode::kInvalidArgument, "the payload is longer than its declared lengths");
   }
   return items;
 }
@@ -183,7 +184,8 @@ Result<std::size_t> FrameDecoder::frame_size(std::string_view bytes) {
   const Header header = read_header(bytes);
   if (header.type == 0) return fail(FrameFault::kBadHeader, ErrorCode::kBadFrame, "frame type 0");
   if (header.flags != 0) {
-    return fail(FrameFault::kBadHeader, ErrorCode::kBadFrame, "flags that version 1 does not have");
+    return fail(FrameFault::kBadHeader, ErrorCode::kBadFrame,
+                "flags are not supported in version 1");
   }
   const std::size_t body = std::size_t{header.metadata_bytes} + header.payload_bytes;
   if (body > frame_bytes_max_) {

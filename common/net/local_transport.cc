@@ -56,7 +56,7 @@ struct Inbox : std::enable_shared_from_this<Inbox> {
     if (!end) end = std::move(reason);
     wake();
     if (const auto far = other.lock(); far && !far->end) {
-      far->end = Status(ErrorCode::kUnavailable, "the peer closed the connection");
+      far->end = Status(ErrorCode::kUnavailable, "the other end closed the connection");
       far->wake();
     }
   }

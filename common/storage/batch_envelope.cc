@@ -49,7 +49,7 @@ std::uint32_t seal_batch(const BatchHeader& header, std::string& batch) {
 Result<OpenedBatch> open_batch(std::string_view batch) {
   if (batch.size() < kBatchHeaderBytes + kBatchFooterBytes) return damaged("it is too short");
   ByteReader in(batch);
-  if (in.bytes(kMagic.size()) != kMagic) return damaged("it is no batch");
+  if (in.bytes(kMagic.size()) != kMagic) return damaged("it is not a batch");
   const std::uint8_t version = in.u8();
   in.u8();
   OpenedBatch opened;

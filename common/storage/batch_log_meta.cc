@@ -123,7 +123,7 @@ Result<LogState> recover_log(const KvStore& store, std::uint32_t log,
   const auto visit = [&](const StoredBatch& batch) {
     if (batch.header.epoch < epoch || batch.header.epoch > state.opened.epoch) {
       return lost(log, "has batch " + std::to_string(batch.lsn().value()) +
-                           " of an epoch that does not fit: it is from another life of this log");
+                           " with an unexpected epoch: it comes from another life of this log");
     }
     epoch = batch.header.epoch;
     state.last = batch.lsn();

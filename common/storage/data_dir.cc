@@ -110,7 +110,7 @@ Status DataDir::lock() {
                     std::find(names.begin(), names.end(), kStore) != names.end();
   if (!ours && !std::all_of(names.begin(), names.end(), is_leftover_of_creation)) {
     return refuse(ErrorCode::kInvalidArgument, path_,
-                  "is not empty and is not a data directory of Baton: give an empty or a new one");
+                  "is not empty and is not a Baton data directory: use an empty or new directory");
   }
   const leveldb::Status locked = env_.LockFile(file(kLock), &lock_);
   if (locked.ok()) return {};

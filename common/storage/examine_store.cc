@@ -134,8 +134,8 @@ ExaminedStore::ExaminedStore(leveldb::Env& env, std::string directory, const OnF
     finding.kind = Finding::Kind::kNote;
     finding.byte = torn.keep;
     finding.advice =
-        "nobody was told that it is done: the next start drops it. A file that was cut off later "
-        "looks the same; then the center knows more of the shard than is here";
+        "the write was never acknowledged, so the next start drops it. A file truncated later "
+        "looks the same; in that case the center knows of tasks that are missing here";
     tell(finding);
   }
   bool whole = true;
@@ -196,13 +196,13 @@ void ExaminedStore::examine_table(const WalCheck::Table& table, const OnFinding&
             note(key, value);
             if (told_of_keys || (!key.empty() && kKinds.find(key.front()) != kKinds.npos)) return;
             told_of_keys = true;
-            tell(damage(table.file, "has a key of a kind that no Baton of this version writes"));
+            tell(damage(table.file, "has a kind of key that this version of Baton never writes"));
           },
           [&](std::optional<std::uint64_t> byte, std::string what) {
             Finding finding = damage(table.file, std::move(what));
             finding.byte = byte;
             finding.advice =
-                "what it held is named below as far as it can be told; a daemon that needs the "
+                "the affected data is listed below where it is known; a daemon that needs the "
                 "rest "
                 "refuses to start";
             tell(finding);

@@ -47,7 +47,7 @@ Result<std::unique_ptr<ExaminedDir>> ExaminedDir::open(leveldb::Env& env, std::s
                   dir->path_ + " is not a directory or cannot be read: " + listed.ToString());
   }
   if (!has(names, kIdentity) && !has(names, kStore)) {
-    return Status(ErrorCode::kInvalidArgument, dir->path_ + " is not a data directory of Baton");
+    return Status(ErrorCode::kInvalidArgument, dir->path_ + " is not a Baton data directory");
   }
   BATON_RETURN_IF_ERROR(dir->lock(names));
   BATON_RETURN_IF_ERROR(dir->read_identity(names, tell));
@@ -80,7 +80,7 @@ Status ExaminedDir::read_identity(const std::vector<std::string>& names, const O
     Result<Identity> identity = bytes.ok() ? decode_identity(bytes.value()) : bytes.status();
     if (identity.status().code() == ErrorCode::kUnsupportedVersion) {
       return Status(ErrorCode::kUnsupportedVersion,
-                    file + " cannot be judged by this Baton: " + identity.status().message());
+                    file + " cannot be checked by this Baton: " + identity.status().message());
     }
     if (identity.ok()) {
       identity_ = std::move(identity).value();
@@ -95,8 +95,8 @@ Status ExaminedDir::read_identity(const std::vector<std::string>& names, const O
   finding.file = file;
   finding.what = why.message();
   finding.advice =
-      "the daemon refuses to start: put the file back from a copy of this directory, as new as "
-      "there is one";
+      "the daemon refuses to start: restore the file from the newest available copy of this "
+      "directory";
   tell(finding);
   return {};
 }
@@ -132,10 +132,11 @@ void ExaminedDir::check_owner(const OnFinding& tell) const {
   if (found.status().code() == ErrorCode::kNotFound && !identity_.has_store) return;
   Finding finding;
   finding.file = path_ + "/" + kStore;
-  finding.what = found.ok() ? "belongs to another data directory than the identity beside it"
+  finding.what = found.ok()
+                     ? "belongs to another data directory: it does not match the identity file"
                  : found.status().code() == ErrorCode::kNotFound
                      ? "has no owner: it was emptied or replaced"
-                     : "does not tell its owner: " + found.status().message();
+                     : "has an unreadable owner record: " + found.status().message();
   finding.advice = advice_for_refused();
   tell(finding);
 }

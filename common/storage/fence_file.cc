@@ -162,7 +162,7 @@ Result<Place> place_of(const std::string& path) {
   if (!real.empty()) return Place{real, folder_of(real)};
   if (errno != ENOENT) return failed("cannot open " + path, errno);
   if (::lstat(path.c_str(), &info) == 0) {
-    return Status(ErrorCode::kInvalidArgument, path + " is a link to a file that is not there");
+    return Status(ErrorCode::kInvalidArgument, path + " is a link to a missing file");
   }
   const std::string name = path.substr(path.rfind('/') + 1);
   if (name.empty()) {
@@ -194,11 +194,11 @@ bool is_still(int descriptor, const std::string& path) {
 
 Status check_kind(int descriptor, const std::string& path) {
   struct stat info{};
-  if (::fstat(descriptor, &info) != 0) return failed("cannot look at " + path, errno);
-  if (!S_ISREG(info.st_mode)) return {ErrorCode::kInvalidArgument, path + " is no regular file"};
+  if (::fstat(descriptor, &info) != 0) return failed("cannot stat " + path, errno);
+  if (!S_ISREG(info.st_mode)) return {ErrorCode::kInvalidArgument, path + " is not a regular file"};
   if (info.st_nlink > 1) {
     return {ErrorCode::kInvalidArgument,
-            path + " has several names: they would lead to different tokens"};
+            path + " has several hard links, which would end up with different tokens"};
   }
   return {};
 }
@@ -344,12 +344,12 @@ Result<Token> parse_token(std::string_view text) {
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
   const bool whole = end == text.data() + text.size();
   if (error == std::errc::result_out_of_range && whole) {
-    return refuse("token " + std::string(text) + " is larger than 64 bits hold");
+    return refuse("token " + std::string(text) + " does not fit in 64 bits");
   }
   if (error != std::errc() || !whole) {
-    return refuse("'" + std::string(text) + "' is no token: decimal digits are");
+    return refuse("'" + std::string(text) + "' is not a token: expected decimal digits");
   }
-  if (value == 0) return refuse("0 is no token: they begin with 1");
+  if (value == 0) return refuse("0 is not a token: tokens start at 1");
   return Token(value);
 }
 
@@ -362,18 +362,18 @@ std::string fence_record(Token token) {
 
 Result<Token> parse_fence_record(std::string_view text) {
   if (text.empty()) return damaged("it is empty");
-  if (!text.starts_with(kName)) return damaged("it is no fence of Baton");
+  if (!text.starts_with(kName)) return damaged("it is not a Baton fence file");
   if (!text.substr(kName.size()).starts_with(kVersion)) {
     const std::string_view version =
         text.substr(kName.size(), text.find(' ', kName.size()) - kName.size());
     const bool number =
         !version.empty() && version.find_first_not_of("0123456789") == std::string_view::npos;
-    if (!number) return damaged("its version is no number");
+    if (!number) return damaged("its version is not a number");
     return Status(ErrorCode::kUnsupportedVersion, "was written by a newer Baton");
   }
   const std::string_view rest = text.substr(kName.size() + kVersion.size());
   auto token = parse_token(rest.substr(0, rest.find(' ')));
-  if (!token.ok()) return damaged("its token is none");
+  if (!token.ok()) return damaged("its token is invalid");
   if (fence_record(token.value()) != text) return damaged("its checksum does not match");
   return token;
 }

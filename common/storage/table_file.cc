@@ -87,7 +87,9 @@ class TableFile final : public leveldb::RandomAccessFile {
     }));
     const bool between = !first.empty() && !below.empty() && !above.empty() && has_next &&
                          is_behind(below, first) && !is_behind(above, last);
-    return between ? Status() : Status(ErrorCode::kDataLoss, "is damaged at the edge of its keys");
+    return between
+               ? Status()
+               : Status(ErrorCode::kDataLoss, "is damaged and its key range cannot be verified");
   }
 
   const std::string path_;

@@ -27,7 +27,7 @@ BlockHandle read_handle(ByteReader& in) {
 Result<std::size_t> end_of_entries(std::string_view contents) {
   if (contents.size() < 4) return damaged("has no restarts");
   const std::uint64_t count = ByteReader(contents.substr(contents.size() - 4)).u32();
-  if (count == 0 || count > contents.size() / 4 - 1) return damaged("has restarts that do not fit");
+  if (count == 0 || count > contents.size() / 4 - 1) return damaged("has invalid restart points");
   return contents.size() - 4 - static_cast<std::size_t>(count) * 4;
 }
 
@@ -43,7 +43,7 @@ Result<BlockHandle> index_of_table(std::string_view footer, std::uint64_t file_b
     return damaged("is too short");
   }
   if (ByteReader(footer.substr(kTableFooterBytes - 8)).u64() != kTableMagic) {
-    return damaged("does not end as a table");
+    return damaged("has no table footer");
   }
   ByteReader in(footer.substr(0, kTableFooterBytes - 8));
   const BlockHandle metaindex = read_handle(in);
@@ -55,7 +55,7 @@ Result<BlockHandle> index_of_table(std::string_view footer, std::uint64_t file_b
            block.offset + block.size + kBlockTrailerBytes == place;
   };
   if (!in.ok() || !ends_at(index, end) || !ends_at(metaindex, index.offset)) {
-    return damaged("has a footer that does not fit");
+    return damaged("has an invalid footer");
   }
   return index;
 }
@@ -70,7 +70,8 @@ bool block_is_whole(std::string_view block) {
 Status read_block(std::string_view block, const VisitEntry& visit) {
   if (block.size() < kBlockTrailerBytes) return damaged("is too short");
   const std::string_view contents = block.substr(0, block.size() - kBlockTrailerBytes);
-  if (block[contents.size()] != kUncompressed) return damaged("is compressed, which no store is");
+  if (block[contents.size()] != kUncompressed)
+    return damaged("is compressed, but Baton never compresses blocks");
   BATON_ASSIGN_OR_RETURN(const std::size_t end, end_of_entries(contents));
   ByteReader in(contents.substr(0, end));
   ByteReader restarts(contents.substr(end, contents.size() - 4 - end));
@@ -91,7 +92,7 @@ Status read_block(std::string_view block, const VisitEntry& visit) {
     } else if (first) {
       return damaged("does not begin with a restart");
     }
-    if (!in.ok() || next.size() < kInternalKeyBytes) return damaged("has an entry that is none");
+    if (!in.ok() || next.size() < kInternalKeyBytes) return damaged("has an invalid entry");
     const auto kind = static_cast<std::uint8_t>(next[next.size() - kInternalKeyBytes]);
     if (kind > kNewestKind) return damaged("has a key of an unknown kind");
     if (!first && !is_behind(key, next)) return damaged("has keys out of order");
@@ -102,7 +103,7 @@ Status read_block(std::string_view block, const VisitEntry& visit) {
   if (!in.ok()) return damaged("has an entry that is cut off");
   // An empty block has a single restart, at its end.
   const bool all_seen = restart == contents.size() || (first && restart == 0);
-  return all_seen && restarts.remaining() == 0 ? Status() : damaged("has restarts that do not fit");
+  return all_seen && restarts.remaining() == 0 ? Status() : damaged("has invalid restart points");
 }
 
 bool is_behind(std::string_view before, std::string_view key) {
@@ -117,7 +118,7 @@ bool is_behind(std::string_view before, std::string_view key) {
 Result<BlockHandle> decode_block_handle(std::string_view value) {
   ByteReader in(value);
   const BlockHandle handle = read_handle(in);
-  if (!in.at_end()) return damaged("has a handle that is none");
+  if (!in.at_end()) return damaged("has an invalid block handle");
   return handle;
 }
 

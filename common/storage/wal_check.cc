@@ -86,7 +86,7 @@ class SequenceChain {
     ByteReader in(batch);
     const std::uint64_t first = in.u64();
     const std::uint64_t count = in.u32();
-    if (!in.ok()) return lost(where + " has a record that is no write batch");
+    if (!in.ok()) return lost(where + " has a record that is not a write batch");
     if (next_ && first != *next_) {
       return lost(where + " starts at change " + std::to_string(first) + " where " +
                   std::to_string(*next_) + " should follow: records in between are missing");

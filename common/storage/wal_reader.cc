@@ -34,7 +34,8 @@ Result<std::uint64_t> WalReader::read_all(const Visit& visit, const Plausible& p
     if (!inside) record_start = at;
     Fragment fragment{};
     if (!fragment_at(at, fragment)) {
-      if (later_record(at, plausible)) return damaged(at, "is damaged in front of later records");
+      if (later_record(at, plausible))
+        return damaged(at, "has a damaged record followed by valid ones");
       if (!torn_at(at)) return damaged(at, "has a damaged last record");
       return std::uint64_t{record_start};
     }

@@ -18,17 +18,17 @@ namespace baton::manager {
 namespace {
 
 constexpr char kAdviceRefused[] =
-    "the manager refuses to start. Put the directory back from a copy (what the center knows "
-    "beyond it is quarantined then), or give it up: `baton manager remove` and an empty directory "
+    "the manager refuses to start. Restore the directory from a copy (tasks that are newer than "
+    "the copy are then quarantined), or give it up: `baton manager remove` and an empty directory "
     "quarantine its unfinished tasks";
 constexpr char kAdviceServed[] =
-    "the manager starts and serves what still proves itself; the center quarantines the others of "
-    "these tasks. To have them back put the directory back from a copy that has them";
+    "the manager starts and serves the records that are intact; the center quarantines the rest of "
+    "these tasks. To recover them, restore the directory from a copy that has them";
 constexpr char kAdviceResult[] =
     "the result can no longer be shown; its task is finished all the same";
 constexpr char kAdviceDedup[] =
-    "the manager starts; what the record said is read from the batches where they are still there. "
-    "A producer that repeats what it sent then may get a second task";
+    "the manager starts; it rebuilds the record from the batches that still exist. "
+    "A producer that resends a task from that stretch may create a duplicate";
 
 bool is_newer(const Status& status) { return status.code() == ErrorCode::kUnsupportedVersion; }
 
@@ -112,8 +112,8 @@ class ShardExamination {
     if (!first) first = state.value().last.next();
     if (tell_why && first != tail) {
       tell(Status(ErrorCode::kDataLoss,
-                  "its stretch records end in front of batch " + std::to_string(tail.value()) +
-                      ", the batches behind them begin with " + std::to_string(first.value())),
+                  "its stretch records end before batch " + std::to_string(tail.value()) +
+                      ", but the next stored batch is " + std::to_string(first.value())),
            kAdviceRefused);
     }
   }
@@ -123,7 +123,7 @@ class ShardExamination {
     walk(stretch.first, stretch.last, stretch.from, stretch.to);
     const std::string dedup = dedup_key(shard_, stretch.first);
     if (has_dedup_runs_ && store_.get(dedup).status().code() == ErrorCode::kNotFound) {
-      tell(Status(ErrorCode::kDataLoss, "what producers sent in the stretch from batch " +
+      tell(Status(ErrorCode::kDataLoss, "the dedup record of the stretch from batch " +
                                             std::to_string(stretch.first.value()) + " is missing"),
            kAdviceDedup);
     }
@@ -272,7 +272,7 @@ class ShardExamination {
       const Lsn first(number_of_key(key));
       const auto body = open_record(
           key, value, kDedupVersion,
-          "what producers sent in the stretch from batch " + std::to_string(first.value()));
+          "the dedup record of the stretch from batch " + std::to_string(first.value()));
       Status status = body.status();
       if (status.ok()) status = decode_dedup(body.value()).status();
       if (!status.ok()) tell(status, kAdviceDedup);
@@ -317,8 +317,7 @@ void tell_unlisted(const ExaminedDir& dir, ShardId shard, const OnFinding& tell)
   found.log = shard.value();
   found.what = "does not list shard " + std::to_string(shard.value()) +
                ", which the store has: it is older than the store";
-  found.advice =
-      "the manager refuses to start: put the identity back that was there when it last ran";
+  found.advice = "the manager refuses to start: restore the identity file from its last run";
   tell(found);
 }
 

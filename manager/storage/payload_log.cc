@@ -74,8 +74,7 @@ Status PayloadLog::recover_batch(const StoredBatch& stored) {
                            std::to_string(options_.shard.value());
   const Lsn expected = open_.empty() ? table_.end_lsn() : open_.batches().back().lsn.next();
   if (stored.lsn() != expected) {
-    return Status(ErrorCode::kDataLoss,
-                  "the last stretch record in front of " + name + " is missing");
+    return Status(ErrorCode::kDataLoss, "the last stretch record before " + name + " is missing");
   }
   auto bytes = std::make_shared<const StoredBatch>(stored);
   Result<std::shared_ptr<const TaskBatch>> batch = TaskBatch::decode(options_.shard, bytes);

@@ -204,7 +204,7 @@ void PayloadLog::scan(Offset from, std::size_t tasks_max,
   if (place.collected) {
     post(Status(ErrorCode::kConflict, "the attributes of task " +
                                           to_string(TaskId(options_.shard, place.offset)) +
-                                          " were dropped: the ledger had them"));
+                                          " were collected after being reported to the ledger"));
     return;
   }
   const auto runs = std::make_shared<Runs>(std::vector<StoredRun>());

@@ -54,7 +54,7 @@ TEST_CASE("C1 finds a confirmed task whose state was never asked for") {
   Story story = good_run();
   story.task(13, 3);
 
-  CHECK_THAT(only(check_delivery(story.history())), Contains("nobody knows it"));
+  CHECK_THAT(only(check_delivery(story.history())), Contains("its state is unknown"));
 }
 
 TEST_CASE("C1 finds a task that is called done although nobody completed it") {
@@ -124,7 +124,7 @@ TEST_CASE("C2 finds a token that was used for two tasks") {
   Story story = good_run();
   story.task(13, 3).task(14, 4).delivered(13, 9, 201, 1, 3).delivered(14, 9, 201, 1, 4);
 
-  CHECK_THAT(only(check_claims(story.history())), Contains("as one of task 13"));
+  CHECK_THAT(only(check_claims(story.history())), Contains("came with task 13"));
 }
 
 TEST_CASE("C2 finds a grant whose token is not above the one before") {

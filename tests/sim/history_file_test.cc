@@ -107,8 +107,7 @@ TEST_CASE("a line that no history has is refused by its number") {
   CHECK_THAT(second("garbage"), Contains("a.jsonl:2: not a JSON object"));
   CHECK_THAT(second("{\"at\":1}"), Contains("a.jsonl:2: unknown action \"\""));
   CHECK_THAT(second("{\"at\":1,\"action\":\"steal\"}"), Contains("unknown action \"steal\""));
-  CHECK_THAT(second("{\"at\":-1,\"action\":\"grant\"}"),
-             Contains("\"at\" is not what it should be"));
+  CHECK_THAT(second("{\"at\":-1,\"action\":\"grant\"}"), Contains("\"at\" is not valid"));
   CHECK_THAT(second("{\"at\":1.5,\"action\":\"grant\"}"), Contains("\"at\" is not"));
   CHECK_THAT(second("{\"at\":1,\"action\":\"grant\",\"attempt\":4294967296}"),
              Contains("\"attempt\""));

@@ -42,9 +42,11 @@ TEST_CASE("C5 finds an ack that was accepted while somebody else held the claim"
   story.task(1, 1).delivered(1, 5, 201, 1, 1).delivered(1, 6, 202, 2, 1);
   story.accepted(Action::kAck, 1, 5, 201);
 
-  CHECK_THAT(only(check_linearizability(story.history())),
-             Contains("C5: no order of its events makes task 1 one task: after 2 of 3 steps it is "
-                      "claimed with token 6 by process 202, and then cannot be ack of token 5"));
+  CHECK_THAT(
+      only(check_linearizability(story.history())),
+      Contains(
+          "C5: the events of task 1 have no valid order: after 2 of 3 steps it is "
+          "claimed with token 6 by process 202, and none of these can follow: ack of token 5"));
 }
 
 TEST_CASE("C5 lets two operations that overlap in time take either order") {

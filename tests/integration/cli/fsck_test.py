@@ -170,7 +170,7 @@ def wrong_directories_are_one_clear_error():
     file.write_text("x")
     empty = FIXTURE.trio.folder / "empty"
     empty.mkdir()
-    for wrong, text in ((file, "not a directory"), (empty, "is not a data directory of Baton")):
+    for wrong, text in ((file, "not a directory"), (empty, "is not a Baton data directory")):
         code, out, err = fsck(wrong)
         assert code == 2 and not out and text in err, (code, out, err)
     code, _, err = fsck(FIXTURE.manager, "-o", "yaml")

@@ -85,7 +85,7 @@ def the_token_comes_from_the_environment_when_none_is_given():
 def what_is_no_token_is_refused():
     with Fence() as fence:
         for made in (False, True):
-            for token, words in (("", ["empty"]), ("0", ["0 is no token"]), ("seven", ["'seven' is no token"]),
+            for token, words in (("", ["empty"]), ("0", ["0 is not a token"]), ("seven", ["'seven' is not a token"]),
                                  ("7x", ["'7x'"]), (" 7", ["' 7'"]), ("7.0", ["'7.0'"]), ("0x7", ["'0x7'"]),
                                  ("18446744073709551616", ["64 bits"]), ("9" * 200, ["64 bits"])):
                 fence.refused(2, words, token)
@@ -119,13 +119,13 @@ def what_cannot_be_a_fence_is_refused():
         fence.refused(3, ["not_found", "nowhere"], 5)
         assert not (fence.folder / "nowhere").exists()
         fence.file = Path("/dev/null")
-        fence.refused(2, ["no regular file"], 5)
+        fence.refused(2, ["not a regular file"], 5)
         fence.file = place
         os.mkfifo(fence.file)
-        fence.refused(2, ["no regular file"], 5)
+        fence.refused(2, ["not a regular file"], 5)
         fence.file.unlink()
         fence.file.mkdir()
-        fence.refused(2, ["no regular file"], 5)
+        fence.refused(2, ["not a regular file"], 5)
 
 
 def without_permission_nothing_happens():

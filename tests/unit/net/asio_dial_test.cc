@@ -210,7 +210,8 @@ TEST_CASE("the result of a timed-out lookup serves the next request") {
   const Address slow{"slow", alive.port()};
   const Status status = connect(world, slow, milliseconds(20))->status();
   CHECK(status.code() == ErrorCode::kDeadlineExceeded);
-  CHECK(status.message() == "no answer from " + slow.to_string() + ": its name is still looked up");
+  CHECK(status.message() ==
+        "no answer from " + slow.to_string() + ": the name lookup has not finished");
   names.set("slow", {"127.0.0.1"});
   names.answer_all();
   CHECK(connect(world, slow)->ok());

@@ -365,7 +365,7 @@ TEST_CASE(
   CHECK(world.take_log() == "frame(12) ");
   world.transport.last()->deliver(v1::ERROR, 0, error(v1::BAD_FRAME, "bad checksum"));
   world.transport.last()->break_off(
-      Status(ErrorCode::kUnavailable, "the peer closed the connection"));
+      Status(ErrorCode::kUnavailable, "the other end closed the connection"));
   world.loop.run_posted();
   CHECK(world.take_log() == "closed(bad checksum) ");
 }
