@@ -24,16 +24,17 @@ int main(int argc, char** argv) {
   spec.add_flags = [&](CLI::App& app) {
     disk_free_min_flag =
         baton::add_bytes_flag(app, "--disk-free-min", disk_free_min,
-                              "Room on the disk below which new tasks are postponed; by default "
+                              "Postpone new tasks when less disk space is free; by default "
                               "1GiB, or an eighth of a smaller disk")
             ->default_str("");
     archive_max_flag =
         baton::add_bytes_flag(app, "--archive-max", archive_max,
-                              "Room for the archive of the ledger's history, the oldest goes "
+                              "Size limit of the history archive, whose oldest part is dropped "
                               "first; by default 4GiB, or a quarter of a smaller disk")
             ->default_str("");
-    baton::add_bytes_flag(app, "--snapshot-log-bytes", options.snapshot_log_bytes,
-                          "Log after which a snapshot is written: less makes a start quicker");
+    baton::add_bytes_flag(
+        app, "--snapshot-log-bytes", options.snapshot_log_bytes,
+        "Write a snapshot after this much log; smaller values speed up a restart");
   };
   spec.open = [&](baton::NodeContext context, const baton::DaemonFlags& flags,
                   std::function<void(const baton::Status&)> on_failed)

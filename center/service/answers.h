@@ -1,4 +1,4 @@
-// Views of the ledger in the wire form that clients and managers see.
+// Encodes views of the ledger as the messages that clients and managers receive.
 #pragma once
 
 #include "proto/broker.pb.h"
@@ -13,12 +13,12 @@ namespace baton::center {
 // Returns the name of the manager that has the task's shard, or an empty string.
 std::string manager_of(TaskId task, const std::vector<ManagerView>& managers);
 
-// `manager` is the name of the one that keeps the payload; empty when its shard was removed.
+// `manager` names the manager that stores the payload, or is empty if the shard was removed.
 void encode_view(TaskView view, const std::string& manager, v1::TaskInfo* wire);
-// `later`: the time since the last entry.
+// `later` is the time since the last entry.
 void encode_view(QueueView view, Millis later, v1::QueueInfo* wire);
 void encode_view(const QueueDetailView& view, Millis later, v1::QueueDetail* wire);
-// `beat` may be null: nothing was heard of it yet.
+// `beat` is null if the manager has not been heard from yet.
 void encode_view(const ManagerView& view, const ManagerLiveness::Beat* beat, v1::ManagerInfo* wire);
 void encode_view(const SessionView& view, SessionId session, v1::ResyncState* wire);
 void encode_view(const HistoryPage& page, v1::HistoryPage* wire);

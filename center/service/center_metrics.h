@@ -1,5 +1,4 @@
-// CenterMetrics: what a center counts; its last log line tells it all. Plain numbers of one node, read
-// on its loop.
+// CenterMetrics: the counters of one center, which it logs when it stops. Read them on its loop.
 #pragma once
 
 #include <cstdint>
@@ -11,23 +10,23 @@
 namespace baton::center {
 
 struct CenterMetrics {
-  // All only grow.
-  std::uint64_t entries = 0;  // applied, replay included
+  // The counters never decrease.
+  std::uint64_t entries = 0;  // Applied entries, including replayed ones.
   std::uint64_t snapshots = 0;
   std::uint64_t ticks = 0;
-  std::uint64_t commands = 0;           // of managers
-  std::uint64_t commands_refused = 0;   // out of range, or not a manager's to ask
-  std::uint64_t created_postponed = 0;  // answered retry_later below the disk floor
+  std::uint64_t commands = 0;           // Commands received from managers.
+  std::uint64_t commands_refused = 0;   // Invalid, or not allowed for a manager.
+  std::uint64_t created_postponed = 0;  // Answered with retry_later for lack of disk space.
   std::uint64_t queries = 0;
   std::uint64_t grants = 0;
-  std::uint64_t grants_unrouted = 0;  // their manager was not connected: it asks again by resync
+  std::uint64_t grants_unrouted = 0;  // The manager was disconnected and must resync.
   std::uint64_t shards_declared_offline = 0;
-  std::uint64_t managers_refused = 0;  // at HELLO
-  std::uint64_t channels_cut = 0;      // too slow, or asking for too much at once
-  std::uint64_t audit_violations = 0;  // promises that the auditor saw broken
+  std::uint64_t managers_refused = 0;  // Refused at HELLO.
+  std::uint64_t channels_cut = 0;      // Connections closed for sending too much at once.
+  std::uint64_t audit_violations = 0;  // Broken guarantees that the auditor found.
 };
 
-// The keys are the names above.
+// The log keys are the field names.
 inline std::vector<LogField> log_fields(const CenterMetrics& metrics) {
   return {kv("entries", metrics.entries),
           kv("snapshots", metrics.snapshots),
@@ -44,7 +43,7 @@ inline std::vector<LogField> log_fields(const CenterMetrics& metrics) {
           kv("audit_violations", metrics.audit_violations)};
 }
 
-// Effects::waited and Effects::ran of this life's entries.
+// Histograms of Effects::waited and Effects::ran since this process started serving.
 struct TaskTimes {
   Histogram wait;
   Histogram run;

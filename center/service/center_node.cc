@@ -15,11 +15,10 @@ namespace baton::center {
 namespace {
 
 constexpr std::uint64_t kArchiveBytesMost = std::uint64_t{4} << 30;
-constexpr Millis kDiskCheckInterval = std::chrono::seconds(1);  // the archive is written out, too
+constexpr Millis kDiskCheckInterval = std::chrono::seconds(1);  // Also flushes the archive.
 
-// Only managers connect here. Their frames carry no payloads but many commands, and what the center
-// owes them may be a burst of grants: a manager that reads nothing is cut off only well beyond such
-// a burst.
+// Limits for a manager's unread output. They are high so that a burst of grants does not get a
+// healthy manager disconnected.
 constexpr std::size_t kQueueBytesSoft = std::size_t{16} << 20;
 constexpr std::size_t kQueueBytesHard = std::size_t{64} << 20;
 
@@ -55,8 +54,7 @@ CenterState CenterNode::state() const {
 
 void CenterNode::drain(std::function<void()> done) { channels_->drain(std::move(done)); }
 
-// A cluster begins with the first start of its center: the directory says which one it is from then
-// on.
+// The first start of a center creates the cluster. Its id is then stored in the data directory.
 Status CenterNode::open_directory() {
   BATON_ASSIGN_OR_RETURN(directory_,
                          DataDir::open(*env_, options_.data, StoreKind::kCenter, random_));
@@ -129,12 +127,13 @@ void CenterNode::start() {
 Status CenterNode::check_cluster() const {
   const ClusterId ledger = host_->ledger().cluster();
   if (!ledger || ledger == directory_->identity().cluster) return Status();
-  return Status(ErrorCode::kConflict, "data directory " + directory_->path() + " is of cluster " +
+  return Status(ErrorCode::kConflict, "data directory " + directory_->path() +
+                                          " belongs to cluster " +
                                           to_string(directory_->identity().cluster) +
-                                          ", the ledger in it of cluster " + to_string(ledger));
+                                          ", but its ledger to cluster " + to_string(ledger));
 }
 
-// On the worker: the file system may take its time to answer.
+// Queries the file system on the worker, because that can block.
 void CenterNode::check_disk() {
   disk_timer_ = context_.loop.call_after(kDiskCheckInterval, gate_.on_loop([this] {
     host_->write_out_archive();
@@ -165,7 +164,7 @@ void CenterNode::judge_disk(const DiskFacts& disk) {
 void CenterNode::fail(const Status& status) {
   if (std::exchange(failed_, true)) return;
   channels_->stop(Status(ErrorCode::kUnavailable, "this center has failed"));
-  // Posted, so that the owner may destroy the node in it.
+  // Post the callback so that it may destroy the node.
   context_.loop.post(gate_.on_loop([this, status] {
     if (on_failed_) on_failed_(status);
   }));

@@ -1,7 +1,7 @@
-// CenterNode: one center, from its data directory to its port.
+// CenterNode: one center. It wires together the log, the ledger, the archive and the server.
 //
-// Wires log, ledger, archive and channel server together; the daemon, `baton dev` and the simulator
-// all run this class. Destroying it stops at once, as kill -9 would, but for files being closed.
+// The daemon, `baton dev` and the simulator all run this class. Destroying it stops the center at
+// once, like kill -9, except that files are closed.
 #pragma once
 
 #include <functional>
@@ -33,32 +33,32 @@ class LedgerHost;
 
 struct CenterOptions {
   Address listen{"127.0.0.1", kCenterPortDefault};
-  std::string data;                   // directory, created when missing
-  std::size_t handshakes_max = 1024;  // connections that are not finished yet, beside the others
+  std::string data;                   // The data directory; created if missing.
+  std::size_t handshakes_max = 1024;  // Unfinished handshakes, in addition to connections_max.
   std::size_t connections_max = 1024;
-  // Bytes; below, only what frees room is accepted. None: what fits the disk (disk_room.h).
+  // With fewer free bytes, new tasks are postponed. The default depends on the disk (disk_room.h).
   std::optional<std::uint64_t> disk_free_min;
-  // None: 4 GiB, or a quarter of a smaller disk.
+  // The default is 4 GiB or a quarter of the disk, whichever is less.
   std::optional<std::uint64_t> archive_bytes_max;
-  // Log bytes after which a snapshot is written.
+  // A snapshot is written each time the log has grown by this much.
   std::uint64_t snapshot_log_bytes = std::uint64_t{64} << 20;
-  SyncMode sync_mode = SyncMode::kAdaptive;  // the simulator forces the others
+  SyncMode sync_mode = SyncMode::kAdaptive;  // The simulator forces the other modes.
   Duration manager_dead_after = kPeerDeadAfter;
 };
 
-// How a center is at one moment.
+// The state of a center at one moment.
 struct CenterState {
-  bool serving = false;  // false: the ledger is still behind its log
+  bool serving = false;  // False while the log is being replayed.
   bool disk_low = false;
   const Ledger& ledger;
-  Millis since_entry{0};  // while serving: how old the ledger's times are
+  Millis since_entry{0};  // Time since the last entry. Valid only while serving.
   const Histogram& syncs;
   const TaskTimes& times;
 };
 
 class CenterNode {
  public:
-  // Opens the data directory, replays the log, listens. Every error is one clear sentence.
+  // Opens the data directory, listens, and starts the replay. Errors are worded for the operator.
   static Result<std::unique_ptr<CenterNode>> open(NodeContext context, CenterOptions options,
                                                   std::function<void(const Status&)> on_failed);
   ~CenterNode();
@@ -66,7 +66,8 @@ class CenterNode {
   [[nodiscard]] Address address() const;
   [[nodiscard]] CenterMetrics metrics() const;
   [[nodiscard]] CenterState state() const;
-  // SIGTERM: stop accepting, commit what is in flight, answer it, close. `done` comes within 10 s.
+  // Stops accepting, commits and answers the commands in flight, and closes. Calls `done` within 10
+  // s.
   void drain(std::function<void()> done);
 
  private:
@@ -95,7 +96,7 @@ class CenterNode {
   bool failed_ = false;
   bool disk_low_ = false;
   Loop::TimerId disk_timer_ = 0;
-  JobGate gate_;  // last: closes before anything above goes
+  JobGate gate_;  // Declared last, so that it closes before the other members are destroyed.
 };
 
 }  // namespace baton::center

@@ -98,7 +98,7 @@ void ChannelServer::hold(ServerConnection& connection, const Frame& frame) {
   held.bytes += frame.metadata.size() + sizeof(HeldFrame);
   if (held.bytes > kHeldBytesMax) {
     ++cut_during_replay_;
-    return connection.close(Status(ErrorCode::kRetryLater, "this center replays its log"));
+    return connection.close(Status(ErrorCode::kRetryLater, "this center is replaying its log"));
   }
   held.frames.push_back({frame.type, frame.request_id, std::string(frame.metadata)});
 }

@@ -86,7 +86,7 @@ Result<v1::HelloOk> ChannelService::on_hello(ConnectionId id, const v1::Hello& h
   }
   if (status.ok() && draining_) status = stopping();
   if (status.ok() && stopped_) {
-    status = Status(ErrorCode::kUnavailable, "this center does not serve now");
+    status = Status(ErrorCode::kUnavailable, "this center is not serving");
   }
   if (!status.ok()) {
     ++metrics_.managers_refused;

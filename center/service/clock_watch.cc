@@ -11,7 +11,7 @@ void ClockWatch::check(const Loop& loop, const ManagerLiveness& liveness,
   if (loop.now() < next_check_) return;
   next_check_ = loop.now() + kInterval;
   const ManagerLiveness::ClockOffsets offsets = liveness.clock_offsets(loop.wall_now(), loop.now());
-  // Of two clocks nobody can say which is wrong; here others will come back and tell.
+  // Two clocks cannot show which one is wrong. Wait for the other managers to come back.
   if (offsets.managers.size() < 2 && managers.size() > 1) return;
   judge("center", offsets.own);
   for (const ManagerView& manager : managers) {

@@ -1,7 +1,7 @@
-// ClockWatch: says in the log whose calendar is far from the others', and when it is right again.
+// ClockWatch: logs when a node's wall clock is far from the others, and when it agrees again.
 //
-// Nothing but times that somebody typed depends on calendars (R15), but these times, and every log
-// line of that machine, are wrong by as much.
+// Leases and delays do not depend on wall clocks, but absolute times given by users do, and so do
+// that machine's log lines.
 #pragma once
 
 #include <map>
@@ -16,13 +16,13 @@ namespace baton::center {
 
 class ClockWatch {
  public:
-  // Wrong by more than this is told, and right again below half of it.
+  // A clock counts as wrong beyond this offset, and as right again within half of it.
   static constexpr Millis kFarOff = std::chrono::seconds(10);
   static constexpr Millis kInterval = std::chrono::seconds(1);
 
   explicit ClockWatch(Logger& logger) : logger_(logger) {}
 
-  // May be called as often as one likes; looks once in kInterval.
+  // May be called at any rate; checks at most once per kInterval.
   void check(const Loop& loop, const ManagerLiveness& liveness,
              const std::vector<ManagerView>& managers);
 
@@ -33,8 +33,8 @@ class ClockWatch {
 
   Logger& logger_;
   MonoTime next_check_{};
-  // By "center", or "manager " and its name; those that are right are not in it. A clock is told only
-  // when it is wrong twice in a row: after a halt of ours old beats are read first.
+  // Suspect and wrong clocks, keyed by "center" or "manager NAME". A clock is reported only when it
+  // is found wrong twice, because a center that was stalled reads stale beats first.
   std::map<std::string, Standing> standings_;
 };
 

@@ -12,7 +12,7 @@ namespace {
 bool is_bulk(const v1::Command& command) {
   switch (command.kind_case()) {
     case v1::Command::kCreated:
-    case v1::Command::kProducerDone:  // about tasks that created reports before it
+    case v1::Command::kProducerDone:  // Must stay behind the reports of that producer's tasks.
     case v1::Command::kQuarantine:
       return true;
     default:
@@ -20,8 +20,7 @@ bool is_bulk(const v1::Command& command) {
   }
 }
 
-// A frame that mixes both kinds is urgent: its commands must not be torn from those of the next
-// frame.
+// A frame with both kinds of commands is urgent, so that later urgent frames cannot overtake it.
 bool is_bulk(const CommandFrame& frame) {
   for (const v1::Command& command : frame.commands) {
     if (!is_bulk(command)) return false;
@@ -36,7 +35,7 @@ v1::LedgerBatch* add_batch(MergedEntry& merged, const CommandFramePtr& frame) {
   return batch;
 }
 
-// A batch of the center's own commands that nobody waits for; false when there are none.
+// Adds a batch of the center's own commands without callbacks. Returns false if there are none.
 bool add_own(MergedEntry& merged, const std::vector<Command>& commands) {
   if (commands.empty()) return false;
   v1::LedgerBatch* batch = add_batch(merged, nullptr);
@@ -98,7 +97,7 @@ bool CommandQueue::take_frame(const CommandFramePtr& frame, Budget& budget, Merg
     v1::Command& command = *frame->commands.Mutable(frame->taken);
     const std::size_t weight = command_weight(command);
     const std::size_t bytes = command.ByteSizeLong();
-    const bool first = merged.entry.batch_size() == 0;  // alone it may be as large as it is
+    const bool first = merged.entry.batch_size() == 0;  // The first command may exceed the budget.
     if (!first && (weight > budget.weight || bytes > budget.bytes)) return false;
     budget.weight -= std::min(weight, budget.weight);
     budget.bytes -= std::min(bytes, budget.bytes);

@@ -1,9 +1,9 @@
-// CommandQueue: commands that arrived and are in no entry of the log yet, merged into entries.
+// CommandQueue: holds commands that are not in the log yet and merges them into entries.
 //
-// Two lanes (R3): reports of new tasks wait behind everything else, so that acks, heartbeats and
-// attaches stay quick under a flood of produces; a report that had to wait once goes first the next
-// time. An entry is bounded in bytes and in tasks touched (R21). The frames of one manager keep
-// their order within a frames.
+// Reports of new tasks (bulk) wait behind all other commands (urgent), so that acks, heartbeats and
+// attaches stay fast under a flood of produces. A report that was passed over goes first in the
+// next entry. Frames of the same kind keep their order. An entry is limited in bytes and in the
+// tasks that it touches, so that applying it never blocks the loop for long.
 #pragma once
 
 #include <cstddef>
@@ -23,34 +23,34 @@
 
 namespace baton::center {
 
-// One frame of commands on its way through the ledger, and its answer as it comes together.
+// The commands of one request, and the answer that is being assembled for it.
 struct CommandFrame {
   Reply<v1::ChannelOutcomes> reply;
   Incarnation incarnation;
-  google::protobuf::RepeatedPtrField<v1::Command> commands;  // those that may enter the ledger
-  std::vector<int> slots;  // commands[i] is answered in outcome slots[i]
+  google::protobuf::RepeatedPtrField<v1::Command> commands;  // Only the admitted commands.
+  std::vector<int> slots;  // The outcome of commands[i] is answer.outcome(slots[i]).
   std::size_t bytes = 0;
-  v1::ChannelOutcomes answer;  // outcomes of refused commands are in place from the start
-  int taken = 0;               // commands that are in an entry
-  bool ends_wait = false;      // a command among them is END_WAIT
+  v1::ChannelOutcomes answer;  // Starts with the outcomes of the refused commands.
+  int taken = 0;               // Number of commands already put into entries.
+  bool ends_wait = false;      // One of the commands is END_WAIT.
   int answered = 0;
 
   [[nodiscard]] bool complete() const { return answered == commands.size(); }
 };
 using CommandFramePtr = std::shared_ptr<CommandFrame>;
 
-// The outcome of a command of the center itself; null when it never was (leadership ended).
+// Receives the outcome of one of the center's own commands, or null if leadership ended first.
 using OwnDone = std::function<void(Lsn, const Outcome*)>;
 
-// An entry to propose, and whose commands are in it.
+// An entry to propose, and the origin of each of its batches.
 struct MergedEntry {
-  // Batch i of the entry is commands [first, first + count) of `frame`; a null frame is the center
-  // itself.
+  // Share i describes batch i: the commands [first, first + count) of `frame`. `frame` is null for
+  // the center's own commands.
   struct Share {
     CommandFramePtr frame;
     int first = 0;
     int count = 0;
-    std::vector<OwnDone> done;  // of the center's own commands, one each; may be empty functions
+    std::vector<OwnDone> done;  // One per command of the center; each may be null.
   };
   v1::LedgerEntry entry;
   std::vector<Share> shares;
@@ -58,11 +58,11 @@ struct MergedEntry {
 
 class CommandQueue {
  public:
-  // Bytes after which an entry is closed: larger ones would delay those behind them.
+  // The size limit of an entry. Larger entries would delay the ones behind them.
   static constexpr std::size_t kEntryBytesMax = std::size_t{1} << 20;
 
-  // Asked for each register that is about to enter an entry: commands of the center that come
-  // before it.
+  // Called when a register is put into an entry. Returns the center's commands that must precede
+  // it.
   using BeforeRegister = std::function<std::vector<Command>(const v1::Register&)>;
 
   explicit CommandQueue(BeforeRegister before_register)
@@ -70,16 +70,16 @@ class CommandQueue {
 
   // REQUIRES: the frame has at least one command.
   void push(CommandFramePtr frame);
-  // A command of the center itself: in the next entry, before all others.
+  // Queues one of the center's own commands. These come first in the next entry.
   void push_own(const Command& command, OwnDone done = {});
 
   [[nodiscard]] bool empty() const { return own_.empty() && urgent_.empty() && bulk_.empty(); }
 
-  // The next entry. Frames may be split over several. REQUIRES: not empty.
+  // Returns the next entry. A frame may be split across entries. REQUIRES: !empty().
   MergedEntry take();
 
-  // Forgets everything that waits, because leadership ended or the center stops: the center's own
-  // commands are told so. Managers send theirs again, to whoever leads then.
+  // Drops all queued commands. The center's own get a null outcome. Managers resend theirs to the
+  // next leader.
   void clear();
 
  private:
@@ -90,14 +90,14 @@ class CommandQueue {
   };
 
   void fill(Frames& frames, Budget& budget, MergedEntry& merged);
-  // False when the frame does not fit whole: the rest stays.
+  // Takes as many commands as fit. Returns false if some remain in the frame.
   bool take_frame(const CommandFramePtr& frame, Budget& budget, MergedEntry& merged);
 
   BeforeRegister before_register_;
   std::vector<std::pair<Command, OwnDone>> own_;
   Frames urgent_;
   Frames bulk_;
-  bool bulk_waited_ = false;  // the entry before had no room for the first bulk frame
+  bool bulk_waited_ = false;  // The previous entry had no room for the first bulk frame.
 };
 
 }  // namespace baton::center

@@ -49,7 +49,7 @@ void CommandService::on_commands(v1::ChannelCommands&& request, std::size_t byte
 Status CommandService::admit(const ManagerConnection& connection, Incarnation incarnation,
                              const v1::Command& command) {
   if (is_center_command(command)) {
-    return Status(ErrorCode::kDenied, "only the center itself asks for this");
+    return Status(ErrorCode::kDenied, "only the center may issue this command");
   }
   const bool introduces = command.has_enroll() || command.has_register_();
   // A store refused as behind or rolled back has no incarnation, but must be able to seal its shard.
@@ -60,7 +60,7 @@ Status CommandService::admit(const ManagerConnection& connection, Incarnation in
     const v1::Uuid& store =
         command.has_enroll() ? command.enroll().store() : command.register_().store();
     if (StoreId(from_wire(store)) != connection.store) {
-      return Status(ErrorCode::kDenied, "a manager speaks for its own store only");
+      return Status(ErrorCode::kDenied, "a manager may enroll or register only its own store");
     }
   }
   if (command.has_created() && !disk_low_.empty()) {

@@ -1,8 +1,7 @@
-// EntryProposer: turns commands that wait into entries of the log.
+// EntryProposer: turns queued commands into log entries.
 //
-// An entry is built at the end of a turn of the loop, so everything that arrived in it shares the
-// entry. Two may be under way: one in its sync, one behind it; the rest waits in the queue and is
-// merged into the next.
+// An entry is built at the end of a loop turn, so all commands of that turn share it. At most two
+// entries are in flight: one being synced and one behind it. Later commands wait in the queue.
 #pragma once
 
 #include <cstdint>
@@ -20,11 +19,11 @@ class EntryProposer {
  public:
   static constexpr int kInFlightMax = 2;
 
-  // An entry was applied. Frames in entries that never were, or nobody knows, get no answer: their
-  // connection is closed and their manager asks again.
+  // Called when an entry was applied. It is not called if the entry was lost or its fate is
+  // unknown; the connections are closed in that case, and the managers retry.
   using Applied = std::function<void(const MergedEntry&, Lsn, const Effects&)>;
 
-  // `host` and `loop` outlive the proposer.
+  // `host` and `loop` must outlive the proposer.
   EntryProposer(Loop& loop, LedgerHost& host, CommandQueue::BeforeRegister before_register,
                 Applied applied)
       : loop_(loop),
@@ -32,8 +31,8 @@ class EntryProposer {
         queue_(std::move(before_register)),
         applied_(std::move(applied)) {}
 
-  // A term of ours begins, or ends: what waited or was under way is forgotten, and commands of the
-  // center itself are told so.
+  // Call these when leadership begins and ends. stop() abandons queued and in-flight commands; the
+  // center's own get a null outcome.
   void start();
   void stop();
 
@@ -57,8 +56,8 @@ class EntryProposer {
   bool started_ = false;
   bool continue_in_flight_ = false;
   bool pump_posted_ = false;
-  std::uint64_t turn_ = 0;  // raised by start and stop: answers of an earlier one are dropped
-  JobGate gate_;            // last: closes before anything above goes
+  std::uint64_t turn_ = 0;  // Incremented by start() and stop() to detect stale callbacks.
+  JobGate gate_;  // Declared last, so that it closes before the other members are destroyed.
 };
 
 }  // namespace baton::center

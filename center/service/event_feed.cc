@@ -11,10 +11,10 @@
 namespace baton::center {
 namespace {
 
-// Then the loop does other things first.
+// The feed yields to the loop after this many pages.
 constexpr int kPagesPerTurn = 4;
-// A question that may wait and is no further behind is answered with the next wake-up: a reader of a
-// busy ledger gets few large pages, not one for each entry.
+// A request that may wait and is at most this many entries behind is answered at the next wake-up.
+// The reader of a busy ledger then gets a few large pages rather than one per entry.
 constexpr std::uint64_t kNearlyCaughtUp = 64;
 
 Status check_event_filter(const v1::Follow& request) {
@@ -24,14 +24,14 @@ Status check_event_filter(const v1::Follow& request) {
   return Status();
 }
 
-// What some entries tell of, as far as it takes to know whom they may concern.
+// A summary of new entries, used to decide which filters they might match.
 class FeedNews {
  public:
   explicit FeedNews(std::vector<TaskId> followed) : followed_(std::move(followed)) {
     std::ranges::sort(followed_);
   }
 
-  // The entry must outlive this.
+  // The entry must outlive this object.
   void add(const FeedEntry& entry) {
     labels_.emplace("", "");
     for (const EventLabel& label : entry.facts.labels) {
@@ -54,7 +54,7 @@ class FeedNews {
 
  private:
   std::vector<TaskId> followed_;
-  std::set<TaskId> tasks_;  // of the followed
+  std::set<TaskId> tasks_;  // The followed tasks that have events.
   std::set<std::pair<std::string_view, std::string_view>> labels_;
 };
 
@@ -97,7 +97,7 @@ void EventFeed::add(const AppliedEntry& applied) {
   schedule();
 }
 
-// ---- questions come and go ----
+// ---- adding and removing requests ----
 
 Status EventFeed::follow(Key key, const v1::Follow& request, Asker asker) {
   BATON_RETURN_IF_ERROR(check_event_filter(request));
@@ -138,7 +138,7 @@ Result<FeedCursor> EventFeed::start_of(const v1::Follow& request) const {
   if (after <= now) return std::max(after, FeedCursor{Lsn(1), 0});
   return Status(ErrorCode::kInvalidArgument, "the cursor " + std::to_string(after.index.value()) +
                                                  "." + std::to_string(after.n) +
-                                                 " is not of this ledger, whose last entry is " +
+                                                 " is beyond this ledger, whose last entry is " +
                                                  std::to_string(memory_.end.value() - 1));
 }
 
@@ -162,7 +162,7 @@ void EventFeed::answer(Place question, const Result<v1::Events>& page) {
   cancel(question->key);
 }
 
-// ---- whose turn it is ----
+// ---- scheduling ----
 
 void EventFeed::move(Place question, List& to) {
   to.splice(to.end(), *std::exchange(question->list, &to), question);
@@ -251,7 +251,7 @@ void EventFeed::read_archive() {
 }
 
 void EventFeed::on_found(const Result<FeedLookups::Found>& found) {
-  if (reading_.empty()) return;  // cancelled
+  if (reading_.empty()) return;  // The request was cancelled.
   const Place question = reading_.begin();
   if (!found.ok()) return answer(question, found.status());
   v1::Events page = page_of(found.value().stretch, *question);

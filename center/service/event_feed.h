@@ -1,9 +1,9 @@
-// EventFeed: answers FOLLOW, from the newest entries in memory or from the archive.
+// EventFeed: answers FOLLOW requests from recent entries in memory or from the archive.
 //
-// A question has a cursor and gets one answer; the feed keeps nothing of a reader in between, so a
-// slow one holds nothing up. While nobody asks, the memory stays empty and an entry costs nothing.
-// Questions that wait for events are looked at together, at most every kWakeEvery, with one pass over
-// the new transitions for all of them. On the loop.
+// A request has a cursor and gets one answer. The feed keeps no state for a reader between
+// requests, so a slow reader delays nobody. Without readers, nothing is kept in memory and entries
+// cost nothing. Waiting requests are checked together, at most once per kWakeEvery, in one pass
+// over the new transitions. Runs on the loop.
 #pragma once
 
 #include <cstddef>
@@ -27,24 +27,25 @@ class EventFeed {
   static constexpr std::size_t kMemoryBytes = std::size_t{32} << 20;
   static constexpr std::size_t kQuestionsMax = 16'384;
 
-  using Key = std::pair<ConnectionId, std::uint64_t>;  // connection and request id
+  using Key = std::pair<ConnectionId, std::uint64_t>;  // The connection and the request id.
   struct Asker {
-    // Once, unless the question is cancelled. Must not call the feed.
+    // Called once, unless the request is cancelled. Must not call the feed.
     std::function<void(const Result<v1::Events>&)> answer;
-    // False while its connection has much to send: grants go the same way.
+    // Returns false while the connection has a backlog. More events would delay its grants.
     std::function<bool()> has_room;
   };
 
-  // What is referred to outlives the feed.
+  // The referenced objects must outlive this one.
   EventFeed(Loop& loop, Worker& worker, leveldb::Env& env, Archive& archive, ManagerOf manager_of,
             std::size_t memory_bytes_max = kMemoryBytes);
   ~EventFeed();
 
-  // Every entry, right after the archive got it.
+  // Call this for every entry, right after appending it to the archive.
   void add(const AppliedEntry& applied);
 
-  // Not ok: no answer follows. invalid_argument: a wrong filter, a key that is in use, a cursor that
-  // the ledger has not reached; retry_later: too many questions. The answer may be data_loss.
+  // On an error no answer follows. Fails with invalid_argument for an invalid filter, a key in use
+  // or a cursor beyond the ledger, and with retry_later if there are too many requests. The answer
+  // itself may be data_loss.
   Status follow(Key key, const v1::Follow& request, Asker asker);
   void cancel(Key key);
   void cancel_all(ConnectionId connection);
@@ -60,10 +61,10 @@ class EventFeed {
     Key key;
     Asker asker;
     EventFilter filter;
-    FeedCursor after;  // no index: the archive finds it by `since`
+    FeedCursor after;  // If its index is unset, the start is looked up by `since`.
     WallTime since;
-    Loop::TimerId wait = 0;  // while it may wait for events
-    List* list = nullptr;    // that it stands in
+    Loop::TimerId wait = 0;  // Nonzero while the request may still wait for events.
+    List* list = nullptr;    // The list that contains the request.
   };
 
   [[nodiscard]] Result<FeedCursor> start_of(const v1::Follow& request) const;
@@ -83,21 +84,21 @@ class EventFeed {
   const std::size_t memory_bytes_max_;
   FeedLookups lookups_;
 
-  FeedStretch memory_;  // ends with the entry that was applied last
+  FeedStretch memory_;  // Ends with the last applied entry.
   std::size_t memory_bytes_ = 0;
-  std::optional<MonoTime> asked_at_;  // none: so long ago that nothing is kept
+  std::optional<MonoTime> asked_at_;  // Time of the last request. Unset while nothing is kept.
 
   std::map<Key, Place> questions_;
-  List due_;           // to be served now
-  List waiting_;       // for events
-  List crowded_;       // for room on their connection
-  List behind_;        // for their turn at the archive
-  List reading_;       // the one whose turn it is
-  bool news_ = false;  // somebody in waiting_ has not seen the newest entry
+  List due_;           // Ready to be served.
+  List waiting_;       // Waiting for events.
+  List crowded_;       // Waiting for room on their connection.
+  List behind_;        // Waiting to read the archive.
+  List reading_;       // The one request that is reading the archive.
+  bool news_ = false;  // A request in waiting_ has not seen the newest entry.
   bool serve_posted_ = false;
   Loop::TimerId wake_timer_ = 0;
   MonoTime woken_at_{};
-  JobGate gate_;  // last: closes before anything above goes
+  JobGate gate_;  // Declared last, so that it closes before the other members are destroyed.
 };
 
 }  // namespace baton::center

@@ -11,13 +11,13 @@
 namespace baton::center {
 namespace {
 
-// What one page looks at: well under a millisecond of the loop.
+// Limits the work for one page to well under a millisecond.
 constexpr std::size_t kPageTransitionsMax = std::size_t{1} << 16;
 
-// Some of the tasks of one transition.
+// A range of the tasks of one transition.
 struct TaskEvents {
   std::size_t transition = 0;
-  std::uint32_t n = 0;  // of the first
+  std::uint32_t n = 0;  // Event number of the first task.
   TaskId first;
   std::uint32_t count = 0;
 
@@ -26,12 +26,12 @@ struct TaskEvents {
   }
 };
 
-// Puts runs into a message, and each label and party once.
+// Adds runs to a message, storing each label and party only once.
 class RunWriter {
  public:
   RunWriter(v1::Events& page, const ManagerOf& manager_of) : page_(page), manager_of_(manager_of) {}
 
-  // Events that the next run may have.
+  // Returns how many events the next run may have.
   [[nodiscard]] std::uint32_t room() const {
     return bytes_ >= kEventPageBytes ? 0 : kEventPageEventsMax - events_;
   }
@@ -141,12 +141,12 @@ class EventPageMaker {
   [[nodiscard]] std::uint32_t told_of(const FeedEntry& entry) const {
     return entry.index == after_.index ? after_.n : 0;
   }
-  // Then its own counts will do, and its transitions need not be looked at.
+  // If this is true, the entry's counts can be used without scanning its transitions.
   [[nodiscard]] bool wholly_wanted(const FeedEntry& entry) const {
     return filter_.passes_all() && told_of(entry) == 0;
   }
 
-  // These two visit what is behind the cursor and passes the filter.
+  // These two visit the events that follow the cursor and match the filter.
   template <class Visit>
   void visit_presences(const FeedEntry& entry, Visit visit) const {
     if (!filter_.passes_all()) return;
@@ -224,8 +224,8 @@ class EventPageMaker {
     }
   }
 
-  // Which of all events of tasks, from 0; behind them when the sample is complete. The last pick is
-  // the newest event.
+  // Returns the zero-based position of the next task event to sample, or tasks_ if the sample is
+  // complete. The last pick is the newest event.
   [[nodiscard]] std::uint64_t next_pick() const {
     return picked_ < picks_ && writer_.room() > 0 ? (picked_ + 1) * tasks_ / picks_ - 1 : tasks_;
   }
@@ -253,12 +253,12 @@ class EventPageMaker {
   FeedCursor cursor_;
   bool full_ = false;
 
-  // For a sample.
-  std::uint64_t presences_ = 0;  // wanted
-  std::uint64_t tasks_ = 0;      // wanted events of tasks
-  std::uint64_t passed_ = 0;     // of these: looked at so far
-  std::uint64_t picks_ = 0;      // to be told
-  std::uint64_t picked_ = 0;     // told so far
+  // Used only for sampling.
+  std::uint64_t presences_ = 0;  // Matching presence events.
+  std::uint64_t tasks_ = 0;      // Matching task events.
+  std::uint64_t passed_ = 0;     // Task events scanned so far.
+  std::uint64_t picks_ = 0;      // Task events to include.
+  std::uint64_t picked_ = 0;     // Task events included so far.
   EventCounts untold_{};
 };
 

@@ -1,4 +1,4 @@
-// One answer of the feed: the events of a stretch of entries that a reader wants, as runs.
+// Builds one answer of the feed: the matching events of a range of entries, encoded as runs.
 #pragma once
 
 #include <compare>
@@ -14,7 +14,7 @@
 
 namespace baton::center {
 
-// Behind event `n` of entry `index`.
+// The position after event `n` of entry `index`.
 struct FeedCursor {
   Lsn index;
   std::uint32_t n = 0;
@@ -22,9 +22,9 @@ struct FeedCursor {
 };
 
 struct EventFilter {
-  EventLabel label;  // a part that is empty lets everything pass
+  EventLabel label;  // An empty queue or type matches everything.
   TaskId task;
-  std::optional<std::uint32_t> sample;  // at most so many are told, the others counted
+  std::optional<std::uint32_t> sample;  // Return at most this many events and count the rest.
 
   [[nodiscard]] bool passes_all() const {
     return label.queue.empty() && label.type.empty() && !task;
@@ -35,15 +35,16 @@ struct EventFilter {
   }
 };
 
-// A page ends with the run that takes it over the bytes, and never has more events.
+// The last run of a page may exceed the byte limit. The event limit is strict.
 inline constexpr std::size_t kEventPageBytes = std::size_t{32} << 10;
 inline constexpr std::uint32_t kEventPageEventsMax = 1024;
 
 using ManagerOf = std::function<std::string(ShardId)>;
 
-// Runs, counts and cursor for what is behind `after`. The work is bounded: the cursor may be short of
-// the stretch's end, also with no event. A sample takes comings and goings first, and spreads what
-// is left evenly over the events of tasks. REQUIRES: `after` is not before the stretch.
+// Returns the events that follow `after`, and the next cursor. The work is bounded, so the cursor
+// may stop before the end of the stretch even if the page is empty. A sample takes presence events
+// first and spreads the remainder evenly over task events.
+// REQUIRES: `after` is not before the stretch.
 v1::Events make_event_page(const FeedStretch& stretch, FeedCursor after, const EventFilter& filter,
                            const ManagerOf& manager_of);
 

@@ -32,7 +32,7 @@ std::string reason_of(Cause cause) {
 
 void ForgottenEnds::applied(const Effects& effects) {
   for (const Transition& transition : effects.transitions) {
-    // Why somebody cancelled it only the archive has.
+    // Only the archive has the reason that an operator gave for cancelling.
     const bool known = is_final(transition.to) && transition.cause != Cause::kCancelled;
     if (!known || transition.count != 1) continue;
     if (newer_.size() >= kRememberedMax) {
@@ -55,14 +55,14 @@ void ForgottenEnds::ask(TaskId task, Told told) {
   if (const Remembered* end = find(task); end != nullptr)
     return told(End{end->state, reason_of(end->cause)});
   if (askers_ >= kAskingMax)
-    return told(Status(ErrorCode::kRetryLater, "too many ask how tasks ended"));
+    return told(Status(ErrorCode::kRetryLater, "too many lookups of finished tasks are waiting"));
   ++askers_;
   std::vector<Told>& askers = asking_[task];
   askers.push_back(std::move(told));
   if (askers.size() == 1) look_up(task, "", std::nullopt);
 }
 
-// Through the history of the task to its last transition.
+// Pages through the task's history to find its last transition.
 void ForgottenEnds::look_up(TaskId task, const std::string& cursor,
                             std::optional<HistoryEvent> last) {
   const auto page = std::make_shared<std::optional<Result<HistoryPage>>>();
@@ -83,7 +83,7 @@ void ForgottenEnds::on_page(TaskId task, const Result<HistoryPage>& page,
     }
     if (!page.value().next.empty()) return look_up(task, page.value().next, std::move(last));
   }
-  // What the archive has no more is only known to be finished.
+  // If the archive has dropped the end, all we know is that the task finished.
   if (!last || !has_ended(last->transition.to)) return tell(task, End{});
   tell(task, End{last->transition.to,
                  last->reason.empty() ? reason_of(last->transition.cause) : last->reason});

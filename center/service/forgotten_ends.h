@@ -1,7 +1,7 @@
-// ForgottenEnds: how tasks ended of which the ledger keeps nothing more.
+// ForgottenEnds: finds out how a task ended after the ledger has dropped its row.
 //
-// What ended last is remembered here, since most who ask do so at once; what is older is looked up in
-// the archive (R18), once for all who ask about the same task. On the loop.
+// Recent ends are cached, because most queries come right away. Older ones are read from the
+// archive, with one lookup for all concurrent queries about a task. Runs on the loop.
 #pragma once
 
 #include <cstddef>
@@ -18,27 +18,27 @@
 
 namespace baton::center {
 
-// Nothing more will become of a task in this state by itself.
+// Returns true if a task cannot leave this state without outside action.
 bool has_ended(TaskState state);
-// For people, of a task that nobody cancelled by name; empty: the cause says nothing more.
+// Returns a readable reason for an end that carries no text of its own, or an empty string.
 std::string reason_of(Cause cause);
 
 class ForgottenEnds {
  public:
   struct End {
-    TaskState state = TaskState::kDone;  // also when nobody knows how it ended
+    TaskState state = TaskState::kDone;  // Also kDone if the end is unknown.
     std::string reason;
   };
   using Told = std::function<void(const Result<End>&)>;
-  // Up to twice as many ends are remembered.
+  // The size of each of the cache's two generations.
   static constexpr std::size_t kRememberedMax = 65'536;
   static constexpr std::size_t kAskingMax = 4096;
 
   explicit ForgottenEnds(LedgerHost& host) : host_(host) {}
 
   void applied(const Effects& effects);
-  // Tells at once or later. REQUIRES: the task has finished, and the ledger keeps nothing of it.
-  // retry_later: too many ask.
+  // Calls `told` now or later, with retry_later if too many lookups are waiting.
+  // REQUIRES: the task has finished and the ledger has no row for it.
   void ask(TaskId task, Told told);
 
  private:
@@ -46,7 +46,7 @@ class ForgottenEnds {
     TaskState state;
     Cause cause;
   };
-  using Recent = std::unordered_map<std::uint64_t, Remembered>;  // nobody iterates over it
+  using Recent = std::unordered_map<std::uint64_t, Remembered>;  // Never iterated.
 
   [[nodiscard]] const Remembered* find(TaskId task) const;
   void look_up(TaskId task, const std::string& cursor, std::optional<HistoryEvent> last);
@@ -58,7 +58,7 @@ class ForgottenEnds {
   Recent older_;
   std::map<TaskId, std::vector<Told>> asking_;
   std::size_t askers_ = 0;
-  JobGate gate_;  // last: closes before anything above goes
+  JobGate gate_;  // Declared last, so that it closes before the other members are destroyed.
 };
 
 }  // namespace baton::center

@@ -58,7 +58,7 @@ bool FreshView::is_over(Round& round) const {
                      [&](const auto& end) { return ledger.created_hi(end.first) >= end.second; });
 }
 
-// What is done may ask the next question.
+// The callbacks run last, because they may call wait().
 void FreshView::settle() {
   const MonoTime now = loop_.now();
   std::vector<Closure> done;

@@ -1,12 +1,12 @@
-// FreshView: lets a question about many tasks wait until the ledger has what its client was told.
+// FreshView: delays a query about many tasks until the ledger has all tasks confirmed before it.
 //
-// A task is confirmed as soon as it is durable at its manager, and the ledger hears of it a moment
-// later. A question about one task waits for that task (R4); one about a queue names none. So every
-// manager that is up is asked how far its shard goes, and the answer waits until the ledger has heard
-// of all that. Whoever is away holds it up until he is declared offline, and nobody for longer than
-// kPatience: a list is of use also when a manager has much to report.
+// A task is confirmed once it is durable at its manager, and the ledger learns of it a moment
+// later. So every online manager is asked for the durable end of its shard, and the query waits
+// until the ledger has reached those ends. A disconnected manager delays the query until it is
+// declared offline. No query waits longer than kPatience, because a list is useful even while a
+// manager has a large backlog to report.
 //
-// Questions that come together are asked about once.
+// Queries that arrive together share one round of asking.
 #pragma once
 
 #include <cstdint>
@@ -27,32 +27,32 @@ class FreshView {
  public:
   enum class Asked : std::uint8_t {
     kYes = 1,
-    kCannotTell = 2,  // of a version that does not know the question
-    kAway = 3,        // it is not connected
+    kCannotTell = 2,  // The manager's version does not support this.
+    kAway = 3,        // The manager is not connected.
   };
-  // Asks a manager to beat with this number.
+  // Asks a manager for a beat that carries `number`.
   using Ask = std::function<Asked(Incarnation manager, std::uint64_t number)>;
 
   static constexpr Millis kPatience = std::chrono::seconds(1);
-  // How long a question may wait for others to come along, when one was asked just before.
+  // The minimum time between rounds. Queries that arrive within it share the next round.
   static constexpr Millis kGather = std::chrono::milliseconds(5);
   static constexpr std::size_t kWaitingMax = 65'536;
 
-  // What is referred to outlives it.
+  // The referenced objects must outlive this one.
   FreshView(Loop& loop, const LedgerHost& host, Ask ask);
   ~FreshView() { stop(); }
 
-  // `done` runs when the ledger has all that was durable when this was called, or at `deadline`; now,
-  // if no manager is up. False, and it never runs: too many wait.
+  // Calls `done` once the ledger has everything that is durable now, or at `deadline`; possibly
+  // within this call. Returns false and never calls `done` if too many queries are waiting.
   [[nodiscard]] bool wait(MonoTime deadline, Closure done);
 
-  // The manager answered all asks up to this number: its shard goes so far.
+  // Records a manager's answer to all rounds up to `asked`.
   void on_beat(Incarnation manager, std::uint64_t asked, ShardId shard, Offset durable_end);
-  // The manager is connected, again or for the first time.
+  // Repeats the unanswered rounds for a manager that has connected.
   void on_connected(Incarnation manager);
-  // The ledger moved on.
+  // Call this after each entry.
   void on_applied();
-  // Whoever waits is never told.
+  // Drops all waiters without calling them.
   void stop();
 
  private:
@@ -60,11 +60,11 @@ class FreshView {
     MonoTime deadline;
     Closure done;
   };
-  // What was asked at one time.
+  // One request to all managers, and the queries that wait for it.
   struct Round {
-    std::uint64_t number = 0;        // 0: not asked yet
-    std::set<Incarnation> silent;    // have not answered
-    std::map<ShardId, Offset> ends;  // what the ledger must have
+    std::uint64_t number = 0;        // 0 until the managers are asked.
+    std::set<Incarnation> silent;    // Managers that have not answered.
+    std::map<ShardId, Offset> ends;  // Offsets that the ledger must reach.
     std::vector<Waiter> waiting;
   };
 
@@ -76,12 +76,12 @@ class FreshView {
   Loop& loop_;
   const LedgerHost& host_;
   const Ask ask_;
-  std::list<Round> rounds_;  // in the order of their numbers; one that was not asked yet is last
+  std::list<Round> rounds_;  // Oldest first. Only the last may have number 0.
   std::size_t waiting_ = 0;
   std::uint64_t last_number_ = 0;
   MonoTime asked_at_{};
   Loop::TimerId timer_ = 0;
-  JobGate gate_;  // last: closes before anything above goes
+  JobGate gate_;  // Declared last, so that it closes before the other members are destroyed.
 };
 
 }  // namespace baton::center

@@ -8,7 +8,7 @@
 namespace baton::center {
 namespace {
 
-// "7"; with the generation where two of them differ in it.
+// Returns "7", or "7 of generation 2".
 std::string position(std::uint64_t index, std::uint64_t generation, bool tell_generation) {
   std::string text = std::to_string(index);
   if (tell_generation) text += " of generation " + std::to_string(generation);
@@ -22,7 +22,7 @@ Status check_hello(const v1::Hello& hello, const LedgerPosition& ledger) {
     return Status(ErrorCode::kDenied, "this is a center: clients talk to managers");
   }
   const ClusterId cluster(from_wire(hello.cluster()));
-  if (!cluster) return Status();  // it has not enrolled yet
+  if (!cluster) return Status();  // The manager has not enrolled yet.
   if (cluster != ledger.cluster) {
     return Status(ErrorCode::kConflict,
                   "foreign cluster: manager " + hello.name() + " belongs to cluster " +

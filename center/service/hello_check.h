@@ -1,5 +1,4 @@
-// Whether a manager and this center belong together: what HELLO must say before anything else is
-// heard.
+// Checks from its HELLO that a manager belongs to this center.
 #pragma once
 
 #include "proto/broker.pb.h"
@@ -9,17 +8,18 @@
 
 namespace baton::center {
 
-// Where this center's ledger stands.
+// The identity and position of this center's ledger.
 struct LedgerPosition {
   ClusterId cluster;
   Generation generation;
   Lsn index;
 };
 
-// denied: not a manager. conflict: of another cluster. data_loss: the manager has durably seen a
-// later ledger, so this center's data directory was put back to an older state (R20). Each in one
-// sentence for the operator. The last two end the manager: nothing that passes by itself may use
-// these codes.
+// Fails, with a message for the operator, as follows:
+// - denied: the sender is not a manager.
+// - conflict: the manager belongs to another cluster.
+// - data_loss: the manager has seen a later ledger, so the center's data was rolled back.
+// A manager exits on the last two, so never use those codes for a temporary condition.
 Status check_hello(const v1::Hello& hello, const LedgerPosition& ledger);
 
 }  // namespace baton::center

@@ -58,13 +58,13 @@ void LedgerHost::start(Events events) {
   });
 }
 
-// What real time is measured by (R15).
+// The monotonic clock from which the ledger derives real time.
 Millis LedgerHost::clock() const {
   return std::chrono::duration_cast<Millis>(loop_.now().time_since_epoch());
 }
 
-// The first entry of a term: what was committed before it is applied when it is, and no lease
-// expires for a while after it (R15).
+// Proposes the first entry of a term. Once it is applied, so are all earlier entries. It also
+// starts a grace period in which no lease expires, so that consumers can reconnect.
 void LedgerHost::lead(Term term) {
   if (failed_) return;
   v1::LedgerEntry entry;
@@ -103,7 +103,7 @@ void LedgerHost::apply(Lsn index, Term term, std::string_view bytes) {
   save_snapshot_if_due();
 }
 
-// The logger limits how often the same phrase is written.
+// The logger rate-limits repeated events.
 void LedgerHost::audit(Lsn index) {
   if (auditor_.check(index, effects_.transitions) == 0) return;
   logger_.error("audit violation", {kv("index", index), kv("what", auditor_.last().what),
@@ -125,8 +125,8 @@ void LedgerHost::look_up(TaskId task, std::string_view cursor, std::size_t limit
                     });
 }
 
-// The archive must be durable before the log is cut. The ledger's pages are those of this moment,
-// whatever is applied while they are written.
+// The archive must be durable before the log is truncated. The snapshot captures the ledger as of
+// this call, even if entries are applied while it is written.
 void LedgerHost::save_snapshot_if_due() {
   if (saving_ || !serving_ || log_->bytes_since_snapshot() < options_.snapshot_log_bytes) return;
   saving_ = true;
@@ -134,9 +134,9 @@ void LedgerHost::save_snapshot_if_due() {
   auto source = std::make_shared<std::unique_ptr<SnapshotSource>>(
       std::make_unique<CenterSnapshotSource>(archive_->head(), ledger_.snapshot()));
   archive_->seal([this, index, source](const Status& sealed) {
-    if (!sealed.ok() || failed_) return;  // on_failed has said so
+    if (!sealed.ok() || failed_) return;  // Reported through on_failed.
     log_->save_snapshot(index, std::move(*source), [this, index](const Status& saved) {
-      if (!saved.ok()) return;  // likewise
+      if (!saved.ok()) return;  // Reported through on_failed.
       saving_ = false;
       snapshot_index_ = index;
       ++snapshots_;

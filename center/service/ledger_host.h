@@ -1,9 +1,10 @@
-// LedgerHost: the ledger, the log that orders its entries and the archive of what became of them.
+// LedgerHost: owns the ledger, the log that orders its entries, and the archive of their effects.
 //
-// Brings the ledger up (snapshot, then replay), begins each term of ours with a TermStart, applies
-// what is committed and tells the service, and writes snapshots. An auditor watches every entry. It
-// only tells: a center that ended because of it would help nobody, and what it says needs a person.
-// Knows nothing of managers or connections.
+// It restores the snapshot, replays the log, begins each term with a TermStart, applies committed
+// entries and writes snapshots. It knows nothing of managers or connections.
+//
+// An auditor checks every entry. Violations are only logged: they need a person, and stopping the
+// center would not help.
 #pragma once
 
 #include <cstdint>
@@ -28,50 +29,50 @@ class LedgerHost {
  public:
   struct Options {
     Archive::Options archive;
-    std::uint64_t snapshot_log_bytes = 0;  // a snapshot after so many bytes of log
-    ClusterId cluster;                     // of the data directory: what the first TermStart names
-    Uuid boot{};                           // NodeContext::boot
+    std::uint64_t snapshot_log_bytes = 0;  // Log growth that triggers a snapshot.
+    ClusterId cluster;                     // From the data directory; used in the first TermStart.
+    Uuid boot{};                           // See NodeContext::boot.
   };
   struct Events {
-    // Our term's first entry is applied: serve. A later on_stopped ends it.
+    // The first entry of our term was applied. The center serves until on_stopped.
     std::function<void()> on_serving;
     std::function<void()> on_stopped;
-    // After each entry applied while serving, before the fate of its proposal.
+    // Called after each entry while serving, before the callback of its proposal.
     std::function<void(const Effects&)> on_applied;
-    // The process must end; nothing more will be acknowledged.
+    // The process must exit. Nothing more will be acknowledged.
     std::function<void(const Status&)> on_failed;
   };
-  // Of a proposal of ours that was applied. Null effects: it never was, or nobody knows.
+  // Receives the result of a proposal. `effects` is null if it was lost or its fate is unknown.
   using Applied = std::function<void(Lsn index, const Effects* effects)>;
 
-  // Reads the snapshot and the log; blocks. What is referred to outlives the host.
+  // Reads the snapshot and the log, blocking. The referenced objects must outlive the host.
   static Result<std::unique_ptr<LedgerHost>> open(Loop& loop, Worker& worker, DurableEnv& env,
                                                   Logger& logger,
                                                   std::unique_ptr<ReplicatedLog> log,
                                                   Options options);
 
-  // Replays, then leads. Events come from the loop, never from inside a call.
+  // Replays the log, then takes the lead. Events are posted to the loop, never run inside a call.
   void start(Events events);
 
-  // The entry gets the time of this moment. REQUIRES: serving().
+  // Stamps the entry with the current time and proposes it. REQUIRES: serving().
   void propose(v1::LedgerEntry entry, Applied done);
-  // `done(ok)` when everything proposed before is applied and we still lead: a linearizable read.
+  // Calls `done(ok)` once all earlier proposals are applied and this center still leads. A read at
+  // that point is linearizable.
   void barrier(std::function<void(Status)> done) { log_->barrier(std::move(done)); }
 
-  // What became of a task, from the archive: HistoryLookups::look_up. Manager and time of its
-  // creation are filled in.
+  // Like HistoryLookups::look_up, but also fills in the manager of the creation event.
   void look_up(TaskId task, std::string_view cursor, std::size_t limit, HistoryLookups::Done done);
 
   [[nodiscard]] EventFeed& feed() { return feed_; }
 
-  // The archive's files get what was applied so far.
+  // Flushes the entries applied so far to the archive's files.
   void write_out_archive() { archive_->write_out(); }
   [[nodiscard]] const Auditor& auditor() const { return auditor_; }
   [[nodiscard]] Lsn audited_from() const { return audited_from_; }
   [[nodiscard]] const Archive& archive() const { return *archive_; }
   [[nodiscard]] bool serving() const { return serving_; }
   [[nodiscard]] const Ledger& ledger() const { return ledger_; }
-  // For how long nothing has been applied. REQUIRES: serving().
+  // Returns the time since the last entry. REQUIRES: serving().
   [[nodiscard]] Millis since_entry() const { return clock() - ledger_.clock(); }
   [[nodiscard]] const ReplicatedLog& log() const { return *log_; }
   [[nodiscard]] Lsn snapshot_index() const { return snapshot_index_; }
@@ -100,9 +101,9 @@ class LedgerHost {
   Events events_;
 
   Ledger ledger_;
-  Effects effects_;  // of the entry applied last
+  Effects effects_;  // The effects of the last entry.
   Auditor auditor_;
-  Lsn audited_from_;  // the first entry that it saw
+  Lsn audited_from_;  // The first entry that the auditor checked.
   bool serving_ = false;
   bool failed_ = false;
   bool saving_ = false;

@@ -24,7 +24,7 @@ Result<TaskPage> find_tasks(const Ledger& ledger, const v1::TaskList& query) {
   const auto is_state = [](int state) { return state >= v1::DELAYED && state <= v1::VOID; };
   if ((query.state() != v1::STATE_NONE && !is_state(query.state())) ||
       !std::all_of(query.states().begin(), query.states().end(), is_state))
-    return invalid_query("there is no such state of tasks");
+    return invalid_query("there is no such task state");
   const TaskFilter filter = task_filter_from_wire(query);
   const auto state = static_cast<TaskState>(query.state());
   const std::size_t limit = page_limit(query.limit());

@@ -35,7 +35,7 @@ Status ManagerConnections::check_and_bind(ConnectionId id, Incarnation incarnati
   }
   const std::optional<ManagerView> manager = ledger_.find_manager(incarnation);
   if (!manager || !manager->online) {
-    return Status(ErrorCode::kDenied, "this incarnation is over: register again");
+    return Status(ErrorCode::kDenied, "this incarnation has ended: register again");
   }
   if (manager->store != at(id).store) {
     return Status(ErrorCode::kDenied, "this incarnation belongs to another store");

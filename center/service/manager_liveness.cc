@@ -24,7 +24,7 @@ void ManagerLiveness::beat(Incarnation manager, const v1::ChannelBeat& beat, Mon
 
 std::vector<ShardOffline> ManagerLiveness::check(MonoTime now,
                                                  const std::vector<ManagerView>& managers) {
-  // We slept ourselves: what was sent meanwhile is still to be read.
+  // If this center was stalled, beats may still be unread. Do not count that time as silence.
   const Duration asleep = now - last_check_ - kCheckInterval;
   if (asleep > kCheckInterval) {
     for (auto& [manager, beat] : beats_) beat.heard_at += asleep;
@@ -81,7 +81,7 @@ std::map<Incarnation, std::int64_t> ManagerLiveness::walls(MonoTime now) const {
 WallTime ManagerLiveness::median_wall(WallTime own, MonoTime now) const {
   std::vector<std::int64_t> readings{own.ms};
   for (const auto& [manager, wall] : walls(now)) readings.push_back(wall);
-  // Of an even number the lower one: calendar time that is late only delays.
+  // With an even count, take the lower one. A calendar that is behind only delays tasks.
   const auto middle = readings.begin() + static_cast<std::ptrdiff_t>((readings.size() - 1) / 2);
   std::nth_element(readings.begin(), middle, readings.end());
   return WallTime{*middle};
@@ -92,8 +92,8 @@ ManagerLiveness::ClockOffsets ManagerLiveness::clock_offsets(WallTime own, MonoT
   std::vector<std::int64_t> readings{own.ms};
   for (const auto& [manager, wall] : all) readings.push_back(wall);
   std::sort(readings.begin(), readings.end());
-  // Of two in the middle ours, or what is nearest to it: of two clocks nobody can say which is wrong,
-  // but the other one has a name.
+  // With two middle readings, take the value between them that is closest to ours. If only two
+  // clocks disagree, either may be wrong, and naming the manager is the more useful report.
   const std::int64_t most =
       std::clamp(own.ms, readings[(readings.size() - 1) / 2], readings[readings.size() / 2]);
   ClockOffsets offsets{Millis(own.ms - most), {}};

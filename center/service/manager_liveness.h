@@ -1,7 +1,8 @@
-// ManagerLiveness: which managers are heard of, and which shards must be declared offline.
+// ManagerLiveness: tracks when each manager was last heard from, and which shards to declare
+// offline.
 //
-// A manager that was silent for `dead_after` is proposed offline (R13). Silence is counted only
-// while this center was awake itself: if the loop stood still, nobody else is to blame for it.
+// A manager's shards go offline after `dead_after` of silence, so that tasks are not granted whose
+// payloads cannot be fetched. Time in which this center was stalled does not count as silence.
 #pragma once
 
 #include <cstdint>
@@ -18,40 +19,39 @@ namespace baton::center {
 
 class ManagerLiveness {
  public:
-  // Vital signs of one incarnation, as of its last beat.
+  // The latest information about one incarnation.
   struct Beat {
     MonoTime heard_at{};
-    WallTime wall;       // its clock ...
-    MonoTime wall_at{};  // ... when this was our time
+    WallTime wall;       // The manager's wall clock in its last beat.
+    MonoTime wall_at{};  // When that beat arrived.
     std::map<ShardId, Offset> durable_end;
     std::uint64_t sessions = 0;
   };
 
   static constexpr Millis kCheckInterval = std::chrono::milliseconds(50);
-  // After a start managers come back with a growing delay: it is not their silence.
+  // Silence is ignored for this long after a start, because managers reconnect with backoff.
   static constexpr Millis kStartGrace = std::chrono::seconds(2);
 
   explicit ManagerLiveness(Duration dead_after) : dead_after_(dead_after) {}
 
-  // Leadership begins: every online shard gets the grace.
+  // Starts the grace period. Call this when leadership begins.
   void start(MonoTime now);
 
   // Any frame is a sign of life.
   void heard(Incarnation manager, MonoTime now);
   void beat(Incarnation manager, const v1::ChannelBeat& beat, MonoTime now);
 
-  // Called every kCheckInterval. What to propose; each shard is named again only after
-  // `dead_after`.
+  // Call this every kCheckInterval. Returns the commands to propose. A shard is returned at most
+  // once per `dead_after`.
   std::vector<ShardOffline> check(MonoTime now, const std::vector<ManagerView>& managers);
 
   [[nodiscard]] const Beat* find(Incarnation manager) const;
-  // The durable end of the shard that a beat of a current incarnation told last; none if none did.
+  // Returns the shard's durable end from the last beat of a current incarnation, if there was one.
   [[nodiscard]] std::optional<Offset> durable_end(ShardId shard) const;
-  // The median of our reading and those of the managers heard of within dead_after, carried on to
-  // now.
+  // Returns the median of `own` and the wall clocks of the managers with a recent beat.
   [[nodiscard]] WallTime median_wall(WallTime own, MonoTime now) const;
 
-  // How far calendars are ahead of most: ours, and those of the managers heard of.
+  // How far each wall clock is ahead of the median.
   struct ClockOffsets {
     Millis own{0};
     std::map<Incarnation, Millis> managers;
@@ -60,7 +60,7 @@ class ManagerLiveness {
 
  private:
   void forget_gone(const std::vector<ManagerView>& managers);
-  // What their calendars say now, of those heard of within dead_after.
+  // Returns the wall clocks of the managers with a beat within `dead_after`, extrapolated to `now`.
   [[nodiscard]] std::map<Incarnation, std::int64_t> walls(MonoTime now) const;
 
   const Duration dead_after_;

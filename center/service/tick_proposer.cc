@@ -8,9 +8,9 @@
 namespace baton::center {
 namespace {
 
-// Lease time is counted in milliseconds; a deadline that is due now does not need a quicker tick.
+// Lease time is counted in milliseconds, so faster ticks would add nothing.
 constexpr Millis kTickGapMin{1};
-// A wall clock may be set while something waits for it: it is read again so often.
+// How often to read the wall clock while waiting for it, since it may be set at any time.
 constexpr Millis kCalendarCheck{1000};
 
 }  // namespace
@@ -44,7 +44,7 @@ void TickProposer::update() {
 MonoTime TickProposer::due_for_lease(const TickPlan& plan) const {
   if (!plan.needed) return MonoTime::max();
   const Millis gap = std::clamp(std::min(plan.max_gap, plan.next_deadline), kTickGapMin, kTickCap);
-  // What was not counted during an idle time never will be: the cap cuts it off.
+  // After an idle period this is in the past. propose() drops the idle time beyond the cap.
   return counted_until_ + gap;
 }
 
@@ -82,7 +82,7 @@ void TickProposer::propose() {
   Millis elapsed{0};
   if (counting_) {
     elapsed = std::chrono::duration_cast<Millis>(now - counted_until_);
-    // Below the cap a rest of less than a millisecond waits for the next tick.
+    // Below the cap, the fraction of a millisecond carries over to the next tick.
     counted_until_ = elapsed > kTickCap ? now : counted_until_ + elapsed;
     elapsed = std::min(elapsed, kTickCap);
   } else {

@@ -1,10 +1,9 @@
-// TickProposer: turns this center's monotonic time into the ledger's lease time (R15).
+// TickProposer: turns this center's monotonic time into the ledger's lease time.
 //
-// The intervals it proposes are disjoint pieces of real time, measured by this center within one
-// term, at most one of them in flight and none longer than the cap: lease time never runs ahead of
-// real time, and time without a leader never counts. When nothing waits for lease time it proposes
-// nothing, but for a tick when the calendar, or real time, has come to what waits for that. (Every
-// entry says what real time it is: LedgerHost.)
+// Ticks cover disjoint intervals measured within one term. At most one is in flight, and none
+// exceeds kTickCap. Lease time therefore never runs ahead of real time, and time without a leader
+// does not count. If nothing depends on lease time, a tick is proposed only when a calendar or
+// real-time deadline is due. (LedgerHost stamps every entry with real time.)
 #pragma once
 
 #include <functional>
@@ -18,8 +17,8 @@ class TickProposer {
  public:
   struct World {
     std::function<TickPlan()> plan;
-    std::function<WallTime()> wall;  // the median reading
-    // `done` when the tick is applied, or never will be.
+    std::function<WallTime()> wall;  // Returns the median wall clock.
+    // Calls `done` when the tick is applied or abandoned.
     std::function<void(Tick, std::function<void()> done)> propose;
   };
 
@@ -28,16 +27,16 @@ class TickProposer {
   TickProposer(const TickProposer&) = delete;
   TickProposer& operator=(const TickProposer&) = delete;
 
-  // A term of ours began: its first tick comes at once, needed or not, and adds no time; it brings
-  // the calendar up to date. Time counts from there on.
+  // Call this when a term begins. The first tick follows at once; it updates the calendar and adds
+  // no time. Time counts from that tick on.
   void start();
-  // Also forgets a tick in flight: its `done` is ignored.
+  // Stops proposing. The `done` of a tick in flight is ignored.
   void stop();
-  // The ledger changed: its plan may be another one.
+  // Reads the ledger's plan again. Call this after each entry.
   void update();
 
  private:
-  // When the next tick must be proposed for lease time, for the calendar and for real time.
+  // These return when the next tick is due for lease time, the calendar and real time.
   [[nodiscard]] MonoTime due_for_lease(const TickPlan& plan) const;
   [[nodiscard]] MonoTime due_for_calendar(const TickPlan& plan) const;
   [[nodiscard]] static MonoTime due_for_clock(const TickPlan& plan);
@@ -48,10 +47,10 @@ class TickProposer {
   Loop& loop_;
   const World world_;
   bool running_ = false;
-  bool counting_ = false;  // the first tick of the term was proposed
+  bool counting_ = false;  // The first tick of the term was proposed.
   bool in_flight_ = false;
-  std::uint64_t term_turn_ = 0;  // raised by start and stop; tells late callbacks
-  MonoTime counted_until_{};  // real time before it is in ticks already proposed, or never will be
+  std::uint64_t term_turn_ = 0;  // Incremented by start() and stop() to detect stale callbacks.
+  MonoTime counted_until_{};     // Time before this was either put into ticks or dropped.
   MonoTime armed_at_{};
   Loop::TimerId timer_ = 0;
 };

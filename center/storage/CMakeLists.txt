@@ -1,4 +1,4 @@
-# What the center keeps on disk, and the wire form of its commands (which is what its log stores).
+# The center's files, and the wire form of its commands, which the log also stores.
 if(NOT TARGET baton::center_core OR NOT TARGET baton::log)
   return()
 endif()

@@ -13,10 +13,10 @@ namespace {
 constexpr std::string_view kFilePrefix = "segment-";
 constexpr std::string_view kIndexPrefix = "index-";
 constexpr std::string_view kScratch = "scratch";
-// Snapshots are kept this far apart, in parts of the limit of the whole; and none is that is larger
-// than half of such a part.
+// Kept snapshots are at least bytes_max / kKeptParts of history apart. A snapshot larger than half
+// that distance is not kept.
 constexpr std::uint64_t kKeptParts = 4;
-// Given to the worker at once: enough that a job is worth its hand-over.
+// Bytes to buffer before writing, so that each hand-over to the worker is worth its cost.
 constexpr std::size_t kFlushBytes = std::size_t{256} << 10;
 
 std::string segment_path(const std::string& directory, Lsn first) {
@@ -52,15 +52,14 @@ Result<std::unique_ptr<Archive>> Archive::open(Loop& loop, Worker& worker, Durab
   return archive;
 }
 
-// Finished segments are kept. The newest may not have been synced: a power cut can leave any part
-// of it, its footer too. As long as the log was not cut behind it, all it held is still there, and
-// it is removed.
+// Loads the finished segments. The newest may not have been synced, and a power cut can leave any
+// part of it, even the footer. If it is damaged and the log still has its entries, it is removed.
 Status Archive::read_directory() {
   std::vector<std::string> all;
   BATON_RETURN_IF_ERROR(from_leveldb(env_.GetChildren(options_.directory, &all)));
   std::sort(all.begin(), all.end());
   for (const std::string& name : all) {
-    // Something was being written when it was cut off; what it was to replace is still there.
+    // Remove leftovers of interrupted writes. The files that they were to replace still exist.
     if (!name.starts_with(kScratch)) continue;
     BATON_RETURN_IF_ERROR(from_leveldb(env_.RemoveFile(options_.directory + "/" + name)));
   }
@@ -92,7 +91,7 @@ Status Archive::read_directory() {
   return queue_indexes(all);
 }
 
-// Those that stand at the end of a segment, or before the first; others came too late for theirs.
+// Keeps the snapshots that lie on a segment boundary. The others have outlived their segments.
 Status Archive::read_kept(const std::vector<std::string>& names) {
   for (const std::string& name : names) {
     if (!name.starts_with(kSnapshotFilePrefix)) continue;
@@ -115,7 +114,7 @@ Status Archive::read_kept(const std::vector<std::string>& names) {
   return Status();
 }
 
-// Those that are missing are made in the background, the newest first.
+// Builds missing indexes in the background, newest first, and removes orphaned ones.
 Status Archive::queue_indexes(const std::vector<std::string>& names) {
   std::vector<std::string> wanted;
   for (auto segment = segments_.rbegin(); segment != segments_.rend(); ++segment) {
@@ -132,8 +131,8 @@ Status Archive::queue_indexes(const std::vector<std::string>& names) {
   return Status();
 }
 
-// A process that was killed before its sync may have left the segment in the page cache only; the
-// log will be cut behind it (R24).
+// Rewrites and syncs a segment. A killed process may have left it only in the page cache, and it
+// must be durable before the log is truncated.
 Status Archive::write_anew(const std::string& path) const {
   BATON_ASSIGN_OR_RETURN(const std::string bytes, read_file(env_, path));
   return write_file_atomically(env_, path, scratch_path(), bytes);
@@ -152,7 +151,7 @@ Status Archive::check_chain() const {
                                               " does not follow " + before.path);
     }
   }
-  // The chain must pass through the position that the snapshot remembers.
+  // The chain must pass through the position stored in the snapshot.
   bool reached =
       segments_.front().first == snapshot_.next() && segments_.front().before == head_.hash;
   for (const SegmentInfo& segment : segments_) {
@@ -189,7 +188,7 @@ void Archive::append(const AppliedEntry& applied) {
   const Lsn last_known = segments_.empty() ? Lsn() : segments_.back().last;
   const bool known = applied.index <= last_known;
   if (known) {
-    // What a replay gives is compared, in the form that the segment has.
+    // Encode replayed entries in their segment's version, so that the hashes can be compared.
     const auto segment =
         std::find_if(segments_.begin(), segments_.end(),
                      [&](const SegmentInfo& info) { return info.first == applied.index; });
@@ -198,7 +197,7 @@ void Archive::append(const AppliedEntry& applied) {
     begin_segment(applied.index);
   }
 
-  std::string replayed;  // a replayed entry that is archived already is only compared
+  std::string replayed;  // An entry that is already archived is hashed but not written.
   std::string& record = known ? replayed : buffer_;
   const std::size_t before = record.size();
   head_.hash = writer_.append(record, head_.hash, applied);
@@ -244,7 +243,7 @@ std::vector<SegmentInfo> Archive::readable_segments() {
   return segments;
 }
 
-// The end of a segment is where the replay and the archive must agree.
+// At the end of each segment, the replayed hash must equal the archived one.
 void Archive::check_replayed() {
   const auto segment =
       std::find_if(segments_.begin(), segments_.end(),
@@ -299,7 +298,7 @@ void Archive::end_segment() {
 
 void Archive::seal(std::function<void(Status)> done) {
   if (open_) end_segment();
-  // The worker runs jobs in order: when this one ends, those before it have.
+  // The worker runs jobs in order, so this empty job finishes after all earlier writes.
   worker_.run([] {}, gate_.on_loop([this, done = std::move(done)] { done(failure_); }));
 }
 
@@ -307,7 +306,7 @@ void Archive::snapshot_saved(Lsn index) {
   const Lsn replaced = std::exchange(snapshot_, index);
   drop_oldest();
   if (!replaced) return;
-  // Whether the log has put it here, and how large it is, is asked where files are touched.
+  // Check on the worker whether the log moved the replaced snapshot here, and how large it is.
   const auto bytes = std::make_shared<std::uint64_t>(0);
   const std::string path = snapshot_path(options_.directory, replaced);
   worker_.run(gate_.job([this, path, bytes] {
@@ -342,8 +341,8 @@ bool Archive::should_keep(Lsn index, std::uint64_t file_bytes) const {
   return between >= apart;
 }
 
-// What the replay after a restart would have to fit to stays, however small the limit is. The
-// archive should begin where a snapshot was kept: so all goes that is before the next one.
+// Segments that a restart needs are kept, however small the limit. The archive should begin at a
+// kept snapshot, so everything before the next one is dropped together.
 void Archive::drop_oldest() {
   const auto too_large = [this] {
     return closed_bytes_ + kept_bytes_ > options_.bytes_max && segments_.size() > 1 &&
@@ -377,7 +376,7 @@ void Archive::drop_first_segment() {
   segments_.pop_front();
 }
 
-// Jobs behind a failed one do nothing: their file may not even exist.
+// After a job fails, later jobs do nothing, since their file may not exist.
 void Archive::run(std::function<Status()> job) {
   const auto result = std::make_shared<Status>();
   worker_.run(gate_.job([this, job = std::move(job), result] {

@@ -1,18 +1,17 @@
-// Archive: what became of every entry, kept after the log is cut (R19).
+// Archive: keeps every applied entry and its transitions after the log is truncated.
 //
-// Applied entries with their transitions go into segment files (archive_segment.h), hash-chained
-// over all of them. Writing is never waited for and synced only when a segment ends, so it is on
-// nobody's path: what a crash loses is still in the log and comes again by replay. A segment ends
-// at every snapshot, before the log is cut there; so after a restart the archive holds whole
-// segments up to the snapshot, and those behind it are compared with what the replay gives. When
-// the directory is too large the oldest segments go.
+// Entries go into segment files (archive_segment.h) that form one hash chain. No request waits for
+// these writes, and a segment is synced only when it ends: whatever a crash loses is replayed from
+// the log. A segment ends at every snapshot, before the log is truncated. After a restart the
+// archive therefore has whole segments up to the snapshot, and later ones are compared with the
+// replay. The oldest segments are dropped when the directory is too large.
 //
-// Beside each finished segment lies its index by task (segment_index.h). Beside some of them lies
-// the snapshot that was taken at the end of the one before: snapshots that the log has replaced
-// come into this directory and are kept now and then, so that `baton audit verify` can replay what
-// is left after the oldest segments went; they go with the segments before the next kept one.
+// Each finished segment has an index by task (segment_index.h). The log moves replaced snapshots
+// into this directory, and some are kept so that `baton audit verify` has a starting point once the
+// oldest segments are gone. A kept snapshot is dropped together with the segments up to the next
+// one.
 //
-// All methods on the loop; files are touched by the worker only, once it is open.
+// Call all methods on the loop. After open(), only the worker touches files.
 #pragma once
 
 #include <cstdint>
@@ -37,64 +36,63 @@ namespace baton::center {
 class Archive {
  public:
   struct Options {
-    std::string directory;  // made when missing
+    std::string directory;  // Created if missing.
     std::uint64_t bytes_max = std::uint64_t{4} << 30;
     std::uint64_t segment_bytes = std::uint64_t{16} << 20;
   };
-  // An entry and the hash after it. Snapshots keep the one they were taken at.
+  // An entry and the chain hash after it. Each snapshot stores its position.
   struct Position {
     Lsn index;
     ChainHash hash{};
     friend bool operator==(const Position&, const Position&) = default;
   };
 
-  // Where entries from one on are: a segment, and what is known of it without reading.
+  // A segment, and what is known about it without reading the file.
   struct Located {
-    SegmentInfo info;  // of the open one without last index, hash and bytes
-    Lsn last;          // last entry in it now
+    SegmentInfo info;  // `last`, `after` and `bytes` are unset for the open segment.
+    Lsn last;          // The last entry so far.
     bool open = false;
-    std::vector<std::uint32_t> places;  // open: of the records that tell of the task
-    std::vector<Posting> sessions;      // open: where sessions are named
+    std::vector<std::uint32_t> places;  // Open segment only: offsets of the task's records.
+    std::vector<Posting> sessions;      // Open segment only: the records that name sessions.
   };
 
-  // `snapshot` is where the replay will start. Checks that the segments are one chain that reaches
-  // it, and the newest one entry by entry; data_loss otherwise. An empty directory begins with a
-  // gap: first_index() is behind the snapshot. Blocks. What is referred to outlives the archive.
+  // `snapshot` is where the replay will start. Fails with data_loss unless the segments form one
+  // chain that reaches it; the newest segment is verified entry by entry. In an empty directory the
+  // archive begins after the snapshot. Blocks. The referenced objects must outlive the archive.
   static Result<std::unique_ptr<Archive>> open(Loop& loop, Worker& worker, DurableEnv& env,
                                                Options options, Position snapshot);
   ~Archive();
 
-  // Posted once, when a file cannot be written or the replay contradicts what was archived.
+  // `on_failed` is posted once, if a write fails or the replay contradicts the archive.
   void set_on_failed(std::function<void(const Status&)> on_failed) {
     on_failed_ = std::move(on_failed);
   }
 
-  // Who a session is, after the entry that is being appended; without it sessions have no names.
+  // `name_of` returns a session's name after the entry being appended. By default names are empty.
   void set_name_of(RecordWriter::NameOf name_of) { name_of_ = std::move(name_of); }
 
-  // REQUIRES: index is the one after head().
+  // REQUIRES: the entry directly follows head().
   void append(const AppliedEntry& applied);
   [[nodiscard]] const Position& head() const { return head_; }
-  // What the archive calls a session of the entry that was appended last.
+  // Returns the archived name of a session that occurs in the last appended entry.
   [[nodiscard]] SessionName name_of(const SessionId& id) const { return writer_.name_of(id); }
 
-  // The segment of the first entry from `from` on that the archive has; nothing: it ends before.
-  // What was appended to the open one is given to the worker: a job that is run now can read it.
+  // Returns the segment with the first archived entry at or after `from`, if any. If that is the
+  // open segment it is flushed, so a worker job queued after this call can read it.
   [[nodiscard]] std::optional<Located> locate(Lsn from);
-  // The same with `places` and `sessions`.
+  // Like the above, and also fills in `places` and `sessions`.
   [[nodiscard]] std::optional<Located> locate(Lsn from, TaskId task);
-  // All segments, oldest first, for such a job.
+  // Flushes the open segment and returns all segments, oldest first.
   [[nodiscard]] std::vector<SegmentInfo> readable_segments();
-  // What was appended so far can be read in its file soon: for who looks at a running center's
-  // archive. Nothing is synced.
+  // Flushes the open segment in the background so that others can read it. Does not sync.
   void write_out();
   [[nodiscard]] IndexKeeper& indexes() { return indexes_; }
   [[nodiscard]] const IndexKeeper& indexes() const { return indexes_; }
 
   // Ends the segment: posts `done(ok)` once everything appended so far is durable.
   void seal(std::function<void(Status)> done);
-  // The log was cut behind `index`: segments up to there are no longer needed to start again. The
-  // snapshot that it replaced may be in the archive's directory by now.
+  // Call this when the log was truncated at `index`; a restart does not need earlier segments. Also
+  // decides whether to keep the replaced snapshot.
   void snapshot_saved(Lsn index);
 
   // Entries below this one are not in the archive.
@@ -125,7 +123,7 @@ class Archive {
   void run(std::function<Status()> job);
   void fail(const Status& status);
 
-  // The segment being written; its file belongs to the worker.
+  // The segment being written. Only the worker uses its file.
   struct Open {
     std::string path;
     std::unique_ptr<leveldb::WritableFile> file;
@@ -148,19 +146,19 @@ class Archive {
   IndexKeeper indexes_;
 
   Position head_;
-  Lsn snapshot_;                      // the replay after a restart begins behind it
-  std::deque<SegmentInfo> segments_;  // finished ones, oldest first
+  Lsn snapshot_;                      // A restart replays the entries after this one.
+  std::deque<SegmentInfo> segments_;  // Finished segments, oldest first.
   std::uint64_t closed_bytes_ = 0;
-  std::deque<Kept> kept_;  // oldest first
+  std::deque<Kept> kept_;  // Oldest first.
   std::uint64_t kept_bytes_ = 0;
   std::shared_ptr<Open> open_;
   SegmentInfo open_info_;
   std::uint64_t open_bytes_ = 0;
   Postings open_postings_;
-  std::string buffer_;  // of the open segment, not yet given to the worker
+  std::string buffer_;  // Bytes of the open segment not yet handed to the worker.
   Status failure_;
-  bool job_failed_ = false;  // the worker's
-  JobGate gate_;             // last: closes before anything above goes
+  bool job_failed_ = false;  // Used only by the worker.
+  JobGate gate_;  // Declared last, so that it closes before the other members are destroyed.
 };
 
 }  // namespace baton::center

@@ -18,7 +18,7 @@ constexpr std::size_t kFooterBytes = 4 + 8 + kHashBytes + 4;
 constexpr std::uint32_t kFooterMark = 0xffffffffU;
 constexpr std::size_t kTransitionBytes = 40;
 constexpr std::size_t kContentFixedBytes = 8 + 8 + 4 + 4;
-constexpr std::size_t kTimesAndNamesBytes = 8 + 8 + 4;  // more, from version 2 on
+constexpr std::size_t kTimesAndNamesBytes = 8 + 8 + 4;  // Added in version 2.
 constexpr std::size_t kReadBytes = std::size_t{256} << 10;
 
 Status damaged(const std::string& path, const std::string& what) {
@@ -78,7 +78,7 @@ Result<std::string> read_range(leveldb::Env& env, const std::string& path, std::
   return read_range(*file, path, offset, size);
 }
 
-// The content of one record into `entry`; false when it is not one.
+// Parses the content of one record. Returns false if it is malformed.
 bool read_content(std::string_view content, std::uint8_t version, ArchivedEntry& entry) {
   ByteReader in(content);
   entry.index = Lsn(in.u64());
@@ -111,13 +111,13 @@ bool read_content(std::string_view content, std::uint8_t version, ArchivedEntry&
 Status read_header(std::string_view header, SegmentInfo& segment) {
   ByteReader start(header);
   if (start.bytes(kMagic.size()) != kMagic)
-    return damaged(segment.path, "it does not begin as a segment");
+    return damaged(segment.path, "it has no segment header");
   segment.version = start.u8();
   if (segment.version != 1) {
     BATON_RETURN_IF_ERROR(check_format_version(segment.path, segment.version, kSegmentVersion));
   }
   if (header.size() != kHeaderBytes || !crc_fits(header))
-    return damaged(segment.path, "the checksum of its header");
+    return damaged(segment.path, "its header checksum is wrong");
   start.bytes(3);
   segment.first = Lsn(start.u64());
   segment.before = to_chain_hash(start.bytes(kHashBytes));
@@ -140,7 +140,7 @@ std::string encode_segment_header(Lsn first, const ChainHash& before, std::uint8
 
 ChainHash append_archive_record(std::string& bytes, const ChainHash& before,
                                 const ArchiveRecord& record, std::uint8_t version) {
-  std::string tail;  // names and facts
+  std::string tail;  // Names and facts.
   if (version >= 2) {
     ByteWriter out(tail);
     for (const SessionName& name : record.names) {
@@ -265,7 +265,7 @@ Result<const ArchivedEntry*> SegmentReader::next() {
   BATON_ASSIGN_OR_RETURN(std::string_view bytes, peek(4));
   if (bytes.size() < 4) return unreadable();
   const std::uint32_t length = ByteReader(bytes).u32();
-  // Checked before so much is asked for.
+  // Check the length before allocating a buffer for it.
   if (length == kFooterMark || (finished && at_ + length > info_.bytes)) return unreadable();
   if (!finished && length > (std::uint32_t{64} << 20)) return unreadable();
   BATON_ASSIGN_OR_RETURN(bytes, peek(std::size_t{4} + length + kHashBytes));
@@ -288,7 +288,7 @@ Result<const ArchivedEntry*> SegmentReader::next() {
 Status SegmentReader::finish() {
   ended_ = true;
   if (at_ + kFooterBytes == info_.bytes && entry_.hash == info_.after) return Status();
-  return damaged(info_.path, "its end does not fit");
+  return damaged(info_.path, "its footer does not match its records");
 }
 
 Result<ArchivedEntry> read_archived_entry(const leveldb::RandomAccessFile& file,
@@ -297,7 +297,7 @@ Result<ArchivedEntry> read_archived_entry(const leveldb::RandomAccessFile& file,
       damaged(segment.path, "the record at byte " + std::to_string(place) + " cannot be read");
   const bool is_first = place == kSegmentHeaderBytes;
   if (place < kSegmentHeaderBytes) return unreadable;
-  // The hash before the record, and its length.
+  // Read the previous hash and the record's length.
   BATON_ASSIGN_OR_RETURN(const std::string start,
                          read_range(file, segment.path, place - kHashBytes, kHashBytes + 4));
   if (start.size() != kHashBytes + 4) return unreadable;

@@ -1,5 +1,4 @@
-// One file of the archive: applied entries with their transitions, each tied to all before it
-// (R19).
+// The format of an archive segment: applied entries and their transitions in a hash chain.
 //
 //   header     "BtAr" | version u8 | 0 x3 | first index u64 | hash before it, 32 bytes | CRC32C u32
 //   record     length u32 | content | hash after it, 32 bytes
@@ -12,16 +11,15 @@
 //              session, 16 bytes; 40 bytes in all
 //   name       session, 16 bytes | consumer sized | manager sized
 //
-// Numbers little-endian; `sized` is a varint length, then bytes; `length` counts the content; each
-// CRC covers what is before it in header or footer. hash = SHA-256(hash before, content). A file
-// without a right footer was being written when it ended.
+// Numbers are little-endian. `sized` is a varint length followed by bytes. `length` counts the
+// content only. Each CRC covers the preceding bytes of its header or footer. hash =
+// SHA-256(previous hash, content). A file without a valid footer is unfinished.
 //
-// Names are those of sessions in the transitions, each told when a segment first mentions it and
-// again after an attach, so that a segment explains itself (record_writer.h). Both times are those
-// of the ledger after the entry.
+// The names belong to sessions in the transitions (see record_writer.h). Both times are the
+// ledger's after the entry.
 //
-// Still read: version 2, which has no facts, and version 1, whose content also has no times, no
-// names and no count of them.
+// Older versions can be read. Version 2 has no facts; version 1 also lacks times, names and the
+// name count.
 #pragma once
 
 #include <cstdint>
@@ -46,7 +44,7 @@ namespace baton::center {
 inline constexpr std::uint8_t kSegmentVersion = 3;
 inline constexpr std::size_t kSegmentHeaderBytes = 4 + 4 + 8 + 32 + 4;
 
-// What header and footer of a finished segment say.
+// The contents of a finished segment's header and footer.
 struct SegmentInfo {
   std::string path;
   std::uint8_t version = kSegmentVersion;
@@ -57,20 +55,20 @@ struct SegmentInfo {
   std::uint64_t bytes = 0;
 };
 
-// An archived entry as it was read back and checked.
+// An entry read back from the archive.
 struct ArchivedEntry {
   Lsn index;
   Term term;
-  LedgerTimes times;  // zero in version 1
+  LedgerTimes times;  // Zero in version 1.
   std::string entry;
   std::vector<Transition> transitions;
   std::vector<SessionName> names;
   std::optional<EventFacts> facts;
-  ChainHash hash{};         // after it
-  std::uint64_t place = 0;  // byte of the file that its record begins at
+  ChainHash hash{};         // The chain hash after this entry.
+  std::uint64_t place = 0;  // File offset of the record.
 };
 
-// What a record is made of; the views must last for the call.
+// The input for one record. It does not own the data that it refers to.
 struct ArchiveRecord {
   Lsn index;
   Term term;
@@ -98,32 +96,32 @@ ChainHash append_archive_record(std::string& out, const ChainHash& before,
                                 std::uint8_t version = kSegmentVersion);
 std::string encode_segment_footer(Lsn last, const ChainHash& after);
 
-// Header and footer of `path`. not_found when it has no footer: it was not finished. data_loss when
-// they are damaged, unsupported_version when a newer Baton wrote it.
+// Reads the header and footer. Fails with not_found if there is no valid footer, data_loss if the
+// file is damaged, and unsupported_version if a newer Baton wrote it.
 Result<SegmentInfo> read_segment_info(leveldb::Env& env, const std::string& path);
-// The header alone, of a segment that may not be finished: last, after and bytes are not set.
+// Reads only the header, so the segment may be unfinished. Leaves `last`, `after` and `bytes`
+// unset.
 Result<SegmentInfo> read_segment_header(leveldb::Env& env, const std::string& path);
 
-// Reads a segment from front to back, a buffer of some hundred KiB and one record at a time.
+// Reads a segment sequentially, one record at a time, through a 256 KiB buffer.
 class SegmentReader {
  public:
   enum class Check : std::uint8_t { kHashes, kStructure };
 
-  // An `info` without a last index is of a segment that is still being written: it ends where no
-  // whole record follows.
+  // If `info.last` is unset, the segment is still being written and ends at its last whole record.
   SegmentReader(leveldb::Env& env, SegmentInfo info, Check check);
   ~SegmentReader();
   SegmentReader(const SegmentReader&) = delete;
   SegmentReader& operator=(const SegmentReader&) = delete;
 
-  // The next entry, valid until the next call; null at the end. data_loss names the file and the
-  // first entry that is not what was archived.
+  // Returns the next entry, valid until the next call, or null at the end. Fails with data_loss,
+  // naming the file and the first damaged entry.
   Result<const ArchivedEntry*> next();
   [[nodiscard]] std::uint64_t position() const { return at_; }
-  // The entry that comes next, or that could not be read.
+  // Returns the index of the next entry, or of the one that could not be read.
   [[nodiscard]] Lsn next_index() const { return next_; }
 
-  // Where a record begins: another reader of the same segment can go on there.
+  // The start of a record. Another reader of the same segment can resume there.
   struct Place {
     Lsn index;
     std::uint64_t byte = 0;
@@ -133,7 +131,7 @@ class SegmentReader {
   void go_to(const Place& place);
 
  private:
-  // `size` bytes at at_ in the buffer; less at the end of the file.
+  // Returns `size` bytes at offset at_, or fewer at the end of the file.
   Result<std::string_view> peek(std::size_t size);
   Status finish();
 
@@ -142,21 +140,21 @@ class SegmentReader {
   const Check check_;
   std::unique_ptr<leveldb::RandomAccessFile> file_;
   std::string buffer_;
-  std::uint64_t buffer_at_ = 0;  // place of the buffer in the file
+  std::uint64_t buffer_at_ = 0;  // File offset of the buffer.
   std::uint64_t at_ = kSegmentHeaderBytes;
   Lsn next_;
   ArchivedEntry entry_;
   bool ended_ = false;
 };
 
-// Reads one record by its place and checks it against the hash before it. data_loss names the file.
+// Reads the record at offset `place` and verifies its hash. Fails with data_loss, naming the file.
 Result<ArchivedEntry> read_archived_entry(const leveldb::RandomAccessFile& file,
                                           const SegmentInfo& segment, std::uint64_t place);
 Result<std::unique_ptr<leveldb::RandomAccessFile>> open_segment_file(leveldb::Env& env,
                                                                      const std::string& path);
 
-// Reads the whole segment and computes every hash again; hands each entry to `visit`. data_loss
-// names the file and the first entry that is not what was archived.
+// Verifies every hash in the segment and passes each entry to `visit`. Fails like
+// SegmentReader::next().
 Status verify_segment(leveldb::Env& env, const SegmentInfo& segment,
                       const std::function<void(const ArchivedEntry&)>& visit = {});
 

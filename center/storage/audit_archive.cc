@@ -29,7 +29,7 @@ std::string to_text(const Transition& transition) {
          ", token " + std::to_string(transition.token.value()) + ")";
 }
 
-// What the archived transitions have that the replayed ones have not; empty when they are the same.
+// Describes the first difference. Returns an empty string if there is none.
 std::string difference(const std::vector<Transition>& archived,
                        const std::vector<Transition>& replayed) {
   const std::size_t both = std::min(archived.size(), replayed.size());
@@ -44,7 +44,7 @@ std::string difference(const std::vector<Transition>& archived,
   return {};
 }
 
-// The entry that a file of this name is the snapshot behind; 0: it is no snapshot.
+// Returns the index in a snapshot's file name, or 0 for any other name.
 Lsn snapshot_index(std::string_view name) {
   if (!name.starts_with(kSnapshotFilePrefix)) return {};
   name.remove_prefix(kSnapshotFilePrefix.size());
@@ -82,7 +82,8 @@ class Audit {
   Status find_segments() {
     std::vector<std::string> names;
     if (!env_.GetChildren(archive_, &names).ok()) {
-      return Status(ErrorCode::kNotFound, data_ + " has no archive: is it a center's?");
+      return Status(ErrorCode::kNotFound,
+                    data_ + " has no archive: is it a center's data directory?");
     }
     std::erase_if(names, [](const std::string& name) { return !name.starts_with("segment-"); });
     std::sort(names.begin(), names.end());
@@ -109,7 +110,8 @@ class Audit {
     return Status();
   }
 
-  // Nothing of the newest segment is written yet, or a crash tore it; but damage looks like that too.
+  // The header of the newest segment may be unwritten, torn by a crash, or damaged. These cases
+  // look alike, so this is a note and not a problem.
   void note_unread(const std::string& path, const Status& why) {
     std::uint64_t bytes = 0;
     if (!env_.GetFileSize(path, &bytes).ok() || bytes <= kSegmentHeaderBytes) return;
@@ -130,14 +132,14 @@ class Audit {
     }
   }
 
-  // The snapshot taken behind the entry, if there is one.
+  // Returns the snapshot taken after entry `index`, if a usable one exists.
   std::optional<RestoredCenter> find_snapshot(Lsn index) {
     for (const char* folder : {"/archive", "/snapshots"}) {
       const std::string path = snapshot_path(data_ + folder, index);
       if (!env_.FileExists(path)) continue;
       Result<std::vector<std::string>> pages = read_snapshot_file(env_, path, index);
       if (!pages.ok()) {
-        // The newest one may be unfinished, or be replaced right now.
+        // The newest snapshot may be unfinished or in the middle of being replaced.
         report_.notes.push_back(path + " cannot be used: " + pages.status().message());
         continue;
       }
@@ -149,7 +151,8 @@ class Audit {
     return std::nullopt;
   }
 
-  // Where a segment begins a snapshot may be: to start the replay, or to be compared with it.
+  // If there is a snapshot at the start of the segment, begins the replay from it or compares the
+  // two.
   void begin_segment(const SegmentInfo& segment) {
     const Lsn before(segment.first.value() - 1);
     const bool oldest = segment.first == segments_.front().first;
@@ -171,14 +174,14 @@ class Audit {
     if (center->archive.hash != segment.before) {
       return wrong(segment.path, segment.first,
                    "the snapshot at entry " + std::to_string(before.value()) +
-                       " was taken of another history");
+                       " belongs to another history");
     }
     if (!ledger_) {
       if (oldest) auditor_.begin_at(center->ledger);
       ledger_ = std::move(center->ledger);
       report_.replayed_from = before;
     } else if (center->ledger.state_hash() != ledger_->state_hash()) {
-      wrong(segment.path, before, "the snapshot behind it has another state than the replay");
+      wrong(segment.path, before, "the snapshot after it differs from the replayed state");
     }
   }
 
@@ -223,22 +226,22 @@ class Audit {
     }
     if (segment.version < 2) return;
     if (archived.times != ledger_->times()) {
-      return wrong(segment.path, archived.index, "the replay comes to another time");
+      return wrong(segment.path, archived.index, "the replay arrives at another time");
     }
     if (archived.facts != event_facts(entry, effects, *ledger_)) {
       return wrong(
           segment.path, archived.index,
-          "the replay gives its events another time, queue or type, or others come and go");
+          "the replay gives its events another time, queue or type, or other presence events");
     }
     for (const SessionName& name : archived.names) {
       if (name == ledger_->session_name(name.session)) continue;
       return wrong(segment.path, archived.index,
-                   "the replay has another name of session " + to_string(name.session));
+                   "the replay has another name for session " + to_string(name.session));
     }
   }
 
-  // A segment is finished before the snapshot behind it is: an archive that ends before has lost its
-  // end. (When its center starts it writes again what its log still has.)
+  // A segment is finished before the snapshot that follows it, so an archive that ends before a
+  // snapshot has lost its end. (On startup the center rewrites the part that its log still has.)
   void find_lost_end() {
     std::vector<std::string> names;
     static_cast<void>(env_.GetChildren(data_ + "/snapshots", &names));
@@ -265,7 +268,7 @@ class Audit {
   std::vector<SegmentInfo> segments_;
   std::optional<Ledger> ledger_;
   Auditor auditor_;
-  bool trusting_ = false;  // the auditor does not know what was before the first segment
+  bool trusting_ = false;  // The auditor does not know the state before the first segment.
   AuditReport report_;
 };
 

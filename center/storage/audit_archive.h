@@ -1,15 +1,16 @@
-// The proof of a center's history from its data directory (R19), which may belong to a running
-// center: what is finished never changes, and of what is being written the whole records are read.
+// Verifies a center's history from its data directory. The center may be running: finished segments
+// never change, and only whole records are read from the open one. There are three checks.
 //
-// 1. The chain: every entry is tied to all before it.
-// 2. The replay: a ledger that starts empty, or from the snapshot at the oldest segment, comes to
-//    the same transitions, times and names for every entry, and to the same state as each snapshot
-//    kept on the way.
-// 3. The promises, by the transitions alone (core/auditor.h), and that nothing that was created is
-//    lost: at the end ledger and auditor agree on what is finished and where everything else is.
+// The hash chain must link every entry to all earlier ones.
 //
-// Where the snapshot at the oldest segment is missing, the replay begins at the first one that is
-// there, and tasks from before are taken on trust: the report says so.
+// A replay, from an empty ledger or from the snapshot at the oldest segment, must produce the same
+// transitions, times and names for every entry, and the same state as every kept snapshot.
+//
+// The transitions alone must satisfy the guarantees (core/auditor.h), and no task may be lost: at
+// the end, ledger and auditor must agree on the state of every task.
+//
+// If the snapshot at the oldest segment is missing, the replay starts at the first available one.
+// Earlier tasks are then not verified, and the report notes this.
 #pragma once
 
 #include <cstdint>
@@ -27,32 +28,33 @@
 namespace baton::center {
 
 struct AuditReport {
-  Lsn first;  // entries looked at; 0: none
+  Lsn first;  // The range of checked entries; 0 if there are none.
   Lsn last;
-  std::uint64_t segments = 0;  // finished ones
-  bool open_end = false;       // the last entries are of the segment that is being written
-  // The entry behind which the replay begins: 0 for the empty ledger; nothing: it never could.
+  std::uint64_t segments = 0;  // Finished segments.
+  bool open_end = false;       // The last entries come from an unfinished segment.
+  // The replay began after this entry (0 for an empty ledger). Unset if no replay was possible.
   std::optional<Lsn> replayed_from;
   std::uint64_t entries = 0;
-  std::uint64_t replayed = 0;  // of them
+  std::uint64_t replayed = 0;  // Entries that were also replayed.
   std::uint64_t transitions = 0;
-  std::uint64_t tasks = 0;  // created, void ones too
+  std::uint64_t tasks = 0;  // Created tasks, including void ones.
   std::uint64_t claims = 0;
   std::uint64_t completions = 0;
-  std::uint64_t uncertain = 0;   // attempts that were cut off
-  std::uint64_t unfinished = 0;  // at the end, of all that are known
+  std::uint64_t uncertain = 0;   // Attempts that were cut off.
+  std::uint64_t unfinished = 0;  // Known tasks that are unfinished at the end.
   std::vector<std::string> notes;
 
-  // The first thing that is wrong; nothing behind it was looked at.
+  // The first problem found. The audit stops there.
   struct Problem {
     std::string file;
-    Lsn index;  // 0: no entry
+    Lsn index;  // 0 if the problem is not tied to an entry.
     std::string what;
   };
   std::optional<Problem> problem;
 };
 
-// not_found: no archive there. Memory: a ledger and its shadow, and a record at a time.
+// Fails with not_found if there is no archive. Needs memory for a ledger, an auditor and one
+// record.
 Result<AuditReport> audit_archive(leveldb::Env& env, const std::string& data,
                                   const OnProgress& progress);
 

@@ -10,8 +10,8 @@
 namespace baton::center {
 namespace {
 
-// Finding the algorithm takes longer than hashing a record with it, so it is found once. It never
-// changes: no state that nodes would share.
+// Fetching the algorithm costs more than hashing a record, so do it once. The result is immutable,
+// so nodes in one process share no state through it.
 const EVP_MD* sha256() {
   static const std::unique_ptr<EVP_MD, void (*)(EVP_MD*)> found(
       EVP_MD_fetch(nullptr, "SHA256", nullptr), EVP_MD_free);
@@ -24,7 +24,7 @@ ChainHash chain_hash(const ChainHash& previous, std::string_view record) {
   const std::unique_ptr<EVP_MD_CTX, void (*)(EVP_MD_CTX*)> context(EVP_MD_CTX_new(),
                                                                    EVP_MD_CTX_free);
   ChainHash hash;
-  // These fail only when memory is gone or the library is broken: nothing to go on with.
+  // These calls fail only if memory is exhausted or the library is broken.
   BATON_CHECK(context != nullptr);
   BATON_CHECK(EVP_DigestInit_ex(context.get(), sha256(), nullptr) == 1);
   BATON_CHECK(EVP_DigestUpdate(context.get(), previous.data(), previous.size()) == 1);

@@ -1,4 +1,5 @@
-// ChainHash: the SHA-256 that each archived entry is tied to all entries before it with (R19).
+// ChainHash: the SHA-256 that links an archived entry to all earlier ones, so that edits are
+// detected.
 #pragma once
 
 #include <array>
@@ -9,17 +10,17 @@
 
 namespace baton::center {
 
-// All zero before the first entry.
+// The hash before the first entry is all zeros.
 using ChainHash = std::array<std::uint8_t, 32>;
 
-// SHA-256(previous, record).
+// Returns the SHA-256 of `previous` followed by `record`.
 ChainHash chain_hash(const ChainHash& previous, std::string_view record);
 
-// The 32 bytes as they are stored.
+// Returns the 32 bytes in their stored form.
 inline std::string_view bytes_of(const ChainHash& hash) {
   return {reinterpret_cast<const char*>(hash.data()), hash.size()};
 }
-// REQUIRES: 32 bytes.
+// REQUIRES: bytes.size() == 32.
 ChainHash to_chain_hash(std::string_view bytes);
 
 }  // namespace baton::center

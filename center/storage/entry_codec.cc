@@ -10,7 +10,8 @@ namespace {
 
 std::string at_index(Lsn index) { return "ledger entry " + std::to_string(index.value()); }
 
-// Older centers kept fields in their logs that newer managers had sent, and did not know them.
+// Older centers logged, but ignored, unknown fields from newer managers. A replay must ignore them
+// too.
 void forget_newer_fields(Command& command, Rules rules) {
   if (auto* attach = std::get_if<AttachSession>(&command)) attach->bearer = false;
   auto* created = std::get_if<Created>(&command);

@@ -1,7 +1,7 @@
-// One entry of the ledger's log as bytes: a version byte, then a serialized v1::LedgerEntry. The
-// version is the number of the rules that the entry is applied by (command.h).
+// Encodes a log entry as a version byte followed by a serialized v1::LedgerEntry. The version
+// selects the Rules under which the entry is applied (command.h).
 //
-// docs/storage-format.md has the layout, tests/formats the golden bytes.
+// See docs/storage-format.md for the layout and tests/formats for golden bytes.
 #pragma once
 
 #include <string>
@@ -16,7 +16,8 @@ namespace baton::center {
 
 std::string encode_entry(const v1::LedgerEntry& wire);
 
-// data_loss when the bytes are no entry, unsupported_version when a later version wrote them.
+// Fails with data_loss if the bytes are malformed, or unsupported_version if a newer Baton wrote
+// them.
 Result<Entry> decode_entry(Lsn index, std::string_view bytes);
 
 }  // namespace baton::center

@@ -9,7 +9,7 @@
 namespace baton::center {
 namespace {
 
-// A new ledger has had no tick, but the start of a term says what time it is.
+// A new ledger has had no tick yet, so fall back on the time in TermStart.
 WallTime time_of_entry(const Entry& entry, const Ledger& ledger) {
   if (const WallTime time = ledger.entry_time(); time.ms != 0) return time;
   for (const Batch& batch : entry.batches) {

@@ -1,5 +1,5 @@
-// EventFacts: what the feed must know of an entry beside its transitions. The archive keeps them
-// for entries from Rules::k3 on.
+// EventFacts: the data that the feed needs about an entry in addition to its transitions. The
+// archive stores it for entries from Rules::k3 on.
 //
 //   facts     time u64, ms since 1970 | labels varint | labels |
 //             for each transition the number of its label, from 0: varint |
@@ -29,19 +29,19 @@ struct EventLabel {
 };
 
 struct EventFacts {
-  WallTime time;  // unlike the ledger's calendar it also moves between ticks
+  WallTime time;  // Unlike the ledger's calendar, this advances between ticks.
   std::vector<EventLabel> labels;
-  std::vector<std::uint32_t> label_of;  // for each transition: its place in `labels`
+  std::vector<std::uint32_t> label_of;  // For each transition, an index into `labels`.
   std::vector<Presence> presence;
   friend bool operator==(const EventFacts&, const EventFacts&) = default;
 };
 
-// Of the entry that `ledger` has just applied. Nothing for an entry of older rules.
+// Returns the facts of the entry that `ledger` has just applied, or nothing before Rules::k3.
 std::optional<EventFacts> event_facts(const Entry& entry, const Effects& effects,
                                       const Ledger& ledger);
 
 void write_event_facts(ByteWriter& out, const EventFacts& facts);
-// `in` fails when the bytes are not the facts of so many transitions.
+// Marks `in` as failed if the bytes are not valid facts for that many transitions.
 EventFacts read_event_facts(ByteReader& in, std::size_t transitions);
 
 }  // namespace baton::center

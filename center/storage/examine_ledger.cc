@@ -26,7 +26,7 @@ constexpr char kAdviceRefused[] =
 constexpr char kAdviceArchive[] =
     "the center refuses to start until the archive is put back from a copy, or moved away: then "
     "its "
-    "history begins anew, and no task is lost";
+    "history starts over, and no task is lost";
 constexpr char kAdviceOldSegment[] =
     "the history is damaged there, no task is lost: put the file back from a copy";
 
@@ -112,7 +112,7 @@ class LedgerExamination {
     return true;
   }
 
-  // Every entry behind the snapshot, as a start does it; and the log's own records.
+  // Checks the log's own records, then applies every entry after the snapshot, as a start would.
   void replay() {
     const Result<LogState> state =
         recover_log(*dir_.store(), kLedgerLog, [](const StoredBatch&) { return Status(); });
@@ -132,7 +132,7 @@ class LedgerExamination {
                             .scan_to_end(place_.index.next(), place_.chain,
                                          [this](const StoredBatch& batch) { return apply(batch); });
     report_.replayed = read.ok();
-    // What recover_log said of the tail was told.
+    // Do not report recover_log's error a second time.
     if (!read.ok() && (state.ok() || read != state.status())) {
       tell(read, "", kAdviceRefused, report_.last_index.next());
     }
@@ -142,7 +142,7 @@ class LedgerExamination {
     const Lsn index = batch.lsn();
     BATON_ASSIGN_OR_RETURN(const Entry entry, decode_entry(index, batch.body()));
     const Effects effects = ledger_->apply(entry);
-    // Where a segment begins decides what its records name, and its version how.
+    // A record's bytes depend on where its segment begins and on the segment's version.
     if (const auto begins = versions_.find(index); begins != versions_.end()) {
       writer_.begin_segment(begins->second);
     }
@@ -152,7 +152,7 @@ class LedgerExamination {
         {index, Term(batch.header.epoch.value()), batch.body(), entry, effects.transitions,
          ledger_->times(), event_facts(entry, effects, *ledger_)});
     head_.index = index;
-    // Kept for the ends of the segments behind the snapshot.
+    // check_replayed() compares these with the ends of the segments after the snapshot.
     hashes_.push_back(head_);
     if (hashes_.size() > kHashesKept) hashes_.pop_front();
     report_.last_index = index;
@@ -197,12 +197,13 @@ class LedgerExamination {
       found.file = folder;
       found.what = report_.archive_first ? "begins with " + entry_number(report_.archive_first)
                                          : "is empty, although the ledger has a snapshot";
-      found.advice = "older segments were dropped when it was full, or somebody took them away";
+      found.advice = "older segments were dropped when it was full, or were removed by hand";
       tell_(found);
     }
   }
 
-  // Nothing that was acknowledged depends on them, nor on the indexes, which are made again.
+  // Damage here is only a note. No acknowledged data depends on kept snapshots, or on the indexes,
+  // which are rebuilt.
   void examine_kept_snapshots(const std::string& folder, const std::vector<std::string>& names) {
     for (const std::string& name : names) {
       if (!name.starts_with(kSnapshotFilePrefix)) continue;
@@ -232,7 +233,7 @@ class LedgerExamination {
         !newest || path <= numbered_path(dir_.path() + "/archive", "segment-", place_.index);
     if (!needed && status.code() != ErrorCode::kUnsupportedVersion) {
       Finding found;
-      // The one that was being written ends anywhere when the center was killed.
+      // A killed center can leave its open segment cut off at any point.
       found.kind = Finding::Kind::kNote;
       found.file = path;
       found.what = info.status().code() == ErrorCode::kNotFound ? "is not finished" : "is damaged";
@@ -240,7 +241,7 @@ class LedgerExamination {
       tell_(found);
       return {};
     }
-    const bool starts = info.ok() && !newest;  // a start looks only at the ends of older ones
+    const bool starts = info.ok() && !newest;  // A start checks only the ends of older segments.
     if (status.code() == ErrorCode::kNotFound) status = Status(ErrorCode::kDataLoss, "is cut off");
     tell(status, path, starts ? kAdviceOldSegment : kAdviceArchive);
     return {};
@@ -261,7 +262,7 @@ class LedgerExamination {
     }
   }
 
-  // Some segments of the largest size, in the smallest entries.
+  // Enough for several full segments of the smallest entries.
   static constexpr std::size_t kHashesKept = std::size_t{1} << 20;
 
   const ExaminedDir& dir_;
@@ -269,7 +270,7 @@ class LedgerExamination {
   const OnProgress& progress_;
   LedgerReport report_;
   SnapshotPlace place_;
-  std::map<Lsn, std::uint8_t> versions_;  // of segments, by their first entry
+  std::map<Lsn, std::uint8_t> versions_;  // Segment versions by first entry.
   std::optional<Ledger> ledger_;
   RecordWriter writer_{[this](const SessionId& id) { return ledger_->session_name(id); }};
   Archive::Position head_;

@@ -1,5 +1,5 @@
-// The examination of the ledger in a stopped center's directory: its snapshot, every entry of its
-// log, the archive, and that they tell the same story.
+// Examines a stopped center's directory: checks the snapshot, the log and the archive, and that
+// they agree with each other.
 #pragma once
 
 #include <cstdint>
@@ -14,19 +14,19 @@
 namespace baton::center {
 
 struct LedgerReport {
-  Term term;           // of the last start; 0: not readable
-  Lsn snapshot_index;  // 0: none
-  Lsn last_index;      // last entry that is readable: everything up to it was synced
-  Lsn archive_first;   // entries of the archive; 0: it is empty
+  Term term;           // The term of the last start; 0 if unreadable.
+  Lsn snapshot_index;  // 0 if there is no snapshot.
+  Lsn last_index;      // The last readable entry. Everything up to it was synced.
+  Lsn archive_first;   // The range of archived entries; 0 if there are none.
   Lsn archive_last;
-  bool replayed = false;  // the ledger could be built up to last_index; what follows is its state
+  bool replayed = false;  // The replay reached last_index, and the fields below are valid.
   std::uint64_t state_hash = 0;
   LedgerTotals totals;
-  std::vector<ManagerView> managers;  // with what is known of each shard (created_hi, R2)
+  std::vector<ManagerView> managers;  // Includes how far each shard was reported (created_hi).
 };
 
-// Tells what is wrong, after dir.examine_store(). Builds the ledger in memory, as a center does; of
-// the archive one segment at a time.
+// Reports findings to `tell`. Call it after dir.examine_store(). Builds the whole ledger in memory
+// and reads the archive one segment at a time.
 LedgerReport examine_ledger(const ExaminedDir& dir, const OnFinding& tell,
                             const OnProgress& progress);
 

@@ -18,7 +18,7 @@ FeedEntry::FeedEntry(Lsn entry_index, WallTime calendar, std::vector<Transition>
   } else {
     facts = {calendar, {EventLabel()}, std::vector<std::uint32_t>(transitions.size()), {}};
   }
-  SessionId last;  // transitions of one session come in rows
+  SessionId last;  // Saves lookups, since a session's transitions are usually adjacent.
   for (const Transition& transition : transitions) {
     counts[counted_at(transition)] += transition.count;
     task_events += transition.count;

@@ -1,6 +1,7 @@
-// FeedEntry: the events of one entry, the same whether it was just applied or read from the archive.
+// FeedEntry: the events of one entry, identical whether it was just applied or read from the
+// archive.
 //
-// They are numbered from 1: first who came or went, then one for each task of each transition.
+// Events are numbered from 1: presence events first, then one for each task of each transition.
 #pragma once
 
 #include <array>
@@ -17,25 +18,25 @@
 
 namespace baton::center {
 
-// Events by the state that their tasks went to; at kNone those that changed no state.
+// Event counts by the task's new state. Events that change no state are counted under kNone.
 using EventCounts = std::array<std::uint64_t, static_cast<std::size_t>(TaskState::kVoid) + 1>;
-// Where the transition is counted in them.
+// Returns the transition's index in EventCounts.
 std::size_t counted_at(const Transition& transition);
 
 struct FeedEntry {
   using NameOf = std::function<SessionName(const SessionId&)>;
 
-  // Without `known` (older rules) its time is the calendar's, and no task has a queue or a type.
+  // Entries of older rules have no `known` facts. They get the calendar time and empty labels.
   FeedEntry(Lsn entry_index, WallTime calendar, std::vector<Transition> changes,
             std::optional<EventFacts> known, const NameOf& name_of);
 
   Lsn index;
   std::vector<Transition> transitions;
   EventFacts facts;
-  std::map<SessionId, SessionName> names;  // of all sessions in the transitions
-  EventCounts counts{};                    // of the transitions
-  std::uint64_t task_events = 0;           // their sum
-  std::size_t bytes = 0;                   // of memory, roughly
+  std::map<SessionId, SessionName> names;  // Covers all sessions in the transitions.
+  EventCounts counts{};                    // Counts task events only.
+  std::uint64_t task_events = 0;           // The sum of `counts`.
+  std::size_t bytes = 0;                   // Approximate memory use.
 };
 
 // The entries of [first, end) that have events, in order.
@@ -44,7 +45,7 @@ struct FeedStretch {
   Lsn end;
   std::deque<FeedEntry> entries;
 
-  // The first of them at `index` or behind it.
+  // Returns the first entry at or after `index`.
   [[nodiscard]] std::deque<FeedEntry>::const_iterator from(Lsn index) const;
 };
 

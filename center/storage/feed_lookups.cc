@@ -10,17 +10,16 @@
 namespace baton::center {
 namespace {
 
-// A job ends with the first record behind so many bytes: a little less than SegmentReader reads at
-// once.
+// A job stops once it has read this much, which is a little less than SegmentReader's buffer.
 constexpr std::uint64_t kFeedJobBytes = std::uint64_t{192} << 10;
 constexpr std::uint64_t kMarkEveryBytes = std::uint64_t{32} << 10;
-constexpr std::size_t kMapBytesMax = std::size_t{8} << 20;  // all but the one in use
+constexpr std::size_t kMapBytesMax = std::size_t{8} << 20;  // Not counting the map in use.
 
 WallTime time_of_record(const ArchivedEntry& record) {
   return record.facts ? record.facts->time : record.times.calendar;
 }
 
-// How many of the segments begin before `since`.
+// Returns how many segments begin before `since`.
 Result<std::size_t> count_older(leveldb::Env& env, const std::vector<SegmentInfo>& segments,
                                 WallTime since) {
   std::size_t low = 0;
@@ -38,7 +37,7 @@ Result<std::size_t> count_older(leveldb::Env& env, const std::vector<SegmentInfo
   return low;
 }
 
-// False also when the index cannot tell.
+// Returns true only if the index proves that the segment does not mention the task.
 bool lacks_task(leveldb::Env& env, const SegmentInfo& segment, const std::string& index_path,
                 TaskId task) {
   const Result<SegmentIndex> index = SegmentIndex::open(env, index_path, segment);
@@ -49,11 +48,11 @@ bool lacks_task(leveldb::Env& env, const SegmentInfo& segment, const std::string
 
 }  // namespace
 
-// What is known of a segment from its front up to where anybody has read.
+// Seek points and session names for the part of a segment that has been read so far.
 struct FeedLookups::SegmentMap {
   struct Mark {
     SegmentReader::Place place;
-    WallTime latest;  // of the entries before it
+    WallTime latest;  // The latest time of any earlier entry.
   };
 
   explicit SegmentMap(const SegmentInfo& segment)
@@ -72,7 +71,7 @@ struct FeedLookups::SegmentMap {
     bytes += sizeof(Mark);
   }
 
-  // The last mark that has nothing wanted before it.
+  // Returns the last mark that skips no wanted entry.
   [[nodiscard]] SegmentReader::Place place_for(const Wanted& wanted) const {
     const auto too_far =
         std::partition_point(marks.begin() + 1, marks.end(), [&](const Mark& mark) {
@@ -96,11 +95,11 @@ struct FeedLookups::SegmentMap {
 };
 
 struct FeedLookups::Lookup {
-  Wanted wanted;  // `from` moves on over what is older than `since`
-  Lsn until;      // what came after the question is not chased
+  Wanted wanted;  // `from` advances past entries older than `since`.
+  Lsn until;      // The archive's head at the time of the request. The search stops there.
   Done done;
   Found found{};
-  Status status{};  // of the last job
+  Status status{};  // The result of the last job.
 
   [[nodiscard]] bool has_found() const { return static_cast<bool>(found.stretch.first); }
 
@@ -184,8 +183,8 @@ void FeedLookups::find_segment_by_time() {
 void FeedLookups::run(Lsn oldest, std::function<Status()> job) {
   worker_.run(gate_.job([this, job = std::move(job)] { lookup_->status = job(); }),
               gate_.on_loop([this, oldest] {
-                // What was read before the damage is told first; and a full archive may have
-                // dropped the segment meanwhile.
+                // Deliver the entries before any damage first. A read also fails harmlessly if a
+                // full archive has dropped the segment.
                 const bool goes_on =
                     lookup_->status.ok() || lookup_->has_found() || archive_.first_index() > oldest;
                 goes_on ? advance() : finish(lookup_->status);

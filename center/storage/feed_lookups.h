@@ -1,9 +1,8 @@
-// FeedLookups: entries of the archive, for readers of the feed that want what is not in its memory.
+// FeedLookups: reads entries from the archive when the feed does not have them in memory.
 //
-// One lookup at a time, in jobs of the worker that read some hundred KiB, so that a commit waits for
-// one such job at most. Of the segments that were read last it remembers where records begin and
-// what sessions are called: a reader that goes on does not read its segment from the front again.
-// On the loop.
+// It runs one lookup at a time, in worker jobs of a few hundred KiB, so a commit waits for at most
+// one such job. It caches record offsets and session names of recently read segments, so a reader's
+// next page does not start from the front of the segment. Call it on the loop.
 #pragma once
 
 #include <cstddef>
@@ -19,21 +18,22 @@ namespace baton::center {
 class FeedLookups {
  public:
   struct Wanted {
-    Lsn from;  // none: from the first entry at `since` or later
+    Lsn from;  // If unset, start with the first entry at or after `since`.
     WallTime since;
-    TaskId task;  // if set, segments that do not tell of it may be passed over
+    TaskId task;  // If set, segments that do not mention the task may be skipped.
   };
   struct Found {
-    FeedStretch stretch;  // covers at least one entry, unless the archive ends before
-    bool gap = false;     // what was wanted before the stretch is not kept any more
+    FeedStretch stretch;  // Covers at least one entry, unless the archive ends earlier.
+    bool gap = false;     // Wanted entries before the stretch have been dropped.
   };
   using Done = std::function<void(const Result<Found>&)>;
 
-  // What is referred to outlives the lookups.
+  // The referenced objects must outlive this one.
   FeedLookups(Loop& loop, Worker& worker, leveldb::Env& env, Archive& archive);
   ~FeedLookups();
 
-  // `done` never runs inside this call; data_loss names the segment. REQUIRES: not busy().
+  // `done` never runs inside this call. It may get data_loss, naming the segment. REQUIRES:
+  // !busy().
   void look_up(Wanted wanted, Done done);
   [[nodiscard]] bool busy() const { return lookup_ != nullptr; }
 
@@ -43,7 +43,8 @@ class FeedLookups {
 
   void find_segment_by_time();
   void advance();
-  // Runs `job` on the worker and goes on. It reads segments from the one at `oldest` on.
+  // Runs `job` on the worker, then continues. `oldest` is the first entry of the oldest segment
+  // that the job reads.
   void run(Lsn oldest, std::function<Status()> job);
   SegmentMap& map_of(const SegmentInfo& segment);
   void finish(const Status& status);
@@ -52,10 +53,10 @@ class FeedLookups {
   Worker& worker_;
   leveldb::Env& env_;
   Archive& archive_;
-  // Both are the worker's while a job runs.
+  // While a job runs, only the worker may use these two.
   std::unique_ptr<Lookup> lookup_;
-  std::list<SegmentMap> maps_;  // the one that was used last comes first
-  JobGate gate_;                // last: closes before anything above goes
+  std::list<SegmentMap> maps_;  // Most recently used first.
+  JobGate gate_;  // Declared last, so that it closes before the other members are destroyed.
 };
 
 }  // namespace baton::center

@@ -5,20 +5,20 @@
 
 namespace baton::center {
 
-// Touched by the worker while a job of it runs, else by the loop.
+// Used by the worker while one of its jobs runs, and by the loop otherwise.
 struct HistoryLookups::Lookup {
   Lookup(TaskId asked, HistoryCursor from, std::size_t limit, Lsn head, Done then)
       : task(asked), until(head), reader(asked, from, limit), done(std::move(then)) {}
 
   TaskId task;
-  Lsn until;  // what came after the question is not chased
+  Lsn until;  // The archive's head at the time of the request. The search stops there.
   TaskHistoryReader reader;
   Done done;
-  Lsn segment;     // first entry of the one that is being read
-  Lsn index_made;  // first entry of the segment whose index was made for this question
-  Status status;   // of the last job
+  Lsn segment;     // First entry of the segment being read.
+  Lsn index_made;  // First entry of the segment whose index was last rebuilt for this lookup.
+  Status status;   // The result of the last job.
   bool no_index = false;
-  bool passed = false;  // the segment was read to its end
+  bool passed = false;  // The segment was read to its end.
 
   void read(leveldb::Env& env, const Archive::Located& located, const std::string& index_path) {
     status = located.open ? read_open(env, located) : read_closed(env, located, index_path);
@@ -55,7 +55,7 @@ void HistoryLookups::look_up(TaskId task, std::string_view cursor, std::size_t l
   const Result<HistoryCursor> from = HistoryCursor::parse(cursor);
   Status refused = from.status();
   if (refused.ok() && waiting_.size() >= kWaitingMax) {
-    refused = Status(ErrorCode::kRetryLater, "too many questions about histories wait");
+    refused = Status(ErrorCode::kRetryLater, "too many history lookups are waiting");
   }
   if (!refused.ok()) {
     loop_.post(gate_.on_loop([done = std::move(done), refused] { done(refused); }));
@@ -74,7 +74,7 @@ void HistoryLookups::advance() {
   if (!located) return finish(Status());
   if (lookup.segment != located->info.first) {
     lookup.segment = located->info.first;
-    lookup.reader.pass(Lsn());  // of the one before; it may have been removed under way
+    lookup.reader.pass(Lsn());  // Reset, in case the previous segment was dropped mid-read.
   }
   read_segment(*located);
 }
@@ -91,7 +91,7 @@ void HistoryLookups::read_segment(const Archive::Located& located) {
 void HistoryLookups::on_read(const Archive::Located& located) {
   Lookup& lookup = *waiting_.front();
   if (!lookup.status.ok()) {
-    // Removed meanwhile, because the archive was full: what is left goes on behind it.
+    // If a full archive has dropped the segment, continue with the next one.
     if (archive_.first_index() > located.info.first) return advance();
     if (lookup.no_index && lookup.index_made != located.info.first) return make_index(located);
     return finish(lookup.status);
@@ -102,7 +102,7 @@ void HistoryLookups::on_read(const Archive::Located& located) {
 
 void HistoryLookups::make_index(const Archive::Located& located) {
   waiting_.front()->index_made = located.info.first;
-  // When it could not be made, the next try says why.
+  // If building the index fails, the next read reports the error.
   const Closure go_on = gate_.on_loop([this] { advance(); });
   archive_.indexes().make_now(located.info, [go_on](const Status&) { go_on(); });
 }

@@ -1,9 +1,9 @@
-// HistoryLookups: questions about what became of a task, answered from the archive (R19).
+// HistoryLookups: reads the history of a task from the archive.
 //
-// Each goes through the segments from its cursor on, by their indexes, in jobs of the worker that
-// read at most TaskHistoryReader::kRecordsAtOnce records of one segment; one question after the
-// other, so that commits are held up by one job at most. An index that is missing or damaged is
-// made on the way. On the loop.
+// A lookup walks the segments from its cursor on, using their indexes and rebuilding any that are
+// missing or damaged. Lookups run one at a time, in worker jobs of at most
+// TaskHistoryReader::kRecordsAtOnce records, so a commit waits for at most one job. Call it on the
+// loop.
 #pragma once
 
 #include <cstddef>
@@ -22,11 +22,12 @@ class HistoryLookups {
   using Done = std::function<void(const Result<HistoryPage>&)>;
   static constexpr std::size_t kWaitingMax = 256;
 
-  // What is referred to outlives the lookups.
+  // The referenced objects must outlive this one.
   HistoryLookups(Loop& loop, Worker& worker, leveldb::Env& env, Archive& archive);
 
-  // Posts `done` with at most `limit` transitions, oldest first, from `cursor` on (empty: the
-  // first). invalid_argument: no cursor; retry_later: too many wait; data_loss names the segment.
+  // Posts `done` with at most `limit` transitions, oldest first. An empty `cursor` starts at the
+  // beginning. Fails with invalid_argument for a malformed cursor, retry_later if too many lookups
+  // are waiting, or data_loss, naming the segment.
   void look_up(TaskId task, std::string_view cursor, std::size_t limit, Done done);
 
  private:
@@ -42,8 +43,8 @@ class HistoryLookups {
   Worker& worker_;
   leveldb::Env& env_;
   Archive& archive_;
-  std::deque<std::shared_ptr<Lookup>> waiting_;  // the first is being answered
-  JobGate gate_;                                 // last: closes before anything above goes
+  std::deque<std::shared_ptr<Lookup>> waiting_;  // The first one is running.
+  JobGate gate_;  // Declared last, so that it closes before the other members are destroyed.
 };
 
 }  // namespace baton::center

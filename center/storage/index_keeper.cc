@@ -8,12 +8,12 @@
 namespace baton::center {
 namespace {
 
-// Of a segment, read for its index by one job.
+// Bytes of a segment that one job reads.
 constexpr std::uint64_t kReadPerStep = std::uint64_t{256} << 10;
 
 }  // namespace
 
-// Touched by the worker while it is being built, but for `waiters` and `dropped`.
+// During the build the worker uses all fields except `waiters` and `dropped`.
 struct IndexKeeper::Build {
   SegmentInfo segment;
   bool has_postings = false;
@@ -136,7 +136,7 @@ void IndexKeeper::step() {
 void IndexKeeper::end(const Status& status) {
   const std::shared_ptr<Build> build = std::exchange(building_, nullptr);
   if (build->dropped && build->written && !build->write_failed) {
-    // It was removed while the index was being written.
+    // The segment was removed while its index was being written.
     worker_.run(gate_.job([this, path = path_of(build->segment.first)] { env_.RemoveFile(path); }),
                 [] {});
   }

@@ -1,8 +1,8 @@
-// IndexKeeper: makes the indexes of finished segments (segment_index.h), one after the other, in
-// jobs of a few milliseconds, so that commits on the same worker are not held up.
+// IndexKeeper: builds the indexes of finished segments (segment_index.h) one at a time, in jobs of
+// a few milliseconds, so that commits on the same worker are not delayed.
 //
-// On the loop; files are touched by the worker only. A segment that cannot be read gets no index:
-// whoever looks something up in it is told why. A write that fails is told to `on_failed`.
+// Call it on the loop; only the worker touches files. An unreadable segment gets no index, and
+// lookups in it fail. Write errors are reported to `on_failed`.
 #pragma once
 
 #include <cstddef>
@@ -23,23 +23,24 @@ class IndexKeeper {
  public:
   using Done = std::function<void(const Status&)>;
 
-  // What is referred to outlives the keeper.
+  // The referenced objects must outlive this one.
   IndexKeeper(Worker& worker, DurableEnv& env, std::string directory, Done on_failed);
 
-  // The segment has ended, with these postings. When many wait, what they say is read again later.
+  // Queues a segment that has just ended. If the queue is long, the postings are discarded and
+  // later read back from the segment.
   void add(const SegmentInfo& segment, Postings postings);
-  // Reads the segment for it, after what waits.
+  // Queues a segment whose postings must be read from its file.
   void add(const SegmentInfo& segment);
-  // The same, before what waits; `done` when it is there, or cannot be.
+  // Puts the segment at the front of the queue. Calls `done` when the build succeeds or fails.
   void make_now(const SegmentInfo& segment, Done done);
-  // The segment was removed, its index must go, too.
+  // Cancels the build for a segment that was removed.
   void drop(Lsn first);
 
   [[nodiscard]] std::string path_of(Lsn first) const;
   [[nodiscard]] std::size_t waiting() const { return queue_.size() + (building_ ? 1 : 0); }
 
  private:
-  // Postings of more segments than this are not kept in memory: 16 MiB of segment may have 6 MB.
+  // The most queued segments whose postings stay in memory. A 16 MiB segment can have 6 MB of them.
   static constexpr std::size_t kPostingsKept = 4;
   struct Build;
 
@@ -54,7 +55,7 @@ class IndexKeeper {
   const Done on_failed_;
   std::deque<std::shared_ptr<Build>> queue_;
   std::shared_ptr<Build> building_;
-  JobGate gate_;  // last: closes before anything above goes
+  JobGate gate_;  // Declared last, so that it closes before the other members are destroyed.
 };
 
 }  // namespace baton::center

@@ -1,9 +1,9 @@
-// RecordWriter: makes the records of a segment from what was applied, and decides which sessions
-// each one names.
+// RecordWriter: encodes applied entries as segment records and decides which session names each
+// record includes.
 //
-// A session is named by the first record of a segment that mentions it, and again after an attach,
-// which may change its name and its manager. So a segment explains itself, and what a replay makes
-// of the same entries is the same bytes: nothing is remembered from one segment to the next.
+// A name is written when a segment first mentions the session, and again after an attach, which may
+// change its name and manager. No state carries over between segments, so each is self-contained
+// and a replay reproduces its bytes.
 #pragma once
 
 #include <functional>
@@ -18,14 +18,14 @@
 
 namespace baton::center {
 
-// One applied entry; the views must last for the call.
+// One applied entry. It does not own the data that it refers to.
 struct AppliedEntry {
   Lsn index;
   Term term;
   std::string_view bytes;
-  const Entry& entry;  // decoded from them
+  const Entry& entry;  // Decoded from `bytes`.
   const std::vector<Transition>& transitions;
-  LedgerTimes times;  // after it
+  LedgerTimes times;  // The ledger's times after the entry.
   std::optional<EventFacts> facts = {};
 };
 
@@ -33,15 +33,15 @@ class RecordWriter {
  public:
   using NameOf = std::function<SessionName(const SessionId&)>;
 
-  // `name_of` says who a session is after the entry that is being written.
+  // `name_of` returns a session's name after the entry being written.
   explicit RecordWriter(NameOf name_of) : name_of_(std::move(name_of)) {}
 
   void begin_segment(std::uint8_t version);
   // Appends the record and returns the hash after it.
   ChainHash append(std::string& out, const ChainHash& before, const AppliedEntry& applied);
-  // Of the record appended last.
+  // Returns the names written in the last record.
   [[nodiscard]] const std::vector<SessionName>& names() const { return names_; }
-  // What the segment calls a session that the record appended last mentions.
+  // Returns this segment's name for a session that the last record mentions.
   [[nodiscard]] SessionName name_of(const SessionId& session) const;
 
  private:
@@ -50,8 +50,8 @@ class RecordWriter {
 
   const NameOf name_of_;
   std::uint8_t version_ = kSegmentVersion;
-  std::map<SessionId, SessionName> named_;  // in this segment
-  SessionId last_;  // named, and looked up last: transitions of one session come in rows
+  std::map<SessionId, SessionName> named_;  // Names written in this segment.
+  SessionId last_;  // Saves lookups, since a session's transitions are usually adjacent.
   std::vector<SessionName> names_;
 };
 

@@ -18,16 +18,16 @@ constexpr std::size_t kPageBytes = 4096;
 constexpr std::size_t kPageRoom = kPageBytes - 4;
 constexpr std::size_t kFixedBytes = 4 + 4 + 8 + 8 + 8 + 32 + 4 + 4 + 4;
 constexpr std::size_t kPostingBytesMax = 10 + 5 + 5;
-// A posting that covers more than this is a wide one: one entry creates no more (R21).
+// A posting that covers more tasks is "wide". This is the most tasks that one entry can create.
 constexpr std::uint32_t kReach = kEntryTasksMax;
-// Sorted at once: a millisecond or two.
+// Postings sorted in one step, which takes a millisecond or two.
 constexpr std::size_t kChunk = std::size_t{1} << 15;
 
 Status damaged(const std::string& path, const std::string& what) {
   return Status(ErrorCode::kDataLoss, path + ": " + what);
 }
 
-// A few at a time into pages; `first_keys` gets one key for each page.
+// Packs the postings into pages and appends the first key of each page to `first_keys`.
 void encode_pages(const std::vector<Posting>& postings, std::string& pages,
                   std::vector<std::uint64_t>& first_keys) {
   std::size_t at = 0;
@@ -88,7 +88,7 @@ void Postings::add(const std::vector<Transition>& transitions,
   const auto here = static_cast<std::uint32_t>(place);
   for (const Transition& transition : transitions) {
     const std::uint64_t first = transition.first.value();
-    // Grants of tasks that stand in a row are one posting.
+    // Consecutive tasks in one record share a posting.
     const bool joins = !tasks.empty() && tasks.back().place == here &&
                        first == tasks.back().key + tasks.back().count &&
                        std::uint64_t{tasks.back().count} + transition.count <= kReach;
@@ -219,7 +219,7 @@ Result<SegmentIndex> SegmentIndex::open(leveldb::Env& env, const std::string& pa
   const std::string_view covered = std::string_view(header).substr(0, header.size() - 4);
   if (header.size() != index.pages_at_ ||
       ByteReader(std::string_view(header).substr(covered.size())).u32() != crc32c(covered)) {
-    return damaged(path, "the checksum of its header");
+    return damaged(path, "its header checksum is wrong");
   }
   ByteReader rest(covered.substr(kFixedBytes));
   for (std::uint64_t i = 0; i < pages; ++i) index.first_keys_.push_back(rest.u64());
@@ -239,7 +239,7 @@ Result<std::string> SegmentIndex::read_page(std::size_t page) const {
   const std::string_view bytes(data.data(), data.size());
   if (!read.ok() || bytes.size() != kPageBytes ||
       ByteReader(bytes.substr(kPageRoom)).u32() != crc32c(bytes.substr(0, kPageRoom))) {
-    return damaged(path_, "the checksum of page " + std::to_string(page));
+    return damaged(path_, "wrong checksum in page " + std::to_string(page));
   }
   return std::string(bytes);
 }
@@ -248,7 +248,7 @@ Status SegmentIndex::find(std::size_t from, std::size_t to, std::uint64_t key, s
                           std::vector<std::uint32_t>& places) const {
   const auto begin = first_keys_.begin() + static_cast<std::ptrdiff_t>(from);
   const auto end = first_keys_.begin() + static_cast<std::ptrdiff_t>(to);
-  // The page before the first that begins at `lowest` may hold it, too.
+  // The preceding page may also contain keys from `lowest` on.
   const std::uint64_t lowest = key - std::min(key, reach - 1);
   auto at = std::lower_bound(begin, end, lowest);
   if (at != begin) --at;
@@ -263,7 +263,7 @@ Status SegmentIndex::find(std::size_t from, std::size_t to, std::uint64_t key, s
       const Posting posting{posting_key, count, static_cast<std::uint32_t>(in.varint())};
       if (in.ok() && covers(posting, key)) places.push_back(posting.place);
     }
-    if (!in.ok()) return damaged(path_, "a page makes no sense");
+    if (!in.ok()) return damaged(path_, "a page is malformed");
   }
   return Status();
 }

@@ -1,7 +1,7 @@
-// The index of a finished segment: which of its records tell of a task, and which name a session.
+// The index of a finished segment. It maps tasks and sessions to the records that mention them.
 //
-// It lies beside the segment and is derived from it: when it is missing, damaged or of another
-// segment, it is made again, and nothing is lost. Looking up costs its header and a few pages.
+// The index is derived data, and is rebuilt if it is missing, damaged or belongs to another
+// segment. A lookup reads the header and a few pages.
 //
 //   header  "BtAx" | version u8 | 0 x3 | first index u64 | last index u64 | segment bytes u64 |
 //           hash after the segment, 32 bytes | task pages u32 | session pages u32 | wide u32 |
@@ -11,10 +11,10 @@
 //   posting key - key of the posting before, or - first key of the page: varint |
 //           keys varint | place varint
 //
-// A posting says that the record at byte `place` tells of `keys` tasks from `key` on; postings are
-// ordered by (key, place). One that tells of more than 4,096 is among the wide ones instead, so
-// that what covers a task is found close before it. Keys of sessions are hashes: whoever looks one
-// up reads the record and sees. Numbers little-endian.
+// A posting means that the record at offset `place` mentions `keys` tasks starting at `key`.
+// Postings are sorted by (key, place). Those with more than 4,096 tasks go into the wide list
+// instead, which bounds how far back a lookup must search. Session keys are hashes, so the caller
+// must check the record. Numbers are little-endian.
 #pragma once
 
 #include <cstdint>
@@ -33,57 +33,58 @@ struct Posting {
   friend auto operator<=>(const Posting&, const Posting&) = default;
 };
 
-// What is known of a segment's records while they are written, or read again: 16 bytes for each run
-// of tasks in a record. Records are added in order.
+// The in-memory index of a segment that is being written or read back. It takes 16 bytes for each
+// run of tasks in a record. Add records in order.
 class Postings {
  public:
   void add(const std::vector<Transition>& transitions, const std::vector<SessionName>& names,
            std::uint64_t place);
-  // Places of the records that tell of the task, or may name the session, in order.
+  // These return the sorted offsets of the records that mention the task, or may name the session.
   [[nodiscard]] std::vector<std::uint32_t> find_task(TaskId task) const;
   [[nodiscard]] std::vector<std::uint32_t> find_session(const SessionId& session) const;
   [[nodiscard]] bool empty() const { return tasks.empty() && sessions.empty(); }
 
-  std::vector<Posting> tasks;  // in the order of the records
+  std::vector<Posting> tasks;  // In record order.
   std::vector<Posting> sessions;
 };
 
-// Makes the bytes of an index, a few milliseconds of work at a time.
+// Builds an index in steps of a few milliseconds.
 class IndexBuilder {
  public:
   IndexBuilder(SegmentInfo segment, Postings postings);
-  // True when bytes() are complete.
+  // Returns true when bytes() is complete.
   bool step();
   [[nodiscard]] const std::string& bytes() const { return bytes_; }
   [[nodiscard]] const SegmentInfo& segment() const { return segment_; }
 
  private:
-  // One step of a merge sort from below; false when everything is in order.
+  // Runs one step of a bottom-up merge sort. Returns false if the postings are already sorted.
   bool sort_some();
   void encode();
 
   const SegmentInfo segment_;
   Postings postings_;
   std::vector<Posting> merged_;
-  std::size_t width_ = 0;  // sorted stretches are that long; 0: the chunks are being sorted
+  std::size_t width_ = 0;  // Length of the sorted runs; 0 while the chunks are being sorted.
   std::size_t at_ = 0;
   std::string bytes_;
 };
 
-// An index that is looked things up in. Reads its file when asked; blocks.
+// An open index file. Lookups read the file and block.
 class SegmentIndex {
  public:
-  // not_found when there is none; data_loss when it is damaged, of another segment, or of a version
-  // that this program does not know: in each case it can be made again.
+  // Fails with not_found if the file is missing, and with data_loss if it is damaged, belongs to
+  // another segment or has an unknown version. In all these cases it can be rebuilt.
   static Result<SegmentIndex> open(leveldb::Env& env, const std::string& path,
                                    const SegmentInfo& segment);
-  // As of Postings; data_loss names the file.
+  // Like the functions of Postings. They fail with data_loss, naming the file.
   [[nodiscard]] Result<std::vector<std::uint32_t>> find_task(TaskId task) const;
   [[nodiscard]] Result<std::vector<std::uint32_t>> find_session(const SessionId& session) const;
 
  private:
   SegmentIndex() = default;
-  // Of pages [from, to): the places whose postings cover `key`, which is at most `reach` before it.
+  // Appends the offsets of the postings in pages [from, to) that cover `key`. No posting covers
+  // more than `reach` keys.
   Status find(std::size_t from, std::size_t to, std::uint64_t key, std::uint64_t reach,
               std::vector<std::uint32_t>& places) const;
   [[nodiscard]] Result<std::string> read_page(std::size_t page) const;
@@ -96,7 +97,7 @@ class SegmentIndex {
   std::vector<Posting> wide_;
 };
 
-// Key of a session.
+// Returns the hash under which a session is indexed.
 std::uint64_t session_key(const SessionId& session);
 
 }  // namespace baton::center

@@ -14,7 +14,7 @@ constexpr std::uint8_t kVersion = 1;
 Result<Archive::Position> read_first_page(std::string_view page, Lsn index) {
   ByteReader in(page);
   if (in.bytes(kMagic.size()) != kMagic) {
-    return Status(ErrorCode::kDataLoss, "the ledger's snapshot does not begin as one");
+    return Status(ErrorCode::kDataLoss, "the ledger's snapshot has no valid header");
   }
   BATON_RETURN_IF_ERROR(check_format_version("the ledger's snapshot", in.u8(), kVersion));
   in.bytes(3);
@@ -54,7 +54,7 @@ Result<RestoredCenter> restore_center(ReplicatedLog::Restored restored) {
   restored.pages.erase(restored.pages.begin());
   BATON_ASSIGN_OR_RETURN(Ledger ledger, Ledger::restore(restored.pages));
   if (ledger.index() != restored.index) {
-    return Status(ErrorCode::kDataLoss, "the ledger's snapshot is of another index than its file");
+    return Status(ErrorCode::kDataLoss, "the ledger's snapshot and its file name differ in index");
   }
   return RestoredCenter{std::move(ledger), archive};
 }

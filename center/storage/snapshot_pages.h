@@ -1,4 +1,4 @@
-// The pages of a center's snapshot: first where the archive stood, then those of the ledger.
+// The pages of a center's snapshot: the archive's position, followed by the ledger's pages.
 //
 //   page 0: "BtCS" | version u8 | 0 x3 | index u64 | archive hash, 32 bytes
 #pragma once
@@ -16,7 +16,7 @@
 
 namespace baton::center {
 
-// Hands out page 0, then the ledger's pages as they are asked for.
+// Produces page 0, then the ledger's pages on demand.
 class CenterSnapshotSource final : public SnapshotSource {
  public:
   CenterSnapshotSource(const Archive::Position& archive, std::unique_ptr<LedgerSnapshot> ledger);
@@ -31,8 +31,8 @@ struct RestoredCenter {
   Ledger ledger;
   Archive::Position archive;
 };
-// Builds the ledger from the pages of a restored log; an empty one when there is no snapshot.
-// data_loss names what is wrong.
+// Builds the ledger from a snapshot's pages, or an empty ledger if there is no snapshot. Fails with
+// data_loss if the pages are damaged.
 Result<RestoredCenter> restore_center(ReplicatedLog::Restored restored);
 
 }  // namespace baton::center

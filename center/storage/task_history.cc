@@ -13,8 +13,8 @@ bool covers(const Transition& transition, TaskId task) {
   return transition.first <= task && task.value() - transition.first.value() < transition.count;
 }
 
-// When the tasks of the shard were stored, as their manager said: closer to the truth than the
-// ledger's calendar, which stands still while nothing waits.
+// Returns when the manager stored the shard's new tasks. This is more accurate than the ledger's
+// calendar, which does not advance while the ledger is idle.
 std::int64_t stored_ms(const Entry& entry, ShardId shard) {
   std::int64_t latest = 0;
   for (const Batch& batch : entry.batches) {
@@ -27,7 +27,7 @@ std::int64_t stored_ms(const Entry& entry, ShardId shard) {
   return latest;
 }
 
-// The name that was told last before the record, or by it.
+// Returns the session's latest name in or before the record.
 Result<SessionName> find_name(const leveldb::RandomAccessFile& file, const SegmentInfo& segment,
                               const SessionId& session, const ArchivedEntry& record,
                               const TaskHistoryReader::FindSession& find_session) {
@@ -116,7 +116,7 @@ Status TaskHistoryReader::add(
   BATON_ASSIGN_OR_RETURN(const Entry entry, decode_entry(record.index, record.entry));
   std::uint32_t seen = 0;
   for (const Transition& transition : record.transitions) {
-    if (transition.cause == Cause::kStarted) continue;  // only the feed tells it
+    if (transition.cause == Cause::kStarted) continue;  // Starts appear only in the feed.
     if (!covers(transition, task_) || ++seen <= cursor_.skip) continue;
     if (full()) return Status();
     HistoryEvent event = event_of(record, entry, transition);
@@ -151,7 +151,7 @@ HistoryEvent TaskHistoryReader::event_of(const ArchivedEntry& record, const Entr
     event.times.calendar.ms = cursor_.latest_ms;
   }
   const bool created = transition.from == TaskState::kNone && !is_note(transition);
-  // Who redrives a task forgets its attempts.
+  // A redrive resets the attempt count.
   if (created || transition.cause == Cause::kRedriven) cursor_.attempt = 0;
   const bool granted =
       transition.to == TaskState::kClaimed && transition.from != TaskState::kClaimed;

@@ -1,5 +1,5 @@
-// What the archive tells of one task: its transitions in the order of the ledger, with what people
-// ask about them.
+// Reads one task's transitions from the archive in ledger order, with their times, names and
+// reasons.
 #pragma once
 
 #include <cstdint>
@@ -15,59 +15,59 @@
 namespace baton::center {
 
 struct HistoryEvent {
-  Lsn index;  // the entry that brought it about
+  Lsn index;  // The entry that caused the event.
   Term term;
-  LedgerTimes times;  // of the ledger at that entry; zero where the segment has none (version 1)
-  Transition transition;      // of this task alone
-  std::uint32_t attempt = 0;  // of the claim that is meant; 0: none, or it cannot be told
-  bool uncertain = false;     // the attempt was cut off: its holder may still have been working
+  LedgerTimes times;          // The ledger's times at that entry; zero in version 1 segments.
+  Transition transition;      // Narrowed to this task.
+  std::uint32_t attempt = 0;  // The claim's attempt number; 0 if there is none or it is unknown.
+  bool uncertain = false;  // The attempt was cut off, and its holder may still have been working.
   std::string consumer;
   std::string manager;
-  std::string reason;  // of a nack, as it was given
+  std::string reason;  // The reason given with a nack or an operator's action.
 };
 
 struct HistoryPage {
   std::vector<HistoryEvent> events;
-  std::string next;  // cursor of the next page; empty at the end
-  Lsn kept_from;     // entries below are not in the archive (any more)
+  std::string next;  // Cursor of the next page; empty on the last one.
+  Lsn kept_from;     // Earlier entries are not in the archive.
 };
 
-// Where a page goes on, and what must be known there.
+// Where the next page starts, and the state needed to resume there.
 struct HistoryCursor {
-  Lsn index{1};                          // the first entry not looked at, or not wholly
-  std::uint32_t skip = 0;                // transitions of the task in it that were told
-  std::optional<std::uint32_t> attempt;  // claims so far that count; none: its beginning is lost
-  std::int64_t latest_ms = 0;            // times never go back
+  Lsn index{1};                          // The first entry that was not fully read.
+  std::uint32_t skip = 0;                // The task's transitions in it that were returned.
+  std::optional<std::uint32_t> attempt;  // Attempts so far; unset if the creation was dropped.
+  std::int64_t latest_ms = 0;            // Keeps event times from going backwards.
 
   [[nodiscard]] std::string to_text() const;
-  // invalid_argument when it is no cursor; empty text is the beginning.
+  // Empty text means the beginning. Fails with invalid_argument if the text is malformed.
   static Result<HistoryCursor> parse(std::string_view text);
 };
 
-// Gathers a page from one segment after the other. Reads files; blocks.
+// Collects one page from successive segments. It reads files and blocks.
 class TaskHistoryReader {
  public:
   using FindSession = std::function<Result<std::vector<std::uint32_t>>(const SessionId&)>;
-  // Records read by one call: what may be between two other jobs of the worker.
+  // The most records that one call reads, which limits how long other worker jobs wait.
   static constexpr std::size_t kRecordsAtOnce = 64;
 
   TaskHistoryReader(TaskId task, HistoryCursor from, std::size_t limit)
       : task_(task), cursor_(from), limit_(limit) {}
 
-  // From the records at `places` (in order) of a segment. False: call it again, with the same.
-  // data_loss names the file.
+  // Reads the records at the sorted offsets `places`. Returns false if it must be called again with
+  // the same arguments. Fails with data_loss, naming the file.
   Result<bool> read(leveldb::Env& env, const SegmentInfo& segment,
                     const std::vector<std::uint32_t>& places, const FindSession& find_session);
-  // The segment was wholly read.
+  // Moves on to the next segment. `last` is the last entry of the finished one.
   void pass(Lsn last);
 
-  // A page must fit a frame, whatever the reasons in it are.
+  // A page must fit in a frame, however long its reasons are.
   static constexpr std::size_t kPageBytesMax = std::size_t{256} << 10;
   [[nodiscard]] bool full() const {
     return events_.size() >= limit_ || event_bytes_ >= kPageBytesMax;
   }
   [[nodiscard]] Lsn position() const { return cursor_.index; }
-  // `more`: there may be something behind the last event.
+  // Returns the page. It has a cursor only if `more` is set.
   [[nodiscard]] HistoryPage take(bool more);
 
  private:
@@ -80,7 +80,7 @@ class TaskHistoryReader {
   const TaskId task_;
   HistoryCursor cursor_;
   const std::size_t limit_;
-  std::size_t next_place_ = 0;  // of the segment that is being read
+  std::size_t next_place_ = 0;  // Index into `places` for the current segment.
   std::vector<HistoryEvent> events_;
   std::size_t event_bytes_ = 0;
 };

@@ -1,5 +1,4 @@
-// The small values that every message between center and manager is made of, to and from their wire
-// form.
+// Wire conversions for the values shared by the messages between center and managers.
 #pragma once
 
 #include "proto/broker.pb.h"
@@ -15,7 +14,7 @@ namespace baton::center {
 using baton::from_wire;
 using baton::to_wire;
 
-// The codes are the same numbers on both sides (common/base/status.h).
+// Both enums use the same numbers (common/base/status.h).
 inline v1::ErrorCode to_wire(ErrorCode code) { return static_cast<v1::ErrorCode>(code); }
 
 }  // namespace baton::center

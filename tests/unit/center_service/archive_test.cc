@@ -30,7 +30,7 @@ std::vector<Transition> transitions_at(std::uint64_t index) {
   return {created, granted};
 }
 
-// An archive on a simulated disk, over several lives.
+// An archive on a simulated disk that survives restarts.
 struct Bench {
   explicit Bench(std::uint64_t segment_bytes = 2000, std::uint64_t bytes_max = 1 << 20)
       : worker(loop) {
@@ -60,7 +60,7 @@ struct Bench {
     }
     baton::testing::run_until_idle(loop, worker);
   }
-  // As at a snapshot.
+  // Ends the segment, as a snapshot does.
   Archive::Position seal() {
     bool sealed = false;
     const Archive::Position position = archive->head();
@@ -69,7 +69,7 @@ struct Bench {
     CHECK(sealed);
     return position;
   }
-  // Of the segments.
+  // Returns the paths of the segments.
   std::vector<std::string> paths() { return files("segment-"); }
   std::vector<std::string> files(const std::string& prefix) {
     std::vector<std::string> names = disk.disk().children(kDirectory);
@@ -154,7 +154,7 @@ TEST_CASE("nothing is synced before a segment ends") {
   const std::uint64_t appended = bench.disk.syncs();
   bench.seal();
 
-  CHECK(appended - before <= 1);  // the new file's name
+  CHECK(appended - before <= 1);  // Only the new file's directory entry.
   CHECK(bench.disk.syncs() > appended);
 }
 
@@ -257,7 +257,7 @@ TEST_CASE("a newest segment that lost its middle in a power cut comes again from
   const std::string newest = std::string(kDirectory) + "/" + bench.paths().back();
   std::string& data = bench.disk.disk().find(newest)->data;
   const std::string whole = data;
-  data.replace(data.size() / 2, 16, std::string(16, '\0'));  // its footer is right
+  data.replace(data.size() / 2, 16, std::string(16, '\0'));  // The footer stays intact.
 
   REQUIRE(bench.open(snapshot).ok());
   CHECK(bench.disk.disk().find(newest) == nullptr);
@@ -269,9 +269,9 @@ TEST_CASE("a newest segment that lost its middle in a power cut comes again from
   CHECK(bench.disk.disk().find(newest)->data == whole);
 }
 
-// The next life reads it from the page cache. When the log is cut behind it, nothing but the disk has
-// it.
-TEST_CASE("what a killed process had archived but not synced survives a later power cut") {
+// After a restart the segment is read from the page cache. Once the log is truncated, the segment
+// is the only copy and must be durable.
+TEST_CASE("unsynced segments of a killed process survive a later power cut") {
   const auto die = [](Bench& bench) {
     bench.disk.stop();
     bench.archive.reset();
@@ -316,7 +316,7 @@ TEST_CASE("the oldest segments go when there are too many, but never what a rest
   Bench bench(2000, 6000);
   REQUIRE(bench.open().ok());
   bench.append(1, 100);
-  CHECK(bench.archive->first_index() == Lsn(1));  // the log was never cut: all would come again
+  CHECK(bench.archive->first_index() == Lsn(1));  // The log was never truncated.
 
   const Archive::Position snapshot = bench.seal();
   bench.archive->snapshot_saved(snapshot.index);
@@ -331,7 +331,7 @@ TEST_CASE("the oldest segments go when there are too many, but never what a rest
   CHECK(bench.failures.empty());
 }
 
-TEST_CASE("a write error of the archive is told once") {
+TEST_CASE("a write error of the archive is reported once") {
   Bench bench;
   REQUIRE(bench.open().ok());
   bench.disk.fail_at(bench.disk.operations() + 2, sim::Fault::kNoSpace);

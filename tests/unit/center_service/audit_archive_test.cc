@@ -1,5 +1,5 @@
-// baton audit verify, on the directory of a center that did real work: what is right is proved, each
-// kind of mistake is named with its entry.
+// Runs the checks of `baton audit verify` on a real center's directory. A correct history passes,
+// and each kind of damage is reported with its entry.
 #include "center/storage/audit_archive.h"
 
 #include <algorithm>
@@ -16,7 +16,7 @@ using namespace baton::center::testing;
 
 namespace {
 
-// One center and one manager; a session that works on what is created.
+// One center, one manager, and a session that consumes the tasks.
 struct Bench {
   explicit Bench(std::uint64_t snapshot_log_bytes = std::uint64_t{64} << 20,
                  std::uint64_t archive_bytes_max = std::uint64_t{4} << 30) {
@@ -27,7 +27,7 @@ struct Bench {
     manager->send({attach(kSession, 1)});
     manager->send({demand(kSession, 1, 1, "q", credit = 100)});
   }
-  // Creates tasks and acks what comes, in rounds.
+  // In each round, creates tasks and acks the grants.
   void work(int rounds, std::uint32_t tasks = 5) {
     for (int i = 0; i < rounds; ++i) {
       manager->send({created(*manager, next, tasks, "q")});
@@ -42,7 +42,7 @@ struct Bench {
       manager->send(commands);
     }
   }
-  // Gives back what it gets, again and again: history grows, the ledger does not.
+  // Gives back every grant, so that the history grows but the ledger does not.
   void churn(int rounds) {
     manager->send({created(*manager, next, 50, "q")});
     next = Offset(next.value() + 50);
@@ -71,7 +71,7 @@ struct Bench {
   }
   std::string& data(const std::string& path) { return world.env.disk().find(path)->data; }
 
-  // Writes all segments anew with a change of one entry, so that every hash fits again.
+  // Changes one entry and rewrites all segments with valid hashes.
   void forge(Lsn at, const std::function<void(ArchivedEntry&)>& change) {
     ChainHash hash{};
     bool first = true;
@@ -91,7 +91,7 @@ struct Bench {
     }
     for (const auto& [path, bytes] : forged) data(path) = bytes;
   }
-  // The first entry that has a transition of this cause, behind `from`.
+  // Returns the first entry after `from` that has a transition with this cause.
   Lsn find(Cause cause, Lsn from = {}) {
     Lsn found;
     for (const std::string& path : files("segment-")) {
@@ -114,13 +114,13 @@ struct Bench {
   std::vector<std::pair<std::string, std::string>> forged;
 };
 
-// Segments are only finished at snapshots: so that there are some, with every entry in one of them.
+// A bench whose archive has only finished segments. It uses snapshots to finish them.
 struct Finished : Bench {
   Finished() : Bench(5'000) {
     work(60);
     world.run(2s);
     world.kill_center();
-    // What is not finished does not matter here.
+    // Discard the unfinished segment.
     for (const std::string& path : files("segment-")) {
       if (!read_segment_info(world.env, path).ok()) world.env.disk().remove(path);
     }
@@ -196,7 +196,7 @@ TEST_CASE("where the oldest segments went, the replay begins at the snapshot tha
   CHECK(bytes < 1'500'000);
 }
 
-TEST_CASE("without that snapshot what can be proved is proved, and the rest is said") {
+TEST_CASE("without that snapshot the audit checks what it can and notes the rest") {
   Bench bench(40'000, 1'200'000);
   bench.churn(300);
   bench.world.kill_center();
@@ -230,7 +230,7 @@ TEST_CASE("a flipped byte is named with its file and its entry") {
   CHECK(problem.index == at);
 }
 
-TEST_CASE("an archive that lost its end is told from one that is whole") {
+TEST_CASE("an archive that lost its end is detected") {
   Finished bench;
   const std::vector<std::string> segments = bench.files("segment-");
   SECTION("of which a snapshot is there") {
@@ -243,7 +243,7 @@ TEST_CASE("an archive that lost its end is told from one that is whole") {
   }
 }
 
-TEST_CASE("a newest segment whose header is damaged is not passed over in silence") {
+TEST_CASE("a newest segment whose header is damaged is reported") {
   Bench bench(5'000);
   bench.work(60);
   bench.world.run(2s);
@@ -251,7 +251,7 @@ TEST_CASE("a newest segment whose header is damaged is not passed over in silenc
   bench.world.run(2s);
   bench.world.kill_center();
   const std::string newest = bench.files("segment-").back();
-  REQUIRE_FALSE(read_segment_info(bench.world.env, newest).ok());  // it is the one being written
+  REQUIRE_FALSE(read_segment_info(bench.world.env, newest).ok());  // It is unfinished.
   REQUIRE(bench.data(newest).size() > kSegmentHeaderBytes);
   bench.data(newest)[0] ^= 1;
 
@@ -348,7 +348,7 @@ TEST_CASE("a time or a name that was edited is found by the replay") {
   }
 }
 
-TEST_CASE("a directory without an archive is said to be none of a center") {
+TEST_CASE("a directory without an archive is reported as not a center's") {
   CenterWorld world;
   const Result<AuditReport> report = audit_archive(world.env, "/nowhere", [](std::uint64_t) {});
   CHECK(report.status().code() == ErrorCode::kNotFound);

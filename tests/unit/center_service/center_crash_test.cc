@@ -1,5 +1,4 @@
-// A center whose machine loses power at any write: every restart opens, and what was answered
-// holds.
+// Cuts the center's power at every write. Each restart must succeed and keep all answered commands.
 #include <cstdlib>
 #include <set>
 
@@ -63,7 +62,7 @@ class CrashRun {
 
   void restart() {
     world_.kill_center(sim::Death::kMachine);
-    // The start itself may meet the next crash.
+    // The next crash may happen during the start.
     while (true) {
       if (random_.one_in(3)) world_.env.crash_at(world_.env.operations() + 1 + random_.below(30));
       const Status started = world_.start_center();
@@ -78,7 +77,7 @@ class CrashRun {
     if (world_.env.stopped()) return restart();
     const auto registered = manager_->try_register(Offset(reported_));
     if (!registered) return restart();
-    // A report whose answer was lost may be known all the same.
+    // The ledger may have applied a report whose answer was lost.
     if (registered->result() == v1::REGISTER_EXPECTED) FAIL("the same life is always known");
     REQUIRE(registered->result() == v1::REGISTERED);
     CHECK(registered->created_hi() >= reported_);
@@ -86,7 +85,7 @@ class CrashRun {
     resync();
   }
 
-  // Grants that were lost on their way, as a manager asks for them.
+  // Asks for lost grants, as a manager does.
   void resync() {
     v1::ChannelQuery query;
     v1::ResyncSession* session = query.mutable_resync()->add_session();
@@ -105,15 +104,15 @@ class CrashRun {
     std::uint64_t token = 0;
     std::set<std::uint64_t> tasks;
     for (const v1::Grant& grant : manager_->grants) {
-      CHECK(grant.token() > token);  // never given twice, in no life
+      CHECK(grant.token() > token);  // Tokens never repeat, even across restarts.
       token = grant.token();
-      CHECK(tasks.insert(grant.task()).second);  // nothing expired: one grant each
+      CHECK(tasks.insert(grant.task()).second);  // Nothing expired, so no task is granted twice.
     }
     for (const std::uint64_t task : done_) {
       v1::ChannelQuery query;
       query.mutable_query()->mutable_task_show()->set_task(task);
       const auto answer = manager_->try_ask(query);
-      if (!answer) return;  // the next crash
+      if (!answer) return;  // The center crashed again.
       CHECK(answer->answer().task().state() == v1::DONE);
     }
   }
@@ -121,7 +120,7 @@ class CrashRun {
   Random random_;
   CenterWorld world_;
   TestManager* manager_ = nullptr;
-  std::uint64_t reported_ = 1;  // created_hi as it was answered
+  std::uint64_t reported_ = 1;  // The last acknowledged created_hi.
   std::size_t next_grant_ = 0;
   std::set<std::uint64_t> done_;
 };

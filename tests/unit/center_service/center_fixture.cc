@@ -39,7 +39,7 @@ TestManager::TestManager(sim::SimScheduler& scheduler, sim::SimNetwork& network,
 TestManager::~TestManager() { channel_.reset(); }
 
 void TestManager::start(const Address& center) {
-  // Request ids begin anew with the channel.
+  // A new channel restarts its request ids.
   outcomes_.clear();
   answers_.clear();
   ChannelOptions options;

@@ -1,4 +1,4 @@
-// A center on a simulated disk and network, and managers that say what a test tells them to.
+// A center on a simulated disk and network, and scripted managers.
 #pragma once
 
 #include <functional>
@@ -21,13 +21,13 @@ namespace baton::center::testing {
 
 using namespace std::chrono_literals;
 
-// Keeps what was logged, for tests about sentences.
+// Records log lines so that tests can check them.
 class CapturingLogger final : public Logger {
  public:
   void write(LogLevel level, std::string_view event, std::span<const LogField> fields) override;
   [[nodiscard]] bool enabled(LogLevel) const override { return true; }
   [[nodiscard]] bool contains(std::string_view text) const { return find(text) < lines.size(); }
-  // The number of the first such line; beyond all when there is none.
+  // Returns the index of the first line that contains `text`, or lines.size().
   [[nodiscard]] std::size_t find(std::string_view text) const;
 
   std::vector<std::string> lines;
@@ -44,30 +44,29 @@ class TestManager {
   void start(const Address& center);
   void stop_beating() { beating_ = false; }
   void disconnect();
-  // The same store, a new process: an epoch and a life of its own.
+  // Simulates a restart: the same store with a new epoch and life.
   void new_life() {
     ++epoch;
     life = Life(random_.uuid());
     incarnation = {};
   }
 
-  // Sends one frame of commands and waits for its answer (in simulated time); a code other than OK
-  // in front of the answer when the channel is gone.
+  // Sends one frame of commands and waits for the answer in simulated time.
   v1::ChannelOutcomes send(const std::vector<v1::Command>& commands);
-  // The same where the center may die meanwhile: nothing when no answer came before the channel
-  // closed.
+  // Like send(), but returns nothing if the channel closes before the answer arrives.
   std::optional<v1::ChannelOutcomes> try_send(const std::vector<v1::Command>& commands);
   std::optional<v1::ChannelAnswer> try_ask(const v1::ChannelQuery& query);
   void send_without_waiting(const std::vector<v1::Command>& commands);
   v1::ChannelAnswer ask(const v1::ChannelQuery& query);
   v1::ChannelAnswer ask_client(const v1::Query& query);
-  // A question that is answered later: its request, and the answer to that.
+  // The post functions send a query and return its request id. The await functions return its
+  // answer.
   std::uint64_t post_query(const v1::ChannelQuery& query);
   std::uint64_t post_client_query(const v1::Query& query);
   std::optional<v1::ChannelAnswer> try_await(std::uint64_t request);
   v1::ChannelAnswer await_answer(std::uint64_t request);
 
-  // enroll + register, as a manager does it.
+  // Enrolls and registers.
   void join();
   v1::RegisterOutcome register_again();
   std::optional<v1::RegisterOutcome> try_register(Offset created_hi_seen);
@@ -88,11 +87,11 @@ class TestManager {
   std::uint64_t index_seen = 0;
   std::uint32_t generation_seen = 0;
 
-  bool beats_when_asked = false;   // and says so when it connects
-  std::uint64_t asked = 0;         // the last number that it was asked to beat with
-  std::vector<v1::Grant> grants;   // in order of arrival
-  std::vector<Status> failures;    // of attempts to connect
-  std::vector<std::string> order;  // "outcomes", "grants": as they arrived
+  bool beats_when_asked = false;   // Announced as a feature in HELLO.
+  std::uint64_t asked = 0;         // The number in the center's latest request for a beat.
+  std::vector<v1::Grant> grants;   // In order of arrival.
+  std::vector<Status> failures;    // Failed connection attempts.
+  std::vector<std::string> order;  // "outcomes" and "grants", in order of arrival.
   int closed = 0;
 
  private:
@@ -119,12 +118,12 @@ class CenterWorld {
   ~CenterWorld();
 
   Status start_center();
-  // kProcess: as kill -9, the disk keeps what was written. kMachine: only what was synced.
+  // kProcess is like kill -9 and keeps all written data. kMachine keeps only synced data.
   void kill_center(sim::Death death = sim::Death::kProcess);
   void restart_center();
 
   TestManager& add_manager(const std::string& name);
-  // Connected, enrolled and registered.
+  // Adds a manager that is connected, enrolled and registered.
   TestManager& join_manager(const std::string& name);
   void reconnect(TestManager& manager);
   void run(Duration length) { scheduler.run_for(length); }

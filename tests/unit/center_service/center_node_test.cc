@@ -1,4 +1,4 @@
-// The center as managers meet it, over a simulated network and disk.
+// Tests a whole center from the managers' side, on a simulated network and disk.
 #include <catch2/catch.hpp>
 
 #include "center/storage/wire_values.h"
@@ -61,7 +61,7 @@ TEST_CASE("register, created, attach, demand, grant, ack: the conversation of a 
   CHECK(acked.outcome(0).operations().outcome(0).code() == v1::OK);
   CHECK(show(manager, manager.grants[0].task()).state() == v1::DONE);
 
-  // A token that is not current is refused, whoever sends it.
+  // A stale token is refused, whoever sends it.
   v1::Grant stale = manager.grants[1];
   stale.set_token(stale.token() - 1);
   const auto refused = manager.send({ack(kSession, 2, stale)});
@@ -89,7 +89,7 @@ TEST_CASE("the answer to the end of a wait comes after the grants of its entry")
   end.mutable_end_wait()->set_conn_epoch(1);
   end.mutable_end_wait()->set_line(1);
 
-  // Something else in the entry gives the line its last task.
+  // Another command in the entry gives the line its last task.
   manager.send({demand(kSession, 1, 1, "q", 1), end});
 
   REQUIRE(manager.grants.size() == 1);
@@ -149,7 +149,7 @@ TEST_CASE("a manager that is silent is declared offline, and up again when it re
   CenterWorld world;
   TestManager& manager = with_three_tasks(world, 0);
   TestManager& watcher = world.join_manager("m2");
-  world.run(3s);  // past the grace of the start
+  world.run(3s);  // Wait out the grace period.
   const std::int64_t since = manager_info(watcher, "m1").since_wall_ms();
   CHECK(manager_info(watcher, "m1").up());
   CHECK(since > 1'790'000'000'000);
@@ -181,10 +181,10 @@ TEST_CASE(
   CHECK(manager.closed == closed + 1);
 }
 
-TEST_CASE("what a manager said to be durable must be there at its next register") {
+TEST_CASE("tasks that a manager reported as durable must exist at its next register") {
   CenterWorld world;
   TestManager& manager = with_three_tasks(world, 0);
-  manager.durable_end = Offset(10);  // stored, but not reported yet
+  manager.durable_end = Offset(10);  // Stored, but not reported yet.
   world.run(3s);
 
   SECTION("when it was declared offline") {
@@ -195,7 +195,7 @@ TEST_CASE("what a manager said to be durable must be there at its next register"
   manager.disconnect();
   world.run(20ms);
   manager.new_life();
-  manager.next_offset = Offset(8);  // an older copy of its disk
+  manager.next_offset = Offset(8);  // As if restored from an older copy.
   manager.start(world.options.listen);
   REQUIRE(world.scheduler.run_until([&] { return manager.is_open(); }, 1s));
 
@@ -260,11 +260,11 @@ TEST_CASE("a restarted center replays its log: claims, credit and tokens are as 
   CHECK(acked.outcome(0).operations().outcome(0).code() == v1::OK);
 }
 
-TEST_CASE("what managers ask before the log is replayed is held and answered, not refused") {
+TEST_CASE("requests that arrive during the replay are held and answered, not refused") {
   CenterWorld world;
   world.options.sync_mode = SyncMode::kWorker;
   world.worker_mode = sim::SimWorker::Mode::kDelayed;
-  world.sync_delay_max = 500ms;  // of the term's first entry, too
+  world.sync_delay_max = 500ms;  // Also delays the term's first entry.
   REQUIRE(world.start_center().ok());
 
   TestManager& manager = world.join_manager("m1");
@@ -307,7 +307,7 @@ TEST_CASE("snapshots cut the log, and a restart begins with them") {
 TEST_CASE("an idle center proposes nothing; one with claims ticks, and an abandoned claim ends") {
   CenterWorld world;
   TestManager& manager = with_three_tasks(world, 0);
-  // Sessions wait for lease time, too: until the idle one is removed, and the grace is over.
+  // Ticks continue until the idle session is removed and the grace period ends.
   world.run(30min);
   const std::uint64_t idle = world.center->metrics().entries;
   world.run(60s);
@@ -319,7 +319,7 @@ TEST_CASE("an idle center proposes nothing; one with claims ticks, and an abando
   CHECK(world.center->metrics().ticks > 5);
   CHECK(show(manager, manager.grants[0].task()).state() == v1::CLAIMED);
   world.run(6s);
-  // The session allows no more grants: the task is ready again.
+  // The session has no credit left, so the task stays ready.
   CHECK(show(manager, manager.grants[0].task()).state() == v1::READY);
   CHECK(show(manager, manager.grants[0].task()).expiries() == 1);
 }
@@ -414,7 +414,7 @@ TEST_CASE("lists, members, live offsets and settlements are answered with their 
   CHECK(manager.ask_client(unknown).code() == v1::INVALID_ARGUMENT);
 }
 
-TEST_CASE("who waits for a task is told how it ended, also when no row of it is kept") {
+TEST_CASE("a wait returns how the task ended, even if its row is dropped") {
   CenterWorld world;
   TestManager& manager = with_three_tasks(world, 0);
   const auto wait_for = [&manager](std::uint64_t offset) {
@@ -437,7 +437,7 @@ TEST_CASE("who waits for a task is told how it ended, also when no row of it is 
   }
 }
 
-TEST_CASE("who changes a queue is told what holds then") {
+TEST_CASE("changing a queue returns its new settings") {
   CenterWorld world;
   TestManager& manager = with_three_tasks(world, 0);
   v1::Query set;
@@ -478,7 +478,7 @@ TEST_CASE("a manager that is down can be removed, one that is up cannot") {
   CHECK(other.ask_client(remove).code() == v1::OK);
   remove.mutable_manager_remove()->set_name("nobody");
   CHECK(other.ask_client(remove).code() == v1::NOT_FOUND);
-  // Managers look at names themselves; one that does not must not bring the center down with it.
+  // Managers validate names, but the center must survive one that does not.
   remove.mutable_manager_remove()->set_name("no spaces");
   CHECK(other.ask_client(remove).code() == v1::INVALID_ARGUMENT);
   world.run(1s);

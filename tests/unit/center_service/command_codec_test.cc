@@ -17,7 +17,7 @@ using baton::center::testing::RandomCommands;
 
 namespace {
 
-// The names of fields that have their default, at any depth: what a codec may have forgotten.
+// Collects the names of fields with default values, at any depth. The codec may have missed them.
 void collect_unset(const google::protobuf::Message& message, std::vector<std::string>& unset) {
   const auto* descriptor = message.GetDescriptor();
   const auto* reflection = message.GetReflection();
@@ -31,7 +31,7 @@ void collect_unset(const google::protobuf::Message& message, std::vector<std::st
         collect_unset(reflection->GetRepeatedMessage(message, field, k), unset);
       }
     } else if (!reflection->HasField(message, field)) {
-      // Of a oneof only one can be set; some options of a task are not the ledger's.
+      // Only one field of a oneof can be set, and the ledger does not store all task options.
       static const std::set<std::string> kNotTheLedgers = {"baton.v1.TaskOptions.priority",
                                                            "baton.v1.TaskOptions.delay_ms",
                                                            "baton.v1.TaskOptions.key"};
@@ -225,7 +225,7 @@ TEST_CASE("an attach may hold a full window and every operation without an answe
   CHECK(attach.ByteSizeLong() <= kFrameMetadataBytesMax);
 }
 
-TEST_CASE("the last numbers that a manager confirms are taken from it, none behind them") {
+TEST_CASE("the highest numbers that a manager can confirm are accepted, higher ones are not") {
   v1::Command wire = valid(2);
   v1::CreatedRun& run = *wire.mutable_created()->mutable_run(0);
   run.set_seq(kProducerSeqEnd - run.count());
@@ -261,7 +261,7 @@ TEST_CASE("a refusal has the shape of the command's own answer") {
   CHECK(outcome.operations().outcome(0).code() == v1::RETRY_LATER);
 }
 
-TEST_CASE("only the center may ask for time, terms, removals, and what follows from silence") {
+TEST_CASE("only the center may issue ticks, term starts, removals and shard_offline") {
   for (int kind = 0; kind < RandomCommands::kKinds; ++kind) {
     CAPTURE(kind);
     const bool own = kind == 12 || kind == 14 || kind == 15 || kind == 16 || kind == 18;

@@ -130,7 +130,7 @@ TEST_CASE("a report that had to wait goes first the next time: no flood of acks 
   CHECK(second.front() == 100);
 }
 
-TEST_CASE("the center's own commands come first, as its own, and are told their outcome") {
+TEST_CASE("the center's own commands come first, in their own batch, and get their outcomes") {
   CommandQueue queue = queue_without_registers();
   std::vector<bool> told;
   queue.push(frame_of(1, {ack_of(1)}));

@@ -1,4 +1,4 @@
-// The feed over a real archive, with entries that say what a test wants.
+// Tests the feed on a real archive with hand-made entries.
 #include "center/service/event_feed.h"
 
 #include <algorithm>
@@ -60,7 +60,7 @@ struct Bench {
     archive = Archive::open(loop, worker, env, {"/archive", bytes_max, segment_bytes}, {}).value();
     archive->set_name_of([this](const SessionId& id) { return SessionName{id, consumer, "A"}; });
     new_feed(memory);
-    page({});  // somebody has asked: the memory fills
+    page({});  // The feed keeps entries in memory only after a request.
   }
   void new_feed(std::size_t memory = EventFeed::kMemoryBytes) {
     feed.emplace(loop, worker, env, *archive, [](ShardId) { return "keeper"; }, memory);
@@ -72,7 +72,7 @@ struct Bench {
   }
   std::uint64_t head() const { return archive->head().index.value(); }
 
-  // These three fill the next entry, and say in `all` what a reader must be told of it.
+  // These three add to the next entry and append the expected events to `all`.
   void come(const std::string& name) {
     consumer = name;
     AttachSession attach;
@@ -98,7 +98,7 @@ struct Bench {
                          label, who));
     }
   }
-  // Entry i is made at kStartMs + 10 i.
+  // Entry i has the time kStartMs + 10 * i.
   void apply(bool with_facts = true) {
     const Lsn index(head() + 1);
     facts.time.ms = kStartMs + 10 * static_cast<std::int64_t>(index.value());
@@ -140,7 +140,7 @@ struct Bench {
     return answers.at(request);
   }
   v1::Events page(const v1::Follow& follow) { return answer_to(follow).value(); }
-  // Page after page until it has caught up.
+  // Reads pages until the reader has caught up.
   Lines read(v1::Follow follow) {
     Lines lines;
     pages.clear();
@@ -180,7 +180,7 @@ struct Bench {
 
 }  // namespace
 
-TEST_CASE("memory, archive and both together tell the same events behind every cursor") {
+TEST_CASE("memory, archive and both together return the same events after every cursor") {
   const std::size_t memory = GENERATE(as<std::size_t>(), 0, 40'000, EventFeed::kMemoryBytes);
   Bench bench(memory, 300'000);
   bench.fill(600);
@@ -257,7 +257,7 @@ TEST_CASE("the feed filters by queue, type and task") {
   CHECK(filtered("other", "", {}).empty());
 }
 
-TEST_CASE("a waiting question is answered by what concerns it, or when its time is over") {
+TEST_CASE("a waiting request is answered on a matching event or at its timeout") {
   Bench bench;
   const auto wait_for = [&](const char* queue, const char* type, TaskId id) {
     v1::Follow follow;
@@ -288,7 +288,7 @@ TEST_CASE("a waiting question is answered by what concerns it, or when its time 
   }
 }
 
-TEST_CASE("a sample prefers who came, spreads over the tasks and counts the rest") {
+TEST_CASE("a sample prefers presence events, spreads over the tasks and counts the rest") {
   Bench bench;
   bench.create(1, 200);
   bench.apply();
@@ -349,7 +349,7 @@ TEST_CASE("what the archive has dropped is named as missing") {
   }
 }
 
-TEST_CASE("the feed tells what lies before a damaged record, then names the segment") {
+TEST_CASE("the feed returns the events before a damaged record, then names the segment") {
   Bench bench(0);
   bench.fill(50);
   bench.run();
@@ -386,7 +386,7 @@ TEST_CASE("the feed keeps nothing while nobody asks") {
   CHECK(bench.read(after(1)) == bench.all);
 }
 
-TEST_CASE("events wait for room on their connection, and go with it") {
+TEST_CASE("events wait for room on their connection, and are dropped when it closes") {
   Bench bench(GENERATE(as<std::size_t>(), 0, EventFeed::kMemoryBytes));
   bench.fill(10);
   bench.answers.clear();

@@ -1,4 +1,4 @@
-// The library's readers of events, through real managers and a real center in simulated time.
+// Tests the library's event readers against real managers and a real center in simulated time.
 #include <algorithm>
 
 #include <catch2/catch.hpp>
@@ -9,6 +9,7 @@
 #include "common/base/features.h"
 #include "common/net/asio_loop.h"
 #include "common/net/asio_transport.h"
+#include "common/net/server.h"
 #include "manager/service/event_relay.h"
 #include "manager/service/manager_node.h"
 #include "tests/unit/center_service/center_fixture.h"
@@ -47,8 +48,8 @@ struct Manager : Host {
   std::unique_ptr<manager::ManagerNode> node;
 };
 
-// Without features it is a daemon of 0.1.0, as far as readers go. With the feed it has one more event
-// for every question.
+// Without features it looks like a 0.1.0 daemon to readers. With the feed feature it answers every
+// request with one new event.
 struct PlainDaemon final : ServerHandler {
   PlainDaemon(Loop& loop, Transport& transport, const Address& address) {
     ServerOptions options;
@@ -57,13 +58,13 @@ struct PlainDaemon final : ServerHandler {
     hello.mutable_cluster()->set_lo(1);
   }
   Result<v1::HelloOk> on_hello(ServerConnection&, const v1::Hello&) override { return hello; }
-  Status on_frame(ServerConnection& peer, const Frame& frame) override {
+  Status on_frame(ServerConnection& connection, const Frame& frame) override {
     v1::Follow follow;
     if (frame.type != v1::FOLLOW || !parse_metadata(frame.metadata, follow).ok()) return {};
     v1::Events events;
     events.add_run()->set_count(1);
     events.mutable_cursor()->set_index(follow.after().index() + 1);
-    peer.send(v1::EVENTS, frame.request_id, events);
+    connection.send(v1::EVENTS, frame.request_id, events);
     return {};
   }
   void on_closed(ServerConnection&, const Status&) override {}
@@ -88,7 +89,7 @@ struct Cluster : CenterWorld {
   void until(const std::function<bool()>& done, Duration limit = 10s) {
     REQUIRE(scheduler.run_until(done, limit));
   }
-  // Through m2; the id of the last one.
+  // Produces through m2 and returns the last task's id.
   TaskId produce(std::size_t count, const std::string& type = "") {
     TaskOptions asked;
     asked.type = type;
@@ -113,7 +114,7 @@ struct Cluster : CenterWorld {
   std::unique_ptr<Producer> producer = of_m2->make_producer();
 };
 
-// A reader that keeps what it is told.
+// A reader that records what it receives.
 struct Witness {
   explicit Witness(Cluster& cluster, const EventOptions& options = {}, Client* through = nullptr) {
     EventHandlers handlers;
@@ -150,11 +151,11 @@ struct Witness {
 
 }  // namespace
 
-TEST_CASE("a reader sees a task's way and who came for it; its history leaves the start out") {
+TEST_CASE("a reader sees a task's transitions and its consumer; its history leaves the start out") {
   Cluster cluster;
   Witness witness(cluster);
   REQUIRE(witness.batches.size() == 1);
-  cluster.run(30s);  // the ledger's calendar stands still
+  cluster.run(30s);  // The idle ledger's calendar does not advance.
   const WallTime made = cluster.user.loop.wall_now();
   const TaskId task = cluster.produce(1, "mail");
   cluster.run(100ms);
@@ -244,7 +245,7 @@ TEST_CASE("a reader with a rate misses nothing at low traffic, and no second has
     REQUIRE(witness.times[i] - witness.times[i - 20] >= 1s);
 }
 
-TEST_CASE("readers share a connection, a manager takes only so many, and who goes makes room") {
+TEST_CASE("readers share a connection, a manager limits them, and closing one frees a slot") {
   Cluster cluster;
   const TaskId first = cluster.produce(1);
   cluster.run(100ms);
@@ -297,7 +298,7 @@ TEST_CASE("readers are refused for wrong options, a foreign cursor and another c
     CHECK(cluster.client->read_events(wrong, {}).status().code() == ErrorCode::kInvalidArgument);
   }
   CHECK_THAT(Witness(cluster, {.after = EventCursor{999, 1}}).refused.message(),
-             Catch::Contains("999.1 is not of this ledger"));
+             Catch::Contains("999.1 is beyond this ledger"));
 
   Host host(cluster, "other");
   PlainDaemon other(host.loop, host.transport, {"other", 7101});

@@ -1,4 +1,4 @@
-// Questions about many tasks know what was confirmed before them.
+// Queries about many tasks must see every task that was confirmed before them.
 #include "center/service/fresh_view.h"
 
 #include <catch2/catch.hpp>
@@ -19,7 +19,7 @@ struct World : CenterWorld {
     one = &join("one");
     two = &join("two");
     REQUIRE(one->send({created(*one, Offset(1), 1, "q")}).code() == v1::OK);
-    run(ManagerLiveness::kStartGrace + 1s);  // from now on who is silent is declared offline
+    run(ManagerLiveness::kStartGrace + 1s);  // Wait out the grace period.
     one->durable_end = Offset(5);
   }
   TestManager& join(const std::string& name) {
@@ -35,7 +35,7 @@ struct World : CenterWorld {
     query.mutable_task_list()->set_queue("q");
     return query;
   }
-  // How long the answer took.
+  // Returns how long the answer took.
   template <class Answer>
   Duration time(Answer&& answer) {
     const MonoTime begin = loop->now();
@@ -72,7 +72,7 @@ TEST_CASE("a purge cancels what was confirmed before it, and a queue's figures c
   CHECK(world.two->await_answer(shown).answer().queue().info().created() == 4);
 }
 
-TEST_CASE("questions that come together are asked about once") {
+TEST_CASE("queries that arrive together share one round of beats") {
   World world;
   std::vector<std::uint64_t> requests;
   for (int i = 0; i < 50; ++i) requests.push_back(world.two->post_client_query(World::list()));

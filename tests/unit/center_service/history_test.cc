@@ -1,4 +1,4 @@
-// What the archive tells of one task: by indexes of finished segments, by memory of the open one.
+// Tests task histories, read through the indexes of finished segments and of the open one.
 #include <algorithm>
 
 #include <catch2/catch.hpp>
@@ -28,7 +28,7 @@ Transition step(TaskState from, TaskState to, Cause cause, std::uint64_t token =
   return {task, count, from, to, cause, Token(token), session};
 }
 
-// Counts what is read.
+// Counts file reads.
 struct CountingEnv final : leveldb::EnvWrapper {
   explicit CountingEnv(leveldb::Env& base) : EnvWrapper(&base) {}
   struct File final : leveldb::RandomAccessFile {
@@ -54,7 +54,7 @@ struct CountingEnv final : leveldb::EnvWrapper {
   std::uint64_t bytes = 0;
 };
 
-// An archive over several lives, with entries that say what a test wants.
+// An archive with hand-made entries that survives restarts.
 struct Bench {
   explicit Bench(std::uint64_t segment_bytes = 3000) : worker(loop) {
     options.directory = kDirectory;
@@ -77,7 +77,7 @@ struct Bench {
   }
   void idle() { baton::testing::run_until_idle(loop, worker); }
 
-  // An entry with these transitions; `said` is what it was made of.
+  // Appends an entry with these transitions and the commands `said`.
   void add(const std::vector<Transition>& transitions, std::vector<Command> said = {}) {
     index = index.next();
     Entry entry{index, {{Incarnation(1), said}}};
@@ -90,7 +90,7 @@ struct Bench {
                      LedgerTimes{Millis(now), WallTime{1'000'000 + now}}});
     idle();
   }
-  // Entries about other tasks, so that segments end.
+  // Appends entries about other tasks to fill segments.
   void fill(int entries) {
     for (int i = 0; i < entries; ++i) {
       other = other.next();
@@ -152,7 +152,8 @@ Operation operation(OperationKind kind, std::uint64_t token, const std::string& 
   return made;
 }
 
-// Created with its neighbours, nacked, expired, taken back undelivered, completed; and a late ack.
+// The task is created with others, nacked, expired, given back undelivered and completed. Then a
+// late ack arrives.
 void tell_a_life(Bench& bench, int between) {
   Created created;
   created.shard = ShardId(1);
@@ -211,14 +212,14 @@ void check_life(const std::vector<HistoryEvent>& events) {
   is(8, Cause::kGranted, 3, false, "w2");
   is(9, Cause::kAck, 3, false, "w2");
   is(10, Cause::kSuperseded, 0, false, "w2");
-  // The manager's clock was ahead of the ledger's: times do not go back.
+  // The manager's clock was ahead of the ledger's, but times never go backwards.
   CHECK(events[0].times.calendar == WallTime{5'000'000});
   CHECK(events[1].times.calendar == WallTime{5'000'000});
 }
 
 }  // namespace
 
-TEST_CASE("a task's history is told from the open segment") {
+TEST_CASE("a task's history is read from the open segment") {
   Bench bench(1 << 20);
   REQUIRE(bench.open().ok());
   tell_a_life(bench, 3);
@@ -235,7 +236,7 @@ TEST_CASE("a history says why an operator acted") {
   };
   bench.add({step(kNone, kReady, Cause::kCreated, 0)});
   bench.add({step(kReady, kDead, Cause::kKilled, 0)}, {act(TaskAction::kKill, "poison")});
-  // What the same entry brought about besides is nobody's act.
+  // Other transitions in the same entry do not get the operator's reason.
   bench.add({step(kDead, kReady, Cause::kRedriven, 0),
              step(kReady, kClaimed, Cause::kGranted, 5, kWorker)},
             {act(TaskAction::kRedrive, "fixed")});
@@ -246,7 +247,7 @@ TEST_CASE("a history says why an operator acted") {
   CHECK(reasons == std::vector<std::string>{"", "poison", "fixed", "", "by mistake"});
 }
 
-TEST_CASE("a task's history is told over many segments") {
+TEST_CASE("a task's history is read across many segments") {
   Bench bench;
   REQUIRE(bench.open().ok());
   tell_a_life(bench, 25);
@@ -257,7 +258,7 @@ TEST_CASE("a task's history is told over many segments") {
   CHECK(bench.failures.empty());
 }
 
-TEST_CASE("pages of any size tell the same history") {
+TEST_CASE("pages of any size give the same history") {
   Bench bench;
   REQUIRE(bench.open().ok());
   tell_a_life(bench, 10);
@@ -314,8 +315,8 @@ TEST_CASE("an index that is missing or damaged is made again") {
 
   check_life(bench.events());
   CHECK(bench.files("index-") == names);
-  // Every page of every index was asked for by this or is right anyway, but for damage in pages
-  // that hold neither the task nor a name.
+  // The lookup rebuilt any index in which it found damage. It cannot notice damage in pages that
+  // contain neither the task nor a name.
   CHECK(bench.data(names.front()) == whole.front());
   CHECK(bench.failures.empty());
 }
@@ -356,7 +357,7 @@ TEST_CASE("a lookup reads a small part of the archive") {
   CHECK(read < total / 5);
 }
 
-TEST_CASE("a damaged record is told with its segment, not passed over") {
+TEST_CASE("a damaged record is reported with its segment, not skipped") {
   Bench bench;
   REQUIRE(bench.open().ok());
   tell_a_life(bench, 25);
@@ -371,7 +372,7 @@ TEST_CASE("a damaged record is told with its segment, not passed over") {
   CHECK(status.message().find(first) != std::string::npos);
 }
 
-TEST_CASE("segments of version 1 tell a history without times and names") {
+TEST_CASE("segments of version 1 give a history without times and names") {
   Bench bench(1 << 20);
   std::string bytes = encode_segment_header(Lsn(1), {}, 1);
   const std::vector<Transition> created = {step(kNone, kReady, Cause::kCreated)};
@@ -416,8 +417,7 @@ TEST_CASE("a replay of entries that an older Baton archived is compared in the f
   CHECK(bench.archive->head().hash == hash);
 }
 
-TEST_CASE(
-    "a task that the archive does not know has no history, and says from when on it is kept") {
+TEST_CASE("a task that the archive does not know gets an empty history and the first kept entry") {
   Bench bench;
   REQUIRE(bench.open().ok());
   bench.fill(200);
@@ -431,7 +431,7 @@ TEST_CASE(
   CHECK(page.value().kept_from == Lsn(1));
 }
 
-TEST_CASE("text that is no cursor is refused, and so are too many questions") {
+TEST_CASE("malformed cursors and too many lookups are refused") {
   Bench bench;
   REQUIRE(bench.open().ok());
   bench.fill(3);
@@ -453,7 +453,7 @@ TEST_CASE("text that is no cursor is refused, and so are too many questions") {
   CHECK(answered == static_cast<int>(HistoryLookups::kWaitingMax));
 }
 
-TEST_CASE("a segment that is removed while it is asked about is passed over") {
+TEST_CASE("a segment that is removed during a lookup is skipped") {
   Bench bench;
   bench.options.bytes_max = 20'000;
   REQUIRE(bench.open().ok());
@@ -462,7 +462,7 @@ TEST_CASE("a segment that is removed while it is asked about is passed over") {
   std::optional<Result<HistoryPage>> found;
   bench.lookups->look_up(kTask, {}, 1000, [&](const Result<HistoryPage>& page) { found = page; });
   bench.loop.run_posted();
-  // The question is under way; now the archive gets smaller.
+  // Shrink the archive while the lookup is running.
   const std::string first = std::string(kDirectory) + "/" + bench.files("segment-").front();
   bench.archive->snapshot_saved(snapshot.index);
   bench.idle();

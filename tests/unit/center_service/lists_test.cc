@@ -1,4 +1,4 @@
-// The lists over all queues and of consumers, as a manager asks for them.
+// Tests the lists of tasks across queues and of consumers, as a manager requests them.
 #include <catch2/catch.hpp>
 
 #include "center/storage/command_codec.h"
@@ -63,7 +63,7 @@ TEST_CASE("a page of tasks with long texts fits the frames of every manager") {
   CHECK(listed == 1000);
 }
 
-TEST_CASE("a consumer that went leaves the list of an idle center, too") {
+TEST_CASE("a disconnected consumer leaves the list of an idle center, too") {
   CenterWorld world;
   REQUIRE(world.start_center().ok());
   TestManager& manager = world.join_manager("m1");

@@ -26,7 +26,7 @@ ManagerView online_manager(std::uint64_t number) {
   return manager;
 }
 
-// Checks every interval until `end`, with beats of the managers in `beating` in between.
+// Runs a check every interval until `end`, while the managers in `beating` send beats.
 struct Bench {
   std::vector<ShardOffline> run_until(MonoTime end, const std::vector<Incarnation>& beating) {
     std::vector<ShardOffline> offline;
@@ -51,7 +51,7 @@ v1::ChannelBeat beat_with_wall(std::int64_t wall_ms) {
 
 }  // namespace
 
-TEST_CASE("silence longer than the limit is an offline of exactly that life") {
+TEST_CASE("silence longer than the limit declares exactly that life offline") {
   Bench bench;
   bench.liveness.start(bench.now);
   CHECK(bench.run_until(bench.now + 5s, {Incarnation(1), Incarnation(2)}).empty());
@@ -85,7 +85,7 @@ TEST_CASE("a shard is proposed again only after a while, and not when it is offl
   CHECK(bench.run_until(bench.now + 5s, {Incarnation(1)}).empty());
 }
 
-TEST_CASE("a center that stood still itself blames nobody for it") {
+TEST_CASE("a stall of the center does not count as the managers' silence") {
   Bench bench;
   bench.liveness.start(bench.now);
   bench.run_until(bench.now + 3s, {Incarnation(1), Incarnation(2)});
@@ -104,14 +104,14 @@ TEST_CASE("calendar time is the median of what all clocks say, carried on to now
 
   CHECK(liveness.median_wall(own, now) == own);
   liveness.beat(Incarnation(1), beat_with_wall(900'000), now - 100ms);
-  CHECK(liveness.median_wall(own, now) == WallTime{900'100});  // of two the earlier
+  CHECK(liveness.median_wall(own, now) == WallTime{900'100});  // The earlier of the two.
   liveness.beat(Incarnation(2), beat_with_wall(999'990), now);
   CHECK(liveness.median_wall(own, now) == WallTime{999'990});
-  // One that is not heard of does not count.
+  // A silent manager does not count.
   CHECK(liveness.median_wall(own, now + 550ms) == WallTime{1'000'000});
 }
 
-TEST_CASE("whose calendar is off is told from most of them; of two it is not ours") {
+TEST_CASE("clock offsets are relative to the median, or to our clock if there are two") {
   ManagerLiveness liveness(600ms);
   const MonoTime now{1h};
   const WallTime own{1'000'000};
@@ -146,7 +146,7 @@ TEST_CASE(
   ClockWatch watch(log);
   std::vector<ManagerView> managers{online_manager(1), online_manager(2), online_manager(3)};
   for (std::size_t i = 0; i < managers.size(); ++i) managers[i].name = "m" + std::to_string(i + 1);
-  std::int64_t off_ms = 0;  // of the second
+  std::int64_t off_ms = 0;  // The second manager's clock offset.
   const auto pass = [&](Duration time) {
     for (const MonoTime end = loop.now() + time; loop.now() < end;) {
       loop.advance(100ms);

@@ -6,7 +6,7 @@ namespace baton::center::testing {
 
 ShardId RandomCommands::shard() { return ShardId(static_cast<std::uint32_t>(number(kShardIdMax))); }
 
-// Far enough from the end for any run behind it.
+// Leaves room below kOffsetMax for the longest run.
 Offset RandomCommands::offset() { return Offset(number(kOffsetMax - kCreatedTasksMax)); }
 
 TaskId RandomCommands::task() { return TaskId(shard(), offset()); }
@@ -30,7 +30,7 @@ std::vector<Token> RandomCommands::tokens() {
   return tokens;
 }
 
-// Those that the ledger keeps, each with a value.
+// Sets every option that the ledger stores.
 TaskOptions RandomCommands::options() {
   const auto span = [this] { return Millis(static_cast<std::int64_t>(number(1'000'000))); };
   TaskOptions options;
@@ -103,7 +103,7 @@ Operation RandomCommands::operation() {
   operation.lease = lease();
   operation.result = {shard(), Lsn(number(UINT64_MAX - 1)),
                       static_cast<std::uint32_t>(number(kResultBytesMax))};
-  operation.reason = name() + std::string("\0\xff", 2);  // bytes, not text
+  operation.reason = name() + std::string("\0\xff", 2);  // Not valid UTF-8.
   operation.delay = lease();
   operation.dead = true;
   operation.on_failed_child = static_cast<FailurePolicy>(number(3));

@@ -137,13 +137,13 @@ TEST_CASE("a tick of an earlier term changes nothing in the next one") {
   bench.loop.advance(100ms);
   REQUIRE(bench.proposed.size() == 2);
   CHECK(bench.proposed[1].elapsed == 0ms);
-  bench.in_flight.front()();  // the old one's fate
+  bench.in_flight.front()();  // Completes the previous term's tick.
   bench.loop.advance(1s);
 
   CHECK(bench.proposed.size() == 2);
 }
 
-TEST_CASE("what waits for real time gets its tick at that millisecond, and no other") {
+TEST_CASE("a real-time deadline gets its tick at that millisecond, and no other") {
   Bench bench;
   bench.plan.needed = false;
   bench.ticks.start();
