@@ -1,6 +1,6 @@
-// C5 against an oracle: random executions of one task by a machine written here pass, and of their
-// mutations exactly those are found that trying everything cannot explain either. BATON_SEED is the
-// first seed, BATON_RUNS how many.
+// Compares C5 with an exhaustive oracle. Random executions of a model of one task must pass, and C5
+// must reject exactly those mutations that the oracle rejects. BATON_SEED sets the first seed and
+// BATON_RUNS the number of runs.
 #include <algorithm>
 #include <cstdint>
 #include <iostream>
@@ -37,7 +37,7 @@ struct Machine {
   [[nodiscard]] bool held_by(std::uint64_t used, std::uint64_t by) const {
     return where == Where::kClaimed && token == used && (process == 0 || process == by);
   }
-  // What an accepted operation does; false when it cannot be accepted.
+  // Applies an operation. Returns false if it cannot be accepted.
   bool accept(const Event& event, std::int64_t now) {
     const bool holds = held_by(event.token.value(), event.process);
     switch (event.action) {
@@ -135,7 +135,7 @@ class Oracle {
     return unseen_moves(passed, now, placed, machine) || steps(passed, now, placed, machine);
   }
 
-  // Whether what must have taken place before the next event has.
+  // Returns true if all operations that must precede the next event have been placed.
   bool all_over(std::size_t passed, std::uint64_t placed) const {
     for (std::size_t i = 0; i < steps_.size(); ++i) {
       if (steps_[i].end == passed && (placed >> i & 1) == 0 && must(steps_[i])) return false;
@@ -157,7 +157,7 @@ class Oracle {
         next.where = Where::kWaiting;
         return search(passed, now, placed, next);
       }
-      // Somebody has it whom nobody hears of; or whose token is seen only later.
+      // The task has a claim that is observed only later, or never.
       next.where = Where::kClaimed;
       next.token = next.process = 0;
       next.claim_end = 0;
@@ -239,7 +239,7 @@ class Execution {
     return renumbered(events_);
   }
 
-  // Operations numbered by their invokes, what has lost its invoke left out.
+  // Numbers operations in invoke order and drops those without an invoke.
   static std::vector<Event> renumbered(const std::vector<Event>& events) {
     std::map<std::uint64_t, std::uint64_t> numbers;
     std::vector<Event> result;
@@ -345,11 +345,11 @@ class Execution {
   Machine machine_;
   std::int64_t now_ = 0;
   std::uint64_t operations_ = 0;
-  std::vector<std::uint64_t> tokens_;  // by token - 1: whose
+  std::vector<std::uint64_t> tokens_;  // The owner of each token, indexed by token - 1.
   std::vector<Event> events_;
 };
 
-// One change, of which nobody knows whether it breaks anything.
+// Makes one random change, which may or may not invalidate the history.
 std::vector<Event> mutated(std::vector<Event> events, Random& random) {
   Event& event = events[random.below(events.size())];
   switch (random.below(6)) {
@@ -385,9 +385,9 @@ std::vector<Event> mutated(std::vector<Event> events, Random& random) {
   return Execution::renumbered(events);
 }
 
-// False where the order of lines is no history: an end before its invoke. Also where the produce has
-// lost its end: of a task that nobody confirmed nobody knows since when there may be claims, so that
-// the checker expects nothing of their leases, and the oracle, whose time begins at 0, does.
+// Returns false if an end precedes its invoke or the produce has no end. Claims of an unconfirmed
+// task have no known earliest time, so the checker ignores their leases, while the oracle, whose
+// time starts at 0, does not.
 bool is_history(const std::vector<Event>& events) {
   std::set<std::uint64_t> open;
   bool confirmed = false;

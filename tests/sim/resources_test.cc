@@ -1,4 +1,4 @@
-// C9: caps are kept, and what has none levels off.
+// C9: capped resources stay within their caps, and the others level off.
 #include <string>
 
 #include <catch2/catch.hpp>

@@ -20,7 +20,7 @@ struct Host {
   SimTransport transport;
 };
 
-// One end of a connection and what came out of it.
+// One end of a connection and the events that it received.
 struct End {
   ConnectionPtr connection;
   std::vector<std::string> frames;  // payloads
@@ -59,7 +59,7 @@ struct World {
     });
     REQUIRE(scheduler.run_until([&] { return dialled.connection && accepted.connection; }, 1s));
   }
-  // The outcome of dialling, once it is there.
+  // Dials and waits for the outcome.
   Status dial(const Address& address, Duration timeout) {
     bool answered = false;
     Status status;

@@ -1,4 +1,4 @@
-// Lengths of time, and choices, drawn by chance. Each takes one number of `random`.
+// Random durations and choices. Each function consumes one number from `random`.
 #pragma once
 
 #include <cstddef>
@@ -9,16 +9,16 @@
 
 namespace baton::sim {
 
-// From [min, max].
+// Returns a duration in [min, max].
 inline Duration between(Random& random, Duration min, Duration max) {
   const auto spread = static_cast<std::uint64_t>((max - min).count()) + 1;
   return min + Duration(static_cast<std::int64_t>(random.below(spread)));
 }
 
-// From [1 ns, max].
+// Returns a duration in [1 ns, max].
 inline Duration up_to(Random& random, Duration max) { return between(random, Duration(1), max); }
 
-// From [0, bound).
+// Returns a duration in [0, bound).
 inline Duration below(Random& random, Duration bound) {
   return between(random, Duration(0), bound - Duration(1));
 }

@@ -1,4 +1,4 @@
-// What the environment says to a test program: seeds, strides, how many runs.
+// Reads test parameters, such as seeds and run counts, from environment variables.
 #pragma once
 
 #include <charconv>
@@ -10,7 +10,7 @@
 
 namespace baton::testing {
 
-// `otherwise` where the variable is not set, or empty. Throws when it is no number.
+// Returns `otherwise` if the variable is unset or empty. Throws if it is not a number.
 inline std::uint64_t number_from_environment(const char* name, std::uint64_t otherwise) {
   const char* given = std::getenv(name);
   const std::string_view text = given == nullptr ? "" : given;

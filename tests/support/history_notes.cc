@@ -41,7 +41,7 @@ check::Action action_of(OperationKind kind) {
       return check::Action::kRelease;
     case OperationKind::kExtend:
     case OperationKind::kRenew:
-    case OperationKind::kSave:  // like it, it is accepted only of the current claim, which goes on
+    case OperationKind::kSave:  // Like an extend, a save needs the current claim and keeps it.
       return check::Action::kExtend;
   }
   return check::Action::kAck;

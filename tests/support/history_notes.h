@@ -1,4 +1,4 @@
-// Events of a history, as every simulated program writes them down.
+// Builds the history events that simulated programs record.
 #pragma once
 
 #include <cstdint>
@@ -10,20 +10,20 @@
 
 namespace baton::sim {
 
-// `process` asks for the task of this payload (sim_payload.h).
+// `process` produces a task with this payload (see sim_payload.h).
 check::Event produce_event(Duration at, std::uint64_t process, std::string_view payload);
 
 // A claim that `process` was given, or an operation on it.
 check::Event claim_event(check::Action action, Duration at, std::uint64_t process, TaskId task,
                          Token token);
-// What the payload that came with a delivery says of itself.
+// Adds the payload's name and content hash to a delivery.
 void add_payload(check::Event& delivery, std::string_view payload);
 
 check::Action action_of(OperationKind kind);
 // Only a refusal because the claim is over is known to have had no effect.
 check::Outcome outcome_of(ErrorCode code, bool finished_unknown = false);
 
-// Of the ledger's TaskState or of the client library's.
+// Accepts the TaskState of either the ledger or the client library.
 template <class TaskState>
 check::FinalState final_state(TaskState state) {
   switch (state) {

@@ -15,7 +15,7 @@ namespace baton::testing {
 
 class ManualLoop final : public Loop {
  public:
-  // Calendar time starts here, a fixed day in 2026, and runs with the other one.
+  // Calendar time starts on this fixed day in 2026 and advances with monotonic time.
   static constexpr WallTime kWallStart{1'790'000'000'000};
 
   [[nodiscard]] MonoTime now() const override { return now_; }
@@ -26,12 +26,12 @@ class ManualLoop final : public Loop {
 
   // Runs one posted closure; false when there is none.
   bool run_one();
-  // Runs what is posted, and what that posts, until nothing is.
+  // Runs posted closures, including newly posted ones, until none is left.
   void run_posted();
   // Moves time forward, running posted closures and the timers that fall due at their own time, in
   // order.
   void advance(Duration by);
-  // What was posted or would run at a later time is forgotten, as when a process dies.
+  // Drops all posted closures and timers, as when a process dies.
   void drop_everything();
 
   [[nodiscard]] std::size_t posted() const { return posted_.size(); }
@@ -57,7 +57,7 @@ class ManualWorker final : public Worker {
     jobs_.emplace_back(std::move(job), std::move(done));
   }
 
-  // Runs the oldest job and posts its end; false when there is none.
+  // Runs the oldest job and posts its completion. Returns false if there is no job.
   bool run_job();
   void drop_everything() { jobs_.clear(); }
   [[nodiscard]] std::size_t jobs() const { return jobs_.size(); }

@@ -19,16 +19,16 @@ namespace baton::testing {
 
 class MemoryCaller {
  public:
-  // The door's end. Once.
+  // Returns the door's end of the stream. Call it only once.
   std::shared_ptr<ByteStream> stream() {
     return {end_.get(), [end = end_](ByteStream*) { end->close(); }};
   }
 
-  // Also while the door is not reading().
+  // Delivers the bytes even while the door is not reading().
   void send(std::string_view bytes) {
     if (!closed()) end_->events.on_bytes(bytes);
   }
-  // What the door has written since the last call. Until then it counts as unread.
+  // Returns the door's output since the last call. Output counts as unread until then.
   std::string receive() {
     std::string bytes = std::exchange(end_->written, {});
     if (!bytes.empty() && !closed()) end_->events.on_writable();

@@ -1,4 +1,4 @@
-// PayloadLogRig: a PayloadLog on a simulated disk, with a loop and a worker that the test moves.
+// PayloadLogRig: a PayloadLog on a simulated disk, with a loop and a worker that the test drives.
 #pragma once
 
 #include <memory>
@@ -56,7 +56,7 @@ class PayloadLogRig {
     store_.reset();
     durable_env_.reset();
   }
-  // The process ends at once; afterwards nothing is open.
+  // Kills the process, leaving nothing open.
   void die(bool power_cut) {
     env_.stop();
     close();
@@ -91,7 +91,7 @@ class PayloadLogRig {
     loop_.advance(by);
     settle();
   }
-  // Lets the background verification come to its end.
+  // Runs background verification to completion.
   void verify_all() {
     for (int i = 0; i < 1000; ++i) advance(std::chrono::milliseconds(20));
   }
@@ -144,7 +144,7 @@ class PayloadLogRig {
     });
     return wait(answer).status();
   }
-  // Keys of the payload log that begin so.
+  // Counts the payload log's keys that start with `kind`.
   std::size_t keys_of_kind(char kind) {
     std::size_t count = 0;
     require(store_->scan(std::string(1, kind), std::string(1, static_cast<char>(kind + 1)),

@@ -22,7 +22,7 @@ struct SimClock {
     return {wall_ms + world.count() / 1'000'000};
   }
 
-  // The first moment of the world at which mono() is at least `at`.
+  // Returns the earliest world time at which mono() is at least `at`.
   [[nodiscard]] Duration world(MonoTime at) const {
     const auto target = static_cast<__int128>((at.time_since_epoch() - mono_offset).count());
     const auto scaled = target * 1'000'000;

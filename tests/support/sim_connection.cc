@@ -8,7 +8,7 @@
 namespace baton::sim {
 namespace {
 
-// What two kernels buffer before a sender notices that nobody reads.
+// The bytes that both kernels buffer before a sender is blocked.
 constexpr std::size_t kKernelBuffers = std::size_t{256} << 10;
 
 }  // namespace
@@ -110,7 +110,7 @@ void SimConnection::post(void (SimConnection::*member)()) {
 
 void SimConnection::flush() {
   flush_posted_ = false;
-  // A process that died inside this turn has written nothing of it.
+  // If the process died during this turn, the turn's output is never sent.
   if (process_->living() != nullptr && !out_.empty()) {
     wire_->send(side_, out_);
   }
@@ -123,7 +123,7 @@ void SimConnection::flush_turn() {
   tell_writable();
 }
 
-// What was taken makes room for what waits in front of the kernel.
+// The receiver consumed bytes, which frees space in the kernel buffers.
 void SimConnection::on_wire_taken() {
   if (!was_full_) return;
   was_full_ = bytes_queued() > 0;

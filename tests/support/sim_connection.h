@@ -65,7 +65,7 @@ class SimConnection final : public Connection,
   void on_wire_taken() override;
   void on_wire_ended(const Status& why) override;
 
-  // The process is gone: nothing is told to anybody, whatever the events own is let go.
+  // Releases the callbacks without calling them, because the process is gone.
   void abandon();
 
  private:
@@ -89,11 +89,11 @@ class SimConnection final : public Connection,
   bool closing_ = false;  // close() was called, or on_closed is on its way
   bool paused_ = false;
   bool flush_posted_ = false;
-  bool was_full_ = false;  // the kernel buffers are: on_writable is owed when they have room again
+  bool was_full_ = false;  // on_writable is due once the kernel buffers have room again.
   bool read_posted_ = false;
   std::string out_;              // queued in this turn
   std::string inbox_;            // arrived, not read
-  std::optional<Status> ended_;  // by the wire: told once the inbox is read
+  std::optional<Status> ended_;  // Why the wire ended; reported after the inbox is read.
   Status reason_;
   FrameDecoder decoder_;
 };

@@ -84,8 +84,8 @@ void SimDisk::cut_power(Random& random) {
     apply(unsynced_[i], durable_names_, durable_directories_);
   }
   unsynced_.clear();
-  // What is in a directory that never got durable is out of reach. In order of paths, so that the
-  // upper one is judged first.
+  // The contents of a directory that never became durable are lost. Path order visits parents
+  // first.
   for (auto path = durable_directories_.begin(); path != durable_directories_.end();) {
     directories_ = durable_directories_;
     path =
@@ -98,8 +98,8 @@ void SimDisk::cut_power(Random& random) {
   for (const auto& [path, file] : names_) tear(*file, random);
 }
 
-// Of what was not synced any part may have reached the disk: the file ends anywhere in it, and
-// sectors in it may be still empty.
+// Any part of the unsynced data may have reached the disk: the file may end anywhere in that data,
+// and some sectors may still be empty.
 void SimDisk::tear(SimFile& file, Random& random) {
   constexpr std::size_t kSector = 512;
   const std::size_t unsynced = file.data.size() - file.synced;

@@ -1,8 +1,8 @@
-// SimDisk: the files of one simulated machine, and what a power cut leaves of them.
+// SimDisk: the files of one simulated machine, and the effect of a power cut on them.
 //
-// A file has what was written (the page cache, which every reader sees) and how much of it is
-// synced. Names are apart from contents: a created, renamed or removed name is durable only after
-// its directory was synced. Files are only ever appended to, as LevelDB does.
+// A file consists of its written bytes (the page cache, which every reader sees) and a synced
+// length. Names are tracked separately: a create, rename or remove is durable only after its
+// directory is synced. Files are append-only, as in LevelDB.
 #pragma once
 
 #include <cstdint>
@@ -20,7 +20,7 @@ namespace baton::sim {
 struct SimFile {
   std::string data;
   std::size_t synced = 0;  // bytes at the front that survive a power cut
-  // Ranges whose pages were marked clean by a failed sync: read back well, gone after a power cut.
+  // Ranges that a failed sync marked clean. They stay readable, but a power cut loses them.
   std::vector<std::pair<std::size_t, std::size_t>> lost_pages;
 };
 using SimFilePtr = std::shared_ptr<SimFile>;
@@ -43,16 +43,16 @@ class SimDisk {
   void remove_directory(const std::string& path);
   void rename(const std::string& from, const std::string& to);
   void sync_file(const std::string& path, SimFile& file);
-  // A sync that failed: what was not synced yet will never be, although it can be read.
+  // Simulates a failed sync: the unsynced bytes stay readable but never become durable.
   static void lose_pages(SimFile& file);
   void sync_directory(const std::string& directory);
 
-  // Unsynced bytes survive in part, by sectors; unsynced names by a front part of their changes.
+  // Keeps some sectors of the unsynced data and a prefix of the unsynced name changes.
   void cut_power(Random& random);
 
-  // A deep copy, all of it durable: for putting an older state back.
+  // Returns a fully durable deep copy, for restoring an older state.
   [[nodiscard]] SimDisk copy() const;
-  // A deep copy that is as durable as this one is: the same machine once more.
+  // Returns a deep copy in which unsynced data stays unsynced.
   [[nodiscard]] SimDisk twin() const;
 
  private:

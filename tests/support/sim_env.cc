@@ -342,7 +342,7 @@ void SimEnv::Schedule(void (*function)(void*), void* argument) {
 }
 
 void SimEnv::StartThread(void (* /*function*/)(void*), void* /*argument*/) {
-  BATON_CHECK(false);  // nothing in a simulation runs beside it
+  BATON_CHECK(false);  // A simulation is single-threaded.
 }
 
 leveldb::Status SimEnv::GetTestDirectory(std::string* path) {

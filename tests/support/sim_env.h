@@ -28,7 +28,7 @@ namespace baton::sim {
 
 // What goes wrong with an operation.
 enum class Fault : std::uint8_t {
-  kError,       // EIO; nothing of it happened
+  kError,       // EIO; the operation had no effect
   kNoSpace,     // ENOSPC; half of an append was written
   kShortWrite,  // EIO; half of an append was written
   kCleanPages,  // EIO from a sync, after which the kernel takes the unwritten pages for clean
@@ -45,7 +45,7 @@ class SimEnv final : public leveldb::Env, public EnvExtras {
   SimEnv() : SimEnv(Options{}) {}
   ~SimEnv() override;
 
-  // ---- what a test does to it ----
+  // ---- Test controls ----
 
   // Operations that change the disk, counted from 1: create, append, sync, rename, remove,
   // directories.
@@ -53,37 +53,38 @@ class SimEnv final : public leveldb::Env, public EnvExtras {
   [[nodiscard]] std::uint64_t reads() const { return reads_; }
   [[nodiscard]] std::uint64_t syncs() const { return syncs_; }
   [[nodiscard]] std::uint64_t faults_met() const { return faults_met_ + read_faults_met_; }
-  // Without those of reads.
+  // Excludes read faults.
   [[nodiscard]] std::uint64_t write_faults_met() const { return faults_met_; }
-  // Of everything that was done so far.
+  // Returns a hash of all operations so far.
   [[nodiscard]] std::uint64_t trace_hash() const { return trace_hash_; }
 
-  // That operation happens in part or not at all, and it and all later ones fail, until a restart.
+  // Crashes during that operation, which may take partial effect. It and all later operations fail
+  // until a restart.
   void crash_at(std::uint64_t operation) { crash_at_ = operation; }
-  // That operation fails; with sticky every later one too. A restart ends it.
+  // Fails that operation and, if `sticky`, every later one until a restart.
   void fail_at(std::uint64_t operation, Fault fault, bool sticky = false);
   void fail_read_at(std::uint64_t read) { fail_read_at_ = read; }
   void set_capacity(std::uint64_t bytes) { capacity_ = bytes; }
-  // Called before each operation that changes the disk, with its kind ("append", "sync", ...): lets
-  // time pass.
+  // The hook runs before each operation that changes the disk and receives its kind ("append",
+  // "sync", ...). Use it to simulate latency.
   void set_on_operation(std::function<void(const char* kind)> hook) { hook_ = std::move(hook); }
 
   void stop() { stopped_ = true; }
   [[nodiscard]] bool stopped() const { return stopped_; }
-  // The process died, the machine lives: all that was written is still there, synced or not.
+  // Restarts after the process died. All written data survives, synced or not.
   void restart_after_kill();
-  // The machine died: only what was synced is sure to be there.
+  // Restarts after the machine died. Only synced data is sure to survive.
   void restart_after_power_cut();
 
   // Runs LevelDB's queued background work.
   void run_background();
 
-  // The disk itself, for damaging it or putting an older state back. Not while a process is alive.
+  // Gives access to the disk, to damage or restore it. REQUIRES: no process is alive.
   [[nodiscard]] SimDisk& disk() { return disk_; }
   [[nodiscard]] const SimDisk& disk() const { return disk_; }
-  // It becomes a copy of `disk`, all of it durable.
+  // Replaces the disk with a fully durable copy of `disk`.
   void set_disk(const SimDisk& disk) { disk_ = disk.copy(); }
-  // Of every file whose name ends so.
+  // Returns the paths of all files whose names end in `suffix`.
   [[nodiscard]] std::vector<std::string> paths_ending(const std::string& suffix) const;
 
   // ---- EnvExtras ----
@@ -122,12 +123,12 @@ class SimEnv final : public leveldb::Env, public EnvExtras {
   class Lock;
   struct Outcome {
     leveldb::Status status;
-    double part = 1;  // of an append that happens although the operation fails
+    double part = 1;  // The fraction of a failed append that is still written.
     bool clean_pages = false;
     bool may_have_happened = false;  // the process died during it
   };
 
-  // Counts the operation and says what becomes of it.
+  // Counts the operation and decides its outcome.
   Outcome operation(const char* kind, const std::string& path, std::uint64_t size);
   leveldb::Status read_operation(const std::string& path);
   leveldb::Status append(const std::string& path, SimFile& file, const leveldb::Slice& data);

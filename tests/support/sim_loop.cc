@@ -34,7 +34,7 @@ Loop::TimerId SimLoop::call_at(MonoTime at, Closure closure) {
 }
 
 void SimLoop::cancel(TimerId timer) {
-  // Destroyed after the slot is free again: a closure may own what cancels timers.
+  // Free the slot before destroying the closure, whose destructor may cancel timers.
   if (Slot* slot = find(timer)) const Closure dropped = take(*slot);
 }
 

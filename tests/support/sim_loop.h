@@ -33,12 +33,12 @@ class SimLoop final : public Loop {
   TimerId call_at(MonoTime at, Closure closure) override;
   void cancel(TimerId timer) override;
 
-  // ---- what the world does to it ----
+  // ---- Simulation controls ----
 
   // From now on nothing of this process runs or reaches the network.
   void kill();
-  // Dead by kill(), or by the probe: a process that met its end inside a call (a power cut in the
-  // middle of a write) sends nothing more, although that call still returns.
+  // Returns true after kill() or when the probe reports death. A process that dies inside a call (a
+  // power cut during a write) sends nothing more, although that call still returns.
   [[nodiscard]] bool dead() const;
   void set_death_probe(std::function<bool()> probe) { probe_ = std::move(probe); }
   // Nothing runs before `until`.
@@ -46,13 +46,13 @@ class SimLoop final : public Loop {
   [[nodiscard]] bool paused() const { return scheduler_.now() < paused_until_; }
   [[nodiscard]] SimTime paused_until() const { return paused_until_; }
   void jump_wall(std::int64_t ms) { clock_.wall_ms += ms; }
-  // Called from within a closure: it takes this long. Time goes on for this process at once, and
-  // nothing else of it runs before the world has caught up.
+  // Makes the calling closure take `time`. The process's clock advances at once, and its other
+  // closures wait until world time has caught up.
   void spend(Duration time);
-  // Every timer runs up to this much late, by chance: as on a busy machine.
+  // Delays every timer by a random time of up to `slack`, as on a busy machine.
   void set_timer_slack(Duration slack) { timer_slack_ = slack; }
 
-  // For what may outlive the loop: null once it is destroyed.
+  // A reference that may outlive the loop. It becomes null when the loop is destroyed.
   class Handle {
    public:
     explicit Handle(std::weak_ptr<SimLoop*> loop) : loop_(std::move(loop)) {}
@@ -70,18 +70,18 @@ class SimLoop final : public Loop {
   [[nodiscard]] const std::string& name() const { return name_; }
 
  private:
-  // Holds a closure that has not run. A slot is used again, its turn tells by whom.
+  // Holds a pending closure. Slots are reused, and the turn distinguishes the uses.
   struct Slot {
     Closure closure;
     std::uint32_t turn = 0;
   };
 
   TimerId run_at(SimTime at, Closure closure);
-  // Null when it has run or was cancelled.
+  // Returns null if the timer has run or was cancelled.
   Slot* find(TimerId id);
   Closure take(Slot& slot);
   void schedule(SimTime at, TimerId id);
-  // Ahead of the world while a closure has spent time.
+  // Returns the process's time, which is ahead of world time after spend().
   [[nodiscard]] SimTime own_now() const { return std::max(scheduler_.now(), busy_until_); }
   void fire(TimerId id);
 
@@ -95,22 +95,22 @@ class SimLoop final : public Loop {
   bool killed_ = false;
   std::vector<Slot> slots_;
   std::vector<std::uint32_t> free_slots_;
-  SimLoop*& anchor_;                // what scheduled events know of this loop
-  std::shared_ptr<SimLoop*> self_;  // what handles know of it
+  SimLoop*& anchor_;                // Scheduled events reach the loop through this.
+  std::shared_ptr<SimLoop*> self_;  // Handles reach the loop through this.
 };
 
 class SimWorker final : public Worker {
  public:
   enum class Mode : std::uint8_t {
     kInline,   // the job runs inside run(), as on a thread that is quicker than its caller
-    kDelayed,  // the job runs later, one after the other
-    kMixed,    // one or the other, by chance
+    kDelayed,  // jobs run later, in order
+    kMixed,    // a random choice between the two
   };
 
   SimWorker(SimLoop& loop, Mode mode, Duration delay_max = std::chrono::microseconds(800));
 
   void run(Closure job, Closure done) override;
-  // True inside a job that is not on the loop's thread: the time it takes holds nobody up.
+  // Returns true inside a job that runs off the loop's thread and so does not block the loop.
   [[nodiscard]] bool in_job() const { return in_job_; }
 
  private:

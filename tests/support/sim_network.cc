@@ -15,7 +15,7 @@ constexpr Duration kKnockAgain = std::chrono::milliseconds(200);  // a lost SYN 
 
 class SimListener final : public Listener {
  public:
-  // Bound to its port from here to its destruction.
+  // Holds the port until destruction.
   SimListener(std::shared_ptr<SimTransport::Process> process, Address address,
               std::function<void(ConnectionPtr)> on_accept)
       : process_(std::move(process)),
@@ -36,7 +36,7 @@ class SimListener final : public Listener {
     SimLoop* loop = process_->living();
     if (loop == nullptr) return;
     loop->post([weak = std::weak_ptr(on_accept_), connection = std::move(connection)] {
-      // Not accepted by a listener that is gone: destroying the connection closes it.
+      // If the listener is gone, the connection is destroyed, which closes it.
       if (const auto on_accept = weak.lock()) (*on_accept)(connection);
     });
   }

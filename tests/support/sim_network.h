@@ -27,13 +27,13 @@ namespace baton::sim {
 class SimListener;
 class SimTransport;
 
-// How long a segment takes, drawn evenly from [min, max].
+// The latency of a segment, uniform in [min, max].
 struct LinkQuality {
   Duration delay_min = std::chrono::microseconds(20);
   Duration delay_max = std::chrono::microseconds(200);
 };
 
-// What the others notice when a process ends.
+// What other hosts observe when a process ends.
 enum class Death : std::uint8_t {
   kProcess,  // its kernel closes its connections and refuses new ones
   kMachine,  // nothing at all, until revive()
@@ -49,7 +49,7 @@ class SimNetwork {
     std::uint64_t half_opens = 0;
   };
 
-  // The scheduler outlives the network, the network everything that talks through it.
+  // The scheduler must outlive the network, and the network must outlive its users.
   explicit SimNetwork(SimScheduler& scheduler);
   ~SimNetwork();
   SimNetwork(const SimNetwork&) = delete;
@@ -57,28 +57,28 @@ class SimNetwork {
 
   // ---- faults ----
   void set_quality(LinkQuality quality) { quality_ = quality; }
-  // Nothing passes from `from` to `to`; what was sent waits there. Both ways: partition().
+  // Holds back all traffic from `from` to `to`. partition() blocks both directions.
   void block(const std::string& from, const std::string& to);
   void unblock(const std::string& from, const std::string& to);
   void partition(const std::string& a, const std::string& b);
-  // All ways open and quick again, armed cuts disarmed. Dead machines stay dead.
+  // Unblocks all links, restores their speed and disarms cuts. Dead machines stay dead.
   void heal();
 
-  // Of all open connections between the two hosts; returns how many.
+  // Resets all open connections between the two hosts and returns their number.
   std::size_t reset(const std::string& a, const std::string& b);
-  // Of one open connection, by chance; false when there is none.
+  // Resets a random open connection. Returns false if there is none.
   bool reset_one();
-  // It resets after up to `bytes_max` more bytes in one direction.
+  // Resets a random connection after up to `bytes_max` more bytes in one direction.
   bool cut_one(std::size_t bytes_max);
-  // One side forgets it; the other learns that only by asking.
+  // Makes one side forget a random connection. The other side notices only when it sends.
   bool half_open_one();
 
-  // Every connection of the host ends, its ports are free. Call it after SimLoop::kill().
+  // Ends the host's connections and frees its ports. Call it after SimLoop::kill().
   void crash(const std::string& host, Death death);
   void revive(const std::string& host);
 
   [[nodiscard]] const Counters& counters() const { return counters_; }
-  // Every frame that is sent is a line of the trace, too, but for pings. For looking at one run.
+  // Adds every sent frame except pings to the trace, for debugging a single run.
   void trace_frames() { frames_traced_ = true; }
   [[nodiscard]] std::size_t open_connections() const;
 
@@ -114,11 +114,11 @@ class SimNetwork {
   bool frames_traced_ = false;
 };
 
-// One process's access to the network, under the name of its host. Destroyed after the node and
-// before the loop; connections that somebody still holds are dead then.
+// One process's access to the network. Destroy it after the node and before the loop; any remaining
+// connections are then dead.
 class SimTransport final : public Transport {
  public:
-  // `host` is the only one that listen() accepts, and what others connect to.
+  // `host` is the name that others connect to, and the only one that listen() accepts.
   SimTransport(SimNetwork& network, SimLoop& loop, std::string host);
   ~SimTransport() override;
   SimTransport(const SimTransport&) = delete;

@@ -54,7 +54,7 @@ std::vector<std::size_t> payload_places(std::string_view bytes) {
   return places;
 }
 
-// Not the checksum that the product relies on: a mistake in that must show.
+// This differs from the product's checksum so that it can expose a bug in that checksum.
 std::uint64_t content_of(std::string_view payload) {
   Hash64 hash;
   hash.add(payload.size());

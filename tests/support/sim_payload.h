@@ -1,4 +1,4 @@
-// The payloads of a run say whose they are: "<producer>/<number>:" and then anything.
+// Self-identifying payloads: "<producer>/<number>:" followed by arbitrary bytes.
 #pragma once
 
 #include <cstddef>
@@ -18,11 +18,11 @@ struct PayloadName {
 };
 
 std::string make_payload(PayloadName name, std::size_t bytes_max, Random& random);
-// Nothing when it does not begin with a name.
+// Returns nullopt if the payload does not start with a name.
 std::optional<PayloadName> parse_payload(std::string_view payload);
-// Where names of payloads begin in the bytes of a file.
+// Returns the offsets at which payload names start in a file's bytes.
 std::vector<std::size_t> payload_places(std::string_view bytes);
-// Of all its bytes.
+// Returns a hash of the whole payload.
 std::uint64_t content_of(std::string_view payload);
 
 }  // namespace baton::sim

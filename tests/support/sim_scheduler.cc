@@ -37,7 +37,7 @@ void SimScheduler::at(SimTime at, Closure closure) {
   std::push_heap(heap_.begin(), heap_.end(), later);
 }
 
-// What the heap has for this moment was put there earlier than some of what is due.
+// A heap event for the current time may have been scheduled before some entries of due_.
 bool SimScheduler::heap_is_next() const {
   if (due_.empty()) return true;
   return !heap_.empty() && heap_.front().at <= now_ &&

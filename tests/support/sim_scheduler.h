@@ -36,23 +36,22 @@ class SimScheduler {
   [[nodiscard]] std::uint64_t events() const { return events_; }
   [[nodiscard]] Random& random() { return random_; }
 
-  // Runs `closure` at `at`, or now when that has passed; after everything that was put there before
-  // it.
+  // Runs `closure` at `at`, or now if that has passed. Ties run in the order they were scheduled.
   void at(SimTime at, Closure closure);
   void after(Duration delay, Closure closure) { at(now_ + delay, std::move(closure)); }
 
-  // A place that lives as long as every event: where an event finds its loop, or null once that is
-  // gone.
+  // Returns a pointer that outlives all events. Events find their loop through it; it is null once
+  // the loop is gone.
   SimLoop*& new_anchor() { return anchors_.emplace_back(nullptr); }
 
   // Runs the next event; false when there is none.
   bool step();
-  // Runs the next event if it is due by `end`; otherwise the time is `end`, and false.
+  // Runs the next event if it is due by `end`. Otherwise advances to `end` and returns false.
   bool run_next_until(SimTime end);
-  // Runs what is due until `end`; the time is `end` afterwards.
+  // Runs all events due by `end` and advances to `end`.
   void run_until(SimTime end);
   void run_for(Duration length) { run_until(now_ + length); }
-  // Runs until `done` holds (checked after each event) or `limit` of time has passed; tells which.
+  // Runs until `done` holds (checked after each event). Returns false if `limit` passes first.
   bool run_until(const std::function<bool()>& done, Duration limit);
 
   // Adds a line to the run's trace: always to the hash, and to the sink when there is one.
@@ -86,7 +85,7 @@ class SimScheduler {
   std::deque<SimLoop*> anchors_;
   std::vector<Closure> slots_;
   std::vector<std::size_t> free_slots_;
-  std::deque<Due> due_;  // put there for the present moment, which most are: they need no heap
+  std::deque<Due> due_;  // Events for the current time, the common case, bypass the heap.
   TraceSink sink_;
 };
 

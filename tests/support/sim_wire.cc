@@ -28,7 +28,7 @@ void SimWire::send(std::size_t side, std::string_view bytes) {
   from.outstanding += bytes.size();
   Random& random = network_.random();
   while (!bytes.empty()) {
-    // Mostly one segment per write; now and then cut anywhere, down to single bytes.
+    // A write is usually one segment, but is sometimes split, down to single bytes.
     std::size_t length = bytes.size();
     if (random.one_in(8)) length = 1 + random.below(std::min<std::size_t>(bytes.size(), 64));
     enqueue(side, Kind::kData, std::string(bytes.substr(0, length)));
@@ -118,7 +118,7 @@ void SimWire::pump(std::size_t side) {
     return;
   }
   if (!network_.open_way(from.host, sides_[1 - side].host)) {
-    give_up_when_stuck(side);  // kick() comes when the way opens
+    give_up_when_stuck(side);  // kick() is called when the link is unblocked.
     return;
   }
   Segment segment = std::move(from.queue.front());
@@ -133,7 +133,7 @@ void SimWire::arrive(std::size_t from, Segment segment) {
   Side& sender = sides_[from];
   Side& receiver = sides_[to];
   if (receiver.gone) {
-    // That kernel knows of no such connection: it answers with a reset, which does not answer a
+    // The receiving kernel does not know the connection. It answers anything but a reset with a
     // reset.
     if (segment.kind != Kind::kReset) {
       receiver.gone = false;
@@ -142,7 +142,7 @@ void SimWire::arrive(std::size_t from, Segment segment) {
     }
     return;
   }
-  if (!receiver.open) return;  // closed there: what still comes is dropped
+  if (!receiver.open) return;  // A closed receiver drops incoming data.
   switch (segment.kind) {
     case Kind::kData: {
       const bool cut = sender.cut_after && *sender.cut_after < segment.bytes.size();
@@ -182,7 +182,7 @@ void SimWire::give_up_when_stuck(std::size_t side) {
     const auto wire = weak.lock();
     if (!wire || wire->sides_[side].queue.empty()) return;
     if (wire->sides_[side].queue.front().sent_at != sent_at) return;
-    // The sender's kernel gives up; the other one still believes in the connection.
+    // The sender's kernel gives up, while the other side still considers the connection open.
     wire->vanish(side);
     wire->network_.forget_if_finished(*wire);
   });

@@ -25,9 +25,9 @@ class WireEnd {
  public:
   virtual ~WireEnd() = default;
   virtual void on_wire_bytes(std::string_view bytes) = 0;
-  // The other process has taken some of what was sent.
+  // Called when the other process has consumed some of the sent bytes.
   virtual void on_wire_taken() = 0;
-  // No more bytes will come and none will leave. Once.
+  // Called once, when no more bytes can be sent or received.
   virtual void on_wire_ended(const Status& why) = 0;
 };
 
@@ -43,34 +43,33 @@ class SimWire : public std::enable_shared_from_this<SimWire> {
   [[nodiscard]] std::uint64_t id() const { return id_; }
   [[nodiscard]] const std::string& host(std::size_t side) const { return sides_[side].host; }
 
-  // ---- what a process does ----
+  // ---- Process operations ----
   void send(std::size_t side, std::string_view bytes);
-  // Everything sent arrives, then the end.
+  // Closes gracefully: all sent bytes arrive before the end of the stream.
   void close(std::size_t side);
   // The process has taken `bytes` that arrived: the window opens.
   void consumed(std::size_t side, std::size_t bytes);
   // Bytes sent from `side` that the other process has not taken.
   [[nodiscard]] std::size_t outstanding(std::size_t side) const { return sides_[side].outstanding; }
 
-  // ---- what the world does ----
-  // The process is gone and its kernel says so: after what was sent, or, by chance, dropping some
-  // of it.
+  // ---- Simulation controls ----
+  // The process died and its kernel ends the connection, sometimes dropping bytes already sent.
   void abort(std::size_t side);
   // The machine is gone, or has forgotten the connection: the other side hears nothing.
   void vanish(std::size_t side);
-  // Both ends fail at once; what was under way is lost.
+  // Fails both ends at once. Bytes in flight are lost.
   void reset();
-  // Resets as soon as `bytes` more have arrived from `side`, in the middle of a frame as a rule.
+  // Resets after `bytes` more have arrived from `side`, usually in the middle of a frame.
   void cut_after(std::size_t side, std::size_t bytes) { sides_[side].cut_after = bytes; }
   void disarm() { sides_[0].cut_after = sides_[1].cut_after = std::nullopt; }
-  // The world ends.
+  // Detaches the wire from a network that is being destroyed.
   void orphan();
-  // The way from `side` may be open again.
+  // Retries delivery from `side`, whose link may have been unblocked.
   void kick(std::size_t side);
 
-  // Both processes believe in it.
+  // Returns true if both processes consider the connection open.
   [[nodiscard]] bool open() const { return sides_[0].open && sides_[1].open; }
-  // Nothing will ever happen on it any more.
+  // Returns true if no further event can occur on the wire.
   [[nodiscard]] bool finished() const;
 
  private:
@@ -84,8 +83,8 @@ class SimWire : public std::enable_shared_from_this<SimWire> {
   struct Side {  // the sending direction and the process of one side
     std::string host;
     std::weak_ptr<WireEnd> end;
-    bool open = true;   // the process has not closed it and was not told of its end
-    bool gone = false;  // nobody there and nobody said so
+    bool open = true;   // The process has neither closed the wire nor seen it end.
+    bool gone = false;  // This side vanished without notice.
     std::deque<Segment> queue;
     bool pump_scheduled = false;
     SimTime last_arrival{0};

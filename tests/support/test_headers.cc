@@ -1,2 +1,2 @@
-// Gives the precompiled headers of the tests a program to belong to.
+// An empty program that owns the tests' precompiled headers.
 int main() { return 0; }

@@ -81,7 +81,7 @@ void print_summary(const Sum& sum, double wall_seconds, bool with_log_phrases) {
               wall_seconds, hours * 3600 / wall_seconds, static_cast<double>(sum.events) / 1e6);
 }
 
-// One line for scripts: what was done, and how often each thing happened.
+// Prints one line for scripts with the totals and the count of each event.
 void print_json(const Sum& sum, double wall_seconds) {
   std::printf("{\"runs\":%" PRIu64 ",\"bad_runs\":%" PRIu64 ",", sum.runs, sum.bad_runs);
   std::printf("\"simulated_seconds\":%.3f,\"wall_seconds\":%.3f,",
@@ -96,7 +96,7 @@ void print_json(const Sum& sum, double wall_seconds) {
   }
   std::printf("},\"never\":[");
   comma = "";
-  // Over this process alone; a campaign has several.
+  // This covers only this process; a campaign runs several.
   for (const std::string& what : missing_events(sum.sometimes, kRunsForSeldom)) {
     std::printf("%s\"%s\"", comma, what.c_str());
     comma = ",";
@@ -109,7 +109,7 @@ void print_line(SimTime at, std::string_view who, std::string_view what) {
               static_cast<int>(who.size()), who.data(), static_cast<int>(what.size()), what.data());
 }
 
-// The command that runs it again is the last line.
+// The last line printed is the command that reproduces the run.
 int run_shrink(std::uint64_t seed) {
   const auto simplest =
       shrink(seed, [](const std::string& step) { std::cout << step << std::endl; });
@@ -187,7 +187,7 @@ void declare(CLI::App& app, Flags& flags) {
   app.add_flag("--json", flags.json, "end with one line of JSON instead of the table");
 }
 
-// False: the flags name none.
+// Returns false if the flags select no seeds.
 bool choose_seeds(const Flags& flags, Range& range) {
   if (!flags.seeds.empty()) {
     if (!parse_range(flags.seeds, range)) {

@@ -12,7 +12,7 @@
 namespace baton::sim {
 namespace {
 
-// BATON_SIM_SEED moves the window, BATON_SIM_RUNS widens it.
+// BATON_SIM_SEED sets the first seed and BATON_SIM_RUNS the number of runs.
 TEST_CASE("whole clusters keep every promise under faults") {
   const std::uint64_t first = testing::number_from_environment("BATON_SIM_SEED", 1);
   const std::uint64_t runs = testing::number_from_environment("BATON_SIM_RUNS", 60);

@@ -17,14 +17,14 @@ namespace baton::sim {
 
 // A running node, whatever its class.
 struct RunningNode {
-  std::string_view what;  // before the names of its metrics
+  std::string_view what;  // The prefix of its metric names.
   std::shared_ptr<void> node;
   std::function<void(std::function<void()> done)> drain;
-  // What it has counted in this life, for the world to sum up.
+  // Returns the counters of this life, which the world sums up.
   std::function<std::vector<LogField>()> metrics;
 };
 using OnFailed = std::function<void(const Status&)>;
-// One life, from what is in the machine's "/data".
+// Starts a daemon from the machine's "/data".
 using Boot = std::function<Result<RunningNode>(NodeContext context, OnFailed on_failed)>;
 
 struct BootOptions {
@@ -32,7 +32,7 @@ struct BootOptions {
   std::size_t stretch_bytes = 0;         // of managers
   std::uint64_t snapshot_log_bytes = 0;  // of the center
 };
-// The center is the machine "center", a manager is any other.
+// The center runs on the host "center", and managers run on the others.
 Boot boot_center(const BootOptions& options);
 Boot boot_manager(const std::string& host, const BootOptions& options);
 Address manager_address(const std::string& host);

@@ -25,7 +25,7 @@ void SimClient::start() {
 
   client::ClientOptions options;
   options.managers = managers_;
-  // Each program has its own idea of which manager is the best.
+  // Give each program its own order of preference among the managers.
   for (std::size_t i = options.managers.size(); i > 1; i--) {
     std::swap(options.managers[i - 1], options.managers[random_.below(i)]);
   }

@@ -23,25 +23,25 @@ class SimClient {
 
   [[nodiscard]] const std::string& host() const { return host_; }
   [[nodiscard]] bool up() const { return life_ != nullptr; }
-  // Paused, or has not yet done what it would have done meanwhile.
+  // Returns true while the program is paused or catching up after a pause.
   [[nodiscard]] bool stands_still() const;
 
   // REQUIRES: not up.
   void start();
-  // kill -9, or the machine's end; `back_after` later it is started again.
+  // Kills the process or its machine, and restarts the program after `back_after`.
   void vanish(Death death, Duration back_after);
   void pause(Duration length);
-  // Starts at once what is still to come back.
+  // Performs a pending restart immediately.
   void come_back();
-  // From within the program: it ends by itself, and is started again.
+  // Called by the program itself to exit and be restarted.
   void exit_soon(Duration back_after);
-  // For good, without a trace in the history.
+  // Stops the program permanently without recording anything in the history.
   void shut_down();
 
  protected:
-  // The program: runs in its first moment, with client() there.
+  // The program's entry point. client() is available.
   virtual void on_start() = 0;
-  // Everything of this life is to be destroyed; the loop runs no more.
+  // Must destroy all state of this life. The loop has stopped.
   virtual void on_gone() = 0;
 
   [[nodiscard]] client::Client& client() { return *client_; }

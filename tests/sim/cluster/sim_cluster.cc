@@ -96,7 +96,7 @@ void SimCluster::run_for(Duration length) {
 bool SimCluster::run_until(const std::function<bool()>& done, Duration limit) {
   const SimTime end = world_.scheduler.now() + limit;
   while (!done()) {
-    // One event at a time: a daemon that met its end in one must be gone before the next.
+    // Run one event at a time: a daemon that dies in an event must be removed before the next.
     if (!world_.scheduler.run_next_until(end)) return done();
     look_after_daemons();
   }
@@ -115,7 +115,7 @@ void SimCluster::finish(Duration limit) {
   for (const auto& producer : producers_) producer->finish();
   for (const auto& consumer : consumers_) consumer->behave();
   for (const auto& rogue : rogues_) rogue->retire();
-  // Whoever is there must be able to finish alone: a slot that leaked would show.
+  // The existing consumers must be able to finish unaided, which exposes leaked slots.
   for (std::size_t i = 0; i < finishers_.size(); i++) {
     const std::string queue = "q" + std::to_string(i);
     const bool served = std::ranges::any_of(

@@ -24,22 +24,23 @@ class SimCluster {
   // a phase after everything is healed in which all that was confirmed must be finished.
   void run();
 
-  // ---- the steps of run(), for tests that tell their own story ----
+  // ---- The steps of run(), for tests with their own scenario ----
   void start();
   void run_for(Duration length);
   // Runs until `done` holds; false when `limit` has passed before.
   bool run_until(const std::function<bool()>& done, Duration limit);
-  // No more faults and no new tasks; everything is to finish within `limit`. Then asks for the end
+  // Stops faults and new tasks, allows `limit` for all work to finish, then queries the final state
   // of every confirmed task.
   void finish(Duration limit);
-  // For looking at what it wrote.
+  // Lets tests inspect the center's data.
   [[nodiscard]] SimDaemon& center() { return *center_; }
 
  private:
   [[nodiscard]] std::vector<SimDaemon*> daemons();
   [[nodiscard]] std::vector<SimClient*> programs();
   void look_after_daemons();
-  // All produces have their outcome and all that was confirmed is done; false after `limit`.
+  // Waits until all produces are answered and all confirmed tasks are done. Returns false after
+  // `limit`.
   bool finish_everything(Duration limit);
   [[nodiscard]] std::unique_ptr<SimDaemon> make_manager(const std::string& host);
   [[nodiscard]] std::vector<TaskId> confirmed_tasks() const;
@@ -51,7 +52,7 @@ class SimCluster {
   std::vector<std::unique_ptr<SimConsumer>> consumers_;
   std::vector<std::unique_ptr<SimRogue>> rogues_;
   std::vector<std::unique_ptr<SimConsumer>> finishers_;  // one per queue, at the end
-  std::unique_ptr<SimOperator> operator_;                // where the plan wants one
+  std::unique_ptr<SimOperator> operator_;                // Null unless the plan has an operator.
   std::unique_ptr<SimInspector> inspector_;
   std::unique_ptr<SimFaults> faults_;
 };

@@ -18,7 +18,7 @@ client::ConsumerOptions SimConsumer::draw_options() {
   picked_ = {};
   if (!fixed_queue_.empty()) {
     queue_ = fixed_queue_;
-  } else if (!world_.healed || queue_.empty()) {  // healed, it is counted on where it is
+  } else if (!world_.healed || queue_.empty()) {  // After healing, it must keep its queue.
     queue_ = "q" + std::to_string(random_.below(world_.plan.queues));
   }
   options.queues = {queue_};
@@ -57,7 +57,7 @@ void SimConsumer::on_start() {
   handlers.on_superseded = [this](const client::Claim& claim) {
     world_.sometimes.happened("handler told that its claim is lost");
     world_.holds.let_go(claim.delivery().task, claim.delivery().token);
-    // The handler must still end it. Some notice at once, some go on for a while.
+    // The handler must still end the claim. Some notice at once, others continue for a while.
     for (const auto& [key, held] : held_) {
       if (held.delivery().token == claim.delivery().token) {
         later(up_to(random_, 2s), key, &SimConsumer::ack);
@@ -130,7 +130,7 @@ void SimConsumer::on_task(client::Claim claim) {
   }
   const std::uint64_t key = next_key_++;
   take(key, claim);
-  // It came just before the library heard of the stop, and goes back with the others.
+  // The claim arrived just before the library saw the stop, so it is released with the others.
   if (releasing_) is_released(claim);
   decide(key);
 }
@@ -142,7 +142,7 @@ void SimConsumer::is_released(const client::Claim& claim) {
 
 void SimConsumer::take(std::uint64_t key, client::Claim claim) {
   const client::Delivery& delivery = claim.delivery();
-  // By its own slow clock, and it may notice late.
+  // Allow for a slow client clock and late timers.
   const Duration third = world_.plan.lease / 3 * 11 / 10 + world_.plan.timer_slack + 100ms;
   const auto name = parse_payload(delivery.payload);
   const bool early = delivery.options.retry_of || !name ||
@@ -261,7 +261,7 @@ void SimConsumer::use_life(std::uint64_t key) {
 
 void SimConsumer::save(std::uint64_t key) {
   const client::Claim& claim = held_.at(key);
-  // Like an extend it is accepted only of the current claim, which goes on.
+  // Like an extend, a save needs the current claim and keeps it.
   const std::uint64_t operation = note_operation(world_, process_, check::Action::kExtend, claim);
   client::Progress progress;
   progress.percent = static_cast<std::uint32_t>(random_.below(101));
@@ -275,7 +275,7 @@ void SimConsumer::save(std::uint64_t key) {
 
 void SimConsumer::spawn(std::uint64_t key) {
   const client::Delivery& delivery = held_.at(key).delivery();
-  if (world_.healed || delivery.options.parent) return;  // children have none
+  if (world_.healed || delivery.options.parent) return;  // Children do not spawn.
   Wished wished;
   wished.payload = make_payload({producing_, ++children_}, world_.plan.payload_bytes_max, random_);
   wished.queue = "q" + std::to_string(random_.below(world_.plan.queues));
@@ -291,7 +291,7 @@ void SimConsumer::spawn(std::uint64_t key) {
 }
 
 void SimConsumer::forget(std::uint64_t key) {
-  // The last handle goes without a word: the library gives the task back.
+  // Dropping the last handle makes the library release the task.
   note_operation(world_, process_, check::Action::kRelease, held_.at(key));
   let_go(key);
 }

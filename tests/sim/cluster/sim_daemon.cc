@@ -12,9 +12,9 @@ namespace {
 
 constexpr std::uint64_t kNever = ~std::uint64_t{0};
 constexpr std::uint64_t kRoom = std::uint64_t{1} << 50;    // bytes of a disk that is not full
-constexpr std::uint64_t kPlenty = std::uint64_t{1} << 40;  // of them free
+constexpr std::uint64_t kPlenty = std::uint64_t{1} << 40;  // Free bytes on such a disk.
 constexpr std::string_view kCalendarAlarm = "calendar jumped";
-constexpr std::string_view kDirectory = "/data";  // what an error must name a part of
+constexpr std::string_view kDirectory = "/data";  // Errors must name a path in here.
 
 }  // namespace
 
@@ -49,7 +49,7 @@ void SimDaemon::start() {
   if (was_cut_) {
     was_cut_ = false;
     world_.network.revive(host_);
-    // The machine has just booted, and its clock begins anew, at whatever rate it runs.
+    // The machine has just booted, so its monotonic clock restarts.
     clock_.mono_offset += 1s - clock_.mono(world_.scheduler.now()).time_since_epoch();
     ++boots_;
     if (was_set_) world_.tasks.book.set_lengths_unknown();
@@ -96,11 +96,11 @@ void SimDaemon::on_log(LogLevel level, std::string_view event, const std::string
     if (event == wanted) call();
   }
   if (level != LogLevel::kError) return;
-  // Whatever is wrong with disks and machines, the center's own auditor must see nothing.
+  // No disk or machine fault excuses an audit violation.
   if (event == "audit violation") world_.fail(host_ + ": " + line);
-  // Nothing is wrong with its disk, so nothing may be wrong with its data.
+  // A daemon with a healthy disk must not report damaged data.
   if (env_.stopped() || has_an_excuse() || world_.plan.disks_lie()) return;
-  if (line.find(kCalendarAlarm) != std::string::npos) return;  // calendars do jump in here
+  if (line.find(kCalendarAlarm) != std::string::npos) return;  // The simulation makes clocks jump.
   world_.fail(host_ + " logs an error: " + line);
 }
 
@@ -113,8 +113,7 @@ void SimDaemon::ended(const char* how, const Status& why) {
   life_->ended_itself = true;
   world_.trace(host_ + " " + how + ": " + why.to_string());
   if (good_disk_) {
-    // It does not work with a store in which records are damaged or missing. Somebody has a copy
-    // from before.
+    // The daemon refuses a store with damaged or missing records. Restore an earlier copy.
     world_.sometimes.happened("damaged store refused");
     restore_good_disk_ = true;
     return;
@@ -158,8 +157,8 @@ void SimDaemon::restart(Duration back_after) {
   if (!up() || !life_->running.drain) return;
   world_.trace(host_ + " is asked to stop");
   world_.sometimes.happened("daemon drained");
-  // Calls back on the daemon's own loop, where it must not be destroyed: the world does it right
-  // after.
+  // The callback runs on the daemon's own loop, where the daemon must not be destroyed. Defer that
+  // to the scheduler.
   const std::uint64_t life = lives_;
   life_->running.drain([this, life, back_after] {
     world_.scheduler.after(Duration(0), [this, life, back_after] {
@@ -268,7 +267,7 @@ void SimDaemon::bury_if_dead() {
     world_.sometimes.happened("power cut in a file operation");
     bury(true, back_after_cut_);
   } else if (life_->ended_itself) {
-    // Whoever ended for its disk finds, by chance, what was in the page cache.
+    // After an exit caused by a disk fault, the page cache survives only sometimes.
     const bool power_cut = env_.faults_met() > faults_before_ && random_.one_in(2);
     bury(power_cut, 1s);
   }

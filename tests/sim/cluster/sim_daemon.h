@@ -1,8 +1,7 @@
-// SimDaemon: a machine with a disk and a clock on which a daemon runs, dies and is started again.
+// SimDaemon: a machine with a disk and a clock on which a daemon runs, dies and restarts.
 //
-// Disk and clock survive the process; memory and connections do not. Whoever looks after daemons
-// (SimCluster) calls bury_if_dead() after every event, since a daemon may meet its end in the
-// middle of a file operation.
+// Disk and clock survive the process; memory and connections do not. The owner (SimCluster) calls
+// bury_if_dead() after every event, since a daemon may die during a file operation.
 #pragma once
 
 #include <cstdint>
@@ -30,49 +29,47 @@ class SimDaemon {
   [[nodiscard]] const std::string& host() const { return host_; }
   [[nodiscard]] bool up() const { return life_ != nullptr; }
 
-  // Starts now; nothing if it runs.
+  // Starts the daemon unless it is running.
   void start();
   // kill -9. What was written but not synced stays in the page cache, until the next power cut.
   void kill(Duration back_after);
-  // What was not synced is lost, in whole or in part.
+  // Loses some or all unsynced data.
   void cut_power(Duration back_after);
-  // The same at one of the next file operations, in the middle of it as a rule; also while
-  // starting.
+  // Cuts the power at an upcoming file operation, usually midway. This also works during startup.
   void cut_power_at_write(std::uint64_t operations, Duration back_after);
   // SIGTERM: it drains and is started again.
   void restart(Duration back_after);
   void pause(Duration length);
   void jump_wall(std::int64_t ms);
-  // One of its next operations that change the disk fails, sticky: and every later one. It must end
-  // itself for that, name the file, and touch the disk no more.
+  // Fails an upcoming write operation and, if `sticky`, all later ones. The daemon must exit, name
+  // the file and leave the disk alone.
   void fail_disk(std::uint64_t operations, Fault fault, bool sticky);
-  // One of its next reads fails. It may end itself for that.
+  // Fails an upcoming read. The daemon may exit.
   void fail_read(std::uint64_t reads);
-  // There is only so much room left, for a while. It may end itself for that.
+  // Limits free space to `bytes_left` for `length`. The daemon may exit.
   void fill_disk(std::uint64_t bytes_left, Duration length);
   // Every sync takes up to `time_max`, for a while.
   void slow_disk(Duration time_max, Duration length);
-  // The directory as it is now: what a backup or a copy of it would be.
+  // Returns a backup of the data directory.
   [[nodiscard]] SimDisk copy_of_disk() { return env_.disk().copy(); }
-  // Its directory says nothing yet of whom it belongs to.
+  // Returns true if the directory has no identity file yet.
   [[nodiscard]] bool is_new() const { return env_.disk().find("/data/identity") == nullptr; }
   // REQUIRES: not up.
   void set_disk(const SimDisk& disk) { env_.set_disk(disk); }
-  // The machine ends, and has this disk when it is back.
+  // Stops the machine and restarts it with `disk`.
   void put_back(const SimDisk& disk, Duration back_after);
-  // It is killed, and one bit of a payload in one of its tables flips; nothing when there is none.
+  // Kills the daemon and flips one payload bit in a table file, if there is such a payload.
   void damage_payload(Duration back_after);
-  // Nothing that happens to this directory's owner is held against it any more: it may be refused,
-  // and tries again.
+  // From here on, a refusal of this daemon is not a violation, and the daemon retries.
   void forgive_refusals() { may_be_refused_ = true; }
   // Called whenever this or a later life logs the event.
   void when_logged(std::string event, Closure call) {
     log_watches_.emplace_back(std::move(event), std::move(call));
   }
 
-  // No more surprises: an armed power cut is called off, and it starts now if it is down.
+  // Cancels an armed power cut and starts the daemon if it is down.
   void heal();
-  // For good.
+  // Stops the daemon permanently.
   void shut_down();
   void bury_if_dead();
 
@@ -82,7 +79,7 @@ class SimDaemon {
   void bury(bool power_cut, Duration back_after);
   void start_later(Duration delay);
   void count_metrics();
-  // What the disk has done to this life so far explains its end.
+  // Returns true if disk faults during this life explain an exit.
   [[nodiscard]] bool has_an_excuse() const;
   void ended(const char* how, const Status& why);
   void on_operation(const char* kind);
@@ -96,17 +93,17 @@ class SimDaemon {
   SimEnv env_;
   std::unique_ptr<Life> life_;
   std::uint64_t lives_ = 0;
-  std::uint64_t start_turn_ = 0;  // of the start that is planned: a later plan replaces it
-  bool was_cut_ = false;          // the last life ended with the power
-  bool was_set_ = false;          // its calendar, by somebody
+  std::uint64_t start_turn_ = 0;  // Identifies the planned start; a later plan replaces it.
+  bool was_cut_ = false;          // The last life ended in a power cut.
+  bool was_set_ = false;          // The wall clock was set.
   std::uint64_t boots_ = 1;       // of its machine
-  bool refused_ = false;          // it said that it must not run: never started again
+  bool refused_ = false;          // The daemon refused to run and is not restarted.
   bool may_be_refused_ = false;
   std::vector<std::pair<std::string, Closure>> log_watches_;
   Duration back_after_cut_{};
-  std::uint64_t faults_before_ = 0;  // that earlier lives met
+  std::uint64_t faults_before_ = 0;  // Faults hit by earlier lives.
   std::uint64_t write_faults_before_ = 0;
-  bool disk_error_armed_ = false;  // ... and when it strikes, this life must end
+  bool disk_error_armed_ = false;  // The daemon must exit when this error occurs.
   bool disk_was_full_ = false;     // in this life
   std::uint64_t room_turn_ = 0;
   std::optional<SimDisk> good_disk_;  // as it was before it was damaged

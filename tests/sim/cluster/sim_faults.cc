@@ -157,7 +157,7 @@ void SimFaults::disk_error() {
 void SimFaults::read_error() { any_daemon().fail_read(1 + random_.below(40)); }
 
 void SimFaults::disk_full() {
-  // Above the floor that daemons keep free, a little below it, and next to nothing.
+  // Above the daemons' free space floor, below it, and almost full.
   static constexpr std::uint64_t kLeft[] = {100'000, 30'000, 8'000, 300};
   any_daemon().fill_disk(kLeft[random_.below(4)], some_time(10s));
 }
@@ -168,7 +168,7 @@ void SimFaults::disk_slow() {
 
 void SimFaults::put_back() {
   SimDaemon& manager = any_manager();
-  if (manager.is_new()) return;  // an empty directory under a known name is refused: another story
+  if (manager.is_new()) return;  // An empty directory under a known name would be refused.
   const SimTime copied_at = world_.scheduler.now();
   world_.trace("the disk of " + manager.host() + " is copied");
   world_.scheduler.after(some_time(10s),
@@ -187,13 +187,13 @@ void SimFaults::copy() {
   copies_.push_back(make_copy_(host));
   SimDaemon& twin = *copies_.back();
   twin.set_disk(manager.copy_of_disk());
-  // Whichever of the two is refused, it is right that one is.
+  // Refusing either of the two is correct.
   twin.forgive_refusals();
   manager.forgive_refusals();
   world_.sometimes.happened("copy of a directory started");
   const Duration length = some_time(20s);
-  // Only when the copy takes the place of the original for a while is anything in doubt, until that
-  // is back for sure.
+  // Confirmations are in doubt only if the copy replaces the original, and only until the original
+  // is certainly back.
   const auto doubt = [this, copied_at, length] {
     world_.make_uncertain(copied_at, copied_at + length + 30s);
     world_.copy_took_over = true;
@@ -215,7 +215,7 @@ void SimFaults::client_pause() { any_client().pause(some_time(2 * world_.plan.le
 
 const std::string& SimFaults::any_host() {
   const std::uint64_t drawn = random_.below(2 * daemons_.size() + clients_.size());
-  // Daemons twice as often: what happens between them matters most.
+  // Pick daemons twice as often, since their links matter most.
   if (drawn < 2 * daemons_.size()) return daemons_[drawn / 2]->host();
   return clients_[drawn - 2 * daemons_.size()]->host();
 }

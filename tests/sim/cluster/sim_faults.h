@@ -1,10 +1,11 @@
-// SimFaults: what goes wrong in a run, one fault after the other, drawn from the seed.
+// SimFaults: injects a sequence of faults drawn from the seed.
 //
-// To add a fault: a weight in FaultWeights (sim_plan.h); a function here that does it, writes a line
-// into the trace, tells `sometimes`, and lets it end by itself; a line in the table of sim_faults.cc,
-// which everything else goes by: the draw, no_faults() and --shrink; and what `sometimes` was told in
-// kOften or kSeldom (sim_run.cc), so that a fault that never happens fails the run. Then see that the
-// checkers stay silent.
+// To add a fault:
+// 1. Add a weight to FaultWeights (sim_plan.h).
+// 2. Add a function that injects it, traces it, reports it to `sometimes` and schedules its end.
+// 3. Add it to the table in sim_faults.cc, which drives the draw, no_faults() and --shrink.
+// 4. Add its event to kOften or kSeldom (sim_run.cc), so that runs fail if it never happens.
+// 5. Verify that the checkers report nothing.
 #pragma once
 
 #include <cstdint>
@@ -24,11 +25,11 @@ namespace baton::sim {
 class SimFaults {
  public:
   struct Kind {
-    std::string_view name;  // "no-<name>" is how a plan goes without it (sim_shrink.h)
+    std::string_view name;  // "no-<name>" disables the fault (sim_shrink.h).
     std::uint64_t FaultWeights::* weight;
     void (SimFaults::*inject)();
   };
-  // All that can go wrong, in the order in which it is drawn.
+  // Returns all kinds of fault, in drawing order.
   static std::span<const Kind> kinds();
 
   // Makes a machine named `host` for a copy of the manager's directory.
@@ -40,7 +41,7 @@ class SimFaults {
 
   // Faults come at random from now on, until stop().
   void start();
-  // Ends all that is still wrong: the network heals, every machine runs.
+  // Ends all active faults: heals the network and starts every machine.
   void stop();
   // Machines that run copies of directories.
   [[nodiscard]] const std::vector<std::unique_ptr<SimDaemon>>& copies() const { return copies_; }
@@ -76,7 +77,7 @@ class SimFaults {
   SimDaemon& any_manager() { return *daemons_[1 + random_.below(daemons_.size() - 1)]; }
   SimClient& any_client() { return *clients_[random_.below(clients_.size())]; }
   const std::string& any_host();
-  // Mostly short, sometimes up to `max`.
+  // Returns a duration that is usually short and at most `max`.
   Duration some_time(Duration max);
 
   SimWorld& world_;
@@ -84,12 +85,12 @@ class SimFaults {
   const std::vector<SimClient*> clients_;
   const MakeCopy make_copy_;
   Random random_;
-  std::uint64_t weights_;  // of all kinds and of quiet together
+  std::uint64_t weights_;  // The sum of all weights, including `quiet`.
   std::vector<std::unique_ptr<SimDaemon>> copies_;
   bool stopped_ = false;
 };
 
-// Nothing ever goes wrong.
+// Returns weights that disable every fault.
 FaultWeights no_faults();
 
 }  // namespace baton::sim

@@ -1,9 +1,9 @@
-// SimHolds: which claims programs believe to hold at this moment. No lease ends early.
+// SimHolds: tracks the claims that programs believe they hold, to check that no lease ends early.
 //
-// A task may be granted again only when its holder has ended it, was told that it is lost, has
-// given it up because of its own deadline, is dead, or stands still. Otherwise two programs work on
-// one task without anybody having been slow: the fence would keep it safe, but work is done twice,
-// and a lease, or the time that it is measured in, was wrong (R13, R15).
+// A task may be granted again only if its holder has ended the claim, learned of its loss, passed
+// its own deadline, died or been paused. Otherwise two programs work on one task although neither
+// was slow. Fencing keeps that safe, but work is duplicated, and it shows a bug in a lease or in
+// lease time.
 #pragma once
 
 #include <functional>
@@ -20,14 +20,13 @@ class SimHolds {
  public:
   struct Hold {
     SimTime since{};
-    // Until then the program may hold it without having heard of the ledger again: the third of the
-    // lease in which the first heartbeat must be answered. A delivery that was slow may be void by
-    // then.
+    // The first heartbeat must be answered within a third of the lease. Until then the program may
+    // hold the claim unconfirmed, even if a slow delivery has already expired.
     Duration first_heartbeat{};
     std::function<bool()> stands_still;
   };
 
-  // A program got the task. Says what is wrong with that, if anything is.
+  // Records that a program received the task. Returns the violation, if any.
   std::optional<std::string> take(TaskId task, Token token, Hold hold);
   void let_go(TaskId task, Token token);
 

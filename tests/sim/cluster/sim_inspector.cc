@@ -52,7 +52,8 @@ void SimInspector::explain_open() {
   }
 }
 
-// An end, for good or until somebody decides; what the operator may still redrive has none.
+// Returns true if the state is final or awaits a decision, unless the operator may still redrive
+// it.
 bool SimInspector::is_end(client::TaskState state) const {
   using enum client::TaskState;
   switch (state) {
@@ -118,7 +119,7 @@ void SimInspector::learn(TaskId task, const Result<client::TaskInfo>& answer) {
   if (!is_end(answer.value().state) || open_.erase(task) == 0) return;
   look_at_result(task, answer.value());
   if (world_.plan.life.timeouts > 0) look_at_attempts(task);
-  // What is dead may still be discarded.
+  // A dead task may still be discarded.
   if (world_.plan.life.waits > 0 && answer.value().state != client::TaskState::kDead)
     wait_for_end(task, answer.value().state);
 }
@@ -139,7 +140,7 @@ void SimInspector::wait_for_end(TaskId task, client::TaskState end) {
 }
 
 void SimInspector::look_at_attempts(TaskId task) {
-  // One after the other: a center reads one history at a time.
+  // Ask sequentially, since a center reads one history at a time.
   if (std::exchange(reading_history_, true)) return;
   results_awaited_++;
   client().admin().task_history(
@@ -157,17 +158,17 @@ void SimInspector::look_at_attempts(TaskId task) {
       });
 }
 
-// What was acked with a result is done with exactly that, for as long as results are kept: longer
-// than any run.
+// A task acked with a result must be done with exactly that result. The retention age exceeds any
+// run.
 void SimInspector::look_at_result(TaskId task, const client::TaskInfo& info) {
   const auto acked = world_.results.find(task);
   if (acked == world_.results.end() || world_.plan.disks_lie()) return;
   if (world_.plan.life.retentions > 0 && info.state == client::TaskState::kDone &&
       !info.has_result && !acked->second.empty()) {
-    world_.tasks.book.lost_result(task);  // its queue may keep few
+    world_.tasks.book.lost_result(task);  // Its queue may keep only a few results.
     return;
   }
-  // Discarded or purged nothing is kept; and what is dead for its children has no result to show.
+  // Discarded and purged tasks keep nothing, and a task that died of a failed child has no result.
   if (world_.plan.life.on && (info.queue.empty() || info.state != client::TaskState::kDone)) return;
   if (info.has_result != !acked->second.empty()) {
     world_.fail("task " + to_string(task) + " was acked with " +

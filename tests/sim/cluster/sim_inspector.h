@@ -1,5 +1,4 @@
-// SimInspector: asks the cluster, through its own client, what became of tasks. For the end of a
-// run.
+// SimInspector: queries the final state of tasks at the end of a run, through its own client.
 #pragma once
 
 #include <cstdint>
@@ -18,16 +17,16 @@ class SimInspector final : public SimClient {
   using SimClient::SimClient;
   ~SimInspector() override { shut_down(); }
 
-  // Asks for the state of these tasks, again every second for those that are not finished. Those
-  // that it has watched before are finished. REQUIRES: all_finished(), but for the first time.
+  // Polls these tasks every second until they finish. REQUIRES: all_finished(), except on the first
+  // call.
   void watch(std::vector<TaskId> tasks);
-  // All are done, dead, or in a state that will not change by itself.
+  // Returns true if every task is in a state that will not change by itself.
   [[nodiscard]] bool all_finished() const {
     return watching_ && open_.empty() && results_awaited_ == 0;
   }
-  // Asks why some of those that are not finished are where they are; the answers are failures.
+  // Asks the cluster to explain some unfinished tasks and reports the answers as failures.
   void explain_open();
-  // Tells what else it learned.
+  // Records the remaining observations.
   void note_states();
 
  private:
@@ -40,11 +39,11 @@ class SimInspector final : public SimClient {
   void note_look(std::uint64_t operation, const Result<client::TaskInfo>& answer);
   void learn(TaskId task, const Result<client::TaskInfo>& answer);
   void look_at_result(TaskId task, const client::TaskInfo& info);
-  // Which attempts the ledger says were ended by their timeout, and after how long.
+  // Records which attempts timed out according to the ledger, and after how long.
   void look_at_attempts(TaskId task);
-  // No queue keeps more finished tasks than it may.
+  // Checks that no queue keeps more finished tasks than allowed.
   void look_at_queues();
-  // Who only waits for the end now is told it at once.
+  // Checks that waiting for a finished task returns at once.
   void wait_for_end(TaskId task, client::TaskState end);
 
   bool watching_ = false;
@@ -53,7 +52,7 @@ class SimInspector final : public SimClient {
   std::set<TaskId> open_;            // not finished as of the last answer
   std::vector<TaskId> to_ask_;       // in this round
   std::size_t unanswered_ = 0;       // of this round
-  std::size_t results_awaited_ = 0;  // and ends
+  std::size_t results_awaited_ = 0;  // Includes waits for a task's end.
   bool reading_history_ = false;
 };
 

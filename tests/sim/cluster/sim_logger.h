@@ -22,10 +22,10 @@ class SimLogger final : public Logger {
       : scheduler_(scheduler), who_(std::move(who)), counts_(counts) {}
 
   void write(LogLevel level, std::string_view event, std::span<const LogField> fields) override;
-  // Called with each line: level, event, and all of it.
+  // Called with the level, event and full text of each line.
   using OnLine = std::function<void(LogLevel, std::string_view, const std::string&)>;
   void set_on_line(OnLine on_line) { on_line_ = std::move(on_line); }
-  // Everything: what is only logged for debugging is part of the trace as well.
+  // The trace includes debug lines.
   [[nodiscard]] bool enabled(LogLevel) const override { return true; }
 
  private:

@@ -27,7 +27,7 @@ std::uint64_t note_copy(SimWorld& world, std::uint64_t process, std::uint64_t nu
   event.number = number;
   event.content = content;
   const std::uint64_t operation = world.history.invoke(event);
-  // What it has from the original is not known here.
+  // The options that a copy inherits are unknown here.
   world.tasks.ends_early(event.producer, event.number);
   world.tasks.book.wished(operation, wished.queue, wished.options, content);
   return operation;
@@ -54,7 +54,7 @@ void note_produced(SimWorld& world, std::uint64_t operation,
       world.sometimes.happened("key in conflict");
     if (outcome.confirmed())
       world.tasks.exists(outcome.task, wish->second.queue, wish->second.content);
-    // Whoever else asks with this key may get what was refused here.
+    // Another produce with this key may get the task that was refused here.
     if (failed && !wish->second.options.key.empty())
       return world.history.end(operation, now, check::Outcome::kUnknown);
   }
@@ -96,8 +96,8 @@ client::OperationCallback answer_noter(SimWorld& world, std::uint64_t process,
           asked_at = world.scheduler.now()](const client::OperationResult& result) {
     const SimTime now = world.scheduler.now();
     check::Outcome outcome = outcome_of(result);
-    // The library has given the claim up, maybe before the ledger did: it refuses by itself, without
-    // asking, which is no word of the ledger; and it gives the task back.
+    // The library gave up the claim, perhaps before the ledger did. It refuses locally, so this is
+    // not the ledger's answer, and it releases the task.
     if (outcome == check::Outcome::kFail && now == asked_at) {
       note_operation(world, process, check::Action::kRelease, claim);
       outcome = check::Outcome::kUnknown;

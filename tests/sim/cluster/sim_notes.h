@@ -16,17 +16,17 @@ namespace baton::sim {
 std::uint64_t note_produce(SimWorld& world, std::uint64_t process, std::string_view payload);
 std::uint64_t note_operation(SimWorld& world, std::uint64_t process, check::Action action,
                              const client::Claim& claim, Millis lease = Millis(0));
-// With what it asks for beside the payload.
+// Also records the task's options.
 std::uint64_t note_wish(SimWorld& world, std::uint64_t process, const Wished& wished);
-// A copy: the number is its own, the content that of the other.
+// Records a copy, which has its own number and the original's content.
 std::uint64_t note_copy(SimWorld& world, std::uint64_t process, std::uint64_t number,
                         const Wished& wished, std::uint64_t content);
-// A delivery of a copy says by its type which one it is, since it has the other's payload.
+// Identifies a delivered copy by its type, since its payload is the original's.
 void name_copy(check::Event& delivery, TaskId retry_of, std::string_view type);
 
 void note_produced(SimWorld& world, std::uint64_t operation, const client::ProduceOutcome& outcome);
 void note_delivery(SimWorld& world, std::uint64_t process, const client::Delivery& delivery);
-// Takes the answer to an operation that is asked for now.
+// Returns a callback that records the answer to an operation that starts now.
 client::OperationCallback answer_noter(SimWorld& world, std::uint64_t process,
                                        std::uint64_t operation, const client::Claim& claim);
 

@@ -12,16 +12,16 @@ namespace baton::sim {
 namespace {
 
 constexpr Duration kPatience = std::chrono::seconds(5);
-constexpr Duration kOnce = 5ms;  // hardly anything was asked for twice by then
-// By then the center has not given up waiting for what managers must report.
+constexpr Duration kOnce = 5ms;  // A retry within this time is very unlikely.
+// Within this time the center is still waiting for the managers' reports.
 constexpr Duration kPrompt = 900ms;
-constexpr Duration kLateEnd = std::chrono::seconds(15);  // of a pause, when all is well
-constexpr Millis kKeyWindow{60'000};                     // the shortest that there is
+constexpr Duration kLateEnd = std::chrono::seconds(15);  // How late a pause may end.
+constexpr Millis kKeyWindow{60'000};                     // The shortest allowed window.
 constexpr std::uint64_t kSweepsRedriving = 6;
-constexpr std::uint64_t kSweepsPatient = 12;  // then what is still blocked is let go on
+constexpr std::uint64_t kSweepsPatient = 12;  // After these, blocked tasks are resumed.
 constexpr std::uint64_t kSweepsKilling = 60;
 
-// Whether an answer says for certain what happened.
+// Returns the code only if it shows for certain what happened.
 std::optional<ErrorCode> certain(ErrorCode code) {
   const bool says = code == ErrorCode::kOk || code == ErrorCode::kConflict ||
                     code == ErrorCode::kNotFound || code == ErrorCode::kInvalidArgument;
@@ -63,7 +63,7 @@ std::string SimOperator::any_queue() {
   return "q" + std::to_string(random_.below(world_.plan.queues));
 }
 
-// What holds from the beginning, or as soon as it can be said.
+// Applies the initial settings as early as possible.
 void SimOperator::set_up() {
   const LifePlan& plan = world_.plan.life;
   for (std::uint64_t i = 0; i < world_.plan.queues; i++) {
@@ -146,7 +146,7 @@ void SimOperator::do_something() {
   }
 }
 
-// Draws nothing: what else happens in a run is the same without it.
+// Draws no random numbers, so it does not change the rest of the run.
 void SimOperator::look_around() {
   const std::uint64_t look = looks_++;
   if (look % 4 == 3) return use_spare_queue();
@@ -161,7 +161,7 @@ void SimOperator::look_around() {
       });
 }
 
-// A queue that nobody else uses comes and goes.
+// Creates and deletes an otherwise unused queue.
 void SimOperator::use_spare_queue() {
   if (std::exchange(spare_in_use_, true)) return;
   QueueChange change;
@@ -185,7 +185,8 @@ void SimOperator::act(TaskAction action, std::vector<TaskId> tasks) {
   client().admin().act(action, std::move(tasks), "by the operator", kPatience,
                        [this, action, notes, asked = world_.scheduler.now()](
                            const Result<std::vector<client::ActOutcome>>& outcomes) {
-                         // What took long may have been asked for twice, and refused since it was done the first time.
+                         // A slow request may have been retried, and refused because the first
+                         // attempt succeeded.
                          const bool once = world_.scheduler.now() - asked < kOnce;
                          for (std::size_t i = 0; outcomes.ok() && i < notes.size(); i++) {
                            std::optional<ErrorCode> code =
@@ -296,7 +297,7 @@ void SimOperator::set_queue(const std::string& queue, QueueChange change,
     if (status.ok() || !until_done) return;
     if (status.code() == ErrorCode::kInvalidArgument)
       world_.fail("settings of " + queue + " were refused: " + status.to_string());
-    // It may have been done all the same: what is noted of the repetition begins later.
+    // The request may have taken effect anyway. The retry is recorded with a later start.
     loop().call_after(200ms, [=, this] {
       std::vector<std::size_t> again;
       for (const std::size_t note : notes) {
@@ -334,7 +335,7 @@ void SimOperator::pause_until() {
   Duration earliest = world_.tasks.book.time_of(*change.paused_until) - kCalendarSpread;
   if (!world_.plan.life.exact_calendar || end.count() % 2 == 0) {
     change.paused_for = std::chrono::duration_cast<Millis>(length);
-    change.paused_until = WallTime{1};  // a client's calendar may say anything
+    change.paused_until = WallTime{1};  // A client's wall clock may be arbitrarily wrong.
     earliest = world_.scheduler.now() + world_.tasks.book.least_of(*change.paused_for);
     world_.sometimes.happened("queue paused for so long");
   } else {
@@ -452,7 +453,7 @@ void SimOperator::settle(client::TaskState state, const std::vector<client::Task
       if (sweeps_ <= kSweepsRedriving) {
         if (random_.one_in(2) && redriven_.insert(info.task).second) act(kRedrive, {info.task});
       } else if (!info.order_key.empty()) {
-        act(kDiscard, {info.task});  // of a key that it may hold
+        act(kDiscard, {info.task});  // Frees any key that it holds.
       }
     } else if (sweeps_ > kSweepsKilling) {
       act(kKill, {info.task});

@@ -1,6 +1,6 @@
-// SimOperator: somebody who cancels, redrives and decides, copies what has ended, changes settings,
-// pauses and purges queues, as the plan wants it. Once the world is healed he sets everything going
-// again and decides what only a person can.
+// SimOperator: acts on tasks, copies finished ones, changes settings, and pauses and purges queues
+// according to the plan. After healing it resumes everything and resolves tasks that need an
+// operator.
 #pragma once
 
 #include <cstdint>
@@ -22,7 +22,7 @@ class SimOperator final : public SimClient {
   ~SimOperator() override { shut_down(); }
 
   void tidy_up();
-  // What he has produced has its outcome.
+  // Returns true once all its produces are answered.
   [[nodiscard]] bool finished() const { return open_ == 0; }
 
  private:
@@ -39,16 +39,16 @@ class SimOperator final : public SimClient {
   void decide(client::TaskState state);
   void copy_one();
   void change_a_setting();
-  // Notes what the checkers must know of it; the queue takes no other change meanwhile.
+  // Changes a queue and records that for the checkers. A queue has one change in flight at most.
   void set_queue(const std::string& queue, QueueChange change, std::vector<std::size_t> notes,
                  bool until_done);
   void pause();
   void resume(const std::string& queue, bool until_done);
-  // For a while, and nobody resumes it.
+  // Starts a pause that ends by itself.
   void pause_until();
-  // It must have ended by itself; then the queue goes on in any case.
+  // Checks that the pause has ended by itself, then resumes the queue in any case.
   void look_at_pause(const std::string& queue);
-  // For the end of a task.
+  // Waits for a task to end.
   void wait_for_one();
   void set_rate();
   void set_loss_limit();
@@ -68,8 +68,8 @@ class SimOperator final : public SimClient {
   std::uint64_t process_ = 0;
   std::uint64_t number_ = 0;
   std::uint64_t open_ = 0;
-  std::set<std::string> busy_;            // queues of which a change has no answer
-  std::map<std::string, SimTime> until_;  // when the pause that a queue is known to have ends
+  std::set<std::string> busy_;            // Queues with an unanswered change.
+  std::map<std::string, SimTime> until_;  // The end of each queue's confirmed pause.
   bool tidying_ = false;
   std::uint64_t looks_ = 0;
   bool spare_in_use_ = false;

@@ -8,8 +8,8 @@
 namespace baton::sim {
 namespace {
 
-constexpr std::size_t kFirstParts = 18;  // that all runs draw
-constexpr std::size_t kMoreParts = 7;    // behind those, of draw_more()
+constexpr std::size_t kFirstParts = 18;  // Parts that every run draws.
+constexpr std::size_t kMoreParts = 7;    // The following parts, drawn by draw_more().
 
 }  // namespace
 
@@ -33,7 +33,7 @@ std::span<const LifePlan::Part> LifePlan::parts() {
       {"settings", &LifePlan::settings},
       {"pauses", &LifePlan::pauses},
       {"purges", &LifePlan::purges},
-      // Of draw_more().
+      // Drawn by draw_more().
       {"pauses-until", &LifePlan::pauses_until},
       {"waits", &LifePlan::waits},
       {"rates", &LifePlan::rates},
@@ -41,14 +41,14 @@ std::span<const LifePlan::Part> LifePlan::parts() {
       {"times", &LifePlan::times},
       {"picks", &LifePlan::picks},
       {"key-windows", &LifePlan::key_windows},
-      // Of its half.
+      // Drawn in half of the calls of draw_more().
       {"key-counts", &LifePlan::key_counts},
       {"retentions", &LifePlan::retentions},
   };
   return kParts;
 }
 
-// Some parts of it, each more or less, so that all meet all others and none is always there.
+// Enables a random subset of features, so that all combinations occur and none is always on.
 LifePlan LifePlan::draw(std::uint64_t seed) {
   Random random(seed ^ 0x11feC7c1eU);
   LifePlan plan;
@@ -59,7 +59,7 @@ LifePlan LifePlan::draw(std::uint64_t seed) {
     plan.*part.amount = amount;
   }
   plan.operator_interval = between(random, 100ms, 2s);
-  // One of these ends all that waits.
+  // Keep purges rare, since one cancels every waiting task.
   plan.purges = random.one_in(4) ? 1 + plan.acts() / 10 : 0;
   plan.times_to_live = std::min<std::uint64_t>(plan.times_to_live, 20);
   plan.ordered = random.one_in(5);
@@ -94,14 +94,13 @@ SimPlan SimPlan::draw(std::uint64_t seed) {
   plan.rogues = crowd ? 2 : random.below(2);
   plan.queues = 1 + random.below(3);
 
-  // Most runs are short: what goes wrong does so soon after a start or a fault, and another seed
-  // tries another beginning.
+  // Most runs are short: bugs show soon after a start or a fault, so more seeds beat longer runs.
   const bool brief = !random.one_in(3);
   plan.fault_phase = brief ? between(random, 3s, 12s) : between(random, 10s, 50s);
   plan.heal_limit = 20min;
-  const bool storm = random.one_in(3);  // hardly up, it goes down again
+  const bool storm = random.one_in(3);  // Faults come in quick succession.
   plan.fault_interval = storm ? between(random, 40ms, 300ms) : between(random, 300ms, 4s);
-  // Longer than sessions, producers and repetitions are remembered without a sign of life.
+  // Longer than idle sessions, producers and retries are remembered.
   if (random.one_in(24)) plan.night = between(random, 9min, 25min);
   if (random.one_in(6)) {
     plan.weights.put_back = 3;
@@ -132,7 +131,7 @@ SimPlan SimPlan::draw(std::uint64_t seed) {
   plan.network = one_of<LinkQuality>(random, {{20us, 200us}, {100us, 3ms}, {1ms, 40ms}});
   plan.clock_error_ppm = one_of<std::int64_t>(random, {0, 200, 50'000});
   plan.snapshot_log_bytes = one_of<std::uint64_t>(random, {8'000, 40'000, 64'000'000});
-  // Nobody says what becomes of relations where disks lie.
+  // Relations between tasks are unspecified when disks are restored, copied or damaged.
   if (!plan.disks_lie()) plan.life = LifePlan::draw(seed);
   if (plan.life.exact_calendar) plan.weights.wall_jump = 0;
   if (plan.life.calm) {
@@ -141,7 +140,7 @@ SimPlan SimPlan::draw(std::uint64_t seed) {
     weights.client_pause = plan.weights.client_pause;
     plan.weights = weights;
   }
-  // What is produced again with its key must be so while that is remembered (SimTasks).
+  // A produce with a key must be retried within the key window (see SimTasks).
   if (plan.life.key_windows > 0)
     plan.produce_timeout = std::min<Duration>(plan.produce_timeout, 15s);
   return plan;

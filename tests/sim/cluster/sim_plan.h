@@ -1,7 +1,7 @@
-// SimPlan: everything about a run that is decided before it begins, drawn from its seed.
+// SimPlan: the parameters of a run, drawn from its seed before it begins.
 //
-// Each seed is another cluster under other weather, so that no setting is tried only once and none
-// is tried always. What a test wants fixed it changes after drawing.
+// Each seed gives a different cluster and mix of faults. A test that needs a fixed value overrides
+// it after drawing.
 #pragma once
 
 #include <chrono>
@@ -44,14 +44,14 @@ struct FaultWeights {
   std::uint64_t client_pause = 3;   // SIGSTOP of a client, sometimes longer than its leases
 };
 
-// How far calendars are apart where they are exact.
+// The largest difference between wall clocks when `exact_calendar` is set.
 inline constexpr Duration kCalendarSpread = std::chrono::milliseconds(41);
 
-// How much of the life cycle of tasks a run uses; nothing of it when it is not `on`. Drawn apart from
-// the rest, so that a run without it is what it was before there was any.
+// The life cycle features that a run uses; none unless `on`. They are drawn separately, so that
+// they do not affect the rest of a seed's plan.
 struct LifePlan {
   bool on = false;
-  // Of a hundred tasks, those that ask for it.
+  // The percentage of tasks that use each option.
   std::uint64_t priorities = 0;
   std::uint64_t delays = 0;
   std::uint64_t times_to_live = 0;
@@ -60,37 +60,36 @@ struct LifePlan {
   std::uint64_t order_keys = 0;
   std::uint64_t fair_keys = 0;
   std::uint64_t after = 0;
-  // Of a hundred claims, those that do it.
+  // The percentage of claims that use each feature.
   std::uint64_t children = 0;
   std::uint64_t saves = 0;
-  std::uint64_t nacks = 0;  // ... of their nacks: with a delay, or dead
-  // What the operator does, relative to the others, and how often he does anything.
+  std::uint64_t nacks = 0;  // The percentage of nacks that set a delay or kill the task.
+  // How often the operator acts, and the relative weight of each action.
   Duration operator_interval{std::chrono::seconds(1)};
   std::uint64_t cancels = 0;
   std::uint64_t kills = 0;
-  std::uint64_t decisions = 0;  // about what is dead, held, blocked
+  std::uint64_t decisions = 0;  // on dead, held or blocked tasks
   std::uint64_t copies = 0;
   std::uint64_t settings = 0;
   std::uint64_t pauses = 0;
   std::uint64_t purges = 0;
-  std::uint64_t pauses_until = 0;  // a time: nobody resumes the queue
+  std::uint64_t pauses_until = 0;  // pauses that end by themselves
   std::uint64_t waits = 0;         // for the end of a task
-  std::uint64_t rates = 0;         // low ones
-  std::uint64_t losses = 0;        // after how many attempts cut off a task is dead
-  // Of a hundred tasks, those that are to run at a time; of lives of consumers, those that ask for one
-  // task by its name.
+  std::uint64_t rates = 0;         // low rate limits
+  std::uint64_t losses = 0;        // limits on a task's expiries
+  // The percentage of tasks with a start time, and of consumers that ask for a specific task.
   std::uint64_t times = 0;
   std::uint64_t picks = 0;
-  // Of queues, those that remember keys for a minute only, or keep few finished tasks.
+  // Which queues remember keys for only a minute, or keep few finished tasks.
   std::uint64_t key_windows = 0;
   std::uint64_t retentions = 0;
   std::uint64_t key_counts = 0;  // bit i: queue i remembers few keys
-  bool ordered = false;          // the first queue
-  bool keep_all = false;         // finished tasks of all queues
-  bool hold = false;             // what was cut off waits for a person
-  bool exact_calendar = false;   // of the daemons: so that a time of it can be checked
+  bool ordered = false;          // The first queue is ordered.
+  bool keep_all = false;         // All queues keep their finished tasks.
+  bool hold = false;             // Uncertain tasks are held for an operator.
+  bool exact_calendar = false;   // Daemon clocks agree, so absolute times can be checked.
   bool calm = false;             // only clients fail: so that turns can be counted
-  bool strict = false;           // no priority gives way
+  bool strict = false;           // Priority ageing is off.
   bool tenants = false;          // a fairness key always has the same weight
 
   [[nodiscard]] std::uint64_t acts() const {
@@ -100,7 +99,7 @@ struct LifePlan {
   [[nodiscard]] bool forgets_keys(std::string_view queue) const {
     return (key_counts >> (queue.back() - '0') & 1) != 0;
   }
-  // Each number of above, with a name for "no-<name>" (sim_shrink.h).
+  // One of the numbers above, with its name for "no-<name>" (sim_shrink.h).
   struct Part {
     const char* name;
     std::uint64_t LifePlan::* amount;
@@ -109,8 +108,7 @@ struct LifePlan {
   static LifePlan draw(std::uint64_t seed);
 
  private:
-  // What only half of the runs have, so that the others are what they were before there was any. The
-  // last of it was added still later, and half of those have it.
+  // Draws the features that only half of the runs use. The last ones apply to half of those runs.
   void draw_more(Random& random);
 };
 
@@ -124,7 +122,7 @@ struct SimPlan {
   Duration fault_phase{};     // how long faults go on
   Duration heal_limit{};      // how long the healed cluster may take to finish everything
   Duration fault_interval{};  // between two faults, on average
-  // After everything is finished nothing happens for so long, and then there is work once more.
+  // An idle period after all tasks have finished, followed by more work.
   Duration night{};
   FaultWeights weights;
   LifePlan life;
@@ -138,8 +136,8 @@ struct SimPlan {
   std::size_t concurrency = 1;
   std::size_t prefetch = 0;
   bool well_behaved = false;     // consumers only ack
-  std::uint64_t slow_tasks = 5;  // of a hundred: held by heartbeats, for up to two leases
-  bool large_results = false;    // as payloads are
+  std::uint64_t slow_tasks = 5;  // The percentage held by heartbeats for up to two leases.
+  bool large_results = false;    // Results are as large as payloads.
 
   SyncMode sync = SyncMode::kAdaptive;
   Duration sync_time_max{};  // a sync takes up to this long; on the loop it holds everything up
@@ -154,8 +152,9 @@ struct SimPlan {
   static SimPlan draw(std::uint64_t seed);
   // The clocks of one machine.
   [[nodiscard]] SimClock draw_clock(Random& random) const;
-  // Directories are put back, copied or damaged: there are alarms, and tasks in quarantine. What was
-  // confirmed between copy and return may even be lost without alarm (SimWorld::make_uncertain).
+  // Returns true if directories are restored, copied or damaged, which causes alarms and
+  // quarantines. Tasks confirmed between a backup and its restore may be lost silently
+  // (SimWorld::make_uncertain).
   [[nodiscard]] bool disks_lie() const {
     return weights.put_back + weights.copy + weights.damage > 0;
   }

@@ -19,7 +19,7 @@ void SimProducer::on_start() {
 
 void SimProducer::on_gone() {
   producer_.reset();
-  open_ = 0;  // they stay open in the history: nobody will ever know
+  open_ = 0;  // Their outcomes stay unknown in the history.
 }
 
 void SimProducer::plan_burst() {

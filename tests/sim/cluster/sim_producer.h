@@ -1,5 +1,4 @@
-// SimProducer: a program that produces bursts of tasks to any queue and writes down what it was
-// told.
+// SimProducer: a program that produces bursts of tasks to any queue and records the answers.
 #pragma once
 
 #include <memory>
@@ -15,9 +14,9 @@ class SimProducer final : public SimClient {
   using SimClient::SimClient;
   ~SimProducer() override { shut_down(); }
 
-  // Produces no more; finished() once everything of this life has its outcome.
+  // Stops producing. finished() becomes true once all produces of this life are answered.
   void finish() { finishing_ = true; }
-  // So many more, at once.
+  // Produces `tasks` more tasks at once.
   void produce_some(std::uint64_t tasks);
   [[nodiscard]] bool finished() const { return finishing_ && open_ == 0; }
 
@@ -31,7 +30,7 @@ class SimProducer final : public SimClient {
   std::unique_ptr<client::Producer> producer_;
   std::uint64_t process_ = 0;  // of this life
   std::uint64_t number_ = 0;
-  std::uint64_t open_ = 0;  // without an outcome
+  std::uint64_t open_ = 0;  // Unanswered produces.
   bool finishing_ = false;
 };
 

@@ -55,7 +55,7 @@ void SimRogue::on_open() {
   taken_ = 0;
   last_seq_ = 0;
   stated_total_ = anticipated_ = 0;
-  open_.clear();  // nobody will ever know
+  open_.clear();  // Their outcomes stay unknown.
   sent_.clear();
   const Uuid session = random_.uuid();
   v1::Attach attach;
@@ -131,7 +131,7 @@ void SimRogue::demand() {
   demand.set_line(1);
   demand.set_queue("q" + std::to_string(process_ % world_.plan.queues));
   demand.set_lease_ms(static_cast<std::uint32_t>(kLeaseMin.count()));
-  // Now and then an old total once more, which must change nothing: the highest counts.
+  // Sometimes resend an old total. It must have no effect, since the highest total counts.
   const std::uint64_t total = taken_ + kGreed;
   demand.set_total(random_.one_in(4) ? 1 + random_.below(total) : total);
   stated_total_ = std::max<std::uint64_t>(stated_total_, demand.total());
@@ -145,7 +145,7 @@ void SimRogue::act_now_and_then() {
       demand();
       if (random_.one_in(4)) repeat_one();
       if (random_.one_in(4)) heartbeat();
-      // The latest is probably still its own, the others hardly.
+      // The latest claim is probably still current, unlike the others.
       const bool latest = random_.one_in(4);
       if (!loot_.empty()) act_on(latest ? loot_.back() : loot_[random_.below(loot_.size())]);
     }
@@ -178,7 +178,7 @@ void SimRogue::act_on(const Loot& loot) {
   channel_->send(v1::OPERATIONS, channel_->next_request_id(), operations);
 }
 
-// The same operation once more: it has no second effect, and gets the first answer.
+// Resends an operation, which must get the original answer and have no second effect.
 void SimRogue::repeat_one() {
   if (sent_.empty()) return;
   const auto chosen =
@@ -190,7 +190,7 @@ void SimRogue::repeat_one() {
   world_.sometimes.happened("rogue operation repeated");
 }
 
-// Renews some of what it has, and nothing else. Retired, it only shows that it lives.
+// Renews some of its claims. Once retired, it only keeps the session alive.
 void SimRogue::heartbeat() {
   v1::Heartbeat heartbeat;
   heartbeat.add_token(1);  // long gone

@@ -1,8 +1,7 @@
-// SimRogue: a consumer with none of the client library's caution.
+// SimRogue: a consumer without the client library's safeguards.
 //
-// It speaks frames itself, renews only now and then some of what it has, and keeps every token that it
-// ever got, also those of its earlier lives, to act on them much later. Everything that is not its
-// current claim must be refused (I5).
+// It sends raw frames, renews claims erratically, and keeps every token, even across restarts, to
+// use it much later. Every operation on a claim that is not current must be refused (I5).
 #pragma once
 
 #include <cstdint>
@@ -22,8 +21,7 @@ class SimRogue final : public SimClient {
  public:
   SimRogue(SimWorld& world, std::string host, std::vector<std::string> managers);
   ~SimRogue() override { shut_down(); }
-  // Stays, renews nothing, takes nothing and ends nothing any more: its claims must end by
-  // themselves although its session lives.
+  // Keeps the session alive but stops taking, renewing and ending claims, which must then expire.
   void retire() { retired_ = true; }
 
  private:

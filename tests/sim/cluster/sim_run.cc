@@ -13,7 +13,7 @@
 namespace baton::sim {
 namespace {
 
-// Names as they are given to Sometimes, here and where things happen.
+// Event names as passed to Sometimes.
 constexpr std::string_view kOften[] = {
     "center grants_unrouted",
     "center shards_declared_offline",
@@ -101,7 +101,7 @@ void count_what_happened(SimWorld& world, const check::Totals& totals) {
   for (const auto& [phrase, times] : world.phrases) sometimes.happened("log: " + phrase, times);
 }
 
-// What the world saw, then what the checkers found.
+// Collects the world's failures, then the checkers' violations.
 void judge_run(const SimWorld& world, const check::History& history, SimVerdict& verdict) {
   const check::LifeTasks life(world.tasks.book);
   check::JudgeOptions options{.quarantine_allowed = world.plan.weights.damage > 0,
@@ -133,7 +133,7 @@ void judge_run(const SimWorld& world, const check::History& history, SimVerdict&
   verdict.totals = judgement.totals;
 }
 
-// What was confirmed in times that nobody may count on becomes unknown.
+// Turns confirmations during uncertain periods into unknown outcomes.
 check::History without_uncertain(const SimWorld& world) {
   if (world.uncertain.empty()) return world.history;
   check::History history;
@@ -178,7 +178,7 @@ std::uint64_t count_crashes(const Sometimes& sometimes) {
 
 }  // namespace
 
-// What makes tasks wait that have their turn, as the daemons have counted it.
+// Uses the daemons' counters to tell whether all shards stayed available.
 bool shards_stayed(const SimWorld& world) {
   return world.plan.life.calm && world.sometimes.count("center shards_declared_offline") == 0 &&
          world.sometimes.count("manager given_back_unreachable") == 0;

@@ -34,7 +34,7 @@ struct SimRunOptions {
 
 SimVerdict run_seed(std::uint64_t seed, const SimRunOptions& options = {});
 
-// What never happened although it should have in so many runs: such runs are no evidence.
+// After this many runs, an expected event that never happened means that coverage is missing.
 inline constexpr std::uint64_t kRunsForOften = 40;
 inline constexpr std::uint64_t kRunsForSeldom = 1000;
 std::vector<std::string> missing_events(const Sometimes& sometimes, std::uint64_t runs);

@@ -11,7 +11,7 @@ namespace {
 
 constexpr std::uint64_t kSeedsTried = 12;  // for each simplification
 
-// The first word tells the checker, or what the world said: "C5", "tasks are still open ..."
+// A violation starts with its checker ("C5") or with the world's message.
 std::string kind_of(const std::string& violation) {
   const std::size_t end = violation.find_first_not_of("0123456789", 1);
   const bool has_number = end != std::string::npos && end > 1 && violation[end] == ' ';
@@ -69,7 +69,7 @@ constexpr struct {
     {"quick-network", [](SimPlan& plan) { plan.network = {20us, 200us}; }},
 };
 
-// The rogues, each kind of fault, those first that fewer runs have, and then the rest.
+// The order is: rogues, each kind of fault (rarer ones first), then the rest.
 std::vector<Simplification> make_simplifications() {
   std::vector<Simplification> all;
   all.push_back({"no-rogues", [](SimPlan& plan) { plan.rogues = 0; }});

@@ -24,7 +24,7 @@ struct Simplification {
 std::span<const Simplification> simplifications();
 // Null when there is none of that name.
 const Simplification* find_simplification(std::string_view name);
-// All of them, one after the other.
+// Returns a function that applies `chosen` in order.
 std::function<void(SimPlan&)> simplified_by(std::vector<const Simplification*> chosen);
 
 struct SimplestRun {
@@ -32,7 +32,7 @@ struct SimplestRun {
   std::vector<const Simplification*> simplified;
   std::string violation;
 };
-// From a seed that goes wrong on. Nothing when it does not. `tell` is called with each step.
+// Shrinks a failing seed and calls `tell` at each step. Returns nullopt if the seed passes.
 std::optional<SimplestRun> shrink(std::uint64_t seed,
                                   const std::function<void(const std::string&)>& tell);
 

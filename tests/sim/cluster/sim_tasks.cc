@@ -7,7 +7,7 @@
 namespace baton::sim {
 namespace {
 
-constexpr std::uint64_t kLatest = 40;       // tasks of which one is chosen
+constexpr std::uint64_t kLatest = 40;       // Choose among this many recent tasks.
 constexpr std::uint64_t kOtherContent = 6;  // one in so many uses of a key
 
 bool percent(std::uint64_t of_hundred, Random& random) { return random.below(100) < of_hundred; }
@@ -64,7 +64,7 @@ void SimTasks::use_key(Wished& wished, SimTime now, Random& random) {
   const auto [at, first] = keyed_.try_emplace(wished.queue + wished.options.key, wished, now);
   if (first || random.one_in(kOtherContent)) return;
   Keyed& used = at->second;
-  // Where few keys are remembered nobody can count on any.
+  // If a queue remembers few keys, any key may have been forgotten.
   const bool over = plan_.key_windows > 0 && now - used.since > kKeyUsed;
   if (over || plan_.forgets_keys(wished.queue)) {
     used = {wished, now};
@@ -82,7 +82,7 @@ void SimTasks::wish_child(Wished& wished, TaskId parent, Token token, Random& ra
     options.priority = 1 + static_cast<std::uint32_t>(random.below(10));
   if (random.one_in(4)) options.max_attempts = 1;
   if (percent(plan_.delays, random)) options.delay = seconds_up_to(2, random);
-  // Keys of their own: behind its parent's one a child would wait for its parent.
+  // Children use separate keys. With its parent's key, a child would wait for its parent.
   if (percent(plan_.order_keys, random)) options.order_key = "c" + std::to_string(random.below(2));
 }
 

@@ -35,24 +35,24 @@ class SimTasks {
 
   SimTasks(const check::History& history, const LifePlan& plan) : book(history), plan_(plan) {}
 
-  // What the plan wants a task to ask for beside its payload. An idempotency key that is in use may
-  // come with the payload and options of its first task, or with other ones.
+  // Draws a task's options according to the plan. A reused idempotency key may come with its first
+  // task's payload and options, or with different ones.
   void wish(Wished& wished, SimTime now, Random& random);
-  // Of a task of a running one.
+  // Draws the options for a child of a running task.
   void wish_child(Wished& wished, TaskId parent, Token token, Random& random);
-  // A copy of a task that exists; false when there is none. `name`: by which its delivery says which
-  // one it is ("<producer>/<number>"), since it has the payload of the other.
+  // Prepares a copy of an existing task, or returns false if there is none. `name`
+  // ("<producer>/<number>") identifies the copy on delivery, since its payload is the original's.
   bool wish_copy(Wished& wished, std::string name, std::uint64_t& content, Random& random);
 
   void exists(TaskId task, std::string queue, std::uint64_t content) {
     known_.push_back({task, std::move(queue), content});
   }
-  // What the calendar says, where it is exact.
+  // Returns the reading of an exact wall clock.
   static WallTime calendar(SimTime at) { return SimClock().wall(at); }
-  // One of the latest; null when there is none.
+  // Returns a recent task, or null if there is none.
   [[nodiscard]] const Known* any_known(Random& random) const;
 
-  // Its claims may end before their lease, and before their holder can have heard.
+  // Marks a task whose claims may end before their lease does, unknown to their holder.
   void ends_early(std::uint64_t producer, std::uint64_t number) {
     early_.emplace(producer, number);
   }
@@ -61,11 +61,11 @@ class SimTasks {
   }
 
   check::LifeBook book;
-  bool any_ends_early = false;  // a queue has such a time for all
-  bool settled = false;         // the operator has decided what was left to decide
+  bool any_ends_early = false;  // A queue has such a timeout for all its tasks.
+  bool settled = false;         // The operator has made all remaining decisions.
 
  private:
-  // Who asks with a key after so long does so for a task of his own: the other may be forgotten.
+  // After this long a key may be forgotten, so reusing it counts as a new task.
   static constexpr Duration kKeyUsed = std::chrono::seconds(20);
 
   struct Keyed {
@@ -73,12 +73,12 @@ class SimTasks {
     SimTime since;
   };
 
-  // What was asked for with a key, or is now.
+  // Reuses the request recorded for a key, or records this one.
   void use_key(Wished& wished, SimTime now, Random& random);
 
   const LifePlan& plan_;
   std::vector<Known> known_;
-  std::map<std::string, Keyed> keyed_;  // by key: of the first who asked
+  std::map<std::string, Keyed> keyed_;  // The first request for each key.
   std::set<std::pair<std::uint64_t, std::uint64_t>> early_;
 };
 

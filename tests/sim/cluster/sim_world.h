@@ -23,7 +23,7 @@ namespace baton::sim {
 
 struct SimFailure {
   std::string what;  // one line
-  TaskId task;       // none: it is about no task
+  TaskId task;       // Unset if no task is involved.
 };
 
 struct SimWorld {
@@ -31,19 +31,19 @@ struct SimWorld {
       : plan(run_plan), scheduler(seed), network(scheduler), tasks(history, plan.life) {
     network.set_quality(plan.network);
     tasks.book.set_clock_error(plan.clock_error_ppm);
-    // Elsewhere nothing can be said of a time of the calendar.
+    // Absolute times can be checked only with exact wall clocks.
     tasks.book.set_calendar_begin(SimTasks::calendar(SimTime(0)));
     tasks.book.set_calendar_spread(plan.life.exact_calendar ? kCalendarSpread : 10'000h);
   }
 
-  // Something that must not happen and is no matter of the history: a daemon that refuses to start,
-  // ... `task`: whose story says more.
+  // Reports a failure that the history cannot show, such as a daemon that refuses to start. `task`
+  // names a task whose history helps to explain it.
   void fail(std::string what, TaskId task = {}) {
     scheduler.trace("world", "FAILED " + what);
     failures.push_back({std::move(what), task});
   }
   void trace(const std::string& what) { scheduler.trace("world", what); }
-  // What was confirmed in this time may be gone with a disk that went back. Nobody may count on it.
+  // Marks a period whose confirmations may have been lost by restoring a disk.
   void make_uncertain(SimTime from, SimTime to) { uncertain.emplace_back(from, to); }
   [[nodiscard]] bool is_uncertain(SimTime asked, SimTime confirmed) const {
     return std::ranges::any_of(uncertain, [=](const auto& span) {
@@ -64,15 +64,16 @@ struct SimWorld {
   Sometimes sometimes;
   std::vector<SimFailure> failures;
   std::vector<std::pair<SimTime, SimTime>> uncertain;
-  // A copy of a directory was registered while its original was cut off: what that had stored and
-  // not reported may have been stored elsewhere since (docs/models, "Where the rules end").
+  // A copy of a directory registered while the original was cut off. Tasks that the original had
+  // stored but not reported may since have been stored elsewhere (docs/models, "Where the rules
+  // end").
   bool copy_took_over = false;
   std::uint64_t items_produced = 0;
   std::uint64_t last_process = 0;
   bool healed = false;  // no more faults; consumers only finish tasks
 };
 
-// One life of a process. What runs on it is destroyed before it.
+// One life of a process. It must outlive the objects that run on it.
 struct SimLife {
   SimLife(SimWorld& world, const std::string& host, const SimClock& clock)
       : loop(world.scheduler, host, clock),

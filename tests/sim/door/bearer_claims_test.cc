@@ -41,7 +41,7 @@ class BearerWorld {
     REQUIRE(world.scheduler.run_until([&] { return value.has_value(); }, 1min));
     return *value;
   }
-  // What `call` tells the callback that it is given.
+  // Returns the value that `call` passes to its callback.
   template <class T, class Call>
   T answer_of(Call call) {
     std::optional<T> value;
@@ -136,7 +136,7 @@ TEST_CASE_METHOD(BearerWorld, "a bearer claim lasts as long as its bearer renews
     CHECK(code_of([&](auto done) { there->renew(claim, done); }) == ErrorCode::kOk);
   }
   CHECK(show(task).started);
-  // Polling is no heartbeat.
+  // Polling does not renew a claim.
   CHECK(tasks_of(wish(1, 2s)).empty());
   CHECK(tasks_of(wish(1, 2500ms)).at(0).expiries == 1);
   CHECK(ack(claim) == ErrorCode::kClaimSuperseded);
@@ -163,7 +163,7 @@ TEST_CASE_METHOD(BearerWorld, "a wish without a wait gets all that was confirmed
   CHECK(take(10).empty());
   for (int i = 0; i < 100; ++i) produce();
   CHECK(take(1000).size() == 100);
-  // Also what the center hears of late.
+  // This also holds when the center is informed late.
   world.network.block(DoorCluster::host(2), "center");
   world.scheduler.after(200ms, [this] { world.network.heal(); });
   produce();

@@ -17,13 +17,13 @@ class DoorCluster {
  public:
   static constexpr std::size_t kManagers = 3;
 
-  // Starts them all.
+  // Starts all daemons.
   explicit DoorCluster(SimWorld& world);
 
   [[nodiscard]] static std::string host(std::size_t i) { return "manager" + std::to_string(i + 1); }
   [[nodiscard]] SimDaemon& center() { return *center_; }
   [[nodiscard]] SimDaemon& manager(std::size_t i) { return *managers_.at(i); }
-  // Of the manager's present life: it expires with that.
+  // The pointer expires when the manager's current life ends.
   [[nodiscard]] std::weak_ptr<http::Door> door(std::size_t i) const { return doors_.at(i); }
 
  private:

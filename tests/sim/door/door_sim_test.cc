@@ -23,7 +23,7 @@ class DoorRun {
     for (std::size_t i = 0; i < kTasks; ++i) soon(kFaultPhase, [this, i] { produce(i); });
     for (int i = 0; i < 4; ++i) poll_for_tasks("worker" + std::to_string(i % 3));
     for (int i = 0; i < 6; ++i) soon(kFaultPhase, [this] { strike(); });
-    // Also what was abandoned: were its door renewing it, it would never come back.
+    // This includes abandoned tasks, which would never return if their door renewed them.
     REQUIRE(run_until([this] {
       return now() > kFaultPhase && confirmed_ == kTasks && completed_ == kTasks && working_ == 0;
     }));
@@ -34,7 +34,7 @@ class DoorRun {
   }
 
   [[nodiscard]] std::uint64_t trace_hash() const { return world_.scheduler.trace_hash(); }
-  std::set<std::string> seen;  // what a set of runs must have met
+  std::set<std::string> seen;  // Events that a set of runs must cover.
 
  private:
   static constexpr std::size_t kTasks = 24;
@@ -175,7 +175,7 @@ class DoorRun {
       --working_;
       CHECK(reply.status == 409);
       CHECK(reply.body.value("code", "") == "claim_superseded");
-      // A release that was repeated finds the claim ended by itself.
+      // A retried release may find that its first attempt ended the claim.
       if (verb != "release") CHECK(now() - held.asked_at > kLease * 9 / 10);
       if (late) seen.insert("late token refused");
     });
@@ -225,7 +225,7 @@ class DoorRun {
   std::size_t inspected_ = 0;
 };
 
-// BATON_SIM_SEED moves the window, BATON_SIM_RUNS widens it.
+// BATON_SIM_SEED sets the first seed and BATON_SIM_RUNS the number of runs.
 TEST_CASE("over HTTP every confirmed task is completed once, whichever daemons die") {
   constexpr std::uint64_t kRuns = 8;
   const std::uint64_t first = testing::number_from_environment("BATON_SIM_SEED", 1);

@@ -15,11 +15,11 @@
 namespace baton::sim {
 
 struct HttpReply {
-  int status = 0;  // 0: none came
+  int status = 0;  // 0 if no response arrived.
   nlohmann::json body = {};
   std::size_t manager = 0;
 
-  // Neither done nor refused: it may or may not have happened.
+  // Returns true if the request was neither completed nor finally refused.
   [[nodiscard]] bool open() const { return status == 0 || status == 429 || status > 501; }
 };
 
@@ -35,11 +35,11 @@ class HttpCallers {
     std::string path;
     nlohmann::json body = {};
   };
-  // Asks one manager, by chance, and hangs up after `patience`.
+  // Asks a random manager and disconnects after `patience`.
   void ask_once(const Request& request, Duration patience, Replied replied);
   // Asks one manager after the other until the reply is not open.
   void ask(const Request& request, Replied replied);
-  // Reads what has come. Called between the events of the world.
+  // Reads pending responses. Call it between simulation events.
   void poll();
 
  private:

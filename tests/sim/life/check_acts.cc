@@ -12,7 +12,7 @@ const char* ending(TaskAction action) {
     case TaskAction::kDiscard:
       return "a discard";
     default:
-      return nullptr;  // not for good
+      return nullptr;  // The action is not final.
   }
 }
 

@@ -3,7 +3,7 @@
 namespace baton::check {
 namespace {
 
-// Why the claim came too early for this one of those it runs after; empty: it did not.
+// Returns why `task` was claimed too early for its dependency `first`, or "" if it was not.
 std::string too_early(const LifeTasks& tasks, const LifeTask& task, const LifeTask& first) {
   const LifeClaim& claim = task.claims.front();
   for (const LifeOperation* proof : first.proofs()) {
@@ -12,7 +12,7 @@ std::string too_early(const LifeTasks& tasks, const LifeTask& task, const LifeTa
   }
   if (task.wish->options.on_failed == FailurePolicy::kIgnore) return "";
   if (first.maybe_acked(claim.at) || first.was_acted(TaskAction::kComplete, claim.at)) return "";
-  // What was cancelled so, or is void, is forgotten, and counts as done.
+  // A cancelled or void task may be forgotten, and then counts as done.
   if (tasks.explains(first.task, FinalState::kDone)) return "";
   return "had not ended well";
 }
@@ -23,7 +23,7 @@ std::vector<Violation> check_after(const LifeTasks& tasks) {
   std::vector<Violation> found;
   for (const auto& [id, task] : tasks.tasks) {
     if (task.wish == nullptr || task.claims.empty()) continue;
-    // Somebody said that it need not wait; what was dead and is redriven does not wait again.
+    // A resumed or redriven task does not wait for its dependencies.
     if (task.was_acted(TaskAction::kResume) || task.was_acted(TaskAction::kRedrive)) continue;
     for (const TaskId before : task.wish->options.after) {
       const LifeTask* first = tasks.find(before);

@@ -6,7 +6,7 @@ std::vector<Violation> check_attempts(const LifeTasks& tasks) {
   std::vector<Violation> found;
   for (const TimedOut& attempt : tasks.book.timed_out()) {
     const LifeTask* task = tasks.find(attempt.task);
-    // A copy has the timeout of the other.
+    // A copy inherits the original's timeout.
     if (task == nullptr || task->wish == nullptr || task->wish->options.retry_of) continue;
     const Millis timeout = task->wish->options.attempt_timeout;
     if (timeout != Millis(0) && attempt.lasted >= timeout) continue;

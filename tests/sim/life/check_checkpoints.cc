@@ -9,7 +9,7 @@ namespace {
 
 struct Saved {
   Token token;
-  std::uint64_t operation;  // those of a claim are asked for, and done, in this order
+  std::uint64_t operation;  // A claim's saves are requested and applied in this order.
   bool sure;
   const std::string* checkpoint;
 };
@@ -28,8 +28,8 @@ std::vector<Saved> saves_of(const LifeTasks& tasks, const LifeTask& task) {
   return saves;
 }
 
-// What a claim with this token may come with: the last that is sure, or one behind that which may
-// have been saved.
+// Returns the checkpoints that this claim may carry: the last confirmed one, and later ones that
+// may have been saved.
 std::set<std::string> possible(const std::vector<Saved>& saves, Token token) {
   std::set<std::string> possible{""};
   for (const Saved& save : saves) {

@@ -5,13 +5,13 @@
 namespace baton::check {
 namespace {
 
-// None: it was to be ready at once.
+// Returns nullopt if the task has no delay or start time.
 std::optional<Duration> earliest_of(const LifeTasks& tasks, const LifeTask& task) {
   if (task.wish == nullptr) return std::nullopt;
   const TaskOptions& options = task.wish->options;
   if (options.not_before.ms != 0)
     return tasks.book.time_of(options.not_before) - tasks.book.calendar_spread();
-  // It counts from when a manager took it, which was not before it was asked for; calendars do not
+  // A delay starts when a manager accepts the task, so not before the request. Wall clocks do not
   // matter.
   if (options.delay > Millis(0)) return task.asked_at + tasks.book.least_of(options.delay);
   return std::nullopt;

@@ -9,7 +9,7 @@ namespace {
 
 using Kind = QueueNote::Kind;
 
-// The shortest that the queue ever had for tasks that state none; none: it never had one.
+// Returns the queue's shortest default of this kind, or nullopt if it never had one.
 std::optional<Millis> shortest_of(const LifeTasks& tasks, const std::string& queue, Kind kind) {
   std::optional<Millis> shortest;
   for (const QueueNote& change : tasks.book.changes()) {
@@ -30,8 +30,8 @@ bool was_purged(const LifeTasks& tasks, const LifeTask& task) {
   });
 }
 
-// It may be dead for what a handler said, or for its children, or what it ran after; a lease is too
-// long for as many attempts to be cut off as are allowed where nobody says a number.
+// Returns true if a nack, a child or a dependency may have killed the task. Leases are too long for
+// a run to reach the default expiry limit.
 bool may_have_failed(const LifeTasks& tasks, const LifeTask& task) {
   if (!task.wish->options.after.empty()) return true;
   if (tasks.was_ever(Kind::kLossLimit, task.wish->queue)) return true;
@@ -41,7 +41,8 @@ bool may_have_failed(const LifeTasks& tasks, const LifeTask& task) {
   });
 }
 
-// The shortest time that is why it ended so; none: there is none, or something else may be why.
+// Returns the shortest time limit that explains this end, or nullopt if there is none or another
+// cause is possible.
 std::optional<Millis> time_of_end(const LifeTasks& tasks, const LifeTask& task, FinalState state) {
   const TaskOptions& options = task.wish->options;
   const std::string& queue = task.wish->queue;
@@ -59,7 +60,7 @@ void check_end(const LifeTasks& tasks, const LifeTask& task, FinalState state, D
   const std::optional<Millis> time = time_of_end(tasks, task, state);
   if (!time) return;
   const Duration was_there = seen - task.asked_at;
-  // The center's own clock may be fast by a twentieth.
+  // The center's clock may be 5% fast.
   if (was_there + kTickCap >= Duration(*time) * 100 / 106) return;
   found.push_back(
       {"L17",
@@ -69,7 +70,8 @@ void check_end(const LifeTasks& tasks, const LifeTask& task, FinalState state, D
        task.task});
 }
 
-// Whether it has its times for itself: a copy has those of the other, a child ends with its parent.
+// Returns true if only the task's own time limits apply. A copy inherits the original's, and a
+// child ends with its parent.
 bool is_its_own(const LifeTask& task) {
   return task.wish != nullptr && !task.wish->options.retry_of && !task.wish->options.parent &&
          !task.was_acted_on();

@@ -10,8 +10,8 @@ namespace {
 
 using Kind = QueueNote::Kind;
 
-// The weights that were stated for each fairness key, by queue and key. The last counts, so that only of
-// a key with one weight can anything be said. Tasks without a key have 1.
+// The weights given for each queue and fairness key. The last one applies, so only keys with a
+// single weight can be checked. Tasks without a key have weight 1.
 using Weights = std::map<std::pair<std::string, std::string>, std::set<std::uint32_t>>;
 
 std::uint32_t weight_of(const TaskOptions& options) {
@@ -28,7 +28,7 @@ Weights all_weights(const LifeTasks& tasks) {
   return weights;
 }
 
-// The tasks of one fairness key of one priority; of the empty key those that have none.
+// The tasks of one fairness key and priority. Tasks without a key use the empty key.
 struct Lane {
   std::uint32_t weight = 1;
   bool has_one_weight = true;
@@ -53,7 +53,7 @@ bool was_picked(const LifeTasks& tasks, const LifeTask& task) {
       task.claims, [&](const LifeClaim& claim) { return tasks.book.was_picked(claim.token); });
 }
 
-// Apart from its fairness key it waits for nothing but its turn.
+// Returns true if only fairness can delay the task.
 bool waits_for_turn(const LifeTask& task) {
   TaskOptions options = task.wish->options;
   options.priority = kPriorityDefault;
@@ -67,14 +67,14 @@ std::size_t granted_between(const Lane& lane, Token after, Token before) {
                                   std::ranges::upper_bound(lane.granted, after));
 }
 
-// From when the task is known to have been in its lane, or that had its last turn, until it is
-// granted itself: no other lane has more turns than its weight says and one, each of which may begin
-// late by one.
+// Checks the period from the task's known arrival in its lane, or the lane's last turn, to its
+// grant. No other lane may exceed its weighted share by more than one turn, each of which may start
+// one late.
 void check_wait(const LifeTasks& tasks, const Level& level, const Lane& own, const LifeTask& task,
                 std::vector<Violation>& found) {
   const Token granted = task.claims.front().token;
   const auto turn = std::ranges::lower_bound(own.granted, granted);
-  Token from(tasks.known_with(task).value() - 1);  // that grant itself passed by it
+  Token from(tasks.known_with(task).value() - 1);  // That grant also overtook the task.
   if (turn != own.granted.begin()) from = std::max(from, *std::prev(turn));
   if (from > granted || !tasks.is_untouched(task, Token(granted.value() - 1))) return;
   for (const auto& [key, lane] : level) {
@@ -98,8 +98,8 @@ std::vector<Violation> check_fairness(const LifeTasks& tasks) {
   if (!tasks.book.shards_stayed()) return found;
   std::map<std::pair<std::string, std::uint32_t>, Level> levels;  // by queue and priority
   const Weights weights = all_weights(tasks);
-  // Queues in which a copy has whatever the other has, or something was granted out of turn: who comes
-  // after that begins behind its lane.
+  // Queues that cannot be checked: a copy inherits unknown options, or a grant out of turn has
+  // shifted a lane's position.
   std::set<std::string> unclear;
   for (const auto& [id, task] : tasks.tasks) {
     if (task.wish == nullptr) continue;

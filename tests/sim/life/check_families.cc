@@ -9,7 +9,7 @@ namespace {
 struct Family {
   const LifeTask* parent = nullptr;
   std::vector<const LifeTask*> children;
-  bool maybe_more = false;  // of some nobody knows whether they exist
+  bool maybe_more = false;  // Some spawns have an unknown outcome.
 };
 
 std::string name(const LifeTask& child) {
@@ -17,7 +17,7 @@ std::string name(const LifeTask& child) {
          baton::to_string(child.wish->options.parent);
 }
 
-// Those that its completion is about: all but the pending ones of other claims.
+// A completion covers all children except the pending ones of other claims.
 bool counts(const LifeTask& child, const LifeOperation& completion) {
   return !child.wish->options.with_completion ||
          child.wish->options.parent_token == completion.token;
@@ -65,7 +65,7 @@ FailurePolicy policy_of(const LifeTasks& tasks, const LifeTask& parent,
   return policy == FailurePolicy::kDefault ? FailurePolicy::kFail : policy;
 }
 
-// What became of the parent in the end, where no operator had a hand in it.
+// Checks the parent's final state, unless an operator intervened.
 void check_end(const LifeTasks& tasks, const Family& family, const LifeOperation& completion,
                std::vector<Violation>& found) {
   const LifeTask& parent = *family.parent;

@@ -5,7 +5,7 @@
 namespace baton::check {
 namespace {
 
-// Whoever had this claim may have given it up: there is nothing to be uncertain about.
+// Returns true if the holder may have given up the claim, so that the attempt is not uncertain.
 bool was_given_up(const LifeTask& task, const LifeClaim& claim, Moment before) {
   return std::ranges::any_of(task.operations, [&](const LifeOperation& operation) {
     if (operation.action != Action::kNack && operation.action != Action::kRelease) return false;
@@ -14,7 +14,7 @@ bool was_given_up(const LifeTask& task, const LifeClaim& claim, Moment before) {
   });
 }
 
-// Somebody may have decided, and not before the claim was granted, that the task goes on.
+// Returns true if an operator may have let the task continue after the claim was granted.
 bool was_decided(const LifeTasks& tasks, const LifeTask& task, const LifeClaim& claim,
                  Moment before) {
   return std::ranges::any_of(task.acts, [&](const ActNote& act) {
@@ -30,7 +30,7 @@ void check_held(const LifeTasks& tasks, const LifeTask& task, const QueueNote& h
   for (std::size_t i = 1; i < task.claims.size(); i++) {
     const LifeClaim& first = task.claims[i - 1];
     const LifeClaim& second = task.claims[i];
-    // So that what became of the first did so while the queue held.
+    // The first claim must have ended while the hold setting applied.
     if (first.token < from || second.at > until || first.token == second.token) continue;
     if (was_given_up(task, first, second.at) || was_decided(tasks, task, first, second.at))
       continue;

@@ -9,18 +9,17 @@ namespace {
 
 struct Key {
   std::string queue;
-  Duration window{0};                  // for which it is remembered
-  std::vector<const Asked*> answered;  // with a task
+  Duration window{0};                  // How long the key is remembered.
+  std::vector<const Asked*> answered;  // Produces that returned a task.
   std::vector<const Asked*> conflicts;
 };
 
-// So many produces with keys came, or may have come, to the queue behind the first that they can have
-// pushed out its key.
+// Returns true if enough keyed produces may have followed `first` to evict its key.
 bool may_be_pushed_out(const LifeTasks& tasks, const Key& key, const Asked& first,
                        const Asked& then) {
   const auto most = tasks.fewest(QueueNote::Kind::kKeyCount, key.queue);
   if (!most) return false;
-  // Which of the two came first to the ledger nobody knows.
+  // Either may have reached the ledger first.
   const Moment until = std::max(first.end, then.end);
   const auto others = std::ranges::count_if(tasks.produces, [&](const Asked& asked) {
     return asked.wish != nullptr && asked.wish->queue == key.queue &&
@@ -62,7 +61,7 @@ void check_key(const LifeTasks& tasks, const std::string& key, const Key& seen,
   }
 }
 
-// What was delivered of a key is the task that its answers name, or at least one and the same.
+// All deliveries for a key must be of one task: the one in the answers, if there are any.
 void check_delivered(const LifeTasks& tasks, std::vector<Violation>& found) {
   std::map<std::pair<std::string, std::string>, const LifeTask*> delivered;
   for (const auto& [id, task] : tasks.tasks) {

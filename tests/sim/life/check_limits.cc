@@ -8,7 +8,7 @@ namespace {
 
 using Claims = std::vector<std::pair<const LifeClaim*, Moment>>;  // and the last proof of each
 
-// The claims of a queue, with how long each was current for certain.
+// Returns a queue's claims, each with the last moment at which it was certainly current.
 Claims claims_of(const LifeTasks& tasks, const std::string& queue) {
   Claims claims;
   for (const auto& [id, task] : tasks.tasks) {
@@ -32,7 +32,7 @@ std::vector<Violation> check_limits(const LifeTasks& tasks) {
     const Claims claims = claims_of(tasks, limit.queue);
     for (const auto& [claim, proof] : claims) {
       if (claim->token < later || claim->at > end) continue;
-      // Those that were granted before it and are proven after it.
+      // Count the claims granted before this one and still current after it.
       const auto beside = std::ranges::count_if(claims, [&](const auto& other) {
         return other.first->token < claim->token && other.second > claim->at;
       });

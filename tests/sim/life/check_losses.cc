@@ -14,7 +14,7 @@ void check_task(const LifeTasks& tasks, const LifeTask& task, const QueueNote& l
   for (std::size_t i = 1; i < task.claims.size(); i++) {
     const LifeClaim& before = task.claims[i - 1];
     const LifeClaim& claim = task.claims[i];
-    // So that what was cut off last was cut off while the limit held.
+    // The last expiry must have occurred while the limit applied.
     if (before.token < from || claim.at > until) continue;
     const std::uint32_t lost = lost_before(tasks, claim.token);
     if (lost < limit.value || lost == lost_before(tasks, before.token)) continue;

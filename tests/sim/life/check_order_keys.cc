@@ -8,7 +8,7 @@ namespace {
 
 using Line = std::vector<const LifeTask*>;  // the tasks of one key
 
-// By token: a grant of the key was made while an older claim of it was current.
+// Reports a grant made while an older claim (by token) of the same key was current.
 void check_alone(const std::string& key, const LifeTask& older, const LifeTask& newer,
                  std::vector<Violation>& found) {
   for (const LifeOperation* proof : older.proofs()) {
@@ -25,8 +25,9 @@ void check_alone(const std::string& key, const LifeTask& older, const LifeTask& 
   }
 }
 
-// The ledger knew of the first when the second was asked for. That is so of whatever names a key, and
-// what is confirmed before; in an ordered queue only where its manager can have confirmed nothing else.
+// Returns true if the ledger knew `first` when `second` was requested. For a task with a key, an
+// earlier confirmation proves that. In an ordered queue it does only if the manager knew of the
+// ordering.
 bool was_first(const LifeTasks& tasks, const LifeTask& first, const LifeTask& second) {
   if (first.confirmed > second.asked) return false;
   if (tasks.was_known(first, second.asked)) return true;
@@ -48,7 +49,7 @@ void check_turn(const LifeTasks& tasks, const std::string& key, const LifeTask& 
                    second.task});
 }
 
-// It enters the line when it is born, not when it is confirmed.
+// Such a child joins its series when its parent is acked, not when it is confirmed.
 bool enters_late(const LifeTask& task) { return task.wish->options.with_completion; }
 
 }  // namespace

@@ -5,8 +5,8 @@
 namespace baton::check {
 namespace {
 
-// From when the pause was confirmed until something may have ended it; empty where an older resume
-// of the queue may still have come behind it. Another pause that ends by itself ends this one, too.
+// The period from a pause's confirmation until it may have ended. It is empty if an older resume
+// may have been applied later. A timed pause also ends this one.
 struct Rest {
   Moment begin = 0;
   Moment end = 0;

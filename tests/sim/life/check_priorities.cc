@@ -5,14 +5,14 @@ namespace {
 
 using Kind = QueueNote::Kind;
 
-// While a queue lets no priority give way.
+// A period during which a queue has ageing disabled.
 struct Strict {
   const std::string& queue;
   Token from;
   Moment until = 0;
 };
 
-// Nothing stood between it and a grant but its turn.
+// Returns the tasks that waited only for their turn.
 std::vector<const LifeTask*> those_in_turn(const LifeTasks& tasks, const std::string& queue) {
   std::vector<const LifeTask*> waiting;
   for (const auto& [id, task] : tasks.tasks) {
@@ -22,7 +22,7 @@ std::vector<const LifeTask*> those_in_turn(const LifeTasks& tasks, const std::st
   return waiting;
 }
 
-// Whoever got the other could have had this one.
+// Returns true if the consumer that got `other` could have received `task`.
 bool was_in_reach(const LifeTasks& tasks, const LifeTask& task, const LifeClaim& other) {
   if (tasks.known_with(task) > other.token) return false;
   return task.task.shard() == other.task.shard() || tasks.book.shards_stayed();
@@ -40,7 +40,7 @@ const LifeTask* passed_by(const LifeTasks& tasks, const std::vector<const LifeTa
 void check_strict(const LifeTasks& tasks, const Strict& strict, std::vector<Violation>& found) {
   const std::vector<const LifeTask*> waiting = those_in_turn(tasks, strict.queue);
   for (const auto& [id, task] : tasks.tasks) {
-    // A copy has the priority of the other.
+    // A copy inherits the original's priority.
     if (task.wish == nullptr || task.wish->queue != strict.queue || task.wish->options.retry_of)
       continue;
     for (const LifeClaim& claim : task.claims) {
@@ -65,7 +65,7 @@ std::vector<Violation> check_priorities(const LifeTasks& tasks) {
   std::vector<Violation> found;
   for (const QueueNote& change : tasks.book.changes()) {
     if (change.kind != Kind::kAgeing || !change.ok || change.value != 0) continue;
-    // One key for all leaves no choice.
+    // An ordered queue ignores priorities.
     if (tasks.was_ever(Kind::kOrdered, change.queue)) continue;
     const Moment until = tasks.holds_until(change);
     check_strict(tasks, {change.queue, tasks.granted_after(change.end), until}, found);

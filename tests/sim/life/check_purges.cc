@@ -3,8 +3,8 @@
 namespace baton::check {
 namespace {
 
-// It was ready, delayed or blocked: somebody must have decided about it, or its parent's claim have
-// ended, to make it so only later.
+// Returns true if the task was ready, delayed or blocked throughout. Only an action or the end of
+// its parent's claim could have put it in such a state later.
 bool waited_all_along(const LifeTasks& tasks, const LifeTask& task, Token until) {
   return !task.wish->options.parent && !task.was_acted_on() && tasks.is_untouched(task, until);
 }

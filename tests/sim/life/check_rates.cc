@@ -7,10 +7,10 @@
 namespace baton::check {
 namespace {
 
-// The center's own clock may be wrong by up to a twentieth.
+// The center's clock may be off by up to 5%.
 constexpr double kFastClock = 1.06;
 
-// A grant, between the moments between which it must have been made.
+// A grant, with bounds on when it was made.
 struct Begun {
   const LifeClaim* claim = nullptr;
   const std::string* queue = nullptr;
@@ -18,8 +18,8 @@ struct Begun {
   Duration latest{0};
 };
 
-// All of a run, in their order: none is earlier than what a task before it was asked for, or later
-// than one behind it was delivered.
+// Returns all grants in order. A grant follows the produces of all earlier grants and precedes the
+// deliveries of all later ones.
 std::vector<Begun> all_begun(const LifeTasks& tasks) {
   static const std::string kNoQueue;
   std::vector<Begun> begun;
@@ -36,8 +36,8 @@ std::vector<Begun> all_begun(const LifeTasks& tasks) {
   return begun;
 }
 
-// A tenth of a second or one claim may have been saved up before, and again by a tick that counts
-// what was before.
+// Allows a burst of 100 ms or one claim twice: once saved up, and once from a tick that covers
+// earlier time.
 double allowed(std::uint64_t rate, Duration length) {
   const double saved_up = std::max(1.0, static_cast<double>(rate) / 10);
   const double seconds = std::chrono::duration<double>(length).count();

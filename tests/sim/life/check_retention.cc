@@ -7,7 +7,7 @@
 namespace baton::check {
 namespace {
 
-// Those that may have had children: acked, they are done when these are.
+// Returns the tasks that may have children. After an ack they finish only when their children do.
 std::set<TaskId> parents_of(const LifeTasks& tasks) {
   std::set<TaskId> parents;
   for (const Asked& produce : tasks.produces) {
@@ -17,14 +17,14 @@ std::set<TaskId> parents_of(const LifeTasks& tasks) {
   return parents;
 }
 
-// Certainly done before the other was.
+// Returns true if `task` was certainly done before `completion`.
 bool was_done_before(const LifeTask& task, const LifeOperation& completion) {
   const LifeOperation* own = task.completion();
   return own != nullptr && own->end < completion.begin;
 }
 
-// Of the queue's tasks, those that may have been finished after this one: all but those that certainly
-// were before, and one for each produce that nobody was told the outcome of.
+// Counts the queue's tasks that may have finished after this one, including produces with unknown
+// outcomes.
 std::uint64_t later_ends(const LifeTasks& tasks, const LifeTask& task,
                          const LifeOperation& completion, const std::set<TaskId>& parents) {
   const auto is_of_queue = [&task](const Wish* wish) {

@@ -3,7 +3,7 @@
 namespace baton::check {
 namespace {
 
-// Why it is no end that the task can have had when it was told; empty: it is one.
+// Returns why the reported end was impossible at that time, or "" if it was possible.
 std::string no_end(const LifeTasks& tasks, const LifeTask& task, const ToldEnd& told) {
   switch (told.state) {
     case FinalState::kDone:
@@ -21,7 +21,7 @@ std::string no_end(const LifeTasks& tasks, const LifeTask& task, const ToldEnd& 
   }
 }
 
-// What shows that it had not ended, or not so; empty: nothing.
+// Returns evidence that the task had not ended as reported, or "" if there is none.
 std::string not_over(const LifeTasks& tasks, const LifeTask& task, const ToldEnd& told) {
   const bool may_go_on = told.state == FinalState::kDead && task.was_acted(TaskAction::kRedrive);
   if (may_go_on) return "";
@@ -33,7 +33,7 @@ std::string not_over(const LifeTasks& tasks, const LifeTask& task, const ToldEnd
     return "token " + std::to_string(task.claims.back().token.value()) + " was granted after that";
   for (const LifeLook& look : task.looks) {
     if (look.begin < told.at || look.state == told.state) continue;
-    // What is finished and has no row looks so, however it ended.
+    // A finished task without a row appears done, however it ended.
     if (look.state == FinalState::kDone && tasks.explains(task.task, FinalState::kDone)) continue;
     if (told.state == FinalState::kDead && task.was_acted_on()) continue;
     return "it was " + std::string(to_string(look.state)) + " after that";

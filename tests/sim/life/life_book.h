@@ -1,8 +1,8 @@
-// LifeBook: what the programs and operators of a run asked of the life of tasks, beside its History.
+// LifeBook: records a run's life cycle requests, complementing its History.
 //
-// A history says who had which task when. What was wished for a task (a delay, keys, relations), what
-// was saved with it, and what an operator did to it or to its queue stands here, tied to the history
-// by the numbers of its operations and by moments. The checkers (life_checkers.h) read both.
+// The history records who held which task when. The book adds task options, checkpoints and
+// operator actions, linked to the history by operation numbers and moments. The checkers
+// (life_checkers.h) read both.
 #pragma once
 
 #include <cstdint>
@@ -19,19 +19,18 @@
 
 namespace baton::check {
 
-// A place in the order of a run: event i of the history is at 2i + 1, what stands in the book
-// between the events before and after it.
+// A position in a run. History event i is at 2i + 1, and book entries fall between events.
 using Moment = std::uint64_t;
 inline constexpr Moment kNever = UINT64_MAX;
 
-// What was asked for with a produce.
+// The parameters of a produce.
 struct Wish {
   std::string queue;
   TaskOptions options;
   std::uint64_t content = 0;
-  ErrorCode answer = ErrorCode::kUnavailable;  // of one that has ended
+  ErrorCode answer = ErrorCode::kUnavailable;  // Valid once the produce has ended.
   bool duplicate = false;
-  bool asked_one = false;  // of all managers, so that it was that of its task's shard
+  bool asked_one = false;  // Only the manager of the task's shard was asked.
 };
 
 // One action on one task.
@@ -39,17 +38,17 @@ struct ActNote {
   TaskAction action = TaskAction::kCancel;
   TaskId task;
   Moment begin = 0;
-  Moment end = kNever;              // no answer: it may have its effect at any time
-  std::optional<ErrorCode> code{};  // of the answer; none: it may have had its effect
+  Moment end = kNever;              // If unanswered, it may take effect at any time.
+  std::optional<ErrorCode> code{};  // Unset if the outcome is unknown.
 
   [[nodiscard]] bool ok() const { return code == ErrorCode::kOk; }
 };
 
-// One change of one queue. Those of a queue are asked for one after the other.
+// A change to a queue. The changes to one queue are requested sequentially.
 struct QueueNote {
   enum class Kind : std::uint8_t {
     kPause,
-    kResume,  // also a pause that ends by itself: from when it was asked for
+    kResume,  // also a timed pause, from the time of its request
     kPurge,
     kOrdered,       // from now on
     kTimeToLive,    // of tasks that state none: `value` seconds
@@ -57,17 +56,17 @@ struct QueueNote {
     kLimit,         // of claims at once: `value`; 0: none
     kKeyLimit,      // of claims at once of one fairness key: `value`; 0: none
     kRate,          // claims begun in a second: `value`; 0: no limit
-    kAgeing,        // `value`; 0: a priority never gives way
+    kAgeing,        // `value`; 0: strict priorities
     kLossLimit,     // attempts cut off until a task is dead: `value`
     kKeyWindow,     // how long an idempotency key is remembered: `value` seconds
     kKeyCount,      // how many idempotency keys are remembered: `value`
     kKeepCount,     // how many finished tasks are kept: `value`
-    kHold,          // 1: what was cut off waits for a person; 0: it does not
+    kHold,          // 1: uncertain tasks are held; 0: they are not
   };
   std::string queue;
   Kind kind = Kind::kPause;
   std::uint64_t value = 0;
-  Duration until{0};  // a pause that ends by itself: not before this; 0: it does not
+  Duration until{0};  // The earliest end of a timed pause; otherwise 0.
   Moment begin = 0;
   Moment end = kNever;
   bool ok = false;
@@ -75,14 +74,14 @@ struct QueueNote {
       false;  // it was answered before the center would have given up waiting for managers
 };
 
-// How many tasks a queue had ever had, as somebody was told who asked; promptly, as above.
+// A queue's total of created tasks, from a prompt answer (see above).
 struct QueueLook {
   std::string queue;
   Moment begin = 0;
   std::uint64_t created = 0;
 };
 
-// The end of a task as somebody was told it who had waited for it.
+// A task's end as reported to a waiting client.
 struct ToldEnd {
   TaskId task;
   FinalState state = FinalState::kNotFound;
@@ -90,14 +89,14 @@ struct ToldEnd {
   Duration time{0};
 };
 
-// An attempt that its timeout ended, as the history of its task tells it: by the ledger's own clock.
+// An attempt that timed out according to the task's history, measured by the ledger's clock.
 struct TimedOut {
   TaskId task;
   Token token;
   Millis lasted{0};
 };
 
-// Somebody looked for the result of a task that was acked with one, and it is not kept.
+// A lookup that found no result for a task that was acked with one.
 struct LostResult {
   TaskId task;
   Moment at = 0;
@@ -109,7 +108,7 @@ class LifeBook {
 
   [[nodiscard]] Moment now() const { return 2 * history_.events().size(); }
 
-  // `operation`: of the history.
+  // `operation` is the produce's number in the history.
   void wished(std::uint64_t operation, std::string queue, TaskOptions options,
               std::uint64_t content = 0) {
     wishes_[operation] = {
@@ -120,7 +119,7 @@ class LifeBook {
     wish.answer = code;
     wish.duplicate = duplicate;
   }
-  // No other manager than the one that answered was ever asked for it.
+  // Records that the produce was sent only to the manager that answered.
   void asked_one(std::uint64_t operation) {
     if (const auto wish = wishes_.find(operation); wish != wishes_.end())
       wish->second.asked_one = true;
@@ -132,7 +131,7 @@ class LifeBook {
     handed_[token] = std::move(checkpoint);
     expiries_[token] = expiries;
   }
-  // The claim was asked for by the task's name: it has no turn to wait for.
+  // Records a claim that was requested for a specific task and so skips the queue order.
   void picked(Token token) { picked_.insert(token); }
   void told_end(TaskId task, FinalState state, Duration time) {
     told_ends_.push_back({task, state, now(), time});
@@ -143,12 +142,12 @@ class LifeBook {
   void lost_result(TaskId task) { lost_results_.push_back({task, now()}); }
   void acked(std::uint64_t operation, FailurePolicy policy) { policies_[operation] = policy; }
 
-  // Returns the number to end it with.
+  // Returns the number to pass to acted().
   std::size_t act(TaskAction action, TaskId task) {
     acts_.push_back({.action = action, .task = task, .begin = now()});
     return acts_.size() - 1;
   }
-  // A code that leaves open whether it happened is noted as none.
+  // Pass nullopt if the outcome is unknown.
   void acted(std::size_t number, std::optional<ErrorCode> code) {
     acts_[number].end = now();
     acts_[number].code = code;
@@ -167,14 +166,13 @@ class LifeBook {
   void looked_at(QueueLook look) { queue_looks_.push_back(std::move(look)); }
   // The calendars of the daemons were at most this far apart.
   void set_calendar_spread(Duration spread) { calendar_spread_ = spread; }
-  // The clocks that lengths are measured by ran at most this much too fast.
+  // Sets how fast the clocks that measure durations may have run.
   void set_clock_error(std::int64_t ppm) { clock_error_ppm_ = ppm; }
-  // A calendar that was set had to tell how much time passed: nothing can be said of a length.
+  // Disables duration checks, because elapsed time was taken from a wall clock that had been set.
   void set_lengths_unknown() { clock_error_ppm_ = 1'000'000; }
-  // What the calendar says when the run begins.
+  // Sets the calendar time at the start of the run.
   void set_calendar_begin(WallTime begin) { calendar_begin_ = begin; }
-  // No shard was ever away, or out of reach for a manager: whatever the ledger had heard of could be
-  // granted to anybody.
+  // Records that all shards stayed reachable, so that any known task could go to any consumer.
   void set_shards_stayed(bool stayed) { shards_stayed_ = stayed; }
 
   [[nodiscard]] const History& history() const { return history_; }
@@ -186,12 +184,12 @@ class LifeBook {
   [[nodiscard]] const std::vector<QueueNote>& changes() const { return changes_; }
   [[nodiscard]] const std::vector<QueueLook>& queue_looks() const { return queue_looks_; }
   [[nodiscard]] Duration calendar_spread() const { return calendar_spread_; }
-  // What was to last so long did so for at least this. Several clocks round down by up to a
-  // millisecond each.
+  // Returns the least real duration of a nominal `length`. Several clocks each round down by up to
+  // 1 ms.
   [[nodiscard]] Duration least_of(Millis length) const {
     return Millis(length.count() * (1'000'000 - clock_error_ppm_) / 1'000'000 - 5);
   }
-  // The moment of the run at which the calendar says this, but for its spread.
+  // Converts calendar time to time in the run, ignoring the clocks' spread.
   [[nodiscard]] Duration time_of(WallTime calendar) const {
     return Millis(calendar.ms - calendar_begin_.ms);
   }

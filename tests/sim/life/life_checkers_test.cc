@@ -1,5 +1,4 @@
-// Every checker of the life cycle finds the wrong history that is planted for it, and is silent on
-// the right one.
+// Tests that each life cycle checker rejects a wrong history and accepts a correct one.
 #include "tests/sim/life/life_checkers.h"
 
 #include <string>

@@ -1,4 +1,4 @@
-// What a checker finds in a LifeStory, for tests.
+// Test helpers that run a checker on a LifeStory.
 #pragma once
 
 #include <string>
@@ -13,7 +13,7 @@ namespace baton::check {
 
 using Check = std::vector<Violation> (*)(const LifeTasks&);
 
-// The one violation that is expected, for its words.
+// Expects exactly one violation and returns its text.
 inline std::string only(const LifeStory& story, Check check) {
   const std::vector<Violation> found = check(LifeTasks(story.book));
   REQUIRE(found.size() == 1);

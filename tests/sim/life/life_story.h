@@ -12,7 +12,7 @@ namespace baton::check {
 
 class LifeStory {
  public:
-  // A produce that has no answer yet. `number` names it, and what it becomes.
+  // Adds an unanswered produce. `number` identifies both the produce and its task.
   std::uint64_t wish(std::uint64_t number, TaskOptions options, std::uint64_t content = 7) {
     Event event = make(Action::kProduce, 100);
     event.producer = 1;
@@ -92,13 +92,13 @@ class LifeStory {
     book.changed(number, true);
     return *this;
   }
-  // A task that waits for the ledger, of which only its own manager was asked.
+  // Adds a produce that waits for the ledger and was sent to only one manager.
   LifeStory& waited(std::uint64_t task) {
     const std::uint64_t operation = wish(task, {.order_key = "z"});
     book.asked_one(operation);
     return confirmed(operation, task);
   }
-  // Somebody who waited for it.
+  // Reports the task's end to a waiting client.
   LifeStory& told(std::uint64_t task, FinalState state) {
     book.told_end(TaskId(task), state, now_);
     return *this;
@@ -125,7 +125,7 @@ class LifeStory {
     event.process = process;
     return event;
   }
-  // Something happens elsewhere, so that a beginning and its end are two moments.
+  // Adds an unrelated event, so that a request and its answer get different moments.
   void look_away() { history_.note(make(Action::kState, 1)); }
 };
 

@@ -140,7 +140,7 @@ void LifeTasks::collect() {
   }
 }
 
-// A task is known by the answer to its produce, or by what its delivery says that it is.
+// A task is identified by the answer to its produce or by the name in its delivery.
 void LifeTasks::add_claims(const std::vector<LifeClaim>& claims,
                            const std::map<TaskId, Item>& items) {
   std::map<std::pair<std::uint64_t, std::uint64_t>, const Asked*> first;  // by item
@@ -199,7 +199,8 @@ const LifeTask* LifeTasks::find(TaskId task) const {
 }
 
 const std::string* LifeTasks::order_key(const LifeTask& task) const {
-  if (task.wish == nullptr || task.wish->options.retry_of) return nullptr;  // it has the other's
+  // A copy inherits its key.
+  if (task.wish == nullptr || task.wish->options.retry_of) return nullptr;
   if (!task.wish->options.order_key.empty()) return &task.wish->options.order_key;
   return ordered_since(task.wish->queue) < task.asked ? &task.wish->options.order_key : nullptr;
 }
@@ -248,7 +249,7 @@ Token LifeTasks::granted_before(Moment moment) const {
   const auto later =
       std::ranges::lower_bound(newest_, moment, {}, &std::pair<Moment, Token>::first);
   if (later != newest_.begin()) return std::prev(later)->second;
-  // The one before the first of all.
+  // Find the token that precedes the very first one.
   constexpr std::uint64_t kCounter = (std::uint64_t{1} << 52) - 1;
   return seen_.empty() ? Token() : Token(seen_.front().value() & ~kCounter);
 }
@@ -292,7 +293,7 @@ Duration LifeTasks::key_window(const std::string& queue) const {
     if (change.kind == QueueNote::Kind::kKeyWindow && change.queue == queue)
       window = std::min<Duration>(window, std::chrono::seconds(change.value));
   }
-  return window * 100 / 106;  // the center's own clock may be fast by a twentieth
+  return window * 100 / 106;  // The center's clock may be 5% fast.
 }
 
 bool LifeTasks::was_ever(QueueNote::Kind kind, const std::string& queue) const {
@@ -306,13 +307,13 @@ bool LifeTasks::queue_may_cancel(const LifeTask& task) const {
   if (task.wish == nullptr) return false;
   if (task.wish->options.time_to_live > Millis(0)) return true;
   if (task.wish->options.retry_of) {
-    // A copy has the times of the other.
+    // A copy inherits the original's time limits.
     const LifeTask* original = find(task.wish->options.retry_of);
     if (original == nullptr || queue_may_cancel(*original)) return true;
   }
   return std::ranges::any_of(book.changes(), [&](const QueueNote& change) {
     if (change.queue != task.wish->queue) return false;
-    // What is only asked for after a purge was confirmed is none of its business.
+    // A purge does not affect tasks requested after it was confirmed.
     if (change.kind == QueueNote::Kind::kPurge) return task.asked < change.end;
     return change.kind == QueueNote::Kind::kTimeToLive;
   });
@@ -338,7 +339,7 @@ bool LifeTasks::explains(TaskId id, FinalState state) const {
   switch (state) {
     case FinalState::kCancelled:
       return forgotten || task->was_acted(TaskAction::kCancel);
-    case FinalState::kDone:  // what is finished and has no row looks so, however it ended
+    case FinalState::kDone:  // A finished task without a row appears done, however it ended.
       return forgotten || task->was_acted(TaskAction::kComplete) || may_be_void(*task);
     case FinalState::kOther:
       return may_be_void(*task);

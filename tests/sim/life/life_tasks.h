@@ -1,4 +1,4 @@
-// LifeTasks: a history and its book, sorted by task: what the checkers of the life cycle go through.
+// LifeTasks: a history and its book, indexed by task for the life cycle checkers.
 #pragma once
 
 #include <algorithm>
@@ -24,14 +24,14 @@ struct Asked {
   Duration begin_at{0};
   Duration end_at{0};
   Outcome outcome = Outcome::kUnknown;
-  TaskId task;  // ok
+  TaskId task;  // Set on success.
   const Wish* wish = nullptr;
 };
 
 struct LifeClaim {
   TaskId task;
   Token token;
-  Moment at = 0;  // it was granted before
+  Moment at = 0;  // The delivery; the grant was earlier.
   Duration time{0};
 };
 
@@ -65,21 +65,20 @@ struct LifeTask {
   std::vector<LifeLook> looks;
   std::vector<ActNote> acts;
 
-  // Asked for before `before`, and not refused.
+  // Returns true if the action was requested before `before` and not refused.
   [[nodiscard]] bool was_acted(TaskAction action, Moment before = kNever) const;
   [[nodiscard]] bool was_acted_on() const {
     return std::ranges::any_of(acts, [](const ActNote& act) { return !act.code || act.ok(); });
   }
-  // The ack that ended this claim, as far as was told: accepted, and none of that token was asked
-  // for before. Null: none.
+  // Returns the accepted ack that was the first one sent for its token, or null.
   [[nodiscard]] const LifeOperation* completion() const;
-  // An ack that was not refused was asked for before.
+  // Returns true if an ack was requested before `before` and not refused.
   [[nodiscard]] bool maybe_acked(Moment before, Token token = {}) const;
-  // Accepted, and proof that the claim was current when it was asked for. (An ack that follows one of
-  // the same claim may be the echo of what is done.)
+  // Returns the accepted operations that prove their claim was current. A repeated ack proves
+  // nothing, since it may only echo the first.
   [[nodiscard]] std::vector<const LifeOperation*> proofs() const;
   [[nodiscard]] FinalState last_state() const;
-  // It asked for nothing but its priority: it waits for nothing but its turn.
+  // Returns true if the task has no option but a priority, and so waits only for its turn.
   [[nodiscard]] bool is_plain() const;
 };
 
@@ -87,39 +86,38 @@ struct LifeTasks {
   explicit LifeTasks(const LifeBook& book);
 
   [[nodiscard]] const LifeTask* find(TaskId task) const;
-  // The ordering key by which it goes, if it has one: that it named, or that of its ordered queue.
+  // Returns the task's own ordering key, that of its ordered queue, or null.
   [[nodiscard]] const std::string* order_key(const LifeTask& task) const;
-  // The smallest token of which it is known that it was granted after `moment`, since its task was
-  // only asked for then: whatever has a larger one was granted later still.
+  // Returns the smallest token certainly granted after `moment`, because its task was requested
+  // after then. Larger tokens were granted later still.
   [[nodiscard]] Token granted_after(Moment moment) const;
-  // The smallest token of which it is known that the ledger had heard of the task when it was
-  // granted: those of a shard become known in their order.
+  // Returns the smallest token at whose grant the ledger certainly knew the task. The ledger learns
+  // of a shard's tasks in order.
   [[nodiscard]] Token known_with(const LifeTask& task) const;
-  // The ledger had heard of the task by then: it said so itself, or had heard of one behind it in its
-  // shard.
+  // Returns true if by `at` the ledger had shown that it knew the task or a later one of its shard.
   [[nodiscard]] bool was_known(const LifeTask& task, Moment at) const;
-  // The manager of this shard had heard by then of every setting that had been confirmed before
-  // `since`: it was asked later for a task that waits for the ledger, and has told what that answered.
-  // What the center tells a manager comes in one order.
+  // Returns true if by `at` the shard's manager knew every setting confirmed before `since`. The
+  // proof is a later produce for which it relayed the ledger's verdict, since the center's messages
+  // arrive in order.
   [[nodiscard]] bool had_heard(ShardId shard, Moment since, Moment at) const;
-  // The task was delivered, and had not been granted to anybody before this token was, not even to
-  // somebody who never said so: tokens have no gaps, and all that may have been its own were seen.
+  // Returns true if the task was delivered but had no grant, even an unobserved one, before this
+  // token. Tokens have no gaps, so it suffices to have seen all candidates.
   [[nodiscard]] bool is_untouched(const LifeTask& task, Token before) const;
   // All tokens between these two were seen in deliveries.
   [[nodiscard]] bool saw_all_between(Token after, Token before) const;
-  // The smallest value that the queue was ever given by a change of this kind; none: there is none.
+  // Returns the smallest value that a change of this kind gave the queue, if any.
   [[nodiscard]] std::optional<std::uint64_t> fewest(QueueNote::Kind kind,
                                                     const std::string& queue) const;
-  // How long the queue remembers a key at least, by the world's time.
+  // Returns the least world time for which the queue remembers a key.
   [[nodiscard]] Duration key_window(const std::string& queue) const;
-  // Until when the change that was confirmed held; no later than its end where an older one of its
-  // kind may still have come behind it.
+  // Returns until when a confirmed change applied. That is at most its own end if an older change
+  // of its kind may have been applied later.
   [[nodiscard]] Moment holds_until(const QueueNote& change) const;
-  // From when the queue is known to have been ordered; kNever: it is not.
+  // Returns when the queue certainly became ordered, or kNever.
   [[nodiscard]] Moment ordered_since(const std::string& queue) const;
-  // Whether anything of this kind, but what changes nothing, was ever asked of the queue.
+  // Returns true if a change of this kind, other than a no-op, was ever requested for the queue.
   [[nodiscard]] bool was_ever(QueueNote::Kind kind, const std::string& queue) const;
-  // Whether something in the book is why the task ended so (Explained, checkers.h).
+  // Returns true if the book explains this final state (see Explained in checkers.h).
   [[nodiscard]] bool explains(TaskId task, FinalState state) const;
 
   const LifeBook& book;
@@ -133,7 +131,7 @@ struct LifeTasks {
   // The largest token that is known to have been granted before.
   [[nodiscard]] Token granted_before(Moment moment) const;
   [[nodiscard]] bool queue_may_cancel(const LifeTask& task) const;
-  // It came with a completion that nobody was told to be accepted.
+  // Returns true if the task came with a completion that was never confirmed.
   [[nodiscard]] bool may_be_void(const LifeTask& task) const;
 
   std::vector<Token> seen_;                       // sorted

@@ -1,5 +1,5 @@
-// The checkers of turns, rates and ends (L10 ...) find the wrong history that is planted for them, and
-// are silent on the right one. Tokens begin at 1: whatever lies below the first would be unseen.
+// Tests that the checkers from L10 on reject wrong histories and accept correct ones. Tokens start
+// at 1, since any lower token would count as an unseen grant.
 #include <cstdint>
 #include <string>
 #include <utility>
@@ -54,7 +54,7 @@ TEST_CASE("L10 asks nothing of a task that may have been granted unseen, or not 
   LifeStory unseen;
   unseen.changed(Kind::kAgeing, 0).task(1, urgent(9)).task(2, urgent(1)).done(2, 2).done(1, 3);
   CHECK(silent(unseen));
-  // Nothing behind it was granted: the ledger may not have heard of it.
+  // No later task was granted, so the ledger may not know this one.
   LifeStory unknown;
   unknown.changed(Kind::kAgeing, 0).task(1, urgent(1)).task(2, urgent(9)).done(1, 1).done(2, 2);
   CHECK(silent(unknown));
@@ -156,7 +156,7 @@ TEST_CASE("L12 asks nothing of what the ledger may not have known, or somebody m
 
 // ---- L13 ------------------------------------------------------------------------------------------
 
-// Of `passed` tasks of key "b" that are granted while one of "a" waits.
+// Grants `passed` tasks of key "b" while a task of key "a" waits.
 struct Neighbours : LifeStory {
   Neighbours(std::uint64_t passed, std::uint32_t weight, bool stayed = true) {
     book.set_shards_stayed(stayed);
@@ -326,7 +326,7 @@ TEST_CASE("L16 asks nothing of what was granted before the queue held, or after 
 
 // ---- L17 ------------------------------------------------------------------------------------------
 
-// Task 1 is seen to have ended so after so long.
+// Task 1 is observed in the given final state after the given time.
 struct Ended : LifeStory {
   Ended(TaskOptions options, FinalState state, Millis after) {
     task(1, std::move(options)).wait(after).seen(1, state);

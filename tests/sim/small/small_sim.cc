@@ -77,7 +77,7 @@ class SmallSim {
     scheduler_.run_for(1ms);
   }
 
-  // What the ledger must keep within bounds however it is lied to (R10).
+  // Samples the ledger's resources, which must stay bounded whatever clients send.
   void sample() {
     const center::LedgerTotals totals = center_.ledger().totals();
     const Duration now = scheduler_.now();

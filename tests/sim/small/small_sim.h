@@ -1,9 +1,8 @@
-// The small simulation: the real ledger and real payload logs, with nothing in between but this
-// driver.
+// The small simulation: the real ledger and real payload logs, connected only by this driver.
 //
-// Where whole clusters (tests/sim/cluster) reach the ledger only through honest managers, here it
-// also hears old tokens, foreign sessions and repetitions; and since its grants are seen in its own
-// order, C2 is exact.
+// Whole clusters (tests/sim/cluster) reach the ledger only through correct managers. Here it also
+// receives old tokens, foreign sessions and duplicates. Grants are observed in ledger order, so C2
+// is exact.
 #pragma once
 
 #include <cstdint>

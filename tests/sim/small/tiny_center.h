@@ -16,7 +16,7 @@ class TinyCenter {
  public:
   TinyCenter();
 
-  // One entry with these batches, durable before anybody sees its effects.
+  // Applies the batches as one entry, which is durable before its effects are visible.
   center::Effects apply(std::vector<center::Batch> batches);
   // The outcome of a single command; the other effects go to `effects`.
   center::Outcome apply_one(Incarnation incarnation, center::Command command,
@@ -24,8 +24,8 @@ class TinyCenter {
 
   // Begins a snapshot; its pages are read in the course of the next entries.
   void start_snapshot();
-  // The process dies and comes back from its newest whole snapshot and the entries behind it.
-  // Returns what is not as it was before; empty as it should be.
+  // Crashes and recovers from the newest complete snapshot and later entries. Returns a description
+  // of any difference in state, or "".
   std::string crash();
 
   [[nodiscard]] const center::Ledger& ledger() const { return ledger_; }

@@ -1,5 +1,4 @@
-// TinyManager: a real payload log on a simulated disk, and the little that connects it with a
-// ledger.
+// TinyManager: a real payload log on a simulated disk, with minimal glue to a ledger.
 #pragma once
 
 #include <cstdint>
@@ -22,8 +21,8 @@ class TinyManager {
   TinyManager(SimScheduler& scheduler, TinyCenter& center, std::string name);
   ~TinyManager();
 
-  // Opens the log, enrols the first time and registers. False when the power went in the middle of
-  // it; `what` says anything else that is wrong.
+  // Opens the log, enrols the first time, and registers. Returns false if a power cut interrupts
+  // it. Other errors are stored in `what`.
   bool start(std::string& what);
   [[nodiscard]] bool up() const { return log_ != nullptr; }
   [[nodiscard]] Incarnation incarnation() const { return incarnation_; }
@@ -33,9 +32,9 @@ class TinyManager {
   // The tasks' offsets count up from the one returned. REQUIRES: up.
   Offset append(const manager::TaskAttributes& attributes,
                 const std::vector<std::string>& payloads);
-  // Everything appended is durable now. False: the machine died over it.
+  // Makes all appends durable. Returns false if the machine died meanwhile.
   bool sync();
-  // Tells the ledger up to `tasks_max` more of what is durable.
+  // Reports up to `tasks_max` more durable tasks to the ledger.
   void report(std::size_t tasks_max, center::Effects& effects);
   // The payload of a task of this shard.
   Result<std::string> read(Offset offset);
@@ -43,7 +42,7 @@ class TinyManager {
   void kill();
   void cut_power();
   void arm_power_cut(std::uint64_t operations);
-  // Whether the machine died in the middle of a file operation; it is buried then.
+  // If the machine died during a file operation, cleans up and returns true.
   bool bury_if_dead();
 
  private:

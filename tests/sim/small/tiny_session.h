@@ -1,5 +1,4 @@
-// TinySession: a consumer as the ledger sees it, with every bad habit a late or lying client can
-// have.
+// TinySession: a consumer as the ledger sees it, including late and invalid requests.
 #pragma once
 
 #include <cstdint>
@@ -16,7 +15,7 @@
 
 namespace baton::sim {
 
-// A claim as it was granted, to whomever.
+// A claim granted to any session.
 struct TinyClaim {
   TaskId task;
   Token token;
@@ -31,11 +30,10 @@ class TinySession {
   [[nodiscard]] std::uint64_t process() const { return process_; }
   [[nodiscard]] Incarnation manager() const { return manager_; }
   [[nodiscard]] std::size_t holding() const { return held_.size(); }
-  // What it did not like about an answer; told once.
+  // Returns and clears the descriptions of wrong answers.
   std::vector<std::string> take_complaints() { return std::exchange(complaints_, {}); }
 
-  // Through another manager, or again through the same one. `keep` false: its process has lost
-  // everything.
+  // Attaches through any manager. If `keep` is false, the process has lost its state.
   void attach(Incarnation manager, bool keep, center::Effects& effects);
   void demand(const std::string& queue, std::size_t window, center::Effects& effects);
   void heartbeat(center::Effects& effects);
@@ -44,7 +42,7 @@ class TinySession {
 
   // One operation on a claim that it holds.
   void operate(OperationKind kind, bool wants_next, center::Effects& effects);
-  // An ack for a claim that is not its own, or is long over.
+  // Acks a claim that belongs to another session or has ended.
   void lie(const TinyClaim& claim, center::Effects& effects);
   // The answer to the last operation was lost: it is sent again and must be answered in the same
   // way.
