@@ -34,7 +34,7 @@ namespace {
 
 using Clock = std::chrono::steady_clock;
 constexpr char kQueue[] = "herd";
-// Long enough that no claim ends by itself, however long they take to come back.
+// Long enough that no claim expires while the consumers reconnect.
 constexpr baton::Millis kLease{60'000};
 
 std::vector<std::string> split(const std::string& text) {
@@ -48,7 +48,7 @@ class Herd {
  public:
   explicit Herd(std::size_t size) : size_(size) {}
 
-  // False: not every consumer got a task in time.
+  // Returns false if some consumer got no task in time.
   bool gather(bc::Client& client, Clock::duration patience) {
     produce(client);
     bc::ConsumerHandlers handlers;
@@ -70,7 +70,7 @@ class Herd {
     return wait([this] { return claims_.size() == size_; }, patience);
   }
 
-  // Every consumer asks the ledger for its claim once more.
+  // Makes every consumer renew its claim.
   void renew(Clock::duration patience) {
     const Clock::time_point began = Clock::now();
     for (const bc::Claim& claim : claims_) {
@@ -109,7 +109,7 @@ class Herd {
     return changed_.wait_for(lock, patience, done);
   }
 
-  // Of those who are back, in seconds; null when nobody is.
+  // Returns a percentile of the reconnect times in seconds, or null if no consumer is back.
   [[nodiscard]] nlohmann::ordered_json percentile(std::size_t percent) const {
     if (away_.empty()) return nullptr;
     const std::size_t at = std::min(away_.size() - 1, away_.size() * percent / 100);

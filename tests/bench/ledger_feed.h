@@ -18,7 +18,7 @@ namespace baton::center::bench {
 
 using Seconds = std::chrono::duration<double>;
 
-// Time of this process's own work: what else the machine does must not count.
+// Returns this process's CPU time, which excludes other load on the machine.
 inline Seconds cpu_now() {
   timespec now{};
   clock_gettime(CLOCK_PROCESS_CPUTIME_ID, &now);
@@ -66,7 +66,7 @@ class LedgerFeed {
     return c;
   }
 
-  // `count` tasks on manager 1, dealt out over the queues one by one (or all in one run).
+  // Creates `count` tasks on manager 1, round-robin over the queues or all in one run.
   void fill(std::uint64_t count, std::uint32_t queues) {
     for (std::uint64_t done = 0; done < count; done += 1024) {
       std::vector<CreatedRun> runs;
@@ -137,7 +137,7 @@ class LedgerFeed {
     return count;
   }
 
-  // One created of 1,024 tasks in runs of 64, as sixteen produce requests would make it.
+  // Applies one `created` command of 1,024 tasks in runs of 64, as from sixteen produce requests.
   void create_timed(std::uint32_t manager) {
     std::vector<CreatedRun> runs(16);
     for (CreatedRun& run : runs) {
@@ -155,8 +155,8 @@ class LedgerFeed {
     grants_.insert(grants_.end(), effects_.grants.begin(), effects_.grants.end());
   }
 
-  // As the center does it after every entry; timed apart. fill() and attach() are not seen by it, so
-  // it begins anew where the timing does.
+  // The auditor runs after every entry, as in the center, and is timed separately. It does not see
+  // fill() and attach(), so it restarts when the timing begins.
   void begin_audit() { auditor_.begin_at(ledger_); }
   [[nodiscard]] double auditing() const { return auditing_.count(); }
   [[nodiscard]] const Auditor& auditor() const { return auditor_; }

@@ -59,7 +59,7 @@ TaskOptions with_all(std::uint64_t n) {
   return options;
 }
 
-// Bytes and time of one more task, while there are many.
+// Prints the marginal memory and time per task in a large backlog.
 void print_slope(const char* what, std::uint64_t tasks, const Make& make) {
   LedgerFeed feed(1);
   const std::uint64_t first = tasks / 5;
@@ -99,7 +99,7 @@ void print_slopes(std::uint64_t tasks) {
               [](std::uint64_t n) { return with_key(run_of(with_all(n)), n); });
 }
 
-// All become ready at once, as the calendar passes their time.
+// Measures many delayed tasks becoming ready at once.
 void print_delays_end(std::uint64_t tasks) {
   LedgerFeed feed(1);
   feed.fill_with(tasks, [](std::uint64_t) { return run_of({.not_before = kLater}); });
@@ -125,7 +125,7 @@ double cycle(const std::function<void(LedgerFeed&)>& prepare, const Make& make) 
   return static_cast<double>(done) / (feed.busy() - before);
 }
 
-// Side by side and in turns, so that a noisy machine is noisy to all; medians of five.
+// Interleaves the variants so that noise affects all equally. Prints medians of five.
 void print_cycles(std::uint64_t tasks) {
   const auto nothing = [](LedgerFeed&) {};
   const Make plain = [](std::uint64_t) { return run_of(); };

@@ -24,7 +24,7 @@ constexpr SessionId kSession{Uuid{4, 4}};
 
 baton::Life life_of(std::uint64_t epoch) { return baton::Life(Uuid{8, epoch}); }
 
-// Everything that a client could ask of the ledger.
+// Renders all ledger state that a client could query.
 std::string in_words(const Ledger& ledger) {
   std::string words = std::to_string(ledger.state_hash()) + "\n";
   for (const ManagerView& manager : ledger.managers()) {
@@ -100,7 +100,7 @@ class CenterSubject::Life {
     world_.env.restart_after_kill();
   }
 
-  // One entry with one command; what came of it.
+  // Applies an entry with one command and returns its outcome.
   template <class Outcome>
   Outcome ask(Incarnation from, const Command& command) {
     v1::LedgerEntry entry;
@@ -146,7 +146,7 @@ class CenterSubject::Life {
   Status failure_;
 };
 
-// ---- how the directory came to be ----------------------------------------------------------------
+// ---- Building the directory ----
 
 class CenterSubject::Story {
  public:
@@ -166,7 +166,7 @@ class CenterSubject::Story {
     require(life_.open());
     join();
   }
-  // Created, granted, and one of each three completed.
+  // Creates and grants tasks, and completes one in three.
   void work(std::uint32_t rounds) {
     for (std::uint32_t round = 0; round < rounds; ++round) {
       const std::string queue = "mail/" + std::to_string(round % 5);
@@ -252,7 +252,7 @@ Verdict CenterSubject::judge(const sim::SimDisk& damaged) {
     return names_a_place(opened.message()) ? Verdict::detected(opened.message())
                                            : Verdict::missed("no place: " + opened.message());
   }
-  // What a manager says that has registered with the center that is compared with.
+  // The HELLO of a manager that registered with the reference center.
   v1::Hello hello;
   hello.set_role(v1::ROLE_MANAGER);
   hello.set_name("m1");

@@ -22,8 +22,8 @@ class CenterSubject final : public Subject {
   class Story;
 
   DamagedDisk disk_;
-  Lsn acknowledged_;   // last entry whose outcome anybody was told
-  std::string right_;  // the ledger in words, as an undamaged start finds it
+  Lsn acknowledged_;   // The last acknowledged entry.
+  std::string right_;  // The undamaged ledger, as text.
 };
 
 }  // namespace baton::damage

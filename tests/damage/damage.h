@@ -1,4 +1,4 @@
-// Damage: one thing that may happen to one file of a data directory, and all of them in a row.
+// Enumerates the ways in which one file of a data directory can be damaged.
 #pragma once
 
 #include <array>
@@ -40,7 +40,7 @@ class FileDamage {
   FileDamage(const DamagedDisk& disk, std::string path, DamageKind kind);
 
   [[nodiscard]] std::uint64_t count() const { return count_; }
-  // The disk after it. Damage that changes nothing (two equal blocks) leaves it as it was.
+  // Returns the damaged disk. Some damage, such as swapping equal blocks, changes nothing.
   [[nodiscard]] sim::SimDisk apply(std::uint64_t number) const;
   [[nodiscard]] std::string describe(std::uint64_t number) const;
 

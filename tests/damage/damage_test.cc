@@ -1,8 +1,8 @@
-// Damage to the files of a manager and of a center: whatever happens to one of them, the start
-// refuses and names it, or the reader names what was hit, or the other daemons notice that it is
-// older, or no harm was done. And what a start finds, `baton fsck` finds.
+// Damages the files of a manager and a center. Each damage must be harmless, be named by an error
+// at startup or on reading, or be noticed by the other daemons as an older state. `baton fsck` must
+// find whatever startup finds.
 //
-// scripts/damage.sh runs all of it; here it is a sample (sweep.h has the environment).
+// This runs a sample by default (see sweep.h); scripts/damage.sh runs every case.
 #include <iostream>
 #include <string>
 #include <vector>
@@ -13,7 +13,7 @@
 #include "tests/damage/manager_subject.h"
 #include "tests/damage/sweep.h"
 
-// A length that was believed is found by what it makes a reader reserve.
+// Limit allocations to catch a reader that trusts a damaged length.
 #if defined(__has_feature)
 #if __has_feature(address_sanitizer)
 extern "C" const char* __asan_default_options();  // NOLINT: the sanitizer's name for it
@@ -70,7 +70,7 @@ TEST_CASE("no damage to a file of a center goes unnoticed") {
   CHECK(result.tallies.contains({"segment", DamageKind::kFlip}));
 }
 
-// What is right in itself can only be seen by comparing.
+// A consistent but older state can be detected only by comparison.
 TEST_CASE("an older copy of a whole directory is noticed by the other daemons, and only by them") {
   ManagerSubject manager;
   CenterSubject center;
@@ -105,7 +105,7 @@ TEST_CASE("damage in the middle of any segment but the newest is found by fsck")
   }
 }
 
-// A store that believes what it reads: records of a length and as many bytes, no checksum.
+// A store that trusts its input: length-prefixed records without checksums.
 class Believer final : public Subject {
  public:
   Believer() {
@@ -160,7 +160,7 @@ TEST_CASE("a sweep over a store without checksums fails, and says where") {
   CHECK(missed(DamageKind::kCut) > 10);
   CHECK(missed(DamageKind::kSwapSmall) > 0);
   CHECK(missed(DamageKind::kOlder) == 1);
-  // It says that the file is gone; its examination does not.
+  // Startup reports the missing file, but the examination does not.
   CHECK(missed(DamageKind::kRemove) == 0);
   CHECK(result.tallies.at({"log", DamageKind::kRemove}).overlooked == 1);
   REQUIRE_FALSE(result.missed.empty());

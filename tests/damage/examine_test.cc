@@ -1,4 +1,4 @@
-// What the examination of a directory says, beyond whether it finds anything.
+// Tests the details that the examination of a directory reports.
 #include <algorithm>
 #include <string>
 #include <vector>
@@ -42,7 +42,7 @@ std::string text_of(std::uint32_t shard, std::uint64_t offset) {
   return "shard " + std::to_string(shard) + " task " + std::to_string(offset) + " ";
 }
 
-// The file that has the text, and where; fails when none has.
+// Returns the file and offset that contain the text. Fails if there is none.
 std::pair<std::string, std::size_t> place_of(const sim::SimDisk& disk, const std::string& text) {
   for (const auto& [path, file] : disk.files()) {
     const std::size_t at = file->data.find(text);
@@ -87,7 +87,7 @@ TEST_CASE("a damaged payload in a table is named by file and byte, by batch, and
                       return finding.file == file && finding.byte && *finding.byte <= at;
                     }));
   CHECK(said.shards.at(0).lost > 0);
-  // The others are counted on, and what follows counts as acknowledged.
+  // The other tasks are still counted, and later ones count as acknowledged.
   CHECK(said.shards.at(0).tasks > 0);
   CHECK(said.shards.at(0).durable_end == examine(subject.disk().disk).shards.at(0).durable_end);
 }

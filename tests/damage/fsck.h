@@ -1,4 +1,4 @@
-// fsck_finds: what `baton fsck` would say of a damaged directory.
+// fsck_finds: runs the checks of `baton fsck` on a damaged directory.
 #pragma once
 
 #include <functional>
@@ -8,8 +8,8 @@
 
 namespace baton::damage {
 
-// Whether it tells of damage, to the files or to what `contents` examines in them. Throws when it
-// writes, or tells something without saying what, and what to do.
+// fsck_finds() returns whether damage is reported, in the files or by `contents`. It throws if the
+// check writes, or if a finding lacks a description or advice.
 using ExamineContents =
     std::function<void(ExaminedDir& dir, const OnFinding& tell, const OnProgress& progress)>;
 bool fsck_finds(const sim::SimDisk& damaged, const ExamineContents& contents);

@@ -10,7 +10,7 @@ namespace {
 std::string payload_of(ShardId shard, std::uint64_t offset) {
   std::string payload =
       "shard " + std::to_string(shard.value()) + " task " + std::to_string(offset) + " ";
-  // No byte of it is zero: a sector of zeros in a damaged record looks like one never written.
+  // Avoid zero bytes: a zeroed sector in a damaged record looks as if it was never written.
   for (std::uint64_t i = 0; i < offset * 37 % 700; ++i) {
     payload.push_back(static_cast<char>('a' + (offset + i * i) % 26));
   }

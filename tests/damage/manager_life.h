@@ -1,4 +1,4 @@
-// One life of a manager's storage, with what is acknowledged in it.
+// One life of a manager's storage, with a record of the data that it acknowledged.
 #pragma once
 
 #include <cstdint>
@@ -16,7 +16,7 @@
 
 namespace baton::damage {
 
-// What was acknowledged of a shard.
+// The acknowledged contents of a shard.
 struct KnownShard {
   std::map<std::uint64_t, std::string> payloads;  // by offset; those that were not collected
   std::map<std::uint64_t, std::uint64_t> producer_numbers;  // content hash by the producer's number
@@ -60,9 +60,9 @@ class ManagerLife {
   // Registers with the ledger as a manager does. data_loss when either side refuses the store.
   Status enrol(center::Ledger& ledger);
 
-  // ---- what is acknowledged of the active shard, and is known from then on ----
+  // ---- Writes to the active shard, recorded in `known` ----
 
-  // `producer_seq` 0: by nobody who numbers them.
+  // A `producer_seq` of 0 appends unnumbered tasks.
   void append(KnownShard& known, int tasks, std::uint64_t producer_seq);
   void append_result(KnownShard& known, std::uint64_t offset);
   // Keeps one task and the results of the oldest closed stretch.
@@ -73,7 +73,7 @@ class ManagerLife {
   Result<std::string> read(manager::LogStore& log, Offset offset);
   Result<std::string> read_result(manager::LogStore& log, const KnownShard::Result& result);
   Result<std::uint32_t> record_crc(manager::LogStore& log, Offset offset);
-  // A log has met damage since it was asked last.
+  // Returns true if a log has found damage since the last call.
   bool take_damaged();
 
  private:

@@ -8,7 +8,7 @@
 
 namespace baton::damage {
 
-// ---- how the directory came to be ----------------------------------------------------------------
+// ---- Building the directory ----
 
 class ManagerSubject::Story {
  public:
@@ -40,7 +40,7 @@ class ManagerSubject::Story {
     const center::Seal seal{log.shard(), log.epoch(), log.life(), log.next_offset()};
     require(ask<center::SimpleOutcome>(ledger_, Incarnation(), seal).status);
   }
-  // Tasks with numbers, one without, and a result for that.
+  // Appends numbered tasks, and one unnumbered task with a result.
   void fill(int rounds) {
     for (int round = 0; round < rounds; ++round) {
       life_.append(known(), 3, producer_seq_);
@@ -50,7 +50,7 @@ class ManagerSubject::Story {
     }
   }
   void collect() { life_.collect(known()); }
-  // The ledger hears of all of it.
+  // Reports everything to the ledger.
   void report() {
     manager::LogStore& log = life_.log();
     center::CreatedRun run;
@@ -111,11 +111,11 @@ ManagerSubject::ManagerSubject() {
 
 // ---- judging -------------------------------------------------------------------------------------
 
-// What is not there any more, and who says so.
+// Missing data, and how each loss was reported.
 struct ManagerSubject::Losses {
-  std::string named;           // an error that tells of a loss
-  std::string missing_result;  // the same, told by the ledger
-  std::uint64_t shorter = 0;   // records that are not there, and nobody here knows why
+  std::string named;           // An error that reports a loss.
+  std::string missing_result;  // A loss that the ledger reveals.
+  std::uint64_t shorter = 0;   // Records that are missing without a local error.
 };
 
 Verdict ManagerSubject::judge(const sim::SimDisk& damaged) {
@@ -176,7 +176,7 @@ std::optional<Verdict> ManagerSubject::read_results(ManagerLife& life, manager::
     if (found.status().code() == ErrorCode::kDataLoss) {
       losses.named = found.status().message();
     } else if (found.status().code() == ErrorCode::kNotFound) {
-      // The ledger points to it: who asks is told that it is missing (QueryService).
+      // The ledger refers to the result, so QueryService reports it as missing.
       losses.missing_result = "the result of task " + to_string(result.task) + " is missing";
     } else {
       return Verdict::missed("no answer about a result: " + found.status().to_string());
@@ -211,7 +211,7 @@ bool ManagerSubject::examine(const sim::SimDisk& damaged) {
       damaged, [this](ExaminedDir& dir, const OnFinding& tell, const OnProgress& progress) {
         for (const manager::ShardReport& report : manager::examine_shards(dir, tell, progress)) {
           const auto known = known_.find(report.shard);
-          // What it calls acknowledged was.
+          // The report must not claim more than was acknowledged.
           if (known != known_.end() && report.durable_end > known->second.end)
             throw std::runtime_error("fsck invents offsets");
         }

@@ -24,12 +24,12 @@ class ManagerSubject final : public Subject {
   class Story;
   struct Losses;
 
-  // Each says what is wrong without a word from anybody; what is told goes to `losses`.
+  // These return a verdict for unreported damage, and add reported damage to `losses`.
   static std::optional<Verdict> read_tasks(ManagerLife& life, manager::LogStore& log,
                                            const KnownShard& known, Losses& losses);
   static std::optional<Verdict> read_results(ManagerLife& life, manager::LogStore& log,
                                              const KnownShard& known, Losses& losses);
-  // What producers sent must be known, too.
+  // Checks that the producers' sequence numbers survived too.
   Verdict check_producers(ManagerLife& life, const sim::SimDisk& damaged);
 
   DamagedDisk disk_;

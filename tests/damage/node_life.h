@@ -1,5 +1,5 @@
-// What a node's storage stands on in a sweep: a loop and a worker that the test moves, no network,
-// no log lines.
+// The environment of a node's storage in a sweep: a manual loop and worker, without network or
+// logging.
 #pragma once
 
 #include <stdexcept>
@@ -31,7 +31,7 @@ struct NodeWorld {
 
   NodeContext context() { return {loop, worker, transport, env, logger, 1}; }
   void settle() { run_until_idle(loop, worker); }
-  // Time passes until nothing is due any more, within reason.
+  // Advances time, up to a bound, until no work is due.
   void run_background() {
     for (int i = 0; i < 400 && loop.timers() > 0; ++i) {
       loop.advance(std::chrono::milliseconds(20));
@@ -51,12 +51,12 @@ struct NodeWorld {
   NoLogger logger;
 };
 
-// Of what must go well while a directory is made.
+// Checks a step that must succeed while a directory is built.
 inline void require(const Status& status) {
   if (!status.ok()) throw std::runtime_error(status.to_string());
 }
 
-// True when a sentence says which file, or which part of which log, it is about.
+// Returns true if the message names a file or a position in a log.
 inline bool names_a_place(const std::string& sentence) {
   for (const char* place : {"/data", "shard ", "log ", "batch ", "entry ", "snapshot", "archive"}) {
     if (sentence.find(place) != std::string::npos) return true;

@@ -86,7 +86,7 @@ SweepResult sweep(Subject& subject, const SweepOptions& options) {
       const FileDamage damage(subject.disk(), path, kind);
       if (damage.count() == 0) continue;
       Tally& tally = result.tallies[{file_kind(path), kind}];
-      // Of rare damage everything, whatever the stride.
+      // Kinds with few cases ignore the stride.
       const std::uint64_t stride =
           std::min(options.stride, std::max<std::uint64_t>(1, damage.count() / 8));
       for (std::uint64_t i = options.seed % stride; i < damage.count(); i += stride) {

@@ -1,8 +1,8 @@
-// The sweep: damages every file of a directory in every way, and judges what comes of each.
+// The sweep damages every file of a directory in every way and judges each outcome.
 //
-// Environment: BATON_DAMAGE_STRIDE takes every so-manieth damage of a kind (1: all), from an offset
-// that BATON_DAMAGE_SEED gives (drawn and printed otherwise); BATON_DAMAGE_FSCK judges the
-// examination as well after every so-manieth of those (0: never).
+// BATON_DAMAGE_STRIDE=N selects every Nth case of a kind, from an offset set by BATON_DAMAGE_SEED
+// (default: random, and printed). BATON_DAMAGE_FSCK=N also checks fsck on every Nth selected case
+// (0: never).
 #pragma once
 
 #include <cstdint>
@@ -22,7 +22,7 @@ struct Verdict {
     kMissed,
   };
   Kind kind = Kind::kHarmless;
-  // kDetected by comparing with the other daemons: what is here is right in itself, only older.
+  // The data is consistent but old, and was detected by comparison with the other daemons.
   bool by_ledger = false;
   std::string how;
 
@@ -38,7 +38,7 @@ class Subject {
   [[nodiscard]] virtual const DamagedDisk& disk() const = 0;
   // Starts a daemon's storage on it, reads everything, compares.
   virtual Verdict judge(const sim::SimDisk& damaged) = 0;
-  // Whether `baton fsck` tells of damage.
+  // Returns true if `baton fsck` reports damage.
   virtual bool examine(const sim::SimDisk& damaged) = 0;
 };
 
@@ -49,7 +49,7 @@ struct Tally {
   std::uint64_t harmless = 0;
   std::uint64_t missed = 0;
   std::uint64_t examined = 0;
-  std::uint64_t overlooked = 0;  // by the examination, although the start found it
+  std::uint64_t overlooked = 0;  // Found at startup but missed by fsck.
 };
 
 struct SweepResult {
@@ -64,7 +64,7 @@ struct SweepOptions {
   std::uint64_t seed = 0;
   std::uint64_t stride = 1;
   std::uint64_t fsck_every = 1;
-  // Of the environment; `stride` where it says nothing.
+  // Reads the options from the environment. `stride` is the default.
   static SweepOptions of_environment(std::uint64_t stride);
 };
 

@@ -1,6 +1,5 @@
-// Do today's programs read and write what yesterday's wrote: entries of the ledger's log, segments
-// of its archive. The .txt says in words what the .hex says in bytes; a change of either is a
-// change of a format (proto/storage.proto has the procedure).
+// Pins the formats of the ledger's log entries and archive segments. Each .txt file describes the
+// bytes of its .hex file. Changing either changes a format; proto/storage.proto has the procedure.
 #include <cstdlib>
 #include <fstream>
 #include <set>

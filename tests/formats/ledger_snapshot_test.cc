@@ -1,5 +1,5 @@
-// Snapshots of version 1, as the code before the life of a task wrote them, are read; today's have
-// their golden bytes. Versions 2 and 3 are in the recordings of replay/.
+// Tests that version 1 snapshots are readable and that current ones match their golden bytes. The
+// recordings in replay/ cover versions 2 and 3.
 #include <cstdlib>
 #include <fstream>
 #include <sstream>
@@ -16,7 +16,7 @@ using namespace baton::center;
 
 namespace {
 
-// Pages are apart by an empty line.
+// Pages are separated by an empty line.
 std::vector<std::string> golden_pages(const std::string& file = "ledger_snapshot_v1.hex") {
   std::ifstream in(std::string(BATON_FORMATS_DIR) + "/" + file);
   std::stringstream all;

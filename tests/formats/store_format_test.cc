@@ -1,6 +1,6 @@
-// Do today's programs read and write the bytes of yesterday's stores: one file of hex per record,
-// named after the record and its version. docs/storage-format.md tells what to do when a format
-// changes; BATON_REWRITE=1 writes the files of new versions, and the difference is reviewed.
+// Pins the store formats, with one hex file per record type and version. docs/storage-format.md
+// explains how to change a format. BATON_REWRITE=1 writes the files of new versions; review the
+// diff.
 #include <cstdlib>
 #include <fstream>
 #include <sstream>
@@ -345,8 +345,7 @@ TEST_CASE("keys are written as ever") {
   golden("keys_v1", keys);
 }
 
-// A whole directory, as a process left it that was killed: what it holds is told by the rig that
-// made it.
+// Reads a directory left by a killed process. The rig that made it defines the expected contents.
 TEST_CASE("a store that version 1 left behind opens with everything in it") {
   manager::testing::PayloadLogRig rig;
   rig.open();

@@ -1,6 +1,5 @@
-// T8, the center's side: what managers may say on their channel, as frames with any metadata at all,
-// against a whole center. No manager makes the center fail, gets an answer too many, or puts
-// something into the log that the center cannot replay.
+// T8, the center's side: sends arbitrary channel frames to a whole center. The center must not
+// fail, send an extra answer, or log an entry that it cannot replay.
 //
 //   input: steps, each an u8 and what it needs:
 //     0-5 a frame of the current manager (raw_connection.h)
@@ -99,7 +98,7 @@ class Manager {
         peer_(world.scheduler, world.network, name_,
               [this](const RawFrame& frame) { hear(frame); }) {}
 
-  // The cluster, which it learns like everybody when it enrolls, is not checked before.
+  // The cluster id is not checked until the manager learns it by enrolling.
   bool connect() {
     asked_.clear();
     return peer_.connect(world_.address(), make_hello(v1::ROLE_MANAGER, {}, name_, store_));
@@ -120,7 +119,7 @@ class Manager {
     peer_.send(frame);
   }
 
-  // As a manager that lies only within its commands.
+  // Sends arbitrary commands in a valid frame.
   void send_commands(std::uint64_t request, const std::string& bytes) {
     v1::ChannelCommands commands;
     if (!parse_metadata(bytes, commands).ok()) return;
@@ -191,7 +190,7 @@ class Manager {
       default:
         break;
     }
-    if (frame.type == v1::ERROR && frame.request == 0) return;  // the last word before a close
+    if (frame.type == v1::ERROR && frame.request == 0) return;  // Sent just before a close.
     const auto asked = asked_.find(frame.request);
     FUZZ_CHECK(asked != asked_.end() && asked->second.times > 0,
                "an answer of type " + std::to_string(frame.type) + " that nobody asked for");
@@ -220,7 +219,7 @@ class Manager {
           "a manager may ask what only the center may: " + asked.command(i).ShortDebugString());
     }
   }
-  // Named again here: a list shared with the center would forget on both sides.
+  // Deliberately duplicates the center's list, so that an omission there is noticed.
   static bool is_for_managers(const v1::Command& command) {
     return !command.has_tick() && !command.has_term_start() && !command.has_continue_() &&
            !command.has_shard_offline() && !command.has_remove();
@@ -236,7 +235,7 @@ class Manager {
   std::uint32_t shard_ = 0;
   std::uint64_t epoch_ = 0;
   std::uint64_t incarnation_ = 0;
-  RawConnection peer_;  // last: it is destroyed before what its frames need
+  RawConnection peer_;  // Declared last, since its callbacks use the other members.
 };
 
 class Story {
@@ -257,8 +256,8 @@ class Story {
     world_.scheduler.run_for(1s);
     check_center();
     restart();
-    // Whatever they did, the next manager is served.
-    Manager late(world_, 7000);  // a name that no story thinks of
+    // A new manager must still be served.
+    Manager late(world_, 7000);  // A name that no input uses.
     FUZZ_CHECK(late.connect(), "an honest manager is not let in");
     late.join();
     FUZZ_CHECK(late.is_registered(), "an honest manager is not registered");
@@ -267,7 +266,7 @@ class Story {
 
  private:
   Manager& manager() { return *managers_[current_]; }
-  // It may be refused: to lie in HELLO as well is allowed.
+  // This may be refused, since the HELLO may be invalid too.
   void connect() { (void)manager().connect(); }
 
   void step() {

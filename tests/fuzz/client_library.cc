@@ -1,5 +1,5 @@
-// T7: the client library, with managers that say whatever they like. It never crashes, never reports
-// what no manager said, never forgets an outcome, and holds no more than it asked for.
+// T7: runs the client library against managers that send arbitrary frames. The library must not
+// crash, invent or lose an outcome, or hold more claims than it asked for.
 //
 //   input: steps, each an u8 and what it needs; kSteps below names them.
 #include <array>
@@ -27,7 +27,7 @@ constexpr std::size_t kConcurrency = 4;
 constexpr std::size_t kPrefetch = 4;
 constexpr Duration kProduceTimeout = 2s;
 
-// What managers have said so far: only that may the library tell its user.
+// The managers' answers so far. The library may report nothing else to its user.
 struct Said {
   std::map<std::string, std::set<std::uint64_t>> confirmed;  // payload -> tasks
   // Operations that were answered OK.
@@ -36,7 +36,7 @@ struct Said {
       delivered;  // task, token
 };
 
-// One manager: keeps what it is asked until the story answers.
+// A manager that holds requests until the input answers them.
 class HostileManager {
  public:
   HostileManager(sim::SimScheduler& scheduler, sim::SimNetwork& network, Said& said,
@@ -64,7 +64,7 @@ class HostileManager {
     }
   }
 
-  // The answer to the k-th question that waits.
+  // Answers the pending request at index `which`.
   void answer(std::size_t which, const RawFrame& frame, bool keep) {
     if (asked_.empty()) return;
     const auto chosen =
@@ -73,7 +73,7 @@ class HostileManager {
     send(*chosen->connection, frame, chosen->frame.request);
     if (!keep) asked_.erase(chosen);
   }
-  // The oldest, as a manager should.
+  // Answers the oldest request correctly.
   void answer_well() {
     if (asked_.empty()) return;
     const RawFrame& question = asked_.front().frame;
@@ -104,7 +104,7 @@ class HostileManager {
     }
     for (const ConnectionPtr& connection : connections_) send(*connection, frame, frame.request);
   }
-  // As a manager should, of the session that attached last.
+  // Delivers tasks correctly to the session that attached last.
   void push_tasks(std::size_t count) {
     v1::Tasks tasks;
     tasks.set_conn_epoch(conn_epoch_);
@@ -123,7 +123,7 @@ class HostileManager {
     }
     push({v1::TASKS, 0, tasks.SerializeAsString(), payload});
   }
-  // Tells that the newest claims have ended, and some that nobody has.
+  // Reports the newest claims, and some nonexistent ones, as lost.
   void push_lost(std::uint64_t how) {
     v1::ClaimsLost lost;
     for (std::uint64_t back = 0; back <= how % 8; ++back) {
@@ -203,7 +203,7 @@ class HostileManager {
     if (frame.type != v1::OPERATIONS_DONE || !frame.parse(done)) return;
     for (const v1::OperationOutcome& outcome : done.outcome()) {
       if (outcome.code() != v1::OK) continue;
-      // The numbers of two sessions may be the same: any operation of that number will do.
+      // Two sessions may use the same number, so accept any operation with it.
       for (const auto& operation : operations_[outcome.seq()]) said_.accepted.insert(operation);
     }
   }
@@ -497,7 +497,7 @@ class Story {
   void other_manager() { current_ = (current_ + 1) % kManagers; }
   void pass_time() { scheduler_.run_for(in_.u8() * 10ms); }
 
-  // New ones go to the end: the corpus knows the numbers.
+  // Append new steps at the end: the corpus refers to them by index.
   static constexpr void (Story::* kSteps[])() = {
       &Story::produce,    &Story::end_claim,       &Story::ask,
       &Story::answer_raw, &Story::answer_well,     &Story::push_raw,

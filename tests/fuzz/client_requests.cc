@@ -1,6 +1,5 @@
-// T2: what clients may ask a manager after their HELLO, as frames with any metadata at all, against a
-// whole manager. No client makes the manager fail, gets an answer too many, or passes on to the
-// center what the center could not read.
+// T2: sends arbitrary client frames to a whole manager after HELLO. The manager must not fail, send
+// an extra answer, or forward anything that the center cannot read.
 //
 //   input: steps, each an u8 and what it needs:
 //     0-6 a frame of the current client (raw_connection.h) | 7 the last claim granted is lost
@@ -74,7 +73,7 @@ class Client {
       default:
         break;
     }
-    if (frame.type == v1::ERROR && frame.request == 0) return;  // the last word before a close
+    if (frame.type == v1::ERROR && frame.request == 0) return;  // Sent just before a close.
     const auto asked = asked_.find(frame.request);
     FUZZ_CHECK(asked != asked_.end() && asked->second.times > 0,
                "an answer of type " + std::to_string(frame.type) + " that nobody asked for");
@@ -109,7 +108,7 @@ class Client {
   ManagerWorld& world_;
   std::map<std::uint64_t, Asked> asked_;
   std::uint64_t last_task_ = 0;
-  RawConnection peer_;  // last: it is destroyed before what its frames need
+  RawConnection peer_;  // Declared last, since its callbacks use the other members.
 };
 
 class Story {
@@ -130,7 +129,7 @@ class Story {
     world_.scheduler.run_for(3s);
     FUZZ_CHECK(world_.failure().ok(), "the manager failed: " + world_.failure().to_string());
     check_commands();
-    // Whatever they did, the next client is served, and what is on the disk can be read again.
+    // A new client must still be served, and the store must still be readable.
     client().connect();
     const Status restarted = world_.restart();
     FUZZ_CHECK(restarted.ok(), "the manager does not start again: " + restarted.to_string());
@@ -169,7 +168,7 @@ class Story {
     }
   }
 
-  // As the ledger would: to a line that is open, with a number and a token of its own.
+  // Grants as the ledger would: to an open line, with a fresh number and token.
   void grant(std::uint64_t task) {
     if (!TaskId(task).valid() || world_.center.count(v1::Command::kDemand) == 0) return;
     const v1::SessionDemand& demand = world_.center.last(v1::Command::kDemand).demand();
@@ -186,7 +185,7 @@ class Story {
     world_.center.grant(grant);
   }
 
-  // As the ledger tells of a claim that was cancelled, perhaps before it was delivered.
+  // Reports a cancelled claim as the ledger would, possibly before its delivery.
   void lose() {
     if (grants_ == 0) return;
     v1::ChannelGrants news;

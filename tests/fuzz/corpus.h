@@ -17,7 +17,7 @@ namespace baton::fuzz {
 void set_corpus_directory(std::string directory);
 void save(const std::string& target, const std::string& name, std::string_view bytes);
 
-// What FuzzInput reads.
+// Builds input in the encoding that FuzzInput reads.
 class Bytes {
  public:
   Bytes& u8(std::uint64_t value) { return number(value, 1); }
@@ -48,7 +48,7 @@ void set_uuid(v1::Uuid* to, std::uint64_t hi, std::uint64_t lo);
 
 // ---- messages of a client ----
 v1::Produce produce(std::uint64_t seq, std::uint32_t items, bool moved = false);
-// Everything that a task can ask for, one wish each.
+// Returns one TaskOptions for each option.
 std::vector<v1::TaskOptions> task_options();
 // Every setting of a queue.
 v1::QueueSettings queue_settings();

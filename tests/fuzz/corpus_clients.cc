@@ -1,4 +1,4 @@
-// Seeds of what clients say to managers, and managers to clients: T1, T2, T7.
+// Seeds for the traffic between clients and managers: T1, T2, T7.
 #include <string>
 #include <string_view>
 #include <vector>
@@ -170,7 +170,7 @@ void client_requests_corpus() {
   save("client_requests", "broken", broken.str());
 }
 
-// Numbers of steps, as kSteps in client_library.cc has them.
+// Step numbers are indexes into kSteps in client_library.cc.
 void client_library_corpus() {
   enum : std::uint8_t {
     kProduce,

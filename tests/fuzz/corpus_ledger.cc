@@ -1,4 +1,4 @@
-// Seeds of what reaches the ledger: sessions, entries as bytes, channels. T3, T5, T8.
+// Seeds for the ledger's inputs (sessions, encoded entries, channels): T3, T5, T8.
 #include <string>
 #include <vector>
 
@@ -18,7 +18,7 @@ namespace {
 // A step's byte: the client or node in the upper three bits.
 std::uint64_t step(std::uint64_t who, std::uint64_t what) { return who << 5 | what; }
 
-// What happens on a bad day: mostly work, and now and then a lost answer, a late lease, a crash.
+// Generates normal work with occasional lost answers, expired leases and crashes.
 std::string random_story(Random random) {
   Bytes story;
   story.u8(random.below(256)).u8(step(1, 27));
@@ -283,7 +283,7 @@ void center_channel_corpus() {
   together.u8(kCommands).u8(2).sized(commands).u8(13).u8(0).u8(kPass).u8(255).u8(13).u8(1);
   save("center_channel", "together", together.str());
 
-  Bytes lives;  // what tasks ask for, and what is done about them
+  Bytes lives;  // Task options and operator actions.
   lives.u8(kJoin);
   std::uint64_t from = 1;
   for (const v1::TaskOptions& options : task_options()) {

@@ -1,4 +1,4 @@
-// Seeds of what a center and other managers say to a manager: T8.
+// Seeds for the frames that a manager receives from the center and its peers: T8.
 #include <string>
 #include <vector>
 
@@ -9,7 +9,7 @@
 
 namespace baton::fuzz {
 
-// Numbers of steps, as kSteps in manager_links.cc has them.
+// Step numbers are indexes into kSteps in manager_links.cc.
 void manager_links_corpus() {
   enum : std::uint8_t {
     kCenterFrame,

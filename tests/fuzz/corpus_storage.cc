@@ -1,4 +1,4 @@
-// Seeds of what is read again at a start, and of texts: T4, T6.
+// Seeds for the recovery readers and the text parsers: T4, T6.
 #include <span>
 #include <string>
 #include <string_view>
@@ -31,7 +31,7 @@ std::string payload_body() {
   attributes.waits = attributes.moved = true;
   attributes.maybe_at = {ShardId(4), ShardId(500)};
   manager::write_task_run(body, ShardId(7), Offset(44), attributes, std::span(payloads).first(1));
-  attributes.moved = false;  // waits by its nature, with everything that a task can ask for
+  attributes.moved = false;  // The task has every option, so it waits for the ledger anyway.
   attributes.maybe_at.clear();
   attributes.options.priority = 9;
   attributes.options.key = "order-1";

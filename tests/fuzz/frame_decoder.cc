@@ -1,5 +1,5 @@
-// T1: FrameDecoder. Any cut of the same bytes gives the same frames and the same error, which are
-// those that a decoder as slow and obvious as can be finds.
+// T1: however its input is split, FrameDecoder must return the same frames and error as a simple
+// reference decoder.
 //
 //   input: limit before the first frame u16 | limit after it u16 | frames until the sink stops u8 |
 //          seed of the random cuts u8 | the stream
@@ -56,7 +56,7 @@ std::uint64_t number_at(std::string_view bytes, std::size_t at, std::size_t widt
   return value;
 }
 
-// By the layout in frame.h, looking at each frame from its beginning.
+// The reference decoder, which follows the layout in frame.h literally.
 Decoded decode_slowly(const Settings& settings, std::string_view stream) {
   Decoded decoded;
   std::size_t limit = settings.limit_before;
@@ -108,7 +108,7 @@ class Decoding {
   explicit Decoding(const Settings& settings)
       : settings_(settings), decoder_(settings.limit_before) {}
 
-  // False: no more bytes are wanted.
+  // Returns false when the decoder wants no more bytes.
   bool feed(std::string_view bytes) {
     fed_ += bytes.size();
     const Status status = decoder_.feed(bytes, [this](const Frame& frame) { return take(frame); });
@@ -131,7 +131,7 @@ class Decoding {
     return !decoded_.stopped;
   }
 
-  // A fault is final, and what the peer is told of it is itself a frame.
+  // A fault is final, and the error sent to the other end must be a valid frame.
   void check_finished(const Status& status) {
     const Status again = decoder_.feed("BTN", [](const Frame&) { return true; });
     FUZZ_CHECK(again.code() == status.code(), "the decoder goes on after a fault");
@@ -169,7 +169,7 @@ Decoded decode_in_pieces(const Settings& settings, std::string_view stream, std:
   Random random(settings.seed);
   while (!stream.empty()) {
     const std::size_t size = std::min<std::size_t>(stream.size(), 1 + random.below(piece_max));
-    // A copy of its own, so that a view that outlives its call is found.
+    // Copy the piece so that ASan catches a view that outlives the call.
     const std::string piece(stream.substr(0, size));
     if (!decoding.feed(piece)) break;
     stream.remove_prefix(size);
@@ -194,7 +194,7 @@ void put_number(std::uint8_t* at, std::uint64_t value, int width) {
 
 }  // namespace
 
-// Makes the checksums right of all frames that are whole: a fuzzer does not find them by itself.
+// Fixes the checksums of all complete frames, which a fuzzer cannot guess.
 void mend_checksums(std::uint8_t* data, std::size_t size) {
   std::size_t at = kSettingsBytes;
   while (at + kFrameHeaderBytes <= size) {

@@ -1,7 +1,6 @@
-// FuzzInput: the bytes of one fuzz case, read as the choices of a story; and FUZZ_CHECK, an oracle's
-// way to say no.
+// FuzzInput reads the bytes of a fuzz case as a sequence of choices. FUZZ_CHECK reports a failure.
 //
-// When the bytes are used up every choice is 0, so that each prefix of an input is an input.
+// Once the bytes run out every choice is 0, so each prefix of an input is a valid input.
 #pragma once
 
 #include <algorithm>
@@ -30,7 +29,7 @@ class FuzzInput {
   std::size_t below(std::size_t bound) { return u8() % bound; }
   bool flag() { return (u8() & 1) != 0; }
 
-  // Mostly small, sometimes at one of the edges where arithmetic goes wrong.
+  // Returns a number that is usually small and sometimes at an overflow boundary.
   std::uint64_t odd_number() {
     const std::uint8_t kind = u8();
     if (kind < 200) return kind % 20;
@@ -57,7 +56,7 @@ class FuzzInput {
     left_.remove_prefix(taken.size());
     return taken;
   }
-  // As many as a length in front of them says, two bytes.
+  // Reads bytes with a two-byte length prefix.
   std::string_view sized() { return bytes(u16()); }
   std::string_view rest() { return bytes(left_.size()); }
 
@@ -73,7 +72,7 @@ class FuzzInput {
   std::string_view left_;
 };
 
-// Ends the process the way that fuzzers and sanitizers take for a crash.
+// Ends the process so that fuzzers and sanitizers report a crash.
 [[noreturn]] inline void fail(const char* file, int line, const std::string& what) {
   std::fprintf(stderr, "%s:%d: %s\n", file, line, what.c_str());
   std::abort();
@@ -87,5 +86,5 @@ class FuzzInput {
     if (!(condition)) ::baton::fuzz::fail(__FILE__, __LINE__, (what)); \
   } while (false)
 
-// What libFuzzer calls, and the replaying main of every other build.
+// The entry point, called by libFuzzer or by replay_main.cc.
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size);

@@ -1,6 +1,5 @@
-// T9: the way of an HTTP request, from its bytes through a real manager and center. Whatever comes,
-// every JSON answer is JSON, none is an error of ours, the connection ends, and the next caller is
-// served.
+// T9: sends arbitrary HTTP bytes to a real manager and center. JSON responses must be valid, no
+// internal error may occur, the connection must end, and the next caller must be served.
 //
 //   input: bytes that arrive at once, less one u8 | the stream
 #include <string>
@@ -47,7 +46,7 @@ class DoorWorld {
   }
   ~DoorWorld() { loop_.kill(); }
 
-  // All that the door says to these bytes.
+  // Sends the bytes and returns the door's entire output.
   std::string converse(std::string_view bytes, std::size_t at_once) {
     testing::MemoryCaller caller;
     door_->accept(caller.stream());

@@ -38,7 +38,7 @@ using center::Entry;
 using center::Ledger;
 
 constexpr std::size_t kEntriesMax = 24;
-constexpr std::size_t kTasksMax = 8192;  // more than that the oracle is too slow for
+constexpr std::size_t kTasksMax = 8192;  // The oracle is too slow for more.
 
 std::vector<std::string> pages_of(const Ledger& ledger) {
   std::vector<std::string> pages;
@@ -47,7 +47,7 @@ std::vector<std::string> pages_of(const Ledger& ledger) {
   return pages;
 }
 
-// What a snapshot of it says restores, and says the same again.
+// Checks that a snapshot restores to a ledger with the same snapshot.
 void check_round_trip(const Ledger& ledger) {
   const std::vector<std::string> pages = pages_of(ledger);
   const auto restored = Ledger::restore(pages);
@@ -57,7 +57,7 @@ void check_round_trip(const Ledger& ledger) {
   FUZZ_CHECK(pages_of(restored.value()) == pages, "another snapshot");
 }
 
-// What a ledger has lived through when a case begins: one of a few lives, each made once.
+// The ledger's history at the start of a case. There are a few, each built once.
 struct Past {
   explicit Past(std::uint8_t number) {
     Ledger ledger;
@@ -172,7 +172,7 @@ void put_u32(std::string& page, std::size_t at, std::size_t value) {
   for (std::size_t i = 0; i < 4; ++i) page[at + i] = static_cast<char>(value >> (8 * i));
 }
 
-// So many wrong things: page u8 | kind u8 | position u16 | what the kind needs.
+// Applies several damages, each encoded as: page u8 | kind u8 | position u16 | arguments.
 void damage(std::vector<std::string>& pages, FuzzInput& in) {
   for (int i = 0; i < 8 && !in.empty() && !pages.empty(); ++i) {
     const std::size_t number = in.below(pages.size());
@@ -208,7 +208,7 @@ void damage(std::vector<std::string>& pages, FuzzInput& in) {
   }
 }
 
-// Numbers, lengths and checksums as they should be, so that only the content is wrong.
+// Fixes numbers, lengths and checksums, so that only the content is wrong.
 void mend(std::vector<std::string>& pages) {
   for (std::size_t i = 0; i < pages.size(); ++i) {
     std::string& page = pages[i];
@@ -218,7 +218,7 @@ void mend(std::vector<std::string>& pages) {
   }
 }
 
-// What the service goes on to do with whatever was restored.
+// Uses the restored ledger as the service would.
 void live_on(Ledger& ledger) {
   const auto apply = [&ledger](Incarnation incarnation, center::Command command) {
     ledger.apply({ledger.index().next(), {center::Batch{incarnation, {std::move(command)}}}});
@@ -252,7 +252,7 @@ void read_pages(FuzzInput in) {
   const std::vector<std::string>& before = Past::get(in.u8()).pages;
   std::vector<std::string> pages = before;
   damage(pages, in);
-  if (in.flag()) {  // as they are: nothing of it may pass
+  if (in.flag()) {  // Without fixed checksums, all damage must be rejected.
     const auto restored = Ledger::restore(pages);
     FUZZ_CHECK(!restored.ok() || pages == before, "damage that is not seen");
     return;
@@ -336,7 +336,7 @@ void read_segment(FuzzInput in) {
 struct IndexedSegment {
   center::SegmentInfo info;
   center::Postings postings;
-  std::vector<TaskId> asked;  // worth asking for: the ends of each run, and one beside it
+  std::vector<TaskId> asked;  // Ids to look up: the ends of each run, and a neighbour.
 };
 
 // Records of up to three transitions each: how many | shard, offset u16, count u8 x (1 or 200).

@@ -1,5 +1,5 @@
-// Writes seeds of the corpora: fuzz_make_corpus DIR. To be run again when a format or a story's steps
-// change; what fuzzing itself has added to the corpora stays.
+// Writes the seed corpora: fuzz_make_corpus DIR. Rerun it when a format or a target's steps change.
+// Inputs found by fuzzing are kept.
 #include <cstdio>
 
 #include "tests/fuzz/corpus.h"

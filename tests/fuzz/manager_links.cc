@@ -1,6 +1,6 @@
-// T8, the manager's side: what a center and the other managers may answer and say unasked, against a
-// whole manager with an honest client. Whatever they say, the manager does not crash, no client ever
-// gets bytes for a task that are not its own, and the data directory opens again.
+// T8, the manager's side: the center and peers send arbitrary frames to a manager with a correct
+// client. The manager must not crash or deliver a wrong payload, and its data directory must
+// reopen.
 //
 //   input: steps, each an u8 and what it needs; kSteps below names them.
 #include <functional>
@@ -133,7 +133,7 @@ class HonestClient {
     peer_.send(v1::QUERY, ++request_, query);
   }
 
-  // What was stored here under a plain request; never changes.
+  // Returns the payloads stored here by plain produces, which must never change.
   [[nodiscard]] const std::map<std::uint64_t, std::string>& stored() const { return stored_; }
 
  private:
@@ -165,7 +165,7 @@ class HonestClient {
     for (const v1::ProducedRun& run : produced.run()) {
       for (std::uint32_t i = 0; i < run.count(); ++i, ++item) {
         FUZZ_CHECK(item < asked.payloads.size(), "more outcomes than items");
-        // The center decides where the moved ones are, and this one lies.
+        // The center decides where moved tasks are, and this center is unreliable.
         if (run.code() != v1::OK || asked.moved) continue;
         const std::uint64_t task = run.first_task() + i;
         const auto [known, fresh] = stored_.emplace(task, asked.payloads[item]);
@@ -200,10 +200,10 @@ class HonestClient {
   std::uint32_t line_ = 0;
   std::uint64_t next_seq_ = 1;
   std::uint64_t next_op_ = 0;
-  RawConnection peer_;  // last: it is destroyed before what its frames need
+  RawConnection peer_;  // Declared last, since its callbacks use the other members.
 };
 
-// Another manager, that answers fetches with what the story says.
+// A peer that answers fetches with frames from the input.
 class HostilePeer final : private ServerHandler {
  public:
   explicit HostilePeer(ManagerWorld& world)
@@ -259,7 +259,7 @@ class Story {
       world_.scheduler.run_for(1ms);
     }
     if (world_.failure().ok()) world_.scheduler.run_for(2s);
-    // A foreign cluster, say, ends the manager; its data stays.
+    // The manager may exit, for example on a foreign cluster id, but its data must survive.
     const Status restarted = world_.restart();
     FUZZ_CHECK(restarted.ok(), "the manager does not start again: " + restarted.to_string());
     world_.scheduler.run_for(10ms);
@@ -332,7 +332,7 @@ class Story {
     v1::Grant grant;
     if (parse_metadata(in_.sized(), grant).ok()) world_.center.grant(grant);
   }
-  // As a ledger would grant, of any task: the next number, and the line that is open.
+  // Grants any task as a ledger would, with the next number and the open line.
   void good_grant() {
     v1::Grant grant;
     grant.mutable_session()->set_hi(kSession.hi);
@@ -350,7 +350,7 @@ class Story {
     grant.set_lease_ms(30'000);
     world_.center.grant(grant);
   }
-  // A claim that it may have, with its grant in the same breath or after it; and any news at all.
+  // Reports a claim as lost, together with its grant or later, and sends arbitrary news.
   void lose_claim() {
     v1::ChannelGrants news;
     v1::SessionLostClaim& lost = *news.add_lost();
@@ -366,7 +366,7 @@ class Story {
     v1::ChannelGrants news;
     if (parse_metadata(in_.sized(), news).ok()) world_.center.push(news);
   }
-  // To the act of any task of this shard's first eight.
+  // Scripts the answer to an act on any of this shard's first eight tasks.
   void script_acted() {
     v1::ActedItem item;
     if (!parse_metadata(in_.sized(), item).ok()) return;
@@ -400,7 +400,7 @@ class Story {
 
   void pass_time() { world_.scheduler.run_for(in_.u8() * 10ms); }
 
-  // The rule of input's first bytes of a step. New ones go to the end: the corpus knows the numbers.
+  // A step's first byte indexes this table. Append new steps at the end to keep the corpus valid.
   static constexpr void (Story::* kSteps[])() = {&Story::center_frame,
                                                  &Story::script_register,
                                                  &Story::script_enroll,
@@ -435,7 +435,7 @@ class Story {
                                                  &Story::act,
                                                  &Story::save};
 
-  // Asked as a peer asks: each payload is the one that was stored, or is not given.
+  // Fetches as a peer would. Each payload must be the stored one or be refused.
   void check_stored() {
     std::vector<std::uint64_t> tasks;
     for (const auto& [task, payload] : client_.stored()) tasks.push_back(task);

@@ -5,7 +5,7 @@
 namespace baton::fuzz {
 namespace {
 
-// A store that is there and enrolled saves every case the first start.
+// Reusing an enrolled store spares each case the cost of a first start.
 const sim::SimDisk& used_disk() {
   static const sim::SimDisk disk = [] {
     ManagerWorld world;
@@ -29,7 +29,7 @@ ManagerWorld::~ManagerWorld() { kill(); }
 
 void ManagerWorld::start() {
   env.disk() = used_disk().copy();
-  center.index = 1000;  // behind what the disk has seen
+  center.index = 1000;  // Later than any index on the disk.
   center.start();
   FUZZ_CHECK(open().ok(), "the manager does not start");
   const bool registered = scheduler.run_until(

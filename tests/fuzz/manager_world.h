@@ -26,11 +26,11 @@ class ManagerWorld {
 
   // Opens the manager on a disk that it has used before and waits until it is registered.
   void start();
-  // kill -9 and a new start on the same disk. Not ok: it refuses to start.
+  // Kills the manager and restarts it on the same disk. Returns an error if it refuses to start.
   Status restart();
   [[nodiscard]] bool up() const { return node_ != nullptr; }
   [[nodiscard]] Address address() const { return {"m1", 7101}; }
-  // What on_failed said; ok while the manager lives.
+  // Returns the status passed to on_failed, or ok while the manager runs.
   [[nodiscard]] const Status& failure() const { return failure_; }
 
   sim::SimScheduler scheduler{1};

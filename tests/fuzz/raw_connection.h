@@ -1,6 +1,5 @@
-// RawConnection: a connection of the simulated network on which a fuzz case says whatever it likes.
-//
-// And the few other things that targets with whole nodes share.
+// RawConnection sends arbitrary frames over the simulated network. This file also has the other
+// helpers for targets that run whole nodes.
 #pragma once
 
 #include <cstdint>
@@ -43,7 +42,7 @@ class RawMetadata final : public google::protobuf::MessageLite {
   std::string bytes_;
 };
 
-// Everything is worth saying and nothing is kept: the code that builds log lines runs.
+// Enables all levels but discards the output, so that the logging code runs.
 class QuietLogger final : public Logger {
  public:
   void write(LogLevel, std::string_view, std::span<const LogField>) override {}
@@ -74,7 +73,7 @@ class RawConnection {
   RawConnection(const RawConnection&) = delete;
   RawConnection& operator=(const RawConnection&) = delete;
 
-  // Closes what is open, connects anew and says HELLO. False: nobody listens, or HELLO was refused.
+  // Reconnects and sends HELLO. Returns false if the connection or the HELLO is refused.
   bool connect(const Address& to, const v1::Hello& hello);
   void hang_up();
   void send(const RawFrame& frame);

@@ -1,5 +1,5 @@
-// T4: what reads a disk again after a crash, on any bytes at all. Nothing is ever returned whose
-// checksum or place is wrong, and nothing takes longer than its bytes are many.
+// T4: feeds arbitrary bytes to the crash recovery readers. They must run in linear time and never
+// return data with a wrong checksum or position.
 //
 //   input: u8, which reader:
 //     0 a batch as it is stored        1 the body of a batch whose envelope is right
@@ -45,7 +45,7 @@ std::uint64_t number_at(std::string_view bytes, std::size_t at, std::size_t widt
 
 // ---- batches ------------------------------------------------------------------------------------
 
-// Whatever a batch gives out proves itself.
+// Checks that everything a batch returns is valid.
 void look_through(const TaskBatch& batch) {
   std::size_t looked = 0;
   for (Offset offset = batch.first(); offset < batch.end() && looked < 4096;
@@ -180,7 +180,7 @@ std::uint32_t masked_crc(std::string_view type_and_data) {
   return ((crc >> 15) | (crc << 17)) + 0xa282ead8U;
 }
 
-// A record is made of fragments, each of which has its checksum; read from where it should begin.
+// Returns true if the record starts here and each of its fragments has a valid checksum.
 bool is_record_at(std::string_view file, std::size_t at, std::string_view record) {
   std::string found;
   for (bool first = true;; first = false) {
@@ -283,7 +283,7 @@ const sim::SimDisk& good_disk() {
   return disk;
 }
 
-// True when the damage is one flipped bit, which must never shorten the log in silence.
+// Returns true if the damage is one flipped bit, which must never silently shorten the log.
 bool damage(sim::SimDisk& disk, FuzzInput& in) {
   std::vector<std::string> paths;
   for (const auto& [path, file] : disk.files()) paths.push_back(path);
@@ -315,7 +315,7 @@ bool damage(sim::SimDisk& disk, FuzzInput& in) {
         std::fill_n(data.begin() + static_cast<std::ptrdiff_t>(at),
                     std::min<std::size_t>(in.u16(), data.size() - at), '\0');
         break;
-      case 4: {  // a part of it again, elsewhere: its checksums are right
+      case 4: {  // Copy a part elsewhere, so its checksums stay valid.
         const std::string part = data.substr(in.u16() % data.size(), in.u16());
         data.insert(at, part);
         break;

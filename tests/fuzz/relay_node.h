@@ -1,5 +1,5 @@
-// RelayNode: a manager as far as claims go: its real payload log and its real session relay, with a
-// channel to the ledger that delivers at once, or not at all.
+// RelayNode: the claim handling of a manager. It has a real payload log and session relay, and a
+// channel to the ledger that delivers at once or not at all.
 #pragma once
 
 #include <functional>
@@ -14,11 +14,11 @@
 
 namespace baton::fuzz {
 
-// What a manager needs of the world around it.
+// Callbacks from the manager to its environment.
 struct RelayEvents {
-  // An entry was applied: its grants go to their managers, its transitions are looked at.
+  // Called after an entry is applied, to route its grants and check its transitions.
   std::function<void(const center::Effects&)> applied;
-  // To a client; Deliver comes as `deliver`, Forgotten not at all.
+  // Sends an effect to a client. Deliver uses `deliver` instead, and Forgotten is dropped.
   std::function<void(const manager::RelayEffect&)> tell;
   std::function<void(const manager::Deliver&)> deliver;
 };
@@ -28,17 +28,17 @@ class RelayNode {
   RelayNode(sim::SimScheduler& scheduler, sim::TinyCenter& center, const std::string& name,
             RelayEvents events);
 
-  // Opens the log, registers, and resyncs. True when it is up; `wrong` tells what must not be.
+  // Opens the log, registers and resyncs. Returns true on success. Violations go to `wrong`.
   bool start(std::string& wrong);
   // The process is gone with all its connections.
   void kill();
   void cut_power();
-  // Buries what died in a file operation.
+  // Cleans up if the process died during a file operation.
   bool bury_if_dead();
   [[nodiscard]] bool up() const { return manager_.up(); }
 
   void channel_down();
-  // Comes back and compares the grants.
+  // Reconnects and resyncs the grants.
   void channel_up();
   [[nodiscard]] bool channel_is_up() const { return relay_.is_up(); }
 
@@ -47,7 +47,7 @@ class RelayNode {
 
   // The ledger's grants to this life of this manager. They wait until pump().
   void granted(const Grant& grant);
-  // Sends what the relay has to send and tells what it has to tell, until there is nothing.
+  // Processes the relay's commands and effects until none is left.
   void pump();
 
  private:

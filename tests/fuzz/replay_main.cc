@@ -12,7 +12,7 @@
 
 namespace {
 
-// In the order of their names, so that every run is the same.
+// Sorts by name to make runs reproducible.
 std::vector<std::string> files_of(const std::string& path) {
   if (!std::filesystem::is_directory(path)) return {path};
   std::vector<std::string> files;
@@ -30,7 +30,7 @@ bool run(const std::string& path) {
     return false;
   }
   const std::string bytes{std::istreambuf_iterator<char>(file), std::istreambuf_iterator<char>()};
-  std::fprintf(stderr, "%s\n", path.c_str());  // before it runs: it may not come back
+  std::fprintf(stderr, "%s\n", path.c_str());  // Print first, since the input may crash.
   LLVMFuzzerTestOneInput(reinterpret_cast<const std::uint8_t*>(bytes.data()), bytes.size());
   return true;
 }

@@ -35,7 +35,7 @@ struct Claim {
   friend auto operator<=>(const Claim&, const Claim&) = default;
 };
 
-// A session: what its process knows. Its connection is one number at one node.
+// The client's view of a session, which has one connection to one node.
 struct Client {
   SessionId session;
   std::uint64_t process = 0;  // in the history
@@ -71,7 +71,7 @@ class Story {
       nodes_[i] = std::make_unique<RelayNode>(scheduler_, center_, "m" + std::to_string(i + 1),
                                               std::move(events));
     }
-    start(0);  // the other one when the story says so: opening a store takes most of a case's time
+    start(0);  // The second node starts on demand, since opening a store dominates a case's time.
     for (std::size_t i = 0; i < kClients; ++i) {
       clients_[i].session = SessionId(Uuid{50, i + 1});
       clients_[i].process = 200 + i;
@@ -90,7 +90,7 @@ class Story {
  private:
   // ---- the story ----
 
-  // The other bits say who does it.
+  // The upper bits of a step select the client or node.
   void step() {
     const std::uint8_t what = in_.u8();
     (this->*kSteps[what % std::size(kSteps)])(what / std::size(kSteps));
@@ -122,7 +122,7 @@ class Story {
   void give_back(std::size_t) { give_back_ = in_.below(3); }
   void lose_answers(std::size_t) { lose_answers_ = in_.below(3); }
 
-  // Everything that follows from the step.
+  // Runs all consequences of a step.
   void settle() {
     for (std::size_t i = 0; i < kNodes; ++i) {
       if (nodes_[i]->bury_if_dead()) forget_connections(i);
@@ -161,7 +161,7 @@ class Story {
     for (const auto& known : center_.ledger().managers()) {
       for (const auto& shard : known.shards) {
         if (shard.shard != manager.shard()) continue;
-        // Sometimes of another life: that changes nothing.
+        // Sometimes use another life's epoch, which must have no effect.
         const Epoch epoch = in_.flag() ? shard.epoch : Epoch(in_.odd_number());
         return command(center::ShardOffline{shard.shard, epoch, shard.life});
       }
@@ -215,7 +215,7 @@ class Story {
     }
     const auto payload = keeper->manager().read(grant.task.offset());
     if (!payload.ok()) {
-      // The machine has died over it; it is buried after the step.
+      // The machine died during the read and is cleaned up after the step.
       return relay.undeliverable(grant, GiveBackReason::kUnreachable);
     }
     relay.delivered(grant);
@@ -283,7 +283,7 @@ class Story {
     if ((how & 12) == 12) client.held.clear();  // its process has lost everything
     AttachSession attach{client.session, client.conn_epoch, {}, "fuzz"};
     for (const Claim& claim : client.held) attach.held.push_back(claim.token);
-    // What has no answer yet counts as held.
+    // Claims with unanswered operations count as held.
     for (const auto& [seq, sent] : client.unanswered) attach.held.push_back(sent.operation.token);
     if ((how & 16) != 0 && !granted_.empty()) {
       attach.held.push_back(granted_[in_.u8() % granted_.size()].token);
@@ -323,7 +323,7 @@ class Story {
     relay->heartbeat(client.connection, ++request_, std::move(tokens));
   }
 
-  // On a claim that it holds, or on one of somebody else, or one that is long over.
+  // Operates on a claim that is its own, another session's, or expired.
   void operate(std::size_t who) {
     Client& client = client_at(who);
     const std::uint8_t how = in_.u8();
@@ -357,7 +357,7 @@ class Story {
     send(client, {operation});
   }
 
-  // What was not answered.
+  // Resends the unanswered operations.
   void repeat(std::size_t who) {
     Client& client = client_at(who);
     std::vector<Operation> operations;
@@ -411,7 +411,7 @@ class Story {
   void hear(const manager::TellClose& told) {
     if (Client* client = client_of(told.connection)) hang_up(*client);
   }
-  // Its manager has started anew meanwhile and knows nothing of the connection.
+  // The manager has restarted and does not know the connection.
   void hear(const manager::TellError& told) {
     if (Client* client = client_of(told.connection)) client->connection = 0;
   }
@@ -420,7 +420,7 @@ class Story {
 
   // ---- the end ----
 
-  // Everybody is back and everything durable is reported, so that the ledger knows every task.
+  // Restarts all nodes and reports all durable tasks, so that the ledger knows every task.
   void finish() {
     for (std::size_t i = 0; i < kNodes; ++i) {
       if (!known_[i]) continue;
@@ -461,7 +461,7 @@ class Story {
     }
   }
 
-  // The corpora know the numbers.
+  // The corpora refer to steps by index.
   static constexpr void (Story::* kSteps[])(std::size_t who) = {
       &Story::produce,       &Story::produce,       &Story::produce,
       &Story::report_some,   &Story::report_some,   &Story::attach,
@@ -483,7 +483,7 @@ class Story {
   std::array<std::unique_ptr<RelayNode>, kNodes> nodes_;
   std::array<bool, kNodes> known_{};  // it was started at least once
   std::array<Client, kClients> clients_;
-  std::vector<Claim> granted_;  // ever, to whomever
+  std::vector<Claim> granted_;  // All grants so far, to any session.
   std::vector<TaskId> confirmed_;
   ConnectionId connections_ = 0;
   std::uint64_t request_ = 0;

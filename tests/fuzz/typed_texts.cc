@@ -1,6 +1,6 @@
-// T6: what people type or put into files: addresses, durations, sizes, ids, names, flags,
-// configuration files, identity files, JSON lines, what tasks and queues are told, times. Refused with a sentence, or understood in the one
-// way that writing it again gives back.
+// T6: the parsers of user input: addresses, durations, sizes, ids, names, flags, configuration and
+// identity files, JSON lines, options, settings and times. Input must be refused with a message or
+// survive a round trip.
 //
 //   input: u8, which parser | the text
 #include <cstdlib>
@@ -35,7 +35,7 @@
 namespace baton::fuzz {
 namespace {
 
-// A refusal tells why.
+// A refusal must give a reason.
 template <class T>
 bool understood(const Result<T>& parsed) {
   if (parsed.ok()) return true;
@@ -71,7 +71,7 @@ void check_amounts(std::string_view text) {
   }
   const auto bytes = parse_bytes(text);
   if (!understood(bytes)) return;
-  // A product that is too large must not have come round.
+  // The multiplication must not have overflowed.
   const double number = std::strtod(std::string(text.substr(0, 40)).c_str(), nullptr);
   FUZZ_CHECK(static_cast<double>(bytes.value()) >= number * 0.999, "less than its number");
   const auto again = parse_bytes(bytes_text(bytes.value()));
@@ -150,7 +150,7 @@ void check_json_lines(std::string_view text) {
   FUZZ_CHECK(joined == text || joined == std::string(text) + "\n", "lines that got lost");
 }
 
-// As text, however it is cut into pieces.
+// Text lines must parse the same however the input is split.
 void check_text_lines(std::string_view text) {
   const auto read = [&](std::size_t piece) {
     commands::LineSplitter lines;
@@ -169,7 +169,7 @@ void check_text_lines(std::string_view text) {
   FUZZ_CHECK(read(1) == read(text.size() + 1), "lines that depend on how a file comes");
 }
 
-// Any bytes that a task may have, printed and read again.
+// Any payload must survive printing and parsing.
 void check_payload(std::string_view bytes) {
   commands::Json json;
   commands::put_bytes(json, "payload", bytes);
@@ -218,7 +218,7 @@ void check_flags(std::string_view text, bool as_file) {
   FUZZ_CHECK(timeout >= Millis(0), "a negative duration");
 }
 
-// A line of `produce --json-lines`: what it asks for is what a manager accepts.
+// A manager must accept any line that `produce --json-lines` accepts.
 void check_task_line(std::string_view text) {
   const auto task = commands::task_of_json(text, TaskOptions());
   if (!understood(task)) return;
@@ -227,7 +227,7 @@ void check_task_line(std::string_view text) {
 
 constexpr WallTime kNow{1'800'000'000'000};
 
-// "NAME=VALUE" as `queue set` has it; what it prints means the same.
+// A "NAME=VALUE" of `queue set` must keep its meaning when printed.
 void check_setting(std::string_view text) {
   const std::size_t equals = std::min(text.find('='), text.size());
   const std::string name(text.substr(0, equals));
@@ -239,7 +239,7 @@ void check_setting(std::string_view text) {
     return;
   }
   const commands::Json printed = commands::settings_text(change);
-  // A time until which it is paused says that it is.
+  // An end time for a pause implies that the queue is paused.
   const bool pauses = change.paused_until && change.paused;
   FUZZ_CHECK(printed.size() == (pauses ? 2 : 1), "one setting is named, others are changed");
   if (pauses) return;

@@ -1,4 +1,4 @@
-// Every checker finds the wrong history that is planted for it, and is silent on the right one.
+// Tests that each checker rejects a wrong history and accepts a correct one.
 #include "common/history/checkers.h"
 
 #include <string>
@@ -24,7 +24,7 @@ Story good_run() {
   return story;
 }
 
-// The one violation that is expected, for its words.
+// Expects exactly one violation and returns its text.
 std::string only(const std::vector<Violation>& found) {
   REQUIRE(found.size() == 1);
   return std::string(found[0].checker) + ": " + found[0].what;

@@ -1,4 +1,4 @@
-// History files: what is written is read, and what is no history is refused where it stands.
+// Tests that history files round-trip and that errors name the position of invalid input.
 #include "common/history/history_file.h"
 
 #include <sstream>

@@ -1,4 +1,4 @@
-// C5: what no order of events can explain is found, and only that.
+// Tests that C5 rejects exactly the histories that no order of events can explain.
 #include <string>
 
 #include <catch2/catch.hpp>

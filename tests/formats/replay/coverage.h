@@ -1,4 +1,4 @@
-// What entries and their effects make use of, as words: to say that recordings leave nothing out.
+// Names the features that entries and effects use, to check that the recordings cover them all.
 #pragma once
 
 #include <set>
@@ -8,13 +8,12 @@
 
 namespace baton::center {
 
-// "created", "created.run.options.after": each command of the entry, and each field that is set in
-// it.
+// Adds each command of the entry and each set field: "created", "created.run.options.after".
 void add_used(const std::string& entry, std::set<std::string>& used);
-// "cause granted", "ready > claimed granted": of each transition.
+// Adds each transition: "cause granted", "ready > claimed granted".
 void add_used(const Effects& effects, std::set<std::string>& used);
 
-// Every command, field and cause that this build has, in the same words.
+// Returns the names of all commands, fields and causes in this build.
 std::set<std::string> all_there_is();
 
 }  // namespace baton::center

@@ -134,7 +134,7 @@ std::string first_difference(const std::string& recorded, const std::string& rep
     std::string is;
     const bool had = static_cast<bool>(std::getline(before, was));
     const bool has = static_cast<bool>(std::getline(now, is));
-    if (!had && !has) return {};  // only the ends of lines are apart, which cannot be
+    if (!had && !has) return {};  // Unreachable: only the line endings would differ.
     if (had != has || was != is)
       return "recorded: " + (had ? was : "nothing") + "\nreplayed: " + (has ? is : "nothing");
   }

@@ -1,8 +1,8 @@
-// What an entry did, as lines of text: one for each command's outcome, each grant, each lost claim,
-// each rule that changed and each transition, in their order.
+// Renders an entry's effects as text, with one line per outcome, grant, lost claim, rule change and
+// transition.
 //
-// Has every value that 0.1.0's effects had, but for the words of a Status: those are for people,
-// and no replay needs them.
+// It includes every value in 0.1.0's effects except Status messages, on which replay does not
+// depend.
 #pragma once
 
 #include <string>
@@ -13,7 +13,7 @@ namespace baton::center {
 
 std::string effects_text(const Effects& effects);
 
-// The first line in which the two are apart, as it is in each; empty when they are the same.
+// Returns both versions of the first differing line, or "" if the texts are equal.
 std::string first_difference(const std::string& recorded, const std::string& replayed);
 
 }  // namespace baton::center

@@ -1,10 +1,9 @@
-// Old entries do what they did when they were written: what the ledger of each release made of the
-// log of simulated clusters is made of it today, byte for byte.
+// Tests that entries recorded by each release still have the same effects, byte for byte.
 //
 // The center replays its log at every start and compares the outcome with its archive, and the
-// state hash rests on the same transitions. So whatever changes what an entry does gets a new
-// version of entries (center/storage/entry_codec.h), and recordings are never written anew:
-// baton_record_ledger adds a folder for a new release.
+// state hash depends on the same transitions. Changing an entry's effect therefore needs a new
+// entry version (center/storage/entry_codec.h). Never rewrite recordings: baton_record_ledger adds
+// a folder for each release.
 #include <algorithm>
 #include <filesystem>
 #include <fstream>
@@ -50,7 +49,7 @@ std::vector<std::string> pages_of(const Ledger& ledger) {
   return pages;
 }
 
-// The first page that is another, and where; empty when all are the same.
+// Describes the first differing page, or returns "" if all are equal.
 std::string difference(const std::vector<std::string>& recorded,
                        const std::vector<std::string>& replayed) {
   for (std::size_t i = 0; i < std::max(recorded.size(), replayed.size()); ++i) {
@@ -67,9 +66,9 @@ std::string difference(const std::vector<std::string>& recorded,
   return {};
 }
 
-// Two ledgers go through the recording: one from the first entry on, the other begins anew at each
-// snapshot that was recorded (what it would write itself may have another order). The first thing
-// that is not as it was; empty: all is.
+// Replays the recording in two ledgers. One starts at the first entry. The other restarts from each
+// recorded snapshot (its own snapshots may be ordered differently). Returns the first difference,
+// or "".
 std::string replay(const Recording& recording) {
   Ledger ledger;
   std::optional<Ledger> restored;

@@ -31,7 +31,7 @@ namespace baton::center {
 namespace {
 
 constexpr std::uint64_t kModelledEntries = 300;
-constexpr std::size_t kSnapshots = 3;  // of each recording, the last behind its last entry
+constexpr std::size_t kSnapshots = 3;  // Per recording; the last follows the final entry.
 
 using Entries = std::vector<std::string>;  // the bytes of the entries 1, 2, ...
 
@@ -55,13 +55,13 @@ Entries simulate(std::uint64_t seed) {
   sim::SimWorld world(seed, sim::SimPlan::draw(seed));
   sim::SimCluster cluster(world);
   cluster.run();
-  cluster.run_for(std::chrono::minutes(1));  // what was applied last gets into the file
+  cluster.run_for(std::chrono::minutes(1));  // Let the last entries reach the archive.
   sim::SimEnv env;
   env.set_disk(cluster.center().copy_of_disk());
   Entries entries;
   for (const auto& [path, file] : env.disk().files()) {
     const bool is_segment = path.starts_with("/data/archive/segment-");
-    // Of the newest one not even the header may be written.
+    // The newest segment may not even have a header yet.
     if (is_segment && file->data.size() > kSegmentHeaderBytes) read_segment(env, path, entries);
   }
   return entries;
@@ -106,7 +106,7 @@ Recording record(const Entries& entries, std::set<std::string>& used) {
   return recording;
 }
 
-// What `name` says: "simulated-17".
+// Generates the entries for a name such as "simulated-17".
 Entries entries_of(std::string_view name) {
   const std::size_t dash = std::min(name.find('-'), name.size() - 1);
   std::uint64_t seed = 0;

@@ -13,7 +13,7 @@ namespace baton::center {
 struct RecordedEntry {
   std::string bytes;
   std::string effects;
-  std::vector<std::string> pages;  // of a snapshot behind it; mostly none
+  std::vector<std::string> pages;  // The snapshot taken after this entry, if any.
 };
 using Recording = std::vector<RecordedEntry>;
 

@@ -13,7 +13,7 @@ using Catch::Contains;
 using Catch::EndsWith;
 using Catch::StartsWith;
 
-// Answers with path and body; what asks for /later is left to the test.
+// Echoes path and body. The test itself answers requests for /later.
 struct Talk {
   Talk() { conversation->start(); }
 
