@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
-# The version that comes next: what is built between two releases is newer than the last one.
+# The next release's version, so that a build between releases is newer than the last one.
 project(baton VERSION 0.2.0 DESCRIPTION "A distributed task broker" LANGUAGES CXX)
 
 # g++ 12 miscompiles coroutines; docs/decisions.md has the details.
@@ -22,10 +22,10 @@ add_subdirectory(web)
 add_subdirectory(gateway)
 include(BatonHeaders)
 
-# All that `cmake --install` copies.
+# Builds everything that `cmake --install` copies.
 add_custom_target(baton_product DEPENDS baton baton_center baton_manager baton_client_installed)
 
-# A project that takes Baton in gets the programs and baton::client, not what is for Baton itself.
+# As a subproject, Baton provides only the programs and baton::client.
 if(PROJECT_IS_TOP_LEVEL)
   add_subdirectory(deploy)
   include(BatonPackage)

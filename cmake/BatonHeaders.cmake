@@ -1,4 +1,4 @@
-# Headers of others that most sources read, parsed once for all: reading them is a third of a build.
+# Precompiles the common third-party headers, whose parsing takes a third of a build.
 
 # baton_share_headers(NAME name HEADERS <a> <b> ... LIBRARIES that have them ... FOR targets ... [UNOPTIMISED])
 # UNOPTIMISED: the targets are (baton_leave_unoptimised).

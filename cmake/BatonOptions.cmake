@@ -1,4 +1,4 @@
-# Language level, sanitizers, warnings: what every target of the project is built with.
+# The language level, sanitizers and warnings for all targets.
 set(CMAKE_CXX_STANDARD 20)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
@@ -7,7 +7,7 @@ set(CMAKE_RUNTIME_OUTPUT_DIRECTORY "${PROJECT_BINARY_DIR}/bin")
 
 set(BATON_SANITIZE "" CACHE STRING "Sanitizers for every target, for example address,undefined or thread")
 option(BATON_WERROR "Treat warnings as errors" OFF)
-# Quicker, but a missing #include is not noticed: preset dev does without.
+# This is faster but hides missing #includes, so the dev preset turns it off.
 option(BATON_SHARED_HEADERS "Parse the common headers once for all targets" OFF)
 option(BATON_FUZZ "Link the programs of tests/fuzz with libFuzzer (scripts/fuzz.sh)" OFF)
 
@@ -17,7 +17,8 @@ endif()
 
 # Optimised enough that a sanitized test run stays short, debuggable enough to read a trace.
 set(CMAKE_CXX_FLAGS_DEBUG "-O1 -g1 -fno-omit-frame-pointer")
-# Names of functions are in the symbols; lines for debuggers, which are a fifth of the build, come with CXXFLAGS=-g1.
+# Symbols provide function names. Line information costs a fifth of the build; enable it with
+# CXXFLAGS=-g1.
 set(CMAKE_CXX_FLAGS_RELWITHDEBINFO "-O2")
 
 # A failed check names common/base/status.h:80, wherever the tree was built.
@@ -38,14 +39,14 @@ if(BATON_CCACHE)
   set(CMAKE_CXX_COMPILER_LAUNCHER "${BATON_CCACHE}")
 endif()
 
-# For code that sets things up and then waits: in a sanitized build, optimising all those templates of CLI11 and
-# nlohmann-json costs more time than it ever saves.
+# For setup code. In a sanitized build, optimising the templates of CLI11 and nlohmann-json costs
+# more time than it saves.
 function(baton_leave_unoptimised target)
   target_compile_options(${target} PRIVATE $<$<CONFIG:Debug>:-O0>)
 endfunction()
 
-# Preset `ci` compiles several sources as one, which halves the build. A source whose private names another one of its
-# target has too is compiled alone.
+# The `ci` preset uses unity builds, which halve the build time. This excludes sources whose private
+# names clash with others in their target.
 function(baton_compile_alone)
   set_source_files_properties(${ARGN} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 endfunction()

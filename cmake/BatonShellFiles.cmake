@@ -1,4 +1,4 @@
-# Manual pages and completion scripts: each program writes its own from its definitions, whenever it was linked.
+# Each program generates its manual pages and completion scripts after it is linked.
 include(GNUInstallDirs)
 
 # baton_shell_files(TARGET): TARGET takes the hidden flag --shell-files DIR (common/daemon/shell_files.h).

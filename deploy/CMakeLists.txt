@@ -1,5 +1,5 @@
-# What a machine that runs Baton gets beside the programs: systemd units, flags, examples. Paths in them follow the
-# prefix, which is only known when things are installed.
+# Installs systemd units, default flags and examples. Their paths depend on the prefix, which is
+# known only at install time.
 configure_file(install.cmake.in install.cmake @ONLY)
 install(SCRIPT "${CMAKE_CURRENT_BINARY_DIR}/install.cmake" COMPONENT service)
 install(PROGRAMS "${PROJECT_SOURCE_DIR}/scripts/lib/main_job.py" DESTINATION "${CMAKE_INSTALL_DOCDIR}/examples"

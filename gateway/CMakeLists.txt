@@ -26,7 +26,7 @@ add_library(baton_http STATIC
   http/api/task_json.cc
   http/api/tasks.cc)
 add_library(baton::http ALIAS baton_http)
-# Compiled as two, of which only the first reads Beast and nlohmann-json.
+# Use two unity units, so that only the first parses Beast and nlohmann-json.
 set_target_properties(baton_http PROPERTIES UNITY_BUILD_BATCH_SIZE 14)
 target_link_libraries(baton_http
   PUBLIC baton::client

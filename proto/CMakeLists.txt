@@ -14,7 +14,7 @@ add_library(baton_proto STATIC ${sources})
 add_library(baton::proto ALIAS baton_proto)
 target_link_libraries(baton_proto PUBLIC protobuf::libprotobuf)
 target_include_directories(baton_proto SYSTEM PUBLIC "${generated}")
-# Not our code: what UndefinedBehaviorSanitizer would find there we could not mend.
+# We could not fix UndefinedBehaviorSanitizer findings in generated code.
 target_compile_options(baton_proto PRIVATE -fno-sanitize=undefined)
-# Generated files have private names in common.
+# The private names of generated files clash.
 set_target_properties(baton_proto PROPERTIES UNITY_BUILD OFF)

@@ -1,11 +1,11 @@
 #!/usr/bin/env bash
-# How long `baton audit verify` takes, for a million entries.
+# Measures how long `baton audit verify` takes per million entries.
 #
 #   scripts/bench_audit.sh [SECONDS]      default: 20
 #
-# Lets a cluster with three managers work for so long (`baton bench cycle`), stops its center, and proves the
-# history; then looks up a task of it, too. Prints one JSON line. BATON_BIN names a folder of binaries to
-# use instead of building.
+# Runs `baton bench cycle` on three managers for the given time, stops the center, verifies the
+# history and looks up one task. Prints one JSON line. BATON_BIN names a folder of binaries to use
+# instead of building.
 set -euo pipefail
 if [[ "${1:-}" == -h || "${1:-}" == --help ]]; then
   sed -n '2,/^[^#]/{s/^# \{0,1\}//p}' "$0"

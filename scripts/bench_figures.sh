@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# The figures of the project on this machine: each line names its command and its result.
+# Runs the project's benchmarks and prints each command with its result.
 #
 #   scripts/bench_figures.sh [quick]      quick: shorter runs and smaller backlogs, for a look
 #

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# What HTTP costs, each figure beside what it is compared with in the same run.
+# Measures the cost of HTTP against baselines from the same run.
 #
 #   scripts/bench_http.sh [--runs N] [--seconds N] [PART...]      default: 5 runs of 3 s, all parts
 #

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# What the options of tasks cost: memory and time in the ledger, and the full cycle of a cluster with ordering keys, fairness
-# keys, idempotency keys, and beside many delayed tasks, each beside the plain cycle of the same run.
+# Measures the cost of task options: the ledger's memory and time, and a cluster's full cycle with
+# ordering, fairness or idempotency keys or many delayed tasks, compared with the plain cycle.
 #
 #   scripts/bench_life.sh [SECONDS DELAYED]      default: 5 1000000
 #

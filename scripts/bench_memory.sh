@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# What a waiting task costs: the slope between a smaller and a larger backlog, so that what an empty cluster
-# needs does not count.
+# Measures the cost of a waiting task as the slope between two backlog sizes, which excludes fixed
+# overhead.
 #
 #   scripts/bench_memory.sh [SMALL LARGE]      default: 1000000 5000000
 #

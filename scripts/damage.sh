@@ -31,7 +31,7 @@ done
 # shellcheck source=scripts/lib/release.sh
 source scripts/lib/release.sh
 use_release_binaries damage_test
-# A length that was believed is found by what it makes a reader reserve.
+# Limit memory to catch a reader that trusts a damaged length.
 ulimit -v $((2 << 20))
-# Catch ends with the number of what failed.
+# Catch's exit code is the number of failures.
 nice -n 10 "$BATON_BIN/damage_test" || exit 1

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Every step: what is told stays told, whatever file operation a daemon is cut off or fails at?
+# Checks that confirmed data survives a crash or an I/O error at every file operation.
 #
 #   scripts/every_step.sh [--stride N] [--seed N] [--jobs N] [--only payload|ledger|trio] [--scenario TEXT]
 #

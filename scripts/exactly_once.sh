@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Nothing twice, nothing lost: real daemons that are killed and paused while producers and consumers work.
+# Checks that no task is lost or completed twice while real daemons are killed and paused.
 #
 #   scripts/exactly_once.sh [--seconds N] [--seed N] [--producers N] [--consumers N] [--rate N] [--period S] [--keep]
 #

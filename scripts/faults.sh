@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Breaks real processes on real networks and disks, many things at a time, and judges what clients were told.
+# Injects overlapping process, network and disk faults, and checks the answers that clients got.
 #
 #   scripts/faults.sh [--seconds S] [--seed N] [--only KIND,...] [--rate N] [--heal-seconds S] [--keep DIR]
 #

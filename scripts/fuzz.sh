@@ -42,7 +42,7 @@ install_packages build
 [[ -f build/fuzz/build.ninja ]] || cmake --preset fuzz
 cmake --build --preset fuzz --target "${targets[@]/#/fuzz_}"
 
-# Whole nodes understand short stories only; formats are read at any length.
+# Targets with whole nodes use only short inputs, while format readers take any length.
 longest_input() {
   case "$1" in
     frame_decoder | recovery_readers | ledger_bytes) echo 1048576 ;;

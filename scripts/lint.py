@@ -12,7 +12,7 @@ from pathlib import Path
 
 SKIPPED = 77
 SHELL_SCRIPT = re.compile(rb"#!.*\b(?:ba)?sh\b")
-# Debian's own, since other versions find other things.
+# Use Debian's versions, since findings differ between versions.
 TOOLS = {
     "c++": ["clang-format-19", "--dry-run", "--Werror", "--ferror-limit=1"],
     "python": ["/usr/bin/flake8", "--jobs=1"],
@@ -23,7 +23,7 @@ TOOLS = {
 
 
 def checks_for(root: Path, name: str) -> list[str]:
-    """Keys of TOOLS."""
+    """Returns the keys of TOOLS that apply to a file."""
     file = root / name
     if not file.is_file() or name.startswith("tests/fuzz/corpus/"):
         return []

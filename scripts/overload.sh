@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# More than a cluster can take: does it come back by itself, and does nobody lose a claim by it?
+# Checks that an overloaded cluster recovers by itself and that no consumer loses a claim.
 #
 #   scripts/overload.sh [--consumers N] [--seconds N] [herd] [surge]      default: both, 5000, 60
 #

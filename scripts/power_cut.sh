@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Takes the power away from running daemons, again and again, and looks at what comes back.
+# Repeatedly cuts the power of running daemons and checks what they recover.
 #
 #   scripts/power_cut.sh [--seconds S] [--cuts N] [--seed N] [--mode together|alone] [--filesystem ext4|xfs|both]
 #                        [--rate N] [--no-control] [--keep DIR]

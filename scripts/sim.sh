@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Whole clusters under simulated faults: does every promise hold, whatever the seed?
+# Checks the guarantees of whole clusters under simulated faults, over many seeds.
 #
 #   scripts/sim.sh --seconds N [--seed FIRST] [--jobs N]    fresh seeds, or from FIRST on, until the time is over
 #   scripts/sim.sh --seeds A..B [--jobs N]                  those

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
-# Does what people do who have no checkout: installs the Debian package; builds and installs a clone of a git URL. Each
-# does the main job on what looks like another machine (tests/integration/package/scratch_root.py), which needs root.
+# Tests both ways to get Baton without a checkout: the Debian package and a clone of a git URL. Each
+# runs the main job on a scratch machine (tests/integration/package/scratch_root.py), which needs
+# root.
 #
 #   scripts/strangers.sh
 #

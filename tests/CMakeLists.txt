@@ -19,7 +19,7 @@ function(baton_add_test_headers name)
     <catch2/catch.hpp> <chrono> <functional> <map> <memory> <set> <string> <utility> <vector>)
 endfunction()
 baton_add_test_headers(baton_test_headers)
-# Of what is tested UndefinedBehaviorSanitizer looks at everything; at such tests themselves it need not.
+# UndefinedBehaviorSanitizer covers the code under test, but need not cover these tests themselves.
 set(BATON_CHEAP_TEST_FLAGS $<$<CONFIG:Debug>:-O0>)
 if(BATON_SANITIZE MATCHES "undefined")
   list(APPEND BATON_CHEAP_TEST_FLAGS -fno-sanitize=undefined)
@@ -45,8 +45,8 @@ function(baton_add_test)
   catch_discover_tests(${ARG_NAME} TEST_PREFIX "${ARG_KIND}/" PROPERTIES LABELS "${ARG_KIND}" TIMEOUT ${ARG_TIMEOUT})
 endfunction()
 
-# For folders whose test code itself costs no time when it runs: optimising it would take half of the build.
-# What is under test is optimised as everywhere.
+# For folders whose test code runs quickly: optimising it would take half of the build. The code
+# under test is still optimised.
 macro(baton_cheap_test_code)
   add_compile_options(${BATON_CHEAP_TEST_FLAGS})
   set(BATON_TEST_HEADERS baton_cheap_test_headers)
@@ -55,7 +55,7 @@ endmacro()
 # Each folder lists its own tests.
 set(BATON_UNITY_BUILD ${CMAKE_UNITY_BUILD})
 foreach(folder support unit scenarios model formats judge sim recovery damage fuzz integration rig bench)
-  # Files of these tell stories in the same words: each is compiled alone.
+  # Files in these folders use the same private names, so each is compiled alone.
   set(CMAKE_UNITY_BUILD ${BATON_UNITY_BUILD})
   if(folder MATCHES "^(recovery|damage|fuzz|rig)$")
     set(CMAKE_UNITY_BUILD OFF)

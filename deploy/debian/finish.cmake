@@ -1,4 +1,4 @@
-# What Debian wants of the files of a package: pages and changelog compressed, no debug information in archives.
+# Applies Debian policy: compresses manual pages and the changelog, and strips static libraries.
 set(root "${CPACK_TEMPORARY_DIRECTORY}")
 set(documents "${root}/usr/share/doc/baton")
 file(COPY "${CMAKE_CURRENT_LIST_DIR}/copyright" DESTINATION "${documents}")

@@ -1,4 +1,4 @@
-# Alerts for one Baton cluster. The limits are a start: set those of queues to what your work needs.
+# Alerts for one Baton cluster. Adjust the queue thresholds to your workload.
 groups:
   - name: baton
     rules:

@@ -24,7 +24,7 @@ def main():
         worked = trio.rows("bench", "cycle", "--duration", f"{seconds}s", "-q", QUEUE, timeout=3600)[0]
         status = trio.rows("audit", "status")[0]
         assert status["violations"] == 0, status
-        # What is above the price of a question that needs no file.
+        # Subtract the cost of a query that reads no file.
         shown = min(timed(trio, "task", "show", task) for _ in range(3))
         lookup = min(timed(trio, "task", "history", task) for _ in range(3))
         trio.center.terminate()

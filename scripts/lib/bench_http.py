@@ -86,7 +86,8 @@ def reads(seconds: int) -> Iterator[Figure]:
 
 @contextlib.contextmanager
 def watching(address: str, tasks: list[str]) -> Iterator[None]:
-    """What the overview of the page asks for, every second, and a stream for each task. No browser: it would take a core."""
+    """Imitates the page: polls the overview every second and streams each task. A browser would use
+    a core."""
     connections = [connect(address) for _ in range(len(tasks) + 1)]
     streams = []
     for connection, query in zip(connections, ["rate=20", *(f"task={task}" for task in tasks)]):

@@ -1,13 +1,13 @@
 #!/usr/bin/python3
-"""Builds targets and tells how long it still takes.
+"""Builds targets and shows the remaining time.
 
-    scripts/lib/build.py FOLDER TARGET...
+scripts/lib/build.py FOLDER TARGET...
 
-FOLDER is configured for Ninja. On a terminal one line tells how long it still takes; elsewhere a line now and
-then. What compilers say is printed whole. Nothing is printed when nothing is to be done. Exit code: Ninja's.
+FOLDER must be configured for Ninja. Progress is one updating line on a terminal, and occasional
+lines elsewhere. Compiler output is passed through, and an up-to-date build prints nothing. Exits
+with Ninja's code.
 
-How long a step takes is judged by the size of what it compiles, and corrected by how long the steps before took.
-"""
+Estimates are based on source size and corrected by the time that earlier steps took."""
 import json
 import os
 import queue
@@ -21,15 +21,15 @@ from pathlib import Path
 
 MARK = "@step "  # begins the lines in which Ninja tells of its steps
 OUTPUT = re.compile(r"Building CXX object (\S+)")
-# Seconds of one core of a machine of 2024: for the headers, for each 100 kB of source, for a step that compiles nothing.
-# Only the first guess depends on them.
+# CPU seconds on a 2024 machine for the headers, for 100 kB of source, and for a step that compiles
+# nothing. They affect only the first estimate.
 HEADERS, SOURCE, OTHER = 1.5, 10.0, 0.2
 GUESS_COUNTS = 20.0  # the first guess weighs as much as so many seconds of building
 TERMINAL_SECONDS, PIPE_SECONDS = 0.5, 20.0
 
 
 def source_bytes(file: Path) -> int:
-    """The size of a source, or of all that are compiled as one; 0 of what a program wrote, which says little."""
+    """Returns the size of a source or unity unit, or 0 for generated code."""
     try:
         text = file.read_text(errors="replace")
         if "Unity" in file.parts:
@@ -40,9 +40,9 @@ def source_bytes(file: Path) -> int:
 
 
 def planned(folder: Path, targets: list[str]) -> dict[str, float]:
-    """What Ninja will do, as it names it: the seconds of one core that each step takes."""
-    # Ninja does not look beyond a plan that may be out of date, as one with globs always may: it is made anew, and a copy
-    # is asked. What is wrong with it is told by the build itself.
+    """Returns the estimated CPU seconds of each pending step, by its Ninja name."""
+    # A dry run stops at a build file that may be stale, as one with globs always may. Regenerate it
+    # and query a copy. The real build reports any errors.
     subprocess.run(["ninja", "-C", folder, "build.ninja"], capture_output=True, check=False)
     with tempfile.NamedTemporaryFile("w", suffix=".ninja") as plan:
         plan.write((folder / "build.ninja").read_text())
@@ -60,7 +60,7 @@ def planned(folder: Path, targets: list[str]) -> dict[str, float]:
 
 
 class Remaining:
-    """How long the steps that are left take."""
+    """Estimates the remaining build time."""
 
     def __init__(self, steps: dict[str, float], cores: int) -> None:
         self.left = dict(steps)
@@ -74,7 +74,7 @@ class Remaining:
 
     def seconds(self) -> float:
         now = time.monotonic()
-        # Work of one core that a second does: more than the number of cores on a machine that is quicker than the guess.
+        # Estimated CPU seconds completed per second. On a fast machine this exceeds the core count.
         speed = (self.work_done + GUESS_COUNTS * self.cores) / (self.told - self.began + GUESS_COUNTS)
         longest = max(self.left.values(), default=0.0) / (speed / self.cores)  # the cores cannot share it
         return max(sum(self.left.values()) / speed - (now - self.told), longest - (now - self.told), 1.0)
@@ -88,7 +88,7 @@ def in_words(seconds: float) -> str:
 
 
 class Line:
-    """The line that tells how far it is."""
+    """The progress line."""
 
     def __init__(self, count: int) -> None:
         self.count = count

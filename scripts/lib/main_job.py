@@ -31,7 +31,7 @@ KEPT_FOLDER = Path(os.environ.get("XDG_STATE_HOME", Path.home() / ".local/state"
 
 
 def taken(ports):
-    """Those of the ports on loopback that somebody listens on."""
+    """Returns those of the loopback ports that are in use."""
     found = []
     for port in ports:
         with socket.socket() as probe:
@@ -44,7 +44,7 @@ def taken(ports):
 
 
 def free_port_from(first):
-    """That port or one of the next hundred; else 0, which is any."""
+    """Returns a free port at or up to a hundred above `first`, or 0 (any port)."""
     return next((port for port in range(first, first + 100) if not taken([port])), 0)
 
 
@@ -54,7 +54,7 @@ class Cluster:
     def __init__(self, keep):
         self.keep = keep
         self.folder = KEPT_FOLDER if keep else Path(tempfile.mkdtemp(prefix="baton-run-"))
-        # What an earlier kept run left in its queue is not this run's business.
+        # Use a new queue to avoid tasks left by an earlier kept run.
         self.queue = time.strftime("headers-%Y%m%d-%H%M%S") if keep else "headers"
         self.processes = {}
         self.addresses = {}
@@ -81,11 +81,12 @@ class Cluster:
             self.stop()
 
     def spawn(self, name, command, **streams):
-        """A process that stop() ends; None when it is too late for one."""
+        """Starts a process that stop() will end. Returns None if already stopping."""
         with self._lock:
             if self._stopping:
                 return None
-            # Of its own session, so that Ctrl-C reaches this script alone, which stops them in order.
+            # Use a new session, so that Ctrl-C reaches only this script, which stops the processes
+            # in order.
             self.processes[name] = subprocess.Popen(command, start_new_session=True, **streams)
             return self.processes[name]
 
@@ -182,7 +183,7 @@ def push(cluster, paths):
 
 
 def consume(cluster, manager, outcomes, progress):
-    """Runs a consumer until nothing comes any more; appends (id, outcome, result) to `outcomes`."""
+    """Runs a consumer until it is idle, appending (id, outcome, result) to `outcomes`."""
     command = baton(cluster, manager, "consume", "-q", cluster.queue, "-j", "2", "--wait", f"{WAIT_SECONDS}s",
                     "-o", "jsonl", "--exec", 'sha256sum "$(cat)"')
     name = f"consumer at {manager}"
@@ -198,7 +199,7 @@ def consume(cluster, manager, outcomes, progress):
 
 
 def work(cluster, total):
-    """What the consumers at B and C told: {manager: [(id, outcome, result)]}."""
+    """Runs the consumers at B and C. Returns {manager: [(id, outcome, result)]}."""
     progress = Progress(total)
     outcomes: dict[str, list] = {"B": [], "C": []}
     threads = [threading.Thread(target=consume, args=(cluster, name, outcomes[name], progress)) for name in outcomes]
@@ -210,7 +211,7 @@ def work(cluster, total):
 
 
 def report(paths, ids, outcomes, push_seconds, work_seconds):
-    """Prints the table; whether all is well."""
+    """Prints the table and returns whether the run succeeded."""
     seen = outcomes["B"] + outcomes["C"]
     done = {task: result for task, outcome, result in seen if outcome == "done"}
     expected = {task: f"{hashlib.sha256(Path(path).read_bytes()).hexdigest()}  {path}\n" for task, path in zip(ids, paths)}

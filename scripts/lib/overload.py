@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""A herd that reconnects and a surge of tasks, on real daemons; run by scripts/overload.sh, which says more."""
+"""Measures a reconnecting herd and a surge of tasks on real daemons. See scripts/overload.sh."""
 import argparse
 import json
 import subprocess
@@ -16,7 +16,7 @@ BENCH = ("--producers", 4, "--consumers", 4, "--window", 1024)
 
 
 def herd(options):
-    """How long consumers are away from a manager that was killed."""
+    """Measures how long consumers take to reconnect after their manager is killed."""
     with Trio(managers=1) as trio:
         command = [str(BIN / "herd"), trio.addresses(), str(options.consumers), "120"]
         with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as program:

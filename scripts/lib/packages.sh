@@ -30,8 +30,7 @@ as_root() {
   if [[ "$(id -u)" == 0 ]]; then "$@"; else sudo "$@"; fi
 }
 
-# While packages are installed, Debian asks this file whether a service may start: no. A machine that
-# has such a file already keeps its own.
+# Installs a policy file that stops packages from starting services. An existing file is kept.
 forbid_services() {
   [[ -e "$baton_policy" ]] && return
   trap 'allow_services' EXIT
@@ -55,7 +54,7 @@ apt() {
     apt-get -q -y -o DPkg::Lock::Timeout=300 -o Dpkg::Use-Pty=0 "$@"
 }
 
-# Fails with a sentence when the packages could only be installed by removing others.
+# Fails with a message if installing the packages would remove others.
 refuse_conflicts() {
   local removed
   removed="$(LC_ALL=C apt-get -s -y install --no-install-recommends "$@" 2>/dev/null | sed -n 's/^Remv \([^ ]*\).*/\1/p' | sort -u | tr '\n' ' ')"
@@ -83,7 +82,7 @@ install_packages() {
     return 1
   fi
   echo "Installing ${#missing[@]} packages: ${missing[*]}" >&2
-  # A fresh machine knows no packages yet; any other spares itself the download of the lists.
+  # Download the package lists only if needed, as on a fresh machine.
   if ! apt-cache show "${missing[@]}" >/dev/null 2>&1; then apt update >&2 || return; fi
   refuse_conflicts "${missing[@]}" || return
   forbid_services
@@ -99,8 +98,8 @@ install_packages() {
   return $status
 }
 
-# What builds the page. Many have Node.js from elsewhere, and Debian's packages conflict with that: so the commands are
-# looked for, not the packages.
+# Installs the tools that build the page. Checks for commands, not packages, because Debian's
+# packages conflict with a Node.js from another source.
 install_node() {
   local purposes=() program
   for program in node npm; do

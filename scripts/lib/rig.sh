@@ -1,8 +1,8 @@
 # shellcheck shell=bash
-# What the scripts need that break real daemons (tests/rig). The current folder is the root of the tree.
+# Helpers for the scripts that use tests/rig. Source this from the root of the tree.
 
-# require_rig: installs the tools of section [rig] of scripts/packages.txt. Ends the script with exit code 77 and
-# "skipped: why" where this is not root or they cannot be had.
+# require_rig: installs section [rig] of scripts/packages.txt. Exits 77 with "skipped: why" if the
+# user is not root or the tools are unavailable.
 require_rig() {
   if [[ "$(id -u)" != 0 ]]; then
     echo "skipped: needs root, for namespaces, loop devices and mounts"
@@ -16,8 +16,8 @@ require_rig() {
   fi
 }
 
-# run_in_rig PROGRAM ARGUMENTS...: runs it where it can break nothing but itself. Ends the script with its exit
-# code, 3 when anything was left behind, or 77 as above.
+# run_in_rig PROGRAM ARGUMENTS...: runs the program in isolation. Exits with its code, 3 if it left
+# anything behind, or 77 as above.
 run_in_rig() {
   exec tests/rig/enter.py "$@"
 }

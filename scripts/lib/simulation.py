@@ -20,7 +20,7 @@ EXPECTED_FROM_RUNS = 1000  # in fewer runs, what is rare may well never happen
 
 
 class Sum:
-    """What all pieces did together."""
+    """The totals over all pieces."""
 
     def __init__(self):
         self.numbers: collections.Counter[str] = collections.Counter()
@@ -121,7 +121,7 @@ class Campaign:
             self.seeds.done(last - first + 1, time.monotonic() - began)
 
     def run_piece(self, first, last):
-        """False when the program broke down in the middle of several seeds: nothing is counted then."""
+        """Returns False, counting nothing, if the program crashed in a range of several seeds."""
         with self.lock:
             if self.interrupted.is_set():
                 return True

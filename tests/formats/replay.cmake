@@ -1,4 +1,4 @@
-# What the ledger of each release made of its entries, and that today's makes the same of them.
+# Checks that the ledger entries of each release still have their recorded effects.
 add_library(baton_ledger_recording STATIC replay/coverage.cc replay/effects_text.cc replay/recording.cc)
 target_include_directories(baton_ledger_recording PUBLIC "${PROJECT_SOURCE_DIR}")
 target_link_libraries(baton_ledger_recording PUBLIC baton::center_core baton::proto PRIVATE baton::warnings)

@@ -7,7 +7,7 @@ if(NOT TARGET baton::center_service OR NOT TARGET baton::manager_service)
 endif()
 baton_cheap_test_code()
 
-# Whole nodes, and the little that speaks with them.
+# Helpers for the targets that run whole nodes.
 add_library(baton_fuzz_nodes STATIC raw_connection.cc manager_world.cc ../unit/manager/service/fake_center.cc)
 target_link_libraries(baton_fuzz_nodes
   PUBLIC baton::center_service baton::manager_service baton::sim_env baton::sim_world PRIVATE baton::warnings)

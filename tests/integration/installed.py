@@ -1,4 +1,4 @@
-"""The client library as a stranger gets it: installed, and found by the CMake of a program of its own."""
+"""Installs the client library and finds it from a separate CMake project, as a user would."""
 import subprocess
 import sys
 from pathlib import Path
@@ -7,7 +7,7 @@ GCC = Path("/usr/bin/g++")
 
 
 def run(*command: object, timeout: float = 240) -> str:
-    """Its stdout. Ends the test when it fails."""
+    """Runs a command and returns its stdout. Ends the test on failure."""
     done = subprocess.run([str(part) for part in command], capture_output=True, text=True, timeout=timeout, check=False)
     if done.returncode != 0:
         sys.exit(f"{' '.join(map(str, command))}: exit {done.returncode}\n{done.stdout[-3000:]}\n{done.stderr[-3000:]}")
@@ -19,7 +19,7 @@ def install(build: str, prefix: Path) -> None:
 
 
 def compilers(compiler: str, sanitizers: str) -> list[str]:
-    """That programs are built with: Debian's g++ too, when the library is not sanitized."""
+    """Returns the compilers to test, including Debian's g++ unless the library is sanitized."""
     return [compiler] + ([str(GCC)] if not sanitizers and GCC.exists() else [])
 
 

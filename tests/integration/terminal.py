@@ -43,7 +43,8 @@ class Terminal:
         os.write(self._keyboard, (keys + end).encode())
 
     def await_text(self, wanted: str, seconds: float = 30) -> str:
-        """Reads until the screen has shown `wanted`; what came before it. What follows is for the next call."""
+        """Reads until `wanted` appears and returns the text before it. Keeps the rest for the next
+        call."""
         deadline = time.monotonic() + seconds
         while wanted not in self.text:
             readable, _, _ = select.select([self._keyboard], [], [], max(0.0, deadline - time.monotonic()))
@@ -53,7 +54,7 @@ class Terminal:
         return before
 
     def close(self) -> None:
-        """The window is closed: whoever uses the terminal gets SIGHUP."""
+        """Closes the terminal, which sends SIGHUP to its processes."""
         if self._keyboard >= 0:
             os.close(self._keyboard)
             self._keyboard = -1

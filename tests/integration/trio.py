@@ -24,7 +24,7 @@ STOP_SECONDS = 15
 
 
 class StartError(Exception):
-    """A daemon ended instead of listening; the text is what it said on stderr."""
+    """A daemon exited before listening. The message is its stderr."""
 
 
 def await_condition(condition, seconds, what):
@@ -90,7 +90,7 @@ class Daemon:
         return self.await_listening()
 
     def said(self):
-        """What this life wrote to its log."""
+        """Returns the log output since the last start."""
         with open(self.log, "rb") as log:
             log.seek(self._log_start)
             return log.read().decode(errors="replace")
@@ -113,7 +113,8 @@ class Daemon:
         self.paused = False
 
     def terminate(self):
-        """SIGTERM; the exit code. Fails when it takes longer than the 10 s that are promised (and some)."""
+        """Sends SIGTERM and returns the exit code. Fails if the promised 10 s, plus a margin,
+        pass."""
         self.process.send_signal(signal.SIGTERM)
         return self.process.wait(STOP_SECONDS)
 
@@ -191,7 +192,8 @@ class Trio:
         return [str(BIN / "baton"), *map(str, arguments), "--manager", managers or self.addresses()]
 
     def baton(self, *arguments, stdin="", code=0, managers=None, timeout=120):
-        """Runs the program; its stdout. Fails when it exits with something else than `code` (None: anything)."""
+        """Runs the program and returns its stdout. Fails unless it exits with `code` (None:
+        any)."""
         done = subprocess.run(self.command(*arguments, managers=managers), input=stdin, capture_output=True, text=True,
                               timeout=timeout, check=False)
         if code is not None and done.returncode != code:
@@ -204,7 +206,7 @@ class Trio:
         return [json.loads(line) for line in self.baton(*arguments, "-o", "jsonl", **options).splitlines()]
 
     def produce(self, queue, payloads, **options):
-        """Their ids, in order."""
+        """Produces the payloads and returns the task ids in order."""
         text = "".join(f"{payload}\n" for payload in payloads)
         return self.baton("produce", "-q", queue, stdin=text, **options).split()
 

@@ -21,7 +21,7 @@ class Worker:
         if command is not None:
             script = f"echo $$ >> {self.begun}; {command.format(ended=self.ended, folder=self.folder)}"
             arguments = (*arguments, "--exec", script)
-        # What it leaves when it is killed is in the folder that goes with it.
+        # Keep its files in the test's folder, so that they are removed even if it is killed.
         with open(self.folder / "stderr", "wb") as errors:
             self.process = subprocess.Popen(
                 trio.command("consume", "-q", queue, "-o", "jsonl", *arguments, managers=managers),
@@ -33,7 +33,7 @@ class Worker:
         return self
 
     def pids(self):
-        """Of the commands that have begun."""
+        """Returns the pids of the commands that have started."""
         return [int(line) for line in self.begun.read_text().split()]
 
     def said(self):
@@ -47,7 +47,7 @@ class Worker:
         self.process.send_signal(number)
 
     def finish(self, code):
-        """Waits for its end; (its rows, its stderr). Fails when it exits with something else than `code`."""
+        """Waits for the exit and returns (rows, stderr). Fails unless the exit code is `code`."""
         out, _ = self.process.communicate(timeout=90)
         err = self.said()
         atexit.unregister(self._abandon)
@@ -56,7 +56,7 @@ class Worker:
         return [json.loads(line) for line in out.splitlines()], err
 
     def _abandon(self):
-        """A test that has failed leaves nothing behind."""
+        """Cleans up after a failed test."""
         if self.process.poll() is None:
             self.process.terminate()  # so that it ends its commands
             try:

@@ -31,7 +31,7 @@ MODELS = ROOT / "docs/models/README.md"        # its last table names the bugs o
 SEEDS_AT_ONCE = 20   # so that a crash costs few seeds to run again
 HANGS_AFTER = 25     # seconds of processor time for as many seeds: a bug may turn the world in circles
 LAST_SEED = 1 << 40
-# By which a violation that no checker's number begins is called.
+# Labels for violations that do not start with a checker's number.
 PHRASES = ("is given away", "grants and got number", "got a task after its end", "logs an error", "after an I/O error",
            "ended itself", "finished tasks, and may keep", "refused to start", "was refused", "was acked with",
            "the result of task", "still open", "without an outcome", "ended by signal", "does not end")
@@ -44,7 +44,7 @@ class Broken(Exception):
 
 
 class Bug:
-    """One patch and its head lines."""
+    """One patch and its header."""
 
     def __init__(self, path):
         self.path = path
@@ -69,7 +69,7 @@ class Bug:
         return self.program[0] == "baton_sim"
 
     def problems(self):
-        """What is wrong with the patch as it lies there."""
+        """Lists the problems of the patch file."""
         if list(self.head)[:len(HEAD)] != list(HEAD):
             yield f"does not begin with the lines {', '.join(HEAD)}"
             return
@@ -108,8 +108,8 @@ class Bug:
 
 
 def git_apply(folder, patch, *options):
-    """What git says against applying the patch in the folder; empty when it does apply."""
-    # Not as a part of the repository around it, whatever that has staged.
+    """Returns git's error from applying the patch in the folder, or an empty string."""
+    # Ignore the enclosing repository and its index.
     environment = {**os.environ, "GIT_CEILING_DIRECTORIES": str(folder.parent)}
     done = subprocess.run(["git", "apply", *options, str(patch)], cwd=folder, env=environment, capture_output=True,
                           text=True, check=False)
@@ -117,7 +117,7 @@ def git_apply(folder, patch, *options):
 
 
 def parts_of(source):
-    """The sources that are compiled as one, or this one alone."""
+    """Returns the sources of a unity unit, or just this source."""
     return re.findall(r'^#include "(.*)"$', Path(source).read_text(), re.MULTILINE) if "/Unity/" in source else [source]
 
 
@@ -175,7 +175,7 @@ def run(command, **options):
 
 
 class Outcome:
-    """How a program ended, and the processor time that it took: the machine may have other work."""
+    """A program's result and CPU time, which is independent of other load."""
 
     def __init__(self, command, seconds_max):
         with (tempfile.TemporaryFile("w+", errors="replace") as out,
@@ -238,7 +238,7 @@ def plant(bug, build, scratch):
 
 
 class Find:
-    """What a search came to. No line: nothing was found."""
+    """The result of a search. It has no lines if nothing was found."""
 
     def __init__(self, lines=(), seed=None, seeds=0, seconds=0.0):
         self.lines = list(lines)
@@ -248,7 +248,7 @@ class Find:
 
     @property
     def finders(self):
-        """Checkers by their numbers; what a node or the program itself noticed in a few words."""
+        """Names the finders: checkers by number, other failures by a short phrase."""
         names = []
         for line in self.lines:
             words = re.sub(r"^seed \d+: ", "", line)
@@ -261,12 +261,12 @@ class Find:
 
 
 def violations(text):
-    """Not the line that names the trace of a single seed."""
+    """Returns the violation lines, without the line about a single seed's trace."""
     return [line for line in text.splitlines() if re.match(r"seed \d+: (?!trace )", line)]
 
 
 class Simulation:
-    """Runs seeds of a planted baton_sim, beside the right one."""
+    """Runs seeds in a baton_sim with the bug, and in the correct one for comparison."""
 
     def __init__(self, program, right, ignored):
         self.program = program
@@ -275,7 +275,7 @@ class Simulation:
         self.seconds = 0.0
 
     def search(self, first, last, seconds_max):
-        """The first find in a range of seeds, for so many seconds of processor time at most."""
+        """Returns the first find in a range of seeds, within `seconds_max` of CPU time."""
         at = first
         while at <= last and self.seconds < seconds_max and not STOPPING.is_set():
             end = min(at + SEEDS_AT_ONCE - 1, last)
@@ -290,7 +290,7 @@ class Simulation:
         return Find(seeds=at - first, seconds=self.seconds)
 
     def try_seeds(self, first, last):
-        """What is said about the first seed of a range that goes wrong, and that seed; ([], None) when none does."""
+        """Returns (violations, seed) for the first failing seed, or ([], None)."""
         done = Outcome([self.program, "--seeds", f"{first}..{last}", "--until-violation"], HANGS_AFTER)
         self.seconds += done.seconds
         if lines := violations(done.stdout):
@@ -298,7 +298,7 @@ class Simulation:
         if done.status >= 0 or STOPPING.is_set():
             return [], None
         if first == last:
-            # A check inside a node is a find as well.
+            # A failed check inside a node also counts as a find.
             said = done.stderr.strip().splitlines() or ["no words"]
             said = re.sub(r"\S+/(\w+\.\w+:\d+: check failed)", r"\1", said[-1])
             ended = f"does not end within {HANGS_AFTER} s" if done.hangs else f"ended by signal {-done.status}: {said}"
@@ -313,13 +313,13 @@ class Simulation:
         return [line for line in lines if line.split()[2] not in self.ignored]
 
     def is_bad_anyway(self, seed):
-        """Without the bug, too: then the seed proves nothing."""
+        """Returns whether the seed also fails without the bug, and so proves nothing."""
         done = Outcome([self.right, "--seeds", f"{seed}..{seed}"], HANGS_AFTER)
         return done.status < 0 or bool(self.counted(violations(done.stdout)))
 
 
 def run_once(program, arguments, seconds_max):
-    """Of another program than the simulation: it finds the bug when it fails."""
+    """Runs a program other than the simulation. It finds the bug by failing."""
     done = Outcome([program, *arguments], seconds_max)
     if done.status == 0:
         return Find(seeds=1, seconds=done.seconds)
@@ -373,7 +373,7 @@ def named_by_models():
 
 
 def check(bugs):
-    """The patches as they lie there: whole, unique, and fitting to the tree."""
+    """Checks that the patches are complete, unique and apply to the tree."""
     found = [f"{bug.path.name}: {problem}" for bug in bugs for problem in bug.problems()]
     names = {path.stem for path in FOLDER.glob("*.patch")}
     found += [f"{MODELS.name}: no planted bug is called {name}" for name in sorted(named_by_models() - names)]

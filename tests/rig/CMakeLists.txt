@@ -1,8 +1,8 @@
-# What breaks real daemons on a real kernel. Campaigns are scripts/power_cut.sh and scripts/faults.sh.
+# Fault injection on a real kernel. The campaigns are scripts/power_cut.sh and scripts/faults.sh.
 baton_add_script_test(NAME rig_plan SCRIPT plan_test.py KIND checks)
 baton_add_script_test(NAME rig_record SCRIPT record_test.py KIND checks)
 baton_add_script_test(NAME rig_keeper SCRIPT keeper_test.py KIND checks)
-# A short run, where this is root and the tools are there.
+# A short run, which needs root and the rig's tools.
 baton_add_script_test(NAME faults SCRIPT smoke_test.sh TIMEOUT 180 PROCESSORS 2 LABELS slow)
 baton_add_script_test(NAME machines SCRIPT enter.py TIMEOUT 500 PROCESSORS 2
   ARGUMENTS "${CMAKE_CURRENT_SOURCE_DIR}/machines_test.py")

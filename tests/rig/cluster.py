@@ -1,4 +1,4 @@
-"""Daemons of a rig, and what its judge asks them."""
+"""The daemons of a rig, and the queries that judge them."""
 import time
 
 from baton_client import BatonError, Connection, ConnectionLost, Consumer
@@ -11,7 +11,7 @@ PAGE = 1000
 
 
 class RigDaemon(Daemon):
-    """A daemon somewhere: `place` is the prefix that runs it there, `variables` its environment (preloads)."""
+    """A daemon that runs under the command prefix `place` with the environment `variables`."""
 
     def __init__(self, folder, program, name, arguments=(), data=None, place=(), variables=None, address=None):
         super().__init__(folder, program, name, ["--disk-free-min", DISK_FREE_MIN, *arguments])
@@ -26,7 +26,8 @@ class RigDaemon(Daemon):
                 "--listen", self.address or "127.0.0.1:0", "--data", str(self.data), *self.arguments]
 
     def registered(self):
-        """A manager in this life: before it, the ledger speaks of its last one."""
+        """Whether the manager has registered in this life. Until then the ledger shows the last
+        one."""
         return " registered " in self.said()
 
 
@@ -43,7 +44,7 @@ class Cluster:
         return [self.center, *self.managers]
 
     def start(self):
-        """The center first, since managers need its address; then the managers at once."""
+        """Starts the center, whose address the managers need, then all managers at once."""
         self.center.start()
         for manager in self.managers:
             manager.arguments[:] = [word for word in manager.arguments if not word.startswith("--center=")]
@@ -65,7 +66,7 @@ class Cluster:
 
 
 class Asker:
-    """Asks a cluster by the protocol, at any manager that answers. NoAnswer after `seconds`."""
+    """Queries a cluster through any manager that answers. Raises NoAnswer after `seconds`."""
 
     def __init__(self, addresses, seconds=30):
         self.addresses = addresses
@@ -96,7 +97,7 @@ class Asker:
         return list(self.ask(manager_list=broker.ManagerList()).managers.manager)
 
     def queue(self, name):
-        """Its row, or None while it does not exist."""
+        """Returns the queue's row, or None if it does not exist."""
         page = self.ask(queue_list=broker.QueueList(prefix=name, limit=10)).queues
         return next((row for row in page.queue if row.name == name), None)
 
@@ -118,7 +119,7 @@ class Asker:
 
 
 def all_reported(asker, managers):
-    """Whether all are up and the ledger knows of everything that they have."""
+    """Returns whether all managers are up and have reported all their tasks."""
     if not all(manager.alive() and manager.registered() for manager in managers):
         return False
     rows = asker.managers()
@@ -140,7 +141,7 @@ def drain(address, queue, seconds):
                 if claim is None:
                     break
                 taken[claim.task] = claim.payload
-            # What was granted and is on its way counts, too.
+            # Include grants that are still in flight.
             taken.update((claim.task, claim.payload) for claim in consumer.end_wait())
             if len(taken) - before < 1024:
                 return taken

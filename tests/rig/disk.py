@@ -11,12 +11,12 @@ from pathlib import Path
 
 POOL_MIB = 6144
 MKFS = {"ext4": ["mkfs.ext4", "-q", "-F", "-m", "0"], "xfs": ["mkfs.xfs", "-q", "-f"]}
-# A copy has the same identity as its origin, which is mounted, too: XFS asks about that.
+# XFS needs nouuid because a copy has the same UUID as its mounted original.
 MOUNT = {"ext4": "loop", "xfs": "loop,nouuid"}
 
 
 def run(*command):
-    """Fails with what the command said."""
+    """Runs a command and raises with its output on failure."""
     done = subprocess.run([str(word) for word in command], capture_output=True, text=True, check=False)
     if done.returncode:
         raise OSError(f"{' '.join(map(str, command))}: {done.stderr.strip() or done.returncode}")
@@ -53,7 +53,7 @@ class Disk:
             self.mounted = False
 
     def copy(self, image, place):
-        """The disk as it is at this instant, not mounted."""
+        """Returns an unmounted, instantaneous copy of the disk."""
         run("cp", "--reflink=always", self.image, image)
         return Disk(image, place, self.kind)
 
@@ -63,7 +63,7 @@ class Disk:
 
 
 class Pool:
-    """The XFS in memory on which the images are. CannotCut says what this machine does not have."""
+    """The in-memory XFS that holds the images. Raises CannotCut if unsupported."""
 
     def __init__(self, folder):
         folder = Path(folder)
@@ -72,7 +72,7 @@ class Pool:
         run("truncate", "-s", f"{POOL_MIB}M", image)
         try:
             run("mkfs.xfs", "-q", "-f", "-m", "reflink=1", image)
-            # discard: what an image gives back is given back to memory.
+            # With discard, blocks that an image frees are returned to memory.
             run("mount", "-t", "xfs", "-o", "loop,discard", image, self.folder)
         except (OSError, FileNotFoundError) as missing:
             raise CannotCut(f"no XFS on a loop device: {missing}") from missing
@@ -88,4 +88,4 @@ class Pool:
 
 
 class CannotCut(Exception):
-    """This machine cannot do it; the text is the reason."""
+    """This machine cannot simulate power cuts. The message gives the reason."""

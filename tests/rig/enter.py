@@ -46,7 +46,7 @@ def why_not():
 
 
 def environment(folder):
-    """The program's: where it may write, and where its modules are."""
+    """Returns the program's environment, with its scratch folder and module path."""
     generated = folder / "generated"
     modules = [TREE / "tests", TREE / "tests/integration", TREE / "tests/integration/python_client", generated]
     return {**os.environ, "RIG_FOLDER": str(folder), "PYTHONPATH": ":".join(map(str, modules)),
@@ -54,7 +54,7 @@ def environment(folder):
 
 
 def left_behind(folder):
-    """What exists outside of the namespaces and should not: one line each."""
+    """Returns one line for each resource that leaked out of the namespaces."""
     name = folder.name
     found = [f"mount: {line}" for line in Path("/proc/mounts").read_text().splitlines() if name in line]
     loops = subprocess.run(["losetup", "-a"], capture_output=True, text=True, check=False).stdout

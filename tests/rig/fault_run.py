@@ -29,7 +29,7 @@ CLIENTS = {"producers": 3, "consumers": 3, "commands": 1}
 PORT = 7101
 DISK_MIB = 400
 SAMPLE_SECONDS = 2
-# Far above what a run of this size needs: a leak of memory or of files, not a budget.
+# These limits detect leaks. They are far above what a run of this size needs.
 RESIDENT_MAX, FILES_MAX = 1 << 30, 1024
 
 
@@ -38,7 +38,7 @@ class CannotRun(Exception):
 
 
 class Rig:
-    """Everything that a fault can be done to (faults.py)."""
+    """The targets of faults (see faults.py)."""
 
     def __init__(self, options, kinds):
         self.folder = Path(os.environ["RIG_FOLDER"])
@@ -90,7 +90,7 @@ class Rig:
 
 
 class Sampler(threading.Thread):
-    """What the daemons use, memory and open files, into the history; keeps the backlog small."""
+    """Records the daemons' memory and open files in the history, and limits the backlog."""
 
     def __init__(self, rig):
         super().__init__(daemon=True)
@@ -128,7 +128,7 @@ class Injector:
         self.findings = []
 
     def run(self):
-        """Until the plan is over; all threads have ended and undone what they did."""
+        """Runs the plan, and returns once every fault has been undone."""
         began = time.monotonic()
         threads = []
         for period in self.plan:
@@ -170,7 +170,7 @@ def heal_and_judge(options, rig, injector):
 
 
 def report(options, kinds, rig, injector, verdict, findings, seconds):
-    """Prints the tables; the result as a dictionary."""
+    """Prints the tables and returns the result as a dictionary."""
     times = Counter(kind for kind, _, _ in injector.windows)
     during = operations_during(injector.windows, verdict.events) if verdict else {}
     met = pairs_at_once(injector.windows)
@@ -186,7 +186,7 @@ def report(options, kinds, rig, injector, verdict, findings, seconds):
 
 
 def what_proves_nothing(kinds, result, injector, verdict):
-    """Why the run is no evidence, one line each."""
+    """Returns the reasons why the run is inconclusive."""
     times = Counter(kind for kind, _, _ in injector.windows)
     lines = [f"{kind} never happened" for kind in kinds if not times[kind]]
     if not result.get("confirmed") or not result.get("completed"):

@@ -34,7 +34,7 @@ def why_not(kind):
 
 
 class Clock:
-    """What a daemon's clocks show (clocks.c)."""
+    """Controls a daemon's clocks (see clocks.c)."""
 
     def __init__(self, folder, name):
         self._library = folder / "clocks.so"
@@ -45,12 +45,12 @@ class Clock:
         self.variables = {"LD_PRELOAD": str(self._library), "RIG_CLOCK": str(self._file)} if COMPILER else {}
 
     def jump(self, seconds):
-        """How wrong the wall clock is from now on."""
+        """Sets the wall clock's offset."""
         with open(self._file, "r+b") as file:
             file.write(struct.pack("<q", seconds * 1_000_000_000))
 
     def rate(self, factor):
-        """How fast all clocks run from the next life on."""
+        """Sets the rate of all clocks, effective at the next start."""
         self.variables["RIG_CLOCK_RATE"] = str(factor)
 
 
@@ -100,7 +100,7 @@ def one_way(rig, fault):
 
 
 def reset(rig, fault):
-    """Once, or everything for a while."""
+    """Resets connections, either once or continuously for a while."""
     machine, other = rig.network[fault.target], rig.network[fault.other]
     if fault.amount < 0.5:
         machine.kill_sockets(other)
@@ -132,7 +132,7 @@ def slow_link(rig, fault):
 
 
 class Tracer:
-    """strace on a running daemon that does something to some of its system calls. Truthy when it is attached."""
+    """Attaches strace to a daemon to tamper with system calls. Truthy once attached."""
 
     def __init__(self, rig, name, calls, what, path=None):
         self._kept = rig.keeper.kept[name]
@@ -224,7 +224,7 @@ def io_error(rig, fault):
 
 
 def disk_full(rig, fault):
-    """Down to less than a daemon wants, or to nothing: then it may end."""
+    """Fills the disk past the daemon's floor, or completely, in which case it may exit."""
     place = rig.disks[fault.target].place
     filler = place / "filler"
     if filler.exists():
@@ -244,7 +244,7 @@ def disk_full(rig, fault):
 
 
 def clock_jump(rig, fault):
-    """A day at most, forth or back, and then back to what is right: two jumps."""
+    """Moves the wall clock by up to a day in either direction, then restores it."""
     seconds = int((fault.amount - 0.5) * 2 * 86400) or 3600
     rig.clocks[fault.target].jump(seconds)
     rig.over.wait(fault.lasts)
@@ -253,7 +253,7 @@ def clock_jump(rig, fault):
 
 
 def clock_rate(rig, fault):
-    """From one start to another."""
+    """Changes the clock rate between two starts of the daemon."""
     clock = rig.clocks[fault.target]
     clock.rate(0.9 if fault.amount < 0.5 else 1.1)
     happened = rig.keeper.kill(fault.target)

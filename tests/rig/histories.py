@@ -6,7 +6,7 @@ or else from what the payload said that it is.
 import json
 from itertools import count
 
-# An operation that was refused because its claim is over had no effect. Any other refusal says less.
+# An operation refused because its claim had ended had no effect. Other refusals are inconclusive.
 CLAIM_OVER = ("claim_superseded", "not_found")
 CLAIM_OPERATIONS = ("ack", "nack", "release", "extend")
 COPIED = ("task", "token", "attempt", "lease_ms", "number", "content", "state")

@@ -12,7 +12,7 @@ START_AGAIN_SECONDS = 0.4
 
 
 class Kept:
-    """One daemon with what is being done to it."""
+    """One daemon and the faults that currently affect it."""
 
     def __init__(self, daemon):
         self.daemon = daemon
@@ -40,7 +40,7 @@ class Keeper(threading.Thread):
                     self._look_after(kept)
 
     def stop(self):
-        """Nothing is started any more."""
+        """Stops restarting daemons."""
         self.over.set()
         self.join()
 
@@ -92,7 +92,7 @@ class Keeper(threading.Thread):
             kept.excused_until = max(kept.excused_until, time.monotonic() + seconds + EXCUSED_AFTER_SECONDS)
 
     def await_all(self, seconds):
-        """Until every daemon listens; those that do not."""
+        """Waits until every daemon listens. Returns those that do not."""
         deadline = time.monotonic() + seconds
         while True:
             down = [name for name, kept in self.kept.items()

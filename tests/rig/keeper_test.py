@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""The keeper starts what has ended, and finds what may not have ended so; the tally counts what went on meanwhile."""
+"""Tests that the keeper restarts daemons and reports unexpected exits, and tests the tally."""
 import subprocess
 import sys
 import unittest

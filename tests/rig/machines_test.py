@@ -34,7 +34,7 @@ class Placed(Daemon):
 
 @contextmanager
 def placed(*daemons):
-    """Started one after the other, and ended in any case; what they said is shown when something went wrong."""
+    """Starts the daemons in order and always stops them. Shows their logs on failure."""
     try:
         for daemon in daemons:
             daemon.start()
@@ -72,7 +72,7 @@ def manager(place, name, machine, listen, center_host, *arguments):
 
 
 def listed(address):
-    """The addresses of all managers, as one of them tells."""
+    """Returns the addresses of all managers, as listed by one of them."""
     rows = baton("manager", "ls", "-o", "jsonl", "--manager", address).stdout
     return sorted(re.findall(r'"address":\s*"([^"]+)"', rows))
 
@@ -183,7 +183,7 @@ def an_empty_small_disk_takes_tasks():
 
 
 def fill(place, leave):
-    """A file of somebody else, which leaves so much."""
+    """Fills the disk with an unrelated file, leaving `leave` free."""
     facts = os.statvfs(place)
     with open(place / "foreign", "wb") as file:
         os.posix_fallocate(file.fileno(), 0, facts.f_bavail * facts.f_frsize - leave)

@@ -33,7 +33,7 @@ class Machine:
         return run(*self.prefix, *command)
 
     def rules(self, chain_rules):
-        """Sets packet rules: {"input" | "output": [rule]}. Returns what takes exactly these away."""
+        """Adds packet rules, given as {"input" | "output": [rule]}. Returns their undo function."""
         table = f"fault{next(_names)}"
         lines = [f"table inet {table} {{"]
         for hook, rules in chain_rules.items():
@@ -45,7 +45,7 @@ class Machine:
         return lambda: self.run("nft", "delete", "table", "inet", table)
 
     def cut(self, other, incoming=True, outgoing=True):
-        """Packets between it and the other get lost, in these directions."""
+        """Drops packets between this machine and `other` in the given directions."""
         rules = {}
         if incoming:
             rules["input"] = [f"ip saddr {other.address} drop;"]
@@ -54,7 +54,7 @@ class Machine:
         return self.rules(rules)
 
     def reset(self, other):
-        """Whatever it sends to the other by TCP is answered with a reset."""
+        """Answers all TCP packets to `other` with a reset."""
         return self.rules({"output": [f"ip daddr {other.address} meta l4proto tcp reject with tcp reset;"]})
 
     def kill_sockets(self, other):
@@ -62,7 +62,7 @@ class Machine:
         self.run("ss", "-K", "dst", other.address)
 
     def slow(self, kbit):
-        """What it sends goes out at this rate."""
+        """Limits the outgoing bandwidth."""
         self.run("tc", "qdisc", "add", "dev", "eth0", "root", "tbf", "rate", f"{kbit}kbit", "burst", "3kb", "latency", "1s")
         return lambda: self.run("tc", "qdisc", "del", "dev", "eth0", "root")
 

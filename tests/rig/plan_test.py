@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""The plan of faults: one seed is one plan, and a long one leaves no kind and no pair out."""
+"""Tests that a seed determines its plan and that long plans cover every kind and pair of faults."""
 import sys
 import unittest
 from pathlib import Path

@@ -23,7 +23,7 @@ from trio import BIN, StartError
 
 QUEUE = "cuts"
 SKIPPED = 77
-# Makes every fsync and its kin do nothing.
+# Turns fsync and related calls into no-ops.
 EATMYDATA = next(Path("/usr/lib").glob("*/libeatmydata.so"), None)
 CONTROL_CUTS = 3
 ANSWER_SECONDS = 60
@@ -57,7 +57,7 @@ class Site:
 
 
 class Cuts:
-    """What happened so far."""
+    """The results of the cuts so far."""
 
     def __init__(self):
         self.counts = Counter()
@@ -80,7 +80,7 @@ def returned(folder, disk):
 
 
 def look(cluster):
-    """Starts it, waits until its ledger has everything that its managers have, and takes stock."""
+    """Starts the cluster, waits until all tasks are reported, and collects its state."""
     cluster.start()
     asker = Asker(cluster.addresses(), ANSWER_SECONDS)
     deadline = time.monotonic() + ANSWER_SECONDS
@@ -103,7 +103,7 @@ def look(cluster):
 
 
 def cut_again(disk, pool, folder, rng):
-    """Starts everything on the disk and takes the power away while it recovers: the disk as it is then."""
+    """Cuts the power again during recovery and returns the resulting disk."""
     disk.mount()
     cluster = Cluster(disk.place, folder)
 
@@ -126,7 +126,7 @@ def cut_again(disk, pool, folder, rng):
 
 
 def cut_together(site, pool, rng, cuts, number):
-    """The power goes everywhere at one moment; what comes back is judged, and thrown away."""
+    """Cuts the power everywhere at once, checks the recovered copy, and discards it."""
     logs = site.folder / f"cut-{number}"
     site.told.read()
     began = time.monotonic_ns()
@@ -161,7 +161,7 @@ def run_together(site, pool, rng, cuts, until, cuts_max):
 
 
 def power_off(daemon, disk, name, pool, rng):
-    """One machine loses its power: nothing that it said came after the state of its disk."""
+    """Cuts one machine's power. The daemon sends nothing after its disk is copied."""
     if daemon.alive():
         daemon.pause()
     rest = disk.copy(pool.folder / f"{name}-{rng.getrandbits(32):08x}.img", disk.place)
@@ -208,7 +208,7 @@ def finish(site, cuts, name):
 
 
 def control(pool, options, rng):
-    """The same with daemons whose syncs do nothing: how many cuts showed a loss."""
+    """The control run, with syncs disabled. Returns how many cuts showed a loss."""
     cuts = Cuts()
     site = Site("control", pool, options, "ext4", variables={"LD_PRELOAD": str(EATMYDATA)})
     time.sleep(1)

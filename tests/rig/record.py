@@ -14,12 +14,12 @@ from pathlib import Path
 
 
 def content(payload):
-    """64 bits of a payload."""
+    """Returns a 64-bit hash of a payload."""
     return int.from_bytes(blake2b(payload, digest_size=8).digest(), "little")
 
 
 class Recorder:
-    """Appends to one file; any number of threads may."""
+    """Appends events to one file. Thread-safe."""
 
     def __init__(self, path, name):
         self.name = name
@@ -32,7 +32,7 @@ class Recorder:
         os.write(self._file, (json.dumps(fields, separators=(",", ":")) + "\n").encode())
 
     def invoke(self, action, process, **fields):
-        """An operation begins; the name to end it with."""
+        """Records the start of an operation and returns the name to pass to end()."""
         with self._lock:
             operation = f"{self.name}.{next(self._numbers)}"
         self._write({"action": action, "outcome": "invoke", "operation": operation, "process": process, **fields})
@@ -55,7 +55,7 @@ class Tail:
         self._read = {}
 
     def events(self):
-        """The new ones; ordered within a file, and by time altogether."""
+        """Returns the new events in time order, keeping the order within each file."""
         found = []
         for path in sorted(self._folder.glob("*.jsonl")):
             with open(path, "rb") as file:

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""What is recorded is what is judged: events, histories made of them, and the comparison after a power cut."""
+"""Tests event recording, conversion to histories, and the comparison after a power cut."""
 import json
 import sys
 import tempfile
@@ -89,7 +89,7 @@ class Histories(Folder):
 
 
 class AfterACut(Folder):
-    """Tasks 1 to 3 are confirmed; 1 is completed, 2 was asked to be."""
+    """Tasks 1 to 3 are confirmed. Task 1 is completed, and task 2 has an unanswered ack."""
 
     def setUp(self):
         super().setUp()

@@ -20,7 +20,7 @@ from proto import error_pb2 as error
 from rig.record import content
 
 MOODS = {"prompt": 84, "slow": 6, "late": 2, "vanish": 1, "nack": 2, "release": 3, "extend": 2}
-# Shorter than what a far client may take: a manager that is silent so long is left.
+# Leave a manager that is silent for this long. A distant client would allow more.
 ANSWER_SECONDS = 1.5
 PING_SECONDS = 0.4
 NACKS_MAX = 2  # a task is dead after five
@@ -28,7 +28,7 @@ KINDS = {"ack": broker.ACK, "nack": broker.NACK, "release": broker.RELEASE, "ext
 
 
 def answer(payload, token):
-    """The result that a task is completed with; long payloads are told by their beginning."""
+    """Returns a task's result, which uses only the start of a long payload."""
     return b"done %s %d\n" % (payload[:64], token)
 
 
@@ -150,7 +150,7 @@ class Session:
         heapq.heappush(self._due, (time.monotonic() + wait, self._number, what, claim))
 
     def _do_what_is_due(self):
-        """All that is due, as one request."""
+        """Sends all due operations in one request."""
         now = time.monotonic()
         while self._due and self._due[0][0] <= now and len(self._pending) < 256:
             _, _, what, claim = heapq.heappop(self._due)
@@ -194,7 +194,7 @@ class Session:
             self.consumer.free(freed)
 
     def _settle(self, pending, outcome):
-        """How many slots became free."""
+        """Returns the number of freed slots."""
         told = "ok" if outcome.code == error.OK else "fail"
         if outcome.code == error.OK and outcome.finished_unknown:
             told = "unknown"
@@ -207,7 +207,7 @@ class Session:
         return 1 if self.consumer.held.pop(pending.claim.token, None) else 0
 
     def _insist_on_some(self, lost):
-        """Acts on tokens that are known to be lost. Not where an answer is open: that one may have been the end."""
+        """Acts on lost tokens, except those whose unanswered operation may have ended the claim."""
         busy = {pending.claim.token for pending in self._pending.values()}
         for claim in lost:
             if claim.token not in busy and self.rng.random() < 0.2:

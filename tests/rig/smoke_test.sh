@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# A few seconds of tests/rig/fault_run.py with daemons of this build; 77 with one line where it cannot be done.
+# Runs tests/rig/fault_run.py for a few seconds. Exits 77 with a reason if unsupported.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 for tool in ip nft ss strace mkfs.ext4 protoc; do
@@ -10,7 +10,7 @@ for tool in ip nft ss strace mkfs.ext4 protoc; do
 done
 # Looking for leaks at exit does not work under strace.
 export ASAN_OPTIONS="${ASAN_OPTIONS:+$ASAN_OPTIONS:}detect_leaks=0"
-# A plan in which each kind comes about within these seconds; a seed whose I/O error waits for a write that does not
-# come proves nothing. Campaigns draw their own.
+# This seed triggers every kind of fault in time. With others, an I/O error may wait for a write
+# that never comes. Campaigns draw their own seeds.
 exec tests/rig/enter.py tests/rig/fault_run.py --seconds 5 --rate 60 --seed 107122529 \
   --only kill,pause,partition,reset,io_error,consumer_kill

@@ -1,4 +1,4 @@
-"""What went on while faults were at work. A window is (kind, from, to), in the time of events."""
+"""Counts activity during faults. A window is (kind, from, to), in event time."""
 import bisect
 from collections import Counter
 

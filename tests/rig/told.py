@@ -1,4 +1,4 @@
-"""What clients had been told at an instant, kept up to date from their events, and what a cut must not take back."""
+"""Tracks the answers that clients had received at an instant, which a power cut must not undo."""
 from dataclasses import dataclass, field
 
 from rig.record import Tail, content
@@ -60,7 +60,7 @@ class Told:
         self.open.pop(task, None)
 
     def asked_by_now(self):
-        """Tasks that somebody has asked to complete, also after the instant."""
+        """Returns the tasks with a requested ack, including those after the instant."""
         later = {event["task"] for event in self._later if event["action"] == "ack" and event["outcome"] == "invoke"}
         return self.asked | later
 
@@ -72,7 +72,7 @@ class Told:
 
 @dataclass
 class Found:
-    """What a cluster that came back says that it has."""
+    """The state that a recovered cluster reports."""
     handed_out: dict = field(default_factory=dict)  # task -> payload
     listed: dict = field(default_factory=dict)      # task -> state: claimed, delayed, dead
     damaged: set = field(default_factory=set)       # quarantined

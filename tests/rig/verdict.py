@@ -30,7 +30,7 @@ class Verdict:
 
 
 def await_finished(asker, queue, managers, seconds):
-    """Whether in the end no task of the queue waits or is claimed; `seconds` is how long nothing may get done."""
+    """Waits until no task is waiting or claimed. Returns False after `seconds` without progress."""
     deadline = time.monotonic() + seconds
     last, most = None, 0
     while time.monotonic() < deadline:
@@ -50,7 +50,7 @@ def await_finished(asker, queue, managers, seconds):
 
 
 def look_at_tasks(folder, told, asker):
-    """Records the state of every task whose completion nobody told, and of some others."""
+    """Records the state of every task without a confirmed completion, and of some others."""
     record = Recorder(folder / "states.jsonl", "states")
     for task in [*told.open, *random.Random(1).sample(sorted(told.acked), min(LOOKED_AT, len(told.acked)))]:
         operation = record.invoke("state", "judge", task=task)
@@ -59,7 +59,7 @@ def look_at_tasks(folder, told, asker):
 
 
 def judge(folder, asker, queue, drained):
-    """What baton_judge says of the whole run, and what the ledger's own count of completions says."""
+    """Checks the run with baton_judge and against the ledger's count of completions."""
     verdict = Verdict()
     if not drained:
         verdict.findings.append("C8 not everything confirmed was finished")

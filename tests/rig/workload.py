@@ -64,12 +64,12 @@ class Client:
             self.process.send_signal(number)
 
     def begin_to_end(self):
-        """Asks it to end in an orderly way."""
+        """Asks the process to stop gracefully."""
         self.stopping.set()
         self.end()
 
     def await_end(self):
-        """Kills what does not end."""
+        """Waits for the process to exit, and kills it if it does not."""
         self._thread.join(STOP_SECONDS)
         if self._thread.is_alive():
             self.kill()
@@ -136,7 +136,7 @@ class Producer(Client):
             self.record.end("produce", operation, "unknown" if row["unknown"] else "fail", code=row["error"])
 
     def end(self):
-        """The end of its input ends it, when all has been answered."""
+        """Closes the input, so that the producer exits once everything is answered."""
         self.signal(signal.SIGCONT)
 
 
@@ -158,10 +158,11 @@ class SessionConsumer(Client):
 
 
 class CommandConsumer(Client):
-    """`baton consume --exec`; a command that began is an ack whose outcome may never be told."""
+    """Runs `baton consume --exec`. A started command counts as an ack that may stay unanswered."""
 
-    # The command of a consumer that is killed may get but the beginning of its payload, or nothing: it ends
-    # without a word. The pipe takes a line at once. Slow now and then, so that there are claims to die with.
+    # If its consumer is killed, the command may get a partial payload and then exits silently.
+    # Writing a line to the pipe is atomic. The command is sometimes slow, so that kills hit live
+    # claims.
     WORK = ('read -r task; case "$task" in *.) ;; *) exit 1;; esac; '
             'printf "%s %s %s %s %.64s\\n" LIFE "$BATON_TASK_ID" "$BATON_TOKEN" "$BATON_ATTEMPT" "$task" >PIPE; '
             'case "$BATON_TOKEN" in *7) sleep 0.3;; esac; printf "done %.64s %s\\n" "$task" "$BATON_TOKEN"')
@@ -172,7 +173,7 @@ class CommandConsumer(Client):
         self.record = Recorder(folder / f"{name}.jsonl", name)
         self.pipe = folder / f"{name}.pipe"
         os.mkfifo(self.pipe)
-        # Read-write, so that it never ends: commands of a killed consumer run on.
+        # Open read-write to avoid EOF, since the commands of a killed consumer keep running.
         self._told = os.fdopen(os.open(self.pipe, os.O_RDWR), "rb")
         self._open = {}  # (task, token) -> operation
         self._changed = threading.Condition()
@@ -243,7 +244,7 @@ class Workload:
             client.start()
 
     def keep_backlog(self, tasks):
-        """Told how many tasks are not finished: producers wait when consumers are far behind."""
+        """Takes the number of unfinished tasks and pauses producers if it is too high."""
         if tasks > BACKLOG_MAX:
             self.hold.set()
         else:

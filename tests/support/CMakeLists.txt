@@ -1,4 +1,4 @@
-# What several kinds of tests stand on. Each part names its sources in a file of its own.
+# Helpers shared by several kinds of tests. Each part lists its sources in its own file.
 foreach(part sim_env)
   include("${CMAKE_CURRENT_SOURCE_DIR}/${part}.cmake" OPTIONAL)
 endforeach()

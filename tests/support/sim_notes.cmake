@@ -1,4 +1,4 @@
-# Payloads that say whose they are, and what tests write into histories about them.
+# Self-identifying payloads and the history events about them.
 add_library(baton_sim_notes STATIC
   history_notes.cc
   sim_payload.cc)

@@ -1,5 +1,5 @@
-// What an operator does. An action counts and asks first, shows that it is under way, and says what came of it.
-// What can be undone has an undo instead of a question.
+// Operator actions. Each counts its tasks, asks for confirmation, shows progress and reports the
+// outcome. Reversible actions offer an undo instead of asking.
 import { signal } from "@preact/signals";
 import { actOnDead, actOnTasks, api, findTasks, type Query } from "./api/rest";
 import { ACTIONS, type Action, type DeadGroup, type State } from "./api/types";
@@ -39,7 +39,7 @@ const OFFERED: Record<Action, State[]> = {
 export const actionsFor = (states: readonly string[]) =>
   ACTIONS.filter((action) => OFFERED[action].some((state) => states.includes(state)));
 
-/** Runs one action at a time and shows the notice that it ends with. Whether all went well. */
+/** Runs one action at a time and shows its notice. Returns whether it succeeded. */
 async function perform(meanwhile: string, work: () => Promise<Notice | undefined>): Promise<boolean> {
   if (notice.value?.tone === "busy") return false;
   notice.value = { text: meanwhile, tone: "busy" };
@@ -61,7 +61,7 @@ async function ask(content: Omit<Question, "answer">): Promise<boolean> {
 interface Plan {
   count: number;
   remark?: string | false;
-  /** Notes what it has done as it goes, so that a failure half way can be told. */
+  /** Records its progress, so that a partial failure can be reported. */
   carryOut: (tally: { done: number; trouble: string }) => Promise<void>;
 }
 
@@ -86,7 +86,7 @@ function countAskAndDo(action: Action | "purge", makePlan: () => Promise<Plan>):
   });
 }
 
-/** What is acted on is exactly what was counted. */
+/** Acts on exactly the tasks that were counted. */
 function planFor(action: Action, ids: string[], remark: string | false): Plan {
   return {
     count: ids.length,

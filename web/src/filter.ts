@@ -1,4 +1,4 @@
-// The filter language of the task list (docs/page.md): from what somebody typed to the query of GET /tasks.
+// Translates the task list's filter language (docs/page.md) into a query for GET /tasks.
 import { STATES } from "./api/types";
 
 export interface Filter {
@@ -28,7 +28,7 @@ const TERM = /(?=\S)([a-z]+[:<>])?(?:"((?:[^"\\]|\\.)*)"|(\S*))/gis;
 /** The smallest id has 14 digits, so a short number is looked for in names. */
 export const isTaskId = (text: string) => /^\d{14,20}$/.test(text);
 
-/** The value as the server takes it; empty when it makes no sense. */
+/** Converts a value to the server's form. Returns "" if it is invalid. */
 function checked(key: string, value: string): string {
   switch (key) {
     case "state:":

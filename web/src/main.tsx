@@ -1,4 +1,4 @@
-// Where the page begins.
+// The page's entry point.
 import "uplot/dist/uPlot.min.css";
 import "./styles/base.css";
 import "./styles/frame.css";

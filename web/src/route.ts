@@ -1,4 +1,4 @@
-// Where the page stands. Every view is an address: #/VIEW/ITEM?QUERY.
+// The current route. Every view has a URL: #/VIEW/ITEM?QUERY.
 import { signal } from "@preact/signals";
 import { type Query, queryText } from "./api/rest";
 

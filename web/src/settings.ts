@@ -1,4 +1,4 @@
-// Language and theme: those of the browser until somebody chooses, then remembered.
+// Language and theme. They default to the browser's, and the user's choice is remembered.
 import { computed, effect, signal } from "@preact/signals";
 
 function choice<T extends string>(name: string, values: readonly T[]) {

@@ -34,7 +34,7 @@ def resident_kib(daemon):
 
 
 def closed(connection, seconds=20):
-    """Reads until the other side closes; what it said. Fails when it does not."""
+    """Reads until the other end closes and returns the data. Fails on timeout."""
     deadline = time.monotonic() + seconds
     said = b""
     while True:
@@ -51,7 +51,7 @@ def closed(connection, seconds=20):
 
 
 def still_work(trio):
-    """The daemons live and a task goes all the way through them."""
+    """Checks that the daemons are alive and can process a task."""
     for daemon in trio.daemons():
         assert daemon.alive(), f"{daemon.name} died:\n{daemon.said()[-2000:]}"
     queue = f"check-{random.getrandbits(32)}"

@@ -1,4 +1,4 @@
-# The habits of the tree, and the proof that the checks would see them broken.
+# Checks of the tree's conventions, and tests that those checks detect violations.
 foreach(check layers purity tree bad_input)
   add_test(NAME checks/${check} COMMAND "${PROJECT_SOURCE_DIR}/scripts/check_${check}.py" "${PROJECT_SOURCE_DIR}")
   set_tests_properties(checks/${check} PROPERTIES LABELS checks TIMEOUT 60)

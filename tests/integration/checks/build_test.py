@@ -1,5 +1,6 @@
 #!/usr/bin/python3
-"""scripts/lib/build.py tells how long a build still takes, hands on what compilers say, and knows nothing to do."""
+"""scripts/lib/build.py shows the remaining time, relays compiler output, and detects an up-to-date
+build."""
 import os
 import pty
 import re

@@ -118,7 +118,7 @@ class Packages(unittest.TestCase):
         self.assertEqual([call for call in self.calls.read_text().splitlines() if "-s " not in call], [])
 
 
-# Stand-in for a test program that has one scenario in the first of its parts, and breaks what it is asked to break.
+# A fake test program that has one scenario in its first part and fails on request.
 RECOVERY_TEST = """#!/bin/sh
 case "a clean restart" in *"$BATON_RECOVERY_ONLY"*) one=1;; *) one=0;; esac
 case "$BATON_RECOVERY_PART" in 0/*) ;; *) one=0;; esac

@@ -60,7 +60,7 @@ class Simulation(unittest.TestCase):
         self.assertEqual((said["runs"], said["bad_runs"], said["crashes"], said["operations"]), (100, 0, 200, 500))
         self.assertEqual(said["simulated_seconds"], 3600)
         self.assertEqual(said["sometimes"], {"rare": 10})
-        # Rare things that only some pieces met did happen; in so few runs others need not.
+        # An event counts if any piece saw it. Rare events are not required in so few runs.
         self.assertEqual(said["never"], ["unheard of"])
         self.assertIn("never happened: unheard of", lines)
 

@@ -51,7 +51,7 @@ def a_queue_says_how_much_of_an_output_is_kept() -> None:
 
 def killing_a_consumer_ends_its_commands_before_the_next_attempt() -> None:
     task, = TRIO.produce("killed", ["x"])
-    # What has a group or a session of its own belongs to it, too.
+    # Descendants with their own process group or session also belong to the command.
     consumer = Worker(TRIO, "killed", "--lease", "3s",
                       command="timeout 1000 sh -c 'echo $$ >> {folder}/begun; exec sleep 1000' & "
                               "setsid sh -c 'echo $$ >> {folder}/begun; exec sleep 1000' & wait").await_begun(3)
@@ -143,7 +143,7 @@ def contained(command: list[str]) -> list[str] | None:
 
 
 def as_process_1_a_consumer_leaves_no_zombies() -> None:
-    # Each leaves an orphan that ends at once; the last one counts what nobody has waited for.
+    # Each command leaves a short-lived orphan, and the last one counts the zombies.
     command = contained(TRIO.command("consume", "-q", "first", "-n", 3, "--exec",
                                      "(sleep 0.1 & echo) >/dev/null; sleep 0.3; read n; test $n = 3 || exit 0; "
                                      "ps -eo stat= | grep -c ^Z; ps -o args= 1 | cut -d' ' -f2"))
@@ -166,7 +166,7 @@ def as_process_1_nobody_keeps_the_zombies_of_those_who_come_in() -> None:
             children = Path(f"/proc/{process.pid}/task/{process.pid}/children")
             first = int(await_condition(children.read_text, 30, "process 1 is there"))
             ignored = await_condition(lambda pid=first: ignores(pid, signal.SIGPIPE), 30, "it has begun")
-            # As a health check of the container that leaves something behind.
+            # Imitate a container health check that leaves a process behind.
             subprocess.run(["nsenter", f"--pid=/proc/{first}/ns/pid", "sh", "-c", "(sleep 0.1 &)"], check=True, timeout=30)
             time.sleep(0.3)  # longer than that one lives
             left = [pid for pid in Path(f"/proc/{first}/task/{first}/children").read_text().split() if not alive(int(pid))]

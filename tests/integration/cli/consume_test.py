@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""What `baton consume` is told and tells: several queues in their shares, why a command failed and what that means."""
+"""Tests `baton consume`: the shares of several queues, and how command failures are reported."""
 import subprocess
 import sys
 import time
@@ -25,7 +25,7 @@ def run(*arguments):
 
 
 def fill(queue, count):
-    """As many tasks, which the ledger knows when this returns."""
+    """Produces `count` tasks and waits until the ledger knows them."""
     ids = TRIO.produce(queue, [str(n) for n in range(count)])
     await_condition(lambda: TRIO.queue(queue)["ready"] == count, 30, f"{queue} is full")
     return ids
@@ -40,7 +40,7 @@ def two_full_queues_are_served_as_their_weights_say():
     assert all(row["result"] == row["queue"] + "\n" for row in rows), "a command knows its task's queue"
     expect([row["id"] for row in rows if row["queue"] == "light"], light[:12])
     expect([row["id"] for row in rows if row["queue"] == "heavy"], heavy[:36])
-    # A change of the weights holds at once; what one queue does not have, the other gets.
+    # New weights apply at once, and one queue's unused share goes to the other.
     TRIO.baton("queue", "set", "light", "--weight", 2)
     TRIO.baton("queue", "set", "heavy", "--weight", 2)
     rows = TRIO.consume("light", 72, "-q", "heavy", "--exec", "true")
@@ -54,7 +54,7 @@ def many_at_once_come_in_the_same_shares():
     fill("small", 400), fill("large", 400)
     rows = TRIO.consume("small", 400, "-q", "large", "-j", 8, "--exec", "true")
     share = sum(row["queue"] == "large" for row in rows) / len(rows)
-    # What it holds when it begins, 8 of 400, may be of one queue.
+    # The first 8 of the 400 claims may all come from one queue.
     assert 0.72 <= share <= 0.76, share
 
 

@@ -16,7 +16,7 @@ def expect(actual: object, wanted: object) -> None:
 
 
 def at_work(trio: Trio, queue: str, *arguments: str) -> Worker:
-    """On one task, under the shortest lease."""
+    """Starts a worker on one task with the shortest lease."""
     return Worker(trio, queue, "-n", 1, "--lease", "3s", *arguments,
                   command="until test -e {ended}; do sleep 0.1; done; cat").await_begun()
 
@@ -48,7 +48,7 @@ def a_command_that_goes_on_keeps_its_claim_when_the_center_is_back() -> None:
         def lease_time() -> int:
             return int(trio.rows("center", "status")[0]["lease_time_ms"])
 
-        # Longer than the grace and the lease together: it is renewed.
+        # Outlast the grace period plus the lease, to prove that the claim is renewed.
         began = lease_time()
         await_condition(lambda: lease_time() > began + 15_000, 90, "15 s of lease time")
         worker.ended.touch()

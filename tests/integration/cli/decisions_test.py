@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""What people decide: dead tasks, cancelling, holding what was cut off, trying again; over kill -9."""
+"""Tests operator actions across kill -9: dead and held tasks, cancelling and retrying."""
 import signal
 import subprocess
 import sys
@@ -32,7 +32,7 @@ def outcomes(rows):
 
 
 def make_dead(queue, payloads):
-    """Tasks that are dead after one failure; the reason is the command's exit code, the payload."""
+    """Makes tasks that die after one failure, with their payload as the command's exit code."""
     TRIO.baton("queue", "set", queue, "--max-attempts", 1)
     ids = TRIO.produce(queue, payloads)
     TRIO.consume(queue, len(ids), "-j", 4, "--exec", "read code; exit $code")

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""`baton task explain`: for each reason why a task is where it is, that is what it says."""
+"""`baton task explain` reports each possible reason for a task's state."""
 import re
 import json
 import signal
@@ -23,7 +23,7 @@ def explain(task):
 
 
 def expect_because(task, state, because, words):
-    """A word for programs, and a sentence that says it to people."""
+    """Checks both the machine-readable reason and the message."""
     row = explain(task)
     expect((row["state"], row["because"]), (state, because))
     assert words in row["sentence"], row
@@ -103,7 +103,7 @@ def a_task_whose_manager_is_away_and_then_gone():
     waiter = subprocess.Popen(TRIO.command("task", "wait", waits, "-o", "jsonl"), stdout=subprocess.PIPE, text=True)
     TRIO.baton("manager", "remove", "m2")
     expect_because(away, "quarantined", "quarantined", "cannot be served")
-    # Who waits for it is told: nothing more becomes of it by itself.
+    # A waiting client is answered, because the task cannot progress by itself.
     end = json.loads(waiter.communicate(timeout=60)[0])
     expect((waiter.returncode, end["outcome"]), (1, "quarantined"))
     expect(json.loads(TRIO.baton("task", "wait", away, "-o", "jsonl", code=1))["outcome"], "quarantined")

@@ -24,7 +24,7 @@ def run(*arguments):
 
 
 def fsck(folder, *arguments):
-    """The same of a stopped daemon's directory; fails when anything in it has changed."""
+    """Runs fsck on a stopped daemon's directory. Fails if that changes the directory."""
     before = contents(folder) if folder.is_dir() else None
     outcome = run("--data", folder, *arguments)
     if before is not None:
@@ -45,7 +45,7 @@ def of_kind(found, kind):
 
 
 def one_damage(folder, text):
-    """fsck finds damage, and one finding has the text in its file or in its sentence."""
+    """Expects a finding with `text` in its file name or message."""
     found = of_kind(rows(folder, 1), "damage")
     assert any(text in f"{row['file']} {row['what']}" for row in found), (text, found)
     code, out, _ = fsck(folder)
@@ -125,7 +125,7 @@ def what_is_lost_is_named_and_the_rest_is_counted():
     found = rows(folder, 1)
     damage = [row for row in of_kind(found, "damage") if row["first_batch"]]
     assert damage and all(row["log"] == of_kind(found, "shard")[0]["shard"] for row in damage), found
-    # What is behind the damaged block counts as acknowledged all the same.
+    # Records after the damaged block still count as acknowledged.
     assert of_kind(found, "shard")[0]["durable_end"] == "251", found
 
 

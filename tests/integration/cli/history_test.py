@@ -38,7 +38,7 @@ def a_task_tells_its_whole_life():
     with Trio(managers=2) as trio:
         task, = trio.produce("q", ["x"])
         nacked, = trio.consume("q", 1, "--exec", "exit 7", managers=trio.addresses(1))
-        # The second attempt is cut off: its consumer stands still for longer than its lease.
+        # Cut off the second attempt by pausing its consumer for longer than the lease.
         begun = trio.folder / "begun"
         slow = subprocess.Popen(
             trio.command("consume", "-q", "q", "-n", "1", "--lease", "3s", "--exec", f"touch {begun}; sleep 1000"),
@@ -72,7 +72,7 @@ def a_task_tells_its_whole_life():
         assert times == sorted(times), rows
         spent = time.time() - time.mktime(time.strptime(times[0][:19], "%Y-%m-%dT%H:%M:%S")) + time.timezone
         assert -5 < spent < 300, times
-        # What is noted changes nothing: a late word of the second attempt.
+        # A late operation of the second attempt is recorded but changes nothing.
         assert all(row["cause"] == "superseded" for row in rows if row["from"] is None), rows
 
         table = trio.baton("task", "history", task)
@@ -187,7 +187,7 @@ def a_real_history_is_proved_and_every_change_of_it_is_found():
         report = audit(folder, 1)
         assert report["problem_entry"] == at and "the replay differs" in report["problem"], report
 
-        # The same with a promise: an ack that becomes a release would let the task be completed twice.
+        # Forge a broken invariant: turning an ack into a release would let the task complete twice.
         folder = copy()
         path = folder / path.relative_to(trio.folder / "copy")
         if segments(folder)[-1] != path:

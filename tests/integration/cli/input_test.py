@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""What programs read and write to: runs that are interrupted and go on, and standard files that are closed."""
+"""Tests input and output: resuming interrupted runs, and closed standard streams."""
 import contextlib
 import os
 import re
@@ -68,7 +68,7 @@ def after_ctrl_c_the_printed_command_makes_the_rest():
 
 
 def opened_by(process):
-    """Where the numbers of its open files lead."""
+    """Returns the targets of the process's file descriptors."""
     links = {}
     for file in Path(f"/proc/{process.pid}/fd").iterdir():
         with contextlib.suppress(FileNotFoundError):  # closed meanwhile

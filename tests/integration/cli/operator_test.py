@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""What operators are told: dry runs that keep their word, the attempts of dead tasks, names that are unknown."""
+"""Tests output for operators: accurate dry runs, the attempts of dead tasks, and unknown names."""
 import json
 import signal
 import subprocess
@@ -31,13 +31,13 @@ def await_state(task, state):
 
 
 def dry_run(verb, task, *flags):
-    """What it says about one task, and its exit code."""
+    """Returns a dry run's report on one task, and its exit code."""
     code, out, _ = run(*verb, task, *flags, "--dry-run", "-o", "jsonl")
     return json.loads(out), code
 
 
 def expect_word_kept(verb, task, code):
-    """A dry run ends as the command itself does, which is run after it."""
+    """Checks that a dry run predicts the outcome of the real command."""
     row, foreseen = dry_run(verb, task)
     assert row["outcome"] == "would be refused" if code else row["outcome"].startswith("would be "), row
     expect((verb, foreseen, run(*verb, task)[0]), (verb, code, code))

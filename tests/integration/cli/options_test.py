@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""What a task asks for when it is produced: `baton produce` with its options, through any manager, over kill -9."""
+"""Tests the task options of `baton produce`, through any manager and across kill -9."""
 import json
 import subprocess
 import sys
@@ -20,12 +20,12 @@ def show(task, **options):
 
 
 def produce(queue, *flags, stdin="x\n", **options):
-    """One JSON object a task."""
+    """Produces tasks and returns one JSON object per task."""
     return TRIO.rows("produce", "-q", queue, *flags, stdin=stdin, **options)
 
 
 def produce_lines(queue, lines, *flags, **options):
-    """Tasks with options of their own; their ids."""
+    """Produces tasks with individual options and returns their ids."""
     text = "".join(json.dumps(line) + "\n" for line in lines)
     return [row["id"] for row in produce(queue, "--json-lines", *flags, stdin=text, **options)]
 

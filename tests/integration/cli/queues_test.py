@@ -102,7 +102,7 @@ def what_a_limited_queue_cannot_take_waits_for_room_and_is_said():
     code, out, err = run("produce", "-q", "limited", "--timeout", "1s", stdin="1\n2\n3\n")
     expect((code, len(out.split())), (8, 2))
     assert "limited" in err and "max_tasks" in err, err
-    # The limit is the cluster's: not another one at each manager.
+    # The limit applies to the whole cluster, not to each manager.
     expect(run("produce", "-q", "limited", "--timeout", "500ms", stdin="x\n", managers=TRIO.managers[1].address)[0], 5)
     producer = subprocess.Popen(TRIO.command("produce", "-q", "limited"), stdin=subprocess.PIPE, stdout=subprocess.PIPE,
                                 text=True)

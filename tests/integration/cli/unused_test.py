@@ -1,5 +1,6 @@
 #!/usr/bin/python3
-"""What was confirmed is there when somebody asks next; what nobody needs any more can go: keys, tasks, queues."""
+"""Confirmed changes are visible to the next query, and unused keys, tasks and queues can be
+removed."""
 import json
 import subprocess
 import sys

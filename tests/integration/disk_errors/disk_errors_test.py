@@ -33,7 +33,7 @@ def failing(daemon, call, error):
 
 
 def strace_works():
-    """None, or why not."""
+    """Returns None if strace works, and the reason otherwise."""
     if shutil.which("strace") is None:
         return "strace is not installed"
     victim = subprocess.Popen(["sleep", "60"])
@@ -60,7 +60,7 @@ def newest_log(daemon):
 
 
 def check_ended(daemon, error):
-    """It has ended by itself, with code 1 and one line that names the file and the error."""
+    """Checks that the daemon exited with code 1 and one line naming the file and the error."""
     await_condition(lambda: not daemon.alive(), 30, f"{daemon.name} ends; it said:\n{daemon.said()[-1500:]}")
     assert daemon.process.returncode == 1, f"exit code {daemon.process.returncode}:\n{daemon.said()[-1500:]}"
     reasons = [line for line in daemon.said().splitlines() if "the node cannot go on" in line]
@@ -71,7 +71,8 @@ def check_ended(daemon, error):
 
 
 def prepare(trio):
-    """Confirmed tasks by payload, and those of them that are done: enough that the logs are larger than what is said."""
+    """Returns confirmed tasks by payload, and the done ones. The store's logs must outgrow the text
+    output."""
     payloads = [f"{number:04}-{'x' * 300}" for number in range(400)]
     ids = dict(zip(payloads, trio.produce("q", payloads, managers=trio.managers[0].address)))
     done = {row["id"] for row in trio.consume("q", 40)}
@@ -79,7 +80,7 @@ def prepare(trio):
 
 
 def check_nothing_lost(trio, ids, done, tried, confirmed):
-    """Everything confirmed comes once, with its payload; what is done does not come again."""
+    """Checks that each confirmed task is delivered once with its payload, unless already done."""
     # A task whose confirmation failed may exist: it is one of those that were tried.
     rest = {task: payload for payload, task in ids.items() if task not in done}
     must = set(rest) | set(confirmed)
@@ -103,7 +104,8 @@ def survives(which, broken, error):
         ids, done = prepare(trio)
         tried = [f"late-{number}-{'y' * 3000}" for number in range(8)]
         with broken(victim):
-            # At the manager that the victim is, or whose reports the center writes.
+            # Produce at the victim or, if the victim is the center, at a manager that reports to
+            # it.
             producer = subprocess.Popen(trio.command("produce", "-q", "q", "--timeout", "60s",
                                                      managers=trio.managers[0].address),
                                         stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""The disk of a manager follows what it keeps: a backlog that was worked off gives its room back, and so after kill -9."""
+"""A manager frees disk space once a backlog is finished, even after kill -9."""
 import sys
 from pathlib import Path
 

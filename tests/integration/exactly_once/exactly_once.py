@@ -92,8 +92,8 @@ class Producers:
 class Consumers:
     """`baton consume --exec` processes; each is replaced when it ends, some are killed on purpose."""
 
-    # Says first what it was given, so that it is known also of consumers that die. Slow now and then, so that
-    # there are claims to die with; prints what judgement.answer() says.
+    # The command reports its task first, so that deliveries to killed consumers are known. It is
+    # sometimes slow, so that kills hit live claims. It prints judgement.answer().
     WORK = ('read task; echo "$LIFE $BATON_TASK_ID $BATON_TOKEN $BATON_ATTEMPT $task" >> "$DELIVERIES"; '
             'case "$BATON_TOKEN" in *7) sleep 0.3;; esac; echo "done $task $BATON_TOKEN"')
 
@@ -128,14 +128,14 @@ class Consumers:
                 self.history.deliver(int(life), task, token, attempt, payload)
 
     def kill_one(self):
-        """kill -9 to one consumer; its commands, in process groups of their own, run on and nobody hears them."""
+        """Kills one consumer. Its commands have their own process groups and keep running."""
         process = self._choose()
         if process is not None:
             process.kill()
             self.kills += 1
 
     def pause_one(self, stop):
-        """A consumer sleeps through its lease and comes back: what it held is somebody else's by then."""
+        """Pauses a consumer until its lease has expired and others have its tasks."""
         process = self._choose()
         if process is not None:
             os.kill(process.pid, signal.SIGSTOP)
@@ -181,7 +181,7 @@ class Consumers:
 
 
 class Sampler(threading.Thread):
-    """Once a second: what each running daemon uses."""
+    """Samples each running daemon's resource use once a second."""
 
     def __init__(self, trio, history):
         super().__init__()

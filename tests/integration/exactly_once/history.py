@@ -1,9 +1,8 @@
-"""History: writes what a run asked for and was told, for baton_judge (the format: common/history/history_file.h).
+"""Records a run's requests and answers for baton_judge (format: common/history/history_file.h).
 
-One writer for everything that the test program sees, so that lines stand in the order in which it saw them. What a
-consumer was given it learns from the consumer's commands, which may be later than it was so; hence whoever has a
-claim is taken to have asked for every end of it from the beginning, and was answered when it says so.
-"""
+A single writer keeps the lines in the order of observation. Deliveries are reported by the
+consumers' commands, possibly late. Each claim is therefore recorded as requesting every possible
+end from the start, and as answered when its consumer reports the outcome."""
 import json
 import threading
 import time
@@ -42,7 +41,7 @@ class History:
     # ---- producers ----
 
     def produce(self, payloads):
-        """The operations, in order."""
+        """Records the produces and returns their operations in order."""
         with self._lock:
             return [self._invoke("produce", process=item_of(payload)[0], **self._item(payload)) for payload in payloads]
 
@@ -63,7 +62,7 @@ class History:
     # ---- consumers ----
 
     def deliver(self, process, task, token, attempt, payload):
-        """Of one claim any number of times: only the first counts."""
+        """Records a delivery. Repeated calls for one claim are ignored."""
         with self._lock:
             self._deliver(process, task, token, attempt, payload)
 
@@ -77,7 +76,8 @@ class History:
                 operation = operations.pop(action, None)
                 if operation is None:
                     continue
-                # Superseded, all ends are refused; else one was asked for, and of the others there is no word.
+                # If the claim was superseded, all its ends fail. Otherwise only the requested end
+                # has a known outcome.
                 self._end(action, operation, "ok" if action == ended else "unknown" if ended else "fail")
             if ended == "ack":
                 self.accepted.setdefault(row["id"], []).append((str(row["token"]), row["payload"], row.get("result")))

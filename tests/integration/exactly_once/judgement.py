@@ -1,12 +1,10 @@
-"""What a run of exactly_once.py has shown; judgement_test.py plants mistakes in it.
+"""Judges a run of exactly_once.py. judgement_test.py tests this with planted mistakes.
 
-Nearly everything is judged by the checkers that judge the simulation, run by baton_judge on the run's history. Left
-for here is what only a real ledger has: results and counts. The ledger alone is no witness that a task was done: it
-keeps no row of most finished tasks, so that a task it had lost would be shown as done, too. Therefore a completion
-that no consumer told of needs the task's result, which only the command of a consumer can have made. (Results are
-kept for 24 h, and the newest 100,000 of a queue: a run must stay below that.) And the ledger's own count of
-completions, which forgets nothing, must be the number of different tasks that were completed.
-"""
+baton_judge checks the history, and this module adds results and counts. The ledger's state does not
+prove that a task was done: most finished tasks have no row, so a lost task would also appear done.
+A completion that no consumer reported therefore needs the task's result, which only a consumer's
+command can have made. (A run must stay within result retention: 24 h and 100,000 per queue.) The
+ledger's total of completions must also equal the number of distinct completed tasks."""
 import random
 from collections import Counter
 from dataclasses import dataclass, field
@@ -49,7 +47,8 @@ def judge(history, show, counts):
 
 
 def _look_at_tasks(history, show, verdict):
-    """Looks at all that nobody told of, and at some of the others. Those whose result proves that they were done."""
+    """Queries all unreported tasks and some others. Returns those whose result proves
+    completion."""
     proven = set()
     for task, payload in history.confirmed.items():
         if task in history.accepted:
@@ -79,7 +78,8 @@ def _judge_results(history, verdict):
 def _judge_counts(history, proven, counts, verdict):
     """A task that was completed a second time after its first consumer was killed shows only here."""
     told = Counter(payload for completions in history.accepted.values() for _, payload, _ in completions)
-    # A task that neither its producer nor its consumer lived to tell of may have been completed, or not.
+    # If both its producer and its consumer died before reporting, a task may or may not be
+    # complete.
     silent = len(history.unknown - set(told) - set(history.confirmed.values()))
     known = len(set(history.accepted) | proven)
     for who, count in counts.items():

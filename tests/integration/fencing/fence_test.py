@@ -60,7 +60,7 @@ class Fence:
         return self.run(token).returncode == 0
 
     def highest(self):
-        """The token that the file says, its checksum aside."""
+        """Returns the token in the file, ignoring the checksum."""
         return int(self.file.read_text().split()[2])
 
 
@@ -266,7 +266,7 @@ def a_command_that_closes_what_it_inherits_holds_the_fence_until_it_ends():
             else:
                 holder.kill()
             holder.wait(60)
-            # Free as soon as anybody can know that the command has ended.
+            # The fence must be free as soon as the command's exit is observable.
             expect((end, fence.run(token, "--wait", "0s").returncode), (end, 0))
             holder.stdout.close()
 
@@ -279,7 +279,8 @@ def what_waits_in_another_container_waits_no_longer_than_it_may():
         holder = subprocess.Popen(fence.command(fence.file, 6, "--", "sh", "-c", "echo up; read line"),
                                   stdin=subprocess.PIPE, stdout=subprocess.PIPE)
         expect(holder.stdout.readline(), b"up\n")
-        # There nobody has the holder's number. Whoever takes it for ended waits for it to let go.
+        # The holder's pid does not exist there. A caller that assumes it has exited waits for the
+        # lock.
         times = []
         for _ in range(3):
             begun = time.monotonic()
@@ -329,7 +330,7 @@ def a_command_finds_no_child_and_no_stream_that_it_did_not_start_with():
     with Fence() as fence:
         script = "import os\ntry:\n os.wait()\nexcept ChildProcessError:\n print('none')"
         expect(fence.run(5, "--", "/usr/bin/python3", "-c", script).stdout, "none\n")
-        # Nor does what keeps the fence hold a pipe open that the command has closed.
+        # The fence's keeper must not hold open a pipe that the command has closed.
         holder = subprocess.Popen(fence.command(fence.file, 5, "--", "sh", "-c", "exec >&-; read line"),
                                   stdin=subprocess.PIPE, stdout=subprocess.PIPE)
         expect((holder.stdout.read(), holder.poll()), (b"", None))
@@ -377,7 +378,7 @@ def effects_of_many_at_once_come_in_growing_order():
     tokens = order.choices(range(1, 41), k=80)
     with Fence() as fence:
         log = fence.folder / "effects"
-        # Two lines, so that two who overlap would be seen.
+        # Write two lines, so that overlapping commands are detected.
         effect = f'echo "begin $BATON_TOKEN" >> {log}; echo "end $BATON_TOKEN" >> {log}'
         running, codes = [], []
         for token in tokens:

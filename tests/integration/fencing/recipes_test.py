@@ -29,7 +29,7 @@ def expect(actual, wanted):
 
 
 def recipe(name):
-    """What a Python block of the page defines."""
+    """Returns the definitions of a Python block on the page."""
     language, code = BLOCKS[name]
     expect(language, "python")
     names = {}
@@ -78,7 +78,7 @@ def a_fence_and_its_effects_are_one_transaction():
         transfer(store, "order 1", "33", "ann", "bob", 1)
         transfer(store, "order 1", "34", "ann", "bob", 2)
         assert raises(table["Fenced"], transfer, store, "order 1", "33", "ann", "bob", 100)
-        # An effect that fails takes its token back with it.
+        # A failed effect also rolls back its token.
         assert raises(sqlite3.Error, transfer, store, "order 1", "40", "ann", {}, 100)
         transfer(store, "order 1", "35", "ann", "bob", 4)
         expect(store.execute("SELECT account, sum(cents) FROM bookings GROUP BY account ORDER BY account").fetchall(),
@@ -234,7 +234,7 @@ def a_consumer_that_stood_still_beyond_its_lease_changes_nothing():
                 expect(store.execute("SELECT * FROM shipments").fetchall(), [("order", "second", int(new_token))])
             store.close()
             expect((folder / "effects").read_text(), f"second {new_token}\n")
-            # Where there was no fence the late one has written last.
+            # Without a fence, the late attempt wrote last.
             expect((folder / "unfenced").read_text(), "second\nfirst\n")
             expect(trio.rows("task", "show", task)[0]["state"], "done")
         finally:

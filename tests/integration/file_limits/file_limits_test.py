@@ -51,7 +51,7 @@ class FrugalTrio(Trio):
 
 
 def crowd(address, clients=CLIENTS):
-    """So many connections at once; those that were let in, and the codes that the others got."""
+    """Opens many connections. Returns the accepted ones and the error codes of the rest."""
     inside, codes = [], []
     for _ in range(clients):
         try:
@@ -88,7 +88,7 @@ def a_manager_with_more_clients_than_files_refuses_them_and_keeps_storing():
             assert set(codes) == {error.RETRY_LATER}, set(codes)
             assert len(inside) <= int(lowered.group(1)), f"{len(inside)} are in"
             assert open_files(manager) < FILES
-            # One leaves, so that somebody can work here: enough for the store to begin new files.
+            # Free one connection and do enough work for the store to open new files.
             inside.pop().close()
             connection = await_condition(lambda: crowd(manager.address, 1)[0], 10, "there is room for one again")[0]
             connection.close()

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""The REST API of a healthy cluster does what openapi.json says, and all that it says is seen."""
+"""Tests that the REST API matches openapi.json and that everything described there is exercised."""
 import gzip
 import json
 import re

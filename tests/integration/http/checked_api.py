@@ -1,4 +1,4 @@
-"""A client of the REST API that holds every answer against openapi.json, and notes what of that it has seen."""
+"""A REST client that validates every response against openapi.json and records coverage."""
 import http.client
 import json
 import re
@@ -13,7 +13,7 @@ DOCUMENT = json.loads((ROOT / "gateway/http/openapi.json").read_text())
 
 
 def resolved(node: Any) -> Any:
-    """Without references, and with objects that allow no field beside those they name."""
+    """Returns the schema with references resolved and additional fields forbidden."""
     if isinstance(node, list):
         return [resolved(item) for item in node]
     if not isinstance(node, dict):
@@ -53,7 +53,7 @@ def check(schema: Any, owner: str, value: Any) -> None:
 
 
 def expect(found: Any, wanted: Any) -> None:
-    """Of a dictionary only the keys of `wanted` count."""
+    """Compares two values. In a dictionary, only the keys of `wanted` are compared."""
     if isinstance(wanted, dict):
         found = {key: found.get(key) for key in wanted}
     assert found == wanted, f"{found!r} instead of {wanted!r}"

@@ -42,13 +42,13 @@ class Job:
     def start(self):
         environment = {**os.environ, "BATON_BIN": str(BIN), "TMPDIR": self.scratch.name, "PYTHONDONTWRITEBYTECODE": "1",
                        "XDG_STATE_HOME": f"{self.scratch.name}/state", "PYTHONPATH": str(SCRIPTS / "lib")}
-        # A process group of its own, as a shell gives to what is typed.
+        # Use a new process group, as an interactive shell would.
         self.process = subprocess.Popen([str(word) for word in self.command], stdout=subprocess.PIPE, stderr=subprocess.PIPE,
                                         text=True, env=environment, start_new_session=True)
         return self
 
     def finish(self, code):
-        """Waits for its end: (its stdout, its stderr)."""
+        """Waits for the job to exit and returns (stdout, stderr)."""
         out, err = self.process.communicate(timeout=200)
         assert self.process.returncode == code, f"exit {self.process.returncode} instead of {code}:\n{out}{err}"
         return out, err

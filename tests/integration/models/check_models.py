@@ -68,7 +68,8 @@ def run(command, folder, seconds):
 
 
 def judge(output, result):
-    """What a verifier's output says; anything but a finished search or a named assertion is told as it is."""
+    """Interprets a verifier's output. Anything but a finished search or named assertion is passed
+    on."""
     states = re.search(r"^\s*(\d+) states, stored", output, re.M)
     result.states = int(states.group(1)) if states else 0
     violated = re.search(r"assertion violated (.*) \(at depth", output)

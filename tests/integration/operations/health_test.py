@@ -116,7 +116,7 @@ def more_connections_than_files_leave_room_for_store_and_frames() -> None:
 
 @contextlib.contextmanager
 def dev_addresses(*arguments: str) -> Iterator[list[str]]:
-    """Runs `baton dev`: the HTTP addresses that it tells on stderr."""
+    """Runs `baton dev` and yields the HTTP addresses that it prints on stderr."""
     command = [str(BIN / "baton"), "dev", "--port-base", "0", "--managers", "1", *arguments]
     with Trio(managers=0, start=False) as scratch:
         log = scratch.folder / "dev.log"

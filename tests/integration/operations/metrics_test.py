@@ -1,5 +1,6 @@
 #!/usr/bin/python3
-"""/metrics tells what happened, once; promtool and a running Prometheus agree with deploy/prometheus and the dashboard."""
+"""/metrics counts each event once, and promtool and Prometheus accept deploy/prometheus and the
+dashboard."""
 import json
 import math
 import re
@@ -93,7 +94,7 @@ def promtool_accepts_metrics_and_rules_and_the_manual_names_each() -> None:
 
 
 def dashboard_queries() -> set[str]:
-    """With the values that Grafana would put in."""
+    """Returns the dashboard's queries with Grafana's variables substituted."""
     dashboard = json.loads((DEPLOY / "grafana/baton.json").read_text())
     assert "Success rate" in [panel["title"] for panel in dashboard["panels"]]
     queries = {target["expr"] for panel in dashboard["panels"] for target in panel["targets"]}
@@ -103,7 +104,7 @@ def dashboard_queries() -> set[str]:
 
 
 def numbers(prometheus: str, query: str) -> list[float]:
-    """0 divided by 0 is none."""
+    """Returns the query's values, omitting NaN."""
     status, text = ask(prometheus, "/api/v1/query?" + urllib.parse.urlencode({"query": query}))
     assert status == 200, f"{query}: {text}"
     return list(filter(math.isfinite, (float(series["value"][1]) for series in json.loads(text)["data"]["result"])))

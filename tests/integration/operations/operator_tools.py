@@ -1,4 +1,4 @@
-"""What the tests of this folder share: HTTP requests, metrics, and other people's programs with our files."""
+"""Helpers for this folder: HTTP requests, metrics, and third-party programs that read our files."""
 import contextlib
 import http.client
 import json
@@ -59,7 +59,7 @@ def await_ready(*daemons: Daemon) -> None:
 
 
 def metrics(address: str) -> dict[str, float]:
-    """By name with labels, as they are written."""
+    """Returns the metrics, keyed by name and labels as printed."""
     status, text = ask(address, "/metrics")
     expect(status, 200)
     return {name: float(value) for name, value in re.findall(r"^([^#].*) (\S+)$", text, re.M)}
@@ -78,7 +78,7 @@ def await_metrics(daemon: Daemon, wanted: dict[str, float]) -> None:
 
 
 def program(name: str) -> str:
-    """Its path; without it the test is skipped."""
+    """Returns the program's path, or skips the test if it is missing."""
     path = shutil.which(name, path=os.environ["PATH"] + ":/usr/sbin")
     if path is None:
         print(f"skipped: needs {name}")

@@ -29,7 +29,7 @@ class Proxy:
 
 @contextlib.contextmanager
 def proxy_for(trio: Trio) -> Iterator[Proxy]:
-    """It inherits its sockets, so that nobody can take their ports meanwhile."""
+    """Runs HAProxy on inherited sockets, so that no other process can take the ports."""
     await_ready(*trio.daemons())
     with contextlib.ExitStack() as stack:
         fronts = {port: stack.enter_context(socket.create_server(("127.0.0.1", 0))) for port in (8000, 7100, 8404)}

@@ -54,7 +54,7 @@ def main() -> int:
                               check=False)
         if done.returncode != 77:
             return done.returncode
-        # No machine of its own: at least its programs do their work from a folder that is no checkout.
+        # Without a scratch machine, at least run the programs from outside the checkout.
         run("dpkg-deb", "--extract", package, f"{temporary}/root")
         environment = {**os.environ, "BATON_BIN": f"{temporary}/root/usr/bin"}
         job = f"{temporary}/root/usr/share/doc/baton/examples/main_job.py"

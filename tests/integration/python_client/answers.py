@@ -40,12 +40,12 @@ def name(code):
 
 
 def expect_refused(said, words, code="INVALID_ARGUMENT", what=""):
-    """`said`, a code and a sentence, is the refusal that is meant: the sentence has these words."""
+    """Checks that `said`, a (code, message) pair, has this code and contains `words`."""
     assert said[0] == code and words in said[1], f"{what}: {said} instead of {code}, '... {words} ...'"
 
 
 def refusal(call, *arguments, **named):
-    """The code and the sentence that a call ends with; ("OK", "") when it succeeds."""
+    """Returns a call's (code, message), or ("OK", "") on success."""
     try:
         call(*arguments, **named)
     except BatonError as refused:
@@ -54,7 +54,7 @@ def refusal(call, *arguments, **named):
 
 
 def items(request_options, payloads=(b"x",), queue="bad", **fields):
-    """The outcomes of a request of a producer of its own."""
+    """Sends a request from a new producer and returns its outcomes."""
     producer = Producer(cluster.link)
     request = producer.request(queue, payloads, 1, options=request_options)
     request.timeout_ms = 3000
@@ -85,12 +85,12 @@ def await_state(one, state):
 
 
 def task_to_come():
-    """An id of the shard that stores here which it will not have for long."""
+    """Returns an id far beyond the end of the active shard."""
     return task() + 1_000_000
 
 
 def task_of_a_removed_manager():
-    """Of a manager that is gone for good; the ids behind it cannot come any more."""
+    """Returns a task of a removed manager. Later ids of its shard can never exist."""
     manager = cluster.trio.add_manager(f"m{len(cluster.trio.managers) + 1}")
     one, = Producer(connect(manager)).produce("removed", [b"x"])
     expect(state_of(one), "READY")  # the ledger has heard of it
@@ -117,7 +117,7 @@ class Claimed:
 
 
 def operate(consumer, claim, kind, payload=b"", token=None, seq=None, **fields):
-    """The code and the sentence of one operation on the claim."""
+    """Returns (code, message) of one operation on the claim."""
     token = claim.token if token is None else token
     seq = consumer.next_seq() if seq is None else seq
     fields.setdefault("task", claim.task)

@@ -42,7 +42,8 @@ def expect_bounds(option, good, bad, words=None, **others):
 
 
 def request_refusal(payload=b"x", **fields):
-    """What a whole PRODUCE gets; every one has a connection of its own, since the third wrong one closes it."""
+    """Returns the answer to a whole PRODUCE. Uses a new connection, since three errors close
+    one."""
     request = broker.Produce(queue="bad", length=[len(payload)])
     for field, value in fields.items():
         if isinstance(value, list):
@@ -70,7 +71,7 @@ def expect_settings(setting, good, bad, words=None, **others):
 
 
 def closed_after(data):
-    """The error that a connection closes with after these bytes; None: it closes without a word."""
+    """Sends the bytes and returns the closing error, or None if the connection closes silently."""
     connection = connect()
     connection.send_raw(data)
     try:
@@ -210,7 +211,7 @@ def B11_after():
 
 
 def B12_after_what_is_not_there():
-    # A task that nobody has produced yet may come; of a shard that nobody has none can.
+    # A task that does not exist yet may still be produced, unless its shard is unknown.
     far = (task() & ~((1 << 44) - 1)) | ((1 << 44) - 1)
     expect(state_of(task(after=[far])), "BLOCKED")
     with Claimed("gone") as (consumer, claim):
@@ -266,7 +267,7 @@ def B17_a_key_with_other_content():
 
 
 def kept_task():
-    """Done, and its payload is kept."""
+    """Returns a done task whose payload is kept."""
     set_queue("kept", keep=broker.KEEP_ALL)
     with Claimed("kept") as (consumer, claim):
         consumer.ack(claim)
@@ -520,7 +521,7 @@ def B36_acting_on_what_is_not_there():
 
 
 EVERY_ACTION = (broker.CANCEL, broker.REDRIVE, broker.DISCARD, broker.RESUME, broker.COMPLETE, broker.KILL)
-# What a task in this state refuses; the rest is allowed.
+# The actions that each state refuses. All others are allowed.
 REFUSED = {
     "READY": (broker.REDRIVE, broker.DISCARD, broker.RESUME, broker.COMPLETE),
     "DELAYED": (broker.REDRIVE, broker.DISCARD, broker.RESUME, broker.COMPLETE),
@@ -536,7 +537,7 @@ REFUSED = {
 
 
 def held_task():
-    """Its consumer is cut off, and its queue does not let it run again without a person."""
+    """Returns a task that is held because its consumer was cut off."""
     set_queue("uncertain", on_uncertain=broker.HOLD, lease_ms=3000)
     one = task("uncertain")
     consumer = Consumer("uncertain", lease_ms=0)
@@ -583,7 +584,7 @@ def B37_an_action_that_the_state_does_not_allow():
 
 
 def gone_task():
-    """Done, and nothing of it is kept."""
+    """Returns a done task of which nothing is kept."""
     with Claimed("gone") as (consumer, claim):
         consumer.ack(claim)
     return claim.task
@@ -604,7 +605,7 @@ def B39_a_task_that_cannot_be():
         questions = (dict(task_show=broker.TaskShow(task=wrong)), dict(task_result=broker.TaskResult(task=wrong)),
                      dict(task_wait=broker.TaskWait(task=wrong)), dict(task_explain=broker.TaskExplain(task=wrong)),
                      dict(task_payload=broker.TaskPayload(task=wrong)), dict(task_history=broker.TaskHistory(task=wrong, limit=1)))
-        # All at once: that a task will not come is known after half a second.
+        # Ask concurrently, since each answer about a missing task takes half a second.
         asked = [cluster.link.send(broker.QUERY, broker.Query(timeout_ms=10000, **question)) for question in questions]
         for request, question in zip(asked, questions):
             answer, _ = cluster.link.answer(request, broker.ANSWER, broker.Answer)
@@ -688,7 +689,7 @@ def B45_attempts():
 def B46_backoff():
     expect_settings("backoff_min_ms", (0, YEARS_10_MS), (YEARS_10_MS + 1, I64 + 1, U64), backoff_max_ms=YEARS_10_MS)
     expect_settings("backoff_max_ms", (1, YEARS_10_MS), (0, YEARS_10_MS + 1, U64), backoff_min_ms=1)
-    # One of the two alone is judged beside the other as it is.
+    # If only one of the two is set, it is checked against the other's current value.
     expect(set_queue(backoff_min_ms=1000, backoff_max_ms=2000), ("OK", ""))
     expect_settings("backoff_min_ms", (2000,), (2001,), "backoff_max is outside backoff_min to 10 years")
     expect_settings("backoff_max_ms", (2000,), (1999,), "backoff_max is outside backoff_min to 10 years")

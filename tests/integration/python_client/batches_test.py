@@ -41,7 +41,7 @@ def numbered(count=ITEMS):
 
 
 def claims_of(queue, count, **options):
-    """A consumer with a connection of its own, and so many claims in the order of their grants."""
+    """Returns a consumer on a new connection, and `count` claims in grant order."""
     consumer = Consumer(queue, window=count, **options)
     consumer.attach(connect())
     claims = [consumer.claim() for _ in range(count)]
@@ -88,7 +88,7 @@ def listed(queue, state):
 
 
 def answers_to(questions):
-    """All asked at once: [(Answer, payload)]."""
+    """Sends all queries at once and returns [(Answer, payload)]."""
     asked = [cluster.link.send(broker.QUERY, broker.Query(timeout_ms=20000, **question)) for question in questions]
     return [cluster.link.answer(request, broker.ANSWER, broker.Answer) for request in asked]
 
@@ -305,7 +305,7 @@ def each_of_1024_cancels_has_its_own_outcome():
         expect(counts_of("acted", "ready", "delayed", "blocked", "dead", "cancelled"),
                {"ready": 2, "delayed": 0, "blocked": 0, "dead": share, "cancelled": 6 * share})
 
-        # Who worked is told, and has nothing any more.
+        # The consumer is notified that it has lost all its claims.
         await_condition(lambda: len(consumer.connection.lost) == share or not consumer.connection.take(1), 20, "each loss is told")
         expect(consumer.connection.lost, {claim.token: broker.LOST_CANCELLED for claim in claims})
         expect(set(consumer.heartbeat()), {claim.token for claim in claims})
@@ -321,8 +321,8 @@ def each_of_1024_cancels_has_its_own_outcome():
 
 
 def a_purge_of_many_tasks_explains_itself_while_it_goes_on():
-    """It takes an entry for every 4,096 tasks, and questions are answered between them. That all of those are quicker
-    than one question cannot be excluded: then it is done again."""
+    """A purge takes one entry per 4,096 tasks, and queries are answered in between. The test
+    retries if the purge finishes before a query arrives."""
     codes = broker.EXPLAIN_NO_CONSUMER, broker.EXPLAIN_PURGING, broker.EXPLAIN_FINISHED  # before, during, after
 
     def explained():

@@ -58,7 +58,7 @@ class BatonError(Exception):
 
 
 class ConnectionLost(Exception):
-    """What was unanswered has an unknown outcome."""
+    """The connection broke. Unanswered requests have unknown outcomes."""
 
 
 def check(code, message):
@@ -136,7 +136,7 @@ class Connection:
         return Frame(frame_type, request_id, body[:metadata], body[metadata:])
 
     def take(self, timeout):
-        """Receives one frame and puts it where it belongs; False when none came in time."""
+        """Receives and dispatches one frame. Returns False on timeout."""
         frame = self.receive(timeout)
         if frame is None:
             return False
@@ -203,7 +203,7 @@ class Producer:
                               length=[len(payload) for payload in payloads], timeout_ms=20000, **moved)
 
     def outcomes(self, request, payloads):
-        """Sends one request as it is; the run of PRODUCED that each item is in, with that item's own first_task."""
+        """Sends a request unchanged. Returns each item's PRODUCED run, with its own first_task."""
         answer = self.connection.ask(broker.PRODUCE, request, broker.PRODUCED, broker.Produced, b"".join(payloads))
         items = []
         for run in answer.run:
@@ -216,7 +216,7 @@ class Producer:
         return items
 
     def send_request(self, request, payloads):
-        """Sends one request as it is; the ids of its tasks."""
+        """Sends a request unchanged and returns the ids of its tasks."""
         ids = []
         for item in self.outcomes(request, payloads):
             check(item.code, item.message)
@@ -232,7 +232,8 @@ class Producer:
         return items
 
     def produce(self, queue, payloads, seconds=60):
-        """The ids of the tasks, repeated with back-off while the manager cannot store."""
+        """Produces tasks and returns their ids. Retries with backoff while the manager cannot
+        store."""
         request = self.request(queue, payloads, self.resolved_below)
         deadline = time.monotonic() + seconds
         delay = 0.05
@@ -287,7 +288,7 @@ class Consumer:
         return lost
 
     def free(self, count):
-        """So many claims of this connection are over: others may come."""
+        """Gives credit for `count` more claims after as many have ended on this connection."""
         self._freed += count
         self._demand()
 
@@ -331,20 +332,21 @@ class Consumer:
                 return None
 
     def take_received(self):
-        """What has been received and not been claimed, as when a connection broke."""
+        """Takes the deliveries that claim() has not returned, for example after a disconnect."""
         received = list(self._ready)
         self._ready.clear()
         return received
 
     def heartbeat(self):
-        """Renews the lease of everything held; the tokens that are lost."""
+        """Renews all held claims and returns the lost tokens."""
         answer = self.connection.ask(broker.HEARTBEAT, broker.Heartbeat(token=list(self.held)), broker.HEARTBEAT_DONE,
                                      broker.HeartbeatDone)
         check(answer.code, answer.message)
         return list(answer.lost)
 
     def next_seq(self):
-        """The number of one more operation: those of a session have no gaps, over all of its connections."""
+        """Returns the next operation number. A session's numbers have no gaps, even across
+        connections."""
         self._seq += 1
         return self._seq
 
@@ -354,7 +356,7 @@ class Consumer:
         return self.send_operation(operation, payload)
 
     def send_operation(self, operation, payload=b""):
-        """Sends one operation, new or repeated; its outcome."""
+        """Sends a new or repeated operation and returns its outcome."""
         request = broker.Operations(answered_through=self._answered_through, operation=[operation])
         done = self.connection.ask(broker.OPERATIONS, request, broker.OPERATIONS_DONE, broker.OperationsDone, payload)
         outcome = next(item for item in done.outcome if item.seq == operation.seq)
@@ -372,7 +374,7 @@ class Consumer:
         return self._operate(broker.NACK, claim, reason, **fields)
 
     def save(self, claim, checkpoint=None, **progress):
-        """Keeps what the next attempt needs (b"": nothing any more), and tells people how far it is."""
+        """Saves progress and a checkpoint for the next attempt (b"" removes the checkpoint)."""
         return self._operate(broker.SAVE, claim, checkpoint or b"", checkpoint=checkpoint is not None, **progress)
 
     def release(self, claim, started=False):
@@ -382,14 +384,15 @@ class Consumer:
         return self._operate(broker.EXTEND, claim, lease_ms=lease_ms)
 
     def end_wait(self):
-        """No task comes after this; what came before it counts."""
+        """Ends the wait. Tasks delivered before this stay claimed."""
         self.connection.ask(broker.END_WAIT, broker.EndWait(line=self._line), broker.WAIT_ENDED, broker.WaitEnded)
         while self.connection.pushed:
             self._take_tasks(self.connection.pushed.popleft())
         return list(self._ready)
 
     def leave(self) -> None:
-        """Ends without waiting. It keeps what claim() gave out; all else that was granted is free for others."""
+        """Leaves without waiting. Keeps the claims that claim() returned and frees all other
+        grants."""
         unseen = {claim.token for claim in self._ready}
         self.conn_epoch += 1
         self.connection.send(broker.ATTACH, broker.Attach(session=self.session, conn_epoch=self.conn_epoch, leaving=True,

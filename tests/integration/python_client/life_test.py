@@ -26,7 +26,7 @@ ROOT = Path(__file__).resolve().parents[3]
 
 
 def connect(manager):
-    """A connection to a manager that may store tasks: one that has just started looks for its center first."""
+    """Connects once the manager can store tasks. A new manager first has to reach its center."""
     def try_once():
         connection = Connection(manager.address)
         if connection.hello.shard != 0:
@@ -59,7 +59,7 @@ def state_of(connection, task):
 
 
 def set_queue(connection, queue, **settings):
-    """The settings that hold then."""
+    """Changes a queue and returns the resulting settings."""
     change = broker.QueueSet(queue=queue, settings=broker.QueueSettings(**settings))
     return connection.query(queue_set=change)[0].queue.settings
 
@@ -97,7 +97,8 @@ def an_idempotency_key_names_the_first_task_at_every_manager():
     expect((again.first_task, again.duplicate, again.state), (first.first_task, True, broker.READY))
     other, = Producer(A()).produce_with("keys", [b"other"], options)
     expect(other.code, error.CONFLICT)
-    # Without a center nobody can say whether the key is known: the number stays open, plain tasks go on.
+    # Without a center the key cannot be checked. Its sequence number stays open, while plain tasks
+    # succeed.
     TRIO.center.kill()
     producer = Producer(A(False))
     request = producer.request("keys", [b"y"], 1, options=[Options(key=b"new")])
@@ -244,7 +245,7 @@ def who_waits_is_told_of_an_end_of_which_nothing_is_kept():
     expect(B().query(queue_purge=broker.QueuePurge(queue="unseen"))[0].purge.tasks, 1)
     ended = connection.answer(waiting, broker.ANSWER, broker.Answer)[0].task
     expect((ended.state, ended.reason), (broker.CANCELLED, b"its queue was purged"))
-    # Who comes later learns from the ledger that it is over, and from the archive how.
+    # A later query gets the end from the ledger and its details from the archive.
     late = task_of(connection, task)
     expect((late.state, late.reason, late.queue), (broker.CANCELLED, b"its queue was purged", ""))
     waited = connection.query(task_wait=broker.TaskWait(task=task))[0].task

@@ -20,7 +20,7 @@ from trio import Trio, await_condition, run_cases
 
 
 def connect(manager):
-    """A connection to a manager that may store tasks: one that has just started looks for its center first."""
+    """Connects once the manager can store tasks. A new manager first has to reach its center."""
     def try_once():
         connection = Connection(manager.address)
         if connection.hello.shard != 0:
@@ -124,7 +124,7 @@ def a_repeated_produce_names_the_same_tasks_at_every_manager():
         other = [b"one", b"other"]
         assert refusal(producer.send_request, producer.request("q", other, 1), other) == "CONFLICT"
 
-        # At another manager, as after a broken connection: the ledger names the first ones.
+        # Retry at another manager, as after a disconnect. The ledger returns the original tasks.
         producer.connection = b
         moved = producer.request("q", payloads, 1, moved=True, maybe_at=[a.hello.shard])
         assert producer.send_request(moved, payloads) == ids
@@ -200,7 +200,7 @@ def wrong_requests_get_the_errors_of_the_document():
 
 
 def reply_to(address, data):
-    """What the manager says to these bytes until it closes."""
+    """Sends the bytes and returns the manager's output until it closes."""
     host, port = address.rsplit(":", 1)
     with socket.create_connection((host, int(port)), 20) as connection:
         connection.sendall(data)

@@ -18,7 +18,7 @@ from trio import BIN, Trio, run_cases  # noqa: E402
 
 RELEASE = HERE / "command_line_0_1_0"
 PROGRAMS = ("baton", "baton-center", "baton-manager")
-# What the lines say for short.
+# Abbreviations used in the command lines.
 GENERAL = {"G": "--manager $BATON_MANAGER --timeout 20s -v", "G2": "--manager $BATON_MANAGER -v"}
 
 

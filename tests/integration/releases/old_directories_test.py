@@ -27,7 +27,7 @@ def releases() -> list[Path]:
 
 
 def unpack(release: Path, folder: Path) -> Told:
-    """What its cluster said of itself before it ended."""
+    """Unpacks a release's directories and returns the state that its cluster last reported."""
     with tarfile.open(release / "directories.tar.xz") as tar:
         tar.extractall(folder)
     return json.loads((release / "told.json").read_text())
@@ -61,7 +61,7 @@ def check_on_disk(folder: Path) -> None:
 
 
 def check_same(was: Any, now: Any, what: str) -> None:
-    """Everything that was told is told today, and perhaps more."""
+    """Checks that `now` contains everything in `was`."""
     if isinstance(was, dict):
         for key, value in was.items():
             assert key in now, f"{what}: {key} is missing in {now}"
@@ -125,7 +125,7 @@ def check_keys(trio: Trio, told: Told) -> None:
 
 
 def decide(trio: Trio, told: Told) -> None:
-    """Whatever waits for a person, or for a time that does not come, is let go."""
+    """Frees the tasks that wait for an operator or for a distant time."""
     trio.baton("dead", "redrive", *in_state(told, "dead"), "--yes")
     trio.baton("task", "resume", *in_state(told, "held"))
     trio.baton("task", "cancel", *in_state(told, "delayed"), "--yes")
@@ -133,7 +133,7 @@ def decide(trio: Trio, told: Told) -> None:
 
 
 def work_off(trio: Trio) -> dict[str, dict[str, Any]]:
-    """All that can be claimed, and becomes so when the leases of lost consumers are over; by id."""
+    """Consumes all tasks, including those whose leases must first expire. Returns them by id."""
     done: dict[str, dict[str, Any]] = {}
     queues = [flag for queue in trio.rows("queue", "ls", "--all") for flag in ("-q", queue["name"])]
 

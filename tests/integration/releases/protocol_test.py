@@ -32,7 +32,7 @@ from trio import Trio, await_condition, run_cases  # noqa: E402
 
 REQUESTS = [broker.Hello, broker.Ping, broker.Produce, broker.ProducerResolved, broker.Attach, broker.Demand,
             broker.EndWait, broker.Operations, broker.Heartbeat, broker.Act, broker.Query]
-# Of managers, or without a meaning so far.
+# Fields that only managers send, or that are unused.
 NOT_A_CLIENTS = {f"Hello.{name}" for name in ("feature", "credentials_kind", "credentials", "cluster", "cluster.hi",
                                               "cluster.lo", "name", "store", "store.hi", "store.lo", "generation_seen",
                                               "index_seen")}
@@ -81,7 +81,7 @@ def confirmed(items: list[Any]) -> list[int]:
 
 
 def produce(a: Connection, b: Connection) -> dict[str, int]:
-    """With everything that a task may ask for; the tasks by their payload."""
+    """Produces tasks that use every option. Returns them by payload."""
     a.ask(broker.PING, broker.Ping(sent=7), broker.PONG, broker.Ping)
     producer = Producer(a)
     [plain] = producer.produce("all", [b"plain"])
@@ -105,7 +105,7 @@ def produce(a: Connection, b: Connection) -> dict[str, int]:
 
 
 def take(consumer: Consumer, task: int) -> Claim:
-    """This task, of one that waits for it alone."""
+    """Claims this specific task."""
     consumer._line += 1
     consumer.connection.send(broker.DEMAND, broker.Demand(line=consumer._line, queue="all", total=len(consumer._seen) + 1,
                                                           lease_ms=30000, task=task))
@@ -115,7 +115,7 @@ def take(consumer: Consumer, task: int) -> Claim:
 
 
 def work(a: Connection, b: Connection, tasks: dict[str, int]) -> None:
-    """Each operation, with all that it can say."""
+    """Exercises every operation with all its fields."""
     consumer = Consumer("all", window=0)
     consumer.attach(a)
     claim = take(consumer, tasks["plain"])
@@ -123,7 +123,7 @@ def work(a: Connection, b: Connection, tasks: dict[str, int]) -> None:
     consumer.extend(claim, 40000)
     consumer.save(claim, b"half", percent=50, progress="page 4")
     assert consumer.heartbeat() == []
-    # It goes on at another manager, with what it holds.
+    # The session moves to another manager and keeps its claims.
     a.close()
     assert consumer.attach(b) == []
     consumer.nack(claim, b"again", delay_ms=1)
@@ -151,7 +151,7 @@ def show(connection: Connection, task: int) -> Any:
 
 
 def look(connection: Connection, tasks: dict[str, int]) -> None:
-    """Each question, and what its answer has always said."""
+    """Sends every query and checks the answer fields of 0.1.0."""
     ask = lambda **what: connection.query(**what)[0]  # noqa: E731
     plain, dead = tasks["plain"], tasks["asks"]
     listed = ask(task_list=broker.TaskList(queue="all", state=broker.DEAD, limit=10, reason_has=b"never", attempts_min=1,
@@ -183,7 +183,7 @@ def look(connection: Connection, tasks: dict[str, int]) -> None:
 
 
 def set_queue(connection: Connection) -> None:
-    """All settings that there were, to what they are, but one."""
+    """Sends every setting of 0.1.0, changing only one."""
     connection.query(queue_set=broker.QueueSet(queue="all", settings=broker.QueueSettings(keep=broker.KEEP_ALL)))
     settings = connection.query(queue_show=broker.QueueShow(queue="all"))[0].queue.settings
     assert settings.keep == broker.KEEP_ALL

@@ -1,6 +1,6 @@
 #!/usr/bin/python3
-"""Real daemons whose clocks are wrong, and are set: what was asked for as a length of time lasts that long, and the
-center says whose clock it is."""
+"""Durations stay correct when daemons' clocks are wrong or set, and the center names the wrong
+clock."""
 import json
 import os
 import subprocess
@@ -24,7 +24,7 @@ def variables_of(folder: Path, name: str) -> dict[str, str]:
 
 
 def set_clocks(**seconds: int) -> None:
-    """How wrong each is from now on; those that are not named are right."""
+    """Sets each named daemon's clock offset and resets the others."""
     for name, clock in CLOCKS.items():
         clock.jump(seconds.get(name, 0))
 
@@ -35,7 +35,7 @@ def expect_after(began: float, wanted: float, what: str) -> None:
 
 
 def delayed(queue: str, seconds: int, manager: int) -> float:
-    """A task that is to run so much later, through one manager; when it was asked for."""
+    """Produces a delayed task through one manager and notes the time of the request."""
     began = time.monotonic()
     TRIO.baton("produce", "-q", queue, "--delay", f"{seconds}s", stdin="x\n", managers=TRIO.managers[manager].address)
     return began

@@ -11,7 +11,7 @@ from trio import Daemon, StartError, Trio, await_condition, run_cases  # noqa: E
 
 
 def check_refused(daemon, pattern, seconds=30):
-    """The daemon ends by itself, not with 0, and says why in a line that matches."""
+    """Checks that the daemon exits with an error and logs a line matching `pattern`."""
     daemon.launch()
     await_condition(lambda: not daemon.alive(), seconds, f"{daemon.name} gives up: {daemon.said()[-800:]}")
     assert daemon.process.returncode not in (0, None) and daemon.process.returncode > 0, daemon.process.returncode
@@ -176,7 +176,7 @@ def a_running_copy_of_a_manager_is_refused_while_the_original_lives():
 
 
 def check_managers_leave(trio, pattern):
-    """Every manager ends by itself, not with 0, with a sentence that matches; the center says so, too."""
+    """Checks that every manager exits with a matching error and that the center logs it too."""
     for manager in trio.managers:
         await_condition(lambda: not manager.alive(), 30, f"{manager.name} gives up: {manager.said()[-800:]}")
         assert manager.process.returncode == 1, manager.process.returncode

@@ -1,4 +1,4 @@
-"""The commands of a program as its own --help tells them: what manual pages and completions are compared with."""
+"""Reads a program's commands from its --help, as the reference for manual pages and completions."""
 import re
 import subprocess
 

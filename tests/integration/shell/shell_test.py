@@ -40,13 +40,13 @@ def pages():
 
 
 def page_of(command):
-    """The page that tells of a command: its own, or that of the noun above it."""
+    """Returns the manual page for a command: its own or its parent's."""
     section = PROGRAMS[command.words[0]]
     return (PREFIX / f"share/man/man{section}" / f"{'-'.join(command.words[:2])}.{section}").read_text()
 
 
 def part_of(command, page):
-    """Where a page tells of a verb of a noun; the whole page otherwise."""
+    """Returns the page's section on a subcommand, or the whole page for other commands."""
     if len(command.words) < 3:
         return page
     title = f'.SS "{" ".join(command.words)}"'.replace("-", "\\-")
@@ -215,7 +215,7 @@ def zsh_completes_verbs_flags_and_values():
     script = PREFIX / "share/zsh/site-functions/_baton"
 
     def zsh(*words):
-        # What the completion system would get; the rest of it needs a terminal.
+        # Stub out the completion system, which needs a terminal.
         stand_ins = ("compdef() { }; compset() { }; _message() { }; _files() { print FILES; };\n"
                      "compadd() { print -l -- ${(P)2}; };\n"
                      "_describe() { print -l -- ${${(P)@[-1]}%%:*}; };\n")

@@ -1,4 +1,5 @@
-# The oracle, what compares it with the ledger, and what makes entries; the fuzz targets use them too.
+# The oracle, its comparison with the ledger, and the entry generator. The fuzz targets use them
+# too.
 add_library(baton_ledger_model STATIC
   checks.cc
   generator.cc

@@ -1,4 +1,4 @@
-# What tasks may ask for, what is done to them, and the checkers of it.
+# The records and checkers for task options and operator actions.
 add_library(baton_sim_life STATIC
   check_acts.cc
   check_after.cc

@@ -4,8 +4,8 @@ baton_add_test(NAME net_test KIND unit ALONE
     own_hosts_test.cc protocol_document_test.cc reconnect_policy_test.cc server_test.cc test_world.cc
   LIBRARIES baton::net baton::sim_env)
 target_compile_definitions(net_test PRIVATE "BATON_SOURCE_DIR=\"${PROJECT_SOURCE_DIR}\"")
-# One test uses up all descriptors, which the sanitizer needs when it meets a type for the first time: the test shows them to it
-# before, and so is sanitized itself.
+# The sanitizer needs a file descriptor when it first sees a type. One test exhausts the
+# descriptors, so it uses those types beforehand and must itself be sanitized.
 if(BATON_SANITIZE MATCHES "undefined")
   set_target_properties(net_test PROPERTIES DISABLE_PRECOMPILE_HEADERS ON)
   target_compile_options(net_test PRIVATE -fsanitize=undefined -fno-sanitize-recover=all)

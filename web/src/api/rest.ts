@@ -29,7 +29,7 @@ export class Refusal extends Error {
   }
 }
 
-/** "?a=1&b=2" of the values that are there, or nothing. */
+/** Builds "?a=1&b=2" from the values that are set, or "" if none is. */
 export function queryText(query: Query): string {
   const pairs = Object.entries(query).flatMap(([name, value]) => (value ? `${name}=${encodeURIComponent(value)}` : []));
   return pairs.length > 0 ? `?${pairs.join("&")}` : "";
@@ -42,7 +42,7 @@ export function apiUrl(path: string, query: Query = {}): string {
 async function request(url: string, options: RequestInit = {}): Promise<Response> {
   const response = await fetch(url, { ...options, cache: "no-store", signal: AbortSignal.timeout(DEADLINE_MS) });
   if (response.ok) return response;
-  // What is no problem document comes from a proxy, not from Baton.
+  // A response that is not a problem document comes from a proxy.
   if (!response.headers.get("Content-Type")?.includes("problem+json")) throw new Error(`HTTP ${response.status}`);
   throw new Refusal(response.status, await response.json());
 }
@@ -102,7 +102,7 @@ export async function* actOnTasks(action: Action, ids: string[], dryRun: boolean
   }
 }
 
-/** The counts of each request that it takes to go through a group. */
+/** Yields the counts of each request needed to process a group. */
 export async function* actOnDead(action: "redrive" | "discard", group: DeadGroup, dryRun: boolean) {
   let cursor: string | undefined;
   do {

@@ -1,4 +1,4 @@
-// What the page reads of the REST API; gateway/http/openapi.json has all of it. Durations are seconds.
+// The REST types that the page uses; see gateway/http/openapi.json. Durations are in seconds.
 
 export const STATES = [
   "ready",
@@ -177,7 +177,7 @@ export interface NodeEvent {
   manager?: string;
 }
 
-/** What the server counted instead of telling it. */
+/** Counts of events that the server did not send individually. */
 export interface Skipped {
   kind: "skipped";
   total: number;

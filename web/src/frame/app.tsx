@@ -1,4 +1,4 @@
-// The frame around every view, and which view an address means.
+// The frame around every view, and the routing from URLs to views.
 import { useLayoutEffect, useRef } from "preact/hooks";
 import { Refusal } from "../api/rest";
 import { secondsSince } from "../live/clock";

@@ -1,4 +1,4 @@
-// What lies over a view: the question before an action, the notice after it, and the help.
+// Overlays: the confirmation before an action, the notice after it, and the help.
 import type { ComponentChildren } from "preact";
 import { useEffect, useLayoutEffect, useRef } from "preact/hooks";
 import { notice, question } from "../actions";
@@ -58,7 +58,7 @@ function dismiss(): void {
 
 const TONES = { busy: "claimed", good: "done", bad: "dead" } as const;
 
-/** Bad news stays until it is closed. */
+/** An error notice stays until it is closed. */
 export function Notices() {
   const shown = notice.value;
   useEffect(() => {

@@ -1,4 +1,4 @@
-// The top of the page: search, language, theme, help, and the way to each view.
+// The page header: search, language, theme, help and navigation.
 import { useLayoutEffect, useState } from "preact/hooks";
 import { isTaskId } from "../filter";
 import { center } from "../live/cluster";

@@ -1,4 +1,4 @@
-// The keyboard. A key that belongs to one control stands in that control's aria-keyshortcuts.
+// Keyboard shortcuts. A control declares its own shortcut in aria-keyshortcuts.
 import { go, toView } from "../route";
 
 /** In the order of the navigation, each with the letter that follows "g". */

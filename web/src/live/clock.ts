@@ -1,4 +1,4 @@
-// Whether anybody looks, and the time for as long as somebody does.
+// The tab's visibility, and a clock that ticks while the tab is visible.
 import { effect, signal } from "@preact/signals";
 
 export const visible = signal(!document.hidden);

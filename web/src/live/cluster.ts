@@ -1,4 +1,4 @@
-// What several views ask of the cluster. The center is asked in all of them: it is the page's sign of life.
+// Cluster queries shared by several views. Every view polls the center as a liveness check.
 import { signal } from "@preact/signals";
 import { api } from "../api/rest";
 import type { Center } from "../api/types";
@@ -24,6 +24,6 @@ function touchesDead(news: News): boolean {
   return news.kind === "task" && (news.state === "dead" || news.from === "dead");
 }
 
-/** Grouping reads up to 10,000 tasks, so it is asked for more seldom than all else. */
+/** Grouping reads up to 10,000 tasks, so it is polled least often. */
 export const useDeadGroups = () =>
   usePoll(api.deadGroups, { every: 60, after: touchesDead, soonest: 10 }, Boolean(center.value.data?.dead));

@@ -1,4 +1,4 @@
-// The newest events that the page has heard, in whichever view.
+// The most recent events, kept across views.
 import { signal } from "@preact/signals";
 import { listen, type News, streamUrl } from "./stream";
 
@@ -18,7 +18,7 @@ let heard = 0;
 
 listen((news) => {
   if (news.kind !== "ready") happened.value += news.kind === "skipped" ? news.total : 1;
-  // A new beginning is worth a line only where it interrupts something.
+  // Show a restart of the stream only if it interrupts other events.
   if (news.kind === "ready" && (journal.value[0]?.news.kind ?? "ready") === "ready") return;
   journal.value = [{ number: ++heard, news }, ...journal.value.slice(0, ENTRIES_MAX - 1)];
 });

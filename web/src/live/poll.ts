@@ -1,5 +1,5 @@
-// An answer that is kept fresh at little cost: asked for again seldom, sooner after an event that concerns it,
-// one request at a time, and never while the tab is hidden.
+// Keeps a response fresh by polling: slowly by default, sooner after a relevant event, one request
+// at a time, and never while the tab is hidden.
 import { signal } from "@preact/signals";
 import { useLayoutEffect, useMemo } from "preact/hooks";
 import { visible } from "./clock";
@@ -10,7 +10,7 @@ const RETRY_SECONDS = 3;
 export interface Pace {
   /** Seconds from an answer to the next request. Infinity: one answer is enough. */
   every: number;
-  /** The events after which `soonest` seconds are enough. */
+  /** Events that shorten the interval to `soonest` seconds. */
   after?: (news: News) => boolean;
   soonest?: number;
 }
@@ -36,7 +36,7 @@ export class Poll<T> {
     readonly pace: Pace,
   ) {}
 
-  /** Returns how to stop. */
+  /** Returns a function that stops polling. */
   start(): () => void {
     running.add(this);
     const stopWatching = visible.subscribe(() => this.schedule());
@@ -79,7 +79,7 @@ export class Poll<T> {
   }
 }
 
-/** For after an action. */
+/** Call this after an action to refresh the data. */
 export function refreshAll(): void {
   for (const poll of running) if (poll.pace.every !== Infinity) poll.hurry(0);
 }

@@ -1,4 +1,4 @@
-// The last minutes of an answer, and the rates that follow from counters in it.
+// Keeps the last minutes of a polled response and derives rates from its counters.
 import { useMemo, useRef } from "preact/hooks";
 import type { Answer } from "./poll";
 

@@ -1,9 +1,9 @@
-// Rows of tasks that keep their place while somebody reads. They change where they stand; new ones wait to be let in.
+// Keeps task rows still while the user reads. Rows update in place, and new ones are held back.
 import { useLayoutEffect, useState } from "preact/hooks";
 import type { Task, TaskPage } from "../api/types";
 import { useNews } from "./stream";
 
-/** `stale`: it is not on the server's page any more, so this is only the last that was heard of it. */
+/** A `stale` row has left the server's page and shows its last known state. */
 export type Row = Task & { stale?: boolean };
 type Rows = { tasks: Row[]; next?: string };
 

@@ -8,7 +8,7 @@ import { visible } from "./clock";
 const EVENTS_PER_SECOND = 20;
 const REOPEN_MS = 2000;
 
-/** "ready": the stream has begun, and what happened before was not told. */
+/** "ready" marks the start of the stream. Earlier events are not sent. */
 export type News = TaskEvent | NodeEvent | Skipped | { kind: "ready" };
 const KINDS: News["kind"][] = ["task", "worker", "manager", "center", "skipped", "ready"];
 
@@ -21,7 +21,7 @@ export function filterStream(filter: Query): void {
   streamUrl.value = urlFor(filter);
 }
 
-/** Returns how to stop. */
+/** Returns a function that unsubscribes. */
 export function listen(listener: (news: News) => void): () => void {
   listeners.add(listener);
   return () => listeners.delete(listener);
@@ -39,7 +39,7 @@ function tell(news: News): void {
 
 let gathered: Skipped | undefined;
 
-/** Counts come many times a second, and are told once a second. */
+/** Counts arrive many times a second and are published once a second. */
 function gather(skipped: Skipped): void {
   if (gathered) {
     gathered.total += skipped.total;

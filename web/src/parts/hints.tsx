@@ -1,4 +1,4 @@
-// What an empty place teaches: the commands and filters that would fill it.
+// Hints for empty views: the commands and filters that would fill them.
 import { apiUrl } from "../api/rest";
 import { words } from "../words";
 

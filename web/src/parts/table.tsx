@@ -13,7 +13,7 @@ export interface Column<Row> {
 interface TableProps<Row> {
   label: string;
   columns: Column<Row>[];
-  /** Undefined until they have come. */
+  /** Undefined while loading. */
   rows: Row[] | undefined;
   rowKey: (row: Row) => string;
   isStale?: (row: Row) => boolean | undefined;
@@ -53,7 +53,7 @@ export function Table<Row>({ label, columns, rows, rowKey, isStale, empty }: Tab
   );
 }
 
-/** The cursor stands in the address, so the browser's back button leads to the page before. */
+/** The cursor is part of the URL, so the back button returns to the previous page. */
 export function Pages({ next }: { next?: string }) {
   const { view, query } = route.value;
   if (!next && !query.cursor) return null;

@@ -7,7 +7,7 @@ import { toQueue, toTask } from "../route";
 import { asSentence, errorText, words } from "../words";
 import { clock, duration, moment } from "../words/format";
 
-/** What somebody else wrote, on one line. Its direction of writing does not reach what stands beside it. */
+/** One line of user-supplied text, isolated so that its direction cannot affect its neighbours. */
 export const Foreign = ({ text }: { text?: string }) =>
   text ? (
     <bdi class="foreign" title={text}>

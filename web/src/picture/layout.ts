@@ -1,4 +1,4 @@
-// Where center, managers and workers stand in the picture, and which way an event takes between them.
+// The positions of center, managers and workers in the picture, and the paths of events.
 import type { Manager, TaskEvent, Worker } from "../api/types";
 
 /** In percent of the picture, as styles/picture.css makes it. */

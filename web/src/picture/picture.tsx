@@ -137,7 +137,7 @@ function Caption() {
 interface PictureProps {
   managers?: Manager[];
   workerPlaces: number;
-  /** For which a worker is suggested while there is none. */
+  /** The queue for which to suggest a worker while there is none. */
   queue?: string;
 }
 

@@ -1,4 +1,4 @@
-// The stream of events, newest first. Paused, it stands still and counts what comes.
+// The event stream, newest first. While paused, it only counts new events.
 import { useLayoutEffect, useMemo, useState } from "preact/hooks";
 import { isTaskId } from "../filter";
 import { type Entry, happened, journal } from "../live/journal";

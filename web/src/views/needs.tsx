@@ -1,4 +1,4 @@
-// What is in the way of the work, the gravest first, each in a sentence with the way to it.
+// Problems that block work, most severe first, each with a link.
 import type { DeadGroup, Manager, Queue, State } from "../api/types";
 import { term } from "../filter";
 import { center, useDeadGroups } from "../live/cluster";

@@ -47,7 +47,7 @@ const PRESETS = [
   ],
 ] as const;
 
-// These outlive the view, for whoever looks at a task and comes back.
+// These outlive the view, so the draft survives navigation.
 const draft = signal(HELLO);
 const made = signal<string[]>([]);
 
@@ -105,7 +105,7 @@ function Form() {
   const { payload = "", ...options } = draft.value;
   const fault = isJson ? jsonFault(payload) : undefined;
   const body = { ...Object.fromEntries(Object.entries(options).filter(([, value]) => value)), payload };
-  // The same until the draft changes or was taken: sending again after a lost answer makes no second task.
+  // The id stays until the draft changes or is accepted, so a retry creates no duplicate.
   const requestId = useMemo(
     () => `page-${crypto.getRandomValues(new Uint32Array(4)).join("-")}`,
     [draft.value, made.value],

@@ -1,4 +1,4 @@
-// A task's way through the states, and the same gathered into attempts with their tokens.
+// A task's transitions, also grouped into attempts with their tokens.
 import { api } from "../api/rest";
 import type { Step, Task } from "../api/types";
 import { newsOf, usePoll } from "../live/poll";

@@ -1,4 +1,4 @@
-// A task's own page: where it stands and why, how it got there, what it carries, and what can be done with it.
+// A task's page: its state, explanation, history, content and actions.
 import { actionsFor, actOnChosen, retry } from "../actions";
 import { api, findTasks } from "../api/rest";
 import type { State, Task } from "../api/types";

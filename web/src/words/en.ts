@@ -1,4 +1,4 @@
-// English, and so the shape of every other language. The words are those of docs/glossary.md.
+// English, which defines the keys for all other languages. Terms follow docs/glossary.md.
 import { counted, number } from "./format";
 
 const tasks = (n: number) => counted(n, "task", "tasks");
