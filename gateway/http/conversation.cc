@@ -232,11 +232,11 @@ void Conversation::check_deadlines() {
   } else if (reader_) {
     if (now - since_ <= kRequestTimeout + std::chrono::seconds(body_bytes_ / kBodyBytesPerSecond))
       return;
-    refuse(
-        {{ErrorCode::kDeadlineExceeded, reader_->has_header() ? "the body did not come in time"
-                                                              : "the header did not come in time"},
-         "Send the whole request at once, with as many bytes as Content-Length says.",
-         408});
+    refuse({{ErrorCode::kDeadlineExceeded, reader_->has_header()
+                                               ? "the body did not arrive in time"
+                                               : "the header did not arrive in time"},
+            "Send the whole request at once, with as many bytes as Content-Length says.",
+            408});
   } else if (!exchange_ && now - since_ > kIdleTimeout) {
     abort();
   }

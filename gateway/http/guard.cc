@@ -45,7 +45,8 @@ Result<Guard> Guard::make(const std::vector<std::string>& names,
     const std::string name = lower_case(without_port(given));
     if (name.empty() ||
         name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789.-_") != std::string::npos) {
-      return wrong("--http-name: " + in_quotes(given) + " is no host name such as baton.example");
+      return wrong("--http-name: " + in_quotes(given) +
+                   " is not a host name such as baton.example");
     }
     guard.names_.push_back(name);
   }
@@ -72,7 +73,7 @@ bool Guard::knows(std::string_view host) const {
 std::optional<Problem> Guard::admit(Exchange& exchange) const {
   const Request& request = exchange.request;
   const std::string host = lower_case(request.header("host"));
-  if (host.empty()) return Problem{wrong("the request has no Host"), "Send the header Host."};
+  if (host.empty()) return Problem{wrong("the request has no Host"), "Send a Host header."};
   if (!knows(host)) {
     return Problem{{ErrorCode::kDenied, "this manager is not known as " + in_quotes(host)},
                    "Use its IP address, or start it with --http-name and this name."};
@@ -87,7 +88,7 @@ std::optional<Problem> Guard::admit(Exchange& exchange) const {
       request.method == "GET" || request.method == "HEAD" || request.method == "OPTIONS";
   if (reads || authority_of(origin) == host) return std::nullopt;
   return Problem{
-      {ErrorCode::kDenied, "a page of " + in_quotes(origin) + " may not change anything here"},
+      {ErrorCode::kDenied, "a page from " + in_quotes(origin) + " may not change anything here"},
       "Start the manager with --http-origin and this origin. A proxy must pass Host on unchanged."};
 }
 

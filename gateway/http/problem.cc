@@ -24,9 +24,9 @@ Usual usual_of(ErrorCode code) {
     case ErrorCode::kNotFound:
       return {
           404,
-          "Check the id or name. A queue keeps of finished tasks what its setting 'keep' says."};
+          "Check the id or name. A queue's 'keep' setting decides which finished tasks remain."};
     case ErrorCode::kConflict:
-      return {409, "Look at how things stand now. The same request will be refused again."};
+      return {409, "Check the current state. The same request will be refused again."};
     case ErrorCode::kClaimSuperseded:
       return {409,
               "Stop working on this task: the claim has ended, and somebody else may have it."};
@@ -38,11 +38,11 @@ Usual usual_of(ErrorCode code) {
     case ErrorCode::kNotLeader:
     case ErrorCode::kDeadlineExceeded:
       return {503,
-              "Try again, here or at another manager. /readyz?verbose says what this one lacks."};
+              "Try again, here or at another manager. /readyz?verbose shows which check fails."};
     case ErrorCode::kUnsupportedVersion:
       return {501, "Upgrade the center and the managers to the same version."};
     default:
-      return {500, "Tell the operator. The logs of the daemons say more."};
+      return {500, "Tell the operator. The daemons' logs have details."};
   }
 }
 

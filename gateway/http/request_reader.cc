@@ -76,7 +76,7 @@ Problem header_too_large() {
 }
 
 Problem not_http(std::string why) {
-  return {wrong("this is no HTTP/1.1 request: " + why),
+  return {wrong("this is not an HTTP/1.1 request: " + why),
           "Use http://, not https://, and %20 for a space. The baton program speaks to the port of "
           "--listen."};
 }

@@ -95,7 +95,8 @@ Status act_on_tasks(Call& call) {
   const std::string reason = call.fields.text("reason").value_or("");
   const bool dry_run = call.fields.flag("dryRun").value_or(false);
   BATON_RETURN_IF_ERROR(call.fields.check());
-  if (!chosen || tasks.empty()) return wrong("an action and at least one of taskIds are needed");
+  if (!chosen || tasks.empty())
+    return wrong("an action and at least one id in taskIds are required");
   const auto action = static_cast<TaskAction>(*chosen + 1);
   if (dry_run) {
     std::make_shared<DryRun>(call.reply, action, tasks)->start();

@@ -46,7 +46,7 @@ std::string shortened(const std::string& reason) {
 Status verdict_of(const client::OperationResult& result) {
   if (!result.finished_unknown) return result.status;
   return {ErrorCode::kClaimSuperseded,
-          "the task is finished, and by which claim is not known any more"};
+          "the task is finished, but the claim that finished it is no longer known"};
 }
 
 JsonWriter confirmed(client::ShownClaim claim) {
@@ -147,7 +147,7 @@ Status renew_claim(Call& call) {
 Status save_progress(Call& call) {
   client::Progress progress = read_progress(call.fields);
   BATON_RETURN_IF_ERROR(call.fields.check());
-  if (!progress.percent && progress.text.empty()) return wrong("percent or text is needed");
+  if (!progress.percent && progress.text.empty()) return wrong("percent or text is required");
   claims_of(call).save(shown_in(call), std::move(progress), confirmation(call));
   return {};
 }
@@ -156,7 +156,7 @@ Status save_checkpoint(Call& call) {
   client::Progress progress = read_progress(call.fields);
   progress.checkpoint = call.fields.bytes("checkpoint", "checkpointBase64");
   BATON_RETURN_IF_ERROR(call.fields.check());
-  if (!progress.checkpoint) return wrong("checkpoint is needed; an empty one removes the last");
+  if (!progress.checkpoint) return wrong("checkpoint is required; an empty one clears it");
   claims_of(call).save(shown_in(call), std::move(progress), confirmation(call));
   return {};
 }

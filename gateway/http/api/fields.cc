@@ -69,7 +69,7 @@ Result<Millis> parse_typed_duration(std::string_view text) {
   }
   const auto duration = parse_duration(plain);
   if (duration.ok()) return duration;
-  return wrong(in_quotes(text) + " is no duration such as 30 (seconds), 250ms, 5m or 1h30m");
+  return wrong(in_quotes(text) + " is not a duration such as 30 (seconds), 250ms, 5m or 1h30m");
 }
 
 Result<WallTime> parse_typed_time(std::string_view text) {
@@ -88,12 +88,12 @@ Result<WallTime> parse_typed_time(std::string_view text) {
   if (zone.empty() && parse_rfc3339(local + "z").ok())
     return wrong(in_quotes(text) + " has no time zone: add Z for UTC, or an offset such as +01:00");
   return wrong(in_quotes(text) +
-               " is no time such as 2026-12-24T18:00:00Z or 2026-12-24 19:00+01:00");
+               " is not a time such as 2026-12-24T18:00:00Z or 2026-12-24 19:00+01:00");
 }
 
 Result<Token> parse_token(std::string_view text) {
   const Token token(whole_number(text).value_or(0));
-  return token ? Result(token) : wrong(in_quotes(text) + " is no token");
+  return token ? Result(token) : wrong(in_quotes(text) + " is not a token");
 }
 
 Field* Fields::find(Name name) {
@@ -112,7 +112,7 @@ std::optional<std::string> Fields::text(Name name) {
   Field* field = find(name);
   if (field == nullptr) return std::nullopt;
   if (field->json && (field->text.starts_with('{') || field->text.starts_with('[')))
-    judge(name, wrong("one value belongs here, not an object or a list"));
+    judge(name, wrong("expected a single value, not an object or a list"));
   return std::move(field->text);
 }
 
@@ -126,7 +126,7 @@ std::optional<std::string> Fields::bytes(Name name, Name base64_name) {
   Field* plain = find(name);
   auto encoded = text(base64_name);
   if (plain != nullptr && encoded)
-    judge(name, wrong("give it or " + std::string(base64_name) + ", not both"));
+    judge(name, wrong("give either this field or " + std::string(base64_name) + ", not both"));
   if (plain != nullptr) return std::move(plain->text);
   if (!encoded) return std::nullopt;
   std::erase_if(*encoded, [](char c) { return c == '\n' || c == '\r'; });  // as base64(1) wraps it
@@ -138,8 +138,8 @@ std::optional<std::uint32_t> Fields::number(Name name, std::uint32_t min, std::u
   if (!given) return std::nullopt;
   const auto value = whole_number(*given);
   if (value && *value >= min && *value <= max) return static_cast<std::uint32_t>(*value);
-  judge(name, wrong(in_quotes(*given) + " is no whole number from " + std::to_string(min) + " to " +
-                    std::to_string(max)));
+  judge(name, wrong(in_quotes(*given) + " is not a whole number from " + std::to_string(min) +
+                    " to " + std::to_string(max)));
   return std::nullopt;
 }
 
@@ -147,7 +147,7 @@ std::optional<std::uint32_t> Fields::rounded(Name name, std::uint32_t max) {
   const auto given = word(name);
   if (!given) return std::nullopt;
   if (const auto value = real_number(*given, max)) return static_cast<std::uint32_t>(*value);
-  judge(name, wrong(in_quotes(*given) + " is no number from 0 to " + std::to_string(max)));
+  judge(name, wrong(in_quotes(*given) + " is not a number from 0 to " + std::to_string(max)));
   return std::nullopt;
 }
 
@@ -179,7 +179,7 @@ std::optional<std::size_t> Fields::choice(Name name, std::span<const std::string
   if (!given) return std::nullopt;
   const auto found = std::ranges::find(words, lower_case(trimmed(*given)));
   if (found != words.end()) return static_cast<std::size_t>(found - words.begin());
-  judge(name, wrong(in_quotes(*given) + " is none of " + joined(words)));
+  judge(name, wrong(in_quotes(*given) + " is not one of " + joined(words)));
   return std::nullopt;
 }
 
@@ -206,7 +206,7 @@ std::optional<std::string> Fields::queue(Name name) {
 std::string Fields::cursor() {
   std::string given = text("cursor").value_or("");
   if (given.size() > kFrameMetadataBytesMax / 4 || !is_utf8(given))
-    judge("cursor", wrong("no list has given this one"));
+    judge("cursor", wrong("it is not a cursor that a list returned"));
   return given;
 }
 

@@ -198,7 +198,7 @@ Status retry_task(Call& call) {
         if (copy.queue.empty()) copy.queue = task.value().queue;
         if (copy.queue.empty())
           return reply.exchange->refuse(
-              {{ErrorCode::kNotFound, "nothing is kept of this task"},
+              {{ErrorCode::kNotFound, "this task was not kept"},
                "Set its queue to keep 'all', so that finished tasks can be retried."});
         produce_one(reply, std::move(copy), "newTaskId", Millis(0));
       });

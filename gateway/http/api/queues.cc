@@ -155,7 +155,8 @@ Status remove_queue(Call& call) {
 Status pause_queue(Call& call) {
   const auto length = call.fields.duration("for", kTaskSpanMax);
   auto until = call.fields.time("until");
-  if (length && until) call.fields.judge("until", wrong("give it or for, not both"));
+  if (length && until)
+    call.fields.judge("until", wrong("give either this field or 'for', not both"));
   if (length) until = WallTime{call.now().ms + length->count()};
   return change_existing(
       call, {.paused = true, .paused_until = until.value_or(WallTime()), .paused_for = length});

@@ -43,7 +43,7 @@ TaskOptions read_task_options(Fields& fields) {
   options.delay = span("delay");
   options.not_before = fields.time("runAt").value_or(WallTime());
   if (options.delay > Millis(0) && options.not_before.ms != 0)
-    fields.judge("runAt", wrong("give it or delay, not both"));
+    fields.judge("runAt", wrong("give either this field or delay, not both"));
   if (options.not_before.ms < 0 || options.not_before > kNotBeforeMax)
     fields.judge("runAt", wrong("it is outside the years 1970 to 2200"));
   options.time_to_live = span("ttl");

@@ -34,7 +34,7 @@ void read_states(Fields& fields, client::TaskFilter& filter) {
   }
   const std::vector<std::string> statuses = fields.list("status", kStatesMax);
   if (!statuses.empty() && !filter.states.empty())
-    fields.judge("status", wrong("give it or state, not both"));
+    fields.judge("status", wrong("give either this field or state, not both"));
   bool running = false;
   bool dispatched = false;
   for (const std::string& word : statuses) {
@@ -48,10 +48,9 @@ void read_states(Fields& fields, client::TaskFilter& filter) {
         filter.states.push_back(state);
     }
     if (filter.states.size() == before)
-      fields.judge(
-          "status",
-          wrong(in_quotes(word) +
-                " is none of PENDING, SCHEDULED, DISPATCHED, RUNNING, SUCCESS, FAILED, CANCELLED"));
+      fields.judge("status",
+                   wrong(in_quotes(word) + " is not one of PENDING, SCHEDULED, DISPATCHED, "
+                                           "RUNNING, SUCCESS, FAILED, CANCELLED"));
   }
   if (running != dispatched) filter.started = running;
 }

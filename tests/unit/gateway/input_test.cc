@@ -52,9 +52,9 @@ TEST_CASE("what is wrong with a body is said by name") {
       {"[1]", "list of objects"},
       {"{\"payload\": \"\xe4\"}", "UTF-8"},
       {R"({"payload": 1, "payload": 2})", "payload: it is given twice"},
-      {R"({"priority": 11})", "priority: '11' is no whole number from 1 to 10"},
+      {R"({"priority": 11})", "priority: '11' is not a whole number from 1 to 10"},
       {R"({"requestId": ""})", "requestId: it is empty"},
-      {R"({"delay": -1})", "delay: '-1' is no duration"},
+      {R"({"delay": -1})", "delay: '-1' is not a duration"},
       {R"({"runAt": "2026-12-24 18:00"})", "has no time zone"},
   }));
   CHECK_THAT(payload_in(body), Catch::Contains(words));
