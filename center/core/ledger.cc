@@ -195,7 +195,9 @@ Millis Ledger::clock() const { return Millis(tables_->counters.clock_ms); }
 TickPlan Ledger::tick_plan() const { return plan_ticks(*tables_); }
 bool Ledger::wants_continue() const { return has_work_left(*tables_); }
 
-std::unique_ptr<LedgerSnapshot> Ledger::snapshot() const { return write_snapshot(*tables_); }
+std::unique_ptr<LedgerSnapshot> Ledger::snapshot() const {
+  return std::make_unique<LedgerSnapshot>(*tables_);
+}
 
 Result<Ledger> Ledger::restore(const std::vector<std::string>& pages) {
   BATON_ASSIGN_OR_RETURN(Tables tables, read_snapshot(pages));

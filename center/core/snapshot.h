@@ -11,7 +11,6 @@
 #pragma once
 
 #include <cstdint>
-#include <memory>
 #include <string>
 #include <vector>
 
@@ -59,9 +58,6 @@ constexpr std::uint16_t snapshot_version_of(Rules rules) {
   if (rules == Rules::k1) return 2;
   return rules == Rules::k2 ? 3 : kSnapshotVersion;
 }
-
-// Takes a copy-on-write copy of `tables`. Pages are encoded on demand.
-std::unique_ptr<LedgerSnapshot> write_snapshot(const Tables& tables);
 
 // Fails with data_loss, naming the first damaged page or the inconsistency.
 Result<Tables> read_snapshot(const std::vector<std::string>& pages);

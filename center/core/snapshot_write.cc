@@ -1,4 +1,4 @@
-// write_snapshot(): encodes a copy of the tables, one page at a time.
+// LedgerSnapshot: encodes a copy of the tables, one page at a time.
 #include <functional>
 #include <optional>
 #include <utility>
@@ -58,9 +58,11 @@ std::vector<NumberRun> runs_of(const std::array<TaskPages::Column, TaskPages::kR
   return runs;
 }
 
-class Snapshot final : public LedgerSnapshot {
+}  // namespace
+
+class LedgerSnapshot::Pages {
  public:
-  explicit Snapshot(const Tables& tables)
+  explicit Pages(const Tables& tables)
       : t_(tables), version_(snapshot_version_of(tables.counters.rules)) {
     add_members();
     add_tasks();
@@ -75,7 +77,7 @@ class Snapshot final : public LedgerSnapshot {
         [this](SnapshotWriter& ar, std::size_t) { return ar(pages_), true; });
   }
 
-  std::optional<std::string> next_page() override {
+  std::optional<std::string> next_page() {
     while (at_ < sections_.size()) {
       std::string items;
       SnapshotWriter ar(items, version_);
@@ -456,10 +458,9 @@ class Snapshot final : public LedgerSnapshot {
   std::uint32_t pages_ = 0;
 };
 
-}  // namespace
+LedgerSnapshot::LedgerSnapshot(const Tables& tables) : pages_(std::make_unique<Pages>(tables)) {}
+LedgerSnapshot::~LedgerSnapshot() = default;
 
-std::unique_ptr<LedgerSnapshot> write_snapshot(const Tables& tables) {
-  return std::make_unique<Snapshot>(tables);
-}
+std::optional<std::string> LedgerSnapshot::next_page() { return pages_->next_page(); }
 
 }  // namespace baton::center

@@ -4,7 +4,6 @@
 #include <map>
 #include <utility>
 
-#include "gateway/http/conversation.h"
 #include "gateway/http/site.h"
 
 namespace baton::http {
@@ -19,107 +18,91 @@ std::size_t body_bytes_max_of(const DoorOptions& options) {
                          : kHeaderBytesMax;
 }
 
-class OpenDoor final : public Door {
- public:
-  OpenDoor(Loop& loop, Logger& logger, const DoorOptions& options, std::unique_ptr<Site> site)
-      : logger_(logger),
-        connections_max_(options.connections_max),
-        site_(std::move(site)),
-        server_{loop, body_bytes_max_of(options),
-                [this](const ExchangePtr& exchange) { serve(exchange); }} {}
-
-  ~OpenDoor() override {
-    server_.loop.cancel(deadline_timer_);
-    server_.loop.cancel(close_timer_);
-  }
-
-  void accept(std::shared_ptr<ByteStream> stream) override {
-    const std::uint64_t number = ++accepted_;
-    const auto conversation = std::make_shared<Conversation>(server_, std::move(stream),
-                                                             [this, number] { forget(number); });
-    conversations_[number] = conversation;
-    conversation->start();
-    if (closing_) {
-      conversation->refuse({{ErrorCode::kUnavailable, "this daemon is stopping"}});
-    } else if (conversations_.size() > connections_max_) {
-      conversation->refuse(
-          {{ErrorCode::kRetryLater, "too many connections are open"},
-           "Use connections again, try another manager, or raise --http-connections-max.",
-           503});
-    }
-    watch_deadlines();
-  }
-
-  [[nodiscard]] DoorCounts counts() const override {
-    DoorCounts counts{conversations_.size()};
-    std::ranges::copy(server_.responses, counts.responses);
-    return counts;
-  }
-
-  void announce_drain() override { server_.draining = true; }
-
-  void close(Closure done) override {
-    server_.draining = closing_ = true;
-    on_closed_ = std::move(done);
-    close_timer_ =
-        server_.loop.call_after(kClosePatience, [this] { tell_all(&Conversation::abort); });
-    tell_all(&Conversation::wind_up);
-    report_if_closed();
-  }
-
- private:
-  void serve(const ExchangePtr& exchange) {
-    if (logger_.enabled(LogLevel::kDebug)) {
-      logger_.debug("request",
-                    {kv("method", exchange->request.method), kv("path", exchange->request.path),
-                     kv("from", exchange->remote_host)});
-    }
-    site_->serve(exchange, server_.draining);
-  }
-
-  void forget(std::uint64_t number) {
-    conversations_.erase(number);
-    report_if_closed();
-  }
-
-  void report_if_closed() {
-    if (!on_closed_ || !conversations_.empty()) return;
-    server_.loop.cancel(close_timer_);
-    close_timer_ = server_.loop.call_after(Duration(0), std::exchange(on_closed_, {}));
-  }
-
-  void watch_deadlines() {
-    if (deadline_timer_ != 0 || conversations_.empty()) return;
-    deadline_timer_ = server_.loop.call_after(kDeadlinesEvery, [this] {
-      deadline_timer_ = 0;
-      tell_all(&Conversation::check_deadlines);
-      watch_deadlines();
-    });
-  }
-
-  // Iterates over a copy, because the call may end a conversation.
-  void tell_all(void (Conversation::*what)()) {
-    for (const auto& [number, conversation] : std::map(conversations_)) (*conversation.*what)();
-  }
-
-  Logger& logger_;
-  const std::size_t connections_max_;
-  const std::unique_ptr<Site> site_;
-  ServerState server_;
-  // Destroyed before the site.
-  std::map<std::uint64_t, std::shared_ptr<Conversation>> conversations_;
-  std::uint64_t accepted_ = 0;
-  Loop::TimerId deadline_timer_ = 0;
-  Loop::TimerId close_timer_ = 0;
-  bool closing_ = false;
-  Closure on_closed_;
-};
-
 }  // namespace
 
 Result<std::unique_ptr<Door>> Door::open(Loop& loop, Logger& logger, DoorOptions options) {
   BATON_ASSIGN_OR_RETURN(std::unique_ptr<Site> site, Site::open(loop, logger, options));
-  return std::unique_ptr<Door>(std::make_unique<OpenDoor>(loop, logger, options, std::move(site)));
+  return std::unique_ptr<Door>(new Door(loop, logger, options, std::move(site)));
+}
+
+Door::Door(Loop& loop, Logger& logger, const DoorOptions& options, std::unique_ptr<Site> site)
+    : logger_(logger),
+      connections_max_(options.connections_max),
+      site_(std::move(site)),
+      server_{loop, body_bytes_max_of(options),
+              [this](const ExchangePtr& exchange) { serve(exchange); }} {}
+
+Door::~Door() {
+  server_.loop.cancel(deadline_timer_);
+  server_.loop.cancel(close_timer_);
+}
+
+void Door::accept(std::shared_ptr<ByteStream> stream) {
+  const std::uint64_t number = ++accepted_;
+  const auto conversation = std::make_shared<Conversation>(server_, std::move(stream),
+                                                           [this, number] { forget(number); });
+  conversations_[number] = conversation;
+  conversation->start();
+  if (closing_) {
+    conversation->refuse({{ErrorCode::kUnavailable, "this daemon is stopping"}});
+  } else if (conversations_.size() > connections_max_) {
+    conversation->refuse(
+        {{ErrorCode::kRetryLater, "too many connections are open"},
+         "Reuse connections, try another manager, or raise --http-connections-max.",
+         503});
+  }
+  watch_deadlines();
+}
+
+DoorCounts Door::counts() const {
+  DoorCounts counts{conversations_.size()};
+  std::ranges::copy(server_.responses, counts.responses);
+  return counts;
+}
+
+void Door::announce_drain() { server_.draining = true; }
+
+void Door::close(Closure done) {
+  server_.draining = closing_ = true;
+  on_closed_ = std::move(done);
+  close_timer_ =
+      server_.loop.call_after(kClosePatience, [this] { tell_all(&Conversation::abort); });
+  tell_all(&Conversation::wind_up);
+  report_if_closed();
+}
+
+void Door::serve(const ExchangePtr& exchange) {
+  if (logger_.enabled(LogLevel::kDebug)) {
+    logger_.debug("request",
+                  {kv("method", exchange->request.method), kv("path", exchange->request.path),
+                   kv("from", exchange->remote_host)});
+  }
+  site_->serve(exchange, server_.draining);
+}
+
+void Door::forget(std::uint64_t number) {
+  conversations_.erase(number);
+  report_if_closed();
+}
+
+void Door::report_if_closed() {
+  if (!on_closed_ || !conversations_.empty()) return;
+  server_.loop.cancel(close_timer_);
+  close_timer_ = server_.loop.call_after(Duration(0), std::exchange(on_closed_, {}));
+}
+
+void Door::watch_deadlines() {
+  if (deadline_timer_ != 0 || conversations_.empty()) return;
+  deadline_timer_ = server_.loop.call_after(kDeadlinesEvery, [this] {
+    deadline_timer_ = 0;
+    tell_all(&Conversation::check_deadlines);
+    watch_deadlines();
+  });
+}
+
+// Iterates over a copy, because the call may end a conversation.
+void Door::tell_all(void (Conversation::*what)()) {
+  for (const auto& [number, conversation] : std::map(conversations_)) (*conversation.*what)();
 }
 
 }  // namespace baton::http

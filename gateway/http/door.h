@@ -6,42 +6,18 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <functional>
+#include <map>
 #include <memory>
-#include <optional>
-#include <string>
-#include <vector>
 
-#include "common/base/limits.h"
 #include "common/base/logger.h"
 #include "common/base/loop.h"
-#include "common/net/transport.h"
 #include "gateway/byte_stream.h"
+#include "gateway/http/conversation.h"
+#include "gateway/http/door_options.h"
 
 namespace baton::http {
 
-// One line of /readyz.
-struct ReadyCheck {
-  std::string name;     // "center"
-  std::string problem;  // empty if the check passes
-};
-
-// The manager that a door is a client of.
-struct OwnManager {
-  Transport& transport;  // reaches `address` without a socket (common/net/local_transport.h)
-  Address address;
-  std::uint64_t seed = 0;  // for the door's clients; must not be 0
-  std::size_t payload_bytes_max = kPayloadBytesDefaultMax;
-};
-
-struct DoorOptions {
-  std::vector<std::string> names = {};    // allowed in Host, besides addresses and localhost
-  std::vector<std::string> origins = {};  // allowed to use the API: "https://app.example"
-  std::size_t connections_max = 4096;
-  std::function<std::vector<ReadyCheck>()> checks = {};  // the door adds "draining" itself
-  std::function<std::string()> metrics = {};             // in the text format of Prometheus
-  std::optional<OwnManager> manager = {};                // if unset, only health and metrics
-};
+class Site;
 
 struct DoorCounts {
   std::size_t connections = 0;
@@ -53,15 +29,35 @@ class Door {
   // The loop and the logger must outlive the door. Returns invalid_argument for a malformed name or
   // origin.
   static Result<std::unique_ptr<Door>> open(Loop& loop, Logger& logger, DoorOptions options);
-  virtual ~Door() = default;
+  ~Door();
 
-  virtual void accept(std::shared_ptr<ByteStream> stream) = 0;
-  [[nodiscard]] virtual DoorCounts counts() const = 0;
+  void accept(std::shared_ptr<ByteStream> stream);
+  [[nodiscard]] DoorCounts counts() const;
 
   // Makes /readyz return 503. All other requests are still served.
-  virtual void announce_drain() = 0;
+  void announce_drain();
   // Ends waits and streams, answers open requests and closes. Calls `done` within 3 s.
-  virtual void close(Closure done) = 0;
+  void close(Closure done);
+
+ private:
+  Door(Loop& loop, Logger& logger, const DoorOptions& options, std::unique_ptr<Site> site);
+  void serve(const ExchangePtr& exchange);
+  void forget(std::uint64_t number);
+  void report_if_closed();
+  void watch_deadlines();
+  void tell_all(void (Conversation::*what)());
+
+  Logger& logger_;
+  const std::size_t connections_max_;
+  const std::unique_ptr<Site> site_;
+  ServerState server_;
+  // Destroyed before the site.
+  std::map<std::uint64_t, std::shared_ptr<Conversation>> conversations_;
+  std::uint64_t accepted_ = 0;
+  Loop::TimerId deadline_timer_ = 0;
+  Loop::TimerId close_timer_ = 0;
+  bool closing_ = false;
+  Closure on_closed_;
 };
 
 }  // namespace baton::http

@@ -4,8 +4,10 @@
 #include <memory>
 #include <optional>
 
+#include "common/base/logger.h"
+#include "common/base/loop.h"
 #include "gateway/http/api/cluster.h"
-#include "gateway/http/door.h"
+#include "gateway/http/door_options.h"
 #include "gateway/http/exchange.h"
 #include "gateway/http/guard.h"
 #include "gateway/http/page.h"

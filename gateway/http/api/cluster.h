@@ -8,7 +8,9 @@
 
 #include "client/bearer_claims.h"
 #include "client/queue_producers.h"
-#include "gateway/http/door.h"
+#include "common/base/logger.h"
+#include "common/base/loop.h"
+#include "gateway/http/door_options.h"
 
 namespace baton::http {
 

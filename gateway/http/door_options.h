@@ -1,0 +1,39 @@
+// DoorOptions: the settings of a door, and what it needs from its node.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "common/base/limits.h"
+#include "common/net/transport.h"
+
+namespace baton::http {
+
+// One line of /readyz.
+struct ReadyCheck {
+  std::string name;     // "center"
+  std::string problem;  // empty if the check passes
+};
+
+// The manager that a door is a client of.
+struct OwnManager {
+  Transport& transport;  // reaches `address` without a socket (common/net/local_transport.h)
+  Address address;
+  std::uint64_t seed = 0;  // for the door's clients; must not be 0
+  std::size_t payload_bytes_max = kPayloadBytesDefaultMax;
+};
+
+struct DoorOptions {
+  std::vector<std::string> names = {};    // allowed in Host, besides addresses and localhost
+  std::vector<std::string> origins = {};  // allowed to use the API: "https://app.example"
+  std::size_t connections_max = 4096;
+  std::function<std::vector<ReadyCheck>()> checks = {};  // the door adds "draining" itself
+  std::function<std::string()> metrics = {};             // in the text format of Prometheus
+  std::optional<OwnManager> manager = {};                // if unset, only health and metrics
+};
+
+}  // namespace baton::http
