@@ -5,6 +5,8 @@ Run: scripts/check_layers.py [ROOT]. Prints file:line: problem; exits 1 when it 
 """
 import re
 import sys
+from collections.abc import Iterator
+from graphlib import CycleError, TopologicalSorter
 from pathlib import Path
 
 OS = ("sys/", "net/", "netinet/", "arpa/", "asm/")
@@ -76,7 +78,21 @@ def problem_of(file, layer, quote, target):
     return None
 
 
+def circles(root: Path, folder: str) -> Iterator[str]:
+    """Reports files of the folder that depend on each other. A header and its source count as one."""
+    uses: dict[str, set[str]] = {}
+    for file in sorted([*(root / folder).glob("*.h"), *(root / folder).glob("*.cc")]):
+        included = re.findall(rf'^#include "{folder}/(\w+)\.h"', file.read_text(), re.MULTILINE)
+        uses.setdefault(file.stem, set()).update(set(included) - {file.stem})
+    try:
+        TopologicalSorter(uses).prepare()
+    except CycleError as error:
+        yield f"{folder}/{error.args[1][0]}.h:1: circular dependency: {' <- '.join(error.args[1])}"
+
+
 def problems(root):
+    yield from circles(root, "center/core")
+    yield from circles(root, "manager/core")
     for top in PRODUCT:
         for file in sorted((root / top).rglob("*")):
             name = file.relative_to(root).as_posix()

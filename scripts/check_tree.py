@@ -1,10 +1,11 @@
 #!/usr/bin/python3
-"""Checks habits that no compiler sees, over the files that git tracks.
+"""Checks conventions in the files that git tracks.
 
-Headers open with a comment and guard themselves; no file names a folder of somebody's machine; text
-ends with a newline; scripts are executable; pages link only to what is there. Run: scripts/check_tree.py [ROOT]. Prints file:line: problem;
-exits 1 when it found any, 0 with one line when ROOT is no git checkout.
-"""
+Headers start with a comment and have a guard, no file contains a machine-specific path, text ends
+with a newline, scripts are executable, and links resolve.
+
+Run: scripts/check_tree.py [ROOT]. Prints file:line: problem and exits 1 on any finding. Exits 0
+with a note if ROOT is not a git checkout."""
 import re
 import stat
 import subprocess
@@ -14,6 +15,7 @@ from pathlib import Path
 # Written so that this file does not find itself.
 MACHINE_PATH = re.compile(r"(?<![\w.}$])/(?:wor[k]|far[m]|roo[t]|hom[e]/\w+|User[s]/\w+)/")
 UNFINISHED = re.compile(r"\b(?:TOD[O]|FIXM[E]|XX[X])\b")
+RULE_NUMBER = re.compile(r"//.*\bR\d\d?\b")
 LINK = re.compile(r"\]\((?!https?:|#)([^)#\s]+)")
 NAMED_FILE = re.compile(r"`((?:\w[\w.-]*/)+[\w.-]+\.(?:h|cc|py|sh|proto|md|txt))`")
 # Inputs of the fuzz targets: bytes, not text.
@@ -65,6 +67,8 @@ def problems(root, names):
         for number, line in enumerate(lines, 1):
             if file.suffix == ".md":
                 yield from missing_links(root, name, number, line)
+            if file.suffix in (".h", ".cc") and RULE_NUMBER.search(line):
+                yield f"{name}:{number}: give the reason in words, not a rule number: {line.strip()}"
             if MACHINE_PATH.search(line):
                 yield f"{name}:{number}: names a folder of one machine: {line.strip()}"
             if UNFINISHED.search(line) and file.suffix in (".h", ".cc", ".py", ".sh", ".proto"):

@@ -52,6 +52,11 @@ class Layers(Tree):
         self.write("manager/service/a.cc", '#include "center/core/ledger.h"\n')
         self.assert_found("layers", "manager/service/a.cc:1:")
 
+    def test_files_of_a_core_may_not_depend_on_each_other(self):
+        self.write("center/core/a.cc", '#include "center/core/b.h"\n')
+        self.write("center/core/b.cc", '#include "center/core/a.h"\n')
+        self.assert_found("layers", "center/core/a.h:1: circular")
+
     def test_nothing_includes_tests(self):
         self.write("client/a.cc", '#include "tests/support/builders.h"\n')
         self.assert_found("layers", "client/a.cc:1:")
@@ -107,6 +112,10 @@ class Habits(Tree):
     def test_a_clean_tree_is_silent(self):
         self.write("client/a.h", GOOD_HEADER)
         self.assert_clean("tree")
+
+    def test_a_rule_number_in_a_comment(self):
+        self.write("client/a.cc", "int a;  // R24\n")
+        self.assert_found("tree", "client/a.cc:1: give the reason")
 
     def test_a_header_without_a_guard(self):
         self.write("client/a.h", "// A thing.\nint a;\n")
