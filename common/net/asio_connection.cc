@@ -163,7 +163,10 @@ void AsioStream::account_buffered() {
 }
 
 void AsioStream::watch_unfinished_frame(bool new_frame) {
-  if (buffered_ == 0) return;
+  if (buffered_ == 0) {
+    unfinished_since_ = MonoTime{};
+    return;
+  }
   if (new_frame || unfinished_since_ == MonoTime{}) unfinished_since_ = shared_->loop.now();
   if (frame_timer_ != 0) return;  // the pending timer rechecks frame_due()
   frame_timer_ = shared_->loop.call_at(frame_due(), [self = weak_from_this()] {
@@ -182,10 +185,7 @@ MonoTime AsioStream::frame_due() const {
 void AsioStream::check_unfinished_frame() {
   frame_timer_ = 0;
   if (state_ != State::kOpen) return;
-  if (buffered_ == 0) {
-    unfinished_since_ = MonoTime{};
-    return;
-  }
+  if (buffered_ == 0) return;
   const bool overdue = shared_->loop.now() >= frame_due();
   if (!overdue || paused_) return watch_unfinished_frame(paused_);
   const Status late(ErrorCode::kBadFrame, "a frame stayed unfinished for too long");

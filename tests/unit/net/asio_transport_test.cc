@@ -208,6 +208,25 @@ TEST_CASE("a frame that stays unfinished closes the connection") {
   CHECK(server.end.reason.code() == ErrorCode::kBadFrame);
 }
 
+TEST_CASE("the timeout of a frame starts with that frame, not with an earlier one") {
+  AsioTransportOptions options;
+  options.frame_timeout = milliseconds(600);
+  NetWorld world(options);
+  Accepting server(world);
+  RawClient client(server.listener->address().port);
+  const std::string ping = testing::ping_bytes(1);
+  client.write(ping.substr(0, 30));
+  REQUIRE(world.wait(
+      [&] { return server.end.connection && server.end.connection->bytes_received() > 0; }));
+  client.write(ping.substr(30));
+  world.run_for(milliseconds(200));
+
+  const MonoTime began = world.loop.now();
+  client.write(ping.substr(0, 30));
+  REQUIRE(world.wait([&] { return server.end.closes == 1; }));
+  CHECK(world.loop.now() - began >= options.frame_timeout);
+}
+
 TEST_CASE("a slow frame that does get finished in time closes nothing") {
   AsioTransportOptions options;
   options.frame_timeout = seconds(5);
