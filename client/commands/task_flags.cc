@@ -235,6 +235,8 @@ std::string why_no_object(std::string_view line) {
   try {
     const Json value = Json::parse(line);
     return wanted + ", not a " + value.type_name();
+  } catch (const Json::out_of_range&) {
+    return "a number is too large: put it in quotes";
   } catch (const Json::parse_error& error) {
     // Skip the start of "[json.exception.parse_error.101] parse error at line 1, column 5: ...".
     const std::string_view text = error.what();

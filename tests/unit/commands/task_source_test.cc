@@ -147,6 +147,7 @@ TEST_CASE("JSON lines that a program or a person wrote otherwise are refused wit
   const std::vector<std::pair<std::string, std::string>> wrong = {
       {"[\n{\"payload\":\"a\"},\n]\n", "jq -c '.[]'"},
       {"{\"payload\":\"a\"},\n", "a comma after the object"},
+      {"{\"payload\":1e999}\n", "number is too large"},
       {"{\"payload\":\"a\",}\n", "invalid JSON: column 16"},
       {"\"{\"\"payload\"\":\"\"a\"\"}\"\n", "invalid JSON"},
       {"\"payload\"\n", "not a string"},
