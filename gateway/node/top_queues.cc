@@ -10,7 +10,7 @@ namespace {
 using center::QueueView;
 
 constexpr std::chrono::duration<double> kActivityHalvesIn = std::chrono::minutes(10);
-// So that two queues that are alike do not take turns.
+// Keeps two similar queues from displacing each other in turn.
 constexpr double kLeadOfNamed = 2;
 
 // A queue that was removed and made again begins at 0.

@@ -95,18 +95,18 @@ class Manager {
       : world_(world),
         name_("m" + std::to_string(number + 1)),
         store_{100, number + 1},
-        peer_(world.scheduler, world.network, name_,
-              [this](const RawFrame& frame) { hear(frame); }) {}
+        connection_(world.scheduler, world.network, name_,
+                    [this](const RawFrame& frame) { hear(frame); }) {}
 
   // The cluster id is not checked until the manager learns it by enrolling.
   bool connect() {
     asked_.clear();
-    return peer_.connect(world_.address(), make_hello(v1::ROLE_MANAGER, {}, name_, store_));
+    return connection_.connect(world_.address(), make_hello(v1::ROLE_MANAGER, {}, name_, store_));
   }
-  [[nodiscard]] bool is_open() const { return peer_.is_open(); }
+  [[nodiscard]] bool is_open() const { return connection_.is_open(); }
   [[nodiscard]] bool is_registered() const { return incarnation_ != 0; }
-  void hang_up() { peer_.hang_up(); }
-  void set_reading(bool reading) { peer_.set_reading(reading); }
+  void hang_up() { connection_.hang_up(); }
+  void set_reading(bool reading) { connection_.set_reading(reading); }
 
   void send(const RawFrame& frame) {
     Asked& asked = asked_[frame.request];
@@ -116,7 +116,7 @@ class Manager {
       asked.commands = commands;
       ++asked.command_frames;
     }
-    peer_.send(frame);
+    connection_.send(frame);
   }
 
   // Sends arbitrary commands in a valid frame.
@@ -161,7 +161,7 @@ class Manager {
     message.set_shard(shard_);
     message.set_wall_ms(1'790'000'000'000);
     message.set_durable_end(1);
-    peer_.send(v1::CHANNEL_BEAT, 0, message);
+    connection_.send(v1::CHANNEL_BEAT, 0, message);
   }
 
  private:
@@ -235,7 +235,7 @@ class Manager {
   std::uint32_t shard_ = 0;
   std::uint64_t epoch_ = 0;
   std::uint64_t incarnation_ = 0;
-  RawConnection peer_;  // Declared last, since its callbacks use the other members.
+  RawConnection connection_;  // Declared last, since its callbacks use the other members.
 };
 
 class Story {

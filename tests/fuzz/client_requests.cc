@@ -28,17 +28,17 @@ class Client {
  public:
   Client(ManagerWorld& world, std::size_t number)
       : world_(world),
-        peer_(world.scheduler, world.network, "client" + std::to_string(number),
-              [this](const RawFrame& frame) { hear(frame); }) {}
+        connection_(world.scheduler, world.network, "client" + std::to_string(number),
+                    [this](const RawFrame& frame) { hear(frame); }) {}
 
   void connect() {
     asked_.clear();
-    FUZZ_CHECK(peer_.connect(world_.address(), make_hello(v1::ROLE_CLIENT)),
+    FUZZ_CHECK(connection_.connect(world_.address(), make_hello(v1::ROLE_CLIENT)),
                "a client that says HELLO is not let in");
   }
-  [[nodiscard]] bool is_open() const { return peer_.is_open(); }
-  void hang_up() { peer_.hang_up(); }
-  void set_reading(bool reading) { peer_.set_reading(reading); }
+  [[nodiscard]] bool is_open() const { return connection_.is_open(); }
+  void hang_up() { connection_.hang_up(); }
+  void set_reading(bool reading) { connection_.set_reading(reading); }
 
   void send(const RawFrame& frame) {
     Asked& asked = asked_[frame.request];
@@ -49,7 +49,7 @@ class Client {
     v1::Act act;
     if (frame.type == v1::ACT && frame.parse(act)) asked.acted_on = act.task_size();
     if (frame.type == v1::ACT) ++asked.acts;
-    peer_.send(frame);
+    connection_.send(frame);
   }
 
   [[nodiscard]] std::uint64_t last_task() const { return last_task_; }
@@ -108,7 +108,7 @@ class Client {
   ManagerWorld& world_;
   std::map<std::uint64_t, Asked> asked_;
   std::uint64_t last_task_ = 0;
-  RawConnection peer_;  // Declared last, since its callbacks use the other members.
+  RawConnection connection_;  // Declared last, since its callbacks use the other members.
 };
 
 class Story {

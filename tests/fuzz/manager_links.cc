@@ -32,18 +32,18 @@ class HonestClient {
  public:
   explicit HonestClient(ManagerWorld& world)
       : world_(world),
-        peer_(world.scheduler, world.network, "client",
-              [this](const RawFrame& frame) { hear(frame); }) {}
+        connection_(world.scheduler, world.network, "client",
+                    [this](const RawFrame& frame) { hear(frame); }) {}
 
   void connect() {
     line_ = 0;
     claims_.clear();
-    if (!peer_.connect(world_.address(), make_hello(v1::ROLE_CLIENT))) return;
+    if (!connection_.connect(world_.address(), make_hello(v1::ROLE_CLIENT))) return;
     v1::Attach attach;
     attach.mutable_session()->set_hi(kSession.hi);
     attach.mutable_session()->set_lo(kSession.lo);
     attach.set_conn_epoch(++conn_epoch_);
-    peer_.send(v1::ATTACH, ++request_, attach);
+    connection_.send(v1::ATTACH, ++request_, attach);
   }
 
   void produce(std::uint64_t count, bool moved) {
@@ -64,7 +64,7 @@ class HonestClient {
       request.add_length(static_cast<std::uint32_t>(asked.payloads.back().size()));
       payload += asked.payloads.back();
     }
-    peer_.send(v1::PRODUCE, request_, request, payload);
+    connection_.send(v1::PRODUCE, request_, request, payload);
   }
 
   void demand() {
@@ -73,13 +73,13 @@ class HonestClient {
     demand.set_queue(std::string(kQueue));
     demand.set_lease_ms(30'000);
     demand.set_total(1000);
-    peer_.send(v1::DEMAND, ++request_, demand);
+    connection_.send(v1::DEMAND, ++request_, demand);
   }
 
   void end_wait() {
     v1::EndWait end_wait;
     end_wait.set_line(line_);
-    peer_.send(v1::END_WAIT, ++request_, end_wait);
+    connection_.send(v1::END_WAIT, ++request_, end_wait);
   }
 
   void acknowledge(bool with_result) {
@@ -93,7 +93,7 @@ class HonestClient {
     const std::string result = with_result ? "result" : "";
     ack.set_length(static_cast<std::uint32_t>(result.size()));
     claims_.pop_back();
-    peer_.send(v1::OPERATIONS, ++request_, operations, result);
+    connection_.send(v1::OPERATIONS, ++request_, operations, result);
   }
 
   void save(std::size_t checkpoint_bytes) {
@@ -108,7 +108,7 @@ class HonestClient {
     const std::string checkpoint(checkpoint_bytes, 'c');
     save.set_checkpoint(!checkpoint.empty());
     save.set_length(static_cast<std::uint32_t>(checkpoint.size()));
-    peer_.send(v1::OPERATIONS, ++request_, operations, checkpoint);
+    connection_.send(v1::OPERATIONS, ++request_, operations, checkpoint);
   }
 
   void act(std::size_t action, std::uint64_t offset) {
@@ -117,20 +117,20 @@ class HonestClient {
     act.add_task(TaskId(ShardId(ManagerWorld::kShard), Offset(offset)).value());
     act.set_timeout_ms(300);
     acting_on_[++request_] = act.task_size();
-    peer_.send(v1::ACT, request_, act);
+    connection_.send(v1::ACT, request_, act);
   }
 
   void heartbeat() {
     v1::Heartbeat beat;
     for (const v1::Delivery& claim : claims_) beat.add_token(claim.token());
-    peer_.send(v1::HEARTBEAT, ++request_, beat);
+    connection_.send(v1::HEARTBEAT, ++request_, beat);
   }
 
   void query(std::string_view bytes) {
     v1::Query query;
     if (!parse_metadata(bytes, query).ok()) return;
     query.set_timeout_ms(500);
-    peer_.send(v1::QUERY, ++request_, query);
+    connection_.send(v1::QUERY, ++request_, query);
   }
 
   // Returns the payloads stored here by plain produces, which must never change.
@@ -200,7 +200,7 @@ class HonestClient {
   std::uint32_t line_ = 0;
   std::uint64_t next_seq_ = 1;
   std::uint64_t next_op_ = 0;
-  RawConnection peer_;  // Declared last, since its callbacks use the other members.
+  RawConnection connection_;  // Declared last, since its callbacks use the other members.
 };
 
 // A peer that answers fetches with frames from the input.

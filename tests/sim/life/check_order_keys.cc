@@ -6,7 +6,7 @@
 namespace baton::check {
 namespace {
 
-using Line = std::vector<const LifeTask*>;  // the tasks of one key
+using Series = std::vector<const LifeTask*>;  // the tasks of one key
 
 // Reports a grant made while an older claim (by token) of the same key was current.
 void check_alone(const std::string& key, const LifeTask& older, const LifeTask& newer,
@@ -55,15 +55,15 @@ bool enters_late(const LifeTask& task) { return task.wish->options.with_completi
 }  // namespace
 
 std::vector<Violation> check_order_keys(const LifeTasks& tasks) {
-  std::map<std::pair<std::string, std::string>, Line> lines;
+  std::map<std::pair<std::string, std::string>, Series> by_key;
   for (const auto& [id, task] : tasks.tasks) {
     if (const std::string* key = tasks.order_key(task); key != nullptr)
-      lines[{task.wish->queue, *key}].push_back(&task);
+      by_key[{task.wish->queue, *key}].push_back(&task);
   }
   std::vector<Violation> found;
-  for (const auto& [name, line] : lines) {
-    for (const LifeTask* one : line) {
-      for (const LifeTask* other : line) {
+  for (const auto& [name, series] : by_key) {
+    for (const LifeTask* one : series) {
+      for (const LifeTask* other : series) {
         if (one == other) continue;
         check_alone(name.second, *one, *other, found);
         if (enters_late(*one) || enters_late(*other)) continue;
