@@ -120,7 +120,8 @@ struct HistoryEvent {
   std::string manager;  // the manager that sent the change; for a new task, the one that stores it
   std::string consumer;
   SessionId session;
-  std::string reason;  // the reason given with a nack
+  std::string reason;            // the reason given with a nack
+  bool from_checkpoint = false;  // A grant that came with the checkpoint of an earlier attempt.
 };
 
 struct HistoryPage {

@@ -16,6 +16,7 @@
 #include <string>
 #include <vector>
 
+#include "common/base/agent_values.h"
 #include "common/base/ids.h"
 #include "common/base/limits.h"
 #include "common/base/protocol_enums.h"
@@ -110,6 +111,9 @@ class Claim {
   // Marks the task as started (TaskInfo::started). This is optional and costs a ledger entry, so
   // use it only for longer work. Fails with unsupported_version if the cluster is too old.
   void report_start(OperationCallback done = {}) const;
+  // For agents: ends the claim so that another agent continues from the last confirmed checkpoint.
+  // Stop the work first. Counts neither as a failure nor as an expiry.
+  void hand_over(OperationCallback done = {}) const;
 
   // Returns true once the claim is known to be lost. A claim that the handler has ended counts as
   // lost only if that operation failed with claim_superseded.
@@ -162,6 +166,8 @@ struct ConsumerOptions {
   // only if the cluster reports that, and its ack, nack or release is retried until it is answered.
   // Use the fencing token to protect the handler's writes in the meantime.
   std::optional<CutOff> cut_off = {};
+  // If set, the consumer is the agent called ClientOptions::name, and gets only tasks that fit.
+  std::optional<AgentProfile> agent = {};
 };
 
 enum class ConsumerEnd : std::uint8_t {
@@ -194,6 +200,10 @@ struct ConsumerHandlers {
   // With CutOff::kFinish, called when the lease of an open claim may have expired, once per outage.
   // If the claim turns out to be lost, `on_superseded` follows.
   std::function<void(const Claim&)> on_uncertain = {};
+  // For agents: returns the load to send with a heartbeat. After stop() the library sets `draining`.
+  std::function<AgentLoad()> measure_load = {};
+  // For agents: the ledger's orders have changed.
+  std::function<void(const AgentOrders&)> on_orders = {};
 };
 
 class Consumer {

@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "client/task_state.h"
+#include "common/base/agent_values.h"
 #include "common/base/ids.h"
 #include "common/base/status.h"
 #include "common/base/time.h"
@@ -31,7 +32,13 @@ std::string to_string(EventCursor cursor);  // "INDEX.N"
 // Parses "INDEX.N". A plain "INDEX" means INDEX.0.
 Result<EventCursor> parse_event_cursor(std::string_view text);
 
-enum class EventKind : std::uint8_t { kTask = 0, kConsumer = 1, kManager = 2, kCenter = 3 };
+enum class EventKind : std::uint8_t {
+  kTask = 0,
+  kConsumer = 1,
+  kManager = 2,
+  kCenter = 3,
+  kAgent = 4
+};
 
 // A change to one task, or a consumer, manager or center going up or down.
 struct Event {
@@ -49,6 +56,7 @@ struct Event {
   SessionId session;
   std::string consumer;
   std::string manager;  // the manager that sent the change; for a new task, the one that stores it
+  std::optional<AgentLoad> load = {};  // Set for the heartbeat of an agent.
 };
 
 struct EventOptions {
@@ -62,6 +70,8 @@ struct EventOptions {
   // Maximum number of events per second; 0 means no limit. Further events are only counted, in
   // EventBatch::skipped.
   std::uint32_t rate_max = 0;
+  bool heartbeats = false;  // Also report the heartbeats of agents.
+  bool output = false;      // Also report each chunk of a log, with the cause "output".
 };
 
 struct EventBatch {

@@ -13,5 +13,7 @@ inline constexpr std::string_view kBearerClaims = "bearer_claims";
 inline constexpr std::string_view kTaskSearch = "task_search";
 // The frames FOLLOW and EVENTS (proto/events.proto).
 inline constexpr std::string_view kEventFeed = "events";
+// Agents, labels, strategies, migrations and logs.
+inline constexpr std::string_view kAgents = "agents";
 
 }  // namespace baton

@@ -3,9 +3,11 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
+#include "common/base/agent_values.h"
 #include "common/base/ids.h"
 #include "common/base/ledger_enums.h"
 #include "common/base/operation.h"
@@ -25,6 +27,8 @@ struct AttachSession {
   std::string consumer;
   // Anyone who presents task and token may use the session's claims. Fixed by the first attach.
   bool bearer = false;
+  std::optional<AgentProfile> agent{};
+  bool agent_leaves = false;  // The agent ends in order.
 };
 
 // Opens a line, or raises the session's credit.
@@ -59,6 +63,7 @@ struct SessionOperations {
 struct SessionHeartbeat {
   SessionId session;
   std::vector<Token> tokens;
+  std::optional<AgentLoad> load{};
 };
 
 // Returns a grant that the manager could not deliver.
@@ -73,6 +78,8 @@ struct ActOn {
   TaskAction action = TaskAction::kCancel;
   std::vector<TaskId> tasks;
   std::string reason;
+  std::string target{};  // Migrations: the agent that should continue. Empty means any.
+  Token token{};         // Migrations: if set, act only on this claim.
 };
 
 // ---- outcomes -----------------------------------------------------------------------------------
@@ -90,6 +97,7 @@ struct OperationsOutcome {
 struct HeartbeatOutcome {
   Status status;
   std::vector<Token> lost{};
+  std::optional<AgentOrders> orders{};
 };
 
 // ---- notifications ------------------------------------------------------------------------------

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "common/base/agent_values.h"
 #include "common/base/ids.h"
 #include "common/base/task_state.h"
 #include "common/base/time.h"
@@ -49,6 +50,11 @@ struct TaskInfo {
   std::string type = {};
   std::string name = {};
   bool started = false;  // The claim's holder has reported that work began.
+  std::vector<std::string> labels = {};
+  bool migrating = false;  // Its holder was asked to hand it over.
+  std::string migrating_to = {};
+  bool recovering = false;  // Its agent was lost, and no later attempt has reported progress.
+  std::uint64_t log_bytes = 0;
 };
 
 // Selects the tasks of a list. A field that is empty or 0 matches every task.
@@ -91,6 +97,7 @@ enum class ExplainCode : std::uint8_t {
   kPending = 19,      // It waits for its parent's ack.
   kPurging = 20,
   kDeadlock = 21,  // It waits for tasks that wait for each other.
+  kNoAgent = 22,   // No live agent serves its type and labels.
 };
 
 struct QueueInfo {
@@ -118,6 +125,13 @@ struct HeldTask {
   std::string queue;
   Millis held{0};
   Millis lease_left{0};
+  std::string name = {};
+  std::string type = {};
+  std::uint32_t priority = 0;
+  std::uint32_t percent = 0;
+  std::string progress = {};
+  bool migrating = false;  // Its holder was asked to hand it over.
+  std::string migrating_to = {};
 };
 
 // A session that is connected, holds claims, or disconnected recently.
@@ -131,6 +145,7 @@ struct ConsumerInfo {
   std::uint32_t claims = 0;
   std::vector<HeldTask> held;  // The 16 oldest claims.
   Millis silent{0};            // Lease time since its last sign of life.
+  std::optional<AgentInfo> agent = {};
 };
 
 struct ConsumerPage {

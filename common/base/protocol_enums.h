@@ -12,20 +12,23 @@ namespace baton {
 
 // What an operator may do with a task.
 enum class TaskAction : std::uint8_t {
-  kCancel = 1,    // cancels a waiting, claimed, held or blocked task
-  kRedrive = 2,   // makes a dead task ready again and resets its attempts
-  kDiscard = 3,   // permanently removes a dead or quarantined task
-  kResume = 4,    // makes a held task ready, or ignores the failed task that blocks it
-  kComplete = 5,  // marks a held task, or an acked one that waits for its children, as done
-  kKill = 6,      // marks a held, blocked, ready or delayed task as dead
+  kCancel = 1,      // cancels a waiting, claimed, held or blocked task
+  kRedrive = 2,     // makes a dead task ready again and resets its attempts
+  kDiscard = 3,     // permanently removes a dead or quarantined task
+  kResume = 4,      // makes a held task ready, or ignores the failed task that blocks it
+  kComplete = 5,    // marks a held task, or an acked one that waits for its children, as done
+  kKill = 6,        // marks a held, blocked, ready or delayed task as dead
+  kMigrate = 7,     // Asks the agent that runs the task to hand it over.
+  kMigrateNow = 8,  // Ends the claim and continues elsewhere from the last checkpoint.
 };
 
 // Why a claim was taken away from its session.
 enum class LostCause : std::uint8_t {
   kCancelled = 1,
-  kLease = 2,    // the lease or the attempt timeout expired
-  kTimeout = 3,  // the task's total timeout expired
-  kDecided = 4,  // an operator or a parent ended it
+  kLease = 2,     // the lease or the attempt timeout expired
+  kTimeout = 3,   // the task's total timeout expired
+  kDecided = 4,   // an operator or a parent ended it
+  kMigrated = 5,  // An operator migrated the task without waiting for its holder.
 };
 
 }  // namespace baton

@@ -11,6 +11,7 @@ namespace baton {
 enum class RecordKind : std::uint8_t {
   kResult = 1,
   kCheckpoint = 2,
+  kOutput = 3,
 };
 
 }  // namespace baton

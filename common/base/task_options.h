@@ -47,6 +47,7 @@ struct TaskOptions {
   std::uint32_t max_expiries = 0;
   std::string name{};                    // display name
   std::uint32_t max_total_attempts = 0;  // limit on failures plus expiries
+  std::vector<std::string> labels{};     // Only an agent with all of these gets the task.
 
   friend bool operator==(const TaskOptions&, const TaskOptions&) = default;
 
