@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "client/session_wire.h"
+#include "common/base/wire_ledger.h"
 
 namespace baton::client {
 namespace {
@@ -242,10 +243,7 @@ void BearerSession::state_credit() {
   if (!std::exchange(line_open_, true)) ++line_;
   credit_ = total;
   v1::Demand demand;
-  demand.set_line(line_);
-  demand.set_queue(queue_);
-  demand.set_lease_ms(static_cast<std::uint32_t>(lease_.count()));
-  demand.set_total(total);
+  to_wire(SessionDemand{{}, {}, LineId(line_), queue_, lease_, total, {}}, &demand);
   link_.send(v1::DEMAND, demand);
 }
 

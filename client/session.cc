@@ -478,11 +478,9 @@ std::uint64_t Session::send_demand(const Line& line, std::uint64_t total) {
   unseen_ = true;
   operations_.forget_anticipation();
   v1::Demand demand;
-  demand.set_line(line.number);
-  demand.set_queue(line.queue);
-  demand.set_lease_ms(static_cast<std::uint32_t>(options_.lease.count()));
-  demand.set_total(total);
-  demand.set_task(options_.task.value());
+  to_wire(
+      SessionDemand{{}, {}, LineId(line.number), line.queue, options_.lease, total, options_.task},
+      &demand);
   const std::uint64_t request = channel_->next_request_id();
   channel_->send(v1::DEMAND, request, demand);
   return request;

@@ -92,9 +92,7 @@ class Explainer {
     if (facts_.order_key != kNoSlot) {
       const TaskId holder = tables_.order_keys[facts_.order_key].holder;
       if (!holder)
-        return {ExplainCode::kOrderKey,
-                "its ordering key is being passed to the next task of its series",
-                {}};
+        return {ExplainCode::kOrderKey, "its ordering key is being passed to the next task", {}};
       if (holder != task_) {
         return {ExplainCode::kOrderKey,
                 "task " + to_string(holder) + ", which is " +

@@ -43,7 +43,7 @@ struct CenterOptions {
   // A snapshot is written each time the log has grown by this much.
   std::uint64_t snapshot_log_bytes = std::uint64_t{64} << 20;
   SyncMode sync_mode = SyncMode::kAdaptive;  // The simulator forces the other modes.
-  Duration manager_dead_after = kPeerDeadAfter;
+  Duration manager_dead_after = kConnectionDeadAfter;
 };
 
 // The state of a center at one moment.

@@ -31,7 +31,7 @@ class ChannelService {
  public:
   struct Options {
     ClusterId cluster;  // From the data directory.
-    Duration manager_dead_after = kPeerDeadAfter;
+    Duration manager_dead_after = kConnectionDeadAfter;
   };
 
   // `address` returns this center's address. The referenced objects must outlive this one.

@@ -77,14 +77,14 @@ void ReportWaits::expire_and_arm() {
 }
 
 // A client learns an id only once the task is durable, so a real task is older than the query. A beat
-// that arrives kPeerDeadAfter or more after the query is newer than the query, because a slower link
+// that arrives kConnectionDeadAfter or more after the query is newer than the query, because a slower link
 // counts as dead. If such a beat does not cover the task, the task does not exist.
 void ReportWaits::on_durable_end(ShardId shard, Offset durable_end) {
   const MonoTime now = loop_.now();
   waiting_.remove_if([&](const TaskQuestion& question) {
     const TaskId task = question.task;
     if (task.shard() != shard || task.offset() < durable_end) return false;
-    if (now - question.since < kPeerDeadAfter) return false;
+    if (now - question.since < kConnectionDeadAfter) return false;
     question.reply.refuse(Status(ErrorCode::kNotFound, "there is no task " + to_string(task)));
     return true;
   });

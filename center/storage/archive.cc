@@ -250,7 +250,7 @@ void Archive::check_replayed() {
                    [this](const SegmentInfo& info) { return info.last == head_.index; });
   if (segment == segments_.end() || segment->after == head_.hash) return;
   fail(Status(ErrorCode::kDataLoss, "the archive is damaged: " + segment->path +
-                                        " differs from what the log gives at " +
+                                        " differs from the replayed log at " +
                                         entry_number(head_.index)));
 }
 

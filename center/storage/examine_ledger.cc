@@ -257,7 +257,7 @@ class LedgerExamination {
     for (const Archive::Position& position : hashes_) {
       if (position.index != segment.last || position.hash == segment.after) continue;
       tell(Status(ErrorCode::kDataLoss,
-                  "differs from what the log gives at " + entry_number(segment.last)),
+                  "differs from the replayed log at " + entry_number(segment.last)),
            segment.path, kAdviceArchive);
     }
   }

@@ -76,7 +76,7 @@ std::string InputRest::advice(const std::optional<InputPlace>& next) const {
   if (stretches_.empty() && !next) return "";
   if (from_one_place_on()) {
     const InputPlace from = stretches_.empty() ? *next : stretches_.front().first;
-    if (made_ == 0) return "  nothing was produced: run the same command again\n";
+    if (made_ == 0) return "  nothing was confirmed: run the same command again\n";
     return "  everything before " + lines_of({from, from, Why::kFailed}) +
            " was produced. To continue:" + command(from, std::nullopt) + "\n";
   }

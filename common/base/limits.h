@@ -93,7 +93,8 @@ inline constexpr Millis kGraceAfterTermStart = std::chrono::seconds(10);
 inline constexpr Millis kSessionIdleMax = std::chrono::minutes(10);
 inline constexpr Millis kProducerIdleMax = std::chrono::minutes(10);
 inline constexpr Millis kPingInterval = std::chrono::milliseconds(200);
-inline constexpr Millis kPeerDeadAfter = std::chrono::milliseconds(600);
+inline constexpr Millis kConnectionDeadAfter = std::chrono::milliseconds(600);
+inline constexpr Millis kPeerDeadAfter = kConnectionDeadAfter;  // Its name in 0.1.0.
 
 // Returns invalid_argument unless the name is 1 to 200 bytes of A-Z a-z 0-9 - _ . : / +
 Status validate_queue_name(std::string_view name);

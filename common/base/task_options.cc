@@ -39,7 +39,7 @@ Status check_numbers(const TaskOptions& options) {
                    " is outside 1 to 1,000");
   if (options.fair_weight > kWeightMax)
     return invalid("fair_weight " + std::to_string(options.fair_weight) + " is outside 1 to 100");
-  if (options.on_failed > FailurePolicy::kWait) return invalid("on_failed is no policy");
+  if (options.on_failed > FailurePolicy::kWait) return invalid("on_failed is not a valid policy");
   return {};
 }
 
@@ -68,9 +68,8 @@ Status check_links(const TaskOptions& options) {
   if (options.parent && !options.parent.valid())
     return invalid("parent names a task that cannot exist");
   if (static_cast<bool>(options.parent) != static_cast<bool>(options.parent_token))
-    return invalid("a child names its parent and the token of its claim");
-  if (options.with_completion && !options.parent)
-    return invalid("with_completion is for children of a parent");
+    return invalid("a child must name its parent and the token of the parent's claim");
+  if (options.with_completion && !options.parent) return invalid("with_completion needs a parent");
   if (options.retry_of && !options.retry_of.valid())
     return invalid("retry_of names a task that cannot exist");
   return {};

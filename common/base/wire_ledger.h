@@ -80,8 +80,10 @@ SessionDemand demand_from_wire(const Message& wire) {
 
 template <class Message>
 void to_wire(const SessionDemand& demand, Message* out) {
-  to_wire(demand.session, out->mutable_session());
-  out->set_conn_epoch(demand.conn_epoch.value());
+  if constexpr (requires { out->session(); }) {
+    to_wire(demand.session, out->mutable_session());
+    out->set_conn_epoch(demand.conn_epoch.value());
+  }
   out->set_line(demand.line.value());
   out->set_queue(demand.queue);
   out->set_lease_ms(static_cast<std::uint32_t>(demand.lease.count()));

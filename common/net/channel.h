@@ -34,10 +34,10 @@ struct ChannelOptions {
   Duration retry_max = std::chrono::seconds(10);  // the longest pause between attempts
   Duration ping_interval = kPingInterval;         // while something is outstanding
   // The connection is dropped after this much silence while an answer is outstanding.
-  Duration dead_after = kPeerDeadAfter;
+  Duration dead_after = kConnectionDeadAfter;
   // How long to wait for outstanding answers after GOODBYE.
   Duration goodbye_patience = std::chrono::seconds(2);
-  std::string what = "peer";  // "center", "manager": for log lines
+  std::string what = "server";  // "center", "manager": for log lines
 };
 
 // Callbacks run on the loop, never inside a call to the channel. All but on_frame are optional.

@@ -169,7 +169,7 @@ Result<Place> place_of(const std::string& path) {
     return Status(ErrorCode::kInvalidArgument, "'" + path + "' does not name a file");
   }
   const std::string folder = real_path(folder_of(path));
-  if (folder.empty()) return failed("cannot make " + path + " in " + folder_of(path), errno);
+  if (folder.empty()) return failed("cannot create " + path + " in " + folder_of(path), errno);
   return Place{folder + "/" + name, folder};
 }
 
@@ -243,7 +243,7 @@ Result<Descriptor> replace(const Place& place, const Descriptor& folder, Token t
   const std::string scratch = scratch_of(place);
   ::unlink(scratch.c_str());  // left by a crash, so its token never passed
   Descriptor file(::open(scratch.c_str(), O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, kModeOfNew));
-  if (!file.is_open()) return failed("cannot make " + scratch, errno);
+  if (!file.is_open()) return failed("cannot create " + scratch, errno);
   struct stat info{};
   if (like >= 0 && ::fstat(like, &info) == 0) {
     // If we may not change the owner, copy only the mode.

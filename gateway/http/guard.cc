@@ -56,7 +56,7 @@ Result<Guard> Guard::make(const std::vector<std::string>& names,
     const std::string_view authority = authority_of(origin);
     if (authority.empty())
       return wrong("--http-origin: " + in_quotes(given) +
-                   " is no origin such as https://app.example");
+                   " is not an origin such as https://app.example");
     guard.origins_.push_back(origin.substr(0, origin.find("//") + 2).append(authority));
   }
   return guard;

@@ -59,7 +59,8 @@ struct ManagerParts {
   ResultWatch results;
   Members members;
   NodeIdentity identity;
-  Dispatcher dispatcher;  // Before the services, which send through its server.
+  // Outlives the services, which send through its server. A server makes no callback when destroyed.
+  Dispatcher dispatcher;
   CenterLink link;
   Registrar registrar;
   CenterDuties duties;

@@ -13,7 +13,7 @@ namespace {
 // A live peer reads its disk and answers well within this time. The channel detects a dead one.
 constexpr Duration kFetchTimeout = std::chrono::seconds(2);
 // If connecting takes longer, the task is better granted to another consumer.
-constexpr Duration kConnectPatience = kPeerDeadAfter;
+constexpr Duration kConnectPatience = kConnectionDeadAfter;
 constexpr std::size_t kWaitingMax = 1024;
 // The center marks a dead peer offline well before this, so a crash causes no warning.
 constexpr Duration kTellUnreachableAfter = std::chrono::seconds(3);

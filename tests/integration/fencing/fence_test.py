@@ -143,7 +143,7 @@ def without_permission_nothing_happens():
         assert fence.passes(5)
         os.chmod(fence.folder, 0o555)
         os.chmod(fence.file, 0o444)
-        fence.refused(7, ["denied", "cannot make"], 6, preexec_fn=as_nobody)
+        fence.refused(7, ["denied", "cannot create"], 6, preexec_fn=as_nobody)
         os.chmod(fence.file, 0)
         fence.refused(7, ["denied", "cannot open"], 6, preexec_fn=as_nobody)
         os.chmod(fence.folder, 0o755)

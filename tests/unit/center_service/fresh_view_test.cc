@@ -88,7 +88,7 @@ TEST_CASE("a manager that is away holds a list up until it is declared offline, 
   world.one->disconnect();
   const Duration took = world.time(
       [&] { CHECK(world.two->ask_client(World::list()).answer().tasks().task_size() == 1); });
-  CHECK(took <= kPeerDeadAfter + 200ms);
+  CHECK(took <= kConnectionDeadAfter + 200ms);
   CHECK(world.time([&] { world.two->ask_client(World::list()); }) < 50ms);
 }
 

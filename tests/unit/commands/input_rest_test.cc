@@ -82,10 +82,10 @@ TEST_CASE("the advice asks for the same standard input") {
         "    baton produce --queue pay --from-line 5\n");
 }
 
-TEST_CASE("if nothing was produced, the advice is to run the command again") {
+TEST_CASE("if nothing was confirmed, the advice is to run the command again") {
   const Given given({"produce", "-q", "pay", "a"});
   InputRest rest(*given.produce, given.input);
-  CHECK(rest.advice(InputPlace{0, 1}) == "  nothing was produced: run the same command again\n");
+  CHECK(rest.advice(InputPlace{0, 1}) == "  nothing was confirmed: run the same command again\n");
 }
 
 TEST_CASE("an outage that lasts to the end needs only one command to continue") {
