@@ -18,7 +18,6 @@ add_library(baton_center_core STATIC
   grant_matching.cc
   history.cc
   key_table.cc
-  label_table.cc
   leases.cc
   ledger.cc
   ledger_consumers.cc
@@ -51,6 +50,7 @@ add_library(baton_center_core STATIC
   task_records.cc
   task_sieve.cc
   task_view.cc
+  title_table.cc
   transition.cc
   transition_rules.cc
   void_credit.cc

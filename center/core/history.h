@@ -8,7 +8,7 @@ namespace baton::center {
 
 // Appends `step` with the type of its tasks, or extends the previous transition if `step` continues
 // it. Only transition() calls this.
-// REQUIRES: the tasks have one queue and one type, and their label is still stored.
+// REQUIRES: the tasks have one queue and one type, and their title is still stored.
 void record_transition(Work& work, Transition step);
 
 // Records that an operation was refused because its claim was not current. The task is unchanged.

@@ -49,8 +49,8 @@ enum class SnapshotSection : std::uint16_t {
   kLent = 23,
   kCheckpoints = 24,
   kProgress = 25,
-  kLabels = 26,
-  kLabelRuns = 27,
+  kTitles = 26,
+  kTitleRuns = 27,
   kOrigins = 28,
 };
 

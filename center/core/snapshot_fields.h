@@ -221,20 +221,20 @@ void fields(Archive& ar, TaskId& task, Origin& origin) {
 }
 
 template <class Archive>
-void fields(Archive& ar, std::uint32_t& number, Label& label) {
-  ar(number), ar(label.type), ar(label.name);
+void fields(Archive& ar, std::uint32_t& number, Title& title) {
+  ar(number), ar(title.type), ar(title.name);
 }
 
-// The labels of one page. Entries for finished or future tasks are meaningless.
-struct LabelRunsItem {
+// The titles of one page. Entries for finished or future tasks are meaningless.
+struct TitleRunsItem {
   ShardId shard;
   std::uint64_t page = 0;
-  std::vector<NumberRun> labels;
+  std::vector<NumberRun> titles;
 };
 template <class Archive>
-void fields(Archive& ar, LabelRunsItem& item) {
+void fields(Archive& ar, TitleRunsItem& item) {
   ar(item.shard), ar(item.page);
-  ar.list(item.labels, [](auto& a, NumberRun& run) { a(run.count), a(run.number); });
+  ar.list(item.titles, [](auto& a, NumberRun& run) { a(run.count), a(run.number); });
 }
 
 // A session's lines and claims are restored from their own items.

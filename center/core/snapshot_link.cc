@@ -19,7 +19,7 @@ class SnapshotLinker {
   Result<Tables> link() {
     t_.rows.finish_restore();
     t_.task_options.finish_restore();
-    t_.labels.finish_restore();
+    t_.titles.finish_restore();
     t_.order_keys.finish_restore();
     t_.fair_keys.finish_restore();
     t_.fair_keys.restore_last_serial(items_.loose.last_fair_serial);

@@ -96,10 +96,10 @@ class SnapshotLoader {
         return read_into(ar, t_.checkpoints);
       case SnapshotSection::kProgress:
         return read_into(ar, t_.progress);
-      case SnapshotSection::kLabels:
-        return read_label(ar);
-      case SnapshotSection::kLabelRuns:
-        return read_label_runs(ar);
+      case SnapshotSection::kTitles:
+        return read_title(ar);
+      case SnapshotSection::kTitleRuns:
+        return read_title_runs(ar);
       case SnapshotSection::kOrigins:
         return read_into(ar, t_.origins);
       case SnapshotSection::kEnd:
@@ -187,25 +187,25 @@ class SnapshotLoader {
     return true;
   }
 
-  bool read_label(SnapshotReader& ar) {
+  bool read_title(SnapshotReader& ar) {
     std::uint32_t number = 0;
-    Label label;
-    fields(ar, number, label);
-    return ar.ok() && t_.labels.restore(number, std::move(label));
+    Title title;
+    fields(ar, number, title);
+    return ar.ok() && t_.titles.restore(number, std::move(title));
   }
 
-  bool read_label_runs(SnapshotReader& ar) {
-    LabelRunsItem item;
+  bool read_title_runs(SnapshotReader& ar) {
+    TitleRunsItem item;
     fields(ar, item);
     Shard* shard = t_.members.find_shard(item.shard);
     TaskPages::Columns columns;
-    if (!ar.ok() || shard == nullptr || !fill_columns(item.labels, columns)) return false;
+    if (!ar.ok() || shard == nullptr || !fill_columns(item.titles, columns)) return false;
     TaskPages& tasks = shard->tasks;
-    if (!tasks.restore_labels(item.page, std::move(columns))) return false;
+    if (!tasks.restore_titles(item.page, std::move(columns))) return false;
     for (std::uint64_t at = tasks.known_first(item.page); at < tasks.known_last(item.page); ++at) {
-      const std::uint32_t label = tasks.label(Offset(at));
-      if (label != LabelTable::kNone && !t_.labels.exists(label)) return false;
-      t_.labels.use(label, 1);
+      const std::uint32_t title = tasks.title(Offset(at));
+      if (title != TitleTable::kNone && !t_.titles.exists(title)) return false;
+      t_.titles.use(title, 1);
     }
     return true;
   }

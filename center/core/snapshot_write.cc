@@ -70,7 +70,7 @@ class LedgerSnapshot::Pages {
     add_producers();
     add_wishes();
     add_families();
-    add_labels();
+    add_titles();
     add_jobs();
     add(
         SnapshotSection::kEnd, [] { return 1U; },
@@ -141,24 +141,24 @@ class LedgerSnapshot::Pages {
     sections_.push_back({id, next});
   }
 
-  void add_labels() {
+  void add_titles() {
     add(
-        SnapshotSection::kLabels, [this] { return t_.labels.last(); },
+        SnapshotSection::kTitles, [this] { return t_.titles.last(); },
         [this](SnapshotWriter& ar, std::size_t i) {
           auto number = static_cast<std::uint32_t>(i + 1);
-          if (!t_.labels.exists(number)) return false;
-          Label label = t_.labels[number];
-          fields(ar, number, label);
+          if (!t_.titles.exists(number)) return false;
+          Title title = t_.titles[number];
+          fields(ar, number, title);
           return true;
         });
-    add_pages(SnapshotSection::kLabelRuns, write_label_runs);
+    add_pages(SnapshotSection::kTitleRuns, write_title_runs);
   }
 
-  static bool write_label_runs(SnapshotWriter& ar, ShardId shard, const TaskPages& tasks,
+  static bool write_title_runs(SnapshotWriter& ar, ShardId shard, const TaskPages& tasks,
                                std::size_t i) {
-    const TaskPages::Columns* labels = tasks.labels().find(tasks.first_page() + i);
-    if (labels == nullptr) return false;
-    LabelRunsItem item{shard, tasks.first_page() + i, runs_of(*labels)};
+    const TaskPages::Columns* titles = tasks.titles().find(tasks.first_page() + i);
+    if (titles == nullptr) return false;
+    TitleRunsItem item{shard, tasks.first_page() + i, runs_of(*titles)};
     fields(ar, item);
     return true;
   }

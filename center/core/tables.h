@@ -13,7 +13,6 @@
 #include "center/core/finished_table.h"
 #include "center/core/job_table.h"
 #include "center/core/key_table.h"
-#include "center/core/label_table.h"
 #include "center/core/lent_table.h"
 #include "center/core/line_table.h"
 #include "center/core/member_table.h"
@@ -23,6 +22,7 @@
 #include "center/core/queue_table.h"
 #include "center/core/row_table.h"
 #include "center/core/session_table.h"
+#include "center/core/title_table.h"
 #include "center/core/views.h"
 #include "common/base/deadline_heap.h"
 #include "common/base/hash64.h"
@@ -117,7 +117,7 @@ struct Tables {
   LentTable lent;
   PagedMap<TaskId, Checkpoint> checkpoints;
   PagedMap<TaskId, Progress> progress;
-  LabelTable labels;
+  TitleTable titles;
   PagedMap<TaskId, Origin> origins;  // for finished rows that have an origin
   // Delayed tasks without a row. `not_before` is in calendar time and `delays` in real time.
   Deadlines not_before;
@@ -135,7 +135,7 @@ struct Tables {
            backoff_ends.memory_bytes() + task_options.memory_bytes() + order_keys.memory_bytes() +
            fair_keys.memory_bytes() + keys.memory_bytes() + families.memory_bytes() +
            checkpoints.memory_bytes() + progress.memory_bytes() + not_before.memory_bytes() +
-           delays.memory_bytes() + waiting_ends.memory_bytes() + labels.memory_bytes() +
+           delays.memory_bytes() + waiting_ends.memory_bytes() + titles.memory_bytes() +
            origins.memory_bytes();
   }
 };

@@ -16,14 +16,14 @@ void append(Work& work, Shard& shard, std::uint64_t count, TaskValue value, Wall
   counters.created += count;
 }
 
-// Labels the `count` tasks that were just appended.
-void give_label(Work& work, Shard& shard, std::uint64_t count, const TaskOptions& options) {
-  LabelTable& labels = work.tables.labels;
+// Gives a title to the `count` tasks that were just appended.
+void give_title(Work& work, Shard& shard, std::uint64_t count, const TaskOptions& options) {
+  TitleTable& titles = work.tables.titles;
   const Offset first(shard.created_hi().value() - count);
-  const std::uint32_t label =
-      labels.intern(options.type, options.name, shard.tasks.label(Offset(first.value() - 1)));
-  labels.use(label, count);
-  shard.tasks.set_label(first, count, label);
+  const std::uint32_t title =
+      titles.intern(options.type, options.name, shard.tasks.title(Offset(first.value() - 1)));
+  titles.use(title, count);
+  shard.tasks.set_title(first, count, title);
 }
 
 NewTasks new_run(std::uint64_t count, QueueId queue, std::uint32_t priority) {
@@ -89,7 +89,7 @@ void create_ready(Work& work, Shard& shard, std::uint64_t count, QueueId queue,
   const TaskId first(shard.id, shard.created_hi());
   append(work, shard, count, TaskValue::ready(queue, priority), created);
   shard.tasks.set_payload_bytes(first.offset(), count, bytes);
-  give_label(work, shard, count, options);
+  give_title(work, shard, count, options);
   const NewTasks run = new_run(count, queue, priority);
   transition(work, first, TaskState::kReady, Cause::kCreated, {.created = &run});
 }
@@ -101,7 +101,7 @@ void create_task(Work& work, Shard& shard, QueueId queue, std::uint32_t priority
   // The value is a placeholder that keeps the page alive until transition() stores the real one.
   append(work, shard, 1, TaskValue::ready(queue, priority), created);
   shard.tasks.set_payload_bytes(task.offset(), 1, bytes);
-  give_label(work, shard, 1, options);
+  give_title(work, shard, 1, options);
 
   const QueueSettings& settings = tables.queues[queue].settings;
   NewTasks added;
@@ -140,7 +140,7 @@ void create_quarantined(Work& work, Shard& shard, std::uint64_t count, QueueId q
                         std::uint32_t priority, WallTime created) {
   const TaskId first(shard.id, shard.created_hi());
   append(work, shard, count, TaskValue::quarantined(queue, priority), created);
-  shard.tasks.set_label(first.offset(), count, LabelTable::kNone);
+  shard.tasks.set_title(first.offset(), count, TitleTable::kNone);
   for (std::uint64_t i = 0; i < count; ++i) {
     set_reason(work, TaskId(first.value() + i), "its payload was damaged before it was reported");
   }

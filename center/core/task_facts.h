@@ -51,8 +51,8 @@ inline std::uint32_t payload_bytes(const Tables& tables, TaskId task) {
 }
 
 // Returns the task's type and name. Both are empty once the task is forgotten.
-inline const Label& label_of(const Tables& tables, TaskId task) {
-  return tables.labels[tables.members.shard(task.shard()).tasks.label(task.offset())];
+inline const Title& title_of(const Tables& tables, TaskId task) {
+  return tables.titles[tables.members.shard(task.shard()).tasks.title(task.offset())];
 }
 
 // Returns the calendar time since the task was stored, or 0 if that is unknown.

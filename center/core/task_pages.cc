@@ -132,15 +132,15 @@ void TaskPages::set_payload_bytes(Offset first, std::uint64_t count, std::uint32
   });
 }
 
-std::uint32_t TaskPages::label(Offset offset) const {
-  const Columns* columns = labels_.find(offset.value() / kPageTasks);
+std::uint32_t TaskPages::title(Offset offset) const {
+  const Columns* columns = titles_.find(offset.value() / kPageTasks);
   if (columns == nullptr || !offset || get(offset).finished()) return 0;
   return (*columns)[run_of(offset.value())].get(offset.value() % kRunTasks);
 }
 
-void TaskPages::set_label(Offset first, std::uint64_t count, std::uint32_t label) {
-  append_numbers(first, count, label, [&](std::uint64_t at) {
-    return label == 0 ? labels_.edit(at / kPageTasks) : &labels_[at / kPageTasks];
+void TaskPages::set_title(Offset first, std::uint64_t count, std::uint32_t title) {
+  append_numbers(first, count, title, [&](std::uint64_t at) {
+    return title == 0 ? titles_.edit(at / kPageTasks) : &titles_[at / kPageTasks];
   });
 }
 
@@ -208,7 +208,7 @@ TaskPages::Values& TaskPages::make_values(Page& page, std::uint64_t number,
 void TaskPages::drop_if_finished(std::uint64_t number) {
   if (end_ < (number + 1) * kPageTasks) return;  // the page is not full yet
   pages_[number - first_page_].reset();
-  labels_.erase(number);
+  titles_.erase(number);
   std::size_t gone = 0;
   while (gone < pages_.size() && !pages_[gone]) ++gone;
   pages_.erase(pages_.begin(), pages_.begin() + static_cast<std::ptrdiff_t>(gone));
@@ -260,15 +260,15 @@ void TaskPages::restore_page(std::uint64_t number, Page page) {
   pages_.emplace_back(std::move(page));
 }
 
-bool TaskPages::restore_labels(std::uint64_t number, Columns labels) {
+bool TaskPages::restore_titles(std::uint64_t number, Columns titles) {
   if (number > end_ / kPageTasks || find(number * kPageTasks) == nullptr) return false;
-  labels_[number] = std::move(labels);
+  titles_[number] = std::move(titles);
   return true;
 }
 
 std::size_t TaskPages::memory_bytes() const {
-  std::size_t bytes = pages_.capacity() * sizeof(Cow<Page>) + labels_.memory_bytes();
-  for (auto at = labels_.begin(); !at.done(); ++at) {
+  std::size_t bytes = pages_.capacity() * sizeof(Cow<Page>) + titles_.memory_bytes();
+  for (auto at = titles_.begin(); !at.done(); ++at) {
     for (const Column& column : at->second) bytes += column.numbers ? sizeof(Column::Numbers) : 0;
   }
   for (const auto& page : pages_) {

@@ -1,7 +1,7 @@
 // TaskPages: the tasks of one shard, by offset, in pages of 4,096.
 //
 // A page of identical tasks stores one value; only a mixed page has an array of four bytes per
-// task. Extras (task_value.h), payload sizes and labels are compressed the same way, per run of
+// task. Extras (task_value.h), payload sizes and titles are compressed the same way, per run of
 // 1,024. Tasks that were stored together share one timestamp. A page is freed when all its tasks
 // are finished. end() is the shard's created_hi, the first unknown offset.
 #pragma once
@@ -91,10 +91,10 @@ class TaskPages {
   [[nodiscard]] std::uint32_t payload_bytes(Offset offset) const;
   // REQUIRES: the tasks were added by the last append().
   void set_payload_bytes(Offset first, std::uint64_t count, std::uint32_t bytes);
-  // Returns 0 if the task has no label or is finished.
-  [[nodiscard]] std::uint32_t label(Offset offset) const;
+  // Returns 0 if the task has no title or is finished.
+  [[nodiscard]] std::uint32_t title(Offset offset) const;
   // Must be called, in order, for all tasks that are appended unfinished.
-  void set_label(Offset first, std::uint64_t count, std::uint32_t label);
+  void set_title(Offset first, std::uint64_t count, std::uint32_t title);
 
   // Adds `count` tasks at end(). `order` is the rank of the first, and grows by one per task.
   void append(std::uint64_t count, TaskValue value, std::uint64_t order, WallTime created,
@@ -126,10 +126,10 @@ class TaskPages {
   // Call restore_end() on an empty object, then restore the pages below `end` in ascending order.
   void restore_end(Offset end) { end_ = end.value(); }
   void restore_page(std::uint64_t number, Page page);
-  // Labels by page number, for the pages that ever had a labelled task (label_table.h).
-  [[nodiscard]] const PagedMap<std::uint64_t, Columns>& labels() const { return labels_; }
+  // Titles by page number, for the pages that ever had a titled task (title_table.h).
+  [[nodiscard]] const PagedMap<std::uint64_t, Columns>& titles() const { return titles_; }
   // Returns false if there is no such page.
-  [[nodiscard]] bool restore_labels(std::uint64_t number, Columns labels);
+  [[nodiscard]] bool restore_titles(std::uint64_t number, Columns titles);
 
   [[nodiscard]] std::size_t memory_bytes() const;
 
@@ -153,7 +153,7 @@ class TaskPages {
   std::uint64_t end_ = 1;
   std::uint64_t first_page_ = 0;
   std::vector<Cow<Page>> pages_;  // starts at first_page_; null for a freed page
-  PagedMap<std::uint64_t, Columns> labels_;
+  PagedMap<std::uint64_t, Columns> titles_;
 };
 
 }  // namespace baton::center

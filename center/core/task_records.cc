@@ -61,8 +61,8 @@ void forget_task(Work& work, TaskId task, std::uint32_t row, TaskState state) {
   // A forgotten task looks done, so its idempotency key has to remember the cancellation.
   if (state == TaskState::kCancelled && work.since(Rules::k2)) tables.keys.forget_cancelled(task);
   forget_reason(tables, task);
-  if (!tables.labels.empty())
-    tables.labels.release(tables.members.shard(task.shard()).tasks.label(task.offset()));
+  if (!tables.titles.empty())
+    tables.titles.release(tables.members.shard(task.shard()).tasks.title(task.offset()));
   reduce_to_value(tables, task, row, TaskValue());
 }
 

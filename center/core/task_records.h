@@ -1,5 +1,5 @@
 // Task records: creates and deletes what is stored about a task besides its state: its row, its
-// options, its reason and its label.
+// options, its reason and its title.
 #pragma once
 
 #include <cstdint>
@@ -26,7 +26,7 @@ void set_reason(Work& work, TaskId task, std::string_view reason);
 void replace_reason(Work& work, TaskId task, std::string_view reason);
 void forget_reason(Tables& tables, TaskId task);
 
-// Deletes the row (kNoSlot if it has none), reason and label of a task that has ended in `state`.
+// Deletes the row (kNoSlot if it has none), reason and title of a task that has ended in `state`.
 // Afterwards the task is only known to be finished.
 void forget_task(Work& work, TaskId task, std::uint32_t row, TaskState state);
 

@@ -43,9 +43,9 @@ bool TaskSieve::fits_numbers(TaskId task, const TaskFacts& facts) const {
 }
 
 bool TaskSieve::fits_texts(TaskId task, const TaskFacts& facts) const {
-  const Label& label = label_of(tables_, task);
-  if (!filter_.type.empty() && label.type != filter_.type) return false;
-  if (label.name.find(filter_.name_has) == std::string::npos) return false;
+  const Title& title = title_of(tables_, task);
+  if (!filter_.type.empty() && title.type != filter_.type) return false;
+  if (title.name.find(filter_.name_has) == std::string::npos) return false;
   if (!is_key(tables_.order_keys, facts.order_key, filter_.order_key)) return false;
   if (!is_key(tables_.fair_keys, facts.fair_key, filter_.fair_key)) return false;
   if (filter_.reason_has.empty()) return true;

@@ -125,9 +125,9 @@ TaskView task_view(const Tables& tables, TaskId task) {
   view.created = shard.tasks.created(task.offset());
   view.payload_bytes = shard.tasks.payload_bytes(task.offset());
   view.reason = reason_of(tables, task, view.state);
-  const Label& label = label_of(tables, task);
-  view.type = label.type;
-  view.name = label.name;
+  const Title& title = title_of(tables, task);
+  view.type = title.type;
+  view.name = title.name;
   const Origin origin = origin_of(tables, task, facts);
   view.parent = origin.parent;
   view.retry_of = origin.retry_of;

@@ -18,7 +18,7 @@ enum class Attempt : std::uint8_t { kCounts, kTakenBack };
 // Tasks that were just appended to their shard and have no state yet.
 struct NewTasks {
   TaskFacts facts{};  // the state is kNone
-  // A run is `count` consecutive tasks without options that have the same label and payload size. Their
+  // A run is `count` consecutive tasks without options that have the same title and payload size. Their
   // pages already contain their first state, so they are handled all at once.
   bool is_run = false;
   std::uint32_t count = 1;

@@ -32,7 +32,7 @@ ReportRun to_report(const StoredRun& run) {
 }
 
 // A center without the feature "task_search" refuses reports that contain a type or a name.
-void drop_labels(CreatedBatch& batch) {
+void drop_titles(CreatedBatch& batch) {
   for (ReportRun& run : batch.runs) {
     run.options.type.clear();
     run.options.name.clear();
@@ -75,7 +75,7 @@ void CreatedSender::stored(ReportRun run) { reporter_->stored(std::move(run)); }
 void CreatedSender::pump() {
   if (!reporter_) return;
   while (auto batch = reporter_->next_batch()) {
-    if (!link_.center_has(kTaskSearch)) drop_labels(*batch);
+    if (!link_.center_has(kTaskSearch)) drop_titles(*batch);
     send(*batch);
   }
   scan();

@@ -32,7 +32,7 @@ client::BearerClaims& claims_of(const Call& call) { return *call.reply.cluster.c
 client::ShownClaim shown_in(const Call& call) { return {call.task, call.token}; }
 
 client::Progress read_progress(Fields& fields) {
-  return {fields.rounded("percent", 100), checked_label(fields, "text", fields.text("text"))};
+  return {fields.rounded("percent", 100), checked_text(fields, "text", fields.text("text"))};
 }
 
 // Cuts out the middle, because a stack trace has its cause at the start or at the end.
@@ -63,7 +63,7 @@ client::ClaimWish read_wish(Call& call, std::string queue) {
   Fields& fields = call.fields;
   client::ClaimWish wish;
   wish.queue = std::move(queue);
-  wish.consumer = checked_label(fields, "worker", fields.word("worker"));
+  wish.consumer = checked_text(fields, "worker", fields.word("worker"));
   if (wish.consumer.empty()) wish.consumer = "http-" + call.reply.exchange->remote_host;
   wish.wait = fields.duration("wait", kWaitMax).value_or(Millis(0));
   wish.tasks_max = fields.number("max", 1, kSessionWindowMax).value_or(1);
@@ -164,7 +164,7 @@ Status save_checkpoint(Call& call) {
 Status complete_claim(Call& call) {
   Fields& fields = call.fields;
   std::string result = fields.bytes("result", "resultBase64").value_or("");
-  client::AckOptions options{checked_label(fields, "resultType", fields.text("resultType")),
+  client::AckOptions options{checked_text(fields, "resultType", fields.text("resultType")),
                              read_policy(fields, "onFailedChild")};
   client::ClaimWish next = read_wish(call, fields.queue("next").value_or(""));
   BATON_RETURN_IF_ERROR(fields.check());

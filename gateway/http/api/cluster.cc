@@ -21,7 +21,7 @@ class InnerLogger final : public Logger {
 
 // The ledger compares only the payload of a duplicate. This also compares type and name, as long as
 // the first task is kept.
-client::ProduceCallback comparing_labels(client::Admin& admin, const TaskOptions& options,
+client::ProduceCallback comparing_titles(client::Admin& admin, const TaskOptions& options,
                                          client::ProduceCallback done) {
   return [&admin, type = options.type, name = options.name,
           done = std::move(done)](const client::ProduceOutcome& outcome) {
@@ -61,7 +61,7 @@ Result<std::unique_ptr<Cluster>> Cluster::open(Loop& loop, Logger& logger,
 
 void Cluster::produce(NewTask task, client::ProduceCallback done) {
   if (!task.options.key.empty() && !task.options.retry_of)
-    done = comparing_labels(admin(), task.options, std::move(done));
+    done = comparing_titles(admin(), task.options, std::move(done));
   const bool needs_center = task.options.waits_for_ledger() || task.options.retry_of;
   (needs_center ? ledger_producers : plain_producers)
       ->produce(std::move(task.queue), std::move(task.payload), std::move(task.options),

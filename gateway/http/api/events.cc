@@ -165,7 +165,7 @@ Status stream_events(Call& call) {
   Fields& fields = call.fields;
   client::EventOptions options;
   options.queue = fields.queue().value_or("");
-  options.type = checked_label(fields, "type", fields.word("type"));
+  options.type = checked_text(fields, "type", fields.word("type"));
   options.task = fields.task("task");
   options.rate_max = fields.number("rate", 1, 1'000'000).value_or(0);
   const auto from = fields.word("from");

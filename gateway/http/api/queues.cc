@@ -120,7 +120,7 @@ Status change_existing(Call& call, QueueChange change) {
 }  // namespace
 
 Status list_queues(Call& call) {
-  const std::string prefix = checked_label(call.fields, "prefix", call.fields.text("prefix"));
+  const std::string prefix = checked_text(call.fields, "prefix", call.fields.text("prefix"));
   const Paging paging(call.fields);
   BATON_RETURN_IF_ERROR(call.fields.check());
   call.admin().list_queues(prefix, paging.limit, paging.cursor, kAskTimeout,

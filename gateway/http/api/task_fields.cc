@@ -5,7 +5,7 @@
 
 namespace baton::http {
 
-std::string checked_label(Fields& fields, Fields::Name name, std::optional<std::string> value) {
+std::string checked_text(Fields& fields, Fields::Name name, std::optional<std::string> value) {
   if (!value) return {};
   if (value->size() > kTaskTextBytesMax) fields.judge(name, wrong("it has more than 200 bytes"));
   if (!is_utf8(*value)) fields.judge(name, wrong("it is not UTF-8"));
@@ -19,19 +19,17 @@ FailurePolicy read_policy(Fields& fields, Fields::Name name) {
 }
 
 TaskOptions read_task_options(Fields& fields) {
-  const auto label = [&](Fields::Name name) {
-    return checked_label(fields, name, fields.text(name));
+  const auto short_text = [&](Fields::Name name) {
+    return checked_text(fields, name, fields.text(name));
   };
-  const auto key = [&](Fields::Name name) {
-    return checked_label(fields, name, fields.word(name));
-  };
+  const auto key = [&](Fields::Name name) { return checked_text(fields, name, fields.word(name)); };
   const auto span = [&](Fields::Name name) {
     return fields.duration(name, kTaskSpanMax).value_or(Millis(0));
   };
 
   TaskOptions options;
-  options.name = label("taskName");
-  options.type = label("taskType");
+  options.name = short_text("taskName");
+  options.type = short_text("taskType");
   options.key = key("requestId");
   options.priority =
       fields.number("priority", kPriorityMin, kPriorityMax).value_or(kPriorityDefault);

@@ -10,6 +10,6 @@ namespace baton::http {
 TaskOptions read_task_options(Fields& fields);
 FailurePolicy read_policy(Fields& fields, Fields::Name name);
 // A key, a type or a name: UTF-8 of at most 200 bytes. Empty when there is none.
-std::string checked_label(Fields& fields, Fields::Name name, std::optional<std::string> value);
+std::string checked_text(Fields& fields, Fields::Name name, std::optional<std::string> value);
 
 }  // namespace baton::http

@@ -99,8 +99,8 @@ void write_explanation(JsonWriter& json, const client::Explanation& why) {
 
 client::TaskFilter read_filter(Call& call) {
   Fields& fields = call.fields;
-  const auto label = [&](Fields::Name name) {
-    return checked_label(fields, name, fields.word(name));
+  const auto short_text = [&](Fields::Name name) {
+    return checked_text(fields, name, fields.word(name));
   };
   const auto ago = [&](Fields::Name name) {
     const auto age = fields.duration(name, kTaskSpanMax);
@@ -108,16 +108,16 @@ client::TaskFilter read_filter(Call& call) {
   };
   client::TaskFilter filter;
   filter.newest_first = true;
-  filter.type = label("type");
-  filter.name_has = label("name");
+  filter.type = short_text("type");
+  filter.name_has = short_text("name");
   filter.reason_has = fields.word("reason").value_or("");
   if (filter.reason_has.size() > kReasonBytesMax)
     fields.judge("reason", wrong("it has more than 1,024 bytes"));
   filter.created_before = ago("olderThan");
   filter.created_after = ago("newerThan");
   filter.attempts_min = fields.number("minAttempts", 0, UINT32_MAX).value_or(0);
-  filter.order_key = label("orderKey");
-  filter.fair_key = label("fairKey");
+  filter.order_key = short_text("orderKey");
+  filter.fair_key = short_text("fairKey");
   filter.parent = fields.task("parent");
   return filter;
 }

@@ -29,7 +29,7 @@ struct Wishes {
   bool acts = false;     // operators' actions and retention
   bool family = false;   // parents, children, tasks after others
   bool saves = false;    // progress and checkpoints
-  bool labels = false;   // types and names
+  bool titles = false;   // types and names
   bool bearers = false;  // most sessions are bearers
 };
 

@@ -15,7 +15,7 @@ Wishes::Wishes(Random random) {
   limits = random.one_in(2);
   acts = random.one_in(2);
   family = random.one_in(2);
-  labels = random.one_in(2);
+  titles = random.one_in(2);
   bearers = random.one_in(2);
 }
 
@@ -28,8 +28,8 @@ FailurePolicy Generator::policy() { return static_cast<FailurePolicy>(random_.be
 void Generator::add_wishes(CreatedRun& run) {
   TaskOptions& options = run.options;
   if (wishes_.times && chance(40)) add_times(options);
-  if (wishes_.labels && chance(60)) options.type = "t" + std::to_string(random_.below(3));
-  if (wishes_.labels && chance(40)) options.name = "n" + std::to_string(random_.below(3));
+  if (wishes_.titles && chance(60)) options.type = "t" + std::to_string(random_.below(3));
+  if (wishes_.titles && chance(40)) options.name = "n" + std::to_string(random_.below(3));
   if (wishes_.shares && chance(60)) {
     options.fair_key = "f" + std::to_string(random_.below(4));
     options.fair_weight = static_cast<std::uint32_t>(random_.below(5));

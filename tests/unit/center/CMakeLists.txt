@@ -7,7 +7,7 @@ baton_add_test(NAME ledger_test KIND unit ALONE
     family_test.cc
     grants_test.cc
     keys_test.cc
-    labels_test.cc
+    titles_test.cc
     lists_test.cc
     members_test.cc
     newest_test.cc

@@ -10,8 +10,8 @@ using namespace std::chrono_literals;
 
 namespace {
 
-CreatedRun labelled(std::uint32_t count, std::string queue, std::string type = "",
-                    std::string name = "") {
+CreatedRun titled(std::uint32_t count, std::string queue, std::string type = "",
+                  std::string name = "") {
   CreatedRun run;
   run.count = count;
   run.queue = std::move(queue);
@@ -24,8 +24,8 @@ CreatedRun labelled(std::uint32_t count, std::string queue, std::string type = "
 
 TEST_CASE("a transition has its queue and type even if both are deleted in its entry") {
   LedgerDriver world;
-  world.create(world.manager(1), {labelled(2, "q", "a", "x"), labelled(1, "q", "a", "y"),
-                                  labelled(1, "q", "b"), labelled(1, "q")});
+  world.create(world.manager(1), {titled(2, "q", "a", "x"), titled(1, "q", "a", "y"),
+                                  titled(1, "q", "b"), titled(1, "q")});
   const Effects& effects = world.apply({Batch{Incarnation(), {Purge{"q"}, RemoveQueue{"q"}}}});
   REQUIRE_FALSE(world.ledger().find_queue("q").ok());
   REQUIRE(effects.transitions.size() == 3);
@@ -39,7 +39,7 @@ TEST_CASE("a transition has its queue and type even if both are deleted in its e
 
 TEST_CASE("by older rules transitions join across queues, and default is like any queue") {
   LedgerDriver world(Rules::k2);
-  world.create(world.manager(1), {labelled(1, "default"), labelled(1, "q"), labelled(1, "q")});
+  world.create(world.manager(1), {titled(1, "default"), titled(1, "q"), titled(1, "q")});
   REQUIRE(world.effects().transitions.size() == 1);
   CHECK_FALSE(world.effects().transitions[0].queue);
   CHECK(world.ledger().find_queue("default").value().settings == QueueSettings());
@@ -54,7 +54,7 @@ TEST_CASE("tasks of one type and name cost less than a tenth of a byte more than
     for (int i = 0; i < 100; ++i) world.create(m, {run});
     return world.ledger().totals().memory_bytes - before;
   };
-  CHECK(growth(labelled(1000, "q", "mail", "news")) < growth(labelled(1000, "q")) + 10'000);
+  CHECK(growth(titled(1000, "q", "mail", "news")) < growth(titled(1000, "q")) + 10'000);
 }
 
 TEST_CASE("a name is freed with the last row that has it") {
