@@ -90,6 +90,8 @@ def replaced(text: str, start: int, end: int, added: str) -> str:
     front, back = text[:start].rstrip(" "), re.match(r" *(//.*)?\n", text[end:])
     if start < end and back and front.endswith("\n"):
         return front + added + text[end + back.end():]
+    if start < end and "//" not in added:  # a comment needs its line break
+        added = added.strip()
     return text[:start] + added + text[end:]
 
 

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""The campaign of planted bugs refuses a malformed patch and mends an outdated one. Uses a tiny tree of its own."""
+"""The campaign of planted bugs refuses malformed patches and false finds, and mends outdated patches. Uses a tiny tree."""
 import shutil
 import subprocess
 import sys
@@ -8,6 +8,10 @@ import unittest
 from pathlib import Path
 
 PLANTED = Path(__file__).resolve().parents[2] / "planted"
+sys.path.insert(0, str(PLANTED))
+from patches import Broken
+from searching import search_tests
+
 SOURCE = "bool accept(Row row, int token) {\n  if (row.token != token) return false;\n  return true;\n}\n"
 PATCH = """Bug: tokens are not compared
 Breaks: I1
@@ -77,6 +81,26 @@ class PlantedBugs(unittest.TestCase):
             self.write("center/a.cc", source)
             self.assertIn("mend by hand", self.check(PATCH, 1, "--mend"))
             self.assertEqual((self.root / "tests/planted/bug.patch").read_text(), PATCH)
+
+    def test_a_change_within_a_line_keeps_the_line_whole(self) -> None:
+        source = SOURCE.replace(";\n  return true", "; return true")
+        self.write("center/a.cc", source)
+        patch = PATCH.replace("+1,3", "+1,4").replace("false;\n", "false;\n+  if (row.token < token) return false;\n")
+        self.assertEqual(self.mended(patch, "center/a.cc"), source.replace("!=", "<"))
+
+    def program(self, name: str, script: str) -> Path:
+        self.write(name, f"#!/bin/sh\n{script}\n")
+        (self.root / name).chmod(0o755)
+        return self.root / name
+
+    def test_a_program_finds_a_bug_only_if_it_passes_without_it(self) -> None:
+        passes, fails = self.program("passes", "exit 0"), self.program("fails", "exit 1")
+        self.assertTrue(search_tests(fails, passes, []).failures)
+        self.assertFalse(search_tests(passes, passes, []).failures)
+        with self.assertRaisesRegex(Broken, "fails without the bug"):
+            search_tests(fails, fails, [])
+        with self.assertRaisesRegex(Broken, "has no test that matches"):
+            search_tests(fails, self.program("empty", "echo No tests ran"), ["renamed"])
 
 
 if __name__ == "__main__":
