@@ -7,19 +7,17 @@
 
 namespace baton::commands {
 
-std::optional<int> refuse_unconfirmed(bool yes, const std::string& question) {
+std::optional<int> refuse_unconfirmed(bool yes, const std::string& question, DryRun dry_run) {
   const bool terminal = ::isatty(STDIN_FILENO) == 1 && ::isatty(STDERR_FILENO) == 1;
-  return refuse_unconfirmed(yes, question, stdin, terminal);
+  return refuse_unconfirmed(yes, question, stdin, terminal, dry_run);
 }
 
 std::optional<int> refuse_unconfirmed(bool yes, const std::string& question, std::FILE* input,
-                                      bool terminal) {
+                                      bool terminal, DryRun dry_run) {
   if (yes) return std::nullopt;
   if (!terminal) {
-    std::fprintf(
-        stderr,
-        "error: %s Cannot ask without a terminal: use --yes to confirm or --dry-run to preview\n",
-        question.c_str());
+    std::fprintf(stderr, "error: %s Cannot ask without a terminal: use --yes to confirm%s\n",
+                 question.c_str(), dry_run == DryRun::kOffered ? " or --dry-run to preview" : "");
     return 2;
   }
   std::fprintf(stderr, "%s [y/N] ", question.c_str());

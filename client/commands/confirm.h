@@ -7,12 +7,16 @@
 
 namespace baton::commands {
 
+// Whether the command has the flag --dry-run.
+enum class DryRun : bool { kAbsent, kOffered };
+
 // Returns nullopt if `yes` is set or the user confirms. Otherwise explains on stderr and returns
 // the exit code: 1 if the user declined, 2 if there is no terminal.
-std::optional<int> refuse_unconfirmed(bool yes, const std::string& question);
+std::optional<int> refuse_unconfirmed(bool yes, const std::string& question,
+                                      DryRun dry_run = DryRun::kOffered);
 
 // Like the above, but reads the answer from `input`.
 std::optional<int> refuse_unconfirmed(bool yes, const std::string& question, std::FILE* input,
-                                      bool terminal);
+                                      bool terminal, DryRun dry_run = DryRun::kOffered);
 
 }  // namespace baton::commands

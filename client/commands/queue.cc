@@ -326,7 +326,7 @@ void print_removal(Query& query, const std::string& name, bool removed) {
 int remove(CommonOptions common, const RemoveOptions& options) {
   const std::string question =
       "remove queue '" + options.name + "' with its settings and finished tasks?";
-  if (const auto code = refuse_unconfirmed(options.yes, question)) return *code;
+  if (const auto code = refuse_unconfirmed(options.yes, question, DryRun::kAbsent)) return *code;
   return run_query(std::move(common), [&](Query& query) {
     query.admin().remove_queue(
         options.name, query.timeout(), [&query, &options](const Status& status) {

@@ -72,7 +72,8 @@ def a_queue_is_removed_when_nothing_is_in_it() -> None:
     assert code == 4 and "1 dead task" in err, err
     TRIO.baton("dead", "purge", task)
     code, _, err = run("queue", "remove", "gone")
-    assert code == 2 and "--yes" in err, err
+    assert code == 2 and "--yes" in err and "--dry-run" not in err, err
+    assert "--dry-run" in run("queue", "purge", "gone")[2]
     await_condition(lambda: run("queue", "remove", "gone", "--yes")[0] == 0, 30, "the consumer's wait is over")
     TRIO.center.restart()
     expect(run("queue", "show", "gone")[0], 3)
