@@ -7,6 +7,7 @@
 baton_packages_file="$(dirname "${BASH_SOURCE[0]}")/../packages.txt"
 baton_policy=/usr/sbin/policy-rc.d
 baton_policy_ours=no
+baton_no_database=/etc/postgresql-common/createcluster.d/baton.conf
 
 packages_for() {
   local wanted=" $* " section="" line
@@ -49,6 +50,16 @@ allow_services() {
   trap - EXIT HUP INT TERM
 }
 
+# Also stops PostgreSQL's package from creating a server, which would start at the next boot.
+apt_install() (
+  if [[ " $* " == *" postgresql "* ]]; then
+    trap 'as_root rm -f "$baton_no_database"' EXIT
+    as_root mkdir -p "$(dirname "$baton_no_database")"
+    echo 'create_main_cluster = false' | as_root tee "$baton_no_database" >/dev/null
+  fi
+  apt install --no-remove --no-install-recommends "$@"
+)
+
 apt() {
   as_root env DEBIAN_FRONTEND=noninteractive NEEDRESTART_MODE=l \
     apt-get -q -y -o DPkg::Lock::Timeout=300 -o Dpkg::Use-Pty=0 "$@"
@@ -87,9 +98,9 @@ install_packages() {
   refuse_conflicts "${missing[@]}" || return
   forbid_services
   local status=0
-  if ! apt install --no-remove --no-install-recommends "${missing[@]}" >&2; then
+  if ! apt_install "${missing[@]}" >&2; then
     # Old lists name files that the mirror no longer has.
-    { apt update && apt install --no-remove --no-install-recommends "${missing[@]}"; } >&2 || status=$?
+    { apt update && apt_install "${missing[@]}"; } >&2 || status=$?
   fi
   allow_services
   if [[ $status != 0 ]]; then

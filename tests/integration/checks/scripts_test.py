@@ -88,6 +88,13 @@ class Packages(unittest.TestCase):
                 self.assertTrue(said and all(call.endswith(": 101") for call in said), said)
                 self.assertFalse(self.policy.exists())
 
+    def test_postgresql_is_installed_without_a_server_of_its_own(self):
+        setting = self.bin / "createcluster.d/baton.conf"
+        done = self.shell(f"baton_no_database={setting}; apt() {{ cat {setting}; }}; install_packages test")
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertIn("create_main_cluster = false", done.stderr)
+        self.assertFalse(setting.exists())
+
     def test_a_policy_that_was_there_before_stays(self):
         self.policy.write_text("#!/bin/sh\nexit 102\n")
         self.policy.chmod(stat.S_IRWXU)
