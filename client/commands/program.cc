@@ -119,10 +119,30 @@ std::string in_typed_order(const CLI::ParseError& error, const std::vector<std::
   return rest.empty() ? said.substr(0, colon + 2) + typed : said;
 }
 
+// Removes from a message the arguments that may contain a password, such as a misplaced URL.
+std::string without_passwords(std::string message, const std::vector<std::string>& words) {
+  constexpr std::size_t kNowhere = std::string::npos;
+  for (std::string word : words) {
+    if (word.find('@', word.find(':')) == kNowhere && word.find("password=") == kNowhere) continue;
+    if (word.starts_with("--")) word.erase(0, word.find('=') + 1);
+    for (std::size_t at = 0; !word.empty() && (at = message.find(word, at)) != kNowhere; at += 3)
+      message.replace(at, word.size(), "***");
+  }
+  return message;
+}
+
 CLI::App* verb_named(CLI::App& app, const std::string& word) {
   const auto found =
       app.get_subcommands([&](const CLI::App* verb) { return verb->get_name() == word; });
   return found.empty() ? nullptr : found.front();
+}
+
+// A command with verbs of its own does not run if one is given, so its flags would be ignored.
+void refuse_flags_before_verb(const CLI::App& command) {
+  if (command.parse_order().empty()) return;
+  throw CLI::ValidationError(
+      command.parse_order().front()->get_name(),
+      "write flags after '" + command.get_subcommands().front()->get_name() + "'");
 }
 
 // Returns the parts of the manual page that cannot be derived from the parser.
@@ -141,6 +161,7 @@ ManualFacts manual_facts() {
                       {"129, 130, 143", "stopped: the terminal was closed, Ctrl-C, SIGTERM"}};
   facts.environment = {
       {kManagerEnvironment, "the managers to connect to if --manager is not given"},
+      {"BATON_POSTGRES", "the database of baton archive if --postgres is not given"},
       {"BATON_TASK_ID", "the task's id; set by baton consume --exec"},
       {"BATON_TOKEN",
        "the claim's fencing token; set by baton consume --exec and read by baton fence"},
@@ -150,6 +171,8 @@ ManualFacts manual_facts() {
       {"BATON_TASK_NAME", "the task's name, if any; set by baton consume --exec"},
       {"BATON_CHECKPOINT_FILE",
        "a file with the checkpoint of an earlier attempt; write to it to save a new one"},
+      {"BATON_CHECKPOINT_REQUEST_FILE", "a file that exists while baton agent wants a checkpoint"},
+      {"BATON_TASK_DIR", "a fresh directory for the task; set by baton agent"},
       {"BATON_PROGRESS_FILE", "a file for progress: a percentage, a space, and text"},
       {"BATON_NACK_FILE",
        "a file that describes a failure, with the lines reason TEXT, delay DURATION, or dead"}};
@@ -238,7 +261,8 @@ CLI::App& Program::add_command(CLI::App& parent, const CommandSpec& spec, Run ru
   if (spec.talks_to_cluster) flags->add_manager_flags(*command);
   if (spec.talks_to_cluster && spec.has_timeout) flags->add_timeout_flag(*command);
   if (!spec.formats.empty()) flags->add_output_flag(*command, spec.formats);
-  command->callback([this, flags, run = std::move(run)] {
+  command->callback([this, command, flags, run = std::move(run)] {
+    if (!command->get_subcommands().empty()) return refuse_flags_before_verb(*command);
     CommonOptions options = flags->merge(before_);
     chosen_ = [run, options = std::move(options)] { return run(options); };
   });
@@ -296,7 +320,8 @@ int Program::usage_error(const std::string& what, const CLI::App& where) const {
 int Program::explain(const CLI::ParseError& error, const std::vector<std::string>& words) {
   CLI::App* where = &app_;
   for (const std::string& word : words) {
-    if (word.starts_with('-') || where->get_require_subcommand_min() == 0) continue;
+    if (word.starts_with('-') && where->get_require_subcommand_min() == 0) break;
+    if (word.starts_with('-') || verbs_of(*where).empty()) continue;
     CLI::App* verb = verb_named(*where, word);
     if (verb != nullptr) {
       where = verb;
@@ -306,11 +331,12 @@ int Program::explain(const CLI::ParseError& error, const std::vector<std::string
     // case.
     const std::string meant = suggest(word, verbs_of(*where));
     if (meant.empty() && where->get_subcommands().size() > 0) continue;
-    return usage_error("'" + path_of(*where) + "' has no verb '" + word + "'" + did_you_mean(meant),
+    return usage_error("'" + path_of(*where) + "' has no verb '" + without_passwords(word, words) +
+                           "'" + did_you_mean(meant),
                        *where);
   }
   const UnknownFlag unknown = find_unknown_flag(words, long_flags_of(*where));
-  std::string what = in_typed_order(error, words);
+  std::string what = without_passwords(in_typed_order(error, words), words);
   if (is(error, CLI::ExitCodes::ExtrasError)) {
     what += did_you_mean(unknown.meant);
   } else if (is(error, CLI::ExitCodes::RequiredError) && !unknown.flag.empty()) {

@@ -82,10 +82,12 @@ class Program {
 
 void add_produce(Program& program);
 void add_consume(Program& program);
+void add_agent(Program& program);
 void add_task(Program& program);
 void add_queue(Program& program);
 void add_dead(Program& program);
 void add_events(Program& program);
+void add_archive(Program& program);
 void add_manager(Program& program);
 void add_center(Program& program);
 void add_dev(Program& program);

@@ -1,0 +1,47 @@
+// Postgres: one connection to PostgreSQL. Its calls block, but not on a server that stays silent
+// for longer than the timeout. No error message contains the password.
+#pragma once
+
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "common/base/status.h"
+#include "common/base/time.h"
+
+struct pg_conn;
+
+namespace baton::archive {
+
+// Loads libpq and checks a URL or a list of key=value pairs. Fails with invalid_argument if it is
+// malformed.
+Status check_postgres_url(const std::string& url);
+
+class Postgres {
+ public:
+  using Row = std::vector<std::string>;
+
+  // REQUIRES: check_postgres_url(url) succeeded.
+  Postgres(std::string url, Millis timeout) : url_(std::move(url)), timeout_(timeout) {}
+  ~Postgres() { close(); }
+  Postgres(const Postgres&) = delete;
+  Postgres& operator=(const Postgres&) = delete;
+
+  // Connects if necessary, and runs one statement as a transaction. Returns the first row, which is
+  // empty if there is none. Fails with unavailable if trying again may help; the statement may then
+  // have taken effect, or may still do so.
+  Result<Row> run(const char* statement, const std::vector<std::string>& parameters = {});
+
+ private:
+  Status connect();
+  void close();
+  Result<Row> exchange(const char* statement, const std::vector<std::string>& parameters);
+  Status await_result();
+  [[nodiscard]] Status connection_error() const;
+
+  const std::string url_;
+  const Millis timeout_;
+  pg_conn* connection_ = nullptr;
+};
+
+}  // namespace baton::archive

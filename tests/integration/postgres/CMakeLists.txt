@@ -1,0 +1,1 @@
+baton_add_script_test(NAME postgres SCRIPT archive_test.py TIMEOUT 400)

@@ -1,0 +1,255 @@
+#!/usr/bin/python3
+"""`baton archive` with real daemons and a real PostgreSQL."""
+import contextlib
+import os
+import re
+import signal
+import subprocess
+from collections.abc import Iterator
+from pathlib import Path
+
+from postgres_server import PostgresServer
+from trio import BIN, Trio, await_condition, run_cases
+
+MANUAL = (Path(__file__).resolve().parents[3] / "docs/postgres.md").read_text(encoding="utf-8")
+SERVER = PostgresServer()
+
+
+@contextlib.contextmanager
+def fresh(managers: int = 1, *center_arguments: str) -> Iterator[Trio]:
+    SERVER.run("SET client_min_messages = error; DROP SCHEMA IF EXISTS baton CASCADE")
+    with Trio(managers=managers, center_arguments=center_arguments) as trio:
+        yield trio
+
+
+@contextlib.contextmanager
+def running(trio: Trio, *words: object) -> Iterator[subprocess.Popen[bytes]]:
+    with open(trio.folder / "notes", "a") as notes, subprocess.Popen(
+            trio.command(*words), stdout=subprocess.DEVNULL, stderr=notes) as process:
+        try:
+            yield process
+        finally:
+            process.kill()
+
+
+def await_note(trio: Trio, words: str) -> None:
+    await_condition(lambda: words in (trio.folder / "notes").read_text(), 60, f"the note '{words}'")
+    (trio.folder / "notes").write_text("")
+
+
+def once(trio: Trio, *words: str, code: int = 0, **variables: str) -> str:
+    done = subprocess.run(trio.command("archive", "--once", *words), env={**os.environ, **variables},
+                          capture_output=True, text=True, timeout=120)
+    assert (done.returncode, done.stdout) == (code, ""), done
+    assert "s3cret" not in done.stderr, done
+    return done.stderr
+
+
+def expect(query: str, *rows: tuple[object, ...]) -> None:
+    found = SERVER.rows(query)
+    assert found == list(rows), f"{query}: {str(found)[:2000]}"
+
+
+def await_rows(query: str, *rows: tuple[object, ...]) -> None:
+    await_condition(lambda: SERVER.rows(query) == list(rows), 60, f"{query} gives {rows}")
+
+
+def work(trio: Trio, queue: str, count: int, command: str = "cat", managers: str | None = None) -> list[str]:
+    tasks: list[str] = trio.produce(queue, range(count))
+    trio.consume(queue, count, "-j", 4, "--exec", command, managers=managers)
+    return tasks
+
+
+def a_redriven_task_keeps_its_attempts_and_the_manual_is_true() -> None:
+    with fresh() as trio:
+        name = "Zoë's \"report\"; \\ --"
+        task = trio.baton("produce", "-q", "print", "--name", name, "--type", "pdf", "--priority", 7,
+                          "--max-attempts", 1, stdin='{"pages": 3}\n').strip()
+        trio.consume("print", 1, "--exec", 'echo "reason no paper" > "$BATON_NACK_FILE"; exit 1', code=None)
+        state = f"SELECT state, reason, ended_at IS NOT NULL FROM baton.tasks WHERE task = {task}"
+        once(trio)
+        expect(state, ("dead", "no paper", True))
+        trio.baton("dead", "redrive", task)
+        once(trio)
+        expect(state, ("ready", None, False))
+        trio.consume("print", 1, "--exec", "cat", "--result-type", "application/json")
+        trio.baton("task", "cancel", *trio.produce("print", ["x"]), "--reason", "not needed")
+        once(trio)
+        assert "events written: 0," in once(trio)
+        expect("SELECT queue, type, name, priority, state, reason, created_at IS NOT NULL FROM baton.tasks ORDER BY task",
+               ("print", "pdf", name, 7, "done", None, True), ("print", None, None, 5, "cancelled", "not needed", True))
+        first, second = (event["consumer"] for event in trio.rows("events") if event["cause"] == "granted")
+        expect("SELECT consumer, manager, cause, reason, started_at <= ended_at FROM baton.attempts ORDER BY token",
+               (first, "m1", "attempts_spent", "no paper", True), (second, "m1", "ack", None, True))
+
+        ends, reasons, consumers, pages = re.findall(r"^SELECT[^;]*", MANUAL, re.MULTILINE)
+        expect(ends, ("print", "cancelled", 1), ("print", "done", 1))
+        expect(reasons, ("no paper", 1))
+        assert [row[:2] for row in SERVER.rows(consumers)] == [(second, 1)]
+        expect(pages, (name, "3"))
+        expect("""SELECT table_name, string_agg(column_name, ', ' ORDER BY ordinal_position)
+                  FROM information_schema.columns WHERE table_schema = 'baton' GROUP BY 1 ORDER BY 1""",
+               *sorted(re.findall(r"^\| `baton\.(\w+)` .* `(.*)` \|$", MANUAL, re.MULTILINE)))
+
+
+def results_are_stored_byte_for_byte() -> None:
+    with fresh() as trio:
+        trio.baton("produce", "-q", "odd", "--json-lines", stdin='{"payload": "a\\u0000b", "name": "x\\u0000y"}\n'
+                   '{"payload_base64": "//4="}\n{"payload": "\\\\x41 \\ud83d\\ude00\\r\\n"}\n')
+        trio.consume("odd", 3, "--exec", "cat")
+        trio.baton("task", "cancel", *trio.produce("odd", ["x"]), "--reason", os.fsdecode(b"caf\xe9"))
+        work(trio, "large", 3, "yes | head -c 800000")  # Enough to split a batch.
+        work(trio, "small", 50)
+        once(trio)
+        expect("SELECT name, reason, text, bytes FROM baton.tasks LEFT JOIN baton.results USING (task) "
+               "WHERE queue = 'odd' ORDER BY task", ("x\ufffdy", None, None, "\\x610062"), (None, None, None, "\\xfffe"),
+               (None, None, "\\x41 \U0001f600\r\n", None), (None, "caf\ufffd", None, None))
+        expect("SELECT count(*) FROM baton.results WHERE text = repeat(E'y\\n', 400000)", (3,))
+        expect("SELECT count(*), count(DISTINCT xmin::text) BETWEEN 2 AND 5 FROM baton.results", (56, True))
+
+
+def nothing_is_missed_or_doubled_whatever_is_killed() -> None:
+    with fresh() as trio:
+        once(trio)
+        plain = trio.produce("plain", range(700))
+        trio.consume("plain", 700)
+        # One archiver is killed inside its write, and two more attempt the same write.
+        SERVER.run("""CREATE TABLE baton.go ();
+            CREATE FUNCTION baton.hold() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN
+              WHILE NOT EXISTS (SELECT FROM baton.go) LOOP PERFORM pg_sleep(0.02); END LOOP; RETURN NULL; END $$;
+            CREATE TRIGGER hold BEFORE UPDATE ON baton.feed EXECUTE FUNCTION baton.hold()""")
+        held = "SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'PgSleep'"
+        with running(trio, "archive", "--timeout", "2m"):
+            await_rows(held, (1,))
+        with running(trio, "archive", "--timeout", "2m") as one, running(trio, "archive", "--timeout", "2m") as two:
+            await_rows(held, (3,))
+            expect("SELECT * FROM baton.tasks")
+            SERVER.run("INSERT INTO baton.go DEFAULT VALUES")
+            await_note(trio, "another archiver")
+            SERVER.crash()
+            rounds = [work(trio, "q", 5)]
+            await_note(trio, "still trying")
+            SERVER.start()
+            for daemon in trio.daemons():
+                await_rows("SELECT count(*) FROM baton.results", (5 * len(rounds),))
+                daemon.restart()
+                rounds.append(work(trio, "q", 5))
+            await_rows("SELECT count(*) FROM baton.results", (15,))
+            for archiver in (one, two):
+                archiver.terminate()
+                assert archiver.wait(60) == 143
+        results = [(task, None) for task in plain] + [(task, str(n)) for tasks in rounds for n, task in enumerate(tasks)]
+        expect("SELECT task::text, text FROM baton.tasks LEFT JOIN baton.results USING (task) "
+               "WHERE state = 'done' AND created_at IS NOT NULL ORDER BY 1", *sorted(results))
+        expect("SELECT token FROM baton.attempts WHERE started_at <= ended_at ORDER BY token",
+               *[(int(event["token"]),) for event in trio.rows("events") if event["cause"] == "granted"])
+
+
+def a_silent_connection_is_given_up() -> None:
+    with fresh() as trio:
+        once(trio)
+        with running(trio, "archive", "--timeout", "3s"):
+            await_note(trio, "archiving cluster")
+            [(backend,)] = SERVER.rows("SELECT pid FROM pg_stat_activity WHERE application_name = 'baton archive' "
+                                       "ORDER BY backend_start DESC LIMIT 1")
+            os.kill(backend, signal.SIGSTOP)
+            try:
+                work(trio, "q", 1)
+                await_note(trio, "no answer within the timeout")
+            finally:
+                os.kill(backend, signal.SIGCONT)
+            await_rows("SELECT text FROM baton.results", ("0",))
+
+
+def a_result_that_is_gone_differs_from_none() -> None:
+    with fresh(2) as trio:
+        trio.baton("queue", "set", "short", "--keep", "none")
+        trio.baton("queue", "set", "all", "--keep", "all")
+        [dropped] = work(trio, "short", 1)
+        work(trio, "short", 1, "true")
+        work(trio, "all", 1, "true")
+        assert f"result of task {dropped} in queue short is not kept" in once(trio)
+        expect("SELECT queue FROM baton.tasks WHERE priority = 5", ("all",))
+        [lost] = work(trio, "q", 1, managers=trio.managers[1].address)
+        trio.managers[1].kill()
+        once(trio, "--timeout", "500ms", code=5)
+        remove = trio.command("manager", "remove", "m2")
+        await_condition(lambda: subprocess.run(remove, capture_output=True).returncode == 0, 60, "m2 is removed")
+        once(trio)
+        expect("SELECT task::text, missing FROM baton.results ORDER BY 1", (dropped, "not_kept"), (lost, "lost"))
+
+
+def dropped_events_are_recorded_as_a_gap() -> None:
+    with fresh(1, "--snapshot-log-bytes", "4KiB", "--archive-max", "8KiB") as trio:
+        once(trio)
+        [(cursor,)] = SERVER.rows("SELECT cursor FROM baton.feed")
+
+        def dropped() -> bool:
+            trio.consume("q", len(trio.produce("q", range(50))))
+            return bool(trio.rows("audit", "status")[0]["archive_first"] > float(cursor))
+
+        await_condition(dropped, 60, "the center drops events")
+        trio.center.restart()  # It still had them in memory.
+        [task] = trio.produce("q", ["x"])
+        trio.queue("q")
+        assert f"the events between {cursor} and ledger entry" in once(trio)
+        expect("SELECT after_cursor FROM baton.gaps ORDER BY before_entry LIMIT 1", (cursor,))
+        expect(f"SELECT state FROM baton.tasks WHERE task = {task}", ("ready",))
+
+
+def agents_are_recorded() -> None:
+    with fresh() as trio, running(trio, "agent", "--name", "w1", "--slots", 2, "--label", "zone=eu", "--allow", "shell",
+                                  "--work-dir", trio.folder / "work") as agent:
+        trio.baton("produce", "-q", "default", "--type", "SHELL", "--wait", "60s", stdin="true\n")
+        trio.baton("agent", "overload", "w1")
+        once(trio)
+        expect("SELECT agent, state, slots, labels FROM baton.agents", ("w1", "overloaded", 2, ["zone=eu"]))
+        expect("SELECT consumer, cause FROM baton.attempts", ("w1", "ack"))
+        trio.baton("agent", "recover", "w1")
+        agent.terminate()
+        agent.wait(60)
+        with running(trio, "archive"):
+            await_rows("SELECT state FROM baton.agents", ("down",))
+        expect("SELECT cause FROM baton.agent_events WHERE cause <> 'draining' ORDER BY entry, n",
+               ("up",), ("overloaded",), ("recovered",), ("down",))
+
+
+def mistakes_are_explained_without_the_password() -> None:
+    with fresh() as trio:
+        SERVER.run("CREATE USER ann PASSWORD 's3cret'")
+        url = SERVER.url("ann:s3cret")
+        assert "permission denied" in once(trio, "--postgres", url, code=7)
+        once(trio)
+        SERVER.run("GRANT USAGE ON SCHEMA baton TO ann; GRANT SELECT, INSERT, UPDATE ON ALL TABLES IN SCHEMA baton TO ann")
+        once(trio, "-v", BATON_POSTGRES=f" {url}\r\n")
+        assert "authentication failed" in once(trio, "--postgres", SERVER.url("ann:s3cret2"), code=5)
+        assert "No such file" in once(trio, "--postgres", url + "/none", code=5)
+        for wrong in (SERVER.url("ann:a@s3cret"), SERVER.url("ann:1/s3cret"), SERVER.url("ann:s3cret%"), url[1:],
+                      url.replace("@", ""), f"host={SERVER.folder};password=s3cret"):
+            assert "malformed" in once(trio, "--postgres", wrong, code=2)
+        once(trio, url, code=2)
+        assert "did you mean '--postgres'" in once(trio, f"--postgress={url}", code=2)
+        assert "BATON_POSTGRES" in once(trio, code=2, BATON_POSTGRES="")
+        SERVER.run("CREATE DATABASE old ENCODING LATIN1 TEMPLATE template0")
+        assert "UTF8 is needed" in once(trio, "--postgres", SERVER.url(database="old"), code=1)
+
+        (trio.folder / "libpq.so.5").touch()
+        assert "install the package libpq5" in once(trio, code=1, LD_LIBRARY_PATH=str(trio.folder))
+        assert b"libpq" not in subprocess.check_output(["ldd", BIN / "baton"])
+    with Trio(managers=1) as other:
+        assert "belongs to cluster" in once(other, code=4)
+        other.managers[0].kill()
+        assert "is the cluster running?" in once(other, "--timeout", "200ms", code=5)
+
+
+if __name__ == "__main__":
+    for variable in [name for name in os.environ if name.startswith("PG")]:
+        del os.environ[variable]
+    os.environ["BATON_POSTGRES"] = SERVER.url()
+    with contextlib.closing(SERVER):
+        SERVER.create()
+        SERVER.start()
+        run_cases([a_redriven_task_keeps_its_attempts_and_the_manual_is_true, results_are_stored_byte_for_byte,
+                   nothing_is_missed_or_doubled_whatever_is_killed, a_silent_connection_is_given_up,
+                   a_result_that_is_gone_differs_from_none, dropped_events_are_recorded_as_a_gap, agents_are_recorded,
+                   mistakes_are_explained_without_the_password])

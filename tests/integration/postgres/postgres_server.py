@@ -1,0 +1,60 @@
+#!/usr/bin/python3
+"""A PostgreSQL server for one test, in a temporary folder. It listens only on a socket in that folder."""
+import json
+import os
+import pwd
+import shutil
+import signal
+import subprocess
+import tempfile
+from pathlib import Path
+from typing import Any
+
+from trio import await_condition
+
+PROGRAMS = max((path.parent for path in Path("/usr/lib/postgresql").glob("*/bin/initdb")), default=Path("/usr/bin"))
+
+
+class PostgresServer:
+    """The user `admin` needs no password; all others do."""
+
+    def __init__(self) -> None:
+        # Not in TMPDIR, which may be closed to other users or too long for a socket's name.
+        self.folder = Path(tempfile.mkdtemp(prefix="baton-postgres-", dir="/tmp"))
+        self.process: subprocess.Popen[bytes] | None = None
+        self.as_owner: dict[str, Any] = {"cwd": self.folder, "env": {"LC_ALL": "C", "TZ": "UTC"}}
+        if os.getuid() == 0:  # PostgreSQL refuses to run as root.
+            nobody = pwd.getpwnam("nobody")
+            os.chown(self.folder, nobody.pw_uid, nobody.pw_gid)
+            self.as_owner.update(user=nobody.pw_uid, group=nobody.pw_gid, extra_groups=[])
+
+    def create(self) -> None:
+        subprocess.run([PROGRAMS / "initdb", "--no-sync", "-A", "trust", "-U", "admin", "-E", "UTF8", "data"],
+                       check=True, stdout=subprocess.DEVNULL, **self.as_owner)
+        (self.folder / "data/pg_hba.conf").write_text("local all admin trust\nlocal all all scram-sha-256\n")
+
+    def start(self) -> None:
+        self.process = subprocess.Popen(
+            [PROGRAMS / "postgres", "-D", "data", "-k", self.folder, "--listen_addresses=", "--fsync=off",
+             "--shared_buffers=16MB", "--log_min_messages=fatal"], **self.as_owner)
+        ready = [str(PROGRAMS / "pg_isready"), "-q", "-d", self.url()]
+        await_condition(lambda: subprocess.call(ready) == 0, 60, "PostgreSQL is ready")
+
+    def crash(self) -> None:
+        if self.process:
+            self.process.send_signal(signal.SIGQUIT)
+            self.process.wait(60)
+
+    def close(self) -> None:
+        self.crash()
+        shutil.rmtree(self.folder)
+
+    def url(self, user: str = "admin", database: str = "postgres") -> str:
+        return f"postgresql://{user}@/{database}?host={self.folder}"
+
+    def run(self, sql: str) -> str:
+        return subprocess.check_output([PROGRAMS / "psql", "-XqAt", "-c", sql, self.url()], encoding="utf-8", timeout=60)
+
+    def rows(self, query: str) -> list[tuple[Any, ...]]:
+        lines = self.run(f"SELECT row_to_json(q) FROM ({query}) q").split("\n")[:-1]
+        return [tuple(json.loads(line).values()) for line in lines]
