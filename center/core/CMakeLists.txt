@@ -1,5 +1,6 @@
 # The ledger: values in, values out. No input, output, clock, thread or log.
 add_library(baton_center_core STATIC
+  agents.cc
   apply_act.cc
   apply_created.cc
   apply_members.cc
@@ -11,6 +12,7 @@ add_library(baton_center_core STATIC
   claimed.cc
   effects.cc
   explain.cc
+  explain_routing.cc
   family.cc
   family_notices.cc
   finished_rows.cc
@@ -22,11 +24,18 @@ add_library(baton_center_core STATIC
   ledger.cc
   ledger_consumers.cc
   ledger_lists.cc
+  ledger_logs.cc
   ledger_names.cc
   ledger_newest.cc
   ledger_views.cc
+  line_choice.cc
   line_table.cc
+  log_table.cc
   member_table.cc
+  migration_records.cc
+  migrations.cc
+  needs_index.cc
+  needs_table.cc
   offers.cc
   operation_outcomes.cc
   presence.cc
@@ -34,17 +43,21 @@ add_library(baton_center_core STATIC
   queue_creation.cc
   queue_removal.cc
   queue_table.cc
+  routing.cc
   series.cc
   series_jobs.cc
   session_table.cc
+  snapshot_agents.cc
   snapshot_link.cc
   snapshot_read.cc
   snapshot_write.cc
+  task_choice.cc
   task_claims.cc
   task_creation.cc
   task_ends.cc
   task_facts.cc
   task_keys.cc
+  task_logs.cc
   task_moves.cc
   task_pages.cc
   task_records.cc

@@ -6,10 +6,13 @@
 #include "center/core/apply_sessions.h"
 #include "center/core/history.h"
 #include "center/core/leases.h"
+#include "center/core/migrations.h"
 #include "center/core/task_claims.h"
+#include "center/core/task_logs.h"
 #include "center/core/task_moves.h"
 #include "center/core/task_records.h"
 #include "center/core/transition.h"
+#include "common/base/log_chunk.h"
 
 namespace baton::center {
 namespace {
@@ -70,7 +73,8 @@ void nack(Work& work, std::uint32_t slot, const Operation& operation) {
 // Stores progress and a checkpoint, each replacing the previous one.
 void save(Work& work, std::uint32_t slot, const Operation& operation) {
   Tables& tables = work.tables;
-  const TaskRow& row = tables.rows[slot];
+  TaskRow& row = tables.rows.edit(slot);
+  if (row.last_end == LastEnd::kAgentLost) row.last_end = LastEnd::kOther;
   if (operation.percent || !operation.progress.empty()) {
     Progress& progress = tables.progress[row.task];
     if (operation.percent) progress.percent = std::min(*operation.percent, 100U);
@@ -85,6 +89,14 @@ void save(Work& work, std::uint32_t slot, const Operation& operation) {
   transition(work, row.task, TaskState::kClaimed, Cause::kSaved);
 }
 
+void take_output(Work& work, std::uint32_t slot, const Operation& operation) {
+  NewOutput output = add_output(work, slot, operation);
+  if (output.length == 0) return;
+  transition(work, operation.task, TaskState::kClaimed, Cause::kOutput);
+  output.transition = work.effects.transitions.size() - 1;
+  work.effects.outputs.push_back(output);
+}
+
 Verdict execute_on_claim(Work& work, std::uint32_t slot, const Operation& operation) {
   switch (operation.kind) {
     case OperationKind::kAck:
@@ -97,6 +109,9 @@ Verdict execute_on_claim(Work& work, std::uint32_t slot, const Operation& operat
       requeue(work, slot, Cause::kReleased,
               operation.started ? Attempt::kCounts : Attempt::kTakenBack);
       return Verdict::kOk;
+    case OperationKind::kHandOver:
+      hand_over(work, slot);
+      return Verdict::kOk;
     case OperationKind::kRenew:
       if (!work.since(Rules::k3)) break;
       start_claim(work, slot);
@@ -105,6 +120,11 @@ Verdict execute_on_claim(Work& work, std::uint32_t slot, const Operation& operat
     case OperationKind::kSave:
       start_claim(work, slot);
       save(work, slot, operation);
+      return Verdict::kOk;
+    case OperationKind::kOutput:
+      if (!work.since(Rules::k4) || !operation.result) break;
+      if (!is_log_range(operation.log_offset, operation.log_length)) break;
+      take_output(work, slot, operation);
       return Verdict::kOk;
     case OperationKind::kExtend:
       if (!validate_lease(operation.lease).ok()) return Verdict::kBadLease;

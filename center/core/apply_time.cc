@@ -2,7 +2,9 @@
 
 #include <algorithm>
 #include <limits>
+#include <optional>
 
+#include "center/core/agents.h"
 #include "center/core/apply_members.h"
 #include "center/core/apply_queues.h"
 #include "center/core/apply_sessions.h"
@@ -13,6 +15,7 @@
 #include "center/core/queue_removal.h"
 #include "center/core/series_jobs.h"
 #include "center/core/task_claims.h"
+#include "center/core/task_logs.h"
 #include "center/core/task_moves.h"
 #include "center/core/transition.h"
 
@@ -71,6 +74,7 @@ void end_waiting(Work& work) {
 // Runs all due deadlines and unfinished jobs, within the budget.
 void do_due(Work& work) {
   Tables& tables = work.tables;
+  expire_agents(work);
   while (lease_is_due(tables) && work.spend()) expire_claim(work, tables.lease_ends.top().id);
   while (backoff_is_due(tables) && work.spend())
     requeue(work, tables.backoff_ends.top().id, Cause::kBackoffOver);
@@ -80,6 +84,7 @@ void do_due(Work& work) {
   while (waiting_is_over(tables) && work.spend()) end_waiting(work);
   forget_aged(work);
   continue_forgetting(work);
+  trim_logs(work);
   while (work.budget > 0 && drop_idle_session(work)) work.spend();
   const auto shards = static_cast<std::uint32_t>(tables.members.shards().size());
   while (work.budget > 0 && tables.producers.drop_idle(work.now_ms(), work.index(), shards))
@@ -164,10 +169,12 @@ bool has_work_left(const Tables& tables) {
   const std::int64_t now = tables.counters.lease_ms;
   const DeadlineHeap& idle = tables.sessions.idle();
   const std::int64_t producers = tables.producers.next_idle_ms();
+  const std::optional<std::int64_t> agents = next_agent_deadline(tables);
   return !tables.jobs.empty() || lease_is_due(tables) || backoff_is_due(tables) ||
-         finished_row_is_due(tables) || not_before_is_due(tables) || delay_is_due(tables) ||
-         waiting_is_over(tables) || (!idle.empty() && idle.top().deadline <= now) ||
-         (producers != 0 && producers <= now);
+         finished_row_is_due(tables) || log_trim_is_due(tables) || not_before_is_due(tables) ||
+         delay_is_due(tables) || waiting_is_over(tables) ||
+         (!idle.empty() && idle.top().deadline <= now) || (producers != 0 && producers <= now) ||
+         (agents && *agents <= now);
 }
 
 namespace {
@@ -187,7 +194,9 @@ std::int64_t next_lease_ms(const Tables& tables) {
   if (!tables.sessions.idle().empty()) wait_for(tables.sessions.idle().top().deadline);
   if (const std::int64_t at = tables.producers.next_idle_ms(); at != 0) wait_for(at);
   if (const auto at = tables.bars.next_ms()) wait_for(*at);
+  if (const auto at = next_agent_deadline(tables)) wait_for(*at);
   if (!tables.waiting_ends.empty()) wait_for(tables.waiting_ends.begin()->first.first);
+  if (const auto trim = tables.logs.next_trim()) wait_for(trim->first);
   if (!tables.kept_ends.empty()) wait_for(tables.kept_ends.begin()->first);
   const bool rated = std::any_of(tables.rated_queues.begin(), tables.rated_queues.end(),
                                  [&](QueueId id) { return waits_for_rate(tables, id); });

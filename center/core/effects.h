@@ -110,9 +110,13 @@ enum class Cause : std::uint8_t {
   kChildrenDone = 33,
   kChildFailed = 34,
   kParentAcked = 35,
-  kParentGone = 36,  // void: the claim that spawned it ended without an ack
-  kSaved = 37,       // no change: a checkpoint was saved
-  kStarted = 38,     // no change: its holder has reported that the work began
+  kParentGone = 36,       // void: the claim that spawned it ended without an ack
+  kSaved = 37,            // no change: a checkpoint was saved
+  kStarted = 38,          // no change: its holder has reported that the work began
+  kMigrationAsked = 39,   // no change: its holder was asked to hand it over
+  kMigrated = 40,         // its holder has handed it over
+  kMigrationForced = 41,  // an operator migrated it without waiting for its holder
+  kOutput = 42,           // no change: a chunk was added to its log
 };
 std::string_view to_string(Cause cause);
 
@@ -129,7 +133,8 @@ struct Transition {
   // See Ledger::queue_name(). Unset if the task is void from the start or already forgotten. Before
   // Rules::k3 it is also unset if the tasks belong to several queues.
   QueueId queue{};
-  std::uint32_t type = 0;  // see Effects::type_of(); 0 means no type
+  std::uint32_t type = 0;        // see Effects::type_of(); 0 means no type
+  bool from_checkpoint = false;  // a grant that carries a checkpoint, since Rules::k4
 
   // Returns true if `next` is the same step for the directly following tasks, ignoring queue and
   // type.
@@ -139,17 +144,37 @@ struct Transition {
   }
 };
 
-// A consumer, manager or center went up or down. A center only goes up, because stopping writes no
-// entry.
+enum class AgentNews : std::uint8_t {
+  kUpOrDown = 0,
+  kOverloaded = 1,
+  kDraining = 2,
+  kRecovered = 3,
+  kHeartbeat = 4,
+};
+
+// A consumer, manager, center or agent went up or down, or there is other news of an agent. A center
+// only goes up, because stopping writes no entry.
 struct Presence {
-  enum class Who : std::uint8_t { kConsumer = 1, kManager = 2, kCenter = 3 };
+  enum class Who : std::uint8_t { kConsumer = 1, kManager = 2, kCenter = 3, kAgent = 4 };
   Who who = Who::kConsumer;
   bool up = false;
-  SessionId session{};     // consumers only
+  SessionId session{};     // consumers and agents only
   std::string consumer{};  // the consumer's name
   std::string manager{};   // the manager, or where the consumer is or was attached
+  AgentNews news = AgentNews::kUpOrDown;
+  AgentLoad load{};  // heartbeats only
 
   friend bool operator==(const Presence&, const Presence&) = default;
+};
+// Returns the cause that the feed shows, such as "up" or "overloaded".
+std::string_view cause_of(const Presence& presence);
+
+// Asks an agent for a heartbeat now, because its orders have changed.
+struct Wake {
+  SessionId session;
+  Incarnation manager;
+
+  friend bool operator==(const Wake&, const Wake&) = default;
 };
 
 struct BatchEffects {
@@ -157,6 +182,14 @@ struct BatchEffects {
   // `outcomes` is then empty.
   Status status;
   std::vector<Outcome> outcomes;  // one per command, in order
+};
+
+// The text that a transition with Cause::kOutput added to its claim's log.
+struct NewOutput {
+  std::uint64_t transition = 0;  // its index in the entry
+  std::uint64_t offset = 0;
+  std::uint32_t length = 0;
+  friend bool operator==(const NewOutput&, const NewOutput&) = default;
 };
 
 struct Effects {
@@ -173,6 +206,10 @@ struct Effects {
   std::vector<Presence> presence{};  // in order
   std::vector<Millis> waited{};      // time from storing to grant, for each first attempt
   std::vector<Millis> ran{};         // duration of each attempt that ended and counts
+
+  std::vector<Wake> wakes{};
+
+  std::vector<NewOutput> outputs{};  // in order
 
   [[nodiscard]] std::string_view type_of(const Transition& transition) const {
     return transition.type == 0 ? std::string_view() : types[transition.type - 1];

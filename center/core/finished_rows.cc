@@ -20,7 +20,7 @@ std::uint64_t finished_bytes(const Tables& tables, std::uint32_t slot) {
   const TaskRow& row = tables.rows[slot];
   const TaskPages& pages = tables.members.shard(row.task.shard()).tasks;
   const std::uint64_t payload = row.keeps_payload ? pages.payload_bytes(row.task.offset()) : 0;
-  return payload + row.result_bytes;
+  return payload + row.result_bytes + tables.logs.kept_bytes(row.task);
 }
 
 bool keeps_row(const QueueSettings& settings, Cause cause, bool has_result) {

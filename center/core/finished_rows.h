@@ -8,10 +8,10 @@
 
 namespace baton::center {
 
-// Returns true if a task that finished for this cause keeps its row.
+// Returns true if a task that finished for this cause keeps its row. A log counts as a result.
 bool keeps_row(const QueueSettings& settings, Cause cause, bool has_result);
 
-// Returns the bytes that the row keeps alive on managers: the result, and the payload if it is
+// Returns the bytes that the row keeps alive on managers: the result, the log, and the payload if it is
 // kept.
 std::uint64_t finished_bytes(const Tables& tables, std::uint32_t row);
 

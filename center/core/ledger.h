@@ -58,6 +58,7 @@ class Ledger {
 
   // ---- queries (types in views.h); a list returns at most `limit` items ----
   [[nodiscard]] Result<TaskView> find(TaskId task) const;
+  [[nodiscard]] LogView locate_log(const LogRequest& request) const;
   [[nodiscard]] TaskPage list_tasks(std::string_view queue, TaskState state,
                                     const TaskFilter& filter, std::string_view cursor,
                                     std::size_t limit) const;
@@ -70,6 +71,9 @@ class Ledger {
   // Lists consumers by session id. Pages and errors are as for list_newest().
   [[nodiscard]] Result<ConsumerPage> list_consumers(std::string_view cursor,
                                                     std::size_t limit) const;
+  // Lists agents by name, also offline ones. If `name` is not empty, lists only that one.
+  [[nodiscard]] ConsumerPage list_agents(std::string_view name, std::string_view cursor,
+                                         std::size_t limit) const;
   [[nodiscard]] QueuePage list_queues(std::string_view prefix, std::string_view cursor,
                                       std::size_t limit) const;
   // Fails with not_found unless the queue has had tasks, has waiting lines or was configured.
@@ -88,7 +92,8 @@ class Ledger {
   [[nodiscard]] LedgerTotals totals() const;
   [[nodiscard]] StuckTotals stuck_totals() const;
   [[nodiscard]] OutcomeTotals outcome_totals() const;
-  [[nodiscard]] ConsumerTotals consumer_totals() const;  // scans all sessions
+  [[nodiscard]] ConsumerTotals consumer_totals() const;              // scans all sessions
+  [[nodiscard]] std::uint64_t count_agents(AgentState state) const;  // scans all agents
   [[nodiscard]] LedgerTimes times() const;
   // Returns the wall time of the last entry, extrapolated from the last tick; 0 before any tick.
   [[nodiscard]] WallTime entry_time() const;
@@ -106,7 +111,7 @@ class Ledger {
   // reconnected and may have missed grants.
   [[nodiscard]] SessionView resync(SessionId session, ConnEpoch conn_epoch, Incarnation manager,
                                    GrantNumber last_number) const;
-  // Decides whether a manager must keep a result or checkpoint record.
+  // Decides whether a manager must keep a result, a checkpoint or a chunk of a log.
   [[nodiscard]] SettleVerdict settle(TaskId task, Token token, RecordKind kind, ShardId shard,
                                      Lsn lsn) const;
   // Returns the offsets in [from, to) whose payloads are still needed. The caller must also keep

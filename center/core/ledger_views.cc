@@ -4,6 +4,7 @@
 
 #include "center/core/ledger.h"
 #include "center/core/tables.h"
+#include "center/core/task_logs.h"
 #include "center/core/task_view.h"
 
 namespace baton::center {
@@ -124,12 +125,13 @@ SessionView Ledger::resync(SessionId id, ConnEpoch conn_epoch, Incarnation manag
 SettleVerdict Ledger::settle(TaskId task, Token token, RecordKind kind, ShardId shard,
                              Lsn lsn) const {
   // Keep records of an unknown kind, which a newer version may have written.
-  if (kind != RecordKind::kResult && kind != RecordKind::kCheckpoint) return SettleVerdict::kKeep;
+  if (kind < RecordKind::kResult || kind > RecordKind::kOutput) return SettleVerdict::kKeep;
   const Tables& tables = *tables_;
   // This token has not been issued yet, so the manager must keep the record and ask again.
   if (token > tables.counters.newest_token()) return SettleVerdict::kOpen;
   const Shard* of_task = task.valid() ? tables.members.find_shard(task.shard()) : nullptr;
   if (of_task == nullptr || task.offset() >= of_task->created_hi()) return SettleVerdict::kOpen;
+  if (kind == RecordKind::kOutput) return settle_output(tables, task, token, shard, lsn);
   const TaskValue value = of_task->tasks.get(task.offset());
   if (kind == RecordKind::kCheckpoint) {
     const Checkpoint* saved = tables.checkpoints.find(task);

@@ -20,7 +20,7 @@
 namespace baton::center {
 
 inline constexpr std::uint32_t kSnapshotMagic = 0x4e534c42;  // "BLSN"
-inline constexpr std::uint16_t kSnapshotVersion = 4;
+inline constexpr std::uint16_t kSnapshotVersion = 5;
 inline constexpr std::uint16_t kSnapshotVersionMin = 1;
 
 enum class SnapshotSection : std::uint16_t {
@@ -52,11 +52,15 @@ enum class SnapshotSection : std::uint16_t {
   kTitles = 26,
   kTitleRuns = 27,
   kOrigins = 28,
+  kAgents = 29,
+  kMigrations = 30,
+  kLogs = 36,
 };
 
 constexpr std::uint16_t snapshot_version_of(Rules rules) {
   if (rules == Rules::k1) return 2;
-  return rules == Rules::k2 ? 3 : kSnapshotVersion;
+  if (rules == Rules::k2) return 3;
+  return rules == Rules::k3 ? 4 : kSnapshotVersion;
 }
 
 // Fails with data_loss, naming the first damaged page or the inconsistency.

@@ -92,10 +92,12 @@ void fields(Archive& ar, TaskPageItem& item, TaskPages::Page& page) {
 
 template <class Archive>
 void fields(Archive& ar, QueueSettings& settings) {
-  constexpr int kOfVersion2 = 29;  // newer settings come after these
+  // Newer settings come last, so an older version stores the first so many.
+  int stored = 29;
+  if (ar.since(3)) stored = 32;
   int number = 0;
   for_each_setting([&](const char*, auto setting, auto) {
-    if (number++ < kOfVersion2 || ar.since(3)) ar(settings.*setting);
+    if (number++ < stored || ar.since(5)) ar(settings.*setting);
   });
 }
 
@@ -199,6 +201,17 @@ void fields(Archive& ar, TaskId& task, Checkpoint& saved) {
 }
 
 template <class Archive>
+void fields(Archive& ar, TaskId& task, TaskLog& log) {
+  ar(task), ar(log.trim_at_ms), ar(log.forgotten);
+  ar.list(log.attempts, [](Archive& a, AttemptLog& l) {
+    a(l.token), a(l.attempt), a(l.limit), a(l.end), a(l.last_shard), a(l.last_lsn);
+    a.list(l.chunks, [](Archive& b, ChunkPlace& c) {
+      b(c.offset), b(c.length), b(c.shard), b(c.lsn), b(c.added_ms);
+    });
+  });
+}
+
+template <class Archive>
 void fields(Archive& ar, TaskId& task, Progress& progress) {
   ar(task), ar(progress.percent), ar(progress.text);
 }
@@ -213,6 +226,7 @@ void fields(Archive& ar, std::uint32_t& slot, TaskRow& r) {
   if (!ar.since(2)) return;
   ar(r.options), ar(r.order_key), ar(r.fair_key), ar(r.acked), ar(r.keeps_payload), ar(r.place);
   if (ar.since(4)) ar(r.claimed_real_ms), ar(r.started);
+  if (ar.since(5)) ar(r.last_end);
 }
 
 template <class Archive>
@@ -221,8 +235,9 @@ void fields(Archive& ar, TaskId& task, Origin& origin) {
 }
 
 template <class Archive>
-void fields(Archive& ar, std::uint32_t& number, Title& title) {
+void fields(Archive& ar, std::uint32_t& number, Title& title, std::vector<std::string>& labels) {
   ar(number), ar(title.type), ar(title.name);
+  if (ar.since(5)) ar.list(labels, [](auto& a, std::string& label) { a(label); });
 }
 
 // The titles of one page. Entries for finished or future tasks are meaningless.
@@ -254,6 +269,7 @@ void fields(Archive& ar, SessionItem& item, Session& s) {
   if (ar.since(2)) ar(s.served_count);
   if (!ar.since(4)) return;
   ar(s.bearer), ar(s.connected), ar(s.consumes), ar(s.present), ar(s.listed_until_ms);
+  if (ar.since(5)) ar(s.of_agent), ar(s.window);
 }
 
 template <class Archive>

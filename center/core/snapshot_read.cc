@@ -4,8 +4,10 @@
 #include <utility>
 
 #include "center/core/snapshot.h"
+#include "center/core/snapshot_agents.h"
 #include "center/core/snapshot_fields.h"
 #include "center/core/snapshot_link.h"
+#include "center/core/task_logs.h"
 #include "common/base/crc32c.h"
 
 namespace baton::center {
@@ -102,6 +104,12 @@ class SnapshotLoader {
         return read_title_runs(ar);
       case SnapshotSection::kOrigins:
         return read_into(ar, t_.origins);
+      case SnapshotSection::kAgents:
+        return read_agent(ar, t_);
+      case SnapshotSection::kMigrations:
+        return read_migration(ar, t_);
+      case SnapshotSection::kLogs:
+        return read_log(ar);
       case SnapshotSection::kEnd:
         return ar(pages_said_), true;
     }
@@ -190,8 +198,9 @@ class SnapshotLoader {
   bool read_title(SnapshotReader& ar) {
     std::uint32_t number = 0;
     Title title;
-    fields(ar, number, title);
-    return ar.ok() && t_.titles.restore(number, std::move(title));
+    std::vector<std::string> labels;
+    fields(ar, number, title, labels);
+    return ar.ok() && t_.titles.restore(number, std::move(title), labels);
   }
 
   bool read_title_runs(SnapshotReader& ar) {
@@ -298,6 +307,18 @@ class SnapshotLoader {
     fields(ar, task, value);
     if (!ar.ok() || map.find(task) != nullptr) return false;
     map.insert(task, std::move(value));
+    return true;
+  }
+
+  bool read_log(SnapshotReader& ar) {
+    TaskId task;
+    TaskLog log;
+    fields(ar, task, log);
+    const Shard* shard = task.valid() ? t_.members.find_shard(task.shard()) : nullptr;
+    if (!ar.ok() || shard == nullptr || task.offset() >= shard->created_hi()) return false;
+    if (log.attempts.empty() || log.attempts.size() > kLogAttemptsMax) return false;
+    if (t_.logs.find(task) != nullptr) return false;
+    t_.logs.put(task, std::move(log));
     return true;
   }
 

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "center/core/snapshot.h"
+#include "center/core/snapshot_agents.h"
 #include "center/core/snapshot_fields.h"
 #include "common/base/crc32c.h"
 
@@ -67,6 +68,7 @@ class LedgerSnapshot::Pages {
     add_members();
     add_tasks();
     add_sessions();
+    add_agents();
     add_producers();
     add_wishes();
     add_families();
@@ -148,7 +150,8 @@ class LedgerSnapshot::Pages {
           auto number = static_cast<std::uint32_t>(i + 1);
           if (!t_.titles.exists(number)) return false;
           Title title = t_.titles[number];
-          fields(ar, number, title);
+          std::vector<std::string> labels = t_.titles.needs()[title.needs].labels;
+          fields(ar, number, title, labels);
           return true;
         });
     add_pages(SnapshotSection::kTitleRuns, write_title_runs);
@@ -250,6 +253,18 @@ class LedgerSnapshot::Pages {
          }});
   }
 
+  void add_agents() {
+    auto next = [this, at = t_.agents.by_name().begin()](SnapshotWriter& ar) mutable {
+      if (at.done()) return false;
+      Agent agent = t_.agents[at->second];
+      fields(ar, agent);
+      ++at;
+      return true;
+    };
+    sections_.push_back({SnapshotSection::kAgents, next});
+    add_map(SnapshotSection::kMigrations, t_.migrations);
+  }
+
   void add_producers() {
     sections_.push_back({SnapshotSection::kProducers,
                          [at = t_.producers.all().begin()](SnapshotWriter& ar) mutable {
@@ -347,6 +362,7 @@ class LedgerSnapshot::Pages {
     add_map(SnapshotSection::kCheckpoints, t_.checkpoints);
     add_map(SnapshotSection::kProgress, t_.progress);
     add_map(SnapshotSection::kOrigins, t_.origins);
+    add_map(SnapshotSection::kLogs, t_.logs.all());
     sections_.push_back(
         {SnapshotSection::kLent, [this, at = t_.lent.all().begin()](SnapshotWriter& ar) mutable {
            if (at == t_.lent.all().end()) return false;

@@ -7,6 +7,7 @@
 #include <string>
 #include <utility>
 
+#include "center/core/agent_table.h"
 #include "center/core/bar_table.h"
 #include "center/core/completion_ring.h"
 #include "center/core/family_table.h"
@@ -15,6 +16,7 @@
 #include "center/core/key_table.h"
 #include "center/core/lent_table.h"
 #include "center/core/line_table.h"
+#include "center/core/log_table.h"
 #include "center/core/member_table.h"
 #include "center/core/options_table.h"
 #include "center/core/order_table.h"
@@ -99,6 +101,7 @@ struct Tables {
   QueueTable queues;
   RowTable rows;
   SessionTable sessions;
+  AgentTable agents;
   LineTable lines;
   ProducerTable producers;
   CompletionRing completions;
@@ -117,6 +120,9 @@ struct Tables {
   LentTable lent;
   PagedMap<TaskId, Checkpoint> checkpoints;
   PagedMap<TaskId, Progress> progress;
+  LogTable logs;
+  PagedMap<TaskId, Migration> migrations;
+  Deadlines reservation_ends;  // lease time; see Migration::reserved_until_ms
   TitleTable titles;
   PagedMap<TaskId, Origin> origins;  // for finished rows that have an origin
   // Delayed tasks without a row. `not_before` is in calendar time and `delays` in real time.
@@ -136,7 +142,8 @@ struct Tables {
            fair_keys.memory_bytes() + keys.memory_bytes() + families.memory_bytes() +
            checkpoints.memory_bytes() + progress.memory_bytes() + not_before.memory_bytes() +
            delays.memory_bytes() + waiting_ends.memory_bytes() + titles.memory_bytes() +
-           origins.memory_bytes();
+           origins.memory_bytes() + logs.memory_bytes() + agents.memory_bytes() +
+           migrations.memory_bytes();
   }
 };
 

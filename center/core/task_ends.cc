@@ -52,7 +52,8 @@ void keep_finished_row(Work& work, std::uint32_t slot, TaskState state, const Re
 void end_for_good(Work& work, TaskId task, const TaskFacts& facts, TaskState state, Cause cause,
                   const ResultPlace& result) {
   forget_life(work.tables, task);
-  if (keeps_row(work.tables.queues[facts.queue].settings, cause, static_cast<bool>(result)))
+  const bool has_result = result || work.tables.logs.kept_bytes(task) > 0;
+  if (keeps_row(work.tables.queues[facts.queue].settings, cause, has_result))
     return keep_finished_row(work, make_row(work, task, facts), state, result);
   forget_task(work, task, facts.row, state);
   forget_options(work, facts);

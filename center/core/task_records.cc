@@ -2,6 +2,8 @@
 
 #include <string>
 
+#include "center/core/task_logs.h"
+
 namespace baton::center {
 
 std::uint32_t make_row(Work& work, TaskId task, const TaskFacts& facts) {
@@ -60,6 +62,7 @@ void forget_task(Work& work, TaskId task, std::uint32_t row, TaskState state) {
   Tables& tables = work.tables;
   // A forgotten task looks done, so its idempotency key has to remember the cancellation.
   if (state == TaskState::kCancelled && work.since(Rules::k2)) tables.keys.forget_cancelled(task);
+  forget_log(work, task);
   forget_reason(tables, task);
   if (!tables.titles.empty())
     tables.titles.release(tables.members.shard(task.shard()).tasks.title(task.offset()));

@@ -26,6 +26,9 @@ void add_row(const Tables& tables, const TaskRow& row, TaskView& view) {
     view.lease_left = Millis(std::max<std::int64_t>(0, left));
     view.started = row.started;
   }
+  const bool goes_on = row.state == TaskState::kReady || row.state == TaskState::kClaimed;
+  // A redrive resets the expiries.
+  view.recovering = goes_on && row.last_end == LastEnd::kAgentLost && row.expiries > 0;
   if (row.state == TaskState::kDelayed)
     view.ready_in = left_until(row.deadline_ms, tables.counters.real_ms);
   if (row.state == TaskState::kDone || row.acked) view.result = row.result();
@@ -52,11 +55,17 @@ void add_options(const Tables& tables, const TaskFacts& facts, TaskView& view) {
 }
 
 void add_sides(const Tables& tables, TaskId task, TaskView& view) {
+  view.log_bytes = tables.logs.kept_bytes(task);
   if (const Checkpoint* saved = tables.checkpoints.find(task); saved != nullptr)
     view.checkpoint_bytes = saved->place.bytes;
   if (const Progress* progress = tables.progress.find(task); progress != nullptr) {
     view.percent = progress->percent;
     view.progress = progress->text;
+  }
+  if (const Migration* open = tables.migrations.find(task); open != nullptr) {
+    view.migrating = true;
+    const std::uint32_t target = tables.agents.find(open->target);
+    if (target != kNoSlot && tables.agents[target].takes_tasks()) view.migrating_to = open->target;
   }
   if (const Family* family = tables.families.families.find(task); family != nullptr) {
     view.children_open = family->open + family->pending;
@@ -128,6 +137,7 @@ TaskView task_view(const Tables& tables, TaskId task) {
   const Title& title = title_of(tables, task);
   view.type = title.type;
   view.name = title.name;
+  view.labels = tables.titles.needs()[title.needs].labels;
   const Origin origin = origin_of(tables, task, facts);
   view.parent = origin.parent;
   view.retry_of = origin.retry_of;

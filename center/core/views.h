@@ -11,6 +11,7 @@
 #include "center/core/command.h"
 #include "center/core/effects.h"
 #include "common/base/list_values.h"
+#include "common/base/log_values.h"
 
 namespace baton::center {
 
@@ -29,6 +30,12 @@ struct TaskView : client::TaskInfo {
     ready_in = std::max(Millis(0), ready_in - later);
     return std::move(*this);
   }
+};
+
+// A page of a log without its text. The service fills in `ended` and `running`.
+struct LogView {
+  LogPage page;
+  std::vector<ResultPlace> places;  // One for each piece. Unset for omitted bytes.
 };
 
 struct QueueView : client::QueueInfo {

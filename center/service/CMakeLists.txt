@@ -18,6 +18,7 @@ add_library(baton_center_service STATIC
   hello_check.cc
   ledger_host.cc
   list_queries.cc
+  log_queries.cc
   manager_connections.cc
   manager_liveness.cc
   manager_queries.cc

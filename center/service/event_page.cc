@@ -7,6 +7,7 @@
 
 #include "center/core/transition_rules.h"
 #include "center/storage/wire_values.h"
+#include "common/base/wire_agent.h"
 
 namespace baton::center {
 namespace {
@@ -40,7 +41,8 @@ class RunWriter {
     const Presence& presence = entry.facts.presence[n - 1];
     v1::EventRun& run = begin_run(entry, n, 1);
     run.set_kind(static_cast<v1::EventKind>(presence.who));
-    run.set_cause(presence.up ? "up" : "down");
+    run.set_cause(std::string(cause_of(presence)));
+    if (presence.news == AgentNews::kHeartbeat) baton::to_wire(presence.load, run.mutable_load());
     run.set_party(party({presence.session, presence.consumer, presence.manager}));
     weigh(run);
   }
@@ -53,6 +55,13 @@ class RunWriter {
     run.set_from(static_cast<v1::TaskState>(transition.from));
     run.set_to(static_cast<v1::TaskState>(transition.to));
     run.set_token(transition.token.value());
+    const auto& outputs = entry.facts.outputs;
+    const auto output =
+        std::ranges::lower_bound(outputs, events.transition, {}, &NewOutput::transition);
+    if (output != outputs.end() && output->transition == events.transition) {
+      run.set_log_offset(output->offset);
+      run.set_log_length(output->length);
+    }
     run.set_label(label(entry.facts.labels[entry.facts.label_of[events.transition]]));
     if (transition.session) {
       run.set_party(party(entry.names.at(transition.session)));
@@ -143,14 +152,16 @@ class EventPageMaker {
   }
   // If this is true, the entry's counts can be used without scanning its transitions.
   [[nodiscard]] bool wholly_wanted(const FeedEntry& entry) const {
-    return filter_.passes_all() && told_of(entry) == 0;
+    return filter_.passes_all() && told_of(entry) == 0 && (filter_.output || !entry.has_output);
   }
 
   // These two visit the events that follow the cursor and match the filter.
   template <class Visit>
   void visit_presences(const FeedEntry& entry, Visit visit) const {
     if (!filter_.passes_all()) return;
-    for (std::uint32_t i = told_of(entry); i < entry.facts.presence.size(); ++i) visit(i + 1);
+    for (std::uint32_t i = told_of(entry); i < entry.facts.presence.size(); ++i) {
+      if (filter_.heartbeats || entry.facts.presence[i].news != AgentNews::kHeartbeat) visit(i + 1);
+    }
   }
   template <class Visit>
   void visit_tasks(const FeedEntry& entry, Visit visit) const {
@@ -163,6 +174,7 @@ class EventPageMaker {
       TaskEvents events{i, last + 1, entry.transitions[i].first, entry.transitions[i].count};
       last += events.count;
       if (last <= told) continue;
+      if (!filter_.output && entry.transitions[i].cause == Cause::kOutput) continue;
       if (events.n <= told) events = events.part(told + 1 - events.n, last - told);
       if (filter_.task) {
         if (filter_.task < events.first) continue;

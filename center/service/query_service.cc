@@ -22,6 +22,8 @@ std::optional<TaskId> queried_task(const v1::Query& query) {
       return TaskId(query.task_wait().task());
     case v1::Query::kTaskExplain:
       return TaskId(query.task_explain().task());
+    case v1::Query::kTaskLog:
+      return TaskId(query.task_log().task());
     case v1::Query::kTaskPayload:
       return TaskId(query.task_payload().task());
     default:
@@ -53,6 +55,7 @@ v1::Command requested_change(const v1::Query& query) {
   if (query.has_queue_purge()) wire.mutable_purge()->set_queue(query.queue_purge().queue());
   if (query.has_queue_remove())
     wire.mutable_remove_queue()->set_queue(query.queue_remove().queue());
+  if (query.has_agent_set()) *wire.mutable_set_agent() = query.agent_set();
   if (query.has_queue_set()) {
     wire.mutable_set_queue()->set_queue(query.queue_set().queue());
     *wire.mutable_set_queue()->mutable_settings() = query.queue_set().settings();
@@ -92,10 +95,7 @@ void QueryService::read_or_change(const v1::Query& query, QueryReply reply) {
 }
 
 void QueryService::propose(const Command& command, QueryReply reply) {
-  // A change of settings is answered with the queue's details after the change.
-  const auto* set = std::get_if<SetQueue>(&command);
-  const std::string queue = set != nullptr ? set->queue : "";
-  proposer_.push_own(command, [this, queue, reply](Lsn, const Outcome* outcome) {
+  proposer_.push_own(command, [this, command, reply](Lsn, const Outcome* outcome) {
     v1::ChannelAnswer answer = client_answer_at(host_.ledger().index());
     Status status(ErrorCode::kUnavailable, "this center no longer leads");  // If `outcome` is null.
     if (const auto* simple = std::get_if<SimpleOutcome>(outcome)) status = simple->status;
@@ -103,7 +103,11 @@ void QueryService::propose(const Command& command, QueryReply reply) {
       status = purged->status;
       answer.mutable_answer()->mutable_purge()->set_tasks(purged->tasks);
     }
-    if (status.ok() && !queue.empty()) lists_.show_queue(queue, *answer.mutable_answer());
+    // A changed queue or agent is shown as it is afterwards.
+    if (const auto* set = std::get_if<SetQueue>(&command); set != nullptr && status.ok())
+      lists_.show_queue(set->queue, *answer.mutable_answer());
+    if (const auto* set = std::get_if<SetAgent>(&command); set != nullptr && status.ok())
+      lists_.show_agent(set->name, *answer.mutable_answer());
     set_client_status(status, answer);
     reply(answer);
   });

@@ -20,12 +20,17 @@ bool asks_for_state(const v1::Query& query) {
 
 // Returns the location of the result, with lsn 0 if the task was completed without one. An acked
 // parent keeps its result regardless of how its children end.
-void locate_result(const TaskView& task, v1::ChannelAnswer& answer) {
+void locate_result(const TaskView& task, const std::vector<ManagerView>& managers,
+                   v1::ChannelAnswer& answer) {
   if (task.state != TaskState::kDone && !task.result) {
     return set_client_status(
         Status(ErrorCode::kNotFound, "task " + to_string(task.task) + " is " +
                                          std::string(to_string(task.state)) + ": it has no result"),
         answer);
+  }
+  if (task.result && manager_of(TaskId(task.result.shard, Offset(1)), managers).empty()) {
+    return set_client_status(
+        Status(ErrorCode::kDataLoss, "the manager that stored the result was removed"), answer);
   }
   v1::ResultPlace* place = answer.mutable_result();
   place->set_task(task.task.value());
@@ -57,6 +62,10 @@ void TaskQueries::ask(TaskQuestion question) {
 bool TaskQueries::try_answer(const TaskQuestion& question) {
   const Result<TaskView> found = ledger().find(question.task);
   if (found.status().code() == ErrorCode::kUnavailable) return false;
+  if (found.ok() && question.query.has_task_log()) {
+    logs_.ask(question);
+    return true;
+  }
   if (found.ok() && question.query.has_task_history()) {
     answer_history(question);
     return true;
@@ -77,7 +86,7 @@ bool TaskQueries::try_answer(const TaskQuestion& question) {
   if (!found.ok()) {
     set_client_status(found.status(), answer);
   } else if (question.query.has_task_result()) {
-    locate_result(found.value(), answer);
+    locate_result(found.value(), ledger().managers(), answer);
   } else if (question.query.has_task_explain()) {
     explain(question, *answer.mutable_answer());
   } else {
@@ -120,6 +129,7 @@ void TaskQueries::answer_history(const TaskQuestion& question) {
 void TaskQueries::on_applied(const Effects& effects) {
   ends_.applied(effects);
   answer_end_waits(effects);
+  logs_.on_applied(effects);
   report_waits_.retry([this](const TaskQuestion& question) { return try_answer(question); });
 }
 

@@ -10,6 +10,7 @@
 
 #include "center/service/forgotten_ends.h"
 #include "center/service/ledger_host.h"
+#include "center/service/log_queries.h"
 #include "center/service/task_waits.h"
 #include "common/base/loop.h"
 #include "common/storage/job_gate.h"
@@ -20,7 +21,7 @@ class TaskQueries {
  public:
   // The referenced objects must outlive this one.
   TaskQueries(Loop& loop, LedgerHost& host)
-      : host_(host), report_waits_(loop), end_waits_(loop), ends_(host) {}
+      : host_(host), report_waits_(loop), end_waits_(loop), ends_(host), logs_(loop, host) {}
 
   void ask(TaskQuestion question);
   // Answers the waiting queries that the entry has decided.
@@ -30,6 +31,7 @@ class TaskQueries {
   void stop() {
     report_waits_.clear();
     end_waits_.clear();
+    logs_.stop();
   }
 
  private:
@@ -46,6 +48,7 @@ class TaskQueries {
   ReportWaits report_waits_;
   EndWaits end_waits_;
   ForgottenEnds ends_;
+  LogQueries logs_;
   JobGate gate_;  // Declared last, so that it closes before the other members are destroyed.
 };
 

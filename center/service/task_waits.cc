@@ -45,6 +45,10 @@ void EndWaits::expire() {
     const auto expired = by_task_.extract(by_deadline_.begin()->second);
     by_deadline_.erase(by_deadline_.begin());
     const TaskQuestion& question = expired.mapped();
+    if (on_deadline_) {
+      on_deadline_(question);
+      continue;
+    }
     question.reply.refuse(Status(ErrorCode::kDeadlineExceeded,
                                  "task " + to_string(question.task) + " has not ended"));
   }

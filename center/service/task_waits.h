@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <list>
 #include <map>
 #include <set>
@@ -34,7 +35,9 @@ class EndWaits {
  public:
   static constexpr std::size_t kMax = 65'536;
 
-  explicit EndWaits(Loop& loop) : loop_(loop) {}
+  // If `on_deadline` is set, it answers the queries whose deadline has passed.
+  explicit EndWaits(Loop& loop, std::function<void(const TaskQuestion&)> on_deadline = {})
+      : loop_(loop), on_deadline_(std::move(on_deadline)) {}
 
   [[nodiscard]] bool empty() const { return by_task_.empty(); }
   void add(TaskQuestion question);
@@ -50,6 +53,7 @@ class EndWaits {
   void expire();
 
   Loop& loop_;
+  const std::function<void(const TaskQuestion&)> on_deadline_;
   std::map<Key, TaskQuestion> by_task_;
   std::set<std::pair<MonoTime, Key>> by_deadline_;
   std::uint64_t last_ = 0;

@@ -20,12 +20,34 @@ WallTime time_of_entry(const Entry& entry, const Ledger& ledger) {
   return {};
 }
 
+void write_agent_news(ByteWriter& out, const Presence& presence) {
+  out.u8(static_cast<std::uint8_t>(presence.news));
+  if (presence.news != AgentNews::kHeartbeat) return;
+  const AgentLoad& load = presence.load;
+  for (const std::uint32_t number :
+       {load.cpu_percent, load.memory_percent, load.running, load.free_slots})
+    out.varint(number);
+  out.u8(load.overloaded ? 1 : 0);
+  out.u8(load.draining ? 1 : 0);
+}
+
+void read_agent_news(ByteReader& in, Presence& presence) {
+  presence.news = static_cast<AgentNews>(in.u8());
+  if (presence.news != AgentNews::kHeartbeat) return;
+  AgentLoad& load = presence.load;
+  for (std::uint32_t* number :
+       {&load.cpu_percent, &load.memory_percent, &load.running, &load.free_slots})
+    *number = static_cast<std::uint32_t>(in.varint_max(UINT32_MAX));
+  load.overloaded = in.u8() != 0;
+  load.draining = in.u8() != 0;
+}
+
 }  // namespace
 
 std::optional<EventFacts> event_facts(const Entry& entry, const Effects& effects,
                                       const Ledger& ledger) {
   if (entry.rules < Rules::k3) return std::nullopt;
-  EventFacts facts{time_of_entry(entry, ledger), {}, {}, effects.presence};
+  EventFacts facts{time_of_entry(entry, ledger), {}, {}, effects.presence, effects.outputs};
   facts.label_of.reserve(effects.transitions.size());
   std::map<std::pair<QueueId, std::uint32_t>, std::uint32_t> places;
   for (const Transition& transition : effects.transitions) {
@@ -55,6 +77,13 @@ void write_event_facts(ByteWriter& out, const EventFacts& facts) {
     out.uuid(presence.session);
     out.sized(presence.consumer);
     out.sized(presence.manager);
+    if (presence.who == Presence::Who::kAgent) write_agent_news(out, presence);
+  }
+  if (!facts.outputs.empty()) out.varint(facts.outputs.size());
+  for (const NewOutput& output : facts.outputs) {
+    out.varint(output.transition);
+    out.varint(output.offset);
+    out.varint(output.length);
   }
 }
 
@@ -79,6 +108,13 @@ EventFacts read_event_facts(ByteReader& in, std::size_t transitions) {
     presence.session = SessionId(in.uuid());
     presence.consumer = in.sized();
     presence.manager = in.sized();
+    if (presence.who == Presence::Who::kAgent) read_agent_news(in, presence);
+  }
+  for (std::uint64_t left = in.remaining() > 0 ? in.varint() : 0; left > 0 && in.ok(); --left) {
+    NewOutput& output = facts.outputs.emplace_back();
+    output.transition = in.varint();
+    output.offset = in.varint();
+    output.length = static_cast<std::uint32_t>(in.varint_max(UINT32_MAX));
   }
   return facts;
 }

@@ -3,9 +3,12 @@
 //
 //   facts     time u64, ms since 1970 | labels varint | labels |
 //             for each transition the number of its label, from 0: varint |
-//             presences varint | presences
+//             presences varint | presences | if there are any: outputs varint | outputs
 //   label     queue sized | type sized
-//   presence  who u8 | up u8 | session, 16 bytes | consumer sized | manager sized
+//   presence  who u8 | up u8 | session, 16 bytes | consumer sized | manager sized |
+//             for an agent: news u8 | for its heartbeat: load
+//   load      cpu, memory, running, free slots: varint each | overloaded u8 | draining u8
+//   output    transition, offset, length: varint each
 #pragma once
 
 #include <compare>
@@ -33,6 +36,7 @@ struct EventFacts {
   std::vector<EventLabel> labels;
   std::vector<std::uint32_t> label_of;  // For each transition, an index into `labels`.
   std::vector<Presence> presence;
+  std::vector<NewOutput> outputs{};
   friend bool operator==(const EventFacts&, const EventFacts&) = default;
 };
 

@@ -1,14 +1,18 @@
 # Values and small tools. Standard library only.
 add_library(baton_base STATIC
+  agent_rules.cc
   base64.cc
   crc32c.cc
   duration_text.cc
   ids.cc
+  labels.cc
   limits.cc
+  log_chunk.cc
   queue_settings.cc
   run_set.cc
   setting_text.cc
   status.cc
+  strategies.cc
   suggest.cc
   task_options.cc
   task_state.cc

@@ -45,12 +45,17 @@ struct Operation {
   std::string progress{};                                   // Save.
   bool checkpoint = false;  // Save: replace the checkpoint with `result`, even if that is unset.
 
+  // Output: `result` holds `log_length` bytes of the claim's log, from `log_offset`.
+  std::uint32_t log_length = 0;
+  std::uint64_t log_offset = 0;
+
   [[nodiscard]] bool ends_claim() const {
     return kind == OperationKind::kAck || kind == OperationKind::kNack ||
-           kind == OperationKind::kRelease;
+           kind == OperationKind::kRelease || kind == OperationKind::kHandOver;
   }
   // Returns the kind of the record that `result` points to.
   [[nodiscard]] RecordKind record_kind() const {
+    if (kind == OperationKind::kOutput) return RecordKind::kOutput;
     return kind == OperationKind::kSave ? RecordKind::kCheckpoint : RecordKind::kResult;
   }
   // Resets options that belong to other kinds. A manager validates only the options of the given
@@ -67,6 +72,7 @@ struct Operation {
       progress.clear();
       checkpoint = false;
     }
+    if (kind != OperationKind::kOutput) log_offset = log_length = 0;
   }
 };
 

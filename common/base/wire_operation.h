@@ -33,6 +33,8 @@ Operation operation_from_wire(const Message& wire) {
   if (wire.has_percent()) operation.percent = wire.percent();
   operation.progress = wire.progress();
   operation.checkpoint = wire.checkpoint();
+  operation.log_offset = wire.log_offset();
+  operation.log_length = wire.log_length();
   if constexpr (LedgerOperationMessage<Message>) {
     if (wire.result_lsn() != 0)
       operation.result = {ShardId(wire.result_shard()), Lsn(wire.result_lsn()),
@@ -59,6 +61,8 @@ void to_wire(const Operation& operation, Message* out) {
   // Setting a string allocates, even if it is empty.
   if (!operation.progress.empty()) out->set_progress(operation.progress);
   out->set_checkpoint(operation.checkpoint);
+  out->set_log_offset(operation.log_offset);
+  out->set_log_length(operation.log_length);
   if constexpr (LedgerOperationMessage<Message>) {
     out->set_result_shard(operation.result.shard.value());
     out->set_result_lsn(operation.result.lsn.value());

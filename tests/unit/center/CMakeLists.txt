@@ -1,20 +1,24 @@
 baton_add_test(NAME ledger_test KIND unit ALONE
   SOURCES
     act_test.cc
+    agents_test.cc
     auditor_test.cc
     bearers_test.cc
     containers_test.cc
     family_test.cc
     grants_test.cc
     keys_test.cc
+    logs_test.cc
     titles_test.cc
     lists_test.cc
     members_test.cc
+    migrations_test.cc
     newest_test.cc
     order_test.cc
     produce_test.cc
     queue_removal_test.cc
     queues_test.cc
+    routing_test.cc
     real_time_test.cc
     sessions_test.cc
     snapshot_test.cc
