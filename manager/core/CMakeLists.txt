@@ -4,6 +4,7 @@ add_library(baton_manager_core STATIC
   dedup_table.cc
   delivery_table.cc
   grant_sequence.cc
+  log_text.cc
   queue_credit.cc
   registration.cc
   result_watch.cc

@@ -13,6 +13,7 @@ if(TARGET baton::manager_storage)
     garbage_collector.cc
     ledger_waits.cc
     live_audit.cc
+    log_fetch.cc
     manager_node.cc
     manager_parts.cc
     node_identity.cc

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "common/base/features.h"
+#include "common/base/log_chunk.h"
 #include "manager/service/session_checks.h"
 #include "manager/service/wire.h"
 
@@ -44,13 +45,32 @@ void OperationIntake::submit(Request request, const v1::Operations& wire,
 Result<Operation> OperationIntake::accept(const v1::Operation& wire, std::string_view payload) {
   BATON_RETURN_IF_ERROR(check_operation(wire));
   if (wire.kind() == v1::RENEW && !link_.center_has(kBearerClaims)) return center_too_old("RENEW");
+  if (wire.kind() == v1::HAND_OVER && !link_.center_has(kAgents))
+    return center_too_old("HAND_OVER");
   Operation operation = operation_from_wire(wire);
   operation.clear_unused_options();
   if (wire.kind() == v1::NACK) operation.reason = payload;
+  if (wire.kind() == v1::OUTPUT) BATON_RETURN_IF_ERROR(store_chunk(payload, operation));
   if (!payload.empty() && (wire.kind() == v1::ACK || wire.kind() == v1::SAVE)) {
     BATON_RETURN_IF_ERROR(store_record(payload, wire.content_type(), operation));
   }
   return operation;
+}
+
+// A record is identified by its claim, kind and batch, so two chunks of a claim must not share a batch.
+Status OperationIntake::store_chunk(std::string_view bytes, Operation& operation) {
+  if (!link_.center_has(kAgents)) return center_too_old("OUTPUT");
+  BATON_ASSIGN_OR_RETURN(const LogChunk chunk, decode_log_chunk(bytes));
+  if (chunk.offset != operation.log_offset || chunk.length != operation.log_length)
+    return {ErrorCode::kInvalidArgument, "log_offset and log_length do not describe the chunk"};
+  const Token token = operation.token;
+  if (writing_chunks_.contains(token))
+    return {ErrorCode::kRetryLater, "the claim's previous chunk is still being written"};
+  BATON_RETURN_IF_ERROR(store_record(bytes, {}, operation));
+  writing_chunks_.insert(token);
+  const auto written = [this, token](const Status&) { writing_chunks_.erase(token); };
+  logs_.active()->when_durable(operation.result.lsn, context_.guarded(written));
+  return {};
 }
 
 Status OperationIntake::store_record(std::string_view bytes, const std::string& content_type,

@@ -1,6 +1,6 @@
 // OperationIntake: prepares a client's operations for the ledger.
 //
-// It refuses invalid operations and appends results and checkpoints to the local shard. A request is
+// It refuses invalid operations and appends results, checkpoints and logs to the local shard. A request is
 // passed on only when its records are durable, so the ledger never points to a record that a crash
 // could lose. The requests of a connection keep their order: an ack must not overtake a checkpoint.
 #pragma once
@@ -10,6 +10,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <span>
 #include <string>
 #include <string_view>
@@ -55,6 +56,7 @@ class OperationIntake {
   };
 
   Result<Operation> accept(const v1::Operation& wire, std::string_view payload);
+  Status store_chunk(std::string_view bytes, Operation& operation);
   Status store_record(std::string_view bytes, const std::string& content_type,
                       Operation& operation);
   // `last_lsn` is the batch of the request's last record, or unset if it has no records.
@@ -68,7 +70,8 @@ class OperationIntake {
   const std::function<bool()> may_append_;
   const std::function<void(Request)> on_ready_;
   std::map<ConnectionId, std::deque<std::shared_ptr<Waiting>>> waiting_;  // No deque is empty.
-  std::size_t unfinished_ = 0;  // The waiting requests, except those whose write failed.
+  std::set<Token> writing_chunks_;  // The claims with a chunk that is not durable yet.
+  std::size_t unfinished_ = 0;      // The waiting requests, except those whose write failed.
 };
 
 }  // namespace baton::manager

@@ -4,8 +4,10 @@
 #include <charconv>
 #include <utility>
 
+#include "common/base/agent_rules.h"
 #include "common/base/limits.h"
 #include "common/base/wire_features.h"
+#include "manager/service/log_fetch.h"
 #include "manager/service/wire.h"
 
 namespace baton::manager {
@@ -27,6 +29,7 @@ TaskId task_of(const v1::Query& query) {
   if (query.what_case() == v1::Query::kTaskWait) return TaskId(query.task_wait().task());
   if (query.what_case() == v1::Query::kTaskExplain) return TaskId(query.task_explain().task());
   if (query.what_case() == v1::Query::kTaskPayload) return TaskId(query.task_payload().task());
+  if (query.what_case() == v1::Query::kTaskLog) return TaskId(query.task_log().task());
   return TaskId();
 }
 
@@ -42,7 +45,14 @@ Status check_task_cursor(const std::string& cursor) {
 
 Status check_consumer_list(const v1::ConsumerList& list) {
   if (list.limit() == 0 || list.limit() > kPageMax) return invalid("limit must be 1 to 1,000");
-  return {};
+  if (list.name().empty()) return {};
+  return list.agents_only() ? validate_agent_name(list.name()) : invalid("name needs agents_only");
+}
+
+Status check_agent_set(const v1::AgentSet& set) {
+  if (set.action() == v1::AGENT_ACTION_NONE || !v1::AgentAction_IsValid(set.action()))
+    return invalid("no such action");
+  return validate_agent_name(set.name());
 }
 
 Status check_queue_list(const v1::QueueList& list) {
@@ -118,6 +128,7 @@ Status QueryService::check(const v1::Query& query) {
     case v1::Query::kTaskWait:
     case v1::Query::kTaskExplain:
     case v1::Query::kTaskPayload:
+    case v1::Query::kTaskLog:
       return task_of(query).valid() ? Status()
                                     : Status(ErrorCode::kNotFound, "no task has that id");
     case v1::Query::kTaskHistory:
@@ -143,6 +154,8 @@ Status QueryService::check(const v1::Query& query) {
       return check_queue_list(query.queue_list());
     case v1::Query::kConsumerList:
       return check_consumer_list(query.consumer_list());
+    case v1::Query::kAgentSet:
+      return check_agent_set(query.agent_set());
     case v1::Query::kManagerRemove:
       return validate_manager_name(query.manager_remove().name());
     case v1::Query::kManagerList:
@@ -170,6 +183,9 @@ void QueryService::ask(const QuestionPtr& question) {
   }
   if (!link_.is_open()) {
     return fail(*question, Status(ErrorCode::kUnavailable, "the center cannot be reached"));
+  }
+  if (needs_agents(question->query) && !link_.center_has(kAgents)) {
+    return fail(*question, center_too_old("agents, strategies and logs"));
   }
   if (needs_task_search(question->query) && !link_.center_has(kTaskSearch)) {
     return fail(*question, center_too_old("this list"));
@@ -204,6 +220,13 @@ void QueryService::on_answer(const QuestionPtr& question, const Status& status,
   if (!outcome.ok()) return fail(*question, outcome);
   if (answer.what_case() == v1::ChannelAnswer::kResult) {
     return fetch_result(question, answer.index(), answer.result());
+  }
+  if (answer.has_log()) {
+    limit_fetch(question);
+    return fetch_log(records_, members_, task_of(question->query), answer,
+                     [this, question](const v1::Answer& page, std::string_view text) {
+                       send(*question, page, text);
+                     });
   }
   v1::Answer completed = answer.answer();
   if (completed.index() == 0) completed.set_index(answer.index());

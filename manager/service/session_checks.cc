@@ -2,8 +2,10 @@
 
 #include <string>
 
+#include "common/base/agent_rules.h"
 #include "common/base/limits.h"
 #include "common/base/utf8.h"
+#include "common/base/wire_agent.h"
 #include "common/base/wire_options.h"
 #include "common/base/wire_uuid.h"
 
@@ -64,6 +66,15 @@ Status check_attach(const v1::Attach& attach) {
   }
   if (attach.conn_epoch() == 0) return bad_request("conn_epoch starts at 1");
   if (!baton::from_wire(attach.session())) return bad_request("a session needs an id");
+  if (!attach.has_agent()) return {};
+  if (attach.bearer()) return bad_request("an agent cannot have a bearer session");
+  BATON_RETURN_IF_ERROR(validate_agent_name(attach.consumer()));
+  return validate_agent_profile(agent_profile_from_wire(attach.agent()));
+}
+
+Status check_heartbeat(const v1::Heartbeat& heartbeat) {
+  if (heartbeat.load().cpu_percent() > 100 || heartbeat.load().memory_percent() > 100)
+    return bad_request("a load is outside 0 to 100 percent");
   return {};
 }
 
@@ -87,10 +98,14 @@ Status check_operation(const v1::Operation& operation) {
       return check_nack(operation);
     case v1::SAVE:
       return check_save(operation);
+    case v1::OUTPUT:
+      if (operation.length() <= kResultBytesMax) return {};
+      return {ErrorCode::kTooLarge, "the chunk is over 1 MiB"};
     case v1::EXTEND:
       return validate_lease(Millis(operation.lease_ms()));
     case v1::RELEASE:
     case v1::RENEW:
+    case v1::HAND_OVER:
       return {};
     default:
       return bad_request("no such kind of operation");

@@ -24,6 +24,7 @@ constexpr char kAdviceRefused[] =
 constexpr char kAdviceServed[] =
     "the manager starts and serves the records that are intact; the center quarantines the rest of "
     "these tasks. To recover them, restore the directory from a copy that has them";
+constexpr char kAdviceChunk[] = "this part of the log can no longer be shown; its task is unharmed";
 constexpr char kAdviceResult[] =
     "the result can no longer be shown; its task is finished all the same";
 constexpr char kAdviceDedup[] =
@@ -171,12 +172,14 @@ class ShardExamination {
   void check_result(const ResultRecordId& id) {
     const Result<ResultContent> result = finder_.read_result(id);
     if (result.ok()) return;
+    const bool is_log = id.kind == RecordKind::kOutput;
     Finding found =
         finding(Status(result.status().code() == ErrorCode::kNotFound ? ErrorCode::kDataLoss
                                                                       : result.status().code(),
-                       "the result of task " + to_string(id.task) + " with token " +
-                           std::to_string(id.token.value()) + ": " + result.status().message()),
-                kAdviceResult);
+                       (is_log ? "a chunk of the log of task " : "the result of task ") +
+                           to_string(id.task) + " with token " + std::to_string(id.token.value()) +
+                           ": " + result.status().message()),
+                is_log ? kAdviceChunk : kAdviceResult);
     found.first = found.last = id.lsn;
     tell(found);
   }

@@ -3,6 +3,7 @@ baton_add_test(NAME manager_core_test KIND unit ALONE
     core/created_reporter_test.cc
     core/dedup_table_test.cc
     core/delivery_table_test.cc
+    core/log_text_test.cc
     core/order_gate_test.cc
     core/queue_credit_test.cc
     core/registration_test.cc
@@ -16,6 +17,7 @@ if(TARGET baton::manager_service AND TARGET baton::center_service AND TARGET bat
     SOURCES
       service/fake_center.cc
       service/node_act_test.cc
+      service/node_agents_test.cc
       service/node_consume_test.cc
       service/node_garbage_test.cc
       service/node_limits_test.cc

@@ -3,6 +3,7 @@
 
 #include <catch2/catch.hpp>
 
+#include "common/base/log_chunk.h"
 #include "tests/unit/manager/service/node_world.h"
 
 namespace baton::manager {
@@ -195,6 +196,26 @@ TEST_CASE_METHOD(OperationsWorld, "a checkpoint whose save got no answer is sett
   until([&] { return !center.settled.empty(); }, std::chrono::seconds(90));
   CHECK(center.settled[0].kind() == v1::RECORD_CHECKPOINT);
   CHECK(center.settled[0].task() == task(1).value());
+}
+
+TEST_CASE_METHOD(OperationsWorld, "two chunks of a claim's log never share a batch") {
+  std::string runs;
+  append_log_run(runs, {LogStream::kStdout, "text"});
+  const std::string chunk = encode_log_chunk(0, runs);
+  v1::Operations operations;
+  for (const std::uint32_t length : {4U, 4U, 5U}) {
+    v1::Operation& output = *operations.add_operation() = operation(v1::OUTPUT, chunk);
+    output.set_log_length(length);
+  }
+  consumer->say(v1::OPERATIONS, 99, operations, std::vector<std::string_view>(3, chunk));
+  const auto done = consumer->await_message<v1::OperationsDone>(v1::OPERATIONS_DONE, 99);
+  std::vector<v1::ErrorCode> codes(3);
+  for (const v1::OperationOutcome& outcome : done.outcome())
+    codes.at(outcome.seq() - 1) = outcome.code();
+  CHECK(codes == std::vector{v1::OK, v1::RETRY_LATER, v1::INVALID_ARGUMENT});
+  const std::uint64_t first = forwarded().result_lsn();
+  CHECK(say(operations.operation(1), chunk).code() == v1::OK);
+  CHECK(forwarded().result_lsn() > first);
 }
 
 TEST_CASE_METHOD(OperationsWorld, "an invalid operation is refused individually, with a message") {
