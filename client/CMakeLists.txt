@@ -8,6 +8,7 @@ add_library(baton_client STATIC
   bearer_operations.cc
   bearer_session.cc
   claim.cc
+  claim_logs.cc
   client.cc
   consumer_engine.cc
   environment.cc
@@ -16,9 +17,13 @@ add_library(baton_client STATIC
   foresight.cc
   heartbeats.cc
   lease_table.cc
+  log_buffer.cc
+  log_reader.cc
+  migration.cc
   operation_queue.cc
   operation_sender.cc
   operations.cc
+  output_events.cc
   producer_engine.cc
   query_engine.cc
   queue_producers.cc
@@ -36,6 +41,7 @@ if(NOT PROJECT_IS_TOP_LEVEL)
 endif()
 
 include(install.cmake)
+add_subdirectory(archive)
 add_subdirectory(exec)
 add_subdirectory(commands)
 baton_compile_alone(session.cc query_engine.cc)

@@ -39,6 +39,10 @@ Result<std::string> Admin::task_payload(TaskId id, Duration timeout) {
   return wait_for<std::string>([&](auto done) { task_payload(id, timeout, std::move(done)); });
 }
 
+Result<LogPage> Admin::task_log(LogRequest request, Duration timeout) {
+  return wait_for<LogPage>([&](auto done) { task_log(request, timeout, std::move(done)); });
+}
+
 Result<TaskInfo> Admin::wait_task(TaskId id, Duration timeout) {
   return wait_for<TaskInfo>([&](auto done) { wait_task(id, timeout, std::move(done)); });
 }
@@ -113,6 +117,35 @@ Result<ConsumerPage> Admin::list_consumers(std::uint32_t limit, std::string curs
       [&](auto done) { list_consumers(limit, std::move(cursor), timeout, std::move(done)); });
 }
 
+void Admin::list_agents(std::string, std::uint32_t, std::string, Duration,
+                        Callback<ConsumerPage> done) {
+  done(Status(ErrorCode::kUnsupportedVersion, "this Admin cannot list agents"));
+}
+
+Result<ConsumerPage> Admin::list_agents(std::string name, std::uint32_t limit, std::string cursor,
+                                        Duration timeout) {
+  return wait_for<ConsumerPage>([&](auto done) {
+    list_agents(std::move(name), limit, std::move(cursor), timeout, std::move(done));
+  });
+}
+
+void Admin::set_agent(std::string, AgentAction, Duration, std::function<void(const Status&)> done) {
+  done(Status(ErrorCode::kUnsupportedVersion, "this Admin cannot change agents"));
+}
+
+Status Admin::set_agent(std::string name, AgentAction action, Duration timeout) {
+  return wait_for_ok(
+      [&](auto done) { set_agent(std::move(name), action, timeout, std::move(done)); });
+}
+
+void Admin::migrate(TaskId, MigrateOptions, Duration, std::function<void(const Status&)> done) {
+  done(Status(ErrorCode::kUnsupportedVersion, "this Admin cannot migrate tasks"));
+}
+
+Status Admin::migrate(TaskId id, MigrateOptions options, Duration timeout) {
+  return wait_for_ok([&](auto done) { migrate(id, std::move(options), timeout, std::move(done)); });
+}
+
 Result<std::vector<ManagerInfo>> Admin::list_managers(Duration timeout) {
   return wait_for<std::vector<ManagerInfo>>(
       [&](auto done) { list_managers(timeout, std::move(done)); });
@@ -134,6 +167,10 @@ Result<HistoryPage> Admin::task_history(TaskId id, std::uint32_t limit, std::str
 
 Result<AuditInfo> Admin::audit_status(Duration timeout) {
   return wait_for<AuditInfo>([&](auto done) { audit_status(timeout, std::move(done)); });
+}
+
+void Admin::task_log(LogRequest, Duration, Callback<LogPage> done) {
+  done(Status(ErrorCode::kUnsupportedVersion, "this Admin cannot read logs"));
 }
 
 }  // namespace baton::client

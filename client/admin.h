@@ -16,7 +16,9 @@
 
 #include "client/admin_values.h"
 #include "client/task_state.h"
+#include "common/base/agent_values.h"
 #include "common/base/ids.h"
+#include "common/base/log_values.h"
 #include "common/base/protocol_enums.h"
 #include "common/base/queue_settings.h"
 #include "common/base/status.h"
@@ -54,7 +56,7 @@ class Admin {
 
   // Applies `action` to 1 to 1,024 tasks and returns one outcome per task, in order. Any other
   // number of tasks fails with invalid_argument. `reason` is shown to people and is truncated to
-  // 1,024 bytes.
+  // 1,024 bytes. For migrations use migrate(); here they fail with invalid_argument.
   //
   // Repeating an action is safe. If the client had to retry after a lost answer, it reports ok for
   // each task that is already in the state that the action leads to.
@@ -80,6 +82,7 @@ class Admin {
                               std::function<void(const Status&)> done) = 0;
   virtual void center_status(Duration timeout, Callback<CenterInfo> done) = 0;
   // Returns a page of the task's history. Fails with not_found if there is no such task.
+  // The cursor "@INDEX" starts at that ledger entry; earlier attempts are then not counted.
   virtual void task_history(TaskId task, std::uint32_t limit, std::string cursor, Duration timeout,
                             Callback<HistoryPage> done) = 0;
   virtual void audit_status(Duration timeout, Callback<AuditInfo> done) = 0;
@@ -91,6 +94,22 @@ class Admin {
   // Returns a page of the consumers that wait for tasks or hold claims, or did so recently.
   virtual void list_consumers(std::uint32_t limit, std::string cursor, Duration timeout,
                               Callback<ConsumerPage> done);
+  // Returns a page of the agents by name, including those that went offline in the last hour. If
+  // `name` is not empty, the page has only that agent, or none.
+  virtual void list_agents(std::string name, std::uint32_t limit, std::string cursor,
+                           Duration timeout, Callback<ConsumerPage> done);
+  // Drains, overloads or recovers an agent. Fails with not_found if the name is unknown, and with
+  // conflict if the agent is offline.
+  virtual void set_agent(std::string name, AgentAction action, Duration timeout,
+                         std::function<void(const Status&)> done);
+  // Asks the agent that runs the task to hand it over to another agent. Succeeds once the ledger has
+  // the request; TaskInfo::migrating is then set until the claim ends. Fails with conflict if no
+  // agent runs the task or none can take it. The client's retries never migrate a task twice.
+  virtual void migrate(TaskId task, MigrateOptions options, Duration timeout,
+                       std::function<void(const Status&)> done);
+  // Returns a page of the task's log. `timeout` is in addition to `request.wait`. A task that wrote
+  // nothing, or whose log was dropped, has no pieces.
+  virtual void task_log(LogRequest request, Duration timeout, Callback<LogPage> done);
 
   // Blocking versions of the calls above. Do not use them from a callback.
   Result<TaskInfo> task(TaskId task, Duration timeout);
@@ -117,6 +136,11 @@ class Admin {
   Result<HistoryPage> task_history(TaskId task, std::uint32_t limit, std::string cursor,
                                    Duration timeout);
   Result<AuditInfo> audit_status(Duration timeout);
+  Result<ConsumerPage> list_agents(std::string name, std::uint32_t limit, std::string cursor,
+                                   Duration timeout);
+  Status set_agent(std::string name, AgentAction action, Duration timeout);
+  Status migrate(TaskId task, MigrateOptions options, Duration timeout);
+  Result<LogPage> task_log(LogRequest request, Duration timeout);
 
  protected:
   Admin() = default;

@@ -3,10 +3,13 @@
 #include <utility>
 
 #include "client/admin_answers.h"
+#include "client/migration.h"
+#include "common/base/agent_rules.h"
 #include "common/base/limits.h"
 #include "common/base/utf8.h"
 #include "common/base/wire_ledger.h"
 #include "common/base/wire_lists.h"
+#include "common/base/wire_log.h"
 #include "common/base/wire_options.h"
 
 namespace baton::client {
@@ -66,6 +69,15 @@ void AdminFacade::task_payload(TaskId task, Duration timeout, Callback<std::stri
       [](const v1::Answer&, std::string_view payload) { return std::string(payload); });
 }
 
+void AdminFacade::task_log(LogRequest request, Duration timeout, Callback<LogPage> done) {
+  v1::Query query;
+  baton::to_wire(request, query.mutable_task_log());
+  ask<LogPage>(std::move(query), timeout + request.wait, std::move(done),
+               [](const v1::Answer& answer, std::string_view text) {
+                 return log_page_from_wire(answer.log(), text);
+               });
+}
+
 void AdminFacade::wait_task(TaskId task, Duration timeout, Callback<TaskInfo> done) {
   v1::Query query;
   query.mutable_task_wait()->set_task(task.value());
@@ -86,16 +98,42 @@ void AdminFacade::explain_task(TaskId task, Duration timeout, Callback<Explanati
 
 void AdminFacade::act(TaskAction action, std::vector<TaskId> tasks, std::string reason,
                       Duration timeout, Callback<std::vector<ActOutcome>> done) {
-  if (tasks.empty() || tasks.size() > kBatchItemsMax) {
-    home_->post([done = std::move(done)] {
-      done(Status(ErrorCode::kInvalidArgument, "an action takes 1 to 1,024 tasks"));
-    });
+  const auto refuse = [&](const char* why) {
+    home_->post([done, why] { done(Status(ErrorCode::kInvalidArgument, why)); });
+  };
+  if (tasks.empty() || tasks.size() > kBatchItemsMax)
+    return refuse("an action takes 1 to 1,024 tasks");
+  if (is_migration(action)) return refuse("use migrate() to migrate a task");
+  reason.resize(utf8_cut(reason, kReasonBytesMax).size());
+  send_act({action, std::move(tasks), std::move(reason)}, timeout, std::move(done));
+}
+
+void AdminFacade::migrate(TaskId id, MigrateOptions options, Duration timeout,
+                          std::function<void(const Status&)> done) {
+  if (const Status named = validate_agent_name(options.to); !options.to.empty() && !named.ok()) {
+    home_->post([done = std::move(done), named] { done(named); });
     return;
   }
-  reason.resize(utf8_cut(reason, kReasonBytesMax).size());
+  // Name the claim, or a retry could take the task away from its next holder.
+  if (!options.token) {
+    return task(id, timeout, [=, this](const Result<TaskInfo>& found) {
+      const Result<Token> token = found.ok() ? claim_to_migrate(found.value()) : found.status();
+      if (!token.ok()) return done(token.status());
+      migrate(id, {options.to, options.now, token.value()}, timeout, done);
+    });
+  }
+  const TaskAction action = options.now ? TaskAction::kMigrateNow : TaskAction::kMigrate;
+  send_act({action, {id}, "", std::move(options.to), options.token}, timeout,
+           [done = std::move(done)](const Result<std::vector<ActOutcome>>& acted) {
+             done(acted.ok() ? acted.value().front().status : acted.status());
+           });
+}
+
+void AdminFacade::send_act(const ActOn& request, Duration timeout,
+                           Callback<std::vector<ActOutcome>> done) {
   v1::Act act;
-  to_wire(ActOn{action, tasks, std::move(reason)}, &act);
-  QueryEngine::Acted acted = [tasks = std::move(tasks), done = std::move(done)](
+  to_wire(request, &act);
+  QueryEngine::Acted acted = [tasks = request.tasks, done = std::move(done)](
                                  const Status& status, const std::vector<v1::ActedRun>& runs) {
     if (!status.ok()) return done(status);
     done(read_act_outcomes(tasks, runs));
@@ -171,6 +209,27 @@ void AdminFacade::list_consumers(std::uint32_t limit, std::string cursor, Durati
   ask<ConsumerPage>(
       std::move(query), timeout, std::move(done),
       [](const v1::Answer& answer, std::string_view) { return read_consumer_page(answer); });
+}
+
+void AdminFacade::list_agents(std::string name, std::uint32_t limit, std::string cursor,
+                              Duration timeout, Callback<ConsumerPage> done) {
+  v1::Query query;
+  v1::ConsumerList& list = *query.mutable_consumer_list();
+  list.set_agents_only(true);
+  list.set_name(std::move(name));
+  list.set_limit(limit);
+  list.set_cursor(std::move(cursor));
+  ask<ConsumerPage>(
+      std::move(query), timeout, std::move(done),
+      [](const v1::Answer& answer, std::string_view) { return read_consumer_page(answer); });
+}
+
+void AdminFacade::set_agent(std::string name, AgentAction action, Duration timeout,
+                            std::function<void(const Status&)> done) {
+  v1::Query query;
+  query.mutable_agent_set()->set_name(std::move(name));
+  query.mutable_agent_set()->set_action(static_cast<v1::AgentAction>(action));
+  ask_for_ok(std::move(query), timeout, std::move(done));
 }
 
 void AdminFacade::list_managers(Duration timeout, Callback<std::vector<ManagerInfo>> done) {

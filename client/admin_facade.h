@@ -6,6 +6,7 @@
 #include "client/admin.h"
 #include "client/query_engine.h"
 #include "client/threads.h"
+#include "common/base/ledger_values.h"
 
 namespace baton::client {
 
@@ -18,6 +19,7 @@ class AdminFacade final : public Admin {
   void task(TaskId task, Duration timeout, Callback<TaskInfo> done) override;
   void task_result(TaskId task, Duration timeout, Callback<TaskResult> done) override;
   void task_payload(TaskId task, Duration timeout, Callback<std::string> done) override;
+  void task_log(LogRequest request, Duration timeout, Callback<LogPage> done) override;
   void wait_task(TaskId task, Duration timeout, Callback<TaskInfo> done) override;
   void explain_task(TaskId task, Duration timeout, Callback<Explanation> done) override;
   void list_tasks(std::string queue, TaskState state, TaskFilter filter, std::uint32_t limit,
@@ -41,8 +43,15 @@ class AdminFacade final : public Admin {
   void audit_status(Duration timeout, Callback<AuditInfo> done) override;
   void list_consumers(std::uint32_t limit, std::string cursor, Duration timeout,
                       Callback<ConsumerPage> done) override;
+  void list_agents(std::string name, std::uint32_t limit, std::string cursor, Duration timeout,
+                   Callback<ConsumerPage> done) override;
+  void set_agent(std::string name, AgentAction action, Duration timeout,
+                 std::function<void(const Status&)> done) override;
+  void migrate(TaskId task, MigrateOptions options, Duration timeout,
+               std::function<void(const Status&)> done) override;
 
  private:
+  void send_act(const ActOn& request, Duration timeout, Callback<std::vector<ActOutcome>> done);
   void ask_for_ok(v1::Query query, Duration timeout, std::function<void(const Status&)> done);
   template <class T, class Read>
   void ask(v1::Query query, Duration timeout, Callback<T> done, Read read);

@@ -73,6 +73,17 @@ void Claim::report_start(OperationCallback done) const {
   state_->operate(PendingOperation{{.kind = OperationKind::kRenew}, std::move(done)});
 }
 
+void Claim::hand_over(OperationCallback done) const {
+  state_->operate(PendingOperation{{.kind = OperationKind::kHandOver}, std::move(done)});
+}
+
+void Claim::write_log(LogStream stream, std::string bytes, std::function<void()> ready) const {
+  PendingOperation text{{.kind = OperationKind::kOutput}, {}, std::move(bytes)};
+  text.stream = stream;
+  if (ready) text.done = [ready = std::move(ready)](const OperationResult&) { ready(); };
+  state_->operate(std::move(text));
+}
+
 bool Claim::superseded() const { return state_->superseded(); }
 
 std::optional<LostCause> Claim::lost_cause() const { return state_->lost_cause(); }

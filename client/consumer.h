@@ -19,6 +19,7 @@
 #include "common/base/agent_values.h"
 #include "common/base/ids.h"
 #include "common/base/limits.h"
+#include "common/base/log_values.h"
 #include "common/base/protocol_enums.h"
 #include "common/base/queue_settings.h"
 #include "common/base/status.h"
@@ -112,8 +113,17 @@ class Claim {
   // use it only for longer work. Fails with unsupported_version if the cluster is too old.
   void report_start(OperationCallback done = {}) const;
   // For agents: ends the claim so that another agent continues from the last confirmed checkpoint.
-  // Stop the work first. Counts neither as a failure nor as an expiry.
+  // Stop the work first. Counts neither as a failure nor as an expiry. If no other agent has room,
+  // the task may come back with a new token. For a consumer that is no agent, this is
+  // release(true).
   void hand_over(OperationCallback done = {}) const;
+  // Appends to the task's log. The text is sent in batches, and always before the claim ends. It is
+  // dropped if the claim has ended or is lost, or if the cluster is too old.
+  //
+  // `ready` runs when there is room for more. A writer that waits for it loses nothing while the
+  // cluster answers, and is held up for at most 3 s when it does not. If too much is unsent, the
+  // middle is omitted.
+  void write_log(LogStream stream, std::string bytes, std::function<void()> ready = {}) const;
 
   // Returns true once the claim is known to be lost. A claim that the handler has ended counts as
   // lost only if that operation failed with claim_superseded.
@@ -166,7 +176,9 @@ struct ConsumerOptions {
   // only if the cluster reports that, and its ack, nack or release is retried until it is answered.
   // Use the fencing token to protect the handler's writes in the meantime.
   std::optional<CutOff> cut_off = {};
-  // If set, the consumer is the agent called ClientOptions::name, and gets only tasks that fit.
+  // If set, the consumer is the agent called ClientOptions::name, and gets only tasks that fit. Set
+  // `concurrency` to its slots; `pick` must be kStay. A `lease` of 0 means 6 s. While another agent
+  // has the name, the consumer keeps trying and calls `on_cut_off`.
   std::optional<AgentProfile> agent = {};
 };
 
@@ -202,7 +214,8 @@ struct ConsumerHandlers {
   std::function<void(const Claim&)> on_uncertain = {};
   // For agents: returns the load to send with a heartbeat. After stop() the library sets `draining`.
   std::function<AgentLoad()> measure_load = {};
-  // For agents: the ledger's orders have changed.
+  // For agents: called with the ledger's first orders, and whenever they change. `hand_over` names
+  // only claims that are open.
   std::function<void(const AgentOrders&)> on_orders = {};
 };
 

@@ -34,11 +34,14 @@ class CutOffRules {
     return found != queues_.end() && found->second.told;
   }
 
+  // Queries even if the consumer has its own option, because other settings are needed too.
+  void ask_always() { always_ = true; }
   // Returns true if the queue's setting should be queried now.
   [[nodiscard]] bool may_ask(const std::string& queue, MonoTime now) const {
     const auto found = queues_.find(queue);
-    return !own_ && (found == queues_.end() ||
-                     (found->second.request == 0 && now >= found->second.asked_at + kAskEvery));
+    return (!own_ || always_) &&
+           (found == queues_.end() ||
+            (found->second.request == 0 && now >= found->second.asked_at + kAskEvery));
   }
   // REQUIRES: `request` is not 0.
   void asked(std::uint64_t request, const std::string& queue, MonoTime now) {
@@ -73,6 +76,7 @@ class CutOffRules {
   };
 
   const std::optional<CutOff> own_;
+  bool always_ = false;
   std::map<std::string, Queue> queues_;  // all queues queried so far
 };
 

@@ -7,9 +7,10 @@
 #include "proto/events.pb.h"
 
 #include "client/event_pace.h"
-#include "common/base/features.h"
 #include "common/base/limits.h"
 #include "common/base/utf8.h"
+#include "common/base/wire_agent.h"
+#include "common/base/wire_features.h"
 #include "common/base/wire_uuid.h"
 
 namespace baton::client {
@@ -33,6 +34,8 @@ v1::Follow follow_of(const EventOptions& options) {
   follow.set_queue(options.queue);
   follow.set_type(options.type);
   follow.set_task(options.task.value());
+  follow.set_heartbeats(options.heartbeats);
+  follow.set_output(options.output);
   return follow;
 }
 
@@ -46,6 +49,9 @@ Event first_event_of(const v1::EventRun& run, const v1::Events& page) {
   event.from = task_state_from_wire(run.from());
   event.to = task_state_from_wire(run.to());
   event.token = Token(run.token());
+  event.log_offset = run.log_offset();
+  event.log_length = run.log_length();
+  if (run.has_load()) event.load = agent_load_from_wire(run.load());
   if (run.label() != 0) {
     const v1::EventLabel& label = page.label(static_cast<int>(run.label() - 1));
     event.queue = label.queue();
@@ -187,7 +193,7 @@ void EventEngine::connect() {
 }
 
 Status EventEngine::on_open(const v1::HelloOk& hello) {
-  if (std::ranges::find(hello.feature(), kEventFeed) == hello.feature().end()) {
+  if (!announces(hello, kEventFeed)) {
     const std::string address = channel_->address().to_string();
     too_old_.insert(address);
     return Status(ErrorCode::kUnsupportedVersion,
@@ -195,6 +201,7 @@ Status EventEngine::on_open(const v1::HelloOk& hello) {
   }
   ++env_.metrics.connections_opened;
   too_old_.clear();
+  agents_ = announces(hello, kAgents);
   cluster_ = ClusterId(baton::from_wire(hello.cluster()));
   for (const auto& [id, reader] : readers_) ask_after(reader, Duration(0));
   return Status();
@@ -249,6 +256,8 @@ void EventEngine::ask(const ReaderPtr& reader) {
                                  "the manager at " + channel_->address().to_string() +
                                      " belongs to another cluster than the earlier events"));
   }
+  if (!agents_ && (reader->options.heartbeats || reader->options.output))
+    return refuse(reader, agents_unsupported());
   v1::Follow follow = follow_of(reader->options);
   // After an error, ask for an immediate answer to detect the recovery.
   Duration wait = reader->caught_up && reader->trouble.ok() ? kFollowWait : Duration(0);

@@ -16,6 +16,7 @@
 #include "client/task_state.h"
 #include "common/base/agent_values.h"
 #include "common/base/ids.h"
+#include "common/base/log_values.h"
 #include "common/base/status.h"
 #include "common/base/time.h"
 
@@ -57,6 +58,10 @@ struct Event {
   std::string consumer;
   std::string manager;  // the manager that sent the change; for a new task, the one that stores it
   std::optional<AgentLoad> load = {};  // Set for the heartbeat of an agent.
+  // For the cause "output": the part of the claim's log that is new. Admin::task_log() reads it.
+  std::uint64_t log_offset = 0;
+  std::uint32_t log_length = 0;
+  std::vector<LogPiece> log = {};  // Room for that text. Client::read_events() leaves it empty.
 };
 
 struct EventOptions {

@@ -21,8 +21,9 @@ namespace baton::client {
 struct PendingOperation : Operation {
   OperationCallback done{};
   std::string bytes{};  // The payload: an ack's result, a nack's reason or a save's checkpoint.
-  std::string content_type{};  // Describes an ack's result.
-  Status instead{};            // If set, `done` receives this error in place of success.
+  std::string content_type{};             // Describes an ack's result.
+  Status instead{};                       // If set, `done` receives this error in place of success.
+  LogStream stream = LogStream::kStdout;  // From Claim::write_log(): where `bytes` were written.
 
   bool answered = false;
   bool sent = false;         // It was sent at least once.

@@ -36,7 +36,9 @@ void OperationSender::flush(std::size_t bytes_max, MonoTime now, const Send& sen
     std::vector<std::string_view> payload;
     Request request{{}, now};
     for (PendingOperation* operation : batch) {
-      if (operation->bytes.size() > bytes_max) drop_oversized_payload(*operation, bytes_max);
+      // A chunk fits into the room that every frame has for a checkpoint.
+      if (operation->bytes.size() > bytes_max && operation->kind != OperationKind::kOutput)
+        drop_oversized_payload(*operation, bytes_max);
       write_operation(*operation, message.add_operation());
       payload.push_back(operation->bytes);
       request.seqs.push_back(operation->seq);

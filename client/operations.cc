@@ -64,8 +64,10 @@ Status check_operation(const PendingOperation& operation) {
       if (operation.percent.value_or(0) > 100)
         return Status(ErrorCode::kInvalidArgument, "progress is outside 0 to 100 percent");
       return check_text("progress", operation.progress);
+    case OperationKind::kOutput:
     case OperationKind::kRelease:
     case OperationKind::kRenew:
+    case OperationKind::kHandOver:
       return Status();
   }
   return Status();

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "common/base/limits.h"
+#include "common/base/protocol_enums.h"
 #include "common/base/wire_features.h"
 
 namespace baton::client {
@@ -58,7 +59,7 @@ void QueryEngine::event(Event&& run) {
   const auto self = shared_from_this();
   ++depth_;
   run();
-  if (!stopped_) refuse_searches();
+  if (!stopped_) refuse_unsupported();
   if (!stopped_) flush();
   --depth_;
   if (!stopped_) arm();
@@ -72,6 +73,7 @@ void QueryEngine::connect() {
     if (!self || self->stopped_) return Status(ErrorCode::kUnavailable, "the client is gone");
     ++self->env_.metrics.connections_opened;
     self->searches_ = announces(hello, kTaskSearch);
+    self->agents_ = announces(hello, kAgents);
     self->env_.loop.post([weak] {
       if (const auto again = weak.lock()) again->event([] {});
     });
@@ -109,7 +111,8 @@ void QueryEngine::ask(v1::Query query, Duration timeout, Answered answered) {
   question.query = std::move(query);
   question.answered = std::move(answered);
   question.deadline = env_.loop.now() + timeout;
-  QueryEngine& engine = question.waits() ? engine_for_wait() : *this;
+  const bool lasts = question.waits() || question.query.task_log().wait_ms() > 0;
+  QueryEngine& engine = lasts ? engine_for_wait() : *this;
   engine.add(std::move(question));
 }
 
@@ -256,13 +259,20 @@ void QueryEngine::finish(Questions::iterator question, const Status& status,
   answered(status, answer, payload);
 }
 
-// Fails searches at an old manager, which would silently ignore the filters that it does not know.
-void QueryEngine::refuse_searches() {
-  while (!stopped_ && !searches_ && channel_ && channel_->is_open()) {
+Status QueryEngine::check_features(const Question& question) const {
+  const bool migrates = is_migration(static_cast<TaskAction>(question.act.action()));
+  if (!agents_ && (migrates || needs_agents(question.query))) return agents_unsupported();
+  if (!searches_ && needs_task_search(question.query)) return manager_too_old("this list");
+  return Status();
+}
+
+// Fails the requests with fields that an old manager would silently ignore.
+void QueryEngine::refuse_unsupported() {
+  while (!stopped_ && !(searches_ && agents_) && channel_ && channel_->is_open()) {
     const auto found = std::ranges::find_if(
-        questions_, [](const auto& entry) { return needs_task_search(entry.second.query); });
+        questions_, [this](const auto& entry) { return !check_features(entry.second).ok(); });
     if (found == questions_.end()) return;
-    finish(found, manager_too_old("this list"));
+    finish(found, check_features(found->second));
   }
 }
 

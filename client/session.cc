@@ -26,7 +26,7 @@ Status parsed(const Frame& frame, google::protobuf::MessageLite& message) {
 bool may_repeat(ErrorCode code) { return is_retriable(code) || code == ErrorCode::kInternal; }
 
 std::optional<LostCause> cause_from(v1::LostCause cause) {
-  if (cause < v1::LOST_CANCELLED || cause > v1::LOST_DECIDED) return std::nullopt;
+  if (cause < v1::LOST_CANCELLED || cause > v1::LOST_MIGRATED) return std::nullopt;
   return static_cast<LostCause>(cause);
 }
 
@@ -41,7 +41,7 @@ Session::Session(Environment& environment, SessionOptions options, SessionEvents
       cut_off_(options_.cut_off),
       lines_(options_.queues),
       sender_(operations_, env_.answer_timeout),
-      heartbeats_(leases_, options_.lease, env_.answer_timeout) {}
+      heartbeats_(leases_, options_.lease, env_.answer_timeout, options_.agent.has_value()) {}
 
 // Runs an event handler, notifies the owner, and sends whatever is due.
 template <class Event>
@@ -51,6 +51,7 @@ void Session::event(Event&& run) {
   ++depth_;
   run();
   if (!stopped_ && events_.on_change) events_.on_change();
+  if (!stopped_) advance_logs();
   if (!stopped_) flush();
   --depth_;
 }
@@ -72,15 +73,17 @@ void Session::start() {
   events.on_closed = [weak](const Status&) {
     if (const auto self = weak.lock()) self->event([&] { self->on_closed(); });
   };
+  ChannelOptions options = env_.channel_options(options_.first_manager);
+  if (options_.agent) options.retry_max = kAgentHeartbeatEvery / 2;
   channel_ = Channel::create(env_.loop, env_.transport, env_.logger, random_.next(),
-                             env_.channel_options(options_.first_manager), std::move(events));
+                             std::move(options), std::move(events));
   channel_->start();
 }
 
 void Session::shutdown() {
   if (stopped_) return;
   for (const Token token : operations_.unstarted()) disown(token);
-  if (attached_ && unseen_) take_leave();
+  if (attached_ && (unseen_ || options_.agent)) take_leave();
   stopped_ = true;
   env_.loop.cancel(timer_);
   channel_->stop(Status(ErrorCode::kUnavailable, "the consumer is gone"));
@@ -106,12 +109,21 @@ void Session::submit(PendingOperation operation) {
     lease->ending = true;
   }
   operation.anticipated = operation.wants_next;
-  operations_.add(std::move(operation));
+  if (operation.kind == OperationKind::kOutput) {
+    const std::string& queue = leases_.find(operation.token)->queue;
+    logs_.write(std::move(operation), queue, env_.loop.now());
+    cut_off_.ask_always();  // the answer has the queue's log_bytes
+  } else if (operation.ends_claim() && logs_.has(operation.token)) {
+    logs_.end_with(std::move(operation));
+  } else {
+    operations_.add(std::move(operation));
+  }
   schedule_flush();
 }
 
 void Session::end_wait() {
   ending_ = true;
+  hurry_heartbeat();  // tells the ledger that the agent is draining
   schedule_flush();
 }
 
@@ -122,7 +134,9 @@ void Session::disown(Token token) {
 
 std::vector<OperationCallback> Session::abandon() {
   for (const Token token : operations_.unstarted()) disown(token);
-  return operations_.abandon();
+  std::vector<OperationCallback> callbacks = operations_.abandon();
+  logs_.abandon(callbacks);
+  return callbacks;
 }
 
 bool Session::lost(Token token) {
@@ -133,15 +147,33 @@ bool Session::lost(Token token) {
 // ---- events of the channel ------------------------------------------------------------------
 
 Status Session::on_open(const v1::HelloOk& hello) {
+  if (options_.agent && !announces(hello, kAgents)) return skip_old_manager();
+  too_old_.clear();
   ++env_.metrics.connections_opened;
   manager_ = hello.name();
   takes_renew_ = announces(hello, kBearerClaims);
+  takes_agents_ = announces(hello, kAgents);
   bytes_max_ = static_cast<std::size_t>(
       std::max<std::uint64_t>(hello.payload_bytes_max(), kFrameMetadataBytesMax));
   open_ = true;
   going_ = false;
   send_attach();
   return Status();
+}
+
+// An old manager would take an agent for a plain consumer. Gives up if all managers are old.
+Status Session::skip_old_manager() {
+  too_old_.insert(channel_->address().to_string());
+  const auto is_old = [this](const Address& manager) {
+    return too_old_.contains(manager.to_string());
+  };
+  if (std::ranges::all_of(env_.managers, is_old)) {
+    env_.loop.post([weak = weak_from_this()] {
+      if (const auto self = weak.lock())
+        self->event([&] { self->events_.on_refused(agents_unsupported()); });
+    });
+  }
+  return agents_unsupported();
 }
 
 void Session::on_closed() {
@@ -174,6 +206,9 @@ void Session::on_frame(const Frame& frame) {
     case v1::HEARTBEAT_DONE:
       status = on_heartbeat_done(frame);
       break;
+    case v1::WAKE:
+      hurry_heartbeat();
+      break;
     case v1::ANSWER:
       status = on_answer(frame);
       break;
@@ -192,7 +227,8 @@ void Session::on_frame(const Frame& frame) {
 
 v1::Attach Session::next_attach() {
   v1::Attach attach;
-  to_wire(AttachSession{SessionId(id_), ConnEpoch(++conn_epoch_), leases_.held(), env_.name},
+  to_wire(AttachSession{SessionId(id_), ConnEpoch(++conn_epoch_), leases_.held(), env_.name, false,
+                        options_.agent},
           &attach);
   return attach;
 }
@@ -226,11 +262,14 @@ Status Session::on_attached(const Frame& frame) {
   pause_until_ = MonoTime{};
   heartbeats_.attached(env_.loop.now());
   env_.metrics.operations_repeated += operations_.send_all_again();
+  logs_.attached_at(manager_);
   std::set<std::uint64_t> kept(attached.kept().begin(), attached.kept().end());
   for (const Token token : leases_.held()) {
     if (!kept.contains(token.value())) lose(token);
   }
   arm(env_.loop.now());
+  // The ledger must know an agent's load before its demand, and the agent may have missed a WAKE.
+  if (options_.agent && !going_) send_heartbeat(env_.loop.now());
   return Status();
 }
 
@@ -244,8 +283,13 @@ void Session::attach_failed(const Status& status) {
   const MonoTime now = env_.loop.now();
   pause(now);
   const bool others = failures_ < static_cast<int>(env_.managers.size());
-  const MonoTime again =
-      leases_.size() > 0 ? std::min(pause_until_, now + kBackoffWithClaims) : pause_until_;
+  const MonoTime again = leases_.size() > 0 || options_.agent
+                             ? std::min(pause_until_, now + kBackoffWithClaims)
+                             : pause_until_;
+  // An agent's operator needs the reason, for example that the name is taken.
+  refusal_ = options_.agent
+                 ? status
+                 : Status(ErrorCode::kUnavailable, "the manager cannot attach the consumer now");
   move_at_ = others ? now : again;
   arm(move_at_);
 }
@@ -328,6 +372,7 @@ void Session::operation_answered(OpSeq seq, const Status& status, bool finished_
   if (operations_.find(seq) == nullptr) return;  // already answered
   const PendingOperation operation = operations_.take_answered(seq);
   ++env_.metrics.operations_answered;
+  if (operation.kind == OperationKind::kOutput) logs_.answered(operation.token, status);
   if (operation.ends_claim()) {
     if (status.code() == ErrorCode::kClaimSuperseded)
       events_.on_lost(operation.token, leases_.lost_cause(operation.token));
@@ -359,6 +404,10 @@ Status Session::on_heartbeat_done(const Frame& frame) {
   ++env_.metrics.heartbeats_answered;
   for (const std::uint64_t token : done.lost()) lose(Token(token));
   heartbeats_.succeeded();
+  if (options_.agent) {
+    events_.on_orders(agent_orders_from_wire(done.orders()));
+    arm(heartbeats_.send_due());
+  }
   return Status();
 }
 
@@ -426,6 +475,15 @@ void Session::schedule_flush() {
     self->flush_scheduled_ = false;
     self->event([] {});
   });
+}
+
+void Session::advance_logs() {
+  if (logs_.empty()) return;
+  const ClaimLogs::Turn turn = logs_.advance(env_.loop.now(), attached_, operations_);
+  if (turn.next != MonoTime::max()) arm(turn.next);
+  for (const OperationCallback& ready : turn.ready) {
+    if (!stopped_) ready({});
+  }
 }
 
 void Session::flush() {
@@ -501,13 +559,21 @@ void Session::send_operations() {
 }
 
 void Session::send_heartbeat(MonoTime now) {
-  const std::uint64_t request = channel_->next_request_id();
   v1::Heartbeat message;
+  if (options_.agent) to_wire(events_.measure_load(), message.mutable_load());
+  if (stopped_) return;
+  const std::uint64_t request = channel_->next_request_id();
   for (const Token token : heartbeats_.begin(request, now)) message.add_token(token.value());
   ++env_.metrics.heartbeats_sent;
   channel_->send(v1::HEARTBEAT, request, message);
   restate_ = true;  // repairs the credit if the ledger missed a raise
   for (const std::string& queue : leases_.queues()) ask_cut_off(queue);
+}
+
+void Session::hurry_heartbeat() {
+  if (!options_.agent || stopped_) return;
+  heartbeats_.hurry();
+  arm(env_.loop.now());
 }
 
 void Session::ask_cut_off(const std::string& queue) {
@@ -527,6 +593,8 @@ Status Session::on_answer(const Frame& frame) {
   if (answer.code() == v1::OK) {
     const bool finish = answer.queue().settings().cut_off() == v1::CUT_OFF_FINISH;
     rule = finish ? CutOff::kFinish : CutOff::kStop;
+    if (const v1::QueueDetail& queue = answer.queue(); queue.settings().has_log_bytes())
+      logs_.set_limit(queue.info().name(), queue.settings().log_bytes());
   }
   cut_off_.answered(frame.request_id, rule);
   return Status();
@@ -596,7 +664,7 @@ void Session::on_timer() {
   if (now >= answer_due()) {
     move_on(Status(ErrorCode::kDeadlineExceeded, "the manager does not answer"));
   } else if (now >= move_at_) {
-    move_on(Status(ErrorCode::kUnavailable, "the manager cannot attach the consumer now"));
+    move_on(refusal_);
   } else if (attached_ && !going_ && now >= heartbeats_.send_due()) {
     send_heartbeat(now);
   }

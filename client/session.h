@@ -22,6 +22,7 @@
 #include <utility>
 #include <vector>
 
+#include "client/claim_logs.h"
 #include "client/consumer.h"
 #include "client/credit.h"
 #include "client/cut_off_rules.h"
@@ -43,6 +44,7 @@ struct SessionOptions {
   TaskId task;                      // if set, claim only this task
   std::optional<CutOff> cut_off;    // if unset, each queue's setting applies
   std::size_t first_manager = 0;    // index of the manager to try first
+  std::optional<AgentProfile> agent = {};
 };
 
 // These callbacks never run inside a call to the session.
@@ -59,6 +61,9 @@ struct SessionEvents {
   std::function<void()> on_change;
   // A manager refused the session permanently.
   std::function<void(const Status&)> on_refused;
+  // For agents: called before every heartbeat, and with every answer to one.
+  std::function<AgentLoad()> measure_load;
+  std::function<void(AgentOrders)> on_orders;
 };
 
 class Session : public std::enable_shared_from_this<Session> {
@@ -82,6 +87,8 @@ class Session : public std::enable_shared_from_this<Session> {
   [[nodiscard]] bool attached() const { return attached_; }
   // Returns true if the last connected manager supports RENEW.
   [[nodiscard]] bool takes_renew() const { return takes_renew_; }
+  // Returns true if it has the feature "agents".
+  [[nodiscard]] bool takes_agents() const { return takes_agents_; }
   // Returns true if the ledger may make, or have made, grants that have not arrived. Only
   // WAIT_ENDED for all lines or a new attach rules that out.
   [[nodiscard]] bool may_come() const { return unseen_ && !(going_ && !lines_.any_open()); }
@@ -100,6 +107,7 @@ class Session : public std::enable_shared_from_this<Session> {
 
   // ---- events of the channel ------------------------------------------------------------------
   Status on_open(const v1::HelloOk& hello);
+  Status skip_old_manager();
   void on_closed();
   void on_frame(const Frame& frame);
   Status on_attached(const Frame& frame);
@@ -115,6 +123,7 @@ class Session : public std::enable_shared_from_this<Session> {
 
   // ---- sending --------------------------------------------------------------------------------
   void flush();
+  void advance_logs();
   void schedule_flush();
   void send_attach();
   [[nodiscard]] v1::Attach next_attach();
@@ -124,6 +133,7 @@ class Session : public std::enable_shared_from_this<Session> {
   std::uint64_t send_demand(const Line& line, std::uint64_t total);
   void send_operations();
   void send_heartbeat(MonoTime now);
+  void hurry_heartbeat();
   void ask_cut_off(const std::string& queue);
   Status on_answer(const Frame& frame);  // handles the answer to ask_cut_off()
   std::uint64_t send_end_wait(const Line& line);
@@ -155,8 +165,10 @@ class Session : public std::enable_shared_from_this<Session> {
   std::uint64_t conn_epoch_ = 0;  // as sent in the last ATTACH
   LeaseTable leases_;
   OperationQueue operations_;
+  ClaimLogs logs_;
   Credit credit_;
   CutOffRules cut_off_;
+  std::set<std::string> too_old_;  // managers that cannot serve an agent
   bool ending_ = false;
   bool unseen_ = false;  // the ledger may have grants that we do not hold
 
@@ -164,6 +176,7 @@ class Session : public std::enable_shared_from_this<Session> {
   std::string manager_;  // the manager's name
   std::size_t bytes_max_ = 0;
   bool takes_renew_ = false;
+  bool takes_agents_ = false;
   bool open_ = false;
   bool going_ = false;  // the manager sent GOODBYE
   bool attached_ = false;
@@ -175,6 +188,7 @@ class Session : public std::enable_shared_from_this<Session> {
   OperationSender sender_;
   Heartbeats heartbeats_;
   MonoTime move_at_ = MonoTime::max();  // when to leave a manager that refused the attach
+  Status refusal_;                      // why it refused
 
   int failures_ = 0;        // consecutive temporary errors
   MonoTime pause_until_{};  // no operations or demands are sent before this time

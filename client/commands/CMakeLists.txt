@@ -1,5 +1,9 @@
 # The `baton` program. Everything except `dev`, `fsck` and `audit` is a library that tests can link without the daemons.
 add_library(baton_commands STATIC
+  agent.cc
+  agent_command.cc
+  archive.cc
+  agent_operator.cc
   async_output.cc
   bench.cc
   bench_history.cc
@@ -22,6 +26,7 @@ add_library(baton_commands STATIC
   known_key.cc
   list_flags.cc
   listed_actions.cc
+  log_format.cc
   manager.cc
   output.cc
   own_trio.cc
@@ -39,12 +44,14 @@ add_library(baton_commands STATIC
   task_flags.cc
   task_history.cc
   task_ids.cc
+  task_logs.cc
+  task_migrate.cc
   task_retry.cc
   task_source.cc)
 add_library(baton::commands ALIAS baton_commands)
 target_link_libraries(baton_commands
-  PUBLIC baton::client baton::daemon baton::exec baton::history CLI11::CLI11 nlohmann_json::nlohmann_json
-  PRIVATE baton::warnings)
+  PUBLIC baton::agent_host baton::client baton::daemon baton::exec baton::history CLI11::CLI11 nlohmann_json::nlohmann_json
+  PRIVATE baton::archive baton::warnings)
 baton_leave_unoptimised(baton_commands)
 
 if(TARGET baton::center_service AND TARGET baton::manager_service)

@@ -4,13 +4,13 @@
 #include <cstdio>
 #include <memory>
 #include <optional>
+#include <sstream>
 #include <string>
 #include <utility>
 
-#include <poll.h>
-#include <unistd.h>
-
+#include "client/commands/log_format.h"
 #include "client/commands/program.h"
+#include "client/output_events.h"
 #include "common/base/duration_text.h"
 #include "common/base/time_text.h"
 
@@ -25,6 +25,8 @@ struct EventFlags {
   std::string task;
   std::string from;
   bool follow = false;
+  bool heartbeats = false;
+  bool logs = false;
 };
 
 // Parses --from: a cursor, a time, or a duration before `now`.
@@ -42,22 +44,30 @@ Result<client::EventOptions> events_from(const std::string& text, WallTime now) 
 }
 
 Json event_json(const client::Event& event) {
-  static constexpr const char* kKinds[] = {"task", "consumer", "manager", "center"};
+  static constexpr const char* kKinds[] = {"task", "consumer", "manager", "center", "agent"};
   const auto text = [](const std::string& value) { return value.empty() ? Json() : Json(value); };
   const bool noted = event.from == client::TaskState::kNone && event.to == client::TaskState::kNone;
-  return {{"cursor", to_string(event.cursor)},
-          {"time", event.time.ms > 0 ? Json(rfc3339(event.time.ms)) : Json()},
-          {"kind", kKinds[static_cast<std::size_t>(event.kind)]},
-          {"cause", event.cause},
-          {"task", event.task ? Json(to_string(event.task)) : Json()},
-          {"queue", text(event.queue)},
-          {"type", text(event.type)},
-          {"from", noted ? Json() : Json(std::string(to_string(event.from)))},
-          {"to", noted ? Json() : Json(std::string(to_string(event.to)))},
-          {"token", event.token ? Json(std::to_string(event.token.value())) : Json()},
-          {"manager", text(event.manager)},
-          {"consumer", text(event.consumer)},
-          {"session", event.session ? Json(to_string(event.session)) : Json()}};
+  Json json{{"cursor", to_string(event.cursor)},
+            {"time", event.time.ms > 0 ? Json(rfc3339(event.time.ms)) : Json()},
+            {"kind", kKinds[static_cast<std::size_t>(event.kind)]},
+            {"cause", event.cause},
+            {"task", event.task ? Json(to_string(event.task)) : Json()},
+            {"queue", text(event.queue)},
+            {"type", text(event.type)},
+            {"from", noted ? Json() : Json(std::string(to_string(event.from)))},
+            {"to", noted ? Json() : Json(std::string(to_string(event.to)))},
+            {"token", event.token ? Json(std::to_string(event.token.value())) : Json()},
+            {"manager", text(event.manager)},
+            {"consumer", text(event.consumer)},
+            {"session", event.session ? Json(to_string(event.session)) : Json()}};
+  if (event.load) {
+    json["cpu_percent"] = event.load->cpu_percent;
+    json["memory_percent"] = event.load->memory_percent;
+    json["running"] = event.load->running;
+    json["free_slots"] = event.load->free_slots;
+  }
+  for (const LogPiece& piece : event.log) json["pieces"].push_back(log_piece_json(piece));
+  return json;
 }
 
 // Formats the common fields, then key=value pairs. A stream cannot wait to compute column widths.
@@ -68,11 +78,27 @@ std::string event_line(const Json& event) {
   }
   if (event["from"] != event["to"])
     line += " " + plain_text(event["from"]) + "->" + plain_text(event["to"]);
-  for (const char* key : {"queue", "type", "consumer", "manager"}) {
-    if (!event[key].is_null()) line += std::string(" ") + key + "=" + plain_text(event[key]);
+  for (const char* key : {"queue", "type", "consumer", "manager", "cpu_percent", "memory_percent",
+                          "running", "free_slots"}) {
+    if (event.contains(key) && !event[key].is_null())
+      line += std::string(" ") + key + "=" + plain_text(event[key]);
   }
   std::ranges::replace_if(line, [](unsigned char c) { return c < 0x20 || c == 0x7f; }, ' ');
   return line;
+}
+
+// Indents the text, so that it cannot be taken for an event.
+std::string output_lines(const client::Event& event) {
+  HarmlessText harmless(false);
+  std::string text;
+  for (const LogPiece& piece : event.log) {
+    harmless.add(piece.has_text() ? piece.text : "--- " + missing_text(piece) + " ---", text);
+    harmless.end_line(text);
+  }
+  std::string lines;
+  std::istringstream in(text);
+  for (std::string line; std::getline(in, line);) lines += "  | " + line + "\n";
+  return lines;
 }
 
 class EventPrinter {
@@ -97,10 +123,11 @@ class EventPrinter {
  private:
   void read(const client::EventOptions& options,
             std::function<void(const client::EventBatch&)> on_events) {
-    auto reader = client_->read_events(
-        options, {.on_events = std::move(on_events),
-                  .on_link = [this](const Status& status) { on_link(status); },
-                  .on_refused = [this](const Status& why) { runtime_.fail(why, true); }});
+    auto reader = client::read_events_with_text(
+        *client_, options,
+        {.on_events = std::move(on_events),
+         .on_link = [this](const Status& status) { on_link(status); },
+         .on_refused = [this](const Status& why) { runtime_.fail(why, true); }});
     if (!reader.ok()) return runtime_.fail(reader.status());
     reader_ = std::move(reader).value();
   }
@@ -121,11 +148,12 @@ class EventPrinter {
       if (end_ && event.cursor > *end_) break;
       lines += for_people ? event_line(event_json(event)) : json_text(event_json(event));
       lines += '\n';
+      if (for_people && !event.log.empty()) lines += output_lines(event);
     }
     reader_->pause();
     runtime_.async_out().write(std::move(lines),
                                [this, last = end_ && batch.cursor >= *end_](bool written) {
-                                 if (!written) return end_unread();
+                                 if (!written) return runtime_.finish_unread();
                                  last ? runtime_.finish(0) : reader_->resume();
                                });
   }
@@ -146,22 +174,10 @@ class EventPrinter {
     });
   }
 
-  static bool pipe_is_closed() {
-    pollfd out{STDOUT_FILENO, 0, 0};
-    return ::poll(&out, 1, 0) == 1 && (out.revents & (POLLERR | POLLHUP)) != 0;
-  }
-
   // Polls stdout, so that `baton events -f | head -1` exits even if no more events arrive.
   void watch_pipe() {
-    if (pipe_is_closed()) return end_unread();
+    if (stdout_is_closed()) return runtime_.finish_unread();
     runtime_.loop().call_after(kPipeCheckEvery, [this] { watch_pipe(); });
-  }
-
-  // A closed pipe is a normal way to end the stream. Other write errors are failures.
-  void end_unread() {
-    if (pipe_is_closed()) return runtime_.finish(0);
-    print_error("standard output cannot be written");
-    runtime_.finish(kFailed);
   }
 
   static void note(const std::string& text) { std::fprintf(stderr, "note: %s\n", text.c_str()); }
@@ -187,6 +203,8 @@ int run_events(CommonOptions common, const EventFlags& flags) {
   }
   options.queue = flags.queue;
   options.type = flags.type;
+  options.heartbeats = flags.heartbeats;
+  options.output = flags.logs;
   if (!flags.task.empty()) options.task = parse_task_id(flags.task).value();
   EventPrinter printer(runtime, std::move(options), flags.follow);
   return runtime.run([&] { printer.start(); });
@@ -199,7 +217,8 @@ void add_events(Program& program) {
   CLI::App& command = program.add_command(
       program.app(),
       {.name = "events",
-       .summary = "Print the events of tasks, consumers, managers and the center, in ledger order.",
+       .summary = "Print the events of tasks, consumers, agents, managers and the center, in "
+                  "ledger order.",
        .examples = "  baton events -f\n"
                    "  baton events -q mail --from 10m\n"
                    "  baton events --from 1207.3 -f -o jsonl | jq .cause",
@@ -218,6 +237,10 @@ void add_events(Program& program) {
                   "or this long ago (10m); default: the oldest kept event, or now with -f")
       ->type_name("START")
       ->check([](const std::string& text) { return events_from(text, {}).status().message(); });
+  command.add_flag("--heartbeats", flags->heartbeats,
+                   "also print the heartbeats of agents, with their load");
+  command.add_flag("--logs", flags->logs,
+                   "also print what tasks write to standard output and error");
   command.add_flag("-f,--follow", flags->follow,
                    "keep waiting for new events, even across restarts of managers or the center");
 }

@@ -4,6 +4,7 @@
 #include <cstdlib>
 #include <utility>
 
+#include <poll.h>
 #include <unistd.h>
 
 namespace baton::commands {
@@ -58,17 +59,20 @@ Runtime::Runtime(CommonOptions options)
       out_(stdout),
       async_out_(loop_, out_),
       on_interrupt_([this](int signal) { finish(128 + signal); }),
+      on_second_([](int signal) { std::_Exit(128 + signal); }),
       signals_(
           loop_, [this](int signal) { on_interrupt_(signal); },
-          [](int signal) { std::_Exit(128 + signal); }) {
+          [this](int signal) { on_second_(signal); }) {
   silence_protobuf();
 }
 
 Runtime::~Runtime() = default;
 
-std::unique_ptr<client::Client> Runtime::make_client(std::vector<std::string> managers) {
+std::unique_ptr<client::Client> Runtime::make_client(std::vector<std::string> managers,
+                                                     std::string name) {
   client::ClientOptions options;
   options.managers = std::move(managers);
+  options.name = std::move(name);
   options.seed = system_seed() | 1U;  // Avoid 0, which means "unset".
   auto opened = client::open_embedded({loop_, transport_, logger_}, std::move(options));
   if (opened.ok()) return std::move(opened).value();
@@ -89,6 +93,12 @@ void Runtime::finish(int exit_code) {
   finished_ = true;
   exit_code_ = exit_code;
   loop_.stop();
+}
+
+void Runtime::finish_unread() {
+  if (stdout_is_closed()) return finish(0);
+  print_error("standard output cannot be written");
+  finish(kFailed);
 }
 
 void Runtime::fail(const Status& status, bool reached) {
@@ -113,6 +123,11 @@ int usage_error(const std::string& command, const std::string& what) {
 int exit_code_of_request(const Status& status) {
   return exit_code(status.code() == ErrorCode::kDeadlineExceeded ? ErrorCode::kUnavailable
                                                                  : status.code());
+}
+
+bool stdout_is_closed() {
+  pollfd out{STDOUT_FILENO, 0, 0};
+  return ::poll(&out, 1, 0) == 1 && (out.revents & (POLLERR | POLLHUP)) != 0;
 }
 
 bool stderr_is_terminal() { return ::isatty(STDERR_FILENO) == 1; }

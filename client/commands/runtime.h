@@ -45,18 +45,24 @@ class Runtime {
   // Creates a client of the configured or the given managers. If an address is invalid, calls
   // fail() and returns null.
   std::unique_ptr<client::Client> make_client() { return make_client(options_.managers); }
-  std::unique_ptr<client::Client> make_client(std::vector<std::string> managers);
+  std::unique_ptr<client::Client> make_client(std::vector<std::string> managers,
+                                              std::string name = {});
 
   // Runs the loop, beginning with `start`, until finish() is called. Returns the exit code.
   int run(const std::function<void()>& start);
   void finish(int exit_code);
+  // Ends a stream whose output cannot be written. A closed pipe is a normal end, not a failure.
+  void finish_unread();
   // Calls print_error() and finishes with the matching exit code.
   void fail(const Status& status, bool reached = false);
 
-  // Sets the handler of the first SIGINT or SIGTERM. The default finishes with 128 + the signal. A
-  // second signal always exits immediately.
+  // Sets the handler of the first SIGINT or SIGTERM. The default finishes with 128 + the signal.
   void set_on_interrupt(std::function<void(int signal)> on_interrupt) {
     on_interrupt_ = std::move(on_interrupt);
+  }
+  // Sets the handler of later signals. The default exits immediately.
+  void set_on_second_interrupt(std::function<void(int signal)> on_second) {
+    on_second_ = std::move(on_second);
   }
 
  private:
@@ -67,6 +73,7 @@ class Runtime {
   Output out_;
   AsyncOutput async_out_;
   std::function<void(int)> on_interrupt_;
+  std::function<void(int)> on_second_;
   SignalWatch signals_;
   int exit_code_ = 0;
   bool finished_ = false;
@@ -91,5 +98,7 @@ inline constexpr int kPartlyDone = 8;  // Only part of the request was carried o
 int exit_code_of_request(const Status& status);
 
 bool stderr_is_terminal();
+// Returns true if stdout is a pipe that has lost its reader.
+bool stdout_is_closed();
 
 }  // namespace baton::commands

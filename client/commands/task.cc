@@ -14,6 +14,8 @@
 #include "client/commands/result_waiter.h"
 #include "client/commands/task_actions.h"
 #include "client/commands/task_history.h"
+#include "client/commands/task_logs.h"
+#include "client/commands/task_migrate.h"
 
 namespace baton::commands {
 namespace {
@@ -250,10 +252,12 @@ void add_task(Program& program) {
            .examples = "  baton task payload 17592186044417 | less"},
           print_payload);
   add_task_history(program, noun);
+  add_task_logs(program, noun);
   add_wait(program, noun);
   add_list(program, noun);
   add_task_actions(program, noun);
   add_task_retry(program, noun);
+  add_task_migrate(program, noun);
 }
 
 }  // namespace baton::commands
