@@ -18,13 +18,15 @@ add_library(baton_http STATIC
   http/api/dead.cc
   http/api/events.cc
   http/api/fields.cc
+  http/api/logs.cc
   http/api/members.cc
   http/api/new_tasks.cc
   http/api/queues.cc
   http/api/routes.cc
   http/api/task_fields.cc
   http/api/task_json.cc
-  http/api/tasks.cc)
+  http/api/tasks.cc
+  http/api/workers.cc)
 add_library(baton::http ALIAS baton_http)
 # Use two unity units, so that only the first parses Beast and nlohmann-json.
 set_target_properties(baton_http PROPERTIES UNITY_BUILD_BATCH_SIZE 14)

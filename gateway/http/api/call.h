@@ -64,7 +64,7 @@ struct Call {
   // From the path.
   TaskId task = {};
   Token token = {};
-  std::string name = {};  // of a queue or a manager
+  std::string name = {};  // of a queue, a manager or an agent
 };
 
 // new_tasks.cc
@@ -82,6 +82,13 @@ Status show_payload(Call& call);
 void reply_with_task(const Reply& reply, const client::TaskInfo& task);
 // Reads every filter of a list except queue and state.
 client::TaskFilter read_filter(Call& call);
+
+// logs.cc
+Status show_log(Call& call);
+void write_log_pieces(JsonWriter& json, const std::vector<LogPiece>& pieces);
+// Calls `done` with the end of the task's log, which is empty if there is none or it cannot be read.
+void read_last_lines(const Reply& reply, const client::TaskInfo& task,
+                     const std::function<void(std::string)>& done);
 
 // acts.cc
 Status delete_task(Call& call);
@@ -111,8 +118,12 @@ Status pause_queue(Call& call);
 Status resume_queue(Call& call);
 Status purge_queue(Call& call);
 
-// members.cc
+// workers.cc
 Status list_workers(Call& call);
+Status set_worker(Call& call, AgentAction action);
+Status migrate_task(Call& call);
+
+// members.cc
 Status list_managers(Call& call);
 Status remove_manager(Call& call);
 Status show_center(Call& call);

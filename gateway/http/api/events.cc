@@ -5,33 +5,32 @@
 
 #include <memory>
 
+#include "client/output_events.h"
 #include "gateway/http/api/call.h"
+#include "gateway/http/api/server_events.h"
 #include "gateway/http/api/task_fields.h"
 #include "gateway/http/api/task_json.h"
 
 namespace baton::http {
 namespace {
 
-constexpr std::size_t kEventStreamsMax = 1000;
 // Proxies close idle connections, and only a write reveals that a caller is gone.
 constexpr Duration kSignOfLifeEvery = std::chrono::seconds(15);
 
-void append_event(std::string& out, std::string_view name, JsonWriter& data,
-                  std::string_view id = {}) {
-  if (!id.empty()) out.append("id: ").append(id).append("\n");
-  out.append("event: ").append(name).append("\ndata: ").append(data.finish()).append("\n");
-}
-
-void append_event(std::string& out, const client::Event& event) {
+void append_feed_event(std::string& out, const client::Event& event) {
   // In the order of EventKind.
-  constexpr std::string_view kNames[] = {"task", "worker", "manager", "center"};
+  constexpr std::string_view kNames[] = {"task", "worker", "manager", "center", "agent"};
   const auto kind = static_cast<std::size_t>(event.kind);
   if (kind >= std::size(kNames)) return;  // a kind from a newer center
   const std::string cursor = to_string(event.cursor);
   JsonWriter json;
   json.text("cursor", cursor).time("time", event.time);
   if (event.kind == client::EventKind::kTask) {
-    write_state(json, event.task, event.to, event.from == client::TaskState::kClaimed)
+    const std::string_view status =
+        event.cause == "migration_asked"
+            ? "MIGRATING"
+            : status_of(event.to, event.from == client::TaskState::kClaimed);
+    write_state(json, event.task, event.to, status)
         .text_if_any("from", word_of(event.from))
         .text("cause", event.cause)
         .text_if_any("queue", event.queue)
@@ -40,7 +39,19 @@ void append_event(std::string& out, const client::Event& event) {
   } else {
     json.text("change", event.cause);
   }
-  write_worker(json, event.consumer, event.session).text_if_any("manager", event.manager);
+  if (event.load) {
+    json.number("cpuPercent", event.load->cpu_percent)
+        .number("memoryPercent", event.load->memory_percent)
+        .number("running", event.load->running)
+        .number("freeSlots", event.load->free_slots);
+  }
+  if (event.kind == client::EventKind::kAgent) {
+    json.text("worker", event.consumer).text("workerId", event.consumer);
+  } else {
+    write_worker(json, event.consumer, event.session);
+  }
+  json.text_if_any("manager", event.manager);
+  if (!event.log.empty()) write_log_pieces(json, event.log);
   append_event(out, kNames[kind], json, cursor);
 }
 
@@ -72,7 +83,8 @@ class EventStream : public std::enable_shared_from_this<EventStream> {
         .on_link = [this](const Status& link) { shared_from_this()->tell_link(link); },
         .on_refused = [this](const Status& why) { shared_from_this()->refuse(why); },
     };
-    BATON_ASSIGN_OR_RETURN(reader_, cluster_.main->read_events(options, std::move(handlers)));
+    BATON_ASSIGN_OR_RETURN(
+        reader_, client::read_events_with_text(*cluster_.main, options, std::move(handlers)));
     const auto self = shared_from_this();
     exchange_->hooks.on_gone = [] {};
     exchange_->hooks.on_closing = [self] { self->end_with(self->position()); };
@@ -97,7 +109,7 @@ class EventStream : public std::enable_shared_from_this<EventStream> {
       append_event(out, "gap", JsonWriter().id("keptFrom", batch.kept_from));
     if (batch.fell_behind)
       append_event(out, "behind", JsonWriter().text("cursor", to_string(*batch.fell_behind)));
-    for (const client::Event& event : batch.events) append_event(out, event);
+    for (const client::Event& event : batch.events) append_feed_event(out, event);
     if (!batch.skipped.empty()) append_skipped(out, batch);
     send(out);
     if (exchange_->behind() && !std::exchange(paused_, true)) reader_->pause();
@@ -136,12 +148,7 @@ class EventStream : public std::enable_shared_from_this<EventStream> {
   }
 
   void send(std::string_view text) {
-    if (!std::exchange(begun_, true)) {
-      Response head{200, "text/event-stream; charset=utf-8"};
-      add_header(head.headers, "X-Accel-Buffering", "no");  // or nginx holds events back
-      exchange_->begin_stream(std::move(head));
-      exchange_->write("retry: 1000\n\n");
-    }
+    if (!std::exchange(begun_, true)) begin_events(*exchange_);
     exchange_->write(text);
   }
 
@@ -168,6 +175,8 @@ Status stream_events(Call& call) {
   options.type = checked_text(fields, "type", fields.word("type"));
   options.task = fields.task("task");
   options.rate_max = fields.number("rate", 1, 1'000'000).value_or(0);
+  options.heartbeats = fields.flag("heartbeats").value_or(false);
+  options.output = fields.flag("logs").value_or(false);
   const auto from = fields.word("from");
   // A browser reconnects with its original URL, so Last-Event-ID overrides the query.
   if (const std::string_view last = call.request().header("last-event-id"); !last.empty()) {
@@ -179,8 +188,7 @@ Status stream_events(Call& call) {
         std::max(fields.judged("from", parse_typed_time(*from)).value_or(WallTime()), WallTime{1});
   }
   BATON_RETURN_IF_ERROR(fields.check());
-  if (call.reply.cluster.event_streams >= kEventStreamsMax)
-    return {ErrorCode::kRetryLater, "this manager has 1,000 event streams open"};
+  BATON_RETURN_IF_ERROR(check_room_for_stream(call.reply.cluster));
   return std::make_shared<EventStream>(call.reply)->start(options);
 }
 

@@ -3,6 +3,7 @@
 #include <string>
 #include <utility>
 
+#include "common/base/agent_rules.h"
 #include "gateway/http/api/call.h"
 #include "gateway/http/api/input.h"
 #include "openapi.h"
@@ -28,7 +29,7 @@ Status show_info(Call& call) {
   return {};
 }
 
-template <auto handle, TaskAction action>
+template <auto handle, auto action>
 Status with_action(Call& call) {
   return handle(call, action);
 }
@@ -56,6 +57,7 @@ constexpr Route kRoutes[] = {
     {"GET", "/tasks/{id}/explain", explain_task},
     {"GET", "/tasks/{id}/result", show_result},
     {"GET", "/tasks/{id}/payload", show_payload},
+    {"GET", "/tasks/{id}/logs", show_log},
 
     {"DELETE", "/tasks/{id}", delete_task},
     {"POST", "/tasks/{id}/retry", retry_task},
@@ -65,6 +67,7 @@ constexpr Route kRoutes[] = {
     {"POST", "/tasks/{id}/resume", with_action<act_on_task, TaskAction::kResume>},
     {"POST", "/tasks/{id}/complete", with_action<act_on_task, TaskAction::kComplete>},
     {"POST", "/tasks/{id}/kill", with_action<act_on_task, TaskAction::kKill>},
+    {"POST", "/tasks/{id}/migrate", migrate_task},
     {"POST", "/actions", act_on_tasks},
 
     {"GET", "/dead", list_dead},
@@ -82,6 +85,9 @@ constexpr Route kRoutes[] = {
 
     {"GET", "/events", stream_events},
     {"GET", "/workers", list_workers},
+    {"POST", "/workers/{agent}/drain", with_action<set_worker, AgentAction::kDrain>},
+    {"POST", "/workers/{agent}/overload", with_action<set_worker, AgentAction::kOverload>},
+    {"POST", "/workers/{agent}/recover", with_action<set_worker, AgentAction::kRecover>},
     {"GET", "/managers", list_managers},
     {"DELETE", "/managers/{name}", remove_manager},
     {"GET", "/center", show_center},
@@ -119,6 +125,9 @@ Status read_path(std::string_view pattern, std::string_view path, Call& call) {
       BATON_ASSIGN_OR_RETURN(call.task, parse_task_id(given));
     } else if (wanted == "{token}") {
       BATON_ASSIGN_OR_RETURN(call.token, parse_token(given));
+    } else if (wanted == "{agent}") {
+      call.name = percent_decoded(given, false);
+      BATON_RETURN_IF_ERROR(validate_agent_name(call.name));
     } else if (wanted.starts_with('{')) {
       call.name = percent_decoded(given, false);
       BATON_RETURN_IF_ERROR(wanted == "{queue}" ? validate_queue_name(call.name)

@@ -1,6 +1,7 @@
 // Handlers that list and show tasks.
 
 #include <algorithm>
+#include <utility>
 
 #include "common/base/utf8.h"
 #include "gateway/http/api/call.h"
@@ -27,18 +28,28 @@ void write_logs(JsonWriter& json, std::string_view output) {
   json.end();
 }
 
-void read_states(Fields& fields, client::TaskFilter& filter) {
+// The ledger cannot select MIGRATING or RECOVERING tasks. If they are asked for, this widens the
+// filter and returns all statuses, in lower case, by which the caller must narrow the page.
+std::vector<std::string> read_states(Fields& fields, client::TaskFilter& filter) {
   for (const std::string& word : fields.list("state", kStatesMax)) {
     if (const auto state = fields.judged("state", client::parse_task_state(lower_case(word))))
       filter.states.push_back(*state);
   }
-  const std::vector<std::string> statuses = fields.list("status", kStatesMax);
+  std::vector<std::string> statuses = fields.list("status", kStatesMax);
   if (!statuses.empty() && !filter.states.empty())
     fields.judge("status", wrong("give either this field or state, not both"));
   bool running = false;
   bool dispatched = false;
-  for (const std::string& word : statuses) {
-    const std::string status = lower_case(word);
+  bool widened = false;
+  for (std::string& status : statuses) {
+    const std::string word = std::exchange(status, lower_case(status));
+    if (status == "migrating" || status == "recovering") {
+      widened = true;
+      filter.states.push_back(TaskState::kClaimed);
+      if (status == "recovering")
+        filter.states.insert(filter.states.end(), {TaskState::kReady, TaskState::kDelayed});
+      continue;
+    }
     running = running || status == "running";
     dispatched = dispatched || status == "dispatched";
     const std::size_t before = filter.states.size();
@@ -48,11 +59,22 @@ void read_states(Fields& fields, client::TaskFilter& filter) {
         filter.states.push_back(state);
     }
     if (filter.states.size() == before)
-      fields.judge("status",
-                   wrong(in_quotes(word) + " is not one of PENDING, SCHEDULED, DISPATCHED, "
-                                           "RUNNING, SUCCESS, FAILED, CANCELLED"));
+      fields.judge("status", wrong(in_quotes(word) +
+                                   " is not one of PENDING, SCHEDULED, DISPATCHED, "
+                                   "RUNNING, MIGRATING, RECOVERING, SUCCESS, FAILED, CANCELLED"));
   }
+  if (widened) return statuses;
   if (running != dispatched) filter.started = running;
+  return {};
+}
+
+void keep_statuses(client::TaskPage& page, const std::vector<std::string>& statuses) {
+  const auto wanted = [&](std::string_view status) {
+    return std::ranges::find(statuses, lower_case(status)) != statuses.end();
+  };
+  std::erase_if(page.tasks, [&](const client::TaskInfo& task) {
+    return !wanted(status_of(task)) && !wanted(status_of(task.state, task.started));
+  });
 }
 
 // Users' bytes are never served as anything that a browser would run.
@@ -74,6 +96,7 @@ void write_history(JsonWriter& json, const client::HistoryPage& page) {
         .flag("uncertain", event.uncertain)
         .text_if_any("manager", event.manager)
         .text_if_any("reason", event.reason);
+    if (event.from_checkpoint) json.flag("fromCheckpoint", true);
     if (event.attempt != 0) json.number("attempt", event.attempt);
     write_worker(json, event.consumer, event.session).end();
   }
@@ -89,10 +112,33 @@ std::string in_api_words(std::string sentence) {
 }
 
 void write_explanation(JsonWriter& json, const client::Explanation& why) {
-  write_state(json, why.task.task, why.task.state, why.task.started)
+  write_state(json, why.task.task, why.task.state, status_of(why.task))
       .text("because", to_string(why.because))
       .text("sentence", in_api_words(why.sentence))
       .id("waitsFor", why.other.value());
+}
+
+// Without a log, the result or the reason stands in for it.
+void reply_with_result(const Reply& reply, const client::TaskInfo& task, const std::string& log) {
+  JsonWriter json;
+  write_task(json, task);
+  if (!task.has_result) {
+    write_logs(json, log.empty() ? task.reason : log);
+    return reply.exchange->respond(json.response());
+  }
+  reply.cluster.contents->admin().task_result(
+      task.task, kAskTimeout, [reply, json, log](const Result<client::TaskResult>& found) mutable {
+        std::string_view output;
+        if (found.ok()) {
+          json.bytes("result", found.value().result)
+              .text_if_any("resultType", found.value().content_type);
+          if (is_utf8(found.value().result)) output = found.value().result;
+        } else {  // the result's manager may be down; still report the status
+          Problem{found.status()}.write(json.object("resultError")).end();
+        }
+        write_logs(json, log.empty() ? output : log);
+        reply.exchange->respond(json.response());
+      });
 }
 
 }  // namespace
@@ -125,34 +171,21 @@ client::TaskFilter read_filter(Call& call) {
 Status list_tasks(Call& call) {
   const std::string queue = call.fields.queue().value_or("");
   client::TaskFilter filter = read_filter(call);
-  read_states(call.fields, filter);
+  const std::vector<std::string> statuses = read_states(call.fields, filter);
   const Paging paging(call.fields);
   BATON_RETURN_IF_ERROR(call.fields.check());
   call.admin().list_tasks(queue, TaskState::kNone, filter, paging.limit, paging.cursor, kAskTimeout,
-                          call.reply.with(write_task_page));
+                          [reply = call.reply, statuses](Result<client::TaskPage> page) {
+                            if (page.ok() && !statuses.empty())
+                              keep_statuses(page.value(), statuses);
+                            reply.with(write_task_page)(page);
+                          });
   return {};
 }
 
 void reply_with_task(const Reply& reply, const client::TaskInfo& task) {
-  JsonWriter json;
-  write_task(json, task);
-  if (!task.has_result) {
-    write_logs(json, task.reason);
-    return reply.exchange->respond(json.response());
-  }
-  reply.cluster.contents->admin().task_result(
-      task.task, kAskTimeout, [reply, json](const Result<client::TaskResult>& found) mutable {
-        std::string_view output;
-        if (found.ok()) {
-          json.bytes("result", found.value().result)
-              .text_if_any("resultType", found.value().content_type);
-          if (is_utf8(found.value().result)) output = found.value().result;
-        } else {  // the result's manager may be down; still report the status
-          Problem{found.status()}.write(json.object("resultError")).end();
-        }
-        write_logs(json, output);
-        reply.exchange->respond(json.response());
-      });
+  read_last_lines(reply, task,
+                  [reply, task](const std::string& log) { reply_with_result(reply, task, log); });
 }
 
 Status show_task(Call& call) {

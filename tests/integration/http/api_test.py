@@ -5,7 +5,9 @@ import json
 import re
 from typing import Any
 
+from agent_process import AgentProcess
 from checked_api import DOCUMENT, OPERATIONS, SEEN, Api, Events, check, expect, fields_of
+from scripted_agents import SAVES_WHEN_ALLOWED, running_agent
 from trio import Trio, await_condition, run_cases
 
 NOBODY = str((1 << 44) + 10**9)
@@ -20,7 +22,7 @@ def listed(query: str) -> list[str]:
 
 
 def filled(name: str, task: str = NOBODY) -> str:
-    return name.format(id=task, token=1 << 60, queue="nowhere", name="nobody")
+    return name.format(id=task, token=1 << 60, queue="nowhere", name="nobody", agent="nobody")
 
 
 def a_task_goes_through_its_statuses_at_any_manager() -> None:
@@ -205,6 +207,46 @@ def attempts_that_fail_or_are_cut_off_count_together() -> None:
         expect(A(f"POST /tasks/{one}/{act}"), {"state": state})
 
 
+def agents_are_shown_and_steered_and_their_tasks_migrate() -> None:
+    def worker(name: str) -> Any:
+        found, = [one for one in B("GET /workers?limit=1000")["workers"] if one["workerId"] == name]
+        return found
+
+    events = Events(B, "heartbeats=true")
+    allowed = TRIO.folder / "may-save"
+    task = A.make("moving", taskName="sum", labels=["gpu"], taskType="SHELL", payload=SAVES_WHEN_ALLOWED.format(file=allowed))
+    migrate = f"POST /tasks/{task}/migrate"
+    assert "only a running task" in A(migrate, status=409)["detail"]
+    with running_agent(TRIO, "ada@home", "moving", "--label", "gpu"):
+        await_condition(lambda: "progress" in A(f"GET /tasks/{task}"), 60, "the task runs")
+        events.until(event="agent", change="heartbeat", workerId="ada@home")
+        expect(worker("ada@home"), {"agent": True, "status": "BUSY", "slots": 2, "freeSlots": 1, "labels": ["gpu"]})
+        with running_agent(TRIO, "bob", "moving", "--label", "gpu"):
+            for verb, status, change in (("drain", "DRAINING", "draining"), ("overload", "OVERLOADED", "overloaded")):
+                expect(A(f"POST /workers/bob/{verb}"), {"status": status, "state": change})
+                events.until(event="agent", change=change, worker="bob")
+                assert change in A(migrate, {"to": "bob"}, 409)["detail"]
+                expect(B("POST /api/workers/bob/recover"), {"status": "IDLE"})
+            A(migrate, {"to": "b o b"}, 400)
+            asked = A(migrate, status=202)
+            expect(asked, {"status": "MIGRATING", "state": "claimed", "migratingTo": "bob"})
+            events.until(taskId=task, status="MIGRATING")
+            expect([listed("status=migrating"), listed("status=RECOVERING")], [[task], []])
+            expect(worker("ada@home")["tasks"][0], {"taskName": "sum", "percent": 10, "migratingTo": "bob"})
+            allowed.touch()
+            moved = B(migrate, {"wait": 50, "token": asked["token"]})
+            expect(moved, {"worker": "bob", "workerId": worker("bob")["session"], "failures": 0, "expiries": 0})
+            expect(B(migrate, {"now": True, "token": asked["token"]}), {"token": moved["token"]})
+            grants = [one for one in A(f"GET /tasks/{task}/history")["events"] if one["cause"] == "granted"]
+            expect([one.get("fromCheckpoint") for one in grants], [None, True])
+            A(f"POST /tasks/{task}/cancel")
+        events.until(event="agent", change="down", worker="bob")
+        expect(worker("bob"), {"status": "OFFLINE", "freeSlots": 0})
+        for verb in ("drain", "overload", "recover"):
+            assert "offline" in A(f"POST /workers/bob/{verb}", status=409)["detail"]
+        expect(A("POST /workers/ada%40home/drain"), {"status": "DRAINING"})
+
+
 def the_cluster_is_shown_and_a_lost_manager_removed() -> None:
     events = Events(A)
     third = TRIO.add_manager("m3")
@@ -219,6 +261,26 @@ def the_cluster_is_shown_and_a_lost_manager_removed() -> None:
     A("DELETE /managers/m3", status=204)
     expect([A("GET /center")["auditViolations"], A("GET /audit")["violations"]], [0, 0])
     expect(A("GET /info"), {"payloadBytesMax": 2**20})
+
+
+def a_log_is_read_in_pages_and_as_events() -> None:
+    with Trio(managers=2, http=True) as trio, AgentProcess(trio, "writer"):
+        api = Api(trio.managers[1].http)
+        api("PATCH /queues/default", {"logBytes": 10})
+        events = Events(api, "logs=true")
+        task = api.make("default", taskType="SHELL", payload="seq 9 >&2")
+        log, piece = f"GET /tasks/{task}/logs", {"attempt": 1, "stream": "stderr"}
+        (cursor, data), = re.findall(r"id: (.*)\nevent: log\ndata: (.*)", api(log, Accept="text/event-stream").decode())
+        expect(json.loads(data), piece | {"text": "1\n2\n3\n4\n5\n6\n7\n8\n9\n"})
+        expect(events.until(cause="output")[-1]["pieces"], [json.loads(data)])
+        expect(api(log, Accept="text/event-stream", Last_Event_ID=cursor), b"retry: 1000\n\nevent: end\ndata: {}\n\n")
+        kept = [piece | {"text": "1\n2\n3"}, {"attempt": 1, "omittedBytes": 8}, piece | {"text": "\n8\n9\n"}]
+        expect(api(log), {"pieces": kept, "cursor": cursor, "more": False, "ended": True})
+        expect(api(f"{log}?cursor={cursor}"), {"pieces": [], "cursor": cursor})
+        api(f"{log}?cursor=7", status=400)
+        expect(api(f"GET /tasks/{task}"), {"logs": ["8", "9"]})
+        trio.managers[0].kill()
+        expect(api(log)["pieces"][0], {"unavailableBytes": 5, "manager": "m1"})
 
 
 def other_sites_are_kept_out() -> None:
@@ -286,7 +348,9 @@ with Trio(managers=2, http=True) as TRIO:
         queues_are_set_paused_purged_and_removed,
         events_go_on_without_a_gap_at_another_manager,
         attempts_that_fail_or_are_cut_off_count_together,
+        agents_are_shown_and_steered_and_their_tasks_migrate,
         the_cluster_is_shown_and_a_lost_manager_removed,
+        a_log_is_read_in_pages_and_as_events,
         other_sites_are_kept_out,
         the_server_has_the_paths_methods_and_fields_of_the_document,
         every_status_and_field_of_the_document_was_seen,
