@@ -59,7 +59,7 @@ def reached_from(root: Path, unit: Path) -> set[Path]:
 def choose_units(root: Path, build: Path, files: set[Path]) -> list[Path]:
     """Few compile units that together contain the files. A unit may be several sources that are compiled as one."""
     units = sorted({Path(command["file"]) for command in json.loads((build / "compile_commands.json").read_text())})
-    chosen = []
+    chosen: list[Path] = []
     left = set(files)
     while True:
         best = max(units, key=lambda unit: len(left & reached_from(root, unit)))
