@@ -1,0 +1,35 @@
+#!/usr/bin/env bash
+# A cluster to start, break and watch. docs/tutorial.md is a lesson with it.
+#
+#   scripts/demo.sh start                 a center, three managers, worker-1 to worker-3 and the page; builds first
+#   scripts/demo.sh create-task [KIND]    addition (default), multiplication, average, long, shell, python or failing;
+#                                         takes --count N and --priority P
+#   scripts/demo.sh fail-worker N         kill -9
+#   scripts/demo.sh recover-worker N      starts it again, or ends its overload
+#   scripts/demo.sh overload-worker N     it gets nothing new, and its tasks of low priority migrate
+#   scripts/demo.sh demo-scenario         five tasks and a failure, told as it happens
+#   scripts/demo.sh status                processes, workers and tasks
+#   scripts/demo.sh env                   for eval: lets `baton` and $API reach the demonstration
+#   scripts/demo.sh stop                  ends everything and deletes its tasks
+#
+# The workers run any script that is sent to them, as you, and every user of this machine can send one.
+#
+#   BATON_DEMO_DIR       data and logs; default ~/.local/state/baton-demo
+#   BATON_DEMO_PORT      the page's port; default 8080, or the next free one. With another, the daemons take any ports
+#   BATON_DEMO_SECONDS   how long a task takes; default 20
+#   BATON_BIN            a folder of binaries to use instead of building
+set -euo pipefail
+if [[ $# == 0 || "$1" == help || " $* " == *" -h "* || " $* " == *" --help "* ]]; then
+  sed -n '2,/^[^#]/{s/^# \{0,1\}//p}' "$0"
+  exit 0
+fi
+root="$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)"
+if [[ "${1,,}" == start && -z "${BATON_BIN:-}" ]]; then
+  pushd "$root" > /dev/null
+  # shellcheck source=scripts/lib/release.sh
+  source scripts/lib/release.sh
+  use_release_binaries
+  install_packages demo || echo "Going on without curl and jq, which only the tutorial needs." >&2
+  popd > /dev/null
+fi
+PYTHONDONTWRITEBYTECODE=1 exec "$root/scripts/lib/demo.py" "$@"

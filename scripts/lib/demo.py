@@ -1,0 +1,160 @@
+#!/usr/bin/python3
+"""The commands of scripts/demo.sh."""
+import argparse
+import os
+import shlex
+import signal
+import sys
+from collections.abc import Callable
+from pathlib import Path
+
+from demo_cluster import MANAGERS, PROCESSES, WORKERS, Cluster, DemoError, number_from
+from demo_scenario import Scenario
+from demo_tasks import create, kinds
+
+
+def start(cluster: Cluster) -> None:
+    port = number_from("BATON_DEMO_PORT", 8080, 65535)
+    with cluster.locked():
+        running, is_new = cluster.running(), not cluster.folder.exists()
+        missing = [name for name in PROCESSES if name not in running]
+        cluster.state["bin"] = str(Path(os.environ["BATON_BIN"]).resolve())
+        if not running:  # other programs may have taken the ports since
+            cluster.state.update(address={}, http={})
+        try:
+            for name in missing:
+                cluster.launch(name)
+            if is_new:  # a class kills workers more often than a queue tolerates by default
+                cluster.ask("queue", "set", "default", "--max-expiries", 1000, "--max-attempts", 3, "--ageing", 0)
+        except BaseException:
+            if is_new:
+                cluster.remove()
+            raise
+    print(f"Started {', '.join(missing)}." if missing else "The demonstration is already running.")
+    if port and not running and not cluster.page().endswith(f":{port}"):
+        print(f"Port {port} is not available, so the page has another one.")
+    print(f"  page  {cluster.page()}/\n  REST  {cluster.page()}/api/v1\n  logs  {cluster.folder}")
+    print("Try `scripts/demo.sh demo-scenario`, or follow docs/tutorial.md. `scripts/demo.sh stop` ends it.")
+
+
+def stop(cluster: Cluster) -> None:
+    with cluster.locked():
+        running = cluster.running()
+        cluster.remove()
+    print("Stopped." if running else "The demonstration is not running.")
+
+
+def create_task(cluster: Cluster, kind: str, count: int, priority: int | None) -> None:
+    with cluster.locked():
+        priorities = [priority or (cluster.state["created"] + n) % 10 + 1 for n in range(count)]
+        cluster.state["created"] += 0 if priority else count
+        cluster.save()
+    for task, its_priority in zip(create(cluster, kind, priorities), priorities):
+        # Scripts get the bare id.
+        print(f"{task}  {kind}, priority {its_priority}" if sys.stdout.isatty() else task)
+
+
+def fail_worker(cluster: Cluster, worker: str) -> None:
+    with cluster.locked():
+        pid = cluster.pid(worker)
+        cluster.end(worker, signal.SIGKILL)
+    print(f"Killed {worker}. The center will notice within 6 s." if pid else f"{worker} is already down.")
+
+
+def recover_worker(cluster: Cluster, worker: str) -> None:
+    with cluster.locked():
+        if cluster.pid(worker):
+            cluster.ask("agent", "recover", worker)
+        else:
+            cluster.launch(worker)
+    print(f"{worker} takes tasks again.")
+
+
+def overload_worker(cluster: Cluster, worker: str) -> None:
+    if not cluster.pid(worker):
+        raise DemoError(f"{worker} is down; `scripts/demo.sh recover-worker {worker[-1]}` starts it")
+    cluster.ask("agent", "overload", worker)
+    print(f"{worker} is overloaded. It gets nothing new, and its tasks of priority 5 and below migrate.")
+
+
+def demo_scenario(cluster: Cluster) -> None:
+    states = {row["name"]: row["state"] for row in cluster.ask("agent", "ls")}
+    for worker in WORKERS:
+        if not cluster.pid(worker) or states.get(worker) not in ("idle", "busy"):
+            recover_worker(cluster, worker)
+    Scenario(cluster).run()
+
+
+def status(cluster: Cluster) -> None:
+    answers = cluster.pid("center") and any(map(cluster.pid, MANAGERS))
+    agents = {row["name"]: row for row in cluster.ask("agent", "ls")} if answers else {}
+    for name in PROCESSES:
+        agent, pid = agents.get(name), cluster.pid(name)
+        detail = f"{agent['state'].upper()}, {agent['running']} of {agent['slots']} slots" if agent else cluster.state["address"].get(name)
+        print(f"{'manager ' + name if name in MANAGERS else name:10} {f'pid {pid}' if pid else 'down':12} {detail or ''}")
+    require_service(cluster)
+    for queue in cluster.ask("queue", "ls"):
+        print(f"queue {queue['name']}:", ", ".join(f"{queue[state]} {state}" for state in ("ready", "claimed", "delayed", "done", "dead")))
+    print(f"page {cluster.page()}/\nmetrics http://{cluster.state['http']['center']}/metrics")
+
+
+def env(cluster: Cluster) -> None:
+    print(f'export PATH={shlex.quote(cluster.state["bin"])}:"$PATH" BATON_MANAGER={cluster.managers()} API={cluster.page()}/api/v1')
+
+
+def require_service(cluster: Cluster) -> None:
+    if not cluster.pid("center"):
+        raise DemoError("the center is down; `scripts/demo.sh start` brings it back")
+    if not any(map(cluster.pid, MANAGERS)):
+        raise DemoError("all managers are down; `scripts/demo.sh start` brings them back")
+
+
+def worker_name(text: str) -> str:
+    name = "worker-" + text.strip().lower().removeprefix("worker").lstrip("-")
+    if name not in WORKERS:
+        raise argparse.ArgumentTypeError(f"'{text}' is not a worker; use 1, 2 or 3")
+    return name
+
+
+def up_to(highest: int) -> Callable[[str], int]:
+    def number(text: str) -> int:
+        if not 1 <= int(text) <= highest:
+            raise argparse.ArgumentTypeError(f"{text} is outside 1 to {highest}")
+        return int(text)
+    return number
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser("scripts/demo.sh")
+    verbs = parser.add_subparsers(required=True, metavar="COMMAND")
+    for command in (start, create_task, fail_worker, recover_worker, overload_worker, demo_scenario, status, env, stop):
+        verb = verbs.add_parser(command.__name__.replace("_", "-"))
+        verb.set_defaults(run=command)
+        if command in (fail_worker, recover_worker, overload_worker):
+            verb.add_argument("worker", type=worker_name, metavar="N")
+        if command is create_task:
+            verb.add_argument("kind", nargs="?", default="addition", choices=kinds())
+            verb.add_argument("--count", type=up_to(10000), default=1)
+            verb.add_argument("--priority", type=up_to(10))
+    arguments = vars(parser.parse_args([word.lower() for word in sys.argv[1:]]))
+    run, cluster = arguments.pop("run"), Cluster()
+    if run not in (start, stop) and not cluster.running():
+        raise DemoError("the demonstration is not running; `scripts/demo.sh start` starts it")
+    if run in (recover_worker, overload_worker, demo_scenario):
+        require_service(cluster)
+    run(cluster, **arguments)
+
+
+if __name__ == "__main__":
+    for ending in (signal.SIGINT, signal.SIGTERM):
+        signal.signal(ending, signal.default_int_handler)
+    try:
+        main()
+        sys.stdout.flush()
+    except KeyboardInterrupt:
+        print("\nInterrupted. `scripts/demo.sh status` shows what is running.", file=sys.stderr)
+        sys.exit(130)
+    except BrokenPipeError:
+        os._exit(141)
+    except (DemoError, OSError) as error:
+        sys.exit(f"error: {error}")

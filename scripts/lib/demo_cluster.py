@@ -1,0 +1,177 @@
+"""The processes of the demonstration. They outlive the command that starts them, so a file remembers them."""
+import fcntl
+import json
+import os
+import re
+import shutil
+import signal
+import socket
+import subprocess
+import time
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager, suppress
+from pathlib import Path
+from typing import Any
+
+MANAGERS = ("A", "B", "C")
+WORKERS = ("worker-1", "worker-2", "worker-3")
+PROCESSES = ("center", *MANAGERS, *WORKERS)
+SLOTS = 3
+PATIENCE = 60  # seconds
+
+
+class DemoError(Exception):
+    """A sentence for the user."""
+
+
+def wait_until(condition: Callable[[], object], seconds: float = PATIENCE) -> bool:
+    deadline = time.monotonic() + seconds
+    while not condition():
+        if time.monotonic() > deadline:
+            return False
+        time.sleep(0.05)
+    return True
+
+
+def number_from(variable: str, default: int, highest: int) -> int:
+    text = os.environ.get(variable, "").strip() or str(default)
+    if not re.fullmatch(r"[0-9]{1,9}", text) or int(text) > highest:
+        raise DemoError(f"{variable} must be a number from 0 to {highest}, not '{text}'")
+    return int(text)
+
+
+def birth_of(pid: int) -> str | None:
+    """Identifies a running process although pids are reused: boot id and start time."""
+    try:
+        fields = Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()
+    except OSError:
+        return None
+    if fields[0] == "Z" and fields[17] == "1":  # its last thread has ended, so its files are closed
+        return None
+    return Path("/proc/sys/kernel/random/boot_id").read_text().strip() + "/" + fields[19]
+
+
+def free_address(port: int) -> str:
+    """The first free port from `port` on. Port 0 lets the system choose."""
+    for candidate in range(port, min(port + 100, 65536)):
+        with socket.socket() as probe, suppress(OSError):
+            probe.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+            probe.bind(("127.0.0.1", candidate))
+            return f"127.0.0.1:{candidate}"
+    return "127.0.0.1:0"
+
+
+class Cluster:
+    def __init__(self) -> None:
+        states = os.environ.get("XDG_STATE_HOME") or "~/.local/state"
+        self.home = Path(os.environ.get("BATON_DEMO_DIR") or f"{states}/baton-demo").expanduser().resolve()
+        self.folder = self.home / "baton-demo-cluster"  # the only thing that stop deletes
+        self.load()
+
+    def load(self) -> None:
+        self.state: dict[str, Any] = {"processes": {}, "address": {}, "http": {}, "created": 0}
+        with suppress(FileNotFoundError, json.JSONDecodeError):  # a power cut may leave it empty
+            self.state = json.loads((self.folder / "state.json").read_text())
+
+    def save(self) -> None:
+        (self.folder / "state.new").write_text(json.dumps(self.state))
+        (self.folder / "state.new").replace(self.folder / "state.json")
+
+    @contextmanager
+    def locked(self) -> Iterator[None]:
+        """Commands that change the state take turns."""
+        self.home.mkdir(parents=True, exist_ok=True)
+        with open(self.home / "baton-demo.lock", "w") as lock:
+            fcntl.flock(lock, fcntl.LOCK_EX)
+            self.load()
+            yield
+
+    def pid(self, name: str) -> int | None:
+        """None unless the process runs."""
+        pid, birth = self.state["processes"].get(name, (0, None))
+        return pid if birth and birth_of(pid) == birth else None
+
+    def running(self) -> list[str]:
+        return [name for name in PROCESSES if self.pid(name)]
+
+    def managers(self, first: int = 0) -> str:
+        return ",".join(filter(None, map(self.state["address"].get, MANAGERS[first:] + MANAGERS[:first])))
+
+    def page(self) -> str:
+        return "http://" + self.state["http"].get(next(filter(self.pid, MANAGERS), "A"), "")
+
+    def command(self, *arguments: object, first: int = 0) -> list[str]:
+        return [f"{self.state['bin']}/baton", *map(str, arguments), "--manager", self.managers(first)]
+
+    def ask(self, *arguments: object, stdin: str = "") -> list[dict[str, Any]]:
+        """Runs `baton` and returns its rows."""
+        done = subprocess.run(self.command(*arguments, "-o", "jsonl"), input=stdin, capture_output=True, text=True, check=False)
+        if done.returncode:
+            raise DemoError(done.stderr.strip().removeprefix("error: "))
+        return [json.loads(line) for line in done.stdout.split("\n") if line]
+
+    def command_of(self, name: str) -> list[str]:
+        data = str(self.folder / name)
+        if name in WORKERS:
+            return self.command("agent", "--name", name, "--slots", SLOTS, "--work-dir", data, "--drain", "1s", first=WORKERS.index(name))
+        page_port = number_from("BATON_DEMO_PORT", 8080, 65535)
+        center_port, metrics_port, manager_port = (10000, 10100, 7101) if page_port == 8080 else (0, 0, 0)
+        # A restarted daemon keeps its address, because the others know it.
+        listen = self.state["address"].get(name) or free_address(center_port if name == "center" else manager_port)
+        http = self.state["http"].get(name) or free_address(metrics_port if name == "center" else page_port)
+        flags = ["--data", data, "--listen", listen, "--http", http, "--disk-free-min", "64MiB"]
+        if name == "center":
+            return [f"{self.state['bin']}/baton-center", *flags]
+        return [f"{self.state['bin']}/baton-manager", *flags, "--name", name, "--center", self.state["address"]["center"]]
+
+    def launch(self, name: str) -> None:
+        """Starts the process and waits until it is ready. Call it under the lock."""
+        self.folder.mkdir(exist_ok=True)
+        log = self.folder / f"{name}.log"
+        environment = {key: value for key, value in os.environ.items() if not key.startswith("BATON_")}
+        with open(log, "w") as out, uninterrupted():
+            process = subprocess.Popen(self.command_of(name), stdin=subprocess.DEVNULL, stdout=out, stderr=out, env=environment,
+                                       cwd=self.folder, start_new_session=True)
+            self.state["processes"][name] = (process.pid, birth_of(process.pid))
+            try:
+                self.save()
+            except OSError:
+                process.kill()
+                raise
+        ready = re.compile(r" (?:ready name|listening address)=.*\n")
+        wait_until(lambda: ready.search(log.read_text()) or process.poll() is not None)
+        if not ready.search(log.read_text()):
+            self.end(name, signal.SIGKILL)
+            raise DemoError(f"{name} did not start:\n{log.read_text()[-1000:]}")
+        for key, value in re.findall(r" (listening|http) address=(\S+)", log.read_text()):
+            self.state["http" if key == "http" else "address"][name] = value
+        self.save()
+
+    def end(self, name: str, how: signal.Signals = signal.SIGTERM) -> None:
+        """Returns when the process is gone."""
+        for number in (how, signal.SIGKILL):
+            if pid := self.pid(name):
+                with suppress(ProcessLookupError):
+                    os.kill(pid, number)
+                    os.kill(pid, signal.SIGCONT)  # somebody may have paused it
+                wait_until(lambda: not self.pid(name), 10)
+
+    def remove(self) -> None:
+        with uninterrupted():
+            for name in reversed(PROCESSES):
+                self.end(name)
+            shutil.rmtree(self.folder, ignore_errors=True)
+
+
+@contextmanager
+def uninterrupted() -> Iterator[None]:
+    """Delays Ctrl-C, so that no process is left behind unrecorded."""
+    came = []
+    before = {number: signal.signal(number, lambda *_: came.append(True)) for number in (signal.SIGINT, signal.SIGTERM)}
+    try:
+        yield
+    finally:
+        for number, handler in before.items():
+            signal.signal(number, handler)
+    if came:
+        raise KeyboardInterrupt

@@ -1,0 +1,81 @@
+#!/usr/bin/python3
+"""scripts/demo.sh survives what a class does with it. The tutorial's test covers the scenario and 50 tasks at once."""
+import json
+import os
+import re
+import signal
+import socket
+import subprocess
+from typing import Any
+
+from own_demo import DEMO, demo, own_demo, processes_in
+from trio import BIN, await_condition, run_cases
+
+
+def rows(*arguments: str) -> list[dict[str, Any]]:
+    managers = re.search(r"BATON_MANAGER=(\S+)", demo("env")).group(1)
+    printed = subprocess.check_output([BIN / "baton", *arguments, "-o", "jsonl", "--manager", managers], text=True)
+    return [json.loads(line) for line in printed.splitlines()]
+
+
+def results_of(tasks: list[str]) -> list[str]:
+    found = {row["id"]: row["result"].strip() for row in rows("task", "wait", *tasks, "--timeout", "2m")}
+    return [found[task] for task in tasks]
+
+
+def fifteen_tasks_outlive_all_three_workers() -> None:
+    with own_demo(seconds=8) as folder:
+        demo("start")
+        tasks = demo("create-task", "--count", 15).split()
+        assert [row["priority"] for row in rows("task", "ls", "-q", "default")] == [*range(1, 11), *range(1, 6)]
+        for worker in (1, "worker-2", "Worker3"):
+            assert "Killed" in demo("fail-worker", worker)
+        assert "already down" in demo("fail-worker", 1)
+        assert "recover-worker 1" in demo("overload-worker", 1, code=1)
+        for worker in (1, 2, 3):
+            demo("recover-worker", worker)
+        assert results_of(tasks) == ["150"] * 15
+        causes = [event["cause"] for event in rows("events", "--from", "1")]
+        assert causes.count("ack") == 15 and "expired" in causes, causes
+        demo("stop")
+        await_condition(lambda: not processes_in(folder), 20, "nothing is left running")
+
+
+def two_starts_at_a_taken_port_make_one_cluster_that_runs_every_kind() -> None:
+    with own_demo(seconds=0), socket.create_server(("127.0.0.1", 0)) as taken:
+        os.environ["BATON_DEMO_PORT"] = str(taken.getsockname()[1])
+        with subprocess.Popen([DEMO, "start"], stdout=subprocess.PIPE, text=True) as other:
+            printed = demo("start") + other.stdout.read()
+        assert all(printed.count(words) == 1 for words in ("Started", "already running", "is not available")), printed
+        tasks = [demo("create-task", kind).strip() for kind in ("multiplication", "average", "SHELL", "python")]
+        assert results_of(tasks) == ["12000000", "30", "counted to 5", "[1, 4, 9, 16, 25]"]
+
+
+def ctrl_c_leaves_no_half_cluster_and_no_dead_worker() -> None:
+    with own_demo(seconds=10) as folder:
+        with subprocess.Popen([DEMO, "start"], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as start:
+            await_condition(lambda: list(folder.glob("*/center.log")), 60, "the start has begun")
+            start.send_signal(signal.SIGINT)
+        if "already running" not in (printed := demo("start")):  # a fast start may have beaten the signal
+            assert start.returncode == 130 and "Started center, A, B, C, worker-1" in printed, printed
+        with subprocess.Popen([DEMO, "demo-scenario"], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True) as scenario:
+            assert any("kill -9" in line for line in scenario.stdout)
+            scenario.send_signal(signal.SIGINT)
+            assert "Interrupted" in scenario.stdout.read()
+        assert scenario.returncode == 130 and " down " not in demo("status")
+        demo("stop")
+        await_condition(lambda: not processes_in(folder), 20, "nothing is left running")
+
+
+def mistakes_are_named_and_a_reused_pid_is_left_alone() -> None:
+    with own_demo(seconds=0) as folder, subprocess.Popen(["cat"], stdin=subprocess.PIPE) as stranger:
+        assert "not running" in demo("status", code=1)
+        assert "use 1, 2 or 3" in demo("fail-worker", 4, code=2)
+        assert "'addition'" in demo("create-task", "adition", code=2)
+        (folder / "baton-demo-cluster").mkdir()
+        (folder / "baton-demo-cluster/state.json").write_text(json.dumps({"processes": {"center": [stranger.pid, "an earlier boot/1"]}}))
+        assert "not running" in demo("stop") and stranger.poll() is None
+
+
+run_cases([fifteen_tasks_outlive_all_three_workers, two_starts_at_a_taken_port_make_one_cluster_that_runs_every_kind,
+           ctrl_c_leaves_no_half_cluster_and_no_dead_worker, mistakes_are_named_and_a_reused_pid_is_left_alone])
