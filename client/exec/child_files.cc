@@ -62,7 +62,29 @@ std::string short_text(std::string_view text) {
   return is_utf8(text) ? std::string(text) : "";
 }
 
+// An environment variable ends at the first NUL.
+std::string without_nul(std::string text) {
+  text.resize(std::min(text.find('\0'), text.size()));
+  return text;
+}
+
 }  // namespace
+
+std::vector<std::string> task_variables(const client::Delivery& task,
+                                        const ChildFiles::Paths& files,
+                                        const std::string& managers) {
+  // Set every variable, even if empty, so that none is inherited from an enclosing command.
+  return {"BATON_TASK_ID=" + to_string(task.task),
+          "BATON_TOKEN=" + std::to_string(task.token.value()),
+          "BATON_ATTEMPT=" + std::to_string(task.attempt),
+          "BATON_QUEUE=" + task.queue,
+          "BATON_TASK_TYPE=" + without_nul(task.options.type),
+          "BATON_TASK_NAME=" + without_nul(task.options.name),
+          "BATON_MANAGER=" + managers,
+          "BATON_CHECKPOINT_FILE=" + files.checkpoint,
+          "BATON_PROGRESS_FILE=" + files.progress,
+          "BATON_NACK_FILE=" + files.nack};
+}
 
 client::Progress parse_progress(std::string_view line) {
   line = line.substr(0, line.find_first_of("\r\n"));
@@ -88,8 +110,9 @@ std::string progress_line(std::optional<std::uint32_t> percent, const std::strin
   return line.empty() ? "" : line + "\n";
 }
 
-Result<std::unique_ptr<ChildFiles>> ChildFiles::make() {
-  BATON_ASSIGN_OR_RETURN(auto folder, TemporaryFolder::make("baton-consume-"));
+Result<std::unique_ptr<ChildFiles>> ChildFiles::make(const std::string& prefix,
+                                                     const std::string& parent) {
+  BATON_ASSIGN_OR_RETURN(auto folder, TemporaryFolder::make(prefix, parent));
   return std::unique_ptr<ChildFiles>(new ChildFiles(std::move(folder)));
 }
 
@@ -166,6 +189,11 @@ std::optional<client::Progress> ChildFiles::look(Token token, std::string& compl
     }
   }
   return change;
+}
+
+void ChildFiles::reread_checkpoint(Token token) {
+  const auto found = entries_.find(token);
+  if (found != entries_.end()) found->second.checkpoint = {};
 }
 
 NackWish ChildFiles::nack_wish(Token token) const {

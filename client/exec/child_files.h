@@ -15,6 +15,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "client/consumer.h"
 #include "client/exec/nack_wish.h"
@@ -24,8 +25,9 @@ namespace baton::exec {
 
 class ChildFiles {
  public:
-  // Returns unavailable if no temporary folder can be created.
-  static Result<std::unique_ptr<ChildFiles>> make();
+  // The arguments and the error are those of TemporaryFolder::make().
+  static Result<std::unique_ptr<ChildFiles>> make(const std::string& prefix = "baton-consume-",
+                                                  const std::string& parent = "");
 
   struct Paths {
     std::string checkpoint;
@@ -37,6 +39,8 @@ class ChildFiles {
   Paths open(const client::Delivery& task, std::string& complain);
   // Returns the changes since the last call, if any. Sets `complain` if a change cannot be saved.
   std::optional<client::Progress> look(Token token, std::string& complain);
+  // Makes the next look() report the checkpoint even if it seems unchanged.
+  void reread_checkpoint(Token token);
   // Touches the files so that cleaners of temporary folders leave them alone. Cheap to call often:
   // it acts once an hour.
   void keep_fresh(MonoTime now);
@@ -70,6 +74,11 @@ class ChildFiles {
   std::map<Token, Entry> entries_;
   MonoTime fresh_until_{};
 };
+
+// Returns the BATON_ variables of a task's command as NAME=VALUE. `managers` is BATON_MANAGER.
+std::vector<std::string> task_variables(const client::Delivery& task,
+                                        const ChildFiles::Paths& files,
+                                        const std::string& managers);
 
 // Parses "40 page 4" as 40 percent and a text. The percentage is optional; text is cut at 200
 // bytes.

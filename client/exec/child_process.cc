@@ -17,6 +17,7 @@ namespace {
 // but its later output is not part of the result.
 constexpr Duration kOutputGrace = std::chrono::seconds(1);
 constexpr std::size_t kReadBytes = std::size_t{64} << 10;
+constexpr int kReadsOfFullPipe = 16;  // A program may enlarge its pipe to 1 MiB.
 
 struct Pipe {
   std::array<int, 2> ends{-1, -1};
@@ -49,7 +50,7 @@ ChildProcess::ChildProcess(AsioLoop& loop, Guardian& guardian, Spec spec, Done d
       done_(std::move(done)),
       input_(loop.context()),
       output_(loop.context()),
-      buffer_(kReadBytes) {}
+      errors_(loop.context()) {}
 
 ChildProcess::~ChildProcess() { loop_.cancel(output_timer_); }
 
@@ -58,41 +59,57 @@ Result<std::shared_ptr<ChildProcess>> ChildProcess::start(AsioLoop& loop, Guardi
   auto child = std::make_shared<ChildProcess>(loop, guardian, std::move(spec), std::move(done));
   BATON_RETURN_IF_ERROR(child->begin());
   child->write_input();
-  child->read_output();
+  child->await_output(LogStream::kStdout);
+  child->await_output(LogStream::kStderr);
   return child;
 }
 
 Status ChildProcess::begin() {
   Pipe in;
   Pipe out;
+  Pipe errors;
   BATON_RETURN_IF_ERROR(in.open());
   BATON_RETURN_IF_ERROR(out.open());
-  BATON_ASSIGN_OR_RETURN(command_,
-                         guardian_.begin(spec_.environment, in.ends[0], out.ends[1],
-                                         [self = shared_from_this()](int error, int status) {
-                                           self->on_exit(error, status);
-                                         }));
+  std::vector<int> streams{in.ends[0], out.ends[1]};
+  if (spec_.on_output) {
+    BATON_RETURN_IF_ERROR(errors.open());
+    streams.push_back(errors.ends[1]);
+    errors_.assign(errors.take(0));
+    errors_.non_blocking(true);
+  }
+  auto done = [self = shared_from_this()](const GuardianReport& report) { self->on_exit(report); };
+  BATON_ASSIGN_OR_RETURN(
+      command_, guardian_.begin(spec_.program, spec_.environment, streams, std::move(done)));
   input_.assign(in.take(1));
   output_.assign(out.take(0));
+  output_.non_blocking(true);
   return {};
 }
 
-void ChildProcess::on_exit(int error, int status) {
+void ChildProcess::on_exit(const GuardianReport& report) {
   exited_ = true;
-  if (error != 0) {
+  exit_.interrupted = report.interrupted != 0;
+  if (report.error != 0) {
+    const std::string path = spec_.program ? spec_.program->path : "/bin/sh";
     exit_.start = Status(ErrorCode::kUnavailable,
-                         std::string("cannot start /bin/sh: ") + std::strerror(error));
-  } else if (WIFEXITED(status)) {
-    exit_.code = WEXITSTATUS(status);
+                         "cannot start " + path + ": " + std::strerror(report.error));
+  } else if (WIFEXITED(report.status)) {
+    exit_.code = WEXITSTATUS(report.status);
   } else {
-    exit_.signal = WTERMSIG(status);
+    exit_.signal = WTERMSIG(report.status);
   }
+  if (spec_.on_output) {  // All writers are gone, so the pipes hold all that is left.
+    for (const LogStream stream : {LogStream::kStdout, LogStream::kStderr}) {
+      for (int reads = 0; reads < kReadsOfFullPipe && read_output(stream);) ++reads;
+    }
+    output_ended_ = true;
+  }
+  if (output_ended_) return finish_if_over();
   output_timer_ = loop_.call_after(kOutputGrace, [self = shared_from_this()] {
     self->output_timer_ = 0;
     self->output_ended_ = true;
     self->finish_if_over();
   });
-  finish_if_over();
 }
 
 void ChildProcess::write_input() {
@@ -110,18 +127,36 @@ void ChildProcess::write_input() {
       });
 }
 
-void ChildProcess::read_output() {
-  output_.async_read_some(
-      boost::asio::buffer(buffer_),
-      [self = shared_from_this()](const boost::system::error_code& error, std::size_t bytes) {
-        if (error) {
-          self->output_ended_ = true;
-          self->finish_if_over();
-          return;
-        }
-        self->exit_.output.add({self->buffer_.data(), bytes});
-        self->read_output();
-      });
+void ChildProcess::await_output(LogStream stream) {
+  if (!pipe_of(stream).is_open()) return;
+  pipe_of(stream).async_wait(boost::asio::posix::stream_descriptor::wait_read,
+                             [self = shared_from_this(), stream](const boost::system::error_code&) {
+                               if (!self->read_output(stream)) self->await_output(stream);
+                               self->finish_if_over();
+                             });
+}
+
+bool ChildProcess::read_output(LogStream stream) {
+  if (!pipe_of(stream).is_open()) return false;
+  std::array<char, kReadBytes> buffer;
+  boost::system::error_code error;
+  const std::string_view bytes(buffer.data(),
+                               pipe_of(stream).read_some(boost::asio::buffer(buffer), error));
+  if (error == boost::asio::error::would_block) return false;
+  if (error) {
+    pipe_of(stream).close(error);
+    output_ended_ = !output_.is_open();
+    return false;
+  }
+  if (spec_.on_output) {
+    spec_.on_output(stream, bytes, [weak = weak_from_this(), stream] {
+      if (const auto self = weak.lock()) self->await_output(stream);
+    });
+  } else {
+    exit_.output.add(bytes);
+    await_output(stream);
+  }
+  return true;
 }
 
 void ChildProcess::finish_if_over() {
@@ -129,6 +164,7 @@ void ChildProcess::finish_if_over() {
   boost::system::error_code ignored;
   input_.close(ignored);
   output_.close(ignored);
+  errors_.close(ignored);
   loop_.cancel(output_timer_);
   Done done = std::exchange(done_, nullptr);
   done(std::move(exit_));

@@ -1,16 +1,19 @@
-// ChildProcess: one command run by the guardian. Feeds its stdin and collects its stdout.
+// ChildProcess: one command run by the guardian. Feeds its stdin and reads its output.
 #pragma once
 
 #include <cstddef>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include <boost/asio/posix/stream_descriptor.hpp>
 
 #include "client/exec/guardian.h"
 #include "client/exec/kept_output.h"
+#include "common/base/log_values.h"
 #include "common/base/status.h"
 #include "common/net/asio_loop.h"
 
@@ -21,6 +24,7 @@ struct ChildExit {
   int signal = 0;  // The signal that killed it, or 0.
   Status start;    // If not ok, the command never started and the other fields are meaningless.
   KeptOutput output;
+  bool interrupted = false;  // terminate() reached the command before it exited.
 
   [[nodiscard]] bool ok() const { return code == 0; }
   [[nodiscard]] std::string to_string() const;  // "exit code 3", "killed by signal 15"
@@ -30,7 +34,11 @@ class ChildProcess : public std::enable_shared_from_this<ChildProcess> {
  public:
   struct Spec {
     std::string input;
-    std::vector<std::string> environment;  // NAME=VALUE, added to this process's environment.
+    std::vector<std::string> environment;  // NAME=VALUE; see Guardian::begin().
+    std::optional<Invocation> program = {};
+    // If set, gets stdout and stderr as they come, and ChildExit::output stays empty. While the
+    // command runs, a stream is read again only after `ready`. REQUIRES: an exclusive guardian.
+    std::function<void(LogStream, std::string_view, Closure ready)> on_output = {};
   };
   using Done = std::function<void(ChildExit)>;
 
@@ -47,9 +55,14 @@ class ChildProcess : public std::enable_shared_from_this<ChildProcess> {
 
  private:
   Status begin();
-  void on_exit(int error, int status);
+  void on_exit(const GuardianReport& report);
   void write_input();
-  void read_output();
+  void await_output(LogStream stream);
+  // Returns false if there was nothing to read.
+  bool read_output(LogStream stream);
+  boost::asio::posix::stream_descriptor& pipe_of(LogStream stream) {
+    return stream == LogStream::kStdout ? output_ : errors_;
+  }
   void finish_if_over();
 
   AsioLoop& loop_;
@@ -58,7 +71,7 @@ class ChildProcess : public std::enable_shared_from_this<ChildProcess> {
   Done done_;
   boost::asio::posix::stream_descriptor input_;
   boost::asio::posix::stream_descriptor output_;
-  std::vector<char> buffer_;
+  boost::asio::posix::stream_descriptor errors_;  // Open only with `on_output`.
   std::size_t written_ = 0;
   Guardian::Command command_ = 0;
   bool exited_ = false;

@@ -19,6 +19,7 @@ std::string cause_of(const client::Claim& claim) {
   if (cause == LostCause::kCancelled) return "an operator cancelled the task";
   if (cause == LostCause::kTimeout) return "the task timed out";
   if (cause == LostCause::kDecided) return "an operator or its parent ended the task";
+  if (cause == LostCause::kMigrated) return "an operator migrated the task to another agent";
   if (cause == LostCause::kLease)
     return "its lease expired: it was not renewed in time, or the attempt took too long";
   return "the claim was lost; see `baton task history`";

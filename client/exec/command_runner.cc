@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "client/exec/claim_words.h"
+#include "client/exec/command_times.h"
 #include "common/base/duration_text.h"
 
 namespace baton::exec {
@@ -13,16 +14,6 @@ namespace {
 constexpr Duration kKillAfter = std::chrono::seconds(10);  // SIGTERM to SIGKILL
 // How often to check the commands' files for new progress and checkpoints.
 constexpr Duration kLookAtFilesEvery = std::chrono::seconds(1);
-
-constexpr Duration kStartPause = std::chrono::seconds(1);
-// Reporting a start costs a ledger entry, so skip it for commands that finish sooner than this.
-constexpr Duration kReportStartAfter = std::chrono::milliseconds(200);
-
-// An environment variable ends at the first NUL.
-std::string without_nul(std::string text) {
-  text.resize(std::min(text.find('\0'), text.size()));
-  return text;
-}
 
 void say_failed(const client::Claim& claim, const ChildExit& exit, const NackWish& wish) {
   for (const std::string& complaint : wish.complaints) say(claim, "BATON_NACK_FILE: " + complaint);
@@ -69,10 +60,11 @@ void CommandRunner::run(client::Claim claim) {
   if (ending_) return claim.release(false);
   const client::Delivery& task = claim.delivery();
   limits_.refresh(task.queue);
-  auto child = ChildProcess::start(
-      loop_, *support_.guardian,
-      {.input = task.payload, .environment = environment_of(task, files_of(claim))},
-      [this, claim](ChildExit exit) { on_exit(claim, std::move(exit)); });
+  auto child =
+      ChildProcess::start(loop_, *support_.guardian,
+                          {.input = task.payload,
+                           .environment = task_variables(task, files_of(claim), options_.managers)},
+                          [this, claim](ChildExit exit) { on_exit(claim, std::move(exit)); });
   if (child.ok()) {
     children_.insert_or_assign(task.token, Child{claim, std::move(child).value()});
     report_start_later(task.token);
@@ -102,21 +94,6 @@ ChildFiles::Paths CommandRunner::files_of(const client::Claim& claim) {
   ChildFiles::Paths paths = support_.files->open(claim.delivery(), complaint);
   if (!complaint.empty()) say(claim, complaint);
   return paths;
-}
-
-std::vector<std::string> CommandRunner::environment_of(const client::Delivery& task,
-                                                       const ChildFiles::Paths& files) const {
-  // Set every variable, even if empty, so that none is inherited from an enclosing command.
-  return {"BATON_TASK_ID=" + to_string(task.task),
-          "BATON_TOKEN=" + std::to_string(task.token.value()),
-          "BATON_ATTEMPT=" + std::to_string(task.attempt),
-          "BATON_QUEUE=" + task.queue,
-          "BATON_TASK_TYPE=" + without_nul(task.options.type),
-          "BATON_TASK_NAME=" + without_nul(task.options.name),
-          "BATON_MANAGER=" + options_.managers,
-          "BATON_CHECKPOINT_FILE=" + files.checkpoint,
-          "BATON_PROGRESS_FILE=" + files.progress,
-          "BATON_NACK_FILE=" + files.nack};
 }
 
 // ---- progress and checkpoints ------------------------------------------------------------------

@@ -67,8 +67,6 @@ class CommandRunner {
     std::shared_ptr<ChildProcess> process;
   };
 
-  [[nodiscard]] std::vector<std::string> environment_of(const client::Delivery& task,
-                                                        const ChildFiles::Paths& files) const;
   ChildFiles::Paths files_of(const client::Claim& claim);
   void report_start_later(Token token);
   void not_started(const client::Claim& claim, const Status& why);

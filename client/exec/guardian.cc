@@ -25,10 +25,10 @@ Status failed(const std::string& what, int error = errno) {
 }
 
 // Returns 0 or errno (EAGAIN if the socket is full). Appends our stderr to `files` if there are
-// any.
+// two.
 int send(int socket, const GuardianOrder& order, std::string& text, std::vector<int> files) {
   GuardianOrder head = order;
-  if (!files.empty() && ::fcntl(STDERR_FILENO, F_GETFD) >= 0) files.push_back(STDERR_FILENO);
+  if (files.size() == 2 && ::fcntl(STDERR_FILENO, F_GETFD) >= 0) files.push_back(STDERR_FILENO);
   std::array<iovec, 2> parts{{{&head, sizeof head}, {text.data(), text.size()}}};
   alignas(cmsghdr) std::array<char, CMSG_SPACE(3 * sizeof(int))> control{};
   msghdr message{};
@@ -107,16 +107,23 @@ void Guardian::attach(AsioLoop& loop, std::function<void()> on_lost) {
   await_reports();
 }
 
-Result<Guardian::Command> Guardian::begin(const std::vector<std::string>& environment, int input,
-                                          int output, Done done) {
+Result<Guardian::Command> Guardian::begin(const std::optional<Invocation>& program,
+                                          const std::vector<std::string>& environment,
+                                          const std::vector<int>& streams, Done done) {
   std::string text;
+  std::uint32_t words = 0;
+  if (program) {
+    text = program->directory + '\0' + program->path + '\0';
+    for (const std::string& argument : program->arguments) text += argument + '\0';
+    words = static_cast<std::uint32_t>(2 + program->arguments.size());
+  }
   for (const std::string& variable : environment) text += variable + '\0';
   if (text.size() > kGuardianTextMax) {
     return Status(ErrorCode::kUnavailable, "the environment of the command is too large");
   }
   const Command command = next_++;
-  const int error = tell({.kind = GuardianOrderKind::kBegin, .command = command}, std::move(text),
-                         {input, output});
+  const int error = tell({.kind = GuardianOrderKind::kBegin, .words = words, .command = command},
+                         std::move(text), streams);
   if (error != 0) return failed(kNotTold, error);
   running_.emplace(command, std::move(done));
   return command;
@@ -160,7 +167,7 @@ void Guardian::send_waiting() {
                           const GuardianOrder order = next.order;
                           waiting_.pop_front();
                           if (error != 0 && order.kind == GuardianOrderKind::kBegin)
-                            on_report(order.command, error, 0);
+                            on_report({.command = order.command, .error = error});
                         }
                       });
 }
@@ -176,17 +183,17 @@ void Guardian::await_reports() {
                           if (bytes < 0 && (errno == EAGAIN || errno == EINTR))
                             return await_reports();
                           if (bytes != sizeof report) return on_gone();
-                          on_report(report.command, report.error, report.status);
+                          on_report(report);
                         }
                       });
 }
 
-void Guardian::on_report(Command command, int error, int status) {
-  const auto found = running_.find(command);
+void Guardian::on_report(const GuardianReport& report) {
+  const auto found = running_.find(report.command);
   if (found == running_.end()) return;
   const Done done = std::move(found->second);
   running_.erase(found);
-  done(error, status);
+  done(report);
 }
 
 void Guardian::on_gone() {
@@ -197,7 +204,7 @@ void Guardian::on_gone() {
   const auto alive = alive_;
   on_lost_();
   for (const auto& [command, done] : running) {
-    if (*alive) done(0, SIGKILL);
+    if (*alive) done({.command = command, .status = SIGKILL});
   }
 }
 

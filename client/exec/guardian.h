@@ -3,7 +3,7 @@
 //
 // The guardian is the parent of every command and notices when the consumer dies, even by kill -9.
 // It then terminates each running command with its session and descendants. Background processes of
-// commands that have already finished are left alone. It also reaps orphans, so that no zombies
+// commands that have already finished are left alone, unless the guardian is exclusive. It also reaps orphans, so that no zombies
 // remain even if the consumer is process 1.
 #pragma once
 
@@ -12,6 +12,7 @@
 #include <list>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -23,6 +24,13 @@
 #include "common/net/asio_loop.h"
 
 namespace baton::exec {
+
+// A program to run instead of the guardian's shell command. No string may contain a NUL.
+struct Invocation {
+  std::string path;
+  std::vector<std::string> arguments;  // The first is the program's name.
+  std::string directory = {};          // If empty, the guardian's.
+};
 
 class Guardian {
  public:
@@ -39,17 +47,19 @@ class Guardian {
   void attach(AsioLoop& loop, std::function<void()> on_lost);
 
   using Command = std::uint64_t;
-  // Called once, on the loop, never inside begin(). `error` is errno if the command could not be
-  // started, otherwise 0. `status` comes from waitpid(2).
-  using Done = std::function<void(int error, int status)>;
-  // Starts the command with `input`, `output` and our stderr. The caller keeps ownership of the
-  // descriptors. Returns unavailable if the guardian is gone or descriptors have run out.
+  // Called once, on the loop, never inside begin().
+  using Done = std::function<void(const GuardianReport&)>;
+  // Starts the command. `streams` are its stdin, stdout and stderr (ours if missing), and the caller
+  // keeps ownership of them. The shell command also inherits our environment; a `program` does not.
+  // Returns unavailable if the guardian is gone or descriptors have run out.
   // REQUIRES: attach() was called.
-  Result<Command> begin(const std::vector<std::string>& environment, int input, int output,
-                        Done done);
+  Result<Command> begin(const std::optional<Invocation>& program,
+                        const std::vector<std::string>& environment,
+                        const std::vector<int>& streams, Done done);
   // Sends SIGTERM to the command and its descendants, then SIGKILL after `grace`. Done is called
   // when all of them have ended.
   void end(Command command, Duration grace);
+  [[nodiscard]] pid_t pid() const { return pid_; }
 
  private:
   Guardian(int socket, pid_t pid);
@@ -57,7 +67,7 @@ class Guardian {
   int tell(const GuardianOrder& order, std::string text, const std::vector<int>& files);
   void send_waiting();
   void await_reports();
-  void on_report(Command command, int error, int status);
+  void on_report(const GuardianReport& report);
   void on_gone();
 
   int descriptor_;  // -1 once socket_ owns it.

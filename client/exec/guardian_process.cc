@@ -14,6 +14,7 @@
 #include <system_error>
 
 #include <boost/asio/posix/stream_descriptor.hpp>
+#include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
 #include <sys/prctl.h>
@@ -29,8 +30,8 @@
 namespace baton::exec {
 namespace {
 
-// Time from SIGTERM to SIGKILL after the consumer has died. With the shortest lease, the next
-// attempt can start 2 s later.
+// Time from SIGTERM to SIGKILL after the consumer has died, and for what an exclusive command
+// leaves behind. With the shortest lease, the next attempt can start 2 s later.
 constexpr Duration kOrphanGrace = std::chrono::seconds(1);
 // How often to check on terminating commands. The interval grows, since each check reads the whole
 // process table.
@@ -70,15 +71,11 @@ std::optional<Order> receive(int socket, std::vector<char>& buffer) {
   return order;
 }
 
-// Returns our environment, overridden by `added`. The result points into `added` and environ.
-std::vector<char*> environment_with(std::string& added) {
-  std::vector<char*> all;
+// Returns our environment, overridden by the variables in `all`.
+std::vector<char*> environment_with(std::vector<char*> all) {
   const auto name_of = [](std::string_view variable) {
     return variable.substr(0, variable.find('=') + 1);
   };
-  for (std::size_t at = 0; at < added.size(); at = added.find('\0', at) + 1) {
-    all.push_back(added.data() + at);
-  }
   const std::size_t count = all.size();
   for (char** variable = environ; *variable != nullptr; ++variable) {
     const std::string_view name = name_of(*variable);
@@ -86,23 +83,62 @@ std::vector<char*> environment_with(std::string& added) {
                                       [&](const char* one) { return name_of(one) == name; });
     if (!replaced) all.push_back(*variable);
   }
-  all.push_back(nullptr);
   return all;
+}
+
+// Everything that the child of a vfork needs. The strings belong to the order and the setup.
+struct Launch {
+  std::array<int, kFilesMax> streams{STDIN_FILENO, STDOUT_FILENO, STDERR_FILENO};
+  const char* cgroup_procs = "";
+  const char* directory = "";
+  const char* path = "/bin/sh";
+  std::vector<const char*> arguments;
+  std::vector<char*> environment;
+};
+
+Launch launch_of(Order& order, const GuardianSetup& setup) {
+  Launch launch;
+  std::copy_n(order.files.begin(), std::min(order.files.size(), kFilesMax), launch.streams.begin());
+  launch.cgroup_procs = setup.cgroup_procs.c_str();
+  std::vector<char*> strings;
+  for (std::size_t at = 0; at < order.text.size(); at = order.text.find('\0', at) + 1) {
+    strings.push_back(order.text.data() + at);
+  }
+  if (order.head.words == 0) {
+    launch.arguments = {"sh", "-c", setup.command.c_str()};
+    launch.environment = environment_with(std::move(strings));
+  } else {
+    launch.directory = strings[0];
+    launch.path = strings[1];
+    launch.arguments.assign(strings.begin() + 2, strings.begin() + order.head.words);
+    launch.environment.assign(strings.begin() + order.head.words, strings.end());
+  }
+  launch.arguments.push_back(nullptr);
+  launch.environment.push_back(nullptr);
+  return launch;
+}
+
+bool join_cgroup(const char* procs) {
+  const int file = ::open(procs, O_WRONLY | O_CLOEXEC);
+  return file >= 0 && ::write(file, "0", 1) == 1;
 }
 
 // Runs in the child of a vfork, which shares our memory until exec, so it may only make system
 // calls.
-[[noreturn]] void become_shell(const std::array<int, kFilesMax>& streams, char* const* arguments,
-                               char* const* environment, pid_t guardian, volatile int& error) {
+[[noreturn]] void become_command(const Launch& launch, pid_t guardian, volatile int& error) {
   ::setsid();  // Drop the terminal: reading from it would stop the command forever.
   // If the guardian is killed, at least the shell dies with it.
   ::prctl(PR_SET_PDEATHSIG, SIGKILL);
   if (::getppid() != guardian) ::_exit(0);
-  for (std::size_t i = 0; i < streams.size(); ++i) ::dup2(streams[i], static_cast<int>(i));
+  for (std::size_t i = 0; i < kFilesMax; ++i) ::dup2(launch.streams[i], static_cast<int>(i));
   sigset_t none;
   ::sigemptyset(&none);
   ::sigprocmask(SIG_SETMASK, &none, nullptr);
-  ::execve("/bin/sh", arguments, environment);
+  if ((*launch.cgroup_procs == 0 || join_cgroup(launch.cgroup_procs)) &&
+      (*launch.directory == 0 || ::chdir(launch.directory) == 0)) {
+    ::execve(launch.path, const_cast<char* const*>(launch.arguments.data()),
+             launch.environment.data());
+  }
   error = errno;
   ::_exit(127);
 }
@@ -140,7 +176,8 @@ class GuardianProcess {
     bool exited = false;
     int status = 0;
     bool ending = false;
-    bool told = false;  // SIGTERM was sent.
+    bool told = false;         // SIGTERM was sent.
+    bool interrupted = false;  // It had not exited by then.
     MonoTime kill_at{};
     ProcessSet members{};    // Its processes, tracked while `ending`.
     bool group_left = true;  // Its process group still exists, so the id has not been reused.
@@ -172,17 +209,11 @@ class GuardianProcess {
     // The kernel drops descriptors beyond our file limit. Without its streams the command would
     // read nothing, write nowhere, and appear to succeed.
     if (order.files.size() < 2) return report(order.head.command, EMFILE, 0);
-    std::array<int, kFilesMax> streams{STDIN_FILENO, STDOUT_FILENO, STDERR_FILENO};
-    std::copy_n(order.files.begin(), std::min(order.files.size(), kFilesMax), streams.begin());
-    std::vector<char*> environment = environment_with(order.text);
-    std::string shell = "sh";
-    std::string flag = "-c";
-    std::string script = setup_.command;
-    const std::array<char*, 4> arguments{shell.data(), flag.data(), script.data(), nullptr};
+    const Launch launch = launch_of(order, setup_);
     volatile int error = 0;
     const pid_t guardian = ::getpid();
     const pid_t pid = ::vfork();
-    if (pid == 0) become_shell(streams, arguments.data(), environment.data(), guardian, error);
+    if (pid == 0) become_command(launch, guardian, error);
     if (pid < 0) error = errno;
     if (pid > 0 && error != 0) ::waitpid(pid, nullptr, 0);
     if (error != 0) return report(order.head.command, error, 0);
@@ -190,8 +221,8 @@ class GuardianProcess {
     by_pid_[pid] = order.head.command;
   }
 
-  void report(std::uint64_t command, int error, int status) {
-    const GuardianReport report{command, error, status};
+  void report(std::uint64_t command, int error, int status, bool interrupted = false) {
+    const GuardianReport report{command, error, status, interrupted ? 1U : 0U};
     while (::send(socket_.native_handle(), &report, sizeof report, MSG_NOSIGNAL) < 0) {
       // Blocking is safe because the consumer never waits for us. Other errors mean that it is
       // gone.
@@ -219,6 +250,7 @@ class GuardianProcess {
     int status = 0;
     while (true) {
       const pid_t pid = ::waitpid(-1, &status, WNOHANG);
+      if (pid <= 0 && setup_.exclusive) settle_exclusive(pid == 0);
       if (pid <= 0) break;
       const auto found = by_pid_.find(pid);
       if (found == by_pid_.end()) continue;
@@ -227,10 +259,25 @@ class GuardianProcess {
       Command& command = commands_.at(id);
       command.exited = true;
       command.status = status;
-      if (command.ending) continue;  // look() reports it once its descendants have ended too.
+      // These are reported once their descendants have ended too.
+      if (command.ending || setup_.exclusive) continue;
       report(id, 0, status);
       commands_.erase(id);
     }
+  }
+
+  // We adopt all orphans, so nothing is left of the command when we have no children.
+  void settle_exclusive(bool children_left) {
+    if (commands_.empty()) return;
+    auto& [id, command] = *commands_.begin();
+    if (!command.exited) return;
+    if (children_left) {
+      if (!command.ending) end(command, kOrphanGrace);
+      return;
+    }
+    report(id, 0, command.status, command.interrupted);
+    commands_.clear();
+    if (orphaned_) leave();
   }
 
   // ---- ending ----------------------------------------------------------------------------------
@@ -254,7 +301,8 @@ class GuardianProcess {
     const bool any = std::any_of(commands_.begin(), commands_.end(),
                                  [](const auto& entry) { return entry.second.ending; });
     if (any) {
-      const std::vector<ProcessRow> rows = running_processes(setup_.processes);
+      const std::vector<ProcessRow> rows =
+          setup_.exclusive ? std::vector<ProcessRow>() : running_processes(setup_.processes);
       for (auto entry = commands_.begin(); entry != commands_.end();) {
         const bool over = entry->second.ending && has_ended(entry->first, entry->second, rows);
         entry = over ? commands_.erase(entry) : std::next(entry);
@@ -272,7 +320,8 @@ class GuardianProcess {
   }
 
   bool has_ended(std::uint64_t id, Command& command, const std::vector<ProcessRow>& rows) {
-    command.members = belonging_to(command.pid, command.members, rows);
+    command.members =
+        setup_.exclusive ? below(::getpid()) : belonging_to(command.pid, command.members, rows);
     std::set<pid_t> groups;
     for (const auto& [pid, row] : command.members) groups.insert(row.group);
     // The command's own group can be reached even without a process table.
@@ -280,6 +329,7 @@ class GuardianProcess {
     if (command.group_left) groups.insert(command.pid);
     const MonoTime now = loop_.now();
     if (!std::exchange(command.told, true)) {
+      command.interrupted = !command.exited;
       signal_all(groups, SIGTERM);
       signal_all(groups, SIGCONT);  // A stopped process only sees SIGTERM once it continues.
     }
@@ -287,9 +337,9 @@ class GuardianProcess {
     if (now >= command.kill_at) signal_all(groups, SIGKILL);
     const bool given_up = now >= command.kill_at + kKillPatience;
     const bool any_left = rows.empty() ? command.group_left : !command.members.empty();
-    if (!given_up && (!command.exited || any_left)) return false;
+    if (!given_up && (!command.exited || any_left || setup_.exclusive)) return false;
     by_pid_.erase(command.pid);
-    report(id, 0, command.exited ? command.status : SIGKILL);
+    report(id, 0, command.exited ? command.status : SIGKILL, command.interrupted);
     return true;
   }
 

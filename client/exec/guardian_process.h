@@ -1,8 +1,8 @@
 // The main function of the guardian process, and its protocol with the consumer (see guardian.h).
 //
-// Each packet holds one of the structs below. A kBegin order is followed by the environment, as
-// NUL-terminated NAME=VALUE strings, and carries descriptors for stdin, stdout and optionally
-// stderr.
+// Each packet holds one of the structs below. A kBegin order is followed by NUL-terminated strings:
+// the directory, path and arguments of an Invocation, if there is one, then the environment. It
+// carries descriptors for stdin, stdout and optionally stderr.
 #pragma once
 
 #include <cstdint>
@@ -15,18 +15,19 @@ enum class GuardianOrderKind : std::uint32_t { kBegin = 1, kEnd = 2 };
 
 struct GuardianOrder {
   GuardianOrderKind kind = GuardianOrderKind::kBegin;
-  std::uint32_t unused = 0;
+  std::uint32_t words = 0;  // For kBegin: the number of strings before the environment.
   std::uint64_t command = 0;
   std::int64_t grace_ms = 0;  // For kEnd: the time from SIGTERM to SIGKILL.
 };
 
 struct GuardianReport {
   std::uint64_t command = 0;
-  std::int32_t error = 0;   // errno if the command could not be started.
-  std::int32_t status = 0;  // From waitpid(2).
+  std::int32_t error = 0;         // errno if the command could not be started.
+  std::int32_t status = 0;        // From waitpid(2).
+  std::uint64_t interrupted = 0;  // 1 if the command still ran when it was sent SIGTERM.
 };
 
-// The maximum size of the environment in one order.
+// The maximum size of the strings in one order.
 inline constexpr std::size_t kGuardianTextMax = std::size_t{128} << 10;
 
 // Settings shared by all commands. The guardian inherits them through the fork.
@@ -34,6 +35,10 @@ struct GuardianSetup {
   std::string command;              // Passed to `sh -c`.
   std::string folder;               // If set, removed when the guardian exits.
   std::string processes = "/proc";  // Passed to running_processes().
+  // The guardian gets one command at a time. Everything below it then belongs to that command,
+  // even after setsid and a double fork, and is ended when the command exits.
+  bool exclusive = false;
+  std::string cgroup_procs = {};  // If set, each command joins a cgroup through this file.
 };
 
 // Runs commands until `socket` is closed, then terminates the remaining ones and exits.

@@ -11,14 +11,14 @@
 
 #include "client/admin.h"
 #include "common/base/limits.h"
-#include "common/net/asio_loop.h"
+#include "common/base/loop.h"
 
 namespace baton::exec {
 
 class OutputLimits {
  public:
   // `loop` and `admin` must outlive this object.
-  OutputLimits(AsioLoop& loop, client::Admin& admin) : loop_(loop), admin_(admin) {}
+  OutputLimits(Loop& loop, client::Admin& admin) : loop_(loop), admin_(admin) {}
   ~OutputLimits();
   OutputLimits(const OutputLimits&) = delete;
   OutputLimits& operator=(const OutputLimits&) = delete;
@@ -41,7 +41,7 @@ class OutputLimits {
   };
   void settle(const std::string& queue);
 
-  AsioLoop& loop_;
+  Loop& loop_;
   client::Admin& admin_;
   std::map<std::string, Entry> entries_;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);

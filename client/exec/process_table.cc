@@ -16,15 +16,16 @@ namespace {
 std::optional<ProcessRow> row_of(const std::string& folder, pid_t pid) {
   std::ifstream file(folder + "/" + std::to_string(pid) + "/stat");
   std::string line;
-  if (!std::getline(file, line) || line.rfind(')') == std::string::npos) return std::nullopt;
+  if (!std::getline(file, line, '\0') || line.rfind(')') == std::string::npos) return std::nullopt;
   std::istringstream fields(line.substr(line.rfind(')') + 1));
   ProcessRow row{.pid = pid};
   char state = 0;
   std::string skipped;
   fields >> state >> row.parent >> row.group >> row.session;
-  for (int field = 7; field < 22; ++field) fields >> skipped;
-  fields >> row.began;
-  if (!fields || state == 'Z' || state == 'X') return std::nullopt;
+  for (int field = 7; field < 20; ++field) fields >> skipped;
+  fields >> row.threads >> skipped >> row.began >> skipped >> row.resident_pages;
+  // A process whose first thread has ended looks like a zombie.
+  if (!fields || (state == 'Z' && row.threads <= 1) || state == 'X') return std::nullopt;
   return row;
 }
 
@@ -44,6 +45,8 @@ ProcessSet with_all_below(const Belongs& belongs, const std::vector<ProcessRow>&
 }
 
 }  // namespace
+
+std::optional<ProcessRow> running_process(pid_t pid) { return row_of("/proc", pid); }
 
 std::vector<ProcessRow> running_processes(const std::string& folder) {
   std::vector<ProcessRow> rows;
@@ -72,6 +75,26 @@ ProcessSet belonging_to(pid_t session, const ProcessSet& known,
 
 ProcessSet below(pid_t parent, const std::vector<ProcessRow>& rows) {
   return with_all_below([&](const ProcessRow& row) { return row.parent == parent; }, rows);
+}
+
+ProcessSet below(pid_t parent) {
+  std::error_code error;
+  if (!std::filesystem::exists("/proc/thread-self/children", error))
+    return below(parent, running_processes());
+  ProcessSet found;
+  for (std::vector<pid_t> parents{parent}; !parents.empty();) {
+    const std::string threads = "/proc/" + std::to_string(parents.back()) + "/task";
+    parents.pop_back();
+    for (std::filesystem::directory_iterator thread(threads, error), end; !error && thread != end;
+         thread.increment(error)) {
+      std::ifstream children(thread->path() / "children");
+      for (pid_t pid = 0; children >> pid;) {
+        const auto row = running_process(pid);
+        if (row && found.emplace(pid, *row).second) parents.push_back(pid);
+      }
+    }
+  }
+  return found;
 }
 
 }  // namespace baton::exec

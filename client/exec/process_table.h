@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -16,8 +17,12 @@ struct ProcessRow {
   pid_t group = 0;
   pid_t session = 0;
   std::uint64_t began = 0;  // The start time, which tells apart processes with a reused pid.
+  std::uint64_t threads = 0;
+  std::uint64_t resident_pages = 0;
 };
 
+// Returns nullopt if the process is gone or a zombie.
+std::optional<ProcessRow> running_process(pid_t pid);
 // Returns all processes except zombies. `folder` is where procfs is mounted. An empty result means
 // that it is unreadable, since at least the caller is running.
 std::vector<ProcessRow> running_processes(const std::string& folder = "/proc");
@@ -30,5 +35,7 @@ ProcessSet belonging_to(pid_t session, const ProcessSet& known,
                         const std::vector<ProcessRow>& rows);
 // Returns all descendants of `parent`.
 ProcessSet below(pid_t parent, const std::vector<ProcessRow>& rows);
+// The same, without reading the whole table if the kernel lists the children of a process.
+ProcessSet below(pid_t parent);
 
 }  // namespace baton::exec

@@ -13,9 +13,12 @@
 
 namespace baton::exec {
 
-Result<std::unique_ptr<TemporaryFolder>> TemporaryFolder::make(const std::string& prefix) {
+Result<std::unique_ptr<TemporaryFolder>> TemporaryFolder::make(const std::string& prefix,
+                                                               const std::string& parent) {
   std::error_code error;
-  std::string path = (std::filesystem::temp_directory_path(error) / (prefix + "XXXXXX")).string();
+  const auto place =
+      parent.empty() ? std::filesystem::temp_directory_path(error) : std::filesystem::path(parent);
+  std::string path = (place / (prefix + "XXXXXX")).string();
   if (error || ::mkdtemp(path.data()) == nullptr) {
     return Status(ErrorCode::kUnavailable, "cannot create a temporary folder: " +
                                                (error ? error.message() : std::strerror(errno)));

@@ -12,8 +12,9 @@ namespace baton::exec {
 
 class TemporaryFolder {
  public:
-  // Returns unavailable if the folder cannot be created.
-  static Result<std::unique_ptr<TemporaryFolder>> make(const std::string& prefix);
+  // Creates it in `parent`, or else in the system's temporary folder. Returns unavailable if that fails.
+  static Result<std::unique_ptr<TemporaryFolder>> make(const std::string& prefix,
+                                                       const std::string& parent = "");
   ~TemporaryFolder();
   TemporaryFolder(const TemporaryFolder&) = delete;
   TemporaryFolder& operator=(const TemporaryFolder&) = delete;

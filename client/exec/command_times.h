@@ -1,0 +1,15 @@
+// Times that `consume --exec` and agents share.
+#pragma once
+
+#include <chrono>
+
+#include "common/base/time.h"
+
+namespace baton::exec {
+
+// How long a task whose command could not start is held before it is released.
+inline constexpr Duration kStartPause = std::chrono::seconds(1);
+// Reporting a start costs a ledger entry, so skip it for commands that finish sooner than this.
+inline constexpr Duration kReportStartAfter = std::chrono::milliseconds(200);
+
+}  // namespace baton::exec
