@@ -7,9 +7,9 @@
 
 #include "client/commands/consume_command.h"
 #include "client/commands/count_check.h"
+#include "client/commands/exec_flags.h"
 #include "client/commands/program.h"
 #include "common/base/duration_text.h"
-#include "common/base/utf8.h"
 #include "common/daemon/flags.h"
 #include "common/daemon/process.h"
 
@@ -27,7 +27,7 @@ int consume(ConsumeFlags& options, CommonOptions common) {
   if (!options.exec.empty()) {
     auto made = exec::CommandSupport::make(options.exec);
     if (!made.ok()) {
-      print_error(made.status());
+      print_error(made.status().to_string());
       return exit_code(made.status().code());
     }
     support = std::move(made).value();
@@ -82,25 +82,8 @@ void add_claim_flags(CLI::App& command, const std::shared_ptr<ConsumeFlags>& opt
 void add_exec_flags(CLI::App& command, const std::shared_ptr<ConsumeFlags>& options) {
   CLI::Option* exec =
       command.add_option("--exec", options->exec, "run `sh -c CMD` on each task")->type_name("CMD");
-  command
-      .add_option("--result-type", options->result_type,
-                  "content type of the results, such as application/json")
-      ->needs(exec)
-      ->check([](const std::string& text) {
-        return text.size() <= kTaskTextBytesMax && is_utf8(text) ? ""
-                                                                 : "at most 200 bytes of UTF-8";
-      });
-  command
-      .add_option_function<std::string>(
-          "--dead-on",
-          [options](const std::string& text) {
-            const auto codes = exec::parse_exit_codes(text);
-            if (!codes.ok()) throw CLI::ValidationError("--dead-on", codes.status().message());
-            options->dead_on = codes.value();
-          },
-          "exit codes (1 to 255) that make the task dead at once, without a retry")
-      ->type_name("CODE[,CODE...]")
-      ->needs(exec);
+  add_result_type_flag(command, options->result_type)->needs(exec);
+  add_dead_on_flag(command, options->dead_on)->needs(exec);
   command
       .add_option_function<std::string>(
           "--cut-off",

@@ -46,6 +46,14 @@ Json task_json(const client::Delivery& task) {
 
 }  // namespace
 
+Json outcome_json(const client::Delivery& task, const std::string& outcome,
+                  const std::string& result) {
+  Json object = task_json(task);
+  object["outcome"] = outcome;
+  put_bytes(object, "result", result);
+  return object;
+}
+
 ConsumeCommand::ConsumeCommand(Runtime& runtime, const ConsumeOptions& options,
                                std::optional<exec::CommandSupport> support)
     : runtime_(runtime), options_(options), support_(std::move(support)) {}
@@ -100,7 +108,7 @@ void ConsumeCommand::start_runner() {
           [this](const auto& claim, const auto& outcome, const auto& result) {
             report(claim, outcome, result);
           },
-          [this] { on_runner_broken(); }, [](const Status& why) { print_error(why); }});
+          [this] { on_runner_broken(); }, [](const Status& why) { print_error(why.to_string()); }});
 }
 
 std::string ConsumeCommand::managers(const char* separator) const {
@@ -155,9 +163,7 @@ void ConsumeCommand::report(const client::Claim& claim, const std::string& outco
     print(to_string(task.task) + "\t" + outcome + "\t" + one_line(result.bytes) + "\n", {});
     return;
   }
-  Json object = task_json(task);
-  object["outcome"] = outcome;
-  put_bytes(object, "result", result.bytes);
+  Json object = outcome_json(task, outcome, result.bytes);
   if (result.left_out > 0) object["result_left_out"] = result.left_out;
   print(json_text(object) + "\n", {});
 }

@@ -34,6 +34,10 @@ struct ConsumeOptions {
   std::optional<CutOff> cut_off;  // If unset, use the queue's setting.
 };
 
+// Returns the row that `-o jsonl` prints when a command has ended.
+Json outcome_json(const client::Delivery& task, const std::string& outcome,
+                  const std::string& result);
+
 class ConsumeCommand {
  public:
   // `runtime` and `options` must outlive this object. `support` is set only with --exec.

@@ -3,6 +3,7 @@
 import os
 import shlex
 import shutil
+import resource
 import signal
 import subprocess
 import sys
@@ -189,9 +190,22 @@ def commands_run_without_standard_input_and_in_a_session_of_their_consumers_own(
         expect(done.stdout.split("\t")[1], "done")
 
 
+def a_command_that_cannot_start_does_not_blame_the_cluster() -> None:
+    worker = Worker(TRIO, "local", command="echo $PPID >> {folder}/begun")
+    TRIO.produce("local", ["1"])
+    guardian = worker.await_begun(2).pids()[1]
+    resource.prlimit(guardian, resource.RLIMIT_NOFILE, (3, 3))
+    TRIO.produce("local", ["2"])
+    worker.await_said("Too many open files")
+    worker.signal(signal.SIGTERM)
+    said = worker.finish(143)[1]
+    assert "is the cluster running" not in said, said
+
+
 if __name__ == "__main__":
     with Trio(managers=1) as TRIO:
         run_cases([
+            a_command_that_cannot_start_does_not_blame_the_cluster,
             a_result_that_is_too_large_is_cut_in_the_middle_and_the_task_done,
             a_queue_says_how_much_of_an_output_is_kept,
             killing_a_consumer_ends_its_commands_before_the_next_attempt,
