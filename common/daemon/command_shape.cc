@@ -111,6 +111,7 @@ CommandShape shape_below(const CLI::App& app, std::vector<std::string> path) {
   CommandShape shape;
   path.push_back(app.get_name());
   shape.path = path;
+  shape.needs_verb = app.get_require_subcommand_min() > 0;
   shape.summary = app.get_description();
   // In CLI11, a command without a footer inherits its parent's.
   const CLI::App* parent = app.get_parent();

@@ -43,6 +43,7 @@ struct CommandShape {
   std::vector<ArgumentShape> flags;
   std::vector<ArgumentShape> positionals;
   std::vector<CommandShape> verbs;
+  bool needs_verb = false;
 
   [[nodiscard]] const std::string& name() const { return path.back(); }
   // Joins the words of the path with `between`.

@@ -204,12 +204,13 @@ class PageWriter {
       if (positional.value == ArgumentValue::kCommand) word = bold("--") + " " + word;
       usage += positional.required ? " " + word : " [" + word + "]";
     }
-    return command.verbs.empty() ? usage : usage + " " + italic("COMMAND") + " ...";
+    return command.needs_verb ? usage + " " + italic("COMMAND") + " ..." : usage;
   }
 
   template <class Visit>
   static void for_each_leaf(const CommandShape& command, const Visit& visit) {
     if (command.path.size() == 1 || command.verbs.empty()) return visit(command);
+    if (!command.needs_verb) visit(command);
     for (const CommandShape& verb : command.verbs) for_each_leaf(verb, visit);
   }
 

@@ -25,8 +25,11 @@ struct Shop {
     sell.add_option("--shelf", text, "where it lies")->type_name("DIR");
     sell.add_option("--after", text, "what runs then")->type_name("CMD");
     sell.add_option("--secret", text, "nobody knows")->group("");
+    app.require_subcommand(1);
     app.add_subcommand("hidden", "nobody knows")->group("");
-    app.add_subcommand("stock", "Look at goods")->add_subcommand("ls", "List them.");
+    app.add_subcommand("stock", "Look at goods")
+        ->require_subcommand(1)
+        ->add_subcommand("ls", "List them.");
   }
 
   [[nodiscard]] const ArgumentShape& flag(const std::string& name) const {
