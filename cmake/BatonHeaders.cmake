@@ -35,10 +35,11 @@ set(standard <algorithm> <array> <chrono> <cstdint> <cstdio> <deque> <functional
 baton_share_headers(NAME baton_flag_headers UNOPTIMISED
   HEADERS ${standard} <CLI/CLI.hpp> <nlohmann/json.hpp>
   LIBRARIES CLI11::CLI11 nlohmann_json::nlohmann_json
-  FOR baton_daemon baton_commands baton baton_center baton_manager)
+  FOR baton_agent_host baton_daemon baton_commands baton baton_center baton_manager)
 baton_share_headers(NAME baton_standard_headers
   HEADERS ${standard}
-  FOR baton_base baton_history baton_storage baton_log baton_center_core baton_manager_core baton_manager_storage baton_exec)
+  FOR baton_base baton_history baton_storage baton_log baton_center_core baton_manager_core baton_manager_storage baton_exec
+      baton_agent)
 baton_share_headers(NAME baton_protocol_headers
   HEADERS ${standard} <proto/broker.pb.h> <proto/center.pb.h> <proto/peer.pb.h>
   LIBRARIES baton::proto

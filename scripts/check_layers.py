@@ -38,9 +38,14 @@ LAYERS = {
     "manager/service": (("manager/core", "manager/storage", "common/base", "common/storage", "common/net", "proto"), ()),
     "manager":         (("manager/service", "gateway/node", "common/daemon"), ()),
     "client":          (("common/base", "common/net", "proto"), ()),
+    "client/archive":  (("client", "common/base"), JSON),
     "client/exec":     (("client", "common/base", "common/net"), ASIO + OS),
+    "agent":           (("client", "client/exec", "common/base"), ()),
+    "agent/executors": (("common/base", "common/net"), ASIO + JSON + OS),
+    "agent/host":      (("agent", "agent/executors", "client", "client/exec", "common/base", "common/net"), ASIO + OS),
     "client/commands": (("client", "client/exec", "center/service", "center/storage", "manager/service", "manager/storage",
-                         "common/base", "common/storage", "common/history", "common/net", "common/daemon", "gateway/node"),
+                         "common/base", "common/storage", "common/history", "common/net", "common/daemon", "gateway/node",
+                         "client/archive", "agent", "agent/executors", "agent/host"),
                         ASIO + LEVELDB + CLI + JSON + OS),
     "gateway":         (("common/base", "common/net"), ASIO),
     "gateway/http":    (("gateway", "client", "common/base", "common/net"), BEAST + JSON + OS),
@@ -48,9 +53,10 @@ LAYERS = {
                          "common/net", "common/daemon"), PROMETHEUS + OS),
 }
 NO_LAYER = ("tests/", "examples/", "build/")  # may include everything
-PRODUCT = ("common/", "center/", "manager/", "client/", "gateway/")
+PRODUCT = ("common/", "center/", "manager/", "client/", "agent/", "gateway/")
 # Only these speak to Asio, so that everything else runs in the simulator too.
-ASIO_HOMES = re.compile(r"(common/net|gateway)/asio_|common/daemon/|[a-z]+/main\.cc$|client/(commands|exec)/")
+ASIO_HOMES = re.compile(r"(common/net|gateway)/asio_|common/daemon/|[a-z]+/main\.cc$|client/(commands|exec)/"
+                        r"|agent/(executors|host)/")
 INCLUDE = re.compile(r'^\s*#\s*include\s+([<"])([^>"]+)[>"]')
 GENERATED = ("version.h", "openapi.h")
 
@@ -72,7 +78,7 @@ def problem_of(file, layer, quote, target):
             return f'include "{target}" by its path from the root'
         return f"{layer} may not include {owner} ({target})"
     if target.startswith("boost/asio") and not ASIO_HOMES.match(file):
-        return f"only common/net/asio_*, common/daemon, main.cc, client/exec and the commands know Asio (<{target}>)"
+        return f"only common/net/asio_*, common/daemon, main.cc, the commands and what runs programs know Asio (<{target}>)"
     if "/" in target and not target.startswith(libraries):
         return f"{layer} may not include <{target}>"
     return None

@@ -1,0 +1,27 @@
+# The agent's decisions, which also run in the simulation. Start at agent.h.
+add_library(baton_agent STATIC agent.cc attempt.cc)
+add_library(baton::agent ALIAS baton_agent)
+target_link_libraries(baton_agent PUBLIC baton::client baton::exec PRIVATE baton::warnings)
+
+# Real processes for it. Start at host/host.h and executors/executor.h.
+add_library(baton_agent_host STATIC
+  executors/calculation.cc
+  executors/compute.cc
+  executors/compute_program.cc
+  executors/exec.cc
+  executors/python.cc
+  executors/script.cc
+  executors/shell.cc
+  executors/table.cc
+  host/host.cc
+  host/host_program.cc
+  host/limiter.cc
+  host/load_meter.cc
+  host/small_files.cc
+  host/task_environment.cc
+  host/work_directory.cc
+  host/write_watch.cc)
+add_library(baton::agent_host ALIAS baton_agent_host)
+target_link_libraries(baton_agent_host PUBLIC baton::agent PRIVATE nlohmann_json::nlohmann_json baton::warnings)
+set_target_properties(baton_agent_host PROPERTIES UNITY_BUILD_BATCH_SIZE 0)  # one unit, so that Asio is parsed once
+baton_leave_unoptimised(baton_agent_host)

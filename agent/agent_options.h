@@ -1,0 +1,40 @@
+// How an Agent is set up, and what it tells its owner.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "agent/machine.h"
+#include "client/consumer.h"
+
+namespace baton::agent {
+
+struct AgentOptions {
+  std::vector<std::string> queues = {"default"};
+  AgentProfile profile = {};
+  MachineLoad overload_at = {};    // See OverloadRule.
+  Millis time_limit{0};            // For one attempt. 0 means no limit.
+  std::uint64_t output_limit = 0;  // For stdout and stderr together. 0 means no limit.
+  std::string result_type = {};
+};
+
+// The operation with which the agent ends a claim.
+enum class Ending : std::uint8_t { kAck, kNack, kRelease, kReleaseUnstarted, kHandOver };
+
+// All are optional, and none may destroy the agent.
+struct AgentEvents {
+  // The ledger has accepted the agent for the first time.
+  std::function<void()> on_ready = {};
+  // The cluster has confirmed a save.
+  std::function<void(const client::Claim&, const client::Progress&)> on_saved = {};
+  // The agent is about to end a claim. `text` is the result of an ack or the reason of a nack. The
+  // returned callback, if any, gets the answer.
+  std::function<client::OperationCallback(const client::Claim&, Ending, const std::string& text)>
+      on_ending = {};
+  // Called last: after drain() or end(), or with an error if the cluster refuses the agent.
+  std::function<void(const Status&)> on_end = {};
+};
+
+}  // namespace baton::agent

@@ -1,0 +1,12 @@
+// The program of COMPUTE tasks. It uses only what every task's program has: stdin, stdout, the
+// files for progress and checkpoint, and SIGUSR1. It saves after each value and when asked.
+#pragma once
+
+namespace baton::agent {
+
+// When `baton` is started under this name, it runs compute_main().
+inline constexpr char kComputeProgram[] = "task-compute";
+
+int compute_main();
+
+}  // namespace baton::agent

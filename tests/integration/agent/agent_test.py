@@ -1,0 +1,181 @@
+#!/usr/bin/python3
+"""`baton agent` with real daemons and processes. Each case has a queue of its own."""
+import json
+import os
+import re
+import signal
+import subprocess
+from pathlib import Path
+
+from agent_process import AgentProcess
+from trio import Trio, await_condition, run_cases
+from worker import alive
+
+MANUAL = Path(__file__).resolve().parents[3] / "docs/agents.md"
+# Tells its pid in $SHARED/TASK, and runs until $SHARED/TASK.end exists.
+WAITS = 'f=$SHARED/$BATON_TASK_ID; echo $$ >> $f; until [ -e $f.end ]; do sleep 0.05; done; echo finished'
+
+
+def agent(name: str, *flags: object) -> AgentProcess:
+    """The agents "move-1" and "move-2" serve the queue "move"."""
+    return AgentProcess(TRIO, name, "-q", name.split("-")[0], "--env", f"SHARED={TRIO.folder}", *flags,
+                        variables={"SECRET": "hidden"})
+
+
+def submit(queue: str, payload: str, kind: str = "SHELL") -> str:
+    return TRIO.baton("produce", "-q", queue, "--file-per-task", "--max-attempts", 1, *(["--type", kind] if kind else []),
+                      stdin=payload).strip()
+
+
+def show(task: str) -> dict:
+    return TRIO.rows("task", "show", task, "--timeout", "60s")[0]
+
+
+def ended(task: str) -> dict:
+    return await_condition(lambda: (row := show(task))["state"] in ("done", "dead") and row, 60, f"{task} ends")
+
+
+def pids(task: str, count: int = 1) -> list[int]:
+    file = TRIO.folder / task
+    await_condition(lambda: file.exists() and len(file.read_text().split()) >= count, 60, f"{task} has begun")
+    return [int(word) for word in file.read_text().split()]
+
+
+def await_gone(processes: list[int]) -> None:
+    await_condition(lambda: not any(map(alive, processes)), 60, f"{processes} are gone")
+
+
+def finish(task: str) -> dict:
+    (TRIO.folder / f"{task}.end").touch()
+    return ended(task)
+
+
+def every_executor_runs_its_tasks() -> None:
+    (TRIO.folder / "upper.sh").write_text("tr a-z A-Z")
+    python = {"script": "import sys\r\nprint(sys.argv[1:], input())", "args": ["$a b", 2], "stdin": "in"}
+    cases = [("SHELL", '\ufeff#!/bin/bash\r\nif [[ $BATON_TOKEN ]]; then\r\necho "[$SECRET$(ls -A)]"\r\nfi\r\n', "[]\n"),
+             ("python_script", json.dumps(python), "['$a b', '2'] in\n"),
+             ("COMPUTE", '{"operation":"addition","values":[10,20,30,40,50]}', "150"),
+             ("EXEC", "typed", "TYPED"), ("", "untyped", "UNTYPED")]
+    with agent("types", "--exec", "sh upper.sh") as one:
+        unserved = submit("types", "true", "COBOL")
+        tasks = [submit("types", payload, kind) for kind, payload, _ in cases]
+        results = [ended(task).get("result") for task in tasks]
+        assert results == [result for *_, result in cases], results
+        assert show(unserved)["state"] == "ready"
+        assert "value 5 of 5: 150" in TRIO.baton("task", "logs", tasks[2], "-o", "jsonl")
+        await_condition(lambda: not list(one.work.glob("baton-task-*")), 60, "the tasks' folders are removed")
+
+
+def each_failure_has_its_reason() -> None:
+    cases = {"exit 3": "exit code 3", "kill -KILL $$": "killed by signal 9", '{"scrpt": "true"}': "refused: ",
+             'echo reason my own > "$BATON_NACK_FILE"; false': "my own", "yes": "too much output",
+             "for i in $(seq 30); do sleep 600 & done; wait": "too many processes",
+             "python3 -c 'import time; x = b\"x\" * (64 << 20); time.sleep(600)'": "out of memory"}
+    with agent("fail", "--memory-limit", "48MiB", "--process-limit", 20, "--output-limit", "100KiB"), \
+            agent("slow", "--time-limit", "200ms"):
+        tasks = {submit("fail", script): reason for script, reason in cases.items()}
+        tasks[submit("slow", "trap 'exit 0' TERM; sleep 600 & wait")] = "time over"
+        for task, reason in tasks.items():
+            assert (row := ended(task)).get("reason", "").startswith(reason), (reason, row)
+        assert "time over" in TRIO.baton("task", "history", task)
+
+
+def nothing_outlives_its_task_its_claim_or_its_agent() -> None:
+    leaves = "(trap '' TERM; setsid env -i sleep 600 & echo $! >> $SHARED/$BATON_TASK_ID); "
+    with agent("left") as one:
+        done, cancelled, orphaned = (submit("left", leaves + rest) for rest in ("true", WAITS, WAITS))
+        pids(cancelled, 2)
+        TRIO.baton("task", "cancel", cancelled)
+        assert ended(done)["state"] == "done" and not alive(pids(done)[0])
+        await_gone(pids(cancelled))
+        assert all(map(alive, pids(orphaned, 2)))
+        one.kill()
+        await_gone(pids(orphaned))
+
+
+def a_restarted_agent_kills_its_leftovers_and_no_stranger() -> None:
+    script = "(setsid env -i sleep 600 & echo $PPID $! >> $SHARED/$BATON_TASK_ID); sleep 600"
+    with agent("crash", "--slots", 1) as one, subprocess.Popen(["cat"], stdin=subprocess.PIPE) as stranger:
+        task = submit("crash", script)
+        guardian, leftover = pids(task, 2)
+        notes = next(one.work.glob("baton-task-*")) / "processes"
+        await_condition(lambda: notes.exists() and f"{leftover} " in notes.read_text(), 60, "it is noted")
+        one.process.send_signal(signal.SIGSTOP)
+        os.waitpid(one.process.pid, os.WUNTRACED)
+        os.kill(guardian, signal.SIGKILL)
+        one.kill()
+        notes.write_text(notes.read_text() + f"{stranger.pid} 1\n")  # as if its pid had been a task's before
+        assert alive(leftover)
+        one.launch()
+        one.await_said("killed the leftovers")
+        await_gone([leftover])
+        assert stranger.poll() is None and not notes.parent.exists()
+
+
+def a_task_moves_with_the_checkpoint_that_it_was_asked_for() -> None:
+    resume = '#!/bin/bash\ncat "$BATON_CHECKPOINT_FILE" && exit\ntrap true EXIT\n'
+    save = 'echo asked > "$BATON_CHECKPOINT_FILE"'
+    by_signal = f"{resume}trap '{save}' USR1; trap 'exit 0' TERM; {WAITS}"
+    # It would end, or fail, if it or its `sleep` got the signal.
+    by_file = resume + WAITS.replace("sleep 0.05", f'sleep 0.05 || exit; [ -e "$BATON_CHECKPOINT_REQUEST_FILE" ] && {save}')
+    with agent("move-1"):
+        tasks = [submit("move", script) for script in (by_signal, by_file)]
+        old = [pids(task)[0] for task in tasks]
+        with agent("move-2"):
+            for task, pid in zip(tasks, old):
+                TRIO.baton("task", "migrate", task, "--to", "move-2", "--wait", "60s")
+                assert not alive(pid)
+                row = ended(task)
+                assert (row.get("result"), row["failures"], row["expiries"]) == ("asked\n", 0, 0), row
+
+
+def a_signal_drains_and_a_second_one_ends() -> None:
+    counts = re.search(r"```sh\n(n=.*?)```", MANUAL.read_text(), re.DOTALL)[1].replace("-lt 100", "-lt 10000")
+    with agent("drain-1") as first:
+        movable = [submit("drain", counts.replace("0.2", "0.05")),
+                   submit("drain", json.dumps({"operation": "addition", "values": [1] * 2000, "seconds": 600}), "COMPUTE")]
+        stays = submit("drain", WAITS)
+        pids(stays)
+        await_condition(lambda: all(show(task).get("checkpoint_bytes") for task in movable), 60, "checkpoints")
+        with agent("drain-2") as second:
+            first.process.terminate()
+            await_condition(lambda: all(show(task).get("consumer") == "drain-2" for task in movable), 60, "they move")
+            assert finish(stays)["attempt"] == 1
+            assert first.process.wait(60) == 0
+            await_condition(lambda: "continuing from" in TRIO.baton("task", "logs", movable[1], "-o", "jsonl"), 60, "resumed")
+            second.process.terminate()
+            second.await_said("draining")
+            second.process.terminate()
+            assert second.process.wait(60) == 143
+            assert all((row["state"], row["failures"]) == ("ready", 0) for row in map(show, movable))
+
+
+def mistakes_are_refused_with_their_cause() -> None:
+    with agent("lock") as one:
+        named = ["--name", "other", "--work-dir", one.work]
+        for flags, code, words in [(named, 4, "another agent uses"), ([], 2, "--name"), (["drian"], 2, "mean 'drain'"),
+                                   ([*named, "--allow", "pyhton"], 2, "shell, python"), (["--slots", 2, "ls"], 2, "after 'ls'"),
+                                   (["--name", "other", "--work-dir", one.log], 5, "Not a directory")]:
+            done = subprocess.run(TRIO.command("agent", *flags), capture_output=True, text=True, timeout=60, check=False)
+            assert done.returncode == code and words in done.stderr and "cluster" not in done.stderr, done
+
+
+def a_task_runs_once_although_manager_and_center_die() -> None:
+    with agent("outage") as one:
+        task = TRIO.baton("produce", "-q", "outage", "--type", "SHELL", stdin=WAITS, managers=TRIO.addresses(1)).strip()
+        pids(task)
+        TRIO.center.kill()
+        TRIO.managers[0].kill()
+        one.await_said("task keeps running")
+        (TRIO.folder / f"{task}.end").touch()
+        await_gone(pids(task))
+        TRIO.center.start()
+        assert (ended(task)["result"], len(pids(task))) == ("finished\n", 1)
+
+
+with Trio(managers=2) as TRIO:
+    run_cases([every_executor_runs_its_tasks, each_failure_has_its_reason, nothing_outlives_its_task_its_claim_or_its_agent,
+               a_restarted_agent_kills_its_leftovers_and_no_stranger, a_task_moves_with_the_checkpoint_that_it_was_asked_for,
+               a_signal_drains_and_a_second_one_ends, mistakes_are_refused_with_their_cause,
+               a_task_runs_once_although_manager_and_center_die])

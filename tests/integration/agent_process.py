@@ -1,0 +1,50 @@
+"""A `baton agent` in the background of a Trio."""
+from __future__ import annotations
+
+import os
+import subprocess
+
+from trio import START_SECONDS, Trio, await_condition
+
+
+class AgentProcess:
+    """with AgentProcess(trio, name, flags...) as agent: it is ready. It runs in the trio's folder."""
+
+    def __init__(self, trio: Trio, name: str, *flags: object, managers: str | None = None,
+                 variables: dict[str, str] | None = None) -> None:
+        self.name = name
+        self.work = trio.folder / f"{name}.work"
+        self.log = trio.folder / f"{name}.log"
+        self.command = trio.command("agent", "--name", name, "--work-dir", self.work, *flags, managers=managers)
+        self._variables = {**os.environ, **(variables or {})}
+
+    def __enter__(self) -> AgentProcess:
+        self.launch()
+        try:
+            self.await_said(" ready name=")
+        except BaseException:
+            self.kill()
+            raise
+        return self
+
+    def __exit__(self, kind: object, *_: object) -> None:
+        self.kill()
+        if kind is not None:
+            print(f"---- last words of {self.name}\n{self.said()[-3000:]}")
+
+    def launch(self) -> None:
+        with open(self.log, "wb") as log:
+            self.process = subprocess.Popen(self.command, stdin=subprocess.DEVNULL, stdout=log, stderr=log,
+                                            cwd=self.log.parent, env=self._variables)
+
+    def said(self) -> str:
+        return self.log.read_text(errors="replace")
+
+    def await_said(self, words: str) -> None:
+        await_condition(lambda: words in self.said() or self.process.poll() is not None, START_SECONDS,
+                        f"{self.name} says {words!r}")
+        assert words in self.said(), self.said()
+
+    def kill(self) -> None:
+        self.process.kill()
+        self.process.wait()
