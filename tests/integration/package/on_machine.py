@@ -42,7 +42,8 @@ def command_of(unit: str, instance: str, state: Path) -> tuple[list[str], str]:
 
 def units_are_valid() -> None:
     if Path("/usr/bin/systemd-analyze").exists():
-        said = run("systemd-analyze", "verify", UNITS / "baton-center.service", UNITS / "baton-manager@one.service")
+        said = run("systemd-analyze", "verify", UNITS / "baton-center.service", UNITS / "baton-manager@one.service",
+                   UNITS / "baton-agent@one.service")
         assert "baton" not in said, said
 
 

@@ -17,6 +17,7 @@ FILES = ["/usr/bin/baton", "/usr/bin/baton-center", "/usr/bin/baton-manager", "/
          "/usr/share/man/man1/baton.1.gz", "/usr/share/man/man8/baton-center.8.gz",
          "/usr/share/bash-completion/completions/baton", "/usr/share/zsh/", "/usr/share/fish/",
          "/usr/lib/systemd/system/baton-center.service", "/usr/lib/systemd/system/baton-manager@.service", "/etc/default/baton",
+         "/usr/lib/systemd/system/baton-agent@.service",
          "/usr/share/doc/baton/copyright", "/usr/share/doc/baton/examples/main_job.py",
          "/usr/share/doc/baton/examples/haproxy.cfg", "/usr/share/doc/baton/examples/grafana/baton.json",
          "/usr/share/doc/baton/examples/prometheus/alerts.yml"]
@@ -38,6 +39,7 @@ def look_into(package: Path) -> None:
     for library in ("libc6", "libstdc++6", "libprotobuf", "libleveldb", "libprometheus-cpp-core", "adduser"):
         assert library in depends, f"{library} is no dependency: {depends}"
     assert not re.search("prometheus-cpp-pu|civetweb|curl|nodejs", depends), f"needs too much: {depends}"
+    assert "libpq5" in run("dpkg-deb", "--field", package, "Recommends") and "libpq5" not in depends
     assert "/etc/default/baton" in run("dpkg-deb", "--info", package, "conffiles")
 
 
