@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Checks that no task is lost or completed twice while real daemons are killed and paused.
 #
-#   scripts/exactly_once.sh [--seconds N] [--seed N] [--producers N] [--consumers N] [--rate N] [--period S] [--keep]
+#   scripts/exactly_once.sh [--seconds N] [--seed N] [--producers N] [--consumers N] [--agents] [--rate N] [--period S] [--keep]
 #
 # Installs what is missing, builds release, ends with a table and one JSON line. Exit 1 if anything confirmed
 # was lost or anything was completed twice. BATON_BIN names a folder of binaries to use instead of building.

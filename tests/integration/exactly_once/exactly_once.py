@@ -12,11 +12,9 @@ each daemon uses of memory, files and disk is sampled and judged, too.
 Prints a table and, last, one JSON line. Exit 1 if anything was lost, or completed or produced twice.
 """
 import argparse
-import itertools
 import json
 import os
 import random
-import signal
 import subprocess
 import sys
 import threading
@@ -24,12 +22,12 @@ import time
 from pathlib import Path
 
 sys.path[:0] = [str(Path(__file__).resolve().parents[1]), str(Path(__file__).resolve().parent)]
-from history import History  # noqa: E402  (the path must be set first)
+from agents import Agents  # noqa: E402  (the path must be set first)
+from consumers import LEASE_SECONDS, QUEUE, Consumers  # noqa: E402
+from history import History  # noqa: E402
 from judgement import judge  # noqa: E402
 from trio import Trio, await_condition  # noqa: E402
 
-QUEUE = "exactly-once"
-LEASE_SECONDS = 3
 # The judge asks for results, and the ledger keeps those of the last 100,000 tasks of a queue.
 TASKS_MAX = 90_000
 RATE = 200
@@ -37,7 +35,6 @@ MIB = 1 << 20
 # Several times what sanitized daemons need for all tasks that a run may have.
 CAPS = {"resident_bytes": 256 * MIB, "open_files": 256, "disk_bytes": 512 * MIB}
 DAEMONS_FROM = 1  # process numbers in the history; a consumer's lives have numbers of their own
-CONSUMERS_FROM = 100
 
 
 class Producers:
@@ -89,97 +86,6 @@ class Producers:
             self.history.produce_unknown(operation, payload)
 
 
-class Consumers:
-    """`baton consume --exec` processes; each is replaced when it ends, some are killed on purpose."""
-
-    # The command reports its task first, so that deliveries to killed consumers are known. It is
-    # sometimes slow, so that kills hit live claims. It prints judgement.answer().
-    WORK = ('read task; echo "$LIFE $BATON_TASK_ID $BATON_TOKEN $BATON_ATTEMPT $task" >> "$DELIVERIES"; '
-            'case "$BATON_TOKEN" in *7) sleep 0.3;; esac; echo "done $task $BATON_TOKEN"')
-
-    def __init__(self, trio, history, count, seed):
-        self.trio = trio
-        self.history = history
-        self.rng = random.Random(f"{seed}-consumers")
-        self.stop = threading.Event()
-        self.superseded = 0
-        self.kills = 0
-        self.pauses = 0
-        self.deliveries = Path(trio.folder) / "deliveries"
-        self._lives = itertools.count(CONSUMERS_FROM)
-        self._lock = threading.Lock()
-        self._processes = {}
-        self._threads = [threading.Thread(target=self._run, args=(n,)) for n in range(count)]
-
-    def start(self):
-        for thread in self._threads:
-            thread.start()
-
-    def finish(self):
-        self.stop.set()
-        for process in list(self._processes.values()):
-            if process.poll() is None:
-                process.send_signal(signal.SIGTERM)
-        for thread in self._threads:
-            thread.join()
-        if self.deliveries.exists():
-            for line in self.deliveries.read_text().splitlines():
-                life, task, token, attempt, payload = line.split(" ", 4)
-                self.history.deliver(int(life), task, token, attempt, payload)
-
-    def kill_one(self):
-        """Kills one consumer. Its commands have their own process groups and keep running."""
-        process = self._choose()
-        if process is not None:
-            process.kill()
-            self.kills += 1
-
-    def pause_one(self, stop):
-        """Pauses a consumer until its lease has expired and others have its tasks."""
-        process = self._choose()
-        if process is not None:
-            os.kill(process.pid, signal.SIGSTOP)
-            self.pauses += 1
-            stop.wait(LEASE_SECONDS * 2)
-            os.kill(process.pid, signal.SIGCONT)
-
-    def _choose(self):
-        running = [process for process in self._processes.values() if process.poll() is None]
-        return self.rng.choice(running) if running else None
-
-    def _run(self, number):
-        while not self.stop.is_set():
-            command = self.trio.command(
-                "consume", "-q", QUEUE, "-j", "4", "--lease", f"{LEASE_SECONDS}s", "--pick",
-                ("round-robin", "random")[number % 2], "--exec", self.WORK, "-o", "jsonl",
-                managers=self.trio.addresses(number % len(self.trio.managers)))
-            with self._lock:
-                life = next(self._lives)
-            process = subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True,
-                                       start_new_session=True,
-                                       env={**os.environ, "LIFE": str(life), "DELIVERIES": str(self.deliveries)})
-            self._processes[number] = process
-            errors = threading.Thread(target=self._read_errors, args=(process.stderr,))
-            errors.start()
-            for line in process.stdout:
-                self._account(life, line)
-            errors.join()
-            process.wait()
-
-    def _read_errors(self, stream):
-        for line in stream:
-            with self._lock:
-                self.superseded += "superseded" in line
-
-    def _account(self, life, line):
-        try:
-            row = json.loads(line)
-        except ValueError:
-            return  # cut off by kill -9 in the middle of a line
-        if row.get("outcome"):
-            self.history.outcome(life, row)
-
-
 class Sampler(threading.Thread):
     """Samples each running daemon's resource use once a second."""
 
@@ -228,7 +134,7 @@ class Chaos(threading.Thread):
             self.failure = error
 
     def _strike(self):
-        fate = self.rng.random()
+        fate = 1 if isinstance(self.consumers, Agents) else self.rng.random()  # agents have faults of their own
         if fate < 0.25:
             self.consumers.kill_one()
         elif fate < 0.45:
@@ -294,6 +200,7 @@ def main():
     parser.add_argument("--seed", type=int, default=None, help="of everything random (drawn and printed)")
     parser.add_argument("--producers", type=int, default=3)
     parser.add_argument("--consumers", type=int, default=4)
+    parser.add_argument("--agents", action="store_true", help="the consumers are agents, which are also drained")
     parser.add_argument("--rate", type=float, default=None,
                         help=f"tasks per second, about ({RATE}, or what makes {TASKS_MAX:,} in --seconds)")
     parser.add_argument("--period", type=float, default=3, help="seconds between two faults, about (3)")
@@ -310,17 +217,20 @@ def main():
     with Trio(keep=options.keep) as trio:
         history = History(Path(trio.folder) / "history.jsonl")
         producers = Producers(trio, history, options.producers, rate, seed)
-        consumers = Consumers(trio, history, options.consumers, seed)
+        consumers = (Agents if options.agents else Consumers)(trio, history, options.consumers, seed)
         chaos = Chaos(trio, consumers, seed, options.period)
         sampler = Sampler(trio, history)
         producers.start()
         consumers.start()
         chaos.start()
         sampler.start()
+        disturber = threading.Thread(target=consumers.disturb if options.agents else None, args=(chaos.stop,))
+        disturber.start()
         while time.monotonic() - began < options.seconds and chaos.is_alive():
             time.sleep(0.2)
         chaos.stop.set()
         chaos.join()
+        disturber.join()
         producers.finish()
         drained = chaos.failure is None and await_drained(trio, options.heal_seconds)
         consumers.finish()
@@ -335,6 +245,7 @@ def main():
         "duplicated_completions": verdict.count("C3", "C5", "C6", "N"), "superseded": consumers.superseded,
         "kills": chaos.kills, "pauses": chaos.pauses, "seconds": round(time.monotonic() - began, 1), "seed": seed,
         "consumer_kills": consumers.kills, "consumer_pauses": consumers.pauses,
+        "consumer_drains": consumers.drains, "migrations": consumers.migrations,
         "unknown_produces": len(history.unknown), "failed_produces": producers.failed,
         "wrong_payloads": verdict.count("C7", "R"), "broken_promises": len(verdict.broken),
         "completed_unconfirmed": len(set(history.accepted) - set(history.confirmed)), "drained": drained,

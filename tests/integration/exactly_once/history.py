@@ -71,7 +71,7 @@ class History:
         with self._lock:
             self._deliver(process, row["id"], row["token"], row["attempt"], row["payload"])
             operations = self._claims[(row["id"], str(row["token"]))]
-            ended = {"done": "ack", "nacked": "nack", "released": "release"}.get(row["outcome"])
+            ended = {"done": "ack", "nacked": "nack", "released": "release", "migrated": "release"}.get(row["outcome"])
             for action in (ended, *self.ENDS):
                 operation = operations.pop(action, None)
                 if operation is None:
