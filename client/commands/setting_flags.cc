@@ -11,7 +11,7 @@
 namespace baton::commands {
 namespace {
 
-constexpr std::array<std::pair<std::string_view, std::string_view>, 32> kHelp = {{
+constexpr std::array<std::pair<std::string_view, std::string_view>, 34> kHelp = {{
     {"lease", "how long a claim lasts without a heartbeat, unless the consumer sets its own lease"},
     {"max_attempts", "a task is dead after this many failures"},
     {"max_expiries", "a task is dead after this many attempts were cut off"},
@@ -47,6 +47,8 @@ constexpr std::array<std::pair<std::string_view, std::string_view>, 32> kHelp = 
     {"output_bytes", "how much of a command's output to keep as its result"},
     {"cut_off", "whether a consumer that is cut off from the cluster stops or finishes its work"},
     {"failed_keys", "free: a new task may reuse the idempotency key of one that did not succeed"},
+    {"strategy", "which of several waiting agents or consumers gets a task"},
+    {"log_bytes", "how much of an attempt's log to keep; beyond that, the middle is left out"},
 }};
 
 template <class T>

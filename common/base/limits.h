@@ -84,6 +84,8 @@ inline constexpr std::uint64_t kKeepCountMax = 1'000'000;
 inline constexpr std::uint32_t kAgeingDefault = 32;
 inline constexpr std::uint32_t kAgeingMax = 1'000'000;
 inline constexpr std::uint32_t kRateMax = 10'000'000;
+inline constexpr std::uint64_t kLogBytesDefault = std::uint64_t{1} << 20;  // per attempt
+inline constexpr std::uint64_t kLogBytesMax = std::uint64_t{16} << 20;
 
 // The most lease time that one tick may add. The ledger also waits this much longer than a lease,
 // so that no lease expires early.

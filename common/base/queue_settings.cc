@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "common/base/strategies.h"
+
 namespace baton {
 namespace {
 
@@ -43,6 +45,9 @@ Status check_bounds(const QueueSettings& s) {
   if (s.output_bytes > kResultBytesMax) return outside("output_bytes", "0 to 1 MiB");
   if (s.cut_off > CutOff::kFinish) return outside("cut_off", "stop, finish");
   if (s.failed_keys > FailedKeys::kFree) return outside("failed_keys", "keep, free");
+  if (static_cast<std::size_t>(s.strategy) >= strategies().size())
+    return outside("strategy", "the known strategies");
+  if (s.log_bytes > kLogBytesMax) return outside("log_bytes", "0 to 16 MiB");
   if (!within(s.paused_until.ms, std::int64_t{0}, kNotBeforeMax.ms))
     return outside("paused_until", "the years 1970 to 2200");
   return {};

@@ -35,6 +35,12 @@ enum class FailedKeys : std::uint8_t {
   kKeep = 0,  // the idempotency key of a failed task stays bound to that task
   kFree = 1,  // the key can be reused for a new task
 };
+// Which of several waiting consumers gets a task.
+enum class Strategy : std::uint8_t {
+  kRoundRobin = 0,
+  kRandom = 1,
+  kLeastLoad = 2,
+};
 
 struct QueueSettings {
   Millis lease = kLeaseDefault;                      // used unless the consumer sets one
@@ -75,6 +81,8 @@ struct QueueSettings {
   std::uint64_t output_bytes = kResultBytesMax;  // command output kept as the result
   CutOff cut_off = CutOff::kStop;
   FailedKeys failed_keys = FailedKeys::kKeep;
+  Strategy strategy = Strategy::kRoundRobin;
+  std::uint64_t log_bytes = kLogBytesDefault;  // how much of an attempt's log is kept
 
   friend bool operator==(const QueueSettings&, const QueueSettings&) = default;
 };
@@ -116,8 +124,13 @@ struct QueueChange {
   // Pauses the queue for this long, starting when the ledger applies the change. It overrides
   // paused_until and is not a setting itself.
   std::optional<Millis> paused_for = {};
+  std::optional<Strategy> strategy = {};
+  std::optional<std::uint64_t> log_bytes = {};
 
   friend bool operator==(const QueueChange&, const QueueChange&) = default;
+
+  // Returns true if a setting is set that a daemon without the "agents" feature would ignore.
+  [[nodiscard]] bool needs_agents() const { return strategy || log_bytes; }
 };
 
 // Calls visit(name, QueueSettings member, QueueChange member) for each setting, in the order of
@@ -158,6 +171,8 @@ void for_each_setting(Visit&& visit) {
   visit("output_bytes", &QueueSettings::output_bytes, &QueueChange::output_bytes);
   visit("cut_off", &QueueSettings::cut_off, &QueueChange::cut_off);
   visit("failed_keys", &QueueSettings::failed_keys, &QueueChange::failed_keys);
+  visit("strategy", &QueueSettings::strategy, &QueueChange::strategy);
+  visit("log_bytes", &QueueSettings::log_bytes, &QueueChange::log_bytes);
 }
 
 // Returns `settings` with `change` applied.

@@ -2,12 +2,16 @@
 
 #include <algorithm>
 #include <array>
+#include <cctype>
 #include <charconv>
 #include <cstdint>
+#include <span>
 #include <type_traits>
 #include <utility>
+#include <vector>
 
 #include "common/base/duration_text.h"
+#include "common/base/strategies.h"
 #include "common/base/time_text.h"
 
 namespace baton {
@@ -23,16 +27,21 @@ Status invalid(std::string text) { return {ErrorCode::kInvalidArgument, std::mov
 
 // ---- syntax, parsing and formatting for each value type ----
 
-template <std::size_t n>
-std::string joined(const std::array<std::string_view, n>& names, const char* between) {
+std::vector<std::string_view> strategy_names() {
+  std::vector<std::string_view> names;
+  for (const NamedStrategy& strategy : strategies()) names.push_back(strategy.name);
+  return names;
+}
+
+std::string joined(std::span<const std::string_view> names, const char* between) {
   std::string all;
   for (const std::string_view name : names) all += (all.empty() ? "" : between) + std::string(name);
   return all;
 }
 
-template <class Enum, std::size_t n>
-Status parse_name(std::string_view text, const std::array<std::string_view, n>& names, Enum& to) {
-  const auto* found = std::ranges::find(names, text);
+template <class Enum>
+Status parse_name(std::string_view text, std::span<const std::string_view> names, Enum& to) {
+  const auto found = std::ranges::find(names, text);
   if (found == names.end())
     return invalid("'" + std::string(text) + "' is not one of " + joined(names, ", "));
   to = static_cast<Enum>(found - names.begin());
@@ -53,6 +62,7 @@ std::string form_of(std::string_view, OnUncertain) { return joined(kUncertainNam
 std::string form_of(std::string_view, OnDead) { return joined(kDeadNames, "|"); }
 std::string form_of(std::string_view, CutOff) { return joined(kCutOffNames, "|"); }
 std::string form_of(std::string_view, FailedKeys) { return joined(kFailedKeysNames, "|"); }
+std::string form_of(std::string_view, Strategy) { return joined(strategy_names(), "|"); }
 
 Status parse_value(std::string_view, std::string_view text, Millis& to) {
   BATON_ASSIGN_OR_RETURN(to, parse_duration(text));
@@ -86,6 +96,13 @@ Status parse_value(std::string_view, std::string_view text, CutOff& to) {
 }
 Status parse_value(std::string_view, std::string_view text, FailedKeys& to) {
   return parse_name(text, kFailedKeysNames, to);
+}
+// Also accepts the protocol's spelling, such as LEAST_LOAD.
+Status parse_value(std::string_view, std::string_view text, Strategy& to) {
+  std::string name(text);
+  for (char& c : name)
+    c = c == '_' ? '-' : static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+  return parse_name(name, strategy_names(), to);
 }
 template <class T>
   requires std::is_same_v<T, std::uint32_t> || std::is_same_v<T, std::uint64_t>
@@ -125,6 +142,12 @@ std::string text_of(std::string_view, CutOff value) {
 }
 std::string text_of(std::string_view, FailedKeys value) {
   return std::string(kFailedKeysNames.at(static_cast<std::size_t>(value)));
+}
+// The cluster may know more strategies than this program.
+std::string text_of(std::string_view, Strategy value) {
+  const auto number = static_cast<std::size_t>(value);
+  return number < strategies().size() ? std::string(strategies()[number].name)
+                                      : std::to_string(number);
 }
 
 // Validates paused_until, which implies `paused`.

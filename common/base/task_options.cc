@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/base/labels.h"
 #include "common/base/utf8.h"
 
 namespace baton {
@@ -85,6 +86,7 @@ Status validate_task_options(const TaskOptions& options) {
   BATON_RETURN_IF_ERROR(check_text("fair_key", options.fair_key, true));
   BATON_RETURN_IF_ERROR(check_text("type", options.type, true));
   BATON_RETURN_IF_ERROR(check_text("name", options.name, true));
+  BATON_RETURN_IF_ERROR(validate_labels(options.labels, kTaskLabelsMax));
   return check_links(options);
 }
 

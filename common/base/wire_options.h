@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <string>
 #include <type_traits>
 
 #include "common/base/queue_settings.h"
@@ -50,6 +51,7 @@ TaskOptions task_options_from_wire(const Message& wire) {
   options.max_expiries = wire.max_expiries();
   options.name = wire.name();
   options.max_total_attempts = wire.max_total_attempts();
+  options.labels.assign(wire.label().begin(), wire.label().end());
   return options;
 }
 
@@ -79,6 +81,7 @@ void to_wire(const TaskOptions& options, Message* out) {
   out->set_max_expiries(options.max_expiries);
   if (!options.name.empty()) out->set_name(options.name);
   out->set_max_total_attempts(options.max_total_attempts);
+  for (const std::string& label : options.labels) out->add_label(label);
 }
 
 // Returns the settings that are present in `wire`.
@@ -122,6 +125,8 @@ QueueChange queue_change_from_wire(const Message& wire) {
   if (wire.has_cut_off()) change.cut_off = enum_from_wire<CutOff>(wire.cut_off());
   if (wire.has_failed_keys()) change.failed_keys = enum_from_wire<FailedKeys>(wire.failed_keys());
   if (wire.has_paused_for_ms()) change.paused_for = millis_from_wire(wire.paused_for_ms());
+  if (wire.has_strategy()) change.strategy = enum_from_wire<Strategy>(wire.strategy());
+  if (wire.has_log_bytes()) change.log_bytes = wire.log_bytes();
   return change;
 }
 
@@ -170,6 +175,10 @@ void to_wire(const QueueChange& change, Message* out) {
     out->set_failed_keys(
         static_cast<std::remove_cvref_t<decltype(out->failed_keys())>>(*change.failed_keys));
   if (change.paused_for) out->set_paused_for_ms(ms(*change.paused_for));
+  if (change.strategy)
+    out->set_strategy(
+        static_cast<std::remove_cvref_t<decltype(out->strategy())>>(*change.strategy));
+  if (change.log_bytes) out->set_log_bytes(*change.log_bytes);
 }
 
 }  // namespace baton

@@ -62,7 +62,9 @@ TEST_CASE("values are read as people write them") {
                              "--max-tasks",    "1000000",
                              "--output-bytes", "64KiB",
                              "--cut-off",      "finish",
-                             "--failed-keys",  "free"});
+                             "--failed-keys",  "free",
+                             "--strategy",     "LEAST_LOAD",
+                             "--log-bytes",    "2MiB"});
   REQUIRE(change.ok());
   QueueChange want;
   want.lease = 1min;
@@ -78,6 +80,8 @@ TEST_CASE("values are read as people write them") {
   want.output_bytes = std::uint64_t{64} << 10;
   want.cut_off = CutOff::kFinish;
   want.failed_keys = FailedKeys::kFree;
+  want.strategy = Strategy::kLeastLoad;
+  want.log_bytes = 2U << 20;
   CHECK(change.value() == want);
   CHECK(settings_text(want)["keep_bytes"] == "64MiB");
   CHECK(settings_json(want)["lease_ms"] == 60'000);
