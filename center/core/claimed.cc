@@ -1,7 +1,9 @@
 #include "center/core/claimed.h"
 
 #include "center/core/leases.h"
+#include "center/core/migration_records.h"
 #include "center/core/offers.h"
+#include "center/core/routing.h"
 #include "center/core/task_records.h"
 #include "center/core/task_view.h"
 #include "common/base/check.h"
@@ -9,19 +11,21 @@
 namespace baton::center {
 namespace {
 
-// Ageing: counts the grant against every lower priority that has ready tasks.
-void pass_levels(Queue& queue, std::uint32_t priority) {
+// Ageing: counts the grant against every lower priority that has a task for the session.
+void pass_levels(const Tables& tables, Queue& queue, const Session& session,
+                 std::uint32_t priority) {
   if (queue.levels.size() < 2 || queue.settings.ageing == 0) return;
+  const Reach reach = reach_of(tables, queue, session);
   for (Level& level : queue.levels) {
     if (level.priority == priority) level.passed = 0;
-    if (level.priority < priority && level.ready > 0) ++level.passed;
+    if (level.priority < priority && reach.has_task_in(level)) ++level.passed;
   }
 }
 
-void begin_in_queue(Tables& tables, const TaskFacts& facts) {
+void begin_in_queue(Tables& tables, const TaskFacts& facts, const Session& session) {
   Queue& queue = tables.queues.edit(facts.queue);
   if (queue.settings.max_rate > 0) queue.rate_credit -= Queue::kClaimCredit;
-  pass_levels(queue, facts.priority);
+  pass_levels(tables, queue, session, facts.priority);
   if (facts.fair_key == kNoSlot) return;
   FairKey& key = tables.fair_keys.edit(facts.fair_key);
   ++key.claimed;
@@ -46,8 +50,11 @@ void take_turn(Tables& tables, const TaskFacts& facts) {
   Queue& queue = tables.queues.edit(facts.queue);
   Level& level = queue.level(facts.priority);
   if (level.fair.empty()) return;
+  // A key can wait for an agent for days, and must not have the queue to itself afterwards.
+  const bool catches_up = tables.counters.rules < Rules::k4;
   queue.had_turn(level, facts.fair_key,
-                 facts.fair_key == kNoSlot ? 1 : tables.fair_keys[facts.fair_key].weight);
+                 facts.fair_key == kNoSlot ? 1 : tables.fair_keys[facts.fair_key].weight,
+                 catches_up);
 }
 
 void add_claim(Work& work, TaskId task, const TaskFacts& facts, Token token,
@@ -55,7 +62,7 @@ void add_claim(Work& work, TaskId task, const TaskFacts& facts, Token token,
   Tables& tables = work.tables;
   BATON_CHECK(facts.state == TaskState::kReady);
   const std::uint32_t slot = make_row(work, task, facts);
-  begin_in_queue(tables, facts);
+  begin_in_queue(tables, facts, tables.sessions[tables.lines[line_slot].session]);
 
   TaskRow& row = tables.rows.edit(slot);
   const Line& line = tables.lines[line_slot];
@@ -67,9 +74,8 @@ void add_claim(Work& work, TaskId task, const TaskFacts& facts, Token token,
   row.number = GrantNumber(++session.grants);
   ++row.attempt;
   row.claimed_at_ms = work.now_ms();
-  const Millis lease = lease_of(
-      tables, row,
-      line.lease_ms == 0 ? tables.queues[facts.queue].settings.lease : Millis(line.lease_ms));
+  const Millis usual = session.of_agent ? kAgentLease : tables.queues[facts.queue].settings.lease;
+  const Millis lease = lease_of(tables, row, line.lease_ms == 0 ? usual : Millis(line.lease_ms));
   row.lease_ms = static_cast<std::uint32_t>(lease.count());
   row.deadline_ms = 0;
   session.claims.add(row.token, slot);
@@ -88,13 +94,14 @@ void remove_claim(Work& work, std::uint32_t slot) {
   Tables& tables = work.tables;
   TaskRow& row = tables.rows.edit(slot);
   Session& session = tables.sessions.edit(row.session);
-  const bool was_full = session.claims.size() >= kSessionWindowMax;
+  const bool was_full = session.claims.size() >= session.window;
   session.claims.remove(row.token);
   // The session can use the credit that its full window held back.
   if (was_full && session.grants < session.credit) work.eager_sessions.push_back(row.session);
   row.session = kNoSlot;
   row.number = GrantNumber();
   tables.lease_ends.erase(slot);
+  if (!tables.migrations.empty()) close_migration(work, row.task);
   end_in_queue(work, row);
 }
 

@@ -5,7 +5,9 @@
 #include <vector>
 
 #include "center/core/apply_queues.h"
+#include "center/core/explain_routing.h"
 #include "center/core/ledger.h"
+#include "center/core/routing.h"
 #include "center/core/tables.h"
 #include "center/core/task_view.h"
 #include "common/base/duration_text.h"
@@ -45,7 +47,7 @@ class Explainer {
         return {ExplainCode::kRunning,
                 "consumer '" + view_.consumer + "' works on it: attempt " +
                     std::to_string(view_.attempt) + ", and its lease lasts another " +
-                    in_time(view_.lease_left) + " unless it is renewed",
+                    in_time(view_.lease_left) + " unless it is renewed" + migration(),
                 {}};
       case TaskState::kDead:
         return {ExplainCode::kDead,
@@ -77,6 +79,13 @@ class Explainer {
 
  private:
   std::string because() const { return view_.reason.empty() ? "" : " (" + view_.reason + ")"; }
+
+  std::string migration() const {
+    if (!view_.migrating) return "";
+    const std::string& target = view_.migrating_to;
+    return "; at its next checkpoint it migrates to " +
+           (target.empty() ? "another agent" : "agent '" + target + "'");
+  }
 
   Explanation delayed() const {
     if (facts_.row != kNoSlot) {
@@ -165,6 +174,7 @@ class Explainer {
                   "', which keeps its payload, is away",
               {}};
     }
+    if (auto unserved = explain_routing(tables_, queue, task_)) return *std::move(unserved);
     if (queue.waiting == 0) {
       return {ExplainCode::kNoConsumer,
               "no consumer waits for a task of " + name + ": " +
@@ -232,6 +242,7 @@ class Explainer {
     std::uint32_t line = queue.ring_first;
     for (int i = 0; i < kLookedAt && line != kNoSlot; ++i, line = tables_.lines[line].after) {
       const Session& session = tables_.sessions[tables_.lines[line].session];
+      if (!can_serve(tables_, session, task_)) continue;
       if (!tables_.bars.is_barred(session.manager, task_.shard())) return false;
     }
     return true;

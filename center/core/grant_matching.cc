@@ -4,34 +4,14 @@
 #include <optional>
 #include <utility>
 
+#include "center/core/line_choice.h"
+#include "center/core/routing.h"
+#include "center/core/task_choice.h"
 #include "center/core/task_facts.h"
 #include "center/core/transition.h"
 
 namespace baton::center {
 namespace {
-
-constexpr std::uint32_t kLinesLookedAt = 16;  // how far a task searches for a local line
-constexpr std::uint32_t kOvertakenMax = 1024;
-
-// A task that may be granted, with its rank in the queue.
-struct Candidate {
-  std::uint64_t order = 0;
-  ShardId shard;
-  Offset offset;
-
-  [[nodiscard]] TaskId task() const { return TaskId(shard, offset); }
-  friend bool operator<(const Candidate& a, const Candidate& b) {
-    return std::pair(a.order, a.shard) < std::pair(b.order, b.shard);
-  }
-};
-
-std::optional<Candidate> head_of(const Tables& tables, const ReadyShard& ready) {
-  if (ready.offsets.empty()) return std::nullopt;
-  const Shard& shard = tables.members.shard(ready.shard);
-  if (!tables.members.is_available(shard)) return std::nullopt;
-  const Offset offset(ready.offsets.front());
-  return Candidate{shard.tasks.order(offset), ready.shard, offset};
-}
 
 void served(Work& work, std::uint32_t session, std::uint32_t line) {
   Tables& tables = work.tables;
@@ -48,163 +28,37 @@ void grant(Work& work, TaskId task, std::uint32_t line) {
   served(work, session, line);
 }
 
-// ---- the order within a queue ----
-
-// Visits the levels, highest priority first, until `visit` returns true. A level that has been
-// passed over often enough goes before all others (ageing).
-template <class Visit>
-void each_level(const Queue& queue, Visit&& visit) {
-  const Level* top = nullptr;
-  const Level* aged = nullptr;
-  for (const Level& level : queue.levels) {
-    if (level.ready == 0) continue;
-    if (top == nullptr) {
-      top = &level;
-      continue;
-    }
-    const std::uint64_t patience =
-        std::uint64_t{queue.settings.ageing} * (top->priority - level.priority);
-    if (queue.settings.ageing > 0 && level.passed >= patience) {
-      aged = &level;
-      break;
-    }
-  }
-  if (aged != nullptr && visit(*aged)) return;
-  for (const Level& level : queue.levels) {
-    if (level.ready > 0 && &level != aged && visit(level)) return;
-  }
-}
-
-// Visits the level's lanes in order of turn, until `visit` returns true.
-template <class Visit>
-bool each_lane(const Level& level, Visit&& visit) {
-  if (level.fair.empty()) return visit(level.plain, kNoSlot);
-  for (auto at = level.turns.begin(); !at.done(); ++at) {
-    if (visit(level.lane(at->second), at->second)) return true;
-  }
-  return false;
-}
-
 // ---- tasks pick lines ----
 
-// Returns the line that gets a task of `shard`, or kNoSlot if all lines are barred from it.
-std::uint32_t pick_line(const Tables& tables, const Queue& queue, ShardId shard) {
-  const std::uint32_t home = tables.members.shard(shard).manager;
-  std::uint32_t first = kNoSlot;
-  std::uint32_t looked_at = 0;
-  for (std::uint32_t slot = queue.ring_first; slot != kNoSlot; slot = tables.lines[slot].after) {
-    const std::uint32_t manager = tables.sessions[tables.lines[slot].session].manager;
-    if (tables.bars.is_barred(manager, shard)) continue;
-    if (manager == home) return slot;
-    if (first == kNoSlot) first = slot;
-    if (++looked_at == kLinesLookedAt) break;
-  }
-  return first;
+bool can_match(const Queue& queue) {
+  return queue.ring_size > 0 && queue.ready > 0 && queue.is_open();
 }
+
+// Grants the queue's ready tasks. Returns false if the budget ran out.
+bool match_queue(Work& work, QueueId id) {
+  Tables& tables = work.tables;
+  if (!can_match(tables.queues[id])) return true;
+  RingTasks tasks(tables, id);
+  while (can_match(tables.queues[id])) {
+    const std::optional<TaskId> task = tasks.next();
+    if (!task) break;
+    const std::uint32_t line = choose_line(tables, tables.queues[id], *task);
+    if (line == kNoSlot) {
+      tasks.skip();
+      continue;
+    }
+    if (!work.spend()) return false;
+    grant(work, *task, line);
+  }
+  return true;
+}
+
+// ---- lines pick tasks ----
 
 struct Pick {
   TaskId task;
   std::uint32_t line = kNoSlot;
 };
-
-// The slow path of pick_oldest(), for when all lines are barred from the oldest task.
-std::optional<Pick> pick_past_bars(const Tables& tables, const Queue& queue, const Lane& lane) {
-  std::vector<Candidate> heads;
-  for (const ReadyShard& ready : lane.shards) {
-    if (const auto head = head_of(tables, ready)) heads.push_back(*head);
-  }
-  std::sort(heads.begin(), heads.end());
-  for (const Candidate& head : heads) {
-    const std::uint32_t line = pick_line(tables, queue, head.shard);
-    if (line != kNoSlot) return Pick{head.task(), line};
-  }
-  return std::nullopt;
-}
-
-// Returns the oldest task of the lane that some line may take.
-std::optional<Pick> pick_oldest(const Tables& tables, const Queue& queue, const Lane& lane) {
-  std::optional<Candidate> oldest;
-  for (const ReadyShard& ready : lane.shards) {
-    const auto head = head_of(tables, ready);
-    if (head && (!oldest || *head < *oldest)) oldest = head;
-  }
-  if (!oldest) return std::nullopt;
-  const std::uint32_t line = pick_line(tables, queue, oldest->shard);
-  if (line != kNoSlot) return Pick{oldest->task(), line};
-  return pick_past_bars(tables, queue, lane);
-}
-
-std::optional<Pick> pick_from_queue(const Tables& tables, const Queue& queue) {
-  std::optional<Pick> pick;
-  each_level(queue, [&](const Level& level) {
-    return each_lane(level, [&](const Lane& lane, std::uint32_t) {
-      if (lane.ready > 0) pick = pick_oldest(tables, queue, lane);
-      return pick.has_value();
-    });
-  });
-  return pick;
-}
-
-// Grants the queue's ready tasks. Returns false if the budget ran out.
-bool match_queue(Work& work, QueueId id) {
-  while (true) {
-    const Queue& queue = work.tables.queues[id];
-    if (queue.ring_size == 0 || queue.ready == 0 || !queue.is_open()) return true;
-    const std::optional<Pick> pick = pick_from_queue(work.tables, queue);
-    if (!pick) return true;
-    if (!work.spend()) return false;
-    grant(work, pick->task, pick->line);
-  }
-}
-
-// ---- lines pick tasks ----
-
-// The task that a line takes from a lane: the oldest, or a local one that may overtake it.
-struct LanePick {
-  TaskId task;
-  std::uint32_t priority = 0;
-  std::uint32_t fair_key = kNoSlot;
-  bool overtakes = false;
-};
-
-std::optional<LanePick> pick_task(const Tables& tables, const Lane& lane, std::uint32_t manager) {
-  std::optional<Candidate> oldest;
-  std::optional<Candidate> local;
-  for (const ReadyShard& ready : lane.shards) {
-    const auto head = head_of(tables, ready);
-    if (!head || tables.bars.is_barred(manager, head->shard)) continue;
-    if (!oldest || *head < *oldest) oldest = head;
-    const bool at_home = tables.members.shard(head->shard).manager == manager;
-    if (at_home && (!local || *head < *local)) local = head;
-  }
-  if (!oldest) return std::nullopt;
-  if (local && local->shard != oldest->shard && lane.overtaken < kOvertakenMax)
-    return LanePick{local->task(), 0, kNoSlot, true};
-  return LanePick{oldest->task()};
-}
-
-std::optional<TaskId> pick_for_manager(Tables& tables, QueueId id, std::uint32_t manager) {
-  std::optional<LanePick> pick;
-  each_level(tables.queues[id], [&](const Level& level) {
-    return each_lane(level, [&](const Lane& lane, std::uint32_t fair_key) {
-      if (lane.ready == 0) return false;
-      pick = pick_task(tables, lane, manager);
-      if (!pick) return false;
-      pick->priority = level.priority;
-      pick->fair_key = fair_key;
-      return true;
-    });
-  });
-  if (!pick) return std::nullopt;
-  std::uint32_t& overtaken =
-      tables.queues.edit(id).level(pick->priority).edit_lane(pick->fair_key).overtaken;
-  if (pick->overtakes) {
-    ++overtaken;
-  } else if (overtaken > 0) {
-    --overtaken;
-  }
-  return pick->task;
-}
 
 // Returns true if the specific task that a line waits for can be granted to it.
 bool may_have(const Tables& tables, std::uint32_t line, TaskId task) {
@@ -215,6 +69,7 @@ bool may_have(const Tables& tables, std::uint32_t line, TaskId task) {
     return false;
   const TaskFacts facts = facts_of(tables, task);
   if (facts.state != TaskState::kReady || facts.queue != tables.lines[line].queue) return false;
+  if (!can_serve(tables, tables.sessions[tables.lines[line].session], task)) return false;
   const Queue& queue = tables.queues[facts.queue];
   const std::uint32_t per_key = queue.settings.max_per_fair_key;
   const bool key_is_full = per_key > 0 && facts.fair_key != kNoSlot &&
@@ -227,7 +82,7 @@ std::optional<TaskId> pick_for_line(Tables& tables, std::uint32_t slot) {
   if (line.task) return may_have(tables, slot, line.task) ? std::optional(line.task) : std::nullopt;
   const Queue& queue = tables.queues[line.queue];
   if (queue.ready == 0 || !queue.is_open()) return std::nullopt;
-  return pick_for_manager(tables, line.queue, tables.sessions[line.session].manager);
+  return choose_task(tables, line.queue, tables.sessions[line.session]);
 }
 
 // Returns the index of the line to serve next. A line keeps the turn for as many grants as its
@@ -326,6 +181,12 @@ void update_waiting(Tables& tables, std::uint32_t slot) {
       tables.lines.leave(tables.queues, line);
     }
   }
+}
+
+bool grant_to(Work& work, TaskId task, std::uint32_t line) {
+  if (!work.tables.lines[line].waiting || !may_have(work.tables, line, task)) return false;
+  grant(work, task, line);
+  return true;
 }
 
 void settle_matches(Work& work) {

@@ -1,13 +1,10 @@
 // Grant matching: decides which waiting line gets which ready task.
 //
-// It runs after every command, inside the same entry. Between commands a queue normally has either
-// ready tasks or waiting lines, so matching starts from whichever side is new.
+// It runs after every command, inside the same entry. Between commands no waiting line can normally
+// take any ready task, so matching starts from whichever side is new.
 //
-// When tasks arrive, the oldest of the highest priority picks a line. Among the next 16 lines it
-// prefers one on the manager that stores its payload.
-//
-// When credit arrives, the session's lines take turns to pick a task. They prefer a local task, but
-// only a limited number of those may overtake older ones.
+// When tasks arrive, one after another (task_choice.h) picks a line (line_choice.h). When credit
+// arrives, the session's lines take turns to pick a task.
 #pragma once
 
 #include "center/core/work.h"
@@ -17,6 +14,10 @@ namespace baton::center {
 // Makes the grants that have become possible since the last call. If the budget runs out, the rest
 // becomes a job.
 void settle_matches(Work& work);
+
+// Grants a ready task to this line, out of turn. Returns false if the line is not waiting or cannot
+// serve the task, or if a pause or limit forbids it.
+bool grant_to(Work& work, TaskId task, std::uint32_t line);
 
 // Offers the ready tasks of a shard that has become available. If the budget runs out, the
 // remaining queues become a job.

@@ -85,9 +85,11 @@ Millis oldest_ready(const Tables& tables, const Queue& queue) {
       for (auto at = level.fair.begin(); !at.done(); ++at) look_at(at->second);
       continue;
     }
-    std::size_t left = kLanesLookedAtMax;
-    for (auto at = level.turns.begin(); !at.done() && left > 0; ++at, --left)
-      look_at(level.lane(at->second));
+    for (const Shelf& shelf : level.shelves) {
+      std::size_t left = kLanesLookedAtMax;
+      for (auto at = shelf.turns.begin(); !at.done() && left > 0; ++at, --left)
+        look_at(level.lane(at->second));
+    }
   }
   return oldest;
 }

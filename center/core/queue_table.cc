@@ -19,27 +19,50 @@ std::size_t memory_of(const Lane& lane) {
   return bytes;
 }
 
-}  // namespace
-
-RunSet& Lane::in_shard(ShardId shard) {
-  const auto at =
-      std::lower_bound(shards.begin(), shards.end(), shard,
-                       [](const ReadyShard& entry, ShardId id) { return entry.shard < id; });
-  if (at != shards.end() && at->shard == shard) return at->offsets;
-  return shards.insert(at, ReadyShard{shard, {}})->offsets;
+// Lists the lane on the shelves where it has tasks if it is in turn, and on no others.
+void update_shelves(Level& level, Lane& lane, std::uint32_t fair_key) {
+  std::array<bool, kAsksCount> wanted{};
+  for (const ReadyShard& entry : lane.shards) {
+    if (lane.in_turn && !entry.offsets.empty()) wanted[static_cast<std::size_t>(entry.asks)] = true;
+  }
+  for (std::size_t i = 0; i < kAsksCount; ++i) {
+    if (wanted[i] && !lane.listed[i]) level.shelves[i].turns.insert(lane.turn(), fair_key);
+    if (!wanted[i] && lane.listed[i]) level.shelves[i].turns.erase(lane.turn());
+  }
+  lane.listed = wanted;
 }
 
-const RunSet* Lane::find_shard(ShardId shard) const {
-  for (const ReadyShard& entry : shards) {
-    if (entry.shard == shard) return entry.offsets.empty() ? nullptr : &entry.offsets;
-  }
-  return nullptr;
+// Counts and indexes tasks that were just added to the lane.
+void shelve(Level& level, Lane& lane, std::uint32_t fair_key, Route route, TaskId first,
+            std::uint64_t count) {
+  lane.ready += count;
+  level.ready += count;
+  level.shelf(route.asks).ready += count;
+  if (route.asks != Asks::kNothing)
+    level.by_needs.add(route.needs, fair_key, lane.turn(), first, count);
+  if (lane.in_turn) update_shelves(level, lane, fair_key);
+}
+
+}  // namespace
+
+RunSet& Lane::in_shard(ShardId shard, Asks asks) {
+  const auto at = std::partition_point(shards.begin(), shards.end(), [&](const ReadyShard& entry) {
+    return entry.shard == shard ? entry.asks < asks : entry.shard < shard;
+  });
+  if (at != shards.end() && at->shard == shard && at->asks == asks) return at->offsets;
+  return shards.insert(at, ReadyShard{shard, asks, {}})->offsets;
+}
+
+bool Lane::has_ready_in(ShardId shard) const {
+  return std::ranges::any_of(shards, [shard](const ReadyShard& entry) {
+    return entry.shard == shard && !entry.offsets.empty();
+  });
 }
 
 bool Level::has_ready_in(ShardId shard) const {
-  if (plain.find_shard(shard) != nullptr) return true;
+  if (plain.has_ready_in(shard)) return true;
   for (auto at = fair.begin(); !at.done(); ++at) {
-    if (at->second.find_shard(shard) != nullptr) return true;
+    if (at->second.has_ready_in(shard)) return true;
   }
   return false;
 }
@@ -54,16 +77,15 @@ Level& Queue::level(std::uint32_t priority) {
   return *levels.insert(at, std::move(level));
 }
 
-void Queue::add_ready(ShardId shard, Offset first, std::uint64_t count, std::uint32_t priority) {
+void Queue::add_ready(TaskId first, std::uint64_t count, std::uint32_t priority, Route route) {
   Level& in = level(priority);
-  in.plain.in_shard(shard).push_back(first.value(), count);
-  in.plain.ready += count;
-  in.ready += count;
+  in.plain.in_shard(first.shard(), route.asks).push_back(first.offset().value(), count);
+  shelve(in, in.plain, kNoSlot, route, first, count);
   ready += count;
   if (!in.fair.empty() && !in.plain.in_turn) enter_turns(in, in.plain, kNoSlot);
 }
 
-void Queue::put_back(TaskId task, std::uint32_t priority, std::uint32_t fair_key,
+void Queue::put_back(TaskId task, std::uint32_t priority, Route route, std::uint32_t fair_key,
                      const FairKey* key) {
   Level& in = level(priority);
   if (fair_key != kNoSlot && in.fair.find(fair_key) == nullptr) {
@@ -75,9 +97,8 @@ void Queue::put_back(TaskId task, std::uint32_t priority, std::uint32_t fair_key
     in.fair.insert(fair_key, std::move(lane));
   }
   Lane& lane = in.edit_lane(fair_key);
-  BATON_CHECK(lane.in_shard(task.shard()).insert(task.offset().value()));
-  ++lane.ready;
-  ++in.ready;
+  BATON_CHECK(lane.in_shard(task.shard(), route.asks).insert(task.offset().value()));
+  shelve(in, lane, fair_key, route, task, 1);
   ++ready;
   if (fair_key != kNoSlot) {
     update_turns(fair_key, *key);
@@ -86,13 +107,16 @@ void Queue::put_back(TaskId task, std::uint32_t priority, std::uint32_t fair_key
   }
 }
 
-void Queue::take(TaskId task, std::uint32_t priority, std::uint32_t fair_key) {
+void Queue::take(TaskId task, std::uint32_t priority, Route route, std::uint32_t fair_key) {
   Level& in = level(priority);
   Lane& lane = in.edit_lane(fair_key);
-  BATON_CHECK(lane.in_shard(task.shard()).erase(task.offset().value()));
+  BATON_CHECK(lane.in_shard(task.shard(), route.asks).erase(task.offset().value()));
   --lane.ready;
   --in.ready;
   --ready;
+  --in.shelf(route.asks).ready;
+  if (route.asks != Asks::kNothing) in.by_needs.remove(route.needs, fair_key, task);
+  if (lane.in_turn) update_shelves(in, lane, fair_key);
   if (lane.ready > 0) return;
   leave_turns(in, lane);
   drop_if_empty(in, fair_key);
@@ -127,7 +151,7 @@ void Queue::enter_turns(Level& in, Lane& lane, std::uint32_t fair_key) {
 
 void Queue::take_place(Level& in, Lane& lane, std::uint32_t fair_key) {
   lane.in_turn = true;
-  in.turns.insert({lane.pass, lane.serial}, fair_key);
+  update_shelves(in, lane, fair_key);
 }
 
 void Queue::restore_lane(Level& in, std::uint32_t fair_key, std::uint32_t overtaken,
@@ -136,21 +160,22 @@ void Queue::restore_lane(Level& in, std::uint32_t fair_key, std::uint32_t overta
   leave_turns(in, lane);
   lane.overtaken = overtaken;
   lane.pass = pass;  // may be below the level's pass if the lane was skipped
+  in.by_needs.relist_all(fair_key, lane.turn());
   if (in_turn && lane.ready > 0 && !in.fair.empty()) take_place(in, lane, fair_key);
 }
 
 void Queue::leave_turns(Level& in, Lane& lane) {
   if (!std::exchange(lane.in_turn, false)) return;
-  in.turns.erase({lane.pass, lane.serial});
+  update_shelves(in, lane, kNoSlot);
 }
 
-void Queue::had_turn(Level& in, std::uint32_t fair_key, std::uint32_t weight) {
+void Queue::had_turn(Level& in, std::uint32_t fair_key, std::uint32_t weight, bool catches_up) {
   if (in.fair.empty()) return;
   Lane& lane = in.edit_lane(fair_key);
-  in.pass = lane.pass;
+  in.pass = catches_up ? lane.pass : std::max(lane.pass, in.pass);
   const bool was_in = lane.in_turn;
   leave_turns(in, lane);
-  lane.pass += kTurnStep / weight;
+  lane.pass = in.pass + kTurnStep / weight;
   if (was_in) enter_turns(in, lane, fair_key);
 }
 
@@ -207,7 +232,8 @@ std::size_t QueueTable::memory_bytes() const {
     if (queue->stay == QueueStay::kGone) continue;
     bytes += sizeof(Queue) + queue->levels.capacity() * sizeof(Level);
     for (const Level& level : queue->levels) {
-      bytes += memory_of(level.plain) + level.fair.memory_bytes() + level.turns.memory_bytes();
+      bytes += memory_of(level.plain) + level.fair.memory_bytes() + level.by_needs.memory_bytes();
+      for (const Shelf& shelf : level.shelves) bytes += shelf.turns.memory_bytes();
       for (auto at = level.fair.begin(); !at.done(); ++at) bytes += memory_of(at->second);
     }
   }

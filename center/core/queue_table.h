@@ -2,18 +2,21 @@
 //
 // A name gets an id at its first use, and ids are never reused. Ready tasks are stored as runs per
 // (priority, fairness key, shard), so an offline shard is skipped in one step and a backlog costs 8
-// bytes per run.
+// bytes per run. Plain consumers need nothing more. For agents, tasks with a type or labels are
+// also in an index (needs_index.h).
 //
 // Removing a queue frees its name at once; using the name again creates a new queue. After the old
 // queue's rows and keys are deleted, only its name is kept, because managers may still use its id.
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "center/core/fair_table.h"
+#include "center/core/needs_index.h"
 #include "center/core/row_table.h"
 #include "common/base/cow.h"
 #include "common/base/paged_map.h"
@@ -22,8 +25,19 @@
 
 namespace baton::center {
 
+// What a task asks of its consumer. A task with labels may have a type too.
+enum class Asks : std::uint8_t { kNothing = 0, kType = 1, kLabels = 2 };
+inline constexpr std::size_t kAsksCount = 3;
+
+// Where a level keeps a ready task.
+struct Route {
+  Asks asks = Asks::kNothing;
+  std::uint32_t needs = 0;  // a number of the NeedsTable
+};
+
 struct ReadyShard {
   ShardId shard;
+  Asks asks = Asks::kNothing;
   RunSet offsets;
 };
 
@@ -32,15 +46,24 @@ struct Lane {
   // Incremented when a local task overtakes an older one, decremented when the oldest is granted.
   std::uint32_t overtaken = 0;
   std::uint64_t ready = 0;
-  std::vector<ReadyShard> shards;  // by shard id; may have empty sets
-  // The lane's position in Level::turns; in_turn is true while it is listed there.
+  std::vector<ReadyShard> shards;  // by shard id and asks; may have empty sets
+  // The lane's position in Shelf::turns. It is listed there only while in_turn is true.
   std::uint64_t pass = 0;
   std::uint64_t serial = 0;  // the serial of its fairness key, or 0 for the plain lane
   bool in_turn = false;
+  std::array<bool, kAsksCount> listed{};  // on which shelves
 
-  RunSet& in_shard(ShardId shard);
-  // Returns null if the lane has no task in the shard.
-  [[nodiscard]] const RunSet* find_shard(ShardId shard) const;
+  [[nodiscard]] LaneTurn turn() const { return {pass, serial}; }
+  RunSet& in_shard(ShardId shard, Asks asks);
+  [[nodiscard]] bool has_ready_in(ShardId shard) const;
+};
+
+// Describes the ready tasks of a level that have one value of Asks.
+struct Shelf {
+  std::uint64_t ready = 0;
+  // The slot of each eligible lane that has such a task, or kNoSlot for the plain lane. Maintained
+  // only while the level has fairness keys.
+  PagedMap<LaneTurn, std::uint32_t> turns;
 };
 
 // The ready tasks of one priority of a queue.
@@ -51,17 +74,19 @@ struct Lane {
 struct Level {
   std::uint32_t priority = 0;
   // Ageing: grants to higher priorities that this level has waited through since its own last
-  // grant.
+  // grant. Only grants to consumers that could have served it count.
   std::uint32_t passed = 0;
   std::uint64_t ready = 0;
   Lane plain;
   PagedMap<std::uint32_t, Lane> fair;  // the non-empty lanes, by slot of the fairness key
-  // Maps (pass, serial) to the slot of each eligible lane, or to kNoSlot for the plain lane.
-  // Maintained only while `fair` is not empty.
-  using Turns = PagedMap<std::pair<std::uint64_t, std::uint64_t>, std::uint32_t>;
-  Turns turns;
+  std::array<Shelf, kAsksCount> shelves;
+  NeedsIndex by_needs;
   std::uint64_t pass = 0;  // the pass of the lane that had the last turn
 
+  [[nodiscard]] const Shelf& shelf(Asks asks) const {
+    return shelves[static_cast<std::size_t>(asks)];
+  }
+  Shelf& shelf(Asks asks) { return shelves[static_cast<std::size_t>(asks)]; }
   [[nodiscard]] const Lane& lane(std::uint32_t fair_key) const {
     return fair_key == kNoSlot ? plain : *fair.find(fair_key);
   }
@@ -116,15 +141,17 @@ struct Queue {
 
   Level& level(std::uint32_t priority);
   // Adds ready tasks without a fairness key at the end of their shard.
-  void add_ready(ShardId shard, Offset first, std::uint64_t count, std::uint32_t priority);
+  void add_ready(TaskId first, std::uint64_t count, std::uint32_t priority, Route route);
   // Adds one ready task. Without a fairness key, `fair_key` is kNoSlot and `key` is null.
-  void put_back(TaskId task, std::uint32_t priority, std::uint32_t fair_key, const FairKey* key);
+  void put_back(TaskId task, std::uint32_t priority, Route route, std::uint32_t fair_key,
+                const FairKey* key);
   // Removes a task from the ready set. REQUIRES: it is in the set.
-  void take(TaskId task, std::uint32_t priority, std::uint32_t fair_key);
+  void take(TaskId task, std::uint32_t priority, Route route, std::uint32_t fair_key);
   // Makes the key's lanes eligible or not, depending on its claims and max_per_fair_key.
   void update_turns(std::uint32_t fair_key, const FairKey& key);
-  // Advances the lane's pass after a grant.
-  void had_turn(Level& level, std::uint32_t fair_key, std::uint32_t weight);
+  // Advances the lane's pass after a grant. A lane that was skipped makes up for the turns it
+  // missed only if `catches_up` is set.
+  void had_turn(Level& level, std::uint32_t fair_key, std::uint32_t weight, bool catches_up);
 
   [[nodiscard]] std::uint64_t unfinished() const {
     return ready + delayed + claimed + held + blocked + pending;

@@ -6,6 +6,7 @@
 
 #include "center/core/apply_queues.h"
 #include "center/core/finished_rows.h"
+#include "center/core/routing.h"
 #include "center/core/task_facts.h"
 #include "center/core/waiting.h"
 
@@ -128,13 +129,23 @@ class SnapshotLinker {
     return false;
   }
 
+  // Returns the end of a run of tasks that have the same value and the same needs.
+  [[nodiscard]] Offset run_end(const TaskPages& tasks, Offset first) const {
+    const Offset end = tasks.same_until(first);
+    if (tasks.titles().find(first.value() / TaskPages::kPageTasks) == nullptr) return end;
+    const std::uint32_t needs = t_.titles[tasks.title(first)].needs;
+    Offset at = first.next();
+    while (at < end && t_.titles[tasks.title(at)].needs == needs) at = at.next();
+    return at;
+  }
+
   // Rebuilds the indexes of waiting tasks from the pages.
   Status find_waiting_tasks() {
     for (const Shard& shard : t_.members.shards()) {
       for (Offset at = shard.tasks.next_live(Offset(1)); at < shard.created_hi();) {
         const TaskValue value = shard.tasks.get(at);
         const Offset until =
-            value.kind() == TaskValue::Kind::kReady ? shard.tasks.same_until(at) : at.next();
+            value.kind() == TaskValue::Kind::kReady ? run_end(shard.tasks, at) : at.next();
         const TaskId task(shard.id, at);
         if (!is_whole(task, value, shard.tasks.extra(at)))
           return inconsistent_snapshot("a task refers to a missing row, queue or key");
@@ -168,14 +179,14 @@ class SnapshotLinker {
 
   void enter(TaskId task, std::uint64_t count, TaskValue value) {
     if (value.kind() == TaskValue::Kind::kReady) {
-      t_.queues.edit(value.queue()).add_ready(task.shard(), task.offset(), count, value.priority());
+      t_.queues.edit(value.queue()).add_ready(task, count, value.priority(), route_of(t_, task));
       return;
     }
     const TaskFacts facts = facts_of(t_, task);
     if (!facts.waits()) return;
     Queue& queue = t_.queues.edit(facts.queue);
     if (facts.state == TaskState::kReady) {
-      queue.put_back(task, facts.priority, facts.fair_key,
+      queue.put_back(task, facts.priority, route_of(t_, task), facts.fair_key,
                      facts.fair_key == kNoSlot ? nullptr : &t_.fair_keys[facts.fair_key]);
     } else if (facts.state == TaskState::kDelayed) {
       ++queue.delayed;

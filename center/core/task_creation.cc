@@ -20,8 +20,7 @@ void append(Work& work, Shard& shard, std::uint64_t count, TaskValue value, Wall
 void give_title(Work& work, Shard& shard, std::uint64_t count, const TaskOptions& options) {
   TitleTable& titles = work.tables.titles;
   const Offset first(shard.created_hi().value() - count);
-  const std::uint32_t title =
-      titles.intern(options.type, options.name, shard.tasks.title(Offset(first.value() - 1)));
+  const std::uint32_t title = titles.intern(options, shard.tasks.title(Offset(first.value() - 1)));
   titles.use(title, count);
   shard.tasks.set_title(first, count, title);
 }

@@ -4,6 +4,7 @@
 #include "center/core/family_notices.h"
 #include "center/core/history.h"
 #include "center/core/offers.h"
+#include "center/core/routing.h"
 #include "center/core/series.h"
 #include "center/core/task_ends.h"
 #include "center/core/task_records.h"
@@ -97,12 +98,20 @@ void release_key(Work& work, TaskId task, const TaskFacts& facts) {
     unblock(work, next, Cause::kUnblocked);
 }
 
+LastEnd last_end_of(const Tables& tables, const TaskRow& row, Cause cause) {
+  if (cause == Cause::kMigrated || cause == Cause::kMigrationForced) return LastEnd::kMigrated;
+  const bool agent_lost = cause == Cause::kExpired && tables.sessions[row.session].of_agent;
+  return agent_lost ? LastEnd::kAgentLost : LastEnd::kOther;
+}
+
 void leave_claimed(Work& work, const Transition& step, const TaskFacts& facts, Attempt attempt) {
   Tables& tables = work.tables;
   if (attempt == Attempt::kTakenBack) {
     --tables.rows.edit(facts.row).attempt;
   } else if (work.since(Rules::k3)) {
-    work.effects.ran.emplace_back(work.real_ms() - tables.rows[facts.row].claimed_real_ms);
+    TaskRow& row = tables.rows.edit(facts.row);
+    work.effects.ran.emplace_back(work.real_ms() - row.claimed_real_ms);
+    row.last_end = last_end_of(tables, row, step.cause);
   }
   remove_claim(work, facts.row);
   if (!tables.families.families.empty())
@@ -163,7 +172,7 @@ void enter_ended(Work& work, const Transition& step, const TaskFacts& facts,
 void enter_as_run(Work& work, const Transition& step, const TaskFacts& facts) {
   if (step.to != TaskState::kReady) return announce_void(work, step.first, step.count);
   Queue& queue = work.tables.queues.edit(facts.queue);
-  queue.add_ready(step.first.shard(), step.first.offset(), step.count, facts.priority);
+  queue.add_ready(step.first, step.count, facts.priority, route_of(work.tables, step.first));
   offer(work, facts.queue, step.first, step.count);
 }
 
@@ -192,6 +201,8 @@ void identify_claim(Tables& tables, const TaskFacts& facts, std::uint32_t line, 
     ++tables.counters.grants;
     step.token = tables.counters.newest_token();
     step.session = tables.sessions[tables.lines[line].session].id;
+    step.from_checkpoint =
+        tables.counters.rules >= Rules::k4 && tables.checkpoints.find(step.first) != nullptr;
   }
 }
 

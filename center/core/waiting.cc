@@ -1,6 +1,7 @@
 #include "center/core/waiting.h"
 
 #include "center/core/offers.h"
+#include "center/core/routing.h"
 #include "center/core/task_records.h"
 #include "common/base/check.h"
 
@@ -88,7 +89,8 @@ void start_waiting(Work& work, TaskId task, TaskFacts facts) {
   store(work, task, facts);
   if (facts.state == TaskState::kReady) {
     Queue& queue = tables.queues.edit(facts.queue);
-    queue.put_back(task, facts.priority, facts.fair_key, fair_key_of(tables, facts));
+    queue.put_back(task, facts.priority, route_of(tables, task), facts.fair_key,
+                   fair_key_of(tables, facts));
     offer(work, facts.queue, task, 1);
   } else if (facts.state == TaskState::kDelayed && facts.row == kNoSlot) {
     delays_of(tables, facts).insert({facts.ready_at_ms, task}, {});
@@ -105,7 +107,8 @@ void stop_waiting(Work& work, TaskId task, const TaskFacts& facts) {
   if (const std::int64_t end = waiting_end_ms(tables, facts); end != 0)
     tables.waiting_ends.erase({end, task});
   if (facts.state == TaskState::kReady) {
-    tables.queues.edit(facts.queue).take(task, facts.priority, facts.fair_key);
+    tables.queues.edit(facts.queue)
+        .take(task, facts.priority, route_of(tables, task), facts.fair_key);
     if (facts.options != kNoSlot) tables.task_options.edit(facts.options).wait_until_ms = 0;
   } else if (facts.state == TaskState::kDelayed && facts.row == kNoSlot) {
     delays_of(tables, facts).erase({facts.ready_at_ms, task});

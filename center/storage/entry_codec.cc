@@ -26,6 +26,20 @@ void forget_newer_fields(Command& command, Rules rules) {
   }
 }
 
+// The other fields of agents have no effect unless a session has attached as one.
+void forget_agent(Command& command) {
+  if (auto* attach = std::get_if<AttachSession>(&command)) attach->agent.reset();
+}
+
+void forget_routing(Command& command) {
+  if (auto* set = std::get_if<SetQueue>(&command)) {
+    set->change.strategy.reset();
+    set->change.log_bytes.reset();
+  } else if (auto* created = std::get_if<Created>(&command)) {
+    for (CreatedRun& run : created->runs) run.options.labels.clear();
+  }
+}
+
 }  // namespace
 
 std::string encode_entry(const v1::LedgerEntry& wire) {
@@ -58,6 +72,8 @@ Result<Entry> decode_entry(Lsn index, std::string_view bytes) {
         return Status(ErrorCode::kDataLoss, at_index(index) + ": " + decoded.status().message());
       }
       batch.commands.push_back(std::move(decoded).value());
+      if (entry.rules < Rules::k4) forget_agent(batch.commands.back());
+      if (entry.rules < Rules::k4) forget_routing(batch.commands.back());
       if (entry.rules < Rules::k3) forget_newer_fields(batch.commands.back(), entry.rules);
     }
   }

@@ -3,9 +3,11 @@
 add_library(baton_ledger_model STATIC
   checks.cc
   generator.cc
+  generator_agents.cc
   generator_wishes.cc
   oracle.cc
   oracle_act.cc
+  oracle_agents.cc
   oracle_family.cc
   oracle_lanes.cc
   oracle_match.cc
@@ -14,11 +16,12 @@ add_library(baton_ledger_model STATIC
   oracle_operations.cc
   oracle_produce.cc
   oracle_queues.cc
+  oracle_routing.cc
   oracle_sessions.cc
   oracle_time.cc)
 target_include_directories(baton_ledger_model PUBLIC "${PROJECT_SOURCE_DIR}")
 target_link_libraries(baton_ledger_model PUBLIC baton::center_core PRIVATE baton::warnings)
 
 baton_add_test(NAME ledger_model_test KIND model TIMEOUT 300
-  SOURCES ledger_model_test.cc
+  SOURCES ledger_model_test.cc routing_model_test.cc
   LIBRARIES baton_ledger_model)

@@ -100,6 +100,7 @@ Complaint same(const OperationsOutcome& a, const OperationsOutcome& b) {
 Complaint same(const HeartbeatOutcome& a, const HeartbeatOutcome& b) {
   BATON_SAME("heartbeat status", a.status.code(), b.status.code());
   BATON_SAME("lost", a.lost, b.lost);
+  if (a.orders != b.orders) return complain("the orders differ");
   return {};
 }
 Complaint same(const ActOutcome& a, const ActOutcome& b) {
@@ -210,8 +211,8 @@ Complaint same_changes(const std::vector<Change>& mine, const std::vector<Change
 std::vector<std::string> presence_of(const Effects& effects) {
   std::vector<std::string> all;
   for (const Presence& one : effects.presence) {
-    all.push_back(text(static_cast<std::uint32_t>(one.who)) + (one.up ? " up " : " down ") +
-                  to_string(one.session) + " " + one.manager);
+    all.push_back(text(static_cast<std::uint32_t>(one.who)) + " " + std::string(cause_of(one)) +
+                  " " + to_string(one.session) + " " + one.manager);
   }
   std::sort(all.begin(), all.end());
   return all;
@@ -250,8 +251,12 @@ Complaint same_task(const TaskView& view, TaskId id, const OracleTask& task,
   BATON_SAME("queue", view.queue, gone ? std::string() : task.queue);
   if (gone) return {};
   BATON_SAME("type", view.type, task.options.type);
+  if (!std::ranges::equal(view.labels, in_lower_case(task.options.labels))) return "other labels";
   BATON_SAME("name", view.name, task.options.name);
   BATON_SAME("started", view.started, task.started && task.state == TaskState::kClaimed);
+  BATON_SAME("migrating", view.migrating, !task.target.empty());
+  if (task.state == TaskState::kReady || task.state == TaskState::kClaimed)
+    BATON_SAME("recovering", view.recovering, task.lost_its_agent && task.expiries > 0);
   if (task.kept) BATON_SAME("parent", view.parent, task.options.parent);
   BATON_SAME("priority", view.priority, task.priority);
   BATON_SAME("attempt", view.attempt, task.attempt);
@@ -335,6 +340,24 @@ Complaint same_session(const Ledger& real, const SessionId& id, const OracleSess
   return {};
 }
 
+Complaint same_agents(const Ledger& real, const Oracle& expected) {
+  const ConsumerPage page = real.list_agents("", "", 100);
+  BATON_SAME("agents", page.consumers.size(), expected.agents.size());
+  for (const ConsumerInfo& view : page.consumers) {
+    if (view.session != expected.agents.at(view.name))
+      return complain(view.name, " has another session");
+    const OracleSession& session = expected.sessions.at(view.session);
+    const bool busy =
+        session.standing() == AgentState::kIdle && !expected.claims_of(view.session).empty();
+    if (view.agent->state != (busy ? AgentState::kBusy : session.standing()))
+      return complain(view.name, " has another state");
+    if (view.agent->profile != session.agent ||
+        (session.online && view.agent->load != session.load))
+      return complain(view.name, " has another profile or load");
+  }
+  return {};
+}
+
 bool is_live(const OracleTask& task) {
   return !task.finished() || (task.kept && task.keeps_payload);
 }
@@ -401,6 +424,7 @@ Complaint compare_effects(const Effects& real, const Effects& expected) {
   if (const Complaint c = same_changes(changes_of(real), changes_of(expected))) return c;
   if (const Complaint c = same_lost(real.lost, expected.lost)) return c;
   BATON_SAME("presence", presence_of(real), presence_of(expected));
+  if (real.wakes != expected.wakes) return complain("the wakes differ");
   return same_rules(real.rules, expected.rules);
 }
 
@@ -428,6 +452,7 @@ Complaint compare_state(const Ledger& real, const Oracle& expected) {
   for (const auto& [id, shard] : expected.shards) {
     if (const auto c = prefixed("shard " + text(id), same_live(real, id, expected))) return c;
   }
+  if (const Complaint c = same_agents(real, expected)) return c;
   const LedgerTotals totals = real.totals();
   BATON_SAME("sessions", totals.sessions, std::uint64_t{expected.sessions.size()});
   BATON_SAME("superseded", totals.superseded, expected.superseded);

@@ -30,7 +30,9 @@ struct Wishes {
   bool family = false;   // parents, children, tasks after others
   bool saves = false;    // progress and checkpoints
   bool titles = false;   // types and names
+  bool routing = false;  // labels and strategies
   bool bearers = false;  // most sessions are bearers
+  bool agents = false;   // most sessions are agents
 };
 
 class Generator {
@@ -42,6 +44,11 @@ class Generator {
   // Fills a page to its end with void tasks, `times` times, to exercise page boundaries and freed
   // pages. This is slow, because the oracle scans every task.
   void fill_pages(int times) { fills_left_ = times; }
+  // Overrides the seed's choice, and leaves labels out so that tasks are granted often.
+  void use_agents(bool agents) {
+    wishes_.agents = agents;
+    wishes_.routing = false;
+  }
   // Remembers the granted tokens, for later valid and invalid operations.
   void learn(const Effects& effects);
 
@@ -82,6 +89,11 @@ class Generator {
   TaskId any_claimed(bool parents);
   Command ack_of(TaskId parent);
 
+  // generator_agents.cc
+  void add_agent(AttachSession& c);
+  Command agent_command(const std::string& manager);
+  Command migration_step(TaskId id, const std::string& agent);
+
   bool chance(std::uint64_t percent) { return random_.below(100) < percent; }
   template <class T>
   T any(const std::vector<T>& items) {
@@ -94,7 +106,7 @@ class Generator {
   std::string any_queue();
 
   Random random_;
-  const Wishes wishes_;
+  Wishes wishes_;
   const Oracle& oracle_;
   std::vector<Grant> grants_;  // all grants so far, newest last
   std::map<SessionId, std::uint64_t> seqs_;

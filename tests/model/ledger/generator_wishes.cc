@@ -17,6 +17,8 @@ Wishes::Wishes(Random random) {
   family = random.one_in(2);
   titles = random.one_in(2);
   bearers = random.one_in(2);
+  routing = random.one_in(2);
+  agents = random.one_in(2) && !bearers;
 }
 
 // ---- tasks ----
@@ -30,6 +32,8 @@ void Generator::add_wishes(CreatedRun& run) {
   if (wishes_.times && chance(40)) add_times(options);
   if (wishes_.titles && chance(60)) options.type = "t" + std::to_string(random_.below(3));
   if (wishes_.titles && chance(40)) options.name = "n" + std::to_string(random_.below(3));
+  while (wishes_.routing && options.labels.size() < 3 && chance(25))
+    options.labels.push_back(any<std::string>({"gpu", "GPU", "zone=eu"}));
   if (wishes_.shares && chance(60)) {
     options.fair_key = "f" + std::to_string(random_.below(4));
     options.fair_weight = static_cast<std::uint32_t>(random_.below(5));
@@ -164,10 +168,12 @@ Command Generator::set_queue() {
     if (wishes_.keys && chance(20)) c.change.key_window = Millis(60'000);
     if (wishes_.keys && chance(40))
       c.change.failed_keys = static_cast<FailedKeys>(random_.below(2));
+    if (wishes_.routing && chance(50)) c.change.strategy = static_cast<Strategy>(random_.below(3));
     if (chance(20)) c.change.ageing = static_cast<std::uint32_t>(any<int>({0, 1, 3, 32}));
   }
   if (chance(3)) c.change.attempt_timeout = Millis(0);  // invalid
   if (chance(3)) c.queue = "not a name";
+  if (wishes_.agents && chance(30)) c.change.on_uncertain = static_cast<OnUncertain>(roll(2));
   return c;
 }
 
@@ -242,6 +248,7 @@ Command Generator::remove_queue() {
 }
 
 std::optional<Command> Generator::wished_command(const std::string& manager) {
+  if (wishes_.agents && chance(55)) return agent_command(manager);
   const std::uint64_t dice = random_.below(100);
   if (dice < 4) return set_queue();
   if (dice < 12 && wishes_.acts) return act();

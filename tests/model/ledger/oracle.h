@@ -7,6 +7,7 @@
 
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <map>
 #include <optional>
 #include <set>
@@ -90,8 +91,20 @@ enum class Mistake {
   kBearerGivesBack,    // a bearer's attach returns its claims
   kStartsAgain,        // every renewal is a start
   kNoTotalAttempts,    // max_total_attempts is ignored
+  kFeedsOverloaded,    // overloaded and draining agents get tasks
+  kKeepsNoSlot,        // the target of a migration is filled up with other tasks
+  kMoveExpires,        // a migration counts as an expiry
+  kMoveNeverHolds,     // a forced migration ignores on_uncertain=hold
+  kFlaps,              // a task that has just migrated is sent on at once
+  // Those after kLastMistake are for routing_model_test.cc.
+  kAnyType,      // an agent gets tasks of any type
+  kAnyLabels,    // an agent gets tasks whose labels it lacks
+  kNoRandom,     // the strategy random is round-robin
+  kNoLeastLoad,  // the strategy least-load is round-robin
 };
-inline constexpr Mistake kLastMistake = Mistake::kNoTotalAttempts;
+inline constexpr Mistake kLastMistake = Mistake::kFlaps;
+
+std::set<std::string> in_lower_case(const std::vector<std::string>& words);
 
 class Oracle {
  public:
@@ -104,6 +117,7 @@ class Oracle {
   std::map<ShardId, OracleShard> shards;
   std::map<std::string, OracleManager> managers;  // removed ones under "removed:<name>:<n>"
   std::map<SessionId, OracleSession> sessions;
+  std::map<std::string, SessionId> agents;
   std::map<ProducerId, OracleProducer> producers;
   std::vector<std::string> queues;  // indexed by id - 1; removed queues get an invalid name
   std::map<std::string, OracleQueue> of_queue;
@@ -122,6 +136,7 @@ class Oracle {
   [[nodiscard]] std::uint64_t bytes_of(const std::string& queue) const;
   [[nodiscard]] std::uint64_t finished_bytes(const OracleTask& task) const;
   [[nodiscard]] std::vector<TaskId> children_of(TaskId parent) const;
+  [[nodiscard]] std::vector<TaskId> claims_of(const SessionId& id) const;  // oldest first
   [[nodiscard]] std::int64_t waiting_end(const OracleTask& task) const;
   [[nodiscard]] FailurePolicy policy_of(const OracleTask& parent) const;
   [[nodiscard]] std::size_t children_with(TaskId parent, Bond bond) const;
@@ -203,6 +218,28 @@ class Oracle {
   void extend(OracleTask& task, std::int64_t until);
   [[nodiscard]] std::int64_t attempt_end(const OracleTask& task) const;
 
+  // oracle_agents.cc
+  [[nodiscard]] std::size_t slots_taken(const SessionId& id, TaskId except) const;
+  [[nodiscard]] bool agent_is_full(const SessionId& id, TaskId except = {}) const;
+  void change_agent(const SessionId& id, const std::function<void()>& change);
+  void tell_news(const SessionId& id, AgentNews news);
+  [[nodiscard]] bool has_name(const SessionId& id) const;
+  [[nodiscard]] ErrorCode check_agent(const AttachSession& c) const;
+  void attach_agent(const AttachSession& c);
+  AgentOrders hear_agent(const SessionHeartbeat& c);
+  Status set_agent(const SetAgent& c);
+  void expire_agents();
+  void reserve_slot(TaskId id, std::int64_t until);
+  void open_request(TaskId id, const SessionId& target, bool automatic);
+  void close_request(TaskId id);
+  void leave_agent(TaskId id, Cause cause);
+  bool is_movable(TaskId id);
+  [[nodiscard]] LineId line_to_take(const SessionId& agent, TaskId id) const;
+  [[nodiscard]] SessionId target_of(TaskId id, const std::string& only) const;
+  void move_claim(TaskId id, const SessionId& target, Cause cause);
+  Status migrate(TaskId id, const ActOn& c);
+  void relieve(const SessionId& agent);
+
   // oracle_operations.cc
   OperationsOutcome operations(const SessionOperations& c);
   OperationOutcome execute(const SessionId& session, const Operation& op);
@@ -279,7 +316,8 @@ class Oracle {
   void pass_levels(const OracleTask& task);
   using Levels = std::vector<OracleLevel*>;
   using Lanes = std::vector<OracleLane*>;
-  [[nodiscard]] Levels levels_in_order(const std::string& queue);
+  [[nodiscard]] Levels levels_in_order(const std::string& queue,
+                                       const std::vector<SessionId>& takers);
   [[nodiscard]] Lanes lanes_in_order(const std::string& queue, OracleLevel& level);
 
   // oracle_match.cc
@@ -297,9 +335,16 @@ class Oracle {
   [[nodiscard]] std::vector<LineId> turns_of(const OracleSession& session) const;
   [[nodiscard]] std::vector<TaskId> oldest_first(const std::set<TaskId>& ready) const;
   std::optional<TaskId> pick(const SessionId& session, const OracleLine& line);
-  std::optional<TaskId> pick_from(OracleLane& lane, const std::string& manager);
+  std::optional<TaskId> pick_from(OracleLane& lane, const SessionId& session);
   using Ring = std::vector<std::pair<SessionId, LineId>>;
   Ring ring(const std::string& queue, TaskId only = {}) const;
+
+  // oracle_routing.cc
+  [[nodiscard]] bool can_serve(const SessionId& session, TaskId task) const;
+  [[nodiscard]] bool has_task_for(const OracleLevel& level,
+                                  const std::vector<SessionId>& takers) const;
+  std::pair<SessionId, LineId> by_strategy(TaskId task, const Ring& lines);
+  [[nodiscard]] std::uint64_t load_of(const SessionId& id) const;
 
   struct Bar {
     std::int64_t until = 0;

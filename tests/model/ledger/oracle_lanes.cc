@@ -73,7 +73,7 @@ void Oracle::had_turn(const OracleTask& task) {
   if (!level.is_shared()) return;
   const std::string& key = task.options.fair_key;
   OracleLane& lane = level.lanes[key];
-  level.pass = lane.pass;
+  level.pass = lane.pass = std::max(lane.pass, level.pass);
   const bool alike = key.empty() || has(Mistake::kNoWeights);
   lane.pass += kStep / (alike ? 1 : queue.fair_keys[key].weight);
 }
@@ -96,25 +96,26 @@ bool Oracle::key_is_full(const OracleTask& task) const {
          queue.fair_keys.at(task.options.fair_key).claimed >= most;
 }
 
-// Counts a grant against every lower priority that has ready tasks.
+// Counts a grant against every lower priority that has a task for the same session.
 void Oracle::pass_levels(const OracleTask& task) {
   OracleQueue& queue = queue_of(task);
   if (queue.settings.ageing == 0) return;
   for (auto& [priority, level] : queue.levels) {
     if (priority == task.priority) level.passed = 0;
-    if (priority < task.priority && level.ready() > 0) ++level.passed;
+    if (priority < task.priority && has_task_for(level, {task.session})) ++level.passed;
   }
 }
 
 // Returns the levels, highest priority first, except that an aged level goes before all others.
-Oracle::Levels Oracle::levels_in_order(const std::string& name) {
+Oracle::Levels Oracle::levels_in_order(const std::string& name,
+                                       const std::vector<SessionId>& takers) {
   OracleQueue& queue = of_queue[name];
   const std::uint64_t ageing = queue.settings.ageing;
   Levels order;
   OracleLevel* aged = nullptr;
   std::uint32_t top = 0;
   for (auto& [priority, level] : queue.levels) {
-    if (level.ready() == 0) continue;
+    if (!has_task_for(level, takers)) continue;
     if (order.empty()) top = priority;
     const bool patient = ageing == 0 || level.passed < ageing * (top - priority);
     if (aged == nullptr && priority < top && !patient && !has(Mistake::kNoAgeing)) aged = &level;

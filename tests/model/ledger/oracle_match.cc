@@ -10,7 +10,7 @@ bool Oracle::wants_more(const SessionId& id) const {
   const OracleSession& session = sessions.at(id);
   const auto claims = std::count_if(claimed_.begin(), claimed_.end(),
                                     [&](TaskId task) { return tasks.at(task).session == id; });
-  return session.grants < session.credit && claims < 1024;
+  return session.grants < session.credit && claims < 1024 && !agent_is_full(id);
 }
 
 void Oracle::update_waiting(const SessionId& id) {
@@ -59,6 +59,7 @@ void Oracle::grant(TaskId id, const SessionId& session_id, LineId line_id) {
   OracleLine& line = session.lines[line_id];
   OracleTask& task = tasks[id];
   std::int64_t lease = line.lease == 0 ? queue_of(task).settings.lease.count() : line.lease;
+  if (line.lease == 0 && session.agent) lease = 6000;
   const std::int64_t attempt = task.options.attempt_timeout.count();
   if (attempt != 0) lease = std::min(lease, std::max<std::int64_t>(3000, attempt));
   if (task.total_at != 0)
@@ -73,7 +74,7 @@ void Oracle::grant(TaskId id, const SessionId& session_id, LineId line_id) {
   task.lease = lease;
   task.claimed_at = now;
   task.deadline = 0;
-  ++task.attempt;
+  task.granted_attempt = ++task.attempt;
   extend(task, now + lease);
   move(id, TaskState::kClaimed, Cause::kGranted, task.token, session_id);
   pass_levels(task);
@@ -111,7 +112,7 @@ void Oracle::match_task(TaskId id) {
   if (task.state != TaskState::kReady) return;
   if ((!is_open(task.queue) && !has(Mistake::kPauseLeaks)) || key_is_full(task)) return;
   for (const auto& [session, line] : ring(task.queue, id)) {
-    if (!may_have(sessions[session].manager, id)) continue;
+    if (!may_have(sessions[session].manager, id) || !can_serve(session, id)) continue;
     grant(id, session, line);
     return;
   }
@@ -126,9 +127,11 @@ std::vector<TaskId> Oracle::oldest_first(const std::set<TaskId>& ready) const {
 }
 
 void Oracle::match_queue(const std::string& queue) {
+  std::vector<SessionId> takers;
+  for (const auto& [session, line] : ring(queue)) takers.push_back(session);
   const auto match_one = [&] {
     if (!is_open(queue) || ring(queue).empty()) return false;
-    for (OracleLevel* level : levels_in_order(queue)) {
+    for (OracleLevel* level : levels_in_order(queue, takers)) {
       for (const OracleLane* lane : lanes_in_order(queue, *level)) {
         if (match_lane(queue, *lane)) return true;
       }
@@ -139,20 +142,17 @@ void Oracle::match_queue(const std::string& queue) {
   }
 }
 
-// Grants the lane's oldest task that some line may take. Prefers a local line among the next 16.
+// Grants the lane's oldest task that some line may take.
 bool Oracle::match_lane(const std::string& queue, const OracleLane& lane) {
   for (const TaskId id : oldest_first(lane.tasks)) {
     Ring may;
     for (const auto& line : ring(queue)) {
-      if (may_have(sessions[line.first].manager, id)) may.push_back(line);
+      if (may_have(sessions[line.first].manager, id) && can_serve(line.first, id))
+        may.push_back(line);
     }
     if (may.empty()) continue;
-    if (may.size() > 16) may.resize(16);
-    auto at = std::find_if(may.begin(), may.end(), [&](const auto& line) {
-      return sessions[line.first].manager == shards[id.shard()].manager;
-    });
-    if (at == may.end()) at = may.begin();
-    grant(id, at->first, at->second);
+    const auto [session, line] = by_strategy(id, may);
+    grant(id, session, line);
     return true;
   }
   return false;
@@ -165,23 +165,26 @@ std::optional<TaskId> Oracle::pick(const SessionId& session, const OracleLine& l
   if (line.task) {
     const auto task = tasks.find(line.task);
     const bool ready = task != tasks.end() && task->second.state == TaskState::kReady &&
-                       task->second.queue == line.queue && !key_is_full(task->second);
+                       task->second.queue == line.queue && !key_is_full(task->second) &&
+                       can_serve(session, line.task);
     const bool open = is_open(line.queue) || has(Mistake::kPauseLeaks);
     return ready && open && may_have(manager, line.task) ? std::optional(line.task) : std::nullopt;
   }
   if (!is_open(line.queue)) return std::nullopt;
-  for (OracleLevel* level : levels_in_order(line.queue)) {
+  for (OracleLevel* level : levels_in_order(line.queue, {session})) {
     for (OracleLane* lane : lanes_in_order(line.queue, *level)) {
-      if (const auto task = pick_from(*lane, manager)) return task;
+      if (const auto task = pick_from(*lane, session)) return task;
     }
   }
   return std::nullopt;
 }
 
-// Picks the oldest task that the manager may take, or its oldest local one if that may overtake.
-std::optional<TaskId> Oracle::pick_from(OracleLane& lane, const std::string& manager) {
+// Picks the oldest task that the session may take, or its oldest local one if that may overtake.
+std::optional<TaskId> Oracle::pick_from(OracleLane& lane, const SessionId& session) {
+  const std::string& manager = sessions[session].manager;
   std::vector<TaskId> waiting = oldest_first(lane.tasks);
-  std::erase_if(waiting, [&](TaskId id) { return !may_have(manager, id); });
+  std::erase_if(waiting,
+                [&](TaskId id) { return !may_have(manager, id) || !can_serve(session, id); });
   if (waiting.empty()) return std::nullopt;
   const TaskId oldest = waiting.front();
   const auto own = std::find_if(waiting.begin(), waiting.end(),

@@ -42,6 +42,7 @@ TaskOptions RandomCommands::options() {
   options.max_attempts = static_cast<std::uint32_t>(number(kMaxAttemptsMax));
   options.max_expiries = static_cast<std::uint32_t>(number(kMaxAttemptsMax));
   options.max_total_attempts = static_cast<std::uint32_t>(number(kMaxAttemptsMax));
+  options.labels.assign(number(3), "zone=eu");
   options.type = name();
   options.name = name();
   options.order_key = name();
@@ -176,13 +177,15 @@ Command RandomCommands::make(int kind) {
     case 19:
       return SetQueue{name(), change_to(QueueSettings())};
     case 20:
-      return ActOn{static_cast<TaskAction>(number(6)), {task(), task()}, name()};
+      return ActOn{static_cast<TaskAction>(number(8)), {task(), task()}, name()};
     case 21:
       return Purge{name()};
     case 22:
       return Borrow{name(), number(1000), number(1000), number(1000), number(1000)};
     case 23:
       return RemoveQueue{name()};
+    case 24:
+      return SetAgent{"w" + std::to_string(number(1000)), static_cast<AgentAction>(number(3))};
     default:
       return Continue{};
   }
