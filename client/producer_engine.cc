@@ -162,6 +162,7 @@ void ProducerEngine::add(std::string queue, std::string payload, const TaskOptio
     item.options = serialized(*options);
     item.waits = options->waits_for_ledger();
     item.needs_task_search = options->needs_task_search();
+    item.has_labels = !options->labels.empty();
   }
   item.done = std::move(done);
   item.deadline = env_.loop.now() + std::min<Duration>(options_.timeout, kProducerIdleMax);
@@ -193,6 +194,7 @@ Status ProducerEngine::on_open(const v1::HelloOk& hello) {
   shard_ = ShardId(hello.shard());
   payload_bytes_max_ = static_cast<std::size_t>(hello.payload_bytes_max());
   searches_ = announces(hello, kTaskSearch);
+  routes_ = announces(hello, kAgents);
   going_ = false;
   schedule_flush();
   return Status();
@@ -340,6 +342,7 @@ bool ProducerEngine::add_to(Batch& batch, Item& item) {
 Status ProducerEngine::check_for_manager(const Item& item) const {
   if (item.needs_task_search && !searches_)
     return manager_too_old("the options name and max_total_attempts");
+  if (item.has_labels && !routes_) return manager_too_old("labels");
   if (item.payload.size() <= payload_bytes_max_) return {};
   return {ErrorCode::kTooLarge, "payload of " + std::to_string(item.payload.size()) +
                                     " bytes, this manager takes " +

@@ -61,6 +61,7 @@ class ProducerEngine : public std::enable_shared_from_this<ProducerEngine> {
     std::string options;  // a serialized v1::TaskOptions; empty for the defaults
     bool waits = false;   // the answer waits for the ledger, so resends are always moved
     bool needs_task_search = false;
+    bool has_labels = false;
     ProduceCallback done;
     MonoTime deadline;
     std::uint64_t seq = 0;  // 0 until the item is first sent
@@ -134,6 +135,7 @@ class ProducerEngine : public std::enable_shared_from_this<ProducerEngine> {
   ShardId shard_;                      // the shard of the connected manager
   std::size_t payload_bytes_max_ = 0;  // that manager's limit
   bool searches_ = false;              // that manager has the feature "task_search"
+  bool routes_ = false;                // that manager has the feature "agents"
   bool going_ = false;                 // that manager sent GOODBYE: send nothing more
   int refusals_ = 0;                   // consecutive temporary errors
   MonoTime pause_until_{};

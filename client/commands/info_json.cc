@@ -3,6 +3,7 @@
 #include <array>
 #include <cstdio>
 
+#include "client/migration.h"
 #include "common/base/time_text.h"
 
 namespace baton::commands {
@@ -39,7 +40,10 @@ void put_more(Json& json, const client::TaskInfo& task) {
   put_task(json, "retry_of", task.retry_of);
   put_if(json, "type", task.type);
   put_if(json, "name", task.name);
+  put_if(json, "labels", task.labels);
   put_if(json, "started", task.started);
+  put_if(json, "status", std::string(client::migration_status(task)));
+  put_if(json, "migrating_to", task.migrating_to);
 }
 
 }  // namespace
@@ -153,20 +157,22 @@ Json to_json(const client::CenterInfo& center) {
 
 Json to_json(const client::HistoryEvent& event) {
   const bool noted = event.from == client::TaskState::kNone && event.to == client::TaskState::kNone;
-  return {{"index", event.index},
-          {"time", time_or_null(event.time)},
-          {"lease_time_ms", event.lease_time.count()},
-          {"from", noted ? Json() : Json(std::string(client::to_string(event.from)))},
-          {"to", noted ? Json() : Json(std::string(client::to_string(event.to)))},
-          {"cause", event.cause},
-          {"attempt", event.attempt == 0 ? Json() : Json(event.attempt)},
-          {"uncertain", event.uncertain},
-          {"token", event.token ? Json(std::to_string(event.token.value())) : Json()},
-          {"manager", text_or_null(event.manager)},
-          {"consumer", text_or_null(event.consumer)},
-          {"session", event.session ? Json(to_string(event.session)) : Json()},
-          {"reason", text_or_null(event.reason)},
-          {"term", event.term}};
+  Json json{{"index", event.index},
+            {"time", time_or_null(event.time)},
+            {"lease_time_ms", event.lease_time.count()},
+            {"from", noted ? Json() : Json(std::string(client::to_string(event.from)))},
+            {"to", noted ? Json() : Json(std::string(client::to_string(event.to)))},
+            {"cause", event.cause},
+            {"attempt", event.attempt == 0 ? Json() : Json(event.attempt)},
+            {"uncertain", event.uncertain},
+            {"token", event.token ? Json(std::to_string(event.token.value())) : Json()},
+            {"manager", text_or_null(event.manager)},
+            {"consumer", text_or_null(event.consumer)},
+            {"session", event.session ? Json(to_string(event.session)) : Json()},
+            {"reason", text_or_null(event.reason)},
+            {"term", event.term}};
+  put_if(json, "from_checkpoint", event.from_checkpoint);
+  return json;
 }
 
 Json to_json(const client::AuditInfo& audit) {

@@ -8,6 +8,7 @@
 
 #include "client/commands/payload_json.h"
 #include "common/base/duration_text.h"
+#include "common/base/labels.h"
 #include "common/base/suggest.h"
 #include "common/base/time_text.h"
 #include "common/base/utf8.h"
@@ -77,6 +78,18 @@ Status set_after(TaskOptions& options, std::string_view text) {
   }
   if (tasks.size() > kAfterMax) return invalid("expected 1 to 16 tasks");
   options.after = std::move(tasks);
+  return {};
+}
+
+Status set_labels(TaskOptions& options, std::string_view text) {
+  std::vector<std::string> labels;
+  for (std::size_t begin = 0; begin <= text.size();) {
+    const std::size_t comma = std::min(text.find(',', begin), text.size());
+    labels.push_back(CLI::detail::trim_copy(std::string(text.substr(begin, comma - begin))));
+    begin = comma + 1;
+  }
+  BATON_RETURN_IF_ERROR(validate_labels(labels, kTaskLabelsMax));
+  options.labels = std::move(labels);
   return {};
 }
 
@@ -158,6 +171,9 @@ constexpr std::array kSpecs = {
                    [](TaskOptions& o, std::string_view text) { return set_text(o.type, text); }},
     TaskOptionSpec{"name", "TEXT", "a human-readable name for the task",
                    [](TaskOptions& o, std::string_view text) { return set_text(o.name, text); }},
+    TaskOptionSpec{"label", "LABEL[,LABEL...]",
+                   "only an agent with all these labels gets the task, such as gpu or zone=eu",
+                   set_labels},
     TaskOptionSpec{"after", "ID[,ID...]", "run after these tasks have finished; at most 16",
                    set_after},
     TaskOptionSpec{"on_failed", "fail|ignore|wait",
@@ -172,9 +188,12 @@ constexpr std::array kSpecs = {
         set_with_completion},
 };
 
+bool takes_list(const TaskOptionSpec& spec) { return spec.value.ends_with("...]"); }
+
 // ---- JSON -------------------------------------------------------------------------------------
 
 const TaskOptionSpec* find_spec(std::string_view name) {
+  if (name == "labels") name = "label";  // as `task show` and REST call it
   const auto* found = std::ranges::find(kSpecs, name, &TaskOptionSpec::name);
   return found == kSpecs.end() ? nullptr : found;
 }
@@ -207,8 +226,11 @@ Status set_from_json(TaskOptions& options, const std::string& key, const Json& v
   if (spec == nullptr) return unknown_key(key);
   if (value.is_null()) return {};
   const auto text = flag_text(value);
-  const bool is_list = key == "after";
-  if (is_list && value.is_array() && value.empty()) return options.after.clear(), Status();
+  const bool is_list = takes_list(*spec);
+  if (is_list && value.is_array() && value.empty()) {
+    key == "after" ? options.after.clear() : options.labels.clear();
+    return {};
+  }
   if (!text || (value.is_array() && !is_list) || (value.is_boolean() != spec->value.empty())) {
     return invalid("\"" + key + "\" must be " +
                    (spec->value.empty() ? "true or false" : std::string(spec->value)));
@@ -282,8 +304,7 @@ void add_task_flags(CLI::App& command, TaskOptions& options) {
         },
         std::string(spec.help));
     option->type_name(std::string(spec.value));
-    if (spec.name == "after")
-      option->multi_option_policy(CLI::MultiOptionPolicy::Join)->delimiter(',');
+    if (takes_list(spec)) option->multi_option_policy(CLI::MultiOptionPolicy::Join)->delimiter(',');
   }
   command.get_option("--delay")->excludes(command.get_option("--at"));
 }

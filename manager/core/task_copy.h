@@ -28,6 +28,7 @@ inline TaskOptions copy_options(const TaskOptions& stored, const TaskOptions& gi
   inherit(&TaskOptions::fair_weight);
   inherit(&TaskOptions::type);
   inherit(&TaskOptions::name);
+  inherit(&TaskOptions::labels);
   inherit(&TaskOptions::on_failed);
   return copy;
 }

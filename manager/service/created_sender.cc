@@ -66,6 +66,7 @@ void CreatedSender::channel_closed() {
 
 Status CreatedSender::check_options(const TaskOptions& options) const {
   BATON_RETURN_IF_ERROR(validate_task_options(options));
+  if (!options.labels.empty() && !link_.center_has(kAgents)) return center_too_old("labels");
   if (!options.needs_task_search() || link_.center_has(kTaskSearch)) return {};
   return center_too_old("the options name and max_total_attempts");
 }

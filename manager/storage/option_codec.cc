@@ -24,7 +24,8 @@ enum Tag : std::uint8_t {
   kRetryOf = 20,
   kMaxExpiries = 22,
   kName = 24,
-  kMaxTotalAttempts = kOptionTagLast,
+  kMaxTotalAttempts = 25,
+  kLabels = kOptionTagLast,
 };
 
 // These are far above the validation limits, so that changing those keeps old records readable.
@@ -96,6 +97,9 @@ void write_options(ByteWriter& out, const TaskOptions& options) {
   number(out, kMaxExpiries, options.max_expiries);
   text(out, kName, options.name);
   number(out, kMaxTotalAttempts, options.max_total_attempts);
+  std::string labels;
+  for (const std::string& label : options.labels) ByteWriter(labels).sized(label);
+  text(out, kLabels, labels);
 }
 
 Status read_option(std::uint8_t tag, ByteReader& in, TaskOptions& options) {
@@ -161,6 +165,9 @@ Status read_option(std::uint8_t tag, ByteReader& in, TaskOptions& options) {
       break;
     case kMaxTotalAttempts:
       options.max_total_attempts = read_number(in);
+      break;
+    case kLabels:
+      while (in.ok() && !in.at_end()) options.labels.emplace_back(in.sized());
       break;
   }
   return {};

@@ -16,7 +16,7 @@ inline constexpr std::uint8_t kOptionTagFirst = 6;
 // The last field: a CRC32C (u32) of the preceding bytes, since no record CRC covers the block.
 inline constexpr std::uint8_t kBlockCrcTag = 21;
 inline constexpr std::uint8_t kDelayTag = 23;
-inline constexpr std::uint8_t kOptionTagLast = 25;
+inline constexpr std::uint8_t kOptionTagLast = 26;
 
 constexpr bool is_option_tag(std::uint8_t tag) {
   return tag >= kOptionTagFirst && tag <= kOptionTagLast && tag != kBlockCrcTag && tag != kDelayTag;

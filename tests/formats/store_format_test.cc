@@ -245,10 +245,18 @@ TEST_CASE("a name and a bound of all attempts are the attributes 24 and 25") {
   CHECK(decode_attributes(block).value().options == attributes.options);
 }
 
+TEST_CASE("labels are the attribute 26") {
+  TaskAttributes attributes = all_attributes();
+  attributes.options.labels = {"gpu", "zone=eu"};
+  const std::string block = encode_attributes(attributes);
+  CHECK(block.find("\x1a\x0c\x03gpu\x07zone=eu") != std::string::npos);
+  CHECK(decode_attributes(block).value().options == attributes.options);
+}
+
 TEST_CASE("attributes and records of a newer Baton are refused, not skipped") {
   std::string block = encode_attributes(all_attributes());
   ByteWriter out(block);
-  out.u8(26);
+  out.u8(27);
   out.sized("new");
   CHECK(decode_attributes(block).status().code() == ErrorCode::kUnsupportedVersion);
 

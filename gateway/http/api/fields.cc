@@ -188,6 +188,7 @@ std::vector<std::string> Fields::list(Name name, std::size_t max) {
   Field* field = find(name);
   if (field == nullptr) return items;
   if (field->text.empty()) judge(name, wrong("it is empty: give a value, or leave it out"));
+  if (field->text.find("\"\"") != std::string::npos) judge(name, wrong("an item is empty"));
   // Items are ids and words, so they contain no brackets or quotes.
   std::erase_if(field->text, [](char c) { return c == '[' || c == ']' || c == '"'; });
   std::string_view rest = field->text;

@@ -1,5 +1,6 @@
 #include "gateway/http/api/task_fields.h"
 
+#include "common/base/labels.h"
 #include "common/base/utf8.h"
 #include "gateway/http/problem.h"
 
@@ -30,6 +31,8 @@ TaskOptions read_task_options(Fields& fields) {
   TaskOptions options;
   options.name = short_text("taskName");
   options.type = short_text("taskType");
+  options.labels = fields.list("labels", kTaskLabelsMax);
+  fields.judge("labels", validate_labels(options.labels, kTaskLabelsMax));
   options.key = key("requestId");
   options.priority =
       fields.number("priority", kPriorityMin, kPriorityMax).value_or(kPriorityDefault);

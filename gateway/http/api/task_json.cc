@@ -1,5 +1,7 @@
 #include "gateway/http/api/task_json.h"
 
+#include "client/migration.h"
+
 namespace baton::http {
 
 std::string_view status_of(client::TaskState state, bool started) {
@@ -28,15 +30,25 @@ std::string_view status_of(client::TaskState state, bool started) {
   return {};
 }
 
+std::string_view status_of(const client::TaskInfo& task) {
+  const std::string_view status = client::migration_status(task);
+  return status.empty() ? status_of(task.state, task.started) : status;
+}
+
 std::string_view word_of(client::TaskState state) {
   return state == client::TaskState::kNone ? std::string_view() : to_string(state);
 }
 
 std::string path_of(TaskId task) { return "/api/v1/tasks/" + to_string(task); }
 
-JsonWriter& write_state(JsonWriter& json, TaskId task, client::TaskState state, bool started) {
+JsonWriter& write_state(JsonWriter& json, TaskId task, client::TaskState state) {
+  return write_state(json, task, state, status_of(state));
+}
+
+JsonWriter& write_state(JsonWriter& json, TaskId task, client::TaskState state,
+                        std::string_view status) {
   return json.id("taskId", task.value())
-      .text_if_any("status", status_of(state, started))
+      .text_if_any("status", status)
       .text_if_any("state", word_of(state));
 }
 
@@ -51,7 +63,7 @@ JsonWriter& write_progress(JsonWriter& json, std::uint32_t percent, std::string_
 }
 
 JsonWriter& write_task(JsonWriter& json, const client::TaskInfo& task) {
-  write_state(json, task.task, task.state, task.started);
+  write_state(json, task.task, task.state, status_of(task));
   if (task.queue.empty()) return json;  // the ledger has dropped the task's row
   json.text("queue", task.queue)
       .text_if_any("taskName", task.name)
@@ -65,6 +77,7 @@ JsonWriter& write_task(JsonWriter& json, const client::TaskInfo& task) {
       .time("runAt", task.not_before)
       .id("token", task.token.value())
       .text_if_any("manager", task.manager)
+      .text_if_any("migratingTo", task.migrating_to)
       .text_if_any("reason", task.reason)
       .number("payloadBytes", task.payload_bytes)
       .flag("payloadKept", task.payload_kept)
@@ -75,6 +88,11 @@ JsonWriter& write_task(JsonWriter& json, const client::TaskInfo& task) {
       .number("childrenOpen", task.children_open)
       .number("childrenFailed", task.children_failed)
       .number("blockedOn", task.blocked_on);
+  if (!task.labels.empty()) {
+    json.list("labels");
+    for (const std::string& label : task.labels) json.text({}, label);
+    json.end();
+  }
   if (task.state == client::TaskState::kDelayed) json.seconds("readyIn", task.ready_in);
   if (task.state == client::TaskState::kClaimed) json.seconds("leaseLeft", task.lease_left);
   if (task.expires_in > Millis(0)) json.seconds("expiresIn", task.expires_in);

@@ -129,6 +129,11 @@ def options_reach_the_ledger_and_lists_find_them() -> None:
     page = A("GET /tasks?limit=2")
     expect([task["taskId"] for task in page["tasks"]] + listed(f"limit=2&cursor={page['next']}"),
            [child, behind, later, first])
+    labelled = A.make("opts", labels=["zone=eu", "GPU"])
+    expect(B(f"GET /tasks/{labelled}"), {"labels": ["gpu", "zone=eu"]})
+    assert "has the labels gpu, zone=eu" in A(f"GET /tasks/{labelled}/explain")["sentence"]
+    for labels in ([""], ["two words"], list("abcdefghi")):
+        A("POST /tasks", {"payload": "x", "labels": labels}, 400)
 
 
 def dead_tasks_are_grouped_redriven_and_discarded() -> None:

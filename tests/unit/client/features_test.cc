@@ -34,7 +34,7 @@ TEST_CASE("a search is sent with all its filters, and never to a manager that wo
         "name_has: \"May\" created_after_wall_ms: 7 parent: 9 started: false");
 }
 
-TEST_CASE("a task with a name or an attempt limit fails at a manager that would ignore it") {
+TEST_CASE("a task with a name, labels or an attempt limit fails at a manager that ignores them") {
   ClientWorld world;
   const auto producer = world.client().make_producer();
   std::vector<ErrorCode> codes;
@@ -42,8 +42,9 @@ TEST_CASE("a task with a name or an attempt limit fails at a manager that would 
   producer->produce("mail", "a", {.name = "May"}, keep);
   producer->produce("mail", "b", {.type = "letter"}, keep);
   producer->produce("mail", "c", {.max_total_attempts = 2}, keep);
+  producer->produce("mail", "d", {.labels = {"gpu"}}, keep);
   CHECK(world.manager().expect(v1::PRODUCE).payload == "b");
-  CHECK(codes == std::vector(2, ErrorCode::kUnsupportedVersion));
+  CHECK(codes == std::vector(3, ErrorCode::kUnsupportedVersion));
 }
 
 TEST_CASE("report_start fails at an old manager and leaves the claim open") {

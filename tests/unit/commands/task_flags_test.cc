@@ -101,6 +101,15 @@ TEST_CASE("every option can be set by its flag") {
   CHECK(validate_task_options(want).ok());
 }
 
+TEST_CASE("labels come one by one or as a list, and a JSON line replaces those of the flags") {
+  const TaskOptions want{.labels = {"gpu", "zone=eu"}};
+  CHECK(parse({"--label", "gpu", "--label", "zone=eu"}).value() == want);
+  CHECK(parse({"--label", "gpu, zone=eu"}).value() == want);
+  CHECK(*task_of_json(R"({"payload":"","labels":["gpu","zone=eu"]})", {}).value().options == want);
+  CHECK(task_of_json(R"({"payload":"","label":"x"})", want).value().options->labels.size() == 1);
+  CHECK(task_of_json(R"({"payload":"","labels":[]})", want).value().options->labels.empty());
+}
+
 TEST_CASE("a name and a bound of all attempts come by flag or in a JSON line") {
   const TaskOptions want{.name = "May", .max_total_attempts = 4};
   CHECK(parse({"--name", "May", "--max-total-attempts", "4"}).value() == want);
@@ -142,6 +151,7 @@ TEST_CASE("every wrong value is refused with a sentence, and changes nothing") {
       {"type", {"", long_text}},
       {"name", {"", long_text}},
       {"max_total_attempts", {"", "0", "1001"}},
+      {"label", {"", "a,", "a b", "a,b,c,d,e,f,g,h,i", std::string(101, 'x')}},
       {"after", {"", "x", "0", "17592186044417,x"}},
       {"on_failed", {"", "retry", "FAIL"}},
       {"parent", {"", "0", "x", "5"}},

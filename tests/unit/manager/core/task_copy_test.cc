@@ -19,6 +19,7 @@ TaskOptions stored_options() {
   stored.type = "resize";
   stored.name = "May";
   stored.max_total_attempts = 4;
+  stored.labels = {"gpu"};
   stored.after = {TaskId(ShardId(1), Offset(1))};
   stored.parent = TaskId(ShardId(1), Offset(2));
   stored.parent_token = Token(9);

@@ -64,6 +64,7 @@ TEST_CASE_METHOD(OptionsWorld, "a report contains the task's options") {
   options.set_type("resize");
   options.set_name("May");
   options.set_max_total_attempts(4);
+  options.add_label("gpu");
   const v1::Produced produced = produce_with(1, {"abc", "defgh"}, {options});
 
   REQUIRE(produced.run_size() == 1);
@@ -78,6 +79,7 @@ TEST_CASE_METHOD(OptionsWorld, "a report contains the task's options") {
   CHECK(run.options().type() == "resize");
   CHECK(run.options().name() == "May");
   CHECK(run.options().max_total_attempts() == 4);
+  CHECK(run.options().label_size() == 1);
   CHECK_FALSE(run.waits());
   REQUIRE(run.payload_bytes_size() == 2);
   CHECK(run.payload_bytes(1) == 5);
@@ -167,6 +169,8 @@ TEST_CASE_METHOD(OptionsWorld, "what a center of 0.1.0 would misunderstand does 
   REQUIRE(produced.run_size() == 2);
   CHECK(produced.run(1).code() == v1::UNSUPPORTED_VERSION);
   CHECK_FALSE(run_at(1).has_options());
+  options[0].add_label("gpu");
+  CHECK(produce_with(3, {"c"}, {options[0]}).run(0).code() == v1::UNSUPPORTED_VERSION);
 
   v1::Query search;
   search.mutable_task_list()->set_limit(1);
@@ -209,6 +213,7 @@ TEST_CASE_METHOD(OptionsWorld, "a center of 0.1.0 is told when a delay will be o
   center.is_of_0_1_0 = false;
   center.start();
   run_for(5s);
+  producer = client();  // The upgrade has closed its connection.
   produce_with(3, {"c"}, {with_delay(60s)});
   until([&] { return center.created_hi == 4; });
   CHECK(center.last(v1::Command::kCreated).created().run(0).options().delay_ms() > 50'000);
