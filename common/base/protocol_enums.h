@@ -22,6 +22,10 @@ enum class TaskAction : std::uint8_t {
   kMigrateNow = 8,  // Ends the claim and continues elsewhere from the last checkpoint.
 };
 
+constexpr bool is_migration(TaskAction action) {
+  return action == TaskAction::kMigrate || action == TaskAction::kMigrateNow;
+}
+
 // Why a claim was taken away from its session.
 enum class LostCause : std::uint8_t {
   kCancelled = 1,

@@ -25,4 +25,12 @@ bool needs_task_search(const Query& query) {
          list.has_started();
 }
 
+// Returns true if a daemon without kAgents would ignore all or part of the query.
+template <class Query>
+bool needs_agents(const Query& query) {
+  const auto& settings = query.queue_set().settings();
+  return query.has_agent_set() || query.consumer_list().agents_only() || query.has_task_log() ||
+         settings.has_strategy() || settings.has_log_bytes();
+}
+
 }  // namespace baton

@@ -19,6 +19,7 @@ constexpr v1::FrameType frame_type_of(const v1::Attached&) { return v1::ATTACHED
 constexpr v1::FrameType frame_type_of(const v1::WaitEnded&) { return v1::WAIT_ENDED; }
 constexpr v1::FrameType frame_type_of(const v1::Tasks&) { return v1::TASKS; }
 constexpr v1::FrameType frame_type_of(const v1::ClaimsLost&) { return v1::CLAIMS_LOST; }
+constexpr v1::FrameType frame_type_of(const v1::Wake&) { return v1::WAKE; }
 constexpr v1::FrameType frame_type_of(const v1::OperationsDone&) { return v1::OPERATIONS_DONE; }
 constexpr v1::FrameType frame_type_of(const v1::HeartbeatDone&) { return v1::HEARTBEAT_DONE; }
 constexpr v1::FrameType frame_type_of(const v1::Acted&) { return v1::ACTED; }

@@ -79,6 +79,11 @@ struct TellLost {
   std::vector<LostClaim> claims;
 };
 
+// Ask an agent for a heartbeat, because its orders have changed.
+struct TellWake {
+  ConnectionId connection = 0;
+};
+
 // Close the connection, because it has lost its session.
 struct TellClose {
   ConnectionId connection = 0;
@@ -99,7 +104,8 @@ struct Forgotten {
   std::vector<Operation> operations;
 };
 
-using RelayEffect = std::variant<TellAttached, TellWaitEnded, TellOperationsDone, TellHeartbeatDone,
-                                 TellError, TellDied, TellLost, TellClose, Deliver, Forgotten>;
+using RelayEffect =
+    std::variant<TellAttached, TellWaitEnded, TellOperationsDone, TellHeartbeatDone, TellError,
+                 TellDied, TellLost, TellWake, TellClose, Deliver, Forgotten>;
 
 }  // namespace baton::manager

@@ -42,6 +42,7 @@ void SessionRelay::attach(ConnectionId connection, std::uint64_t request, Attach
   session.connection = connection;
   session.conn_epoch = attach.conn_epoch;
   session.bearer = attach.bearer;
+  session.agent = attach.agent.has_value();
   connections_[connection] = attach.session;
   commands_.add({std::move(attach), connection, request});
 }
@@ -53,6 +54,7 @@ void SessionRelay::leave(ConnectionId connection, std::uint64_t request, AttachS
     Status status(ErrorCode::kInvalidArgument, "only the session of this connection can leave it");
     return tell(TellAttached{connection, request, {std::move(status)}});
   }
+  attach.agent_leaves = session->agent;
   end_session(attach.session);
   const SessionClosed closed{attach.session, attach.conn_epoch};
   commands_.add({.command = std::move(attach),
@@ -147,10 +149,13 @@ void SessionRelay::operations(ConnectionId connection, std::uint64_t request,
 }
 
 void SessionRelay::heartbeat(ConnectionId connection, std::uint64_t request,
-                             std::vector<Token> tokens) {
-  if (find(connection) == nullptr) return tell(TellError{connection, request, not_attached()});
+                             std::vector<Token> tokens, std::optional<AgentLoad> load) {
+  const Session* session = find(connection);
+  if (session == nullptr) return tell(TellError{connection, request, not_attached()});
   if (!up_) return tell(TellHeartbeatDone{connection, request, {center_away()}});
-  commands_.add({SessionHeartbeat{session_of(connection), std::move(tokens)}, connection, request});
+  if (!session->agent) load.reset();
+  commands_.add(
+      {SessionHeartbeat{session_of(connection), std::move(tokens), load}, connection, request});
 }
 
 void SessionRelay::drain() {
@@ -287,6 +292,12 @@ void SessionRelay::lost(std::span<const LostClaim> claims) {
     session->grants.mark_lost(claim.token);
   }
   for (auto& [connection, lost] : by_connection) tell(TellLost{connection, std::move(lost)});
+}
+
+void SessionRelay::wake(SessionId session) {
+  const auto found = sessions_.find(session);
+  if (found == sessions_.end() || !found->second.agent || found->second.connection == 0) return;
+  tell(TellWake{found->second.connection});
 }
 
 void SessionRelay::receive(Session& session, const Grant& grant) {

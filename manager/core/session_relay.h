@@ -13,6 +13,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <span>
 #include <unordered_map>
 #include <utility>
@@ -40,7 +41,8 @@ class SessionRelay {
   void end_wait(ConnectionId connection, std::uint64_t request, LineId line);
   void operations(ConnectionId connection, std::uint64_t request, OpSeq answered_through,
                   std::vector<Operation> operations);
-  void heartbeat(ConnectionId connection, std::uint64_t request, std::vector<Token> tokens);
+  void heartbeat(ConnectionId connection, std::uint64_t request, std::vector<Token> tokens,
+                 std::optional<AgentLoad> load = {});
   void closed(ConnectionId connection);
   // Prepares for shutdown: ends all lines and refuses new sessions and lines. Claims and operations
   // continue.
@@ -58,6 +60,8 @@ class SessionRelay {
   void granted(std::span<const Grant> grants);
   // Notifies the sessions that are still attached with the same conn_epoch.
   void lost(std::span<const LostClaim> claims);
+  // Wakes the agent if it is connected here. If it is not, its next heartbeat brings the orders.
+  void wake(SessionId session);
 
   // Returns the commands to send, in order, or none while the channel is down. A reference returned
   // by command() is valid until the next non-const call.
@@ -104,6 +108,7 @@ class SessionRelay {
     ConnectionId connection = 0;  // 0 if the client has gone and the resync is still pending.
     ConnEpoch conn_epoch;
     bool bearer = false;
+    bool agent = false;
     bool attached = false;
     std::map<LineId, Line> lines;
     std::map<LineId, EndingLine> ending;

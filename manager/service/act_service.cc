@@ -4,6 +4,8 @@
 #include <map>
 #include <utility>
 
+#include "common/base/agent_rules.h"
+#include "common/base/features.h"
 #include "common/base/limits.h"
 #include "common/net/frame.h"
 #include "manager/service/wire.h"
@@ -64,15 +66,22 @@ Status ActService::check(const v1::Act& act) {
     return invalid("no such action");
   }
   if (act.reason().size() > kReasonBytesMax) return invalid("the reason is over 1,024 bytes");
-  return {};
+  if (act.target().empty() && act.token() == 0) return {};
+  if (!is_migration(static_cast<TaskAction>(act.action())))
+    return invalid("only a migration has a target or a token");
+  if (act.token() != 0 && act.task_size() > 1) return invalid("a token belongs to one task");
+  return act.target().empty() ? Status() : validate_agent_name(act.target());
 }
 
 void ActService::act(const ActingPtr& acting) {
   if (draining_) fail_open(*acting, ErrorCode::kUnavailable, "the manager is stopping");
   if (!registered_()) fail_open(*acting, ErrorCode::kUnavailable, "the center cannot be reached");
+  if (is_migration(acting->act.action) && !link_.center_has(kAgents))
+    fail_open(*acting, ErrorCode::kUnsupportedVersion, center_too_old("migrations").message());
   if (acting->open.empty()) return answer(*acting);
   acting->judged = acting->missing;
-  ActOn remaining{acting->act.action, {}, acting->act.reason};
+  ActOn remaining = acting->act;
+  remaining.tasks.clear();
   for (const std::size_t i : acting->open) remaining.tasks.push_back(acting->act.tasks[i]);
   v1::ChannelCommands commands;
   to_wire(remaining, commands.add_command()->mutable_act_on());

@@ -4,6 +4,7 @@
 
 #include "common/base/features.h"
 #include "common/net/frame.h"
+#include "manager/service/wire.h"
 
 namespace baton::manager {
 namespace {
@@ -26,7 +27,7 @@ Status EventRelay::on_follow(const v1::Follow& follow, Reply<v1::Events> reply) 
     return {};
   }
   const Key key{reply.connection(), reply.request()};
-  if (const Status status = admit(key); !status.ok()) {
+  if (const Status status = admit(key, follow); !status.ok()) {
     reply.fail(status);
     return {};
   }
@@ -39,13 +40,15 @@ Status EventRelay::on_follow(const v1::Follow& follow, Reply<v1::Events> reply) 
   return {};
 }
 
-Status EventRelay::admit(const Key& key) const {
+Status EventRelay::admit(const Key& key, const v1::Follow& follow) const {
   if (draining_) return relay_stopping();
   if (!link_.is_open()) return Status(ErrorCode::kUnavailable, "the center cannot be reached");
   if (!link_.center_has(kEventFeed)) {
     return Status(ErrorCode::kUnsupportedVersion,
                   "the center is too old for the event feed: upgrade it");
   }
+  if ((follow.heartbeats() || follow.output()) && !link_.center_has(kAgents))
+    return center_too_old("heartbeats and logs in the event feed");
   if (questions_.contains(key))
     return Status(ErrorCode::kInvalidArgument, "a FOLLOW with this request id is not answered yet");
   if (questions_.size() >= kQuestionsMax)

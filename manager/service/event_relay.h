@@ -38,7 +38,7 @@ class EventRelay {
   };
   using Questions = std::map<Key, Question>;
 
-  [[nodiscard]] Status admit(const Key& key) const;
+  [[nodiscard]] Status admit(const Key& key, const v1::Follow& follow) const;
   void on_answer(const Key& key, const Status& status, std::string_view events);
   Questions::iterator forget(Questions::iterator question);
 

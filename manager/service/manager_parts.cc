@@ -3,6 +3,7 @@
 #include <utility>
 #include <vector>
 
+#include "common/base/features.h"
 #include "common/base/limits.h"
 
 namespace baton::manager {
@@ -126,6 +127,15 @@ CreatedSender::Events ManagerParts::sender_events() {
 void ManagerParts::on_center_open() {
   if (const Status status = identity.on_center_reached(link.seen_host()); !status.ok()) {
     return fail(status);
+  }
+  // Clients learn of features only in HELLO_OK.
+  if (identity.set_center_has_agents(link.center_has(kAgents))) {
+    Server& server = dispatcher.server();
+    server.for_each([&server](ServerConnection& connection) {
+      if (connection.role() != v1::ROLE_CLIENT) return;
+      server.close(connection.id(),
+                   {ErrorCode::kUnavailable, "the center was upgraded: reconnect"});
+    });
   }
   registrar.set_address(members.self()->to_string());
   registrar.channel_open();

@@ -72,6 +72,7 @@ Result<v1::HelloOk> NodeIdentity::greet(const v1::Hello& hello, bool may_store) 
   for (const std::string_view feature : {kBearerClaims, kTaskSearch, kEventFeed}) {
     ok.add_feature(std::string(feature));
   }
+  if (agents_) ok.add_feature(std::string(kAgents));
   for (const std::string& address : members_.addresses()) ok.add_manager(address);
   LogStore* log = logs_.active();
   if (log != nullptr && may_store) ok.set_shard(log->shard().value());

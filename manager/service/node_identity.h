@@ -30,6 +30,11 @@ class NodeIdentity {
   // Settles both. Call it for every new channel, because the machine's address may have changed.
   Status on_center_reached(const std::string& seen_host);
 
+  // HELLO_OK has the feature "agents" unless the center is known to lack it. Before the center is
+  // reached, clients should wait for it rather than give up. Returns true if the feature has come
+  // back.
+  bool set_center_has_agents(bool has) { return !std::exchange(agents_, has) && has; }
+
   // Answers a HELLO. Refuses managers of other clusters. Names the active shard only if `may_store`.
   [[nodiscard]] Result<v1::HelloOk> greet(const v1::Hello& hello, bool may_store) const;
 
@@ -44,6 +49,7 @@ class NodeIdentity {
   const std::string name_;
   const std::optional<Address> advertise_;
   Address listen_;
+  bool agents_ = true;
 };
 
 }  // namespace baton::manager

@@ -65,6 +65,7 @@ void RelayChannel::on_grants(const v1::ChannelGrants& grants) {
   for (const v1::SessionLostClaim& claim : grants.lost())
     lost.push_back(lost_claim_from_wire(claim));
   relay_.lost(lost);
+  for (const v1::Uuid& session : grants.wake()) relay_.wake(SessionId(from_wire(session)));
 }
 
 // Asks the ledger for the grants that were lost with the channel, one batch of sessions at a time.

@@ -9,6 +9,7 @@ namespace baton::manager {
 
 Status check_attach(const v1::Attach& attach);
 Status check_demand(const v1::Demand& demand);
+Status check_heartbeat(const v1::Heartbeat& heartbeat);
 // Checks only the fields that the operation's kind uses.
 Status check_operation(const v1::Operation& operation);
 

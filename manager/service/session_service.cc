@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <optional>
 #include <set>
 #include <utility>
 #include <variant>
@@ -33,7 +34,9 @@ SessionService::SessionService(ServiceContext& context, Outbox& outbox, ShardLog
 Status SessionService::on_attach(const v1::Attach& attach, Reply<v1::Attached> reply) {
   BATON_RETURN_IF_ERROR(check_items("held", attach.held_size(), kHeldMax));
   const bool unsupported = attach.bearer() && relay_.is_up() && !link_.center_has(kBearerClaims);
-  const Status status = unsupported ? center_too_old("bearer claims") : check_attach(attach);
+  Status status = unsupported ? center_too_old("bearer claims") : check_attach(attach);
+  if (attach.has_agent() && relay_.is_up() && !link_.center_has(kAgents))
+    status = center_too_old("agents");
   if (!status.ok()) {
     reply.fail(status);
     return {};
@@ -66,8 +69,15 @@ Status SessionService::on_end_wait(const v1::EndWait& end_wait, Reply<v1::WaitEn
 Status SessionService::on_heartbeat(const v1::Heartbeat& heartbeat,
                                     Reply<v1::HeartbeatDone> reply) {
   BATON_RETURN_IF_ERROR(check_items("token", heartbeat.token_size(), kBatchItemsMax));
+  if (const Status status = check_heartbeat(heartbeat); !status.ok()) {
+    reply.fail(status);
+    return {};
+  }
+  std::optional<AgentLoad> load;
+  if (heartbeat.has_load()) load = agent_load_from_wire(heartbeat.load());
   ++context_.metrics.heartbeats;
-  relay_.heartbeat(reply.connection(), reply.request(), ids_from_wire<Token>(heartbeat.token()));
+  relay_.heartbeat(reply.connection(), reply.request(), ids_from_wire<Token>(heartbeat.token()),
+                   load);
   changed();
   return {};
 }
@@ -208,6 +218,8 @@ void SessionService::perform(TellLost& effect) {
     outbox_.push(effect.connection, lost);
   }
 }
+
+void SessionService::perform(TellWake& effect) { outbox_.push(effect.connection, v1::Wake()); }
 
 void SessionService::perform(TellClose& effect) { outbox_.close(effect.connection, effect.status); }
 

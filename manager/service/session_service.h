@@ -66,6 +66,7 @@ class SessionService {
   void perform(TellError& effect);
   void perform(TellDied& effect);
   void perform(TellLost& effect);
+  void perform(TellWake& effect);
   void perform(TellClose& effect);
   void perform(Deliver& effect);
   void perform(Forgotten& effect);

@@ -68,6 +68,7 @@ class Client {
       case v1::HELLO_OK:
       case v1::TASKS:
       case v1::CLAIMS_LOST:
+      case v1::WAKE:
       case v1::GOODBYE:
         return;
       default:

@@ -47,6 +47,41 @@ constexpr int kLose = 7;
 constexpr int kRule = 8;
 constexpr int kWait = 9;
 
+// An agent attaches and claims, is drained, hands its task over and leaves.
+std::string agent_story() {
+  Bytes story;
+  std::uint64_t request = 10;
+  const auto say = [&](v1::FrameType type, const google::protobuf::MessageLite& message) {
+    story.u8(kSay).frame(type, ++request, message, {}).u8(kWait).u8(2);
+  };
+  v1::Attach joining = attach(1);
+  joining.set_consumer("worker-1");
+  joining.mutable_agent()->set_slots(2);
+  joining.mutable_agent()->add_type("SHELL");
+  joining.mutable_agent()->add_label("gpu");
+  say(v1::ATTACH, joining);
+  say(v1::DEMAND, demand(1));
+  v1::Heartbeat load = heartbeat();
+  load.mutable_load()->set_cpu_percent(50);
+  say(v1::HEARTBEAT, load);
+  v1::Query drain;
+  drain.mutable_agent_set()->set_name("worker-1");
+  drain.mutable_agent_set()->set_action(v1::AGENT_DRAIN);
+  say(v1::QUERY, drain);
+  v1::Act migrate = acts().front();
+  migrate.set_action(v1::MIGRATE);
+  migrate.set_target("worker-2");
+  say(v1::ACT, migrate);
+  v1::Operations handing;
+  *handing.add_operation() = operations(1).operation(2);
+  handing.mutable_operation(0)->set_kind(v1::HAND_OVER);
+  say(v1::OPERATIONS, handing);
+  joining.set_conn_epoch(2);
+  joining.set_leaving(true);
+  say(v1::ATTACH, joining);
+  return story.str();
+}
+
 }  // namespace
 
 void client_requests_corpus() {
@@ -68,6 +103,7 @@ void client_requests_corpus() {
   resolved.set_resolved_below(3);
   say(life, v1::PRODUCER_RESOLVED, 0, resolved), life.u8(11).u8(10);
   save("client_requests", "life", life.str());
+  save("client_requests", "agent", agent_story());
 
   Bytes moved;
   say(moved, v1::PRODUCE, 10, produce(1, 2, true), "onetwo.."), moved.u8(kWait).u8(9);

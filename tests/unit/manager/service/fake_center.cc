@@ -83,6 +83,7 @@ Result<v1::HelloOk> FakeCenter::on_hello(ServerConnection& connection, const v1:
   if (!is_of_0_1_0) {
     ok.add_feature(std::string(kBearerClaims));
     ok.add_feature(std::string(kTaskSearch));
+    ok.add_feature(std::string(kAgents));
   }
   if (has_event_feed) ok.add_feature(std::string(kEventFeed));
   return ok;
