@@ -10,11 +10,11 @@
 namespace baton::client {
 namespace {
 
-constexpr std::array<std::string_view, 22> kExplainNames = {
+constexpr std::array<std::string_view, 23> kExplainNames = {
     "none",        "finished", "running",         "delayed",        "backoff",     "paused",
     "no_consumer", "turn",     "in_flight_limit", "fair_key_limit", "rate_limit",  "order_key",
     "after",       "children", "decision",        "dead",           "quarantined", "manager_away",
-    "barred",      "pending",  "purging",         "deadlock"};
+    "barred",      "pending",  "purging",         "deadlock",       "no_agent"};
 
 ManagerInfo read_manager(const v1::ManagerInfo& from) {
   ManagerInfo info;
@@ -45,10 +45,12 @@ HistoryEvent read_history_event(const v1::HistoryEvent& from) {
   event.token = Token(from.token());
   event.attempt = from.attempt();
   event.uncertain = from.uncertain();
+  event.result_bytes = from.result_bytes();
   event.manager = from.manager();
   event.consumer = from.consumer();
   event.session = SessionId(from_wire(from.session()));
   event.reason = from.reason();
+  event.from_checkpoint = from.from_checkpoint();
   return event;
 }
 

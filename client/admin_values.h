@@ -120,8 +120,9 @@ struct HistoryEvent {
   std::string manager;  // the manager that sent the change; for a new task, the one that stores it
   std::string consumer;
   SessionId session;
-  std::string reason;            // the reason given with a nack
-  bool from_checkpoint = false;  // A grant that came with the checkpoint of an earlier attempt.
+  std::string reason;              // the reason given with a nack
+  bool from_checkpoint = false;    // A grant that came with the checkpoint of an earlier attempt.
+  std::uint32_t result_bytes = 0;  // The size of an ack's result, even if it is not kept.
 };
 
 struct HistoryPage {
@@ -143,6 +144,13 @@ struct AuditInfo {
   std::uint64_t archive_segments = 0;
   std::uint64_t indexes_waiting = 0;
   bool replayable = false;  // `baton audit verify` can replay the whole archive
+};
+
+struct MigrateOptions {
+  std::string to = {};  // The agent that should continue. Empty means any agent with room.
+  // Ends the claim without waiting for its holder. Work since the last checkpoint is done again.
+  bool now = false;
+  Token token = {};  // The claim to migrate. If unset, the task's current claim.
 };
 
 }  // namespace baton::client

@@ -13,6 +13,7 @@
 #include "client/producer_engine.h"
 #include "client/query_engine.h"
 #include "client/threads.h"
+#include "common/base/agent_rules.h"
 #include "common/net/asio_loop.h"
 #include "common/net/asio_transport.h"
 
@@ -186,6 +187,7 @@ class CoreClient : public Client {
   Result<std::unique_ptr<Consumer>> make_consumer(const ConsumerOptions& options,
                                                   ConsumerHandlers handlers) override {
     BATON_RETURN_IF_ERROR(validate(options));
+    if (options.agent) BATON_RETURN_IF_ERROR(validate_agent_name(core_->environment().name));
     return std::unique_ptr<Consumer>(std::make_unique<ConsumerFacade>(
         core_->home(), core_->environment(), options, std::move(handlers)));
   }

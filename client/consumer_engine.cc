@@ -4,6 +4,7 @@
 #include <set>
 #include <string_view>
 
+#include "common/base/agent_rules.h"
 #include "common/base/check.h"
 #include "common/base/limits.h"
 
@@ -56,7 +57,9 @@ Status validate(const ConsumerOptions& options) {
   if (options.wait_max && *options.wait_max < Duration(0)) {
     return invalid("the wait must not be negative");
   }
-  return Status();
+  if (!options.agent) return Status();
+  if (options.pick != Pick::kStay) return invalid("an agent uses one manager at a time");
+  return validate_agent_profile(*options.agent);
 }
 
 ConsumerEngine::ConsumerEngine(Environment& environment, std::shared_ptr<Home> home,
@@ -90,9 +93,18 @@ void ConsumerEngine::start() {
     events.on_refused = [weak](const Status& status) {
       if (const auto self = weak.lock()) self->on_refused(status);
     };
-    places_.push_back({std::make_shared<Session>(
-        env_, SessionOptions{options_.queues, options_.lease, options_.task, options_.cut_off, i},
-        std::move(events))});
+    events.measure_load = [weak] {
+      const auto self = weak.lock();
+      return self ? self->measure_load() : AgentLoad();
+    };
+    events.on_orders = [weak](AgentOrders orders) {
+      if (const auto self = weak.lock()) self->orders_ = std::move(orders);
+    };
+    places_.push_back(
+        {std::make_shared<Session>(env_,
+                                   SessionOptions{options_.queues, options_.lease, options_.task,
+                                                  options_.cut_off, i, options_.agent},
+                                   std::move(events))});
   }
   idle_since_ = cut_off_since_ = env_.loop.now();
   for (const Place& place : places_) place.session->start();
@@ -243,7 +255,7 @@ bool ConsumerEngine::wants_next() {
 
 // ---- claims ---------------------------------------------------------------------------------
 
-void ConsumerEngine::hand_over() {
+void ConsumerEngine::start_buffered() {
   const auto enough = [this] { return options_.tasks_max > 0 && handled_ >= options_.tasks_max; };
   while (!ending_ && !enough() && running_ < options_.concurrency && !buffer_.empty()) {
     auto state = std::move(buffer_.front());
@@ -315,6 +327,10 @@ void ConsumerEngine::end_claim(Token token, Held& held, PendingOperation operati
     finished_at_.push_back(env_.loop.now());
     if (finished_at_.size() > options_.prefetch_max) finished_at_.pop_front();
   }
+  if (operation.kind == OperationKind::kHandOver && !options_.agent) {
+    operation.kind = OperationKind::kRelease;
+    operation.started = true;
+  }
   held.stage = Stage::kEnding;
   Session& session = *places_[held.session].session;
   held.wanted_next = !session.lost(token) && wants_next();
@@ -330,6 +346,31 @@ void ConsumerEngine::drop_buffer() {
     state->end();
     places_[held_.at(token).session].session->disown(token);
   }
+}
+
+// ---- agents ---------------------------------------------------------------------------------
+
+AgentLoad ConsumerEngine::measure_load() const {
+  AgentLoad load{.running = static_cast<std::uint32_t>(running_),
+                 .free_slots = static_cast<std::uint32_t>(options_.concurrency - running_)};
+  if (handlers_.measure_load) load = handlers_.measure_load();
+  load.cpu_percent = std::min(load.cpu_percent, 100U);
+  load.memory_percent = std::min(load.memory_percent, 100U);
+  load.draining = load.draining || ending_;
+  return load;
+}
+
+// An order can arrive before its task. The handler only hears of claims that it has open.
+void ConsumerEngine::tell_orders() {
+  if (!orders_) return;
+  AgentOrders orders = *orders_;
+  std::erase_if(orders.hand_over, [this](Token token) {
+    const auto found = held_.find(token);
+    return found == held_.end() || found->second.stage != Stage::kRunning;
+  });
+  if (ended_ || orders == orders_told_ || !handlers_.on_orders) return;
+  orders_told_ = orders;
+  calls_.push_back([this, orders = std::move(orders)] { handlers_.on_orders(orders); });
 }
 
 // ---- ending ---------------------------------------------------------------------------------
@@ -430,7 +471,8 @@ void ConsumerEngine::settle() {
   if (stopped_ || settling_) return;
   const auto self = shared_from_this();
   settling_ = true;
-  hand_over();
+  start_buffered();
+  tell_orders();
   fill();
   check_end();
   watch_cut_off();

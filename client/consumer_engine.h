@@ -72,16 +72,20 @@ class ConsumerEngine : public std::enable_shared_from_this<ConsumerEngine> {
   [[nodiscard]] bool wants_next();
 
   // ---- claims ---------------------------------------------------------------------------------
-  void hand_over();
+  void start_buffered();
   void give_back(Token token, Held& held, bool started);
   void end_claim(Token token, Held& held, PendingOperation operation);
   void drop_buffer();
+
+  // ---- agents ---------------------------------------------------------------------------------
+  [[nodiscard]] AgentLoad measure_load() const;
+  void tell_orders();
 
   // ---- ending ---------------------------------------------------------------------------------
   void begin_end(ConsumerEnd end, Duration patience);
   void check_end();
   void finish();
-  // Runs after every event: hands over tasks, fills slots, calls handlers and sets the timer.
+  // Runs after every event: starts tasks, fills slots, calls handlers and sets the timer.
   void settle();
   void schedule_settle();
   void arm();
@@ -108,6 +112,8 @@ class ConsumerEngine : public std::enable_shared_from_this<ConsumerEngine> {
   MonoTime idle_since_{};             // start of the current wait for a task
   MonoTime cut_off_since_{};          // start of the current outage; max() while attached
   bool cut_off_told_ = false;
+  std::optional<AgentOrders> orders_;       // from the last heartbeat
+  std::optional<AgentOrders> orders_told_;  // what the handler was last told
 
   bool ending_ = false;
   bool ended_ = false;

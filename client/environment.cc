@@ -41,4 +41,9 @@ Status manager_too_old(const std::string& what) {
   return {ErrorCode::kUnsupportedVersion, "the manager is too old for " + what + ": upgrade it"};
 }
 
+Status agents_unsupported() {
+  return {ErrorCode::kUnsupportedVersion,
+          "the manager or the center is too old for agents, strategies and logs: upgrade them"};
+}
+
 }  // namespace baton::client

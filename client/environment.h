@@ -36,5 +36,7 @@ Result<std::vector<Address>> manager_addresses(const std::vector<std::string>& m
 std::string attachable_name(std::string name);
 // Returns the error for a request that needs a feature which the manager lacks.
 Status manager_too_old(const std::string& what);
+// The error for a manager without the feature "agents", which also depends on its center.
+Status agents_unsupported();
 
 }  // namespace baton::client

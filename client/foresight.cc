@@ -34,6 +34,9 @@ bool allowed(TaskAction action, TaskState state) {
       return held;  // blocked tasks are decided in on_explained()
     case TaskAction::kKill:
       return held || waits || state == TaskState::kDead;
+    case TaskAction::kMigrate:
+    case TaskAction::kMigrateNow:
+      return state == TaskState::kClaimed;
   }
   return false;
 }
@@ -155,8 +158,8 @@ void Foresight::look_at_parent(const DeadPtr& dead) {
                          state == TaskState::kDelayed || state == TaskState::kHeld;
     if (at_work) {
       add_condition(dead->only_if,
-                    "it does not come with the completion of its parent, which "
-                    "is at work");
+                    "it is not waiting for the ack of a parent that "
+                    "is still running");
     }
     end(dead);
   });

@@ -14,8 +14,9 @@ namespace baton::client {
 
 class Heartbeats {
  public:
-  // `leases` must outlive this object. `lease` is the length that the session requests, or 0.
-  Heartbeats(LeaseTable& leases, Millis lease, Duration answer_timeout);
+  // `leases` must outlive this object. `lease` is the length that the session requests, or 0. An
+  // agent sends heartbeats every 2 s, even without claims.
+  Heartbeats(LeaseTable& leases, Millis lease, Duration answer_timeout, bool agent = false);
 
   // Returns how long a manager may take to answer a heartbeat or an attach.
   [[nodiscard]] Duration timeout() const;
@@ -28,6 +29,8 @@ class Heartbeats {
     return in_flight() && request == request_;
   }
 
+  // Makes the next heartbeat due at once. One that is in flight does not count.
+  void hurry() { hurried_ = true; }
   // Starts a heartbeat with this request id. Returns the tokens that the caller must send.
   const std::vector<Token>& begin(std::uint64_t request, MonoTime now);
   // Renews the claims that the heartbeat listed, unless they were lost since.
@@ -43,6 +46,8 @@ class Heartbeats {
   LeaseTable& leases_;
   const Millis usual_lease_;
   const Duration answer_timeout_;
+  const bool agent_;
+  bool hurried_ = false;
   std::uint64_t request_ = 0;  // the id of the heartbeat in flight, or 0
   std::vector<Token> tokens_;  // the tokens that it lists
   MonoTime sent_at_{};         // the time of the last heartbeat or attach

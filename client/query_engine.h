@@ -54,7 +54,8 @@ class QueryEngine : public std::enable_shared_from_this<QueryEngine> {
   using Questions = std::map<std::uint64_t, Question>;
 
   QueryEngine& engine_for_wait();
-  void refuse_searches();
+  [[nodiscard]] Status check_features(const Question& question) const;
+  void refuse_unsupported();
   void connect();
   void on_frame(const Frame& frame);
   void on_answer(Questions::iterator question, const Frame& frame);
@@ -81,6 +82,7 @@ class QueryEngine : public std::enable_shared_from_this<QueryEngine> {
   // These engines handle only waits for tasks.
   std::vector<std::shared_ptr<QueryEngine>> wait_engines_;
   bool searches_ = false;  // the manager has the feature "task_search"
+  bool agents_ = false;    // the manager has the feature "agents"
   int failures_ = 0;       // consecutive temporary errors
   MonoTime pause_until_{};
   bool stopped_ = false;

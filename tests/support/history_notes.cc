@@ -38,9 +38,11 @@ check::Action action_of(OperationKind kind) {
     case OperationKind::kNack:
       return check::Action::kNack;
     case OperationKind::kRelease:
+    case OperationKind::kHandOver:
       return check::Action::kRelease;
     case OperationKind::kExtend:
     case OperationKind::kRenew:
+    case OperationKind::kOutput:
     case OperationKind::kSave:  // Like an extend, a save needs the current claim and keeps it.
       return check::Action::kExtend;
   }
