@@ -36,7 +36,8 @@ class TaskLister {
                {"expiries", "EXPIRIES"},
                {"manager", "MANAGER"},
                {"created", "CREATED"},
-               {"reason", "REASON"}}) {}
+               {"reason", "REASON"},
+               {"status", "STATUS", true}}) {}
 
   void next_page(const std::string& cursor) {
     const auto limit =

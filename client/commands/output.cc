@@ -11,14 +11,6 @@ namespace {
 
 constexpr std::size_t kRowsOfPart = 10'000;
 
-// Blanks control characters, so that a name or reason cannot move the terminal's cursor.
-std::string visible(std::string text) {
-  for (char& c : text) {
-    if (static_cast<unsigned char>(c) < 0x20 || c == 0x7f) c = ' ';
-  }
-  return text;
-}
-
 void append_padded(std::string& line, const std::string& text, std::size_t width, bool last) {
   line += text;
   if (!last) line.append(width - text.size() + 2, ' ');
@@ -67,6 +59,11 @@ bool RowWriter::finish() {
 
 bool RowWriter::print_table() {
   if (std::exchange(first_, false)) {
+    const auto unused = [](const std::vector<std::string>& cells) { return cells.back() == "-"; };
+    if (!columns_.empty() && columns_.back().optional && std::ranges::all_of(cells_, unused)) {
+      columns_.pop_back();
+      for (auto& cells : cells_) cells.pop_back();
+    }
     std::vector<std::string> titles;
     for (const Column& column : columns_) titles.push_back(column.title);
     cells_.insert(cells_.begin(), titles);
@@ -115,6 +112,13 @@ std::string plain_text(const Json& value) {
     return text.empty() ? "-" : text;
   }
   return json_text(value);
+}
+
+std::string visible(std::string text) {
+  for (char& c : text) {
+    if (static_cast<unsigned char>(c) < 0x20 || c == 0x7f) c = ' ';
+  }
+  return text;
 }
 
 std::string one_line(std::string_view bytes) {

@@ -33,6 +33,7 @@ class Output {
 struct Column {
   std::string key;
   std::string title;
+  bool optional = false;  // A last column that is left out if the first 10,000 rows leave it empty.
 };
 
 // Prints rows as an aligned table, a JSON array or JSON lines. A table is buffered 10,000 rows at a
@@ -60,6 +61,9 @@ bool print_object(Output& output, OutputFormat format, const Json& object);
 
 // Formats a value for people: unquoted text, yes or no, comma-separated lists, and "-" if empty.
 std::string plain_text(const Json& value);
+
+// Blanks control characters, so that a name or reason cannot move the terminal's cursor.
+std::string visible(std::string text);
 
 // Formats bytes as one field of a line: drops a trailing newline and escapes newlines, tabs and
 // backslashes.

@@ -35,7 +35,8 @@ class HistoryLister {
                {"token", "TOKEN"},
                {"manager", "MANAGER"},
                {"consumer", "CONSUMER"},
-               {"reason", "REASON"}}) {}
+               {"reason", "REASON"},
+               {"from_checkpoint", "FROM_CHECKPOINT", true}}) {}
 
   void next_page(const std::string& cursor) {
     const auto limit =

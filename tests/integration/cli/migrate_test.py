@@ -1,0 +1,103 @@
+#!/usr/bin/python3
+"""Tests `baton task migrate` and `baton agent ls|drain|overload|recover` with real agents."""
+import shlex
+import subprocess
+from collections.abc import Iterator
+from contextlib import contextmanager
+from typing import Any
+
+from scripted_agents import SAVES_WHEN_ALLOWED, running_agent
+from terminal import Terminal
+from trio import Trio, await_condition, run_cases
+
+
+def refusal(code: int, *arguments: str) -> str:
+    done = subprocess.run(TRIO.command(*arguments), input="", capture_output=True, text=True, timeout=120, check=False)
+    assert (done.returncode, done.stdout) == (code, ""), done
+    return done.stderr
+
+
+def shown(task: str) -> Any:
+    return TRIO.rows("task", "show", task)[0]
+
+
+@contextmanager
+def running_task(file: str) -> Iterator[tuple[str, str, str]]:
+    """Yields the task, its agent and the other agent. The task saves only if `file` exists in the test's folder."""
+    script = TRIO.folder / "task.sh"
+    script.write_text(SAVES_WHEN_ALLOWED.format(file=TRIO.folder / file))
+    task, = TRIO.baton("produce", "-q", "jobs", "--type", "SHELL", stdin=f". '{script}'\n").split()
+    try:
+        await_condition(lambda: "progress" in shown(task), 60, "the task runs")
+        holder = shown(task)["consumer"]
+        yield task, holder, "worker-2" if holder == "worker-1" else "worker-1"
+    finally:
+        TRIO.baton("task", "cancel", task)
+
+
+def agents_are_listed_drained_overloaded_and_recovered() -> None:
+    table = [line.split()[:4] for line in TRIO.baton("agent", "ls").splitlines()]
+    assert table == [["NAME", "STATE", "RUNNING", "SLOTS"], ["worker-1", "idle", "0", "2"], ["worker-2", "idle", "0", "2"]], table
+    assert TRIO.baton("agent", "overload", "worker-1").startswith("worker-1 is overloaded")
+    assert TRIO.rows("agent", "drain", "worker-1")[0]["state"] == "draining"
+    assert TRIO.baton("agent", "recover", "worker-1") == "worker-1 is idle and takes tasks\n"
+    assert "did you mean 'worker-1'" in refusal(3, "agent", "drain", "wroker-1")
+    assert "may only have" in refusal(2, "agent", "drain", "worker 1")
+    causes = [event["cause"] for event in TRIO.rows("events") if (event["kind"], event["consumer"]) == ("agent", "worker-1")]
+    assert causes == ["up", "overloaded", "draining", "recovered"], causes
+    assert "running=0 free_slots=2" in TRIO.baton("events", "--heartbeats")
+
+
+def a_task_migrates_with_its_checkpoint() -> None:
+    with running_task("task.sh") as (task, holder, other):
+        assert "STATUS" not in TRIO.baton("task", "ls", "-q", "jobs")
+        assert "runs the task already" in refusal(4, "task", "migrate", task, "--to", holder)
+        assert "no agent 'nobody'" in refusal(4, "task", "migrate", task, "--to", "nobody")
+        said = TRIO.baton("task", "migrate", task, "--wait", "60s")
+        assert said == f"task {task} migrated from {holder} to {other} and runs from its last checkpoint\n", said
+        grants = [row for row in TRIO.rows("task", "history", task) if row["cause"] == "granted"]
+        assert [(row["consumer"], row.get("from_checkpoint")) for row in grants] == [(holder, None), (other, True)], grants
+        assert "FROM_CHECKPOINT" in TRIO.baton("task", "history", task)
+    assert "is cancelled" in refusal(4, "task", "migrate", task)
+    refusal(3, "task", "migrate", str(int(task) + 1000))
+
+
+def without_a_terminal_a_silent_holder_leads_to_both_commands() -> None:
+    with running_task("never") as (task, holder, other):
+        said = refusal(6, "task", "migrate", task, "--to", other, "--wait", "100ms")
+        assert all(f"`baton task migrate {task} --to {other} {flag}`" in said for flag in ("--now", "--wait 1m")), said
+        assert {"state": "claimed", "status": "MIGRATING", "migrating_to": other}.items() <= shown(task).items()
+        row = TRIO.baton("task", "ls", "-q", "jobs", "--state", "claimed").splitlines()[1].split()
+        assert (row[1], row[-1]) == ("claimed", "MIGRATING"), row
+        moved, = TRIO.rows("task", "migrate", task, "--now")
+        assert {"from": holder, "consumer": other, "failures": 0, "expiries": 0}.items() <= moved.items(), moved
+
+
+def a_terminal_asks_whether_to_wait_or_to_move() -> None:
+    with running_task("never") as (task, holder, other), Terminal() as terminal:
+        terminal.type(shlex.join(TRIO.command("task", "migrate", task, "--wait", "100ms")))
+        for answer in ("w", "maybe", " Move "):
+            terminal.await_text("[W/m/q] ")
+            assert shown(task)["consumer"] == holder
+            terminal.type(answer)
+        terminal.await_text(f"migrated from {holder} to {other} and runs from the beginning")
+
+
+def the_task_of_a_lost_agent_is_recovering() -> None:
+    with running_agent(TRIO, "lone", "lonely") as agent:
+        task, = TRIO.baton("produce", "-q", "lonely", "--type", "SHELL", stdin="sleep 60\n").split()
+        await_condition(lambda: shown(task)["state"] == "claimed", 60, "the task runs")
+        agent.kill()
+    await_condition(lambda: shown(task).get("status") == "RECOVERING", 60, "the lease expires")
+    assert shown(task)["state"] == "ready"
+    await_condition(lambda: TRIO.rows("agent", "ls")[0]["state"] == "offline", 60, "the agent is offline")
+
+
+with Trio(managers=2) as TRIO, running_agent(TRIO, "worker-1", "jobs"), running_agent(TRIO, "worker-2", "jobs"):
+    run_cases([
+        agents_are_listed_drained_overloaded_and_recovered,
+        a_task_migrates_with_its_checkpoint,
+        without_a_terminal_a_silent_holder_leads_to_both_commands,
+        a_terminal_asks_whether_to_wait_or_to_move,
+        the_task_of_a_lost_agent_is_recovering,
+    ])
