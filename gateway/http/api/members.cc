@@ -1,42 +1,9 @@
-// Handlers for the members of the cluster: workers, managers, and the center with its auditor.
+// Handlers for the members of the cluster: the managers, and the center with its auditor.
 
 #include "gateway/http/api/call.h"
 
 namespace baton::http {
 namespace {
-
-std::string_view state_of(const client::ConsumerInfo& worker) {
-  // An HTTP worker can be busy without a connection.
-  if (worker.claims > 0 && (worker.connected || worker.bearer)) return "busy";
-  return worker.connected ? "idle" : "away";
-}
-
-void write_workers(JsonWriter& json, const client::ConsumerPage& page) {
-  json.list("workers");
-  for (const client::ConsumerInfo& worker : page.consumers) {
-    json.object()
-        .text("workerId", to_string(worker.session))
-        .text("name", worker.name)
-        .text("manager", worker.manager)
-        .text("state", state_of(worker))
-        .text("protocol", worker.bearer ? "http" : "native")
-        .number("claims", worker.claims)
-        .seconds("silentFor", worker.silent);
-    json.list("queues");
-    for (const std::string& queue : worker.queues) json.text({}, queue);
-    json.end().list("tasks");
-    for (const client::HeldTask& task : worker.held) {
-      json.object()
-          .id("taskId", task.task.value())
-          .text("queue", task.queue)
-          .seconds("heldFor", task.held)
-          .seconds("leaseLeft", task.lease_left)
-          .end();
-    }
-    json.end().end();
-  }
-  json.end().text_if_any("next", page.next);
-}
 
 void write_managers(JsonWriter& json, const std::vector<client::ManagerInfo>& managers) {
   json.list("managers");
@@ -90,14 +57,6 @@ void write_audit(JsonWriter& json, const client::AuditInfo& audit) {
 }
 
 }  // namespace
-
-Status list_workers(Call& call) {
-  const Paging paging(call.fields);
-  BATON_RETURN_IF_ERROR(call.fields.check());
-  call.admin().list_consumers(paging.limit, paging.cursor, kAskTimeout,
-                              call.reply.with(write_workers));
-  return {};
-}
 
 Status list_managers(Call& call) {
   BATON_RETURN_IF_ERROR(call.fields.check());

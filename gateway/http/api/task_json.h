@@ -11,13 +11,16 @@ namespace baton::http {
 
 // Empty for kNone. `started` tells RUNNING from DISPATCHED.
 std::string_view status_of(client::TaskState state, bool started = false);
+// The same, except for a task that is MIGRATING or RECOVERING.
+std::string_view status_of(const client::TaskInfo& task);
 // Empty for kNone.
 std::string_view word_of(client::TaskState state);
 std::string path_of(TaskId task);
 
 // Each writes members into the object that is open.
+JsonWriter& write_state(JsonWriter& json, TaskId task, client::TaskState state);
 JsonWriter& write_state(JsonWriter& json, TaskId task, client::TaskState state,
-                        bool started = false);
+                        std::string_view status);
 JsonWriter& write_worker(JsonWriter& json, std::string_view name, const SessionId& session);
 JsonWriter& write_progress(JsonWriter& json, std::uint32_t percent, std::string_view text);
 JsonWriter& write_task(JsonWriter& json, const client::TaskInfo& task);

@@ -1,0 +1,146 @@
+// Handlers for workers: listing them, changing an agent's state, and migrating a task between agents.
+
+#include <algorithm>
+#include <cctype>
+#include <memory>
+
+#include "client/migration.h"
+#include "common/base/agent_rules.h"
+#include "gateway/http/api/call.h"
+#include "gateway/http/api/task_json.h"
+
+namespace baton::http {
+namespace {
+
+std::string_view state_of(const client::ConsumerInfo& worker) {
+  // An HTTP worker can be busy without a connection.
+  if (worker.claims > 0 && (worker.connected || worker.bearer)) return "busy";
+  return worker.connected ? "idle" : "away";
+}
+
+void write_words(JsonWriter& json, JsonWriter::Key key, const std::vector<std::string>& words) {
+  json.list(key);
+  for (const std::string& word : words) json.text({}, word);
+  json.end();
+}
+
+void write_agent(JsonWriter& json, const client::ConsumerInfo& worker, const AgentInfo& agent) {
+  std::string status(to_string(agent.state));
+  for (char& c : status) c = static_cast<char>(std::toupper(c));
+  // The ledger's count of claims is newer than the last heartbeat.
+  const std::uint32_t slots = agent.profile.slots;
+  const std::uint32_t taken =
+      agent.state == AgentState::kOffline ? slots : std::min(slots, worker.claims);
+  json.text("workerId", worker.name)
+      .text_if_any("session", worker.session ? to_string(worker.session) : "")
+      .flag("agent", true)
+      .text("status", status)
+      .text("state", to_string(agent.state))
+      .number("slots", slots)
+      .number("freeSlots", slots - taken)
+      .number("cpuPercent", agent.load.cpu_percent)
+      .number("memoryPercent", agent.load.memory_percent);
+  write_words(json, "labels", agent.profile.labels);
+  write_words(json, "types", agent.profile.types);
+}
+
+void write_held(JsonWriter& json, const client::HeldTask& task, bool of_agent) {
+  json.id("taskId", task.task.value())
+      .text("queue", task.queue)
+      .seconds("heldFor", task.held)
+      .seconds("leaseLeft", task.lease_left);
+  if (!of_agent) return;
+  json.text_if_any("taskName", task.name)
+      .text_if_any("taskType", task.type)
+      .number("priority", task.priority)
+      .number("percent", task.percent)
+      .text_if_any("progress", task.progress)
+      .flag("migrating", task.migrating)
+      .text_if_any("migratingTo", task.migrating_to);
+}
+
+JsonWriter& write_consumer(JsonWriter& json, const client::ConsumerInfo& worker) {
+  if (worker.agent) {
+    write_agent(json, worker, *worker.agent);
+  } else {
+    json.text("workerId", to_string(worker.session)).text("state", state_of(worker));
+  }
+  json.text("name", worker.name)
+      .text("manager", worker.manager)
+      .text("protocol", worker.bearer ? "http" : "native")
+      .number("claims", worker.claims)
+      .seconds("silentFor", worker.silent);
+  write_words(json, "queues", worker.queues);
+  json.list("tasks");
+  for (const client::HeldTask& task : worker.held) {
+    write_held(json.object(), task, worker.agent.has_value());
+    json.end();
+  }
+  return json.end();
+}
+
+void write_workers(JsonWriter& json, const client::ConsumerPage& page) {
+  json.list("workers");
+  for (const client::ConsumerInfo& worker : page.consumers)
+    write_consumer(json.object(), worker).end();
+  json.end().text_if_any("next", page.next);
+}
+
+void reply_with_agent(const Reply& reply, const std::string& name) {
+  const auto on_page = [reply, name](const Result<client::ConsumerPage>& page) {
+    if (!reply.passes(page.status())) return;
+    if (page.value().consumers.empty())
+      return reply.exchange->refuse(
+          {{ErrorCode::kNotFound, "there is no agent " + in_quotes(name)}});
+    JsonWriter json;
+    reply.exchange->respond(write_consumer(json, page.value().consumers.front()).response());
+  };
+  reply.cluster.admin().list_agents(name, 1, "", kAskTimeout, on_page);
+}
+
+}  // namespace
+
+Status list_workers(Call& call) {
+  const Paging paging(call.fields);
+  BATON_RETURN_IF_ERROR(call.fields.check());
+  call.admin().list_consumers(paging.limit, paging.cursor, kAskTimeout,
+                              call.reply.with(write_workers));
+  return {};
+}
+
+Status set_worker(Call& call, AgentAction action) {
+  BATON_RETURN_IF_ERROR(call.fields.check());
+  call.admin().set_agent(call.name, action, kAskTimeout,
+                         [reply = call.reply, name = call.name](const Status& status) {
+                           if (reply.passes(status)) reply_with_agent(reply, name);
+                         });
+  return {};
+}
+
+Status migrate_task(Call& call) {
+  Fields& fields = call.fields;
+  client::MigrateOptions options{.to = fields.word("to").value_or(""),
+                                 .now = fields.flag("now").value_or(false)};
+  if (!options.to.empty()) fields.judge("to", validate_agent_name(options.to));
+  if (const auto token = fields.word("token"))
+    options.token = fields.judged("token", parse_token(*token)).value_or(Token());
+  const Millis wait = fields.duration("wait", kWaitMax).value_or(Millis(0));
+  BATON_RETURN_IF_ERROR(fields.check());
+  const auto answer = [reply = call.reply](const Status& status,
+                                           const client::Migration& migration) {
+    if (!reply.passes(status)) return;
+    JsonWriter json;
+    reply.exchange->respond(
+        write_task(json, migration.task()).response(migration.pending() ? 202 : 200));
+  };
+  const auto migration = std::make_shared<client::Migration>(call.reply.cluster.loop, call.admin(),
+                                                             kAskTimeout, answer);
+  // The hook owns the migration, so that the watching ends with the exchange.
+  Exchange::Hooks& hooks = call.reply.exchange->hooks;
+  hooks.on_closing = [migration] { migration->stop_waiting(); };
+  if (wait > Millis(0)) hooks.on_gone = [] {};
+  migration->start(call.task, std::move(options), wait);
+  return {};
+}
+
+}  // namespace baton::http
