@@ -26,15 +26,14 @@ void add_center_metrics(MetricList& list, CenterParts& parts, MonoTime now) {
   const center::CenterMetrics counts = parts.node->metrics();
   // During replay the counts are old, and Prometheus would treat the drop as a counter reset.
   if (state.serving) parts.ledger_metrics.add(list, state.ledger, state.since_entry, now);
-  list.counter("baton_audit_violations_total", "Promises that the auditor saw broken.",
+  list.counter("baton_audit_violations_total", "Violations of guarantees found by the auditor.",
                counts.audit_violations);
   list.counter("baton_ledger_entries_total", "Entries applied, replay included.", counts.entries);
   list.counter("baton_ledger_snapshots_total", "Snapshots written.", counts.snapshots);
-  list.histogram("baton_task_wait_seconds", "From storing a task to its first claim.",
+  list.histogram("baton_task_wait_seconds", "Time from storing a task to its first claim.",
                  state.times.wait);
-  list.histogram("baton_task_run_seconds", "From a claim to the end of its attempt.",
-                 state.times.run);
-  list.histogram("baton_sync_seconds", "Writing and syncing one batch.", state.syncs);
+  list.histogram("baton_task_run_seconds", "Duration of attempts.", state.times.run);
+  list.histogram("baton_sync_seconds", "Time to write and sync one batch.", state.syncs);
 }
 
 }  // namespace

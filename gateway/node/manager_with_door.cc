@@ -32,22 +32,25 @@ std::vector<http::ReadyCheck> checks_of(const manager::ManagerState& state) {
 
 void add_manager_metrics(MetricList& list, const manager::ManagerNode& node) {
   const manager::ManagerMetrics& counts = node.metrics();
-  list.counter("baton_produce_confirmed_total", "Tasks confirmed here, repeated ones too.",
+  list.counter("baton_produce_confirmed_total",
+               "Tasks that this manager confirmed, including repeated ones.",
                counts.tasks_confirmed);
-  list.counter("baton_produce_refused_total", "Tasks refused here, for now or for good.",
+  list.counter("baton_produce_refused_total",
+               "Tasks that this manager refused, temporarily or permanently.",
                counts.tasks_refused);
-  list.histogram("baton_produce_confirm_seconds", "From a task's arrival to its confirmation.",
+  list.histogram("baton_produce_confirm_seconds", "Time from a task's arrival to its confirmation.",
                  counts.confirm);
-  list.counter("baton_deliveries_total", "Claims handed to workers here.", counts.claims_delivered);
+  list.counter("baton_deliveries_total", "Claims that this manager delivered to workers.",
+               counts.claims_delivered);
   for (const auto& [reason, claims] : {std::pair("undelivered", counts.given_back_undelivered),
                                        std::pair("unreachable", counts.given_back_unreachable),
                                        std::pair("damaged", counts.given_back_damaged)}) {
-    list.counter("baton_deliveries_failed_total", "Claims given back to the center.", claims,
-                 {{"reason", reason}});
+    list.counter("baton_deliveries_failed_total", "Claims that this manager could not deliver.",
+                 claims, {{"reason", reason}});
   }
-  list.counter("baton_center_connections_total", "How often the center was reached anew.",
+  list.counter("baton_center_connections_total", "Connections opened to the center.",
                counts.center_connections);
-  list.histogram("baton_sync_seconds", "Writing and syncing one batch.", node.state().syncs);
+  list.histogram("baton_sync_seconds", "Time to write and sync one batch.", node.state().syncs);
 }
 
 }  // namespace

@@ -91,7 +91,7 @@ std::string NodeDoor::scrape() {
 }
 
 void NodeDoor::add_own_metrics(MetricList& list) const {
-  list.gauge("baton_build_info", "Always 1; the labels tell what runs.", 1,
+  list.gauge("baton_build_info", "Always 1. The labels give role, version and commit.", 1,
              {{"role", node_.role}, {"version", kVersion}, {"commit", kCommit}});
   const auto add_check = [&list](const std::string& name, bool passes) {
     list.gauge("baton_ready", "1 while this check of /readyz passes.", passes, {{"check", name}});

@@ -35,14 +35,14 @@ void add_files(MetricList& list) {
   }
   if (!error) list.gauge("process_open_fds", "Open files and sockets.", open);
   if (rlimit limit{}; ::getrlimit(RLIMIT_NOFILE, &limit) == 0) {
-    list.gauge("process_max_fds", "Files and sockets that may be open.", limit.rlim_cur);
+    list.gauge("process_max_fds", "Limit on open files and sockets.", limit.rlim_cur);
   }
 }
 
 }  // namespace
 
 void add_process_metrics(MetricList& list, WallTime started) {
-  list.gauge("process_start_time_seconds", "When the process started, since 1970.",
+  list.gauge("process_start_time_seconds", "Start time of the process, in seconds since 1970.",
              static_cast<double>(started.ms) / 1e3);
   if (rusage usage{}; ::getrusage(RUSAGE_SELF, &usage) == 0) {
     list.counter("process_cpu_seconds_total", "Processor time, user and system.",
@@ -65,7 +65,7 @@ void add_store_metrics(MetricList& list, const std::string& data) {
   if (!error) list.gauge("baton_store_bytes", "Size of the files in the data directory.", bytes);
   const fs::space_info disk = fs::space(data, error);
   if (error) return;
-  list.gauge("baton_disk_free_bytes", "Room left on the data directory's disk.", disk.available);
+  list.gauge("baton_disk_free_bytes", "Free space on the data directory's disk.", disk.available);
   list.gauge("baton_disk_size_bytes", "Size of the data directory's disk.", disk.capacity);
 }
 
