@@ -113,9 +113,9 @@ def B2_a_produce_that_is_wrong_as_a_whole():
     wrong = {
         "no item": (dict(length=[], payload=b""), "at least one item"),
         "too many items": (dict(length=[0] * 1025, payload=b""), "length has 1025 items"),
-        "lengths do not add up": (dict(length=[2]), "shorter than its lengths"),
-        "bytes that no item has": (dict(length=[0]), "longer than its lengths"),
-        "lengths that overflow": (dict(length=[U32, 2]), "shorter than its lengths"),
+        "lengths do not add up": (dict(length=[2]), "shorter than its declared lengths"),
+        "bytes that no item has": (dict(length=[0]), "longer than its declared lengths"),
+        "lengths that overflow": (dict(length=[U32, 2]), "shorter than its declared lengths"),
         "no queue": (dict(queue=""), "queue name is empty"),
         "a bad queue name": (dict(queue="no queue"), "queue name may only have"),
         "a queue name that is too long": (dict(queue="q" * 201), "queue name has 201 bytes"),
@@ -232,11 +232,11 @@ def B13_on_failed():
 
 def B14_parent():
     with Claimed("parents") as (_, claim):
-        both = "names its parent and the token"
+        both = "name its parent and the token"
         for what, words, options in (
                 ("no token", both, dict(parent=claim.task)), ("no parent", both, dict(parent_token=claim.token)),
                 ("a task that cannot be", "cannot exist", dict(parent=1 << 44, parent_token=claim.token)),
-                ("a completion of nothing", "for children of a parent", dict(with_completion=True))):
+                ("a completion of nothing", "for needs a parent", dict(with_completion=True))):
             expect_refused(item(**options), words, what=what)
         expect(item(parent=claim.task, parent_token=claim.token, with_completion=True), ("OK", ""))
 
@@ -375,7 +375,7 @@ def B24_demand():
 def B25_an_operation():
     with Claimed("ops") as (consumer, claim):
         expect_refused(operate(consumer, claim, broker.ACK, seq=0), "numbered from 1")
-        for kind in (0, 7, 99, -1):
+        for kind in (0, 9, 99, -1):
             expect_refused(operate(consumer, claim, kind), "no such kind", what=f"kind {kind}")
         for wrong, words, code in ((0, "no task has that id", "INVALID_ARGUMENT"), (1 << 44, "no task has that id", "INVALID_ARGUMENT"),
                                    (NO_TASK, "no such task", "NOT_FOUND"), (task_to_come(), "does not know the task yet", "UNAVAILABLE")):
@@ -389,11 +389,11 @@ def B25_an_operation():
 
         expect_refused(said(connection=connect()), "has not attached")
         expect_refused(said(count=1025), "operation has 1025 items")
-        expect_refused(said(length=5), "shorter than its lengths")
+        expect_refused(said(length=5), "shorter than its declared lengths")
         expect(operate(consumer, claim, broker.SAVE, percent=1), ("OK", ""))  # nothing has touched the claim
         expect(operate(consumer, claim, broker.ACK), ("OK", ""))
     with Claimed("ops") as (consumer, claim):
-        expect_refused(said(b"xy", connection=consumer.connection, length=1), "longer than its lengths")
+        expect_refused(said(b"xy", connection=consumer.connection, length=1), "longer than its declared lengths")
         expect(operate(consumer, claim, broker.ACK), ("OK", ""))
 
 
@@ -504,7 +504,7 @@ def B34_a_heartbeat_for_others():
 def B35_an_act_that_is_wrong_as_a_whole():
     one = [task()]
     for words, action, tasks, reason in (("names at least one", broker.CANCEL, [], b""), ("no such action", 0, one, b""),
-                                         ("no such action", 7, one, b""), ("no such action", -1, one, b""),
+                                         ("no such action", 9, one, b""), ("no such action", -1, one, b""),
                                          ("the reason is over 1,024", broker.CANCEL, one, b"x" * 1025)):
         expect_refused(refusal(cluster.link.act, action, tasks, reason), words)
     expect_refused(refusal(connect().act, broker.CANCEL, one * 1025), "task has 1025 items")

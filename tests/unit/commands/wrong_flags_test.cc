@@ -96,7 +96,7 @@ TEST_CASE("produce: options that contradict each other say how") {
             {{{"--delay", "1s", "--at", "+1s"}, "--delay excludes --at"},
              {{"--parent", kTask}, "its parent and the token"},
              {{"--token", "5"}, "its parent and the token"},
-             {{"--with-completion"}, "children of a parent"},
+             {{"--with-completion"}, "needs a parent"},
              {{"--fair-weight", "5"}, "requires a fair_key"},
              {{"--child"}, "baton consume --exec"},
              {{"--child", "--parent", kTask, "--token", "5"}, "excludes --child"},
