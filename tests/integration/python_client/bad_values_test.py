@@ -236,7 +236,7 @@ def B14_parent():
         for what, words, options in (
                 ("no token", both, dict(parent=claim.task)), ("no parent", both, dict(parent_token=claim.token)),
                 ("a task that cannot be", "cannot exist", dict(parent=1 << 44, parent_token=claim.token)),
-                ("a completion of nothing", "for needs a parent", dict(with_completion=True))):
+                ("a completion of nothing", "needs a parent", dict(with_completion=True))):
             expect_refused(item(**options), words, what=what)
         expect(item(parent=claim.task, parent_token=claim.token, with_completion=True), ("OK", ""))
 
