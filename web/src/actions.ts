@@ -2,7 +2,7 @@
 // outcome. Reversible actions offer an undo instead of asking.
 import { signal } from "@preact/signals";
 import { actOnDead, actOnTasks, api, findTasks, type Query } from "./api/rest";
-import { ACTIONS, type Action, type DeadGroup, type State } from "./api/types";
+import { ACTIONS, type Action, type AgentOrder, type DeadGroup, type State } from "./api/types";
 import { refreshAll } from "./live/poll";
 import { go, toTask } from "./route";
 import { asSentence, errorText, words } from "./words";
@@ -149,6 +149,27 @@ export const setPaused = (queue: string, paused: boolean): Promise<boolean> =>
     await api.setPaused(queue, paused);
     const text = paused ? words().queues.wasPaused(queue) : words().queues.wasResumed(queue);
     return { text, tone: "good", undo: () => setPaused(queue, !paused) };
+  });
+
+export const setStrategy = (queue: string, strategy: string, before: string): Promise<boolean> =>
+  perform(words().acting.working, async () => {
+    await api.setStrategy(queue, strategy);
+    return {
+      text: words().queues.strategySet(queue, strategy),
+      tone: "good",
+      undo: () => setStrategy(queue, before, strategy),
+    };
+  });
+
+export const orderAgent = (name: string, order: AgentOrder): Promise<boolean> =>
+  perform(words().acting.working, async () => {
+    const { agents, nodes } = words();
+    const { did, means } = agents.orders[order];
+    const { state } = await api.orderAgent(name, order);
+    if (order !== "recover")
+      return { text: `${did(name)} ${means}`, tone: "good", undo: () => orderAgent(name, "recover") };
+    if (state === "idle" || state === "busy") return { text: did(name), tone: "good" };
+    return { text: agents.still(name, nodes[state]), tone: "bad" };
   });
 
 export const retry = (id: string) =>

@@ -104,7 +104,7 @@ suite("acting on the page", () => {
     await cluster.create("paged", 5, { taskType: "mail", taskName: "weekly report" });
     await open(page, "overview");
     await search(page, "colour:red");
-    await sees(page.getByRole("alert"), "does not understand colour:red");
+    await sees(page.getByRole("alert"), "colour:red is not a valid filter");
     const filter = 'queue:paged type:shell state:ready,held name:"ly rep" age<1h';
     await search(page, filter);
     await sees(page, "Next page");

@@ -134,7 +134,7 @@ suite("the live page", () => {
   test("a manager that is away is told, and so is its return", async (page) => {
     await open(page, "overview");
     await cluster.order("kill", "m3");
-    await sees(region(page, "What needs you"), /Manager m3 has been away for \d+ s/);
+    await sees(region(page, "Needs attention"), /Manager m3 has been away for \d+ s/);
     await sees(page.locator(".node.away"), "Manager m3");
     await cluster.order("start", "m3");
     await sees(page.locator(".node.up"), "Manager m3");
@@ -150,7 +150,7 @@ suite("the live page", () => {
     ] as const) {
       await cluster.order("kill", daemon);
       await sees(page.getByRole("alert"), sentence);
-      await sees(page, /last news .* ago/);
+      await sees(page, /last update .* ago/);
       await cluster.order("start", daemon);
       await sees(page.getByRole("banner"), "live");
     }

@@ -1,8 +1,8 @@
 // Every view: empty and full of hostile strings, wide and narrow, light and dark, in three languages.
 import assert from "node:assert/strict";
-import axe from "axe-core";
 import type { Page } from "playwright-core";
 import { firstVisit } from "./browser";
+import { assertAccessible, assertFits } from "./checks";
 import { browser, cluster, open, press, region, sees, suite, test, withPage } from "./suite";
 
 const hostile = (what: string) =>
@@ -60,35 +60,12 @@ async function inEveryView(page: Page, check: (view: string) => Promise<void>): 
   }
 }
 
-async function assertAccessible(page: Page, view: string): Promise<void> {
-  if (!(await page.evaluate("'axe' in window"))) await page.evaluate(axe.source);
-  const violations = await page.evaluate<axe.Result[]>(
-    "axe.run({ preload: false, resultTypes: ['violations'] }).then((results) => results.violations)",
-  );
-  const findings = violations.map(({ id, impact, nodes }) => `${view}: ${id} (${impact}) at ${nodes[0]?.html}`);
-  assert.deepEqual(findings, []);
-}
-
-async function assertFits(page: Page, view: string): Promise<void> {
-  const tooWide = await page
-    .locator("html, td, th, dd")
-    .evaluateAll((elements) =>
-      elements
-        .filter((element) => element.scrollWidth > element.clientWidth + 1)
-        .map((element) => element.outerHTML.slice(0, 200)),
-    );
-  assert.deepEqual(
-    tooWide.map((html) => `${view}: ${html}`),
-    [],
-  );
-}
-
 suite("the views", () => {
   test("empty views teach", async (page) => {
     for (const [view, text] of Object.entries({
-      overview: "Nothing needs you.",
+      overview: "Nothing needs attention.",
       tasks: `curl ${cluster.address}/api/v1/tasks`,
-      "queues?prefix=x": "A queue comes with its first task.",
+      "queues?prefix=x": "A queue is created with its first task.",
       dead: "No dead tasks.",
       workers: "baton consume -q default",
       "events?queue=x": "Events show here",
@@ -141,7 +118,7 @@ suite("the views", () => {
     const background = (of: Page) => of.evaluate(() => getComputedStyle(document.body).backgroundColor);
     const [id] = await cluster.create("spoken");
     await open(page, `tasks/${id}`);
-    await sees(region(page, "Its way"), "created");
+    await sees(region(page, "History"), "created");
     const light = await background(page);
 
     await withPage({ locale: "zh-CN", colorScheme: "dark" }, async (other) => {

@@ -1,10 +1,13 @@
 // The requests that the page makes. Each has a deadline, and fails with a Refusal when the server said no.
 import type {
   Action,
+  Agent,
+  AgentOrder,
   Audit,
   Center,
   DeadGroup,
   Explanation,
+  LogPage,
   Manager,
   Outcome,
   Problem,
@@ -51,10 +54,12 @@ async function get<T>(path: string, query?: Query): Promise<T> {
   return (await request(apiUrl(path, query))).json();
 }
 
-async function post<T>(path: string, body: object = {}): Promise<T> {
+async function send<T>(method: string, path: string, body: object): Promise<T> {
   const headers = { "Content-Type": "application/json" };
-  return (await request(apiUrl(path), { method: "POST", headers, body: JSON.stringify(body) })).json();
+  return (await request(apiUrl(path), { method, headers, body: JSON.stringify(body) })).json();
 }
+
+const post = <T>(path: string, body: object = {}) => send<T>("POST", path, body);
 
 const task = (id: string) => `/tasks/${encodeURIComponent(id)}`;
 const queue = (name: string) => `/queues/${encodeURIComponent(name)}`;
@@ -64,10 +69,12 @@ export const api = {
   audit: () => get<Audit>("/audit"),
   managers: async () => (await get<{ managers: Manager[] }>("/managers")).managers,
   workers: (query: Query) => get<{ workers: Worker[]; next?: string }>("/workers", query),
+  orderAgent: (name: string, order: AgentOrder) => post<Agent>(`/workers/${encodeURIComponent(name)}/${order}`),
 
   queues: (query: Query) => get<{ queues: Queue[]; next?: string }>("/queues", query),
   queue: (name: string) => get<Queue & { settings: Record<string, unknown> }>(queue(name)),
   setPaused: (name: string, paused: boolean) => post<Queue>(`${queue(name)}/${paused ? "pause" : "resume"}`),
+  setStrategy: (name: string, strategy: string) => send<Queue>("PATCH", queue(name), { strategy }),
   purge: async (name: string, dryRun: boolean) =>
     (await post<{ tasks: number }>(`${queue(name)}/purge`, { dryRun })).tasks,
 
@@ -76,6 +83,8 @@ export const api = {
   explain: (id: string) => get<Explanation>(`${task(id)}/explain`),
   history: (id: string) => get<{ events: Step[]; next?: string }>(`${task(id)}/history`, { limit: LIMIT_MAX }),
   retry: (id: string) => post<{ newTaskId: string }>(`${task(id)}/retry`),
+  migrate: (id: string, how: { to?: string; token?: string; now?: boolean }) => post<Task>(`${task(id)}/migrate`, how),
+  logs: (id: string, cursor?: string) => get<LogPage>(`${task(id)}/logs`, { cursor }),
 
   deadGroups: () => get<{ reasons: DeadGroup[]; more: boolean }>("/dead/reasons"),
 };

@@ -48,6 +48,10 @@ export interface Task {
   retryOf?: string;
   childrenOpen?: number;
   childrenFailed?: number;
+  labels?: string[];
+  token?: string;
+  checkpointBytes?: number;
+  migratingTo?: string;
 }
 
 export interface TaskPage {
@@ -64,9 +68,26 @@ export interface Step {
   token?: string;
   attempt?: number;
   uncertain: boolean;
+  fromCheckpoint?: boolean;
   manager?: string;
   worker?: string;
   reason?: string;
+}
+
+/** Has either text, or the size of a part that is missing. */
+export interface LogPiece {
+  attempt?: number;
+  stream?: "stdout" | "stderr";
+  text?: string;
+  omittedBytes?: number;
+  unavailableBytes?: number;
+  manager?: string;
+}
+
+export interface LogPage {
+  pieces: LogPiece[];
+  cursor: string;
+  more: boolean;
 }
 
 export interface Explanation {
@@ -104,16 +125,49 @@ export interface Queue {
   oldestReadyAge: number;
 }
 
+export const STRATEGIES = ["round-robin", "random", "least-load"];
+
+export const AGENT_STATES = ["idle", "busy", "overloaded", "draining", "offline"] as const;
+export type AgentOrder = "drain" | "overload" | "recover";
+
+/** Only the tasks of agents have the optional fields. */
+export interface HeldTask {
+  taskId: string;
+  queue: string;
+  heldFor: number;
+  leaseLeft: number;
+  taskName?: string;
+  taskType?: string;
+  priority?: number;
+  percent?: number;
+  progress?: string;
+  migrating?: boolean;
+  migratingTo?: string;
+}
+
 export interface Worker {
   workerId: string;
   name: string;
   manager: string;
-  state: "busy" | "idle" | "away";
+  state: (typeof AGENT_STATES)[number] | "away";
   protocol: string;
   queues: string[];
   claims: number;
-  tasks: { taskId: string; queue: string; heldFor: number; leaseLeft: number }[];
+  tasks: HeldTask[];
+  silentFor: number;
+  agent?: boolean;
 }
+
+/** Its id is its name. */
+export interface Agent extends Worker {
+  slots: number;
+  cpuPercent: number;
+  memoryPercent: number;
+  labels: string[];
+  types: string[];
+}
+
+export const isAgent = (worker: Worker): worker is Agent => worker.agent === true;
 
 export interface Manager {
   name: string;
@@ -163,6 +217,7 @@ export interface TaskEvent {
   queue?: string;
   from?: State;
   state?: State;
+  status?: string;
   cause: string;
   worker?: string;
   workerId?: string;
@@ -170,9 +225,9 @@ export interface TaskEvent {
 }
 
 export interface NodeEvent {
-  kind: "worker" | "manager" | "center";
+  kind: "worker" | "agent" | "manager" | "center";
   time: string;
-  change: "up" | "down";
+  change: "up" | "down" | "overloaded" | "draining" | "recovered";
   worker?: string;
   manager?: string;
 }

@@ -1,5 +1,6 @@
 // The frame around every view, and the routing from URLs to views.
 import { useLayoutEffect, useRef } from "preact/hooks";
+import { Migration } from "../agents/migration";
 import { Refusal } from "../api/rest";
 import { secondsSince } from "../live/clock";
 import { center } from "../live/cluster";
@@ -30,7 +31,7 @@ function View({ view, item, query }: Route) {
     case "dead":
       return <DeadView />;
     case "workers":
-      return <WorkersView cursor={query.cursor} />;
+      return <WorkersView state={query.state} cursor={query.cursor} />;
     case "events":
       return <EventsView queue={query.queue} type={query.type} task={query.task} />;
     case "cluster":
@@ -87,6 +88,7 @@ export function App() {
       </main>
       <Notices />
       <Confirmation />
+      <Migration />
     </>
   );
 }

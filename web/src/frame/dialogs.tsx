@@ -13,11 +13,13 @@ interface DialogProps {
   title: string;
   no: string;
   yes?: string;
+  /** Further buttons, which do not close the dialog. */
+  buttons?: ComponentChildren;
   onClose: (yes: boolean) => void;
   children: ComponentChildren;
 }
 
-function Dialog({ title, no, yes, onClose, children }: DialogProps) {
+export function Dialog({ title, no, yes, buttons, onClose, children }: DialogProps) {
   const dialog = useRef<HTMLDialogElement>(null);
   useLayoutEffect(() => dialog.current?.showModal(), []);
   return (
@@ -32,6 +34,7 @@ function Dialog({ title, no, yes, onClose, children }: DialogProps) {
         <button type="button" onClick={() => dialog.current?.close()}>
           {no}
         </button>
+        {buttons}
         {yes && (
           <button type="button" class="primary" onClick={() => dialog.current?.close("yes")}>
             {yes}

@@ -1,7 +1,7 @@
 // Cluster queries shared by several views. Every view polls the center as a liveness check.
 import { signal } from "@preact/signals";
 import { api } from "../api/rest";
-import type { Center } from "../api/types";
+import type { Center, Worker } from "../api/types";
 import { anyNews, Poll, usePoll } from "./poll";
 import { type Sample, withSample } from "./samples";
 import type { News } from "./stream";
@@ -17,7 +17,10 @@ center.subscribe((answer) => {
 
 export const useManagers = () => usePoll(api.managers, { every: 10, after: anyNews });
 export const useWorkers = (cursor?: string) =>
-  usePoll(() => api.workers({ limit: 100, cursor }), { every: 5, after: anyNews });
+  usePoll(() => api.workers({ limit: 100, cursor }), { every: 2, after: anyNews, soonest: 1 });
+
+const NATURAL_ORDER = new Intl.Collator("en", { numeric: true });
+export const byName = (a: Worker, b: Worker) => NATURAL_ORDER.compare(a.name, b.name);
 
 function touchesDead(news: News): boolean {
   if (news.kind === "skipped") return Boolean(news.byState.dead);

@@ -19,10 +19,11 @@ export function useSteadyRows(fresh: TaskPage | undefined) {
 
   useLayoutEffect(() => setShown((old) => updated(old, fresh)), [fresh]);
   useNews((news) => {
-    if (news.kind !== "task" || !news.state || !isShown(news.taskId)) return;
-    const { taskId, state } = news;
+    if (news.kind !== "task" || !news.state || news.state === news.from || !isShown(news.taskId)) return;
+    const { taskId, state, status = "" } = news;
     setShown(
-      (old) => old && { ...old, tasks: old.tasks.map((row) => (row.taskId === taskId ? { ...row, state } : row)) },
+      (old) =>
+        old && { ...old, tasks: old.tasks.map((row) => (row.taskId === taskId ? { ...row, state, status } : row)) },
     );
   });
 

@@ -10,7 +10,7 @@ const REOPEN_MS = 2000;
 
 /** "ready" marks the start of the stream. Earlier events are not sent. */
 export type News = TaskEvent | NodeEvent | Skipped | { kind: "ready" };
-const KINDS: News["kind"][] = ["task", "worker", "manager", "center", "skipped", "ready"];
+const KINDS: News["kind"][] = ["task", "worker", "agent", "manager", "center", "skipped", "ready"];
 
 const urlFor = (filter: Query) => apiUrl("/events", { ...filter, rate: EVENTS_PER_SECOND });
 const listeners = new Set<(news: News) => void>();

@@ -8,12 +8,16 @@ export const CurlLine = ({ body }: { body: object }) => (
   <pre>{`curl ${forShell(apiUrl("/tasks"))} -d ${forShell(JSON.stringify(body))}`}</pre>
 );
 
-export function WorkerHint({ queue, manager }: { queue?: string; manager?: string }) {
+export function WorkerHint({ queue, manager, agent }: { queue?: string; manager?: string; agent?: boolean }) {
+  const { picture } = words();
+  const served = `-q ${forShell(queue || "default")}`;
   const where = manager ? ` --manager ${forShell(manager)}` : "";
   return (
     <>
-      <p>{words().picture.noWorkers}</p>
-      <pre>{`baton consume -q ${forShell(queue || "default")} --exec cat${where}`}</pre>
+      <p>{agent ? picture.noAgents : picture.noWorkers}</p>
+      <pre>
+        {agent ? `baton agent --name worker-1 ${served}${where}` : `baton consume ${served} --exec cat${where}`}
+      </pre>
     </>
   );
 }

@@ -1,5 +1,5 @@
 // A state has a colour and a shape, the same everywhere. Its colour is in styles/base.css.
-import { type Skipped, STATES, type State } from "../api/types";
+import { type Skipped, STATES, type State, type Task } from "../api/types";
 import { words } from "../words";
 import { number } from "../words/format";
 
@@ -41,7 +41,25 @@ export function StateLabel({ state }: { state: State }) {
   );
 }
 
-export const NODE_LOOKS = { up: "done", away: "dead", busy: "claimed", idle: "ready" } as const;
+/** A task's state, unless it is on its way from one agent to another. */
+export function TaskLabel({ task: { state, status } }: { task: Task }) {
+  if (status !== "MIGRATING" && status !== "RECOVERING") return <StateLabel state={state} />;
+  return (
+    <span class="state" data-state={state} title={`${state}, ${status}`}>
+      <Mark state={state} /> {words().phases[status]}
+    </span>
+  );
+}
+
+export const NODE_LOOKS = {
+  up: "done",
+  away: "dead",
+  busy: "claimed",
+  idle: "ready",
+  overloaded: "held",
+  draining: "delayed",
+  offline: "dead",
+} as const;
 export type NodeState = keyof typeof NODE_LOOKS;
 
 /** The state of a manager or a worker. */

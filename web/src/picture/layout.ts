@@ -1,8 +1,12 @@
 // The positions of center, managers and workers in the picture, and the paths of events.
 import type { Manager, TaskEvent, Worker } from "../api/types";
+import { byName } from "../live/cluster";
 
 /** In percent of the picture, as styles/picture.css makes it. */
 const NODE_HEIGHT = 16;
+const ARC_HEIGHT = 14;
+const ARC_GAP = 3;
+const ARC_STEPS = 32;
 
 /** In percent of the picture. */
 export interface Place {
@@ -29,11 +33,13 @@ const inRow = (y: number, index: number, count: number): Place => ({
 export function layOut(managers: Manager[], workers: Worker[], workerPlaces: number): Layout {
   const crowded = workers.length > workerPlaces;
   const places = Math.min(workers.length, workerPlaces);
-  const presentFirst = workers.toSorted((a, b) => Number(a.state === "away") - Number(b.state === "away"));
+  const presentFirst = workers.toSorted(
+    (a, b) => Number(a.state === "away") - Number(b.state === "away") || byName(a, b),
+  );
   const shown = presentFirst.slice(0, crowded ? places - 1 : places);
   // In the order of their managers, so that no lines cross.
   const column = (worker: Worker) => managers.findIndex((manager) => manager.name === worker.manager);
-  shown.sort((a, b) => column(a) - column(b) || a.workerId.localeCompare(b.workerId));
+  shown.sort((a, b) => column(a) - column(b) || byName(a, b) || a.workerId.localeCompare(b.workerId));
   return {
     managers: managers.map((manager, index) => ({ ...manager, ...inRow(50, index, managers.length) })),
     workers: shown.map((worker, index) => ({ ...worker, ...inRow(90, index, places) })),
@@ -50,9 +56,26 @@ export function lineBetween(from: Place, to: Place): [Place, Place] {
   ];
 }
 
+/** Half an ellipse from one worker to another. It keeps clear of the lines to their managers. */
+export function arcBetween(from: Place, to: Place): Place[] {
+  const radius = (to.x - from.x) / 2 - ARC_GAP * Math.sign(to.x - from.x);
+  return Array.from({ length: ARC_STEPS + 1 }, (_, step) => {
+    const angle = (Math.PI * step) / ARC_STEPS;
+    return {
+      ...from,
+      x: (from.x + to.x) / 2 - radius * Math.cos(angle),
+      y: from.y - NODE_HEIGHT / 2 - ARC_GAP - ARC_HEIGHT * Math.sin(angle),
+    };
+  });
+}
+
+/** An event names a session, whereas an agent's id is its name. */
+export const workerOf = (event: TaskEvent, { workers }: Layout) =>
+  workers.find(({ agent, workerId }) => workerId === (agent ? event.worker : event.workerId));
+
 /** The points that an event passes; none for what happens in the center alone. */
 export function wayOf(event: TaskEvent, layout: Layout): Place[] {
-  const worker = layout.workers.find(({ workerId }) => workerId === event.workerId);
+  const worker = workerOf(event, layout);
   const manager = layout.managers.find(({ name }) => name === (event.manager ?? worker?.manager));
   const end = event.state === "claimed" || event.from === "claimed" ? (worker ?? layout.others) : undefined;
   const outwards = [CENTER, manager, end].filter((place) => place !== undefined);

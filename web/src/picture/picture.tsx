@@ -1,9 +1,9 @@
 // The live picture: the center above, managers in a row, workers below. On a narrow screen it is a list.
 import { useState } from "preact/hooks";
 import { Refusal } from "../api/rest";
-import type { Manager, Skipped } from "../api/types";
+import type { Manager, Skipped, Worker } from "../api/types";
 import { secondsSince } from "../live/clock";
-import { center, useWorkers } from "../live/cluster";
+import { center } from "../live/cluster";
 import { journal } from "../live/journal";
 import { sum } from "../live/samples";
 import { useNews } from "../live/stream";
@@ -15,6 +15,7 @@ import { reducedMotion } from "../settings";
 import { causeText, words } from "../words";
 import { duration, number } from "../words/format";
 import { CENTER, type Layout, layOut, lineBetween, type Place } from "./layout";
+import { type Move, Moves, useMoves } from "./moves";
 import { Travellers } from "./travellers";
 
 const COUNTS_SHOWN_SECONDS = 2;
@@ -103,7 +104,7 @@ function Lines({ layout: { managers, workers, others } }: { layout: Layout }) {
           {line(CENTER, manager, manager.up)}
           {workers
             .filter((worker) => worker.manager === manager.name)
-            .map((worker) => line(manager, worker, worker.state !== "away"))}
+            .map((worker) => line(manager, worker, worker.state !== "away" && worker.state !== "offline"))}
           {others?.workers.some((worker) => worker.manager === manager.name) && line(manager, others, manager.up)}
         </g>
       ))}
@@ -111,13 +112,20 @@ function Lines({ layout: { managers, workers, others } }: { layout: Layout }) {
   );
 }
 
-/** The last event in words; when there are too many, their counts. */
-function Caption() {
+/** The latest move or event in words. If there are too many events, their counts. */
+function Caption({ move }: { move?: Move }) {
   const { picture } = words();
   const [skipped, setSkipped] = useState<Skipped & { time: number }>();
   useNews((news) => {
     if (news.kind === "skipped") setSkipped({ ...news, time: Date.now() });
   });
+  if (move) {
+    return (
+      <p class="caption">
+        <Mark state="claimed" /> <code>{move.taskId}</code> {picture.moved(move.from, move.to)}
+      </p>
+    );
+  }
   if (skipped && secondsSince(skipped.time) < COUNTS_SHOWN_SECONDS) {
     return (
       <p class="caption">
@@ -137,26 +145,28 @@ function Caption() {
 interface PictureProps {
   managers?: Manager[];
   workerPlaces: number;
-  /** The queue for which to suggest a worker while there is none. */
-  queue?: string;
+  workers?: { workers: Worker[]; next?: string };
+  /** Which worker to suggest while there is none. */
+  hint?: { queue?: string; agent: boolean };
 }
 
-export function Picture({ managers = [], workerPlaces, queue }: PictureProps) {
-  const { data } = useWorkers();
+export function Picture({ managers = [], workers: data, workerPlaces, hint }: PictureProps) {
+  const moves = useMoves(data?.workers);
   const layout = layOut(managers, data?.workers ?? [], workerPlaces);
   return (
     <section class="picture" aria-label={words().picture.title}>
       <div class="stage">
         <Lines layout={layout} />
         {!reducedMotion.value && <Travellers layout={layout} />}
+        <Moves moves={moves} layout={layout} />
         <Nodes layout={layout} more={Boolean(data?.next)} />
         {data?.workers.length === 0 && (
           <div class="no-workers">
-            <WorkerHint queue={queue} manager={managers.find(({ up }) => up)?.address} />
+            <WorkerHint {...hint} manager={managers.find(({ up }) => up)?.address} />
           </div>
         )}
       </div>
-      <Caption />
+      <Caption move={moves.at(-1)} />
     </section>
   );
 }

@@ -23,7 +23,9 @@ function Remark({ news }: { news: Exclude<News, { kind: "task" }> }) {
     );
   return (
     <>
-      {labels[news.kind]} {news.kind !== "center" && <Foreign text={news[news.kind]} />} {events[news.change]}
+      {labels[news.kind]}{" "}
+      {news.kind !== "center" && <Foreign text={news.kind === "manager" ? news.manager : news.worker} />}{" "}
+      {events[news.change]}
     </>
   );
 }

@@ -1,8 +1,8 @@
 // Problems that block work, most severe first, each with a link.
-import type { DeadGroup, Manager, Queue, State } from "../api/types";
+import type { DeadGroup, Manager, Queue, State, Worker } from "../api/types";
 import { term } from "../filter";
 import { center, useDeadGroups } from "../live/cluster";
-import { Mark } from "../parts/state";
+import { Mark, NODE_LOOKS } from "../parts/state";
 import { Placeholder } from "../parts/table";
 import { Foreign, Trouble } from "../parts/text";
 import { awayFor } from "../picture/picture";
@@ -24,7 +24,12 @@ const need = (look: State, text: string, address: string, quote?: string): Need 
 const isUnserved = (queue: Queue) =>
   !queue.paused && queue.waitingWorkers + queue.claimed === 0 && queue.oldestReadyAge > UNSERVED_SECONDS;
 
-function needsByKind(queues: Queue[], managers: Manager[], groups: DeadGroup[]): Need[][] {
+const isPassedOver = (queue: Queue, workers: Worker[]) =>
+  !queue.paused &&
+  queue.oldestReadyAge > UNSERVED_SECONDS &&
+  workers.some(({ agent, state, queues }) => agent && state === "idle" && queues.includes(queue.name));
+
+function needsByKind(queues: Queue[], managers: Manager[], workers: Worker[], groups: DeadGroup[]): Need[][] {
   const { needs, dead } = words();
   const violations = center.value.data?.auditViolations;
   const tasksThatAre = (state: "held" | "quarantined") =>
@@ -33,6 +38,10 @@ function needsByKind(queues: Queue[], managers: Manager[], groups: DeadGroup[]):
       .map((queue) =>
         need(state, needs[state](queue.name, queue[state]), toTasks(term("queue", queue.name), term("state", state))),
       );
+  const agentsThatAre = (state: "offline" | "overloaded") =>
+    workers
+      .filter((worker) => worker.state === state)
+      .map(({ name }) => need(NODE_LOOKS[state], needs[state](name), toView("workers", { state })));
   return [
     violations ? [need("dead", needs.violations(violations), toView("cluster"))] : [],
     managers
@@ -43,18 +52,33 @@ function needsByKind(queues: Queue[], managers: Manager[], groups: DeadGroup[]):
       need("dead", needs.dead(queue, count), toView("dead"), reason || dead.noReason),
     ),
     tasksThatAre("held"),
+    agentsThatAre("offline"),
+    agentsThatAre("overloaded"),
     queues
       .filter(({ paused }) => paused)
       .map(({ name, ready }) => need("held", needs.paused(name, ready), toQueue(name))),
     queues.filter(isUnserved).map(({ name, ready }) => need("ready", needs.unserved(name, ready), toQueue(name))),
+    queues
+      .filter((queue) => isPassedOver(queue, workers))
+      .map(({ name, ready }) =>
+        need("ready", needs.passedOver(name, ready), toTasks(term("queue", name), "state:ready")),
+      ),
   ];
 }
 
-export function Needs({ queues, managers }: { queues?: Queue[]; managers?: Manager[] }) {
+export function Needs({
+  queues,
+  managers,
+  workers = [],
+}: {
+  queues?: Queue[];
+  managers?: Manager[];
+  workers?: Worker[];
+}) {
   const { needs } = words();
   const dead = useDeadGroups();
   if (!queues || !managers || !(dead.data || dead.error)) return <Placeholder />;
-  const kinds = needsByKind(queues, managers, dead.data?.reasons ?? []);
+  const kinds = needsByKind(queues, managers, workers, dead.data?.reasons ?? []);
   const shown = kinds.flatMap((kind) => kind.slice(0, SHOWN_OF_A_KIND));
   const more = kinds.flat().length - shown.length;
   const known = !dead.error && !center.value.error;

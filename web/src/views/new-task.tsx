@@ -1,51 +1,18 @@
 // The form for a new task, beside the picture in which that task then travels.
 import { signal } from "@preact/signals";
-import { useMemo, useState } from "preact/hooks";
+import { useLayoutEffect, useMemo, useState } from "preact/hooks";
 import { notice } from "../actions";
 import { api } from "../api/rest";
-import { useManagers } from "../live/cluster";
+import { useManagers, useWorkers } from "../live/cluster";
 import { newsOf, usePoll } from "../live/poll";
 import { CurlLine } from "../parts/hints";
 import { StateLabel } from "../parts/state";
 import { explanationText, Section, TaskLink } from "../parts/text";
 import { Picture } from "../picture/picture";
 import { errorText, words } from "../words";
+import { COMPUTE, type Draft, type FieldName, HELLO, needsAgent, PRESETS } from "./presets";
 
 const MADE_SHOWN = 5;
-
-// By their names in POST /tasks. All are sent as typed, so that no digit of a payload is lost to JavaScript's numbers.
-type FieldName =
-  | "queue"
-  | "taskName"
-  | "taskType"
-  | "payload"
-  | "priority"
-  | "delay"
-  | "retryCount"
-  | "executionTimeout"
-  | "ttl"
-  | "orderKey";
-type Draft = Partial<Record<FieldName, string>>;
-
-const json = (value: object) => JSON.stringify(value, null, 2);
-const HELLO: Draft = { taskName: "hello", payload: json({ hello: "world" }) };
-const PRESETS = [
-  ["hello", HELLO],
-  [
-    "mail",
-    {
-      taskName: "welcome mail",
-      taskType: "mail",
-      retryCount: "3",
-      payload: json({ to: "ada@example.org", subject: "Welcome" }),
-    },
-  ],
-  ["later", { taskName: "reminder", delay: "10s", payload: json({ remind: "tea" }) }],
-  [
-    "urgent",
-    { taskName: "alarm", priority: "10", executionTimeout: "30s", ttl: "5m", payload: json({ call: "on-duty" }) },
-  ],
-] as const;
 
 // These outlive the view, so the draft survives navigation.
 const draft = signal(HELLO);
@@ -53,6 +20,11 @@ const made = signal<string[]>([]);
 
 function edit(change: Draft): void {
   draft.value = { ...draft.value, ...change };
+}
+
+function bodyOf({ payload = "", labels, isText: _, ...options }: Draft): object {
+  const fields = Object.entries({ ...options, labels: labels?.match(/[^\s,，]+/g) });
+  return { ...Object.fromEntries(fields.filter(([, value]) => value)), payload };
 }
 
 function jsonFault(text: string): string | undefined {
@@ -99,12 +71,12 @@ function Presets() {
 
 function Form() {
   const { form, labels, acting } = words();
-  const [isJson, setIsJson] = useState(true);
   const [sending, setSending] = useState(false);
   const [error, setError] = useState<unknown>();
-  const { payload = "", ...options } = draft.value;
+  const { payload = "", isText } = draft.value;
+  const isJson = !isText;
   const fault = isJson ? jsonFault(payload) : undefined;
-  const body = { ...Object.fromEntries(Object.entries(options).filter(([, value]) => value)), payload };
+  const body = bodyOf(draft.value);
   // The id stays until the draft changes or is accepted, so a retry creates no duplicate.
   const requestId = useMemo(
     () => `page-${crypto.getRandomValues(new Uint32Array(4)).join("-")}`,
@@ -147,7 +119,7 @@ function Form() {
       </label>
       <div class="json-check">
         <label>
-          <input type="checkbox" checked={isJson} onChange={() => setIsJson(!isJson)} />
+          <input type="checkbox" checked={isJson} onChange={() => edit({ isText: isJson })} />
           {form.isJson}
         </label>
         <p id="json-check" class={fault ? "trouble" : "muted"}>
@@ -162,6 +134,7 @@ function Form() {
         <Field name="ttl" label={form.ttl} />
         <Field name="orderKey" label={labels.orderKey} />
       </div>
+      <Field name="labels" label={form.labels} example="gpu, zone=eu" />
       <button type="submit" class="primary" disabled={Boolean(fault)}>
         {sending ? acting.working : form.create}
       </button>
@@ -192,6 +165,12 @@ function MadeTask({ id }: { id: string }) {
 export function NewTaskView() {
   const { form, views } = words();
   const managers = useManagers();
+  const workers = useWorkers();
+  // Agents would not take a task without a type, so an untouched form offers them a calculation.
+  const hasAgents = workers.data?.workers.some(({ agent }) => agent);
+  useLayoutEffect(() => {
+    if (hasAgents && draft.value === HELLO) draft.value = COMPUTE;
+  }, [hasAgents]);
   return (
     <>
       <div class="title">
@@ -200,7 +179,12 @@ export function NewTaskView() {
       <div class="columns narrow-first">
         <Form />
         <div class="stack">
-          <Picture managers={managers.data} workerPlaces={4} queue={draft.value.queue} />
+          <Picture
+            managers={managers.data}
+            workers={workers.data}
+            workerPlaces={4}
+            hint={{ queue: draft.value.queue, agent: needsAgent(draft.value) }}
+          />
           <Section title={form.made}>
             <ul class="sentences made">
               {made.value.map((id) => (

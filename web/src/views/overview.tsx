@@ -2,7 +2,7 @@
 import type { ComponentChildren } from "preact";
 import { api, LIMIT_MAX } from "../api/rest";
 import type { Center, Queue } from "../api/types";
-import { center, centerSamples, useManagers } from "../live/cluster";
+import { center, centerSamples, useManagers, useWorkers } from "../live/cluster";
 import { anyNews, usePoll } from "../live/poll";
 import { rate, rates, sum } from "../live/samples";
 import { Chart } from "../parts/chart";
@@ -63,14 +63,15 @@ export function Overview() {
   const { needs, overview, views } = words();
   const { data, error } = usePoll(() => api.queues({ limit: LIMIT_MAX }), { every: 5, after: anyNews, soonest: 3 });
   const managers = useManagers();
+  const workers = useWorkers().data;
   return (
     <>
       <h1 class="spoken">{views.overview}</h1>
       <Trouble error={error ?? managers.error} />
       <Figures queues={data?.queues} />
-      <Picture managers={managers.data} workerPlaces={6} />
+      <Picture managers={managers.data} workers={workers} workerPlaces={6} />
       <Section title={needs.title}>
-        <Needs queues={data?.queues} managers={managers.data} />
+        <Needs queues={data?.queues} managers={managers.data} workers={workers?.workers} />
         {data?.next && <p class="muted">{overview.firstQueues(data.queues.length)}</p>}
       </Section>
     </>

@@ -1,7 +1,7 @@
 // Queues with their counts, rates and oldest age: all of them, or one with its settings.
-import { purge, setPaused } from "../actions";
+import { purge, setPaused, setStrategy } from "../actions";
 import { api } from "../api/rest";
-import type { Queue } from "../api/types";
+import { type Queue, STRATEGIES } from "../api/types";
 import { term } from "../filter";
 import { usePoll } from "../live/poll";
 import { rate, rates, type Sample, sum, useSamples } from "../live/samples";
@@ -133,11 +133,33 @@ export function QueuesView({ prefix, cursor }: { prefix?: string; cursor?: strin
   );
 }
 
+function StrategyChoice({ queue, current }: { queue: string; current: string }) {
+  const { queues } = words();
+  return (
+    <Section title={queues.strategy}>
+      <div class="chips">
+        {[...new Set([...STRATEGIES, current])].map((strategy) => (
+          <button
+            key={strategy}
+            type="button"
+            class={strategy === current ? "primary" : undefined}
+            aria-pressed={strategy === current}
+            onClick={() => setStrategy(queue, strategy, current)}
+          >
+            {strategy}
+          </button>
+        ))}
+      </div>
+      <p class="muted">{queues.strategies[current]}</p>
+    </Section>
+  );
+}
+
 export function QueueView({ name }: { name: string }) {
   const { actions, labels, queues, views } = words();
   const answer = usePoll(async () => ({ queues: [await api.queue(name)] }), { every: 2 });
   const samples = useSamples(answer);
-  const settings = Object.entries(answer.data?.queues[0]?.settings ?? {});
+  const { strategy, ...settings } = answer.data?.queues[0]?.settings ?? {};
   return (
     <>
       <div class="title">
@@ -158,9 +180,10 @@ export function QueueView({ name }: { name: string }) {
       </div>
       <Trouble error={answer.error} />
       <RatesAndCounts samples={samples} />
+      {typeof strategy === "string" && <StrategyChoice queue={name} current={strategy} />}
       <Section title={queues.settings}>
         <div class="settings">
-          <Facts facts={settings.map(([setting, value]) => [setting, String(value ?? "")])} />
+          <Facts facts={Object.entries(settings).map(([setting, value]) => [setting, String(value ?? "")])} />
         </div>
       </Section>
     </>

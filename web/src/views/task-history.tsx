@@ -39,12 +39,29 @@ function attemptColumns(): Column<Attempt>[] {
   ];
 }
 
-function WayStep({ step }: { step: Step }) {
+/** Of several saves in a row only the last is shown, with their number. */
+function folded(steps: Step[]): { step: Step; times: number }[] {
+  const rows: { step: Step; times: number }[] = [];
+  for (const step of steps) {
+    const before = step.cause === "saved" && rows.at(-1)?.step.cause === "saved" ? rows.pop() : undefined;
+    rows.push({ step, times: (before?.times ?? 0) + 1 });
+  }
+  return rows;
+}
+
+function WayStep({ step, times }: { step: Step; times: number }) {
   return (
     <li>
       <span>{step.to && step.to !== step.from && <StateLabel state={step.to} />}</span>
       <div>
         {causeText(step.cause)}
+        {step.cause === "granted" && step.worker && (
+          <>
+            : <Foreign text={step.worker} />
+          </>
+        )}
+        {step.fromCheckpoint && ` (${words().task.fromCheckpoint})`}
+        {times > 1 && ` (${number(times)} ×)`}
         {step.uncertain && ` (${words().task.uncertain})`}
         {step.reason && (
           <p class="muted">
@@ -71,8 +88,8 @@ export function History({ task: { taskId, status, state, attempts: count } }: { 
         <Trouble error={error} />
         {data ? (
           <ol class="way">
-            {data.events.map((step) => (
-              <WayStep step={step} />
+            {folded(data.events).map((row) => (
+              <WayStep {...row} />
             ))}
           </ol>
         ) : (

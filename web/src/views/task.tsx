@@ -1,15 +1,17 @@
 // A task's page: its state, explanation, history, content and actions.
 import { actionsFor, actOnChosen, retry } from "../actions";
-import { api, findTasks } from "../api/rest";
-import type { State, Task } from "../api/types";
+import { openMigration } from "../agents/migration";
+import { api, findTasks, LIMIT_MAX } from "../api/rest";
+import type { Explanation, State, Task } from "../api/types";
 import { term } from "../filter";
 import { newsOf, usePoll } from "../live/poll";
-import { StateLabel } from "../parts/state";
+import { TaskLog } from "../logs/task-log";
+import { TaskLabel } from "../parts/state";
 import { Placeholder, Table } from "../parts/table";
 import { Age, explanationText, Facts, QueueLink, Section, TaskLink, Trouble } from "../parts/text";
 import { toTasks } from "../route";
 import { words } from "../words";
-import { duration } from "../words/format";
+import { duration, size } from "../words/format";
 import { Content } from "./task-content";
 import { History } from "./task-history";
 import { taskColumns } from "./tasks";
@@ -38,6 +40,7 @@ function TaskFacts({ task, waitsFor }: { task: Task; waitsFor?: string }) {
         [labels.name, task.taskName],
         [labels.queue, task.queue && <QueueLink name={task.queue} />],
         [labels.type, task.taskType],
+        [labels.labels, task.labels?.join(", ")],
         [labels.status, <code>{task.status}</code>],
         [
           names.progress,
@@ -54,6 +57,8 @@ function TaskFacts({ task, waitsFor }: { task: Task; waitsFor?: string }) {
         [labels.priority, task.priority],
         [labels.manager, task.manager],
         [labels.worker, task.worker],
+        [names.migratingTo, task.migratingTo],
+        [names.checkpoint, task.checkpointBytes && size(task.checkpointBytes)],
         [names.leaseLeft, span(task.leaseLeft)],
         [names.readyIn, span(task.readyIn)],
         [names.expiresIn, span(task.expiresIn)],
@@ -83,10 +88,23 @@ function Children({ task: { taskId, state, childrenOpen, childrenFailed } }: { t
   );
 }
 
-function Buttons({ task: { taskId, state } }: { task: Task }) {
-  const { actions, task } = words();
+/** Only agents can hand a task over. If there are too many workers to tell, the server decides. */
+function MigrateButton({ task, holder }: { task: Task; holder: string }) {
+  const { data } = usePoll(() => api.workers({ limit: LIMIT_MAX }), { every: Infinity }, holder);
+  if (!data?.next && !data?.workers.some(({ agent, name }) => agent && name === holder)) return null;
+  return (
+    <button type="button" onClick={() => openMigration(holder, [task])}>
+      {words().migration.open}
+    </button>
+  );
+}
+
+function Buttons({ task }: { task: Task }) {
+  const { taskId, state, worker } = task;
+  const { actions, task: names } = words();
   return (
     <div class="buttons">
+      {state === "claimed" && worker && <MigrateButton task={task} holder={worker} />}
       {actionsFor([state]).map((action) => (
         <button key={action} type="button" onClick={() => actOnChosen(action, [taskId])}>
           {actions[action].label}
@@ -94,11 +112,17 @@ function Buttons({ task: { taskId, state } }: { task: Task }) {
       ))}
       {MAY_RETRY.includes(state) && (
         <button type="button" onClick={() => retry(taskId)}>
-          {task.retry}
+          {names.retry}
         </button>
       )}
     </div>
   );
+}
+
+function situation({ status }: Task, explanation: Explanation): string {
+  const { task } = words();
+  if (status === "MIGRATING") return task.migrating;
+  return `${status === "RECOVERING" ? `${task.recovering} ` : ""}${explanationText(explanation)}`;
 }
 
 export function TaskView({ id }: { id: string }) {
@@ -108,17 +132,17 @@ export function TaskView({ id }: { id: string }) {
     <>
       <div class="title">
         <h1>
-          {words().labels.task} <code>{id}</code>{" "}
-          <span aria-live="polite">{task && <StateLabel state={task.state} />}</span>
+          {words().labels.task} <code>{id}</code> <span aria-live="polite">{task && <TaskLabel task={task} />}</span>
         </h1>
         {task && <Buttons task={task} />}
       </div>
       <Trouble error={error} />
       {task && explanation ? (
         <>
-          <p class="explanation">{explanationText(explanation)}</p>
+          <p class="explanation">{situation(task, explanation)}</p>
           <div class="columns">
             <div class="stack">
+              {Boolean(task.attempts) && <TaskLog task={task} />}
               <History task={task} />
             </div>
             <div class="stack">

@@ -7,7 +7,7 @@ import { type Filter, parseFilter, withTerm } from "../filter";
 import { anyNews, usePoll } from "../live/poll";
 import { type Row, useSteadyRows } from "../live/steady-rows";
 import { CurlLine, FilterHelp } from "../parts/hints";
-import { StateLabel } from "../parts/state";
+import { StateLabel, TaskLabel } from "../parts/state";
 import { type Column, Pages, Table } from "../parts/table";
 import { Age, Foreign, QueueLink, TaskLink, Trouble } from "../parts/text";
 import { toTasks, toView } from "../route";
@@ -25,7 +25,7 @@ export function taskColumns(): Column<Task>[] {
   const { labels } = words();
   return [
     { head: labels.task, look: "w-id", cell: (task) => <TaskLink id={task.taskId} /> },
-    { head: labels.state, look: "w-m", cell: (task) => <StateLabel state={task.state} /> },
+    { head: labels.state, look: "w-m", cell: (task) => <TaskLabel task={task} /> },
     { head: labels.name, look: "wide", cell: (task) => <Foreign text={task.taskName} /> },
     { head: labels.queue, look: "w-m wide", cell: (task) => <QueueLink name={task.queue} /> },
     { head: labels.type, look: "w-s widest", cell: (task) => <Foreign text={task.taskType} /> },

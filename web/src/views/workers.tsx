@@ -1,10 +1,12 @@
-// Workers, with what they hold and for how long.
-import type { Worker } from "../api/types";
-import { useManagers, useWorkers } from "../live/cluster";
+// Workers: the agents as a grid, and the others as a table of what they hold.
+import { AgentCounts, AgentGrid } from "../agents/grid";
+import { isAgent, type Worker } from "../api/types";
+import { byName, useManagers, useWorkers } from "../live/cluster";
 import { WorkerHint } from "../parts/hints";
 import { NodeLabel } from "../parts/state";
 import { type Column, Pages, Table } from "../parts/table";
-import { Foreign, TaskLink, Trouble } from "../parts/text";
+import { Foreign, Section, TaskLink, Trouble } from "../parts/text";
+import { Picture } from "../picture/picture";
 import { words } from "../words";
 import { duration } from "../words/format";
 
@@ -55,27 +57,44 @@ function workerColumns(): Column<Worker>[] {
   ];
 }
 
-function NoWorkers() {
-  const { data } = useManagers();
-  return <WorkerHint manager={data?.find(({ up }) => up)?.address} />;
-}
-
-export function WorkersView({ cursor }: { cursor?: string }) {
-  const { views } = words();
+export function WorkersView({ state, cursor }: { state?: string; cursor?: string }) {
+  const { views, workers } = words();
   const { data, error } = useWorkers(cursor);
+  const managers = useManagers().data;
+  const address = managers?.find(({ up }) => up)?.address;
+  const all = data?.workers.toSorted(byName);
+  const agents = all?.filter(isAgent) ?? [];
+  const others = all?.filter((worker) => !worker.agent);
+  const table = (
+    <Table
+      label={views.workers}
+      columns={workerColumns()}
+      rows={others}
+      rowKey={(worker) => worker.workerId}
+      empty={
+        <>
+          <WorkerHint manager={address} />
+          <WorkerHint agent manager={address} />
+        </>
+      }
+    />
+  );
   return (
     <>
       <div class="title">
         <h1>{views.workers}</h1>
+        {agents.length > 0 && <AgentCounts agents={agents} chosen={state} cursor={cursor} />}
       </div>
       <Trouble error={error} />
-      <Table
-        label={views.workers}
-        columns={workerColumns()}
-        rows={data?.workers.toSorted((a, b) => a.name.localeCompare(b.name))}
-        rowKey={(worker) => worker.workerId}
-        empty={<NoWorkers />}
-      />
+      {agents.length === 0 ? (
+        table
+      ) : (
+        <>
+          <AgentGrid agents={agents.filter((agent) => !state || agent.state === state)} />
+          <Picture managers={managers} workers={data} workerPlaces={6} />
+          {Boolean(others?.length) && <Section title={workers.others}>{table}</Section>}
+        </>
+      )}
       <Pages next={data?.next} />
     </>
   );
