@@ -2,7 +2,8 @@
 """The real processes behind cluster.ts: a center, three managers and consumers, until standard input ends.
 
 Prints the HTTP address of m1. Then takes one order a line, as a JSON list, and answers each with a line:
-["kill", NAME], ["start", NAME] of a daemon, ["baton", NAME, MANAGER, ARGUMENT...] in the background.
+["kill", NAME], ["start", NAME] of a daemon, ["baton", NAME, MANAGER, ARGUMENT...] in the background,
+["agent", NAME, MANAGER, FLAG...] likewise.
 """
 import json
 import os
@@ -14,6 +15,12 @@ from trio import Trio, await_condition
 
 def serve(trio: Trio, programs: dict[str, subprocess.Popen]) -> None:
     daemons = {daemon.name: daemon for daemon in trio.daemons()}
+
+    def launch(name: str, manager: str, *arguments: str) -> None:
+        programs[name] = subprocess.Popen(
+            trio.command(*arguments, managers=daemons[manager].address), stdin=subprocess.DEVNULL,
+            stdout=subprocess.DEVNULL, env={**os.environ, "TMPDIR": str(trio.folder)})
+
     await_condition(lambda: len(trio.rows("manager", "ls", code=None)) == 3, 60, "all managers have registered")
     print(f"http://{daemons['m1'].http}", flush=True)
     for line in sys.stdin:
@@ -23,9 +30,10 @@ def serve(trio: Trio, programs: dict[str, subprocess.Popen]) -> None:
             case ["start", name]:
                 daemons[name].start()
             case ["baton", name, manager, *arguments]:
-                programs[name] = subprocess.Popen(
-                    trio.command(*arguments, managers=daemons[manager].address), stdin=subprocess.DEVNULL,
-                    stdout=subprocess.DEVNULL, env={**os.environ, "TMPDIR": str(trio.folder)})
+                launch(name, manager, *arguments)
+            case ["agent", name, manager, *flags]:
+                launch(name, manager, "agent", "--name", name, "--work-dir", str(trio.folder / name),
+                       "--log-level", "error", *flags)
             case order:
                 raise ValueError(f"no such order: {order}")
         print("done", flush=True)
