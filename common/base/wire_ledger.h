@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "common/base/ledger_values.h"
+#include "common/base/wire_agent.h"
 #include "common/base/wire_operation.h"
 #include "common/base/wire_uuid.h"
 
@@ -49,8 +50,11 @@ void set_status(const Status& status, Message* out) {
 
 template <class Message>
 AttachSession attach_from_wire(const Message& wire) {
-  return {SessionId(from_wire(wire.session())), ConnEpoch(wire.conn_epoch()),
-          ids_from_wire<Token>(wire.held()), wire.consumer(), wire.bearer()};
+  AttachSession attach{SessionId(from_wire(wire.session())), ConnEpoch(wire.conn_epoch()),
+                       ids_from_wire<Token>(wire.held()), wire.consumer(), wire.bearer()};
+  if (wire.has_agent()) attach.agent = agent_profile_from_wire(wire.agent());
+  if constexpr (requires { wire.agent_leaves(); }) attach.agent_leaves = wire.agent_leaves();
+  return attach;
 }
 
 template <class Message>
@@ -60,6 +64,8 @@ void to_wire(const AttachSession& attach, Message* out) {
   ids_to_wire(attach.held, out->mutable_held());
   out->set_consumer(attach.consumer);
   out->set_bearer(attach.bearer);
+  if (attach.agent) to_wire(*attach.agent, out->mutable_agent());
+  if constexpr (requires { out->agent_leaves(); }) out->set_agent_leaves(attach.agent_leaves);
 }
 
 // A client's v1::Demand has no session, because its connection implies one.
@@ -131,13 +137,17 @@ void to_wire(const SessionOperations& batch, Message* out) {
 
 template <class Message>
 SessionHeartbeat heartbeat_from_wire(const Message& wire) {
-  return {SessionId(from_wire(wire.session())), ids_from_wire<Token>(wire.token())};
+  SessionHeartbeat heartbeat{SessionId(from_wire(wire.session())),
+                             ids_from_wire<Token>(wire.token())};
+  if (wire.has_load()) heartbeat.load = agent_load_from_wire(wire.load());
+  return heartbeat;
 }
 
 template <class Message>
 void to_wire(const SessionHeartbeat& heartbeat, Message* out) {
   to_wire(heartbeat.session, out->mutable_session());
   ids_to_wire(heartbeat.tokens, out->mutable_token());
+  if (heartbeat.load) to_wire(*heartbeat.load, out->mutable_load());
 }
 
 template <class Message>
@@ -155,7 +165,7 @@ void to_wire(const GiveBack& give_back, Message* out) {
 template <class Message>
 ActOn act_from_wire(const Message& wire) {
   return {enum_from_wire<TaskAction>(wire.action()), ids_from_wire<TaskId>(wire.task()),
-          wire.reason()};
+          wire.reason(), wire.target(), Token(wire.token())};
 }
 
 template <class Message>
@@ -163,6 +173,8 @@ void to_wire(const ActOn& act, Message* out) {
   out->set_action(static_cast<decltype(out->action())>(act.action));
   ids_to_wire(act.tasks, out->mutable_task());
   out->set_reason(act.reason);
+  out->set_target(act.target);
+  out->set_token(act.token.value());
 }
 
 // Selects and returns the member of a v1::Command that holds this kind of command.
@@ -204,13 +216,16 @@ void to_wire(const OperationsOutcome& batch, Message* out) {
 
 template <class Message>
 HeartbeatOutcome heartbeat_outcome_from_wire(const Message& wire) {
-  return {status_from_wire(wire), ids_from_wire<Token>(wire.lost())};
+  HeartbeatOutcome outcome{status_from_wire(wire), ids_from_wire<Token>(wire.lost())};
+  if (wire.has_orders()) outcome.orders = agent_orders_from_wire(wire.orders());
+  return outcome;
 }
 
 template <class Message>
 void to_wire(const HeartbeatOutcome& outcome, Message* out) {
   set_status(outcome.status, out);
   ids_to_wire(outcome.lost, out->mutable_lost());
+  if (outcome.orders) to_wire(*outcome.orders, out->mutable_orders());
 }
 
 // ---- notifications ------------------------------------------------------------------------------

@@ -6,6 +6,7 @@
 #include <string>
 
 #include "common/base/list_values.h"
+#include "common/base/wire_agent.h"
 #include "common/base/wire_options.h"
 #include "common/base/wire_uuid.h"
 
@@ -84,6 +85,11 @@ client::TaskInfo task_info_from_wire(const Message& wire) {
   info.type = wire.type();
   info.name = wire.name();
   info.started = wire.started();
+  info.labels.assign(wire.label().begin(), wire.label().end());
+  info.migrating = wire.migrating();
+  info.migrating_to = wire.migrating_to();
+  info.recovering = wire.recovering();
+  info.log_bytes = wire.log_bytes();
   return info;
 }
 
@@ -124,6 +130,11 @@ void to_wire(const client::TaskInfo& info, Message* out) {
   out->set_type(info.type);
   out->set_name(info.name);
   out->set_started(info.started);
+  for (const std::string& label : info.labels) out->add_label(label);
+  out->set_migrating(info.migrating);
+  out->set_migrating_to(info.migrating_to);
+  out->set_recovering(info.recovering);
+  out->set_log_bytes(info.log_bytes);
 }
 
 template <class Message>
@@ -181,10 +192,12 @@ client::ConsumerInfo consumer_info_from_wire(const Message& wire) {
   info.queues.assign(wire.queue().begin(), wire.queue().end());
   info.claims = wire.claims();
   for (const auto& held : wire.held()) {
-    info.held.push_back(
-        {TaskId(held.task()), held.queue(), Millis(held.held_ms()), Millis(held.lease_left_ms())});
+    info.held.push_back({TaskId(held.task()), held.queue(), Millis(held.held_ms()),
+                         Millis(held.lease_left_ms()), held.name(), held.type(), held.priority(),
+                         held.percent(), held.progress(), held.migrating(), held.migrating_to()});
   }
   info.silent = Millis(wire.silent_ms());
+  if (wire.has_agent()) info.agent = agent_info_from_wire(wire.agent());
   return info;
 }
 
@@ -203,8 +216,16 @@ void to_wire(const client::ConsumerInfo& info, Message* out) {
     item->set_queue(held.queue);
     item->set_held_ms(held.held.count());
     item->set_lease_left_ms(held.lease_left.count());
+    item->set_name(held.name);
+    item->set_type(held.type);
+    item->set_priority(held.priority);
+    item->set_percent(held.percent);
+    item->set_progress(held.progress);
+    item->set_migrating(held.migrating);
+    item->set_migrating_to(held.migrating_to);
   }
   out->set_silent_ms(info.silent.count());
+  if (info.agent) to_wire(*info.agent, out->mutable_agent());
 }
 
 }  // namespace baton
