@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "center/core/family.h"
+#include "center/core/migrations.h"
 #include "center/core/series.h"
 #include "center/core/task_claims.h"
 #include "center/core/task_moves.h"
@@ -34,7 +35,7 @@ Status act_cancel(Work& work, TaskId task, const TaskFacts& facts, const std::st
   if (facts.state == TaskState::kCancelled) return {};
   const bool may =
       facts.waits() || facts.state == TaskState::kHeld || facts.state == TaskState::kClaimed;
-  if (!may) return conflict(facts, "not one that could still be cancelled");
+  if (!may) return conflict(facts, "so it cannot be cancelled");
   if (facts.state == TaskState::kClaimed) {
     cancel_claim(work, facts.row, reason);
   } else {
@@ -71,7 +72,7 @@ Status act_redrive(Work& work, TaskId task, const TaskFacts& facts) {
     return {ErrorCode::kDataLoss, "its payload is gone"};
   const OptionsRow* options = options_of(work.tables, facts);
   if (options != nullptr && options->unborn)
-    return {ErrorCode::kConflict, "it comes with the completion of its parent, which is at work"};
+    return {ErrorCode::kConflict, "it waits for the ack of its parent, which is still running"};
   const Family* family = work.tables.families.families.find(task);
   if (is_acked(work.tables, facts) && family != nullptr && family->failed > 0 &&
       policy_of_parent(work.tables, task, facts) == FailurePolicy::kFail) {
@@ -117,7 +118,7 @@ Status act_kill(Work& work, TaskId task, const TaskFacts& facts, const std::stri
   if (facts.state == TaskState::kDead) return {};
   const bool may =
       facts.state == TaskState::kHeld || (facts.waits() && facts.state != TaskState::kPending);
-  if (!may) return conflict(facts, "not one that waits");
+  if (!may) return conflict(facts, "and only a waiting task can be killed");
   kill(work, task, Cause::kKilled, reason.empty() ? "killed by an operator" : reason);
   return {};
 }
@@ -136,6 +137,9 @@ Status act(Work& work, TaskId task, const TaskFacts& facts, const ActOn& command
       return act_complete(work, task, facts, command.reason);
     case TaskAction::kKill:
       return act_kill(work, task, facts, command.reason);
+    case TaskAction::kMigrate:
+    case TaskAction::kMigrateNow:
+      return act_migrate(work, facts, command);
   }
   return {ErrorCode::kInvalidArgument, "no such action"};
 }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "center/core/agents.h"
 #include "center/core/grant_matching.h"
 #include "center/core/leases.h"
 #include "center/core/presence.h"
@@ -44,6 +45,8 @@ std::uint32_t find_or_add(Work& work, const AttachSession& command) {
   Session session;
   session.id = command.session;
   session.bearer = command.bearer;
+  session.of_agent = command.agent.has_value();
+  if (session.of_agent) session.window = 0;  // until it has its name
   session.serial = ++tables.counters.sessions;
   slot = tables.sessions.add(std::move(session));
   tables.sessions.idle().set(slot, work.now_ms() + kSessionIdleMax.count(),
@@ -146,7 +149,9 @@ void remove_line(Tables& tables, std::uint32_t session, std::uint32_t line) {
 
 AttachOutcome apply_attach(Work& work, Sender sender, const AttachSession& command) {
   Tables& tables = work.tables;
-  if (Status status = check_attach(tables, sender, command); !status.ok()) {
+  Status status = check_attach(tables, sender, command);
+  if (status.ok()) status = check_agent(tables, command);
+  if (!status.ok()) {
     const std::uint32_t known = tables.sessions.find(command.session);
     return {status, known == kNoSlot ? ConnEpoch() : tables.sessions[known].conn_epoch, {}};
   }
@@ -160,7 +165,8 @@ AttachOutcome apply_attach(Work& work, Sender sender, const AttachSession& comma
     if (session.manager != sender.manager) set_connected(work, slot, false);
     move_to_manager(tables, session, sender.manager);
     session.conn_epoch = command.conn_epoch;
-    session.consumer = command.consumer.substr(0, kConsumerNameBytesMax);
+    if (!session.of_agent || command.agent)
+      session.consumer = command.consumer.substr(0, kConsumerNameBytesMax);
     session.credit = 0;
     session.grants = 0;
     session.last_line = LineId();
@@ -168,6 +174,7 @@ AttachOutcome apply_attach(Work& work, Sender sender, const AttachSession& comma
     session.served_count = 0;
     set_connected(work, slot, true);
   }
+  if (session.of_agent) attach_agent(work, slot, command);
   return {{}, session.conn_epoch, kept_of(session, command.held)};
 }
 
@@ -221,6 +228,10 @@ HeartbeatOutcome apply_heartbeat(Work& work, const SessionHeartbeat& command) {
   const std::uint32_t slot = tables.sessions.find(command.session);
   if (slot == kNoSlot)
     return {{ErrorCode::kNotFound, "no such session: attach again"}, command.tokens};
+  const bool of_agent = tables.sessions[slot].of_agent;
+  if (of_agent && tables.sessions[slot].agent == kNoSlot)
+    return {{ErrorCode::kNotFound, "the session has lost its agent's name: attach again"},
+            command.tokens};
   if (command.tokens.size() > kBatchItemsMax)
     return {{ErrorCode::kTooLarge, "more than 1,024 tokens"}, {}};
   see_session(work, slot);
@@ -233,6 +244,7 @@ HeartbeatOutcome apply_heartbeat(Work& work, const SessionHeartbeat& command) {
       renew_claim(work, row);
     }
   }
+  if (of_agent) outcome.orders = hear_agent(work, slot, command.load);
   return outcome;
 }
 
@@ -249,9 +261,9 @@ bool drop_idle_session(Work& work) {
   const std::int64_t at = session.seen_ms + kSessionIdleMax.count();
   // Keep a session with claims until their leases end. Keep one that waits with credit, because its
   // consumer is connected and has nothing to send. Keep a connected bearer, because its operations
-  // on valid claims would otherwise be refused.
+  // on valid claims would otherwise be refused. Keep that of a listed agent.
   const bool in_use = !session.claims.empty() || (session.wants_more() && !session.lines.empty()) ||
-                      (session.bearer && is_reachable(tables, session));
+                      (session.bearer && is_reachable(tables, session)) || session.agent != kNoSlot;
   if (at <= work.now_ms() && !in_use) {
     end_lines(tables, slot);
     set_connected(work, slot, false);

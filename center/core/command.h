@@ -146,13 +146,19 @@ struct Borrow {
   std::uint64_t want_bytes = 0;
 };
 
+// Drains, overloads or recovers an agent by hand.
+struct SetAgent {
+  std::string name;
+  AgentAction action = AgentAction::kRecover;
+};
+
 struct Continue {};
 
 using Command =
     std::variant<Enroll, Register, Created, AttachSession, SessionDemand, SessionEndWait,
                  SessionClosed, SessionOperations, SessionHeartbeat, GiveBack, Report, ProducerDone,
                  ShardOffline, Seal, TermStart, Tick, Remove, Quarantine, Continue, SetQueue, ActOn,
-                 Purge, Borrow, RemoveQueue>;
+                 Purge, Borrow, RemoveQueue, SetAgent>;
 
 // The commands that one manager sent in one frame. The whole batch is denied if its incarnation is
 // stale, or if the manager was declared offline and has not registered again. Incarnation 0 is used
@@ -164,9 +170,10 @@ struct Batch {
 
 // An entry is always applied by the rules of the version that wrote it. Any change to the effect of
 // an entry needs a new number, which the code checks where behavior differs. 1 is release 0.1.0. 3
-// adds task types and names, bearer sessions and presence events.
-enum class Rules : std::uint8_t { k1 = 1, k2 = 2, k3 = 3 };
-inline constexpr Rules kRulesNewest = Rules::k3;
+// adds task types and names, bearer sessions and presence events. 4 adds agents, labels,
+// strategies, migrations and logs.
+enum class Rules : std::uint8_t { k1 = 1, k2 = 2, k3 = 3, k4 = 4 };
+inline constexpr Rules kRulesNewest = Rules::k4;
 
 // One entry of the log.
 struct Entry {

@@ -80,6 +80,30 @@ std::string_view to_string(Cause cause) {
       return "saved";
     case Cause::kStarted:
       return "started";
+    case Cause::kMigrationAsked:
+      return "migration_asked";
+    case Cause::kMigrated:
+      return "migrated";
+    case Cause::kMigrationForced:
+      return "migration_forced";
+    case Cause::kOutput:
+      return "output";
+  }
+  return "unknown";
+}
+
+std::string_view cause_of(const Presence& presence) {
+  switch (presence.news) {
+    case AgentNews::kUpOrDown:
+      return presence.up ? "up" : "down";
+    case AgentNews::kOverloaded:
+      return "overloaded";
+    case AgentNews::kDraining:
+      return "draining";
+    case AgentNews::kRecovered:
+      return "recovered";
+    case AgentNews::kHeartbeat:
+      return "heartbeat";
   }
   return "unknown";
 }

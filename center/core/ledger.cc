@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "center/core/agents.h"
 #include "center/core/apply_act.h"
 #include "center/core/apply_created.h"
 #include "center/core/apply_members.h"
@@ -85,6 +86,7 @@ class Dispatcher {
   Outcome operator()(const ActOn& command) { return apply_act(work_, command); }
   Outcome operator()(const Purge& command) { return apply_purge(work_, command); }
   Outcome operator()(const RemoveQueue& command) { return apply_remove_queue(work_, command); }
+  Outcome operator()(const SetAgent& command) { return apply_set_agent(work_, command); }
   Outcome operator()(const Borrow& command) {
     if (!sender_.is_manager()) return BorrowOutcome{not_a_manager(), 0, 0, {}};
     return apply_borrow(work_, sender_, command);

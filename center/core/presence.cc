@@ -10,6 +10,7 @@ void tell_if_changed(Work& work, std::uint32_t slot) {
   if (present == session.present) return;
   session.present = present;
   session.listed_until_ms = present ? 0 : work.now_ms() + kListedAfterGoing.count();
+  if (session.of_agent) return;  // agents.h reports it
   work.effects.presence.push_back({Presence::Who::kConsumer, present, session.id, session.consumer,
                                    tables.members.manager(session.manager).name});
 }

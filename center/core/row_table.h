@@ -10,6 +10,13 @@
 
 namespace baton::center {
 
+// How a task's last attempt ended.
+enum class LastEnd : std::uint8_t {
+  kOther = 0,
+  kMigrated = 1,
+  kAgentLost = 2,  // its agent's lease ran out, and no progress was reported since
+};
+
 struct TaskRow {
   TaskId task;  // unset in a free slot
   Token token;  // the token of the current or last claim
@@ -43,6 +50,7 @@ struct TaskRow {
   bool acked = false;          // an acked parent: it waits, or waited, for its children
   bool keeps_payload = false;  // the finished task can still be retried
   bool started = false;        // the holder has reported that the work began
+  LastEnd last_end = LastEnd::kOther;
 
   [[nodiscard]] bool in_use() const { return static_cast<bool>(task); }
   [[nodiscard]] ResultPlace result() const { return {result_shard, result_lsn, result_bytes}; }

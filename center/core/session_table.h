@@ -36,10 +36,14 @@ struct Session {
   bool consumes = false;   // false for a bearer session that never asked for tasks
   bool present = false;    // the value last reported in Effects::presence
   std::int64_t listed_until_ms = 0;  // lease time; set when the consumer leaves
+  // Maintained by agents.h.
+  std::uint32_t agent =
+      kNoSlot;            // slot in the AgentTable, unless another session has taken its name
+  bool of_agent = false;  // it has attached as an agent
+  // The claims it may hold. For an agent, the slots that are not kept free; 0 if it gets nothing.
+  std::uint32_t window = kSessionWindowMax;
 
-  [[nodiscard]] bool wants_more() const {
-    return grants < credit && claims.size() < kSessionWindowMax;
-  }
+  [[nodiscard]] bool wants_more() const { return grants < credit && claims.size() < window; }
 };
 
 class SessionTable {

@@ -33,6 +33,16 @@ void count_cut_off(Work& work, TaskRow& row) {
   if (work.since(Rules::k3)) ++work.tables.counters.outcomes.uncertain;
 }
 
+// Holds a task whose attempt was cut off, if its queue wants that. Returns true if it did.
+bool hold_if_wanted(Work& work, const TaskRow& row, Cause cause) {
+  const QueueSettings& settings = work.tables.queues[row.queue].settings;
+  // A task without a payload cannot run again, so there is nothing for a person to decide.
+  if (settings.on_uncertain != OnUncertain::kHold || is_gone(work.tables, row)) return false;
+  set_reason(work, row.task, "an attempt was cut off: nobody knows what it did");
+  transition(work, row.task, TaskState::kHeld, cause);
+  return true;
+}
+
 }  // namespace
 
 void start_claim(Work& work, std::uint32_t slot) {
@@ -80,15 +90,18 @@ void expire_claim(Work& work, std::uint32_t slot) {
   const bool total_over = total_is_over(tables, facts_of(tables, row.task));
   tell_lost(work, slot, total_over ? LostCause::kTimeout : LostCause::kLease);
   if (total_over) return kill(work, row.task, Cause::kTotalTimeout, kTotalTimeoutReason);
-  // A task without a payload cannot run again, so there is nothing for a person to decide.
-  if (settings.on_uncertain == OnUncertain::kHold && !is_gone(tables, row)) {
-    set_reason(work, row.task, "an attempt was cut off: nobody knows what it did");
-    return transition(work, row.task, TaskState::kHeld, Cause::kUncertain);
-  }
+  if (hold_if_wanted(work, row, Cause::kUncertain)) return;
   if (is_spent(tables, row, row.expiries, &OptionsRow::max_expiries, settings.max_expiries))
     return kill(work, row.task, Cause::kExpiriesSpent, "too many attempts were cut off");
   const bool timed_out = row.deadline_ms >= attempt_end_ms(tables, row) + kTickCap.count();
   requeue(work, slot, timed_out ? Cause::kAttemptTimeout : Cause::kExpired);
+}
+
+void take_claim_away(Work& work, std::uint32_t slot) {
+  tell_lost(work, slot, LostCause::kMigrated);
+  ++work.tables.counters.outcomes.uncertain;
+  if (!hold_if_wanted(work, work.tables.rows[slot], Cause::kMigrationForced))
+    requeue(work, slot, Cause::kMigrationForced);
 }
 
 void cancel_claim(Work& work, std::uint32_t slot, std::string_view reason) {

@@ -43,6 +43,12 @@ constexpr Rule kRules[] = {
     {Cause::kSuperseded, kNone, kNone},
     {Cause::kSaved, kClaimed, kClaimed},
     {Cause::kStarted, kClaimed, kClaimed},
+    {Cause::kOutput, kClaimed, kClaimed},
+
+    {Cause::kMigrationAsked, kClaimed, kClaimed},
+    {Cause::kMigrated, kClaimed, kReady},
+    {Cause::kMigrationForced, kClaimed, kReady},
+    {Cause::kMigrationForced, kClaimed, kHeld},
 
     {Cause::kCreated, kNone, kDelayed},
     {Cause::kCreated, kNone, kBlocked},
@@ -155,6 +161,8 @@ constexpr EndRule kEnds[] = {
     {Cause::kTimeToLive, Ended::kSeeTheEntry},
     {Cause::kTotalTimeout, Ended::kSeeTheEntry},
     {Cause::kKilled, Ended::kTold},
+    {Cause::kMigrated, Ended::kTold},
+    {Cause::kMigrationForced, Ended::kCutOff},
 };
 
 Ended ended_by(Cause cause) {
@@ -248,6 +256,8 @@ std::string_view act_reason(const Entry& entry, const Transition& transition) {
     case Cause::kDiscarded:
     case Cause::kResumed:
     case Cause::kCompleted:
+    case Cause::kMigrationAsked:
+    case Cause::kMigrationForced:
       break;
     default:
       return {};
@@ -278,7 +288,8 @@ bool takes_attempt_back(const Transition& transition, const Entry& entry) {
 
 // Prefers the last operation that ends the claim, because an extend may precede a nack.
 const Operation* find_operation(const Entry& entry, const Transition& transition) {
-  if (transition.cause == Cause::kStarted) return nullptr;
+  if (transition.cause == Cause::kStarted || transition.cause == Cause::kMigrationAsked)
+    return nullptr;
   const Operation* found = nullptr;
   find_command<SessionOperations>(entry, [&](const SessionOperations& command) {
     if (command.session != transition.session) return false;

@@ -79,10 +79,12 @@ void encode_view(const HistoryPage& page, v1::HistoryPage* wire) {
     item->set_token(transition.token.value());
     item->set_attempt(event.attempt);
     item->set_uncertain(event.uncertain);
+    item->set_result_bytes(event.result_bytes);
     item->set_manager(event.manager);
     item->set_consumer(event.consumer);
     if (transition.session) to_wire(transition.session, item->mutable_session());
     item->set_reason(event.reason);
+    item->set_from_checkpoint(transition.from_checkpoint);
   }
   wire->set_next(page.next);
   wire->set_kept_from(page.kept_from.value());

@@ -109,6 +109,8 @@ Status EventFeed::follow(Key key, const v1::Follow& request, Asker asker) {
 
   EventFilter filter{{request.queue(), request.type()}, TaskId(request.task()), {}};
   if (request.has_sample()) filter.sample = request.sample();
+  filter.heartbeats = request.heartbeats();
+  filter.output = request.output();
   const Place question = due_.insert(due_.end(), {key, std::move(asker), std::move(filter), after,
                                                   WallTime{request.since_wall_ms()}, 0, &due_});
   questions_.emplace(key, question);

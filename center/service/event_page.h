@@ -25,6 +25,9 @@ struct EventFilter {
   EventLabel label;  // An empty queue or type matches everything.
   TaskId task;
   std::optional<std::uint32_t> sample;  // Return at most this many events and count the rest.
+  // These events are left out unless asked for, but they always have their numbers.
+  bool heartbeats = false;
+  bool output = false;
 
   [[nodiscard]] bool passes_all() const {
     return label.queue.empty() && label.type.empty() && !task;

@@ -74,12 +74,21 @@ void ListQueries::list_tasks(const v1::TaskList& query, v1::Answer& answer) cons
 }
 
 void ListQueries::list_consumers(const v1::ConsumerList& query, v1::Answer& answer) const {
-  const Result<ConsumerPage> page =
-      ledger().list_consumers(query.cursor(), page_limit(query.limit()));
+  const std::size_t limit = page_limit(query.limit());
+  const Result<ConsumerPage> page = query.agents_only()
+                                        ? ledger().list_agents(query.name(), query.cursor(), limit)
+                                        : ledger().list_consumers(query.cursor(), limit);
   if (!page.ok()) return set_status(page.status(), &answer);
   for (const ConsumerInfo& consumer : page.value().consumers)
     baton::to_wire(consumer, answer.mutable_consumers()->add_consumer());
   answer.mutable_consumers()->set_next(page.value().next);
+}
+
+void ListQueries::show_agent(const std::string& name, v1::Answer& answer) const {
+  v1::ConsumerList query;
+  query.set_agents_only(true);
+  query.set_name(name);
+  list_consumers(query, answer);
 }
 
 void ListQueries::list_queues(const v1::QueueList& query, v1::Answer& answer) const {

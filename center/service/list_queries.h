@@ -28,6 +28,7 @@ class ListQueries {
   // Any other kind of query gets invalid_argument.
   void fill(const v1::Query& query, v1::Answer& answer) const;
   void show_queue(const std::string& queue, v1::Answer& answer) const;
+  void show_agent(const std::string& name, v1::Answer& answer) const;
 
  private:
   void list_tasks(const v1::TaskList& query, v1::Answer& answer) const;

@@ -10,6 +10,7 @@ void Pushes::send(Lsn index, const Effects& effects) {
   std::map<Incarnation, v1::ChannelGrants> by_manager;
   for (const Grant& grant : effects.grants) to_wire(grant, by_manager[grant.manager].add_grant());
   for (const LostClaim& lost : effects.lost) to_wire(lost, by_manager[lost.manager].add_lost());
+  for (const Wake& wake : effects.wakes) to_wire(wake.session, by_manager[wake.manager].add_wake());
   if (!effects.rules.empty()) {
     for (const auto& [manager, connection] : connections_.bound()) {
       for (const QueueRule& rule : effects.rules) to_wire(rule, by_manager[manager].add_rule());

@@ -31,7 +31,7 @@ void append_transition(ByteWriter& out, const Transition& transition) {
   out.u8(static_cast<std::uint8_t>(transition.from));
   out.u8(static_cast<std::uint8_t>(transition.to));
   out.u8(static_cast<std::uint8_t>(transition.cause));
-  out.u8(0);
+  out.u8(transition.from_checkpoint ? 1 : 0);
   out.u64(transition.token.value());
   out.uuid(transition.session);
 }
@@ -43,7 +43,7 @@ Transition read_transition(ByteReader& in) {
   transition.from = static_cast<TaskState>(in.u8());
   transition.to = static_cast<TaskState>(in.u8());
   transition.cause = static_cast<Cause>(in.u8());
-  in.u8();
+  transition.from_checkpoint = in.u8() != 0;
   transition.token = Token(in.u64());
   transition.session = SessionId(in.uuid());
   return transition;

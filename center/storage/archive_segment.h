@@ -7,8 +7,8 @@
 //   content    index u64 | term u64 | lease time u64, ms | calendar time u64, ms since 1970 |
 //              entry length u32 | transitions u32 | names u32 | entry | transitions | names |
 //              facts (event_facts.h), if the entry is of Rules::k3 or later
-//   transition first task u64 | count u32 | from u8 | to u8 | cause u8 | 0 | token u64 |
-//              session, 16 bytes; 40 bytes in all
+//   transition first task u64 | count u32 | from u8 | to u8 | cause u8 | from checkpoint u8 |
+//              token u64 | session, 16 bytes; 40 bytes in all
 //   name       session, 16 bytes | consumer sized | manager sized
 //
 // Numbers are little-endian. `sized` is a varint length followed by bytes. `length` counts the

@@ -18,7 +18,8 @@ namespace {
 
 bool same(const Transition& a, const Transition& b) {
   return a.first == b.first && a.count == b.count && a.from == b.from && a.to == b.to &&
-         a.cause == b.cause && a.token == b.token && a.session == b.session;
+         a.cause == b.cause && a.token == b.token && a.session == b.session &&
+         a.from_checkpoint == b.from_checkpoint;
 }
 
 std::string to_text(const Transition& transition) {
@@ -35,12 +36,13 @@ std::string difference(const std::vector<Transition>& archived,
   const std::size_t both = std::min(archived.size(), replayed.size());
   for (std::size_t i = 0; i < both; ++i) {
     if (same(archived[i], replayed[i])) continue;
-    return "the archive has " + to_text(archived[i]) + ", the replay " + to_text(replayed[i]);
+    return "the archive has " + to_text(archived[i]) + ", but the replay has " +
+           to_text(replayed[i]);
   }
   if (archived.size() > both)
-    return "the archive has " + to_text(archived[both]) + ", the replay nothing";
+    return "the archive has " + to_text(archived[both]) + ", which the replay lacks";
   if (replayed.size() > both)
-    return "the replay has " + to_text(replayed[both]) + ", the archive nothing";
+    return "the replay has " + to_text(replayed[both]) + ", which the archive lacks";
   return {};
 }
 
@@ -101,7 +103,8 @@ class Audit {
       if (!info.ok()) {
         if (info.status().code() == ErrorCode::kUnsupportedVersion) return info.status();
         wrong(path, Lsn(),
-              unfinished ? "it is cut off, and is not the newest" : info.status().message());
+              unfinished ? "the segment is cut off, although a newer one exists"
+                         : info.status().message());
         return Status();
       }
       segments_.push_back(std::move(info).value());
@@ -128,7 +131,7 @@ class Audit {
                 std::to_string(segment.first.value()));
     } else if (segment.before != before.after) {
       wrong(segment.path, segment.first,
-            "the hash before it is not the one that " + before.path + " ends with");
+            "its starting hash differs from the final hash of " + before.path);
     }
   }
 
@@ -167,7 +170,7 @@ class Audit {
         auditor_.begin_anywhere();
         trusting_ = true;
         report_.notes.push_back("there is no snapshot at entry " + std::to_string(before.value()) +
-                                ", where the archive begins: what is older is taken on trust");
+                                ", where the archive begins: older tasks cannot be verified");
       }
       return;
     }
@@ -226,7 +229,8 @@ class Audit {
     }
     if (segment.version < 2) return;
     if (archived.times != ledger_->times()) {
-      return wrong(segment.path, archived.index, "the replay arrives at another time");
+      return wrong(segment.path, archived.index,
+                   "the replayed time differs from the archived time");
     }
     if (archived.facts != event_facts(entry, effects, *ledger_)) {
       return wrong(

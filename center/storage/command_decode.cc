@@ -4,6 +4,7 @@
 
 #include "center/storage/command_codec.h"
 #include "center/storage/wire_values.h"
+#include "common/base/agent_rules.h"
 #include "common/base/limits.h"
 #include "common/base/wire_ledger.h"
 #include "common/base/wire_options.h"
@@ -190,7 +191,7 @@ Result<Command> decode(const v1::SessionClosed& wire) {
 Status check_operation(const v1::LedgerOperation& wire) {
   BATON_RETURN_IF_ERROR(check(wire.seq() >= 1, "operation: no seq"));
   BATON_RETURN_IF_ERROR(
-      check(wire.kind() >= v1::ACK && wire.kind() <= v1::RENEW, "operation: unknown kind"));
+      check(wire.kind() >= v1::ACK && wire.kind() <= v1::OUTPUT, "operation: unknown kind"));
   BATON_RETURN_IF_ERROR(check(is_task(wire.task()), "operation: no such task id"));
   BATON_RETURN_IF_ERROR(
       check(wire.reason().size() <= kReasonBytesMax, "operation: reason too long"));
@@ -301,8 +302,8 @@ Result<Command> decode(const v1::SetQueue& wire) {
 }
 
 Result<Command> decode(const v1::ActOn& wire) {
-  BATON_RETURN_IF_ERROR(
-      check(wire.action() >= v1::CANCEL && wire.action() <= v1::KILL, "act_on: unknown action"));
+  BATON_RETURN_IF_ERROR(check(wire.action() >= v1::CANCEL && wire.action() <= v1::MIGRATE_NOW,
+                              "act_on: unknown action"));
   BATON_RETURN_IF_ERROR(
       check(wire.task_size() >= 1 && wire.task_size() <= static_cast<int>(kBatchItemsMax),
             "act_on: needs 1 to 1024 tasks"));
@@ -318,6 +319,14 @@ Result<Command> decode(const v1::Purge& wire) {
 Result<Command> decode(const v1::RemoveQueue& wire) {
   BATON_RETURN_IF_ERROR(validate_queue_name(wire.queue()));
   return Command(RemoveQueue{wire.queue()});
+}
+
+Result<Command> decode(const v1::AgentSet& wire) {
+  BATON_RETURN_IF_ERROR(validate_agent_name(wire.name()));
+  BATON_RETURN_IF_ERROR(
+      check(wire.action() >= v1::AGENT_DRAIN && wire.action() <= v1::AGENT_RECOVER,
+            "set_agent: unknown action"));
+  return Command(SetAgent{wire.name(), static_cast<AgentAction>(wire.action())});
 }
 
 Result<Command> decode(const v1::Borrow& wire) {
@@ -378,6 +387,8 @@ Result<Command> decode_command(const v1::Command& wire) {
       return decode(wire.borrow());
     case v1::Command::kRemoveQueue:
       return decode(wire.remove_queue());
+    case v1::Command::kSetAgent:
+      return decode(wire.set_agent());
     case v1::Command::KIND_NOT_SET:
       break;
   }

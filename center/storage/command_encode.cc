@@ -133,6 +133,11 @@ void encode(const RemoveQueue& command, v1::Command* out) {
   out->mutable_remove_queue()->set_queue(command.queue);
 }
 
+void encode(const SetAgent& command, v1::Command* out) {
+  out->mutable_set_agent()->set_name(command.name);
+  out->mutable_set_agent()->set_action(static_cast<v1::AgentAction>(command.action));
+}
+
 void encode(const Borrow& command, v1::Command* out) {
   v1::Borrow* wire = out->mutable_borrow();
   wire->set_queue(command.queue);

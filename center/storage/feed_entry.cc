@@ -22,6 +22,7 @@ FeedEntry::FeedEntry(Lsn entry_index, WallTime calendar, std::vector<Transition>
   for (const Transition& transition : transitions) {
     counts[counted_at(transition)] += transition.count;
     task_events += transition.count;
+    has_output |= transition.cause == Cause::kOutput;
     if (!transition.session || transition.session == last) continue;
     last = transition.session;
     if (!names.contains(last)) names.emplace(last, name_of(last));

@@ -36,6 +36,7 @@ struct FeedEntry {
   std::map<SessionId, SessionName> names;  // Covers all sessions in the transitions.
   EventCounts counts{};                    // Counts task events only.
   std::uint64_t task_events = 0;           // The sum of `counts`.
+  bool has_output = false;                 // Some of them are chunks of logs.
   std::size_t bytes = 0;                   // Approximate memory use.
 };
 

@@ -58,6 +58,8 @@ std::string HistoryCursor::to_text() const {
 Result<HistoryCursor> HistoryCursor::parse(std::string_view text) {
   HistoryCursor cursor;
   if (text.empty()) return cursor;
+  if (text.starts_with('@') && text.rfind('@') == 0)
+    return parse(std::string(text.substr(1)) + ".0..0");
   const Status wrong(ErrorCode::kInvalidArgument, "not a cursor of a task's history");
   std::uint64_t numbers[4] = {};
   bool empty[4] = {};
@@ -116,7 +118,8 @@ Status TaskHistoryReader::add(
   BATON_ASSIGN_OR_RETURN(const Entry entry, decode_entry(record.index, record.entry));
   std::uint32_t seen = 0;
   for (const Transition& transition : record.transitions) {
-    if (transition.cause == Cause::kStarted) continue;  // Starts appear only in the feed.
+    // Starts and output appear only in the feed.
+    if (transition.cause == Cause::kStarted || transition.cause == Cause::kOutput) continue;
     if (!covers(transition, task_) || ++seen <= cursor_.skip) continue;
     if (full()) return Status();
     HistoryEvent event = event_of(record, entry, transition);
@@ -162,8 +165,10 @@ HistoryEvent TaskHistoryReader::event_of(const ArchivedEntry& record, const Entr
   event.uncertain = attempt_end(event.transition, entry) == AttemptEnd::kUncertain;
   if (cursor_.attempt && *cursor_.attempt > 0 && takes_attempt_back(event.transition, entry))
     --*cursor_.attempt;
-  if (const Operation* said = find_operation(entry, event.transition); said != nullptr)
+  if (const Operation* said = find_operation(entry, event.transition); said != nullptr) {
     event.reason = said->reason;
+    if (transition.cause == Cause::kAck) event.result_bytes = said->result.bytes;
+  }
   if (event.reason.empty()) event.reason = act_reason(entry, event.transition);
   return event;
 }

@@ -104,16 +104,26 @@ TEST_CASE("the bytes of version 1 are read as the entry they were") {
                  Rules::k1);
 }
 
-TEST_CASE("the bytes of version 2 are read as the entry they were, and its fields written so") {
-  const v1::LedgerEntry wire = entry_in_words("ledger_entry_v2");
-  const std::string bytes = from_hex_lines(read("ledger_entry_v2.hex"));
-  check_reads_as(bytes, wire, Rules::k2);
+TEST_CASE("the bytes of versions 2 and 3 are read as the entries they were, and written so") {
+  const int version = GENERATE(2, 3);
+  const std::string name = "ledger_entry_v" + std::to_string(version);
+  const v1::LedgerEntry wire = entry_in_words(name);
+  const std::string bytes = from_hex_lines(read(name + ".hex"));
+  check_reads_as(bytes, wire, static_cast<Rules>(version));
   CHECK(encode_entry(wire).substr(1) == bytes.substr(1));
 }
 
-TEST_CASE("an entry of the ledger's log has the bytes of version 3") {
-  const v1::LedgerEntry wire = entry_in_words("ledger_entry_v3");
-  check_reads_as(golden("ledger_entry_v3", encode_entry(wire)), wire, Rules::k3);
+TEST_CASE("an entry of the ledger's log has the bytes of version 4") {
+  const v1::LedgerEntry wire = entry_in_words("ledger_entry_v4");
+  check_reads_as(golden("ledger_entry_v4", encode_entry(wire)), wire, Rules::k4);
+}
+
+TEST_CASE("an entry of version 3 has no labels and no agents") {
+  std::string bytes = encode_entry(entry_in_words("ledger_entry_v4"));
+  bytes[0] = 3;
+  const Batch batch = decode_entry(Lsn(1), bytes).value().batches.at(0);
+  CHECK(std::get<Created>(batch.commands.at(1)).runs.at(0).options == TaskOptions());
+  CHECK_FALSE(std::get<AttachSession>(batch.commands.at(2)).agent);
 }
 
 TEST_CASE("fields that an older center logged without knowing them mean nothing") {
@@ -124,8 +134,9 @@ TEST_CASE("fields that an older center logged without knowing them mean nothing"
   CHECK_FALSE(std::get<AttachSession>(batch.commands.at(1)).bearer);
 }
 
-TEST_CASE("the golden entry has every kind of command") {
-  const v1::LedgerEntry wire = entry_in_words("ledger_entry_v2");
+TEST_CASE("the golden entries have every kind of command") {
+  v1::LedgerEntry wire = entry_in_words("ledger_entry_v2");
+  wire.MergeFrom(entry_in_words("ledger_entry_v4"));
   std::set<int> kinds;
   for (const v1::LedgerBatch& batch : wire.batch()) {
     for (const v1::Command& command : batch.command()) kinds.insert(command.kind_case());
@@ -207,4 +218,22 @@ TEST_CASE(
   CHECK(read_back(golden("ledger_entry_segment_v3", bytes)).at(0).facts == facts);
   CHECK(segment_bytes(3).substr(kSegmentHeaderBytes) ==
         segment_bytes(2).substr(kSegmentHeaderBytes));
+}
+
+TEST_CASE("a segment keeps the news of agents, and whether a grant had a checkpoint") {
+  std::vector<Transition> transitions(1);
+  transitions[0].from_checkpoint = true;
+  const Presence draining{Presence::Who::kAgent, true, SessionId(Uuid{1, 2}), "worker", "A",
+                          AgentNews::kDraining};
+  EventFacts facts{WallTime{1'790'000'000'456}, {{"mail", ""}}, {0}, {draining, draining}};
+  facts.presence[1].news = AgentNews::kHeartbeat;
+  facts.presence[1].load = {90, 40, 1, 300, false, true};
+  std::string bytes = encode_segment_header(Lsn(1), {}, 3);
+  const ChainHash hash =
+      append_archive_record(bytes, {}, {Lsn(1), Term(1), {}, "e", transitions, {}, &facts}, 3);
+  bytes += encode_segment_footer(Lsn(1), hash);
+
+  const ArchivedEntry entry = read_back(golden("ledger_entry_segment_v3_agents", bytes)).at(0);
+  CHECK(entry.facts == facts);
+  CHECK(entry.transitions.at(0).from_checkpoint);
 }

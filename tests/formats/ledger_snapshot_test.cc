@@ -9,6 +9,7 @@
 #include "center/core/auditor.h"
 #include "center/core/ledger.h"
 #include "tests/formats/hex_lines.h"
+#include "tests/unit/center/agent_world.h"
 #include "tests/unit/center/ledger_driver.h"
 
 using namespace baton;
@@ -47,6 +48,21 @@ Ledger restored(const std::vector<std::string>& pages) {
   INFO(ledger.status().to_string());
   REQUIRE(ledger.ok());
   return std::move(ledger).value();
+}
+
+// Restores the golden bytes, after checking that today's writer still writes them.
+Ledger golden_ledger(const std::string& file, const Ledger& made) {
+  const std::vector<std::string> written = pages_of(made);
+  if (std::getenv("BATON_REWRITE") != nullptr) {
+    std::ofstream out(std::string(BATON_FORMATS_DIR) + "/" + file);
+    for (const std::string& page : written)
+      out << (page == written[0] ? "" : "\n") << to_hex_lines(page);
+  }
+  const std::vector<std::string> golden = golden_pages(file);
+  CHECK(written == golden);
+  Ledger ledger = restored(golden);
+  CHECK(pages_of(ledger) == golden);
+  return ledger;
 }
 
 }  // namespace
@@ -93,7 +109,7 @@ TEST_CASE("a ledger of version 1 goes on, and is written in today's version") {
 }
 
 TEST_CASE("a snapshot has the bytes of version 4") {
-  test::LedgerDriver world;
+  test::LedgerDriver world(Rules::k3);
   const test::TestManager m = world.manager(1);
   const TaskId task = world.add(m, {.type = "mail", .name = "welcome", .max_total_attempts = 4});
   const TaskId copy = world.add(m, {.type = "mail", .retry_of = task});
@@ -103,21 +119,32 @@ TEST_CASE("a snapshot has the bytes of version 4") {
   world.demand(m, 1, 1);
   world.operate(m, 1,
                 test::LedgerDriver::operation(1, OperationKind::kRenew, world.grants().at(0)));
-  const std::vector<std::string> written = pages_of(world.ledger());
-  if (std::getenv("BATON_REWRITE") != nullptr) {
-    std::ofstream out(std::string(BATON_FORMATS_DIR) + "/ledger_snapshot_v4.hex");
-    for (const std::string& page : written)
-      out << (page == written[0] ? "" : "\n") << to_hex_lines(page);
-  }
-
-  const std::vector<std::string> golden = golden_pages("ledger_snapshot_v4.hex");
-  CHECK(written == golden);
-  const Ledger ledger = restored(golden);
-  CHECK(pages_of(ledger) == golden);
+  const Ledger ledger = golden_ledger("ledger_snapshot_v4.hex", world.ledger());
   CHECK(ledger.find(task).value().name == "welcome");
   CHECK(ledger.find(task).value().started);
   CHECK(ledger.find(copy).value().type == "mail");
   CHECK(ledger.find(copy).value().retry_of == task);
   CHECK(ledger.list_consumers("", 1).value().consumers.at(0).bearer);
   CHECK(ledger.outcome_totals() == OutcomeTotals{.created = 3, .dead = 1, .cancelled = 1});
+}
+
+TEST_CASE("a snapshot has the bytes of version 5") {
+  test::AgentWorld world;
+  world.join(1);
+  const Grant claim = world.run();
+  Operation output = test::LedgerDriver::operation(9, OperationKind::kOutput, claim);
+  output.result = {world.m.shard, Lsn(7), 40};
+  output.log_length = 30;
+  world.operate(world.m, 1, output);
+  const TaskId labelled = world.add(world.m, {.labels = {"gpu"}});
+  world.join(2);
+  REQUIRE(world.order(1, AgentAction::kDrain).ok());
+  world.beat(1, {90, 40, 1, 3, true, false});
+
+  const Ledger ledger = golden_ledger("ledger_snapshot_v5.hex", world.ledger());
+  CHECK(ledger.find(claim.task).value().migrating_to == "w2");
+  CHECK(ledger.find(claim.task).value().log_bytes == 30);
+  CHECK(ledger.find(labelled).value().labels == std::vector<std::string>{"gpu"});
+  CHECK(ledger.list_agents("w1", "", 1).consumers.at(0).agent->load.cpu_percent == 90);
+  CHECK(ledger.count_agents(AgentState::kDraining) == 1);
 }

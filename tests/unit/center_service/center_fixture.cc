@@ -103,6 +103,7 @@ void TestManager::on_frame(const Frame& frame) {
       v1::ChannelGrants message;
       REQUIRE(parse_metadata(frame.metadata, message).ok());
       grants.insert(grants.end(), message.grant().begin(), message.grant().end());
+      wakes += message.wake_size();
       asked = std::max(asked, message.ask());
       if (message.ask() != 0 && beating_) send_beat(message.ask());
       break;

@@ -93,6 +93,7 @@ class TestManager {
   std::vector<Status> failures;    // Failed connection attempts.
   std::vector<std::string> order;  // "outcomes" and "grants", in order of arrival.
   int closed = 0;
+  int wakes = 0;
 
  private:
   v1::Command register_command(Offset created_hi_seen) const;

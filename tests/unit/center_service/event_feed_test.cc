@@ -422,3 +422,33 @@ TEST_CASE("the feed refuses cursors of the future, wrong filters and too many qu
   for (std::size_t i = 0; i < EventFeed::kQuestionsMax; ++i) bench.ask({});
   CHECK(bench.answers.at(bench.ask({})).status().code() == ErrorCode::kRetryLater);
 }
+
+TEST_CASE("heartbeats and output come only on request, and the other events keep their cursors") {
+  Bench bench;
+  for (const AgentNews news : {AgentNews::kHeartbeat, AgentNews::kOverloaded})
+    bench.facts.presence.push_back(
+        {Presence::Who::kAgent, true, bench.session, "w", "A", news, {.cpu_percent = 93}});
+  bench.change({task(1), 1, TaskState::kClaimed, TaskState::kClaimed, Cause::kOutput, Token(9),
+                bench.session},
+               {"q", ""}, "");
+  bench.ack(1);
+  bench.apply();
+  if (GENERATE(false, true)) bench.new_feed();  // Reads from the archive.
+  v1::Follow follow = after(1);
+  const auto told = [&] {
+    const v1::Events page = bench.page(follow);
+    CHECK(page.skipped().empty());
+    std::string text;
+    for (const v1::EventRun& run : page.run()) text += std::to_string(run.n()) + run.cause() + " ";
+    return text;
+  };
+  follow.set_sample(2);
+  CHECK(told() == "2overloaded 4ack ");
+  follow.clear_sample();
+  follow.set_output(true);
+  CHECK(told() == "2overloaded 3output 4ack ");
+  follow.set_heartbeats(true);
+  CHECK(told() == "1heartbeat 2overloaded 3output 4ack ");
+  CHECK(bench.page(follow).run(0).kind() == v1::EVENT_AGENT);
+  CHECK(bench.page(follow).run(0).load().cpu_percent() == 93);
+}

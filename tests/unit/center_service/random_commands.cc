@@ -96,9 +96,11 @@ Created RandomCommands::created() {
 Operation RandomCommands::operation() {
   Operation operation;
   operation.seq = OpSeq(number(UINT64_MAX - 1));
-  operation.kind = static_cast<OperationKind>(number(6));
+  operation.kind = static_cast<OperationKind>(number(7));
   operation.task = task();
   operation.token = token();
+  operation.log_offset = number(1000);
+  operation.log_length = static_cast<std::uint32_t>(number(1000));
   operation.wants_next = true;
   operation.started = true;
   operation.lease = lease();
@@ -137,7 +139,8 @@ Command RandomCommands::make(int kind) {
     case 2:
       return created();
     case 3:
-      return AttachSession{SessionId(random_.uuid()), conn_epoch, tokens(), name(), true};
+      return AttachSession{SessionId(random_.uuid()),           conn_epoch, tokens(), name(), true,
+                           AgentProfile{4, {name()}, {name()}}, true};
     case 4:
       return SessionDemand{.session = SessionId(random_.uuid()),
                            .conn_epoch = conn_epoch,
@@ -153,7 +156,8 @@ Command RandomCommands::make(int kind) {
     case 7:
       return operations();
     case 8:
-      return SessionHeartbeat{SessionId(random_.uuid()), tokens()};
+      return SessionHeartbeat{SessionId(random_.uuid()), tokens(),
+                              AgentLoad{90, 40, 1, 3, true, true}};
     case 9:
       return GiveBack{task(), token(), static_cast<GiveBackReason>(number(3))};
     case 10:
@@ -177,7 +181,7 @@ Command RandomCommands::make(int kind) {
     case 19:
       return SetQueue{name(), change_to(QueueSettings())};
     case 20:
-      return ActOn{static_cast<TaskAction>(number(8)), {task(), task()}, name()};
+      return ActOn{static_cast<TaskAction>(number(8)), {task(), task()}, name(), name(), token()};
     case 21:
       return Purge{name()};
     case 22:

@@ -10,7 +10,7 @@ class RandomCommands {
  public:
   explicit RandomCommands(std::uint64_t seed) : random_(seed) {}
 
-  static constexpr int kKinds = 24;
+  static constexpr int kKinds = 25;
   // `kind` is the index in the Command variant.
   Command make(int kind);
 
