@@ -246,6 +246,7 @@ Command Generator::attach() {
   }
   c.consumer = "c";
   if (wishes_.bearers) c.bearer = (c.session.lo > 2) != chance(3);
+  if (wishes_.agents) add_agent(c);
   return c;
 }
 

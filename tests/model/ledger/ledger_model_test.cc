@@ -146,11 +146,15 @@ bool breaks_invariants(Mistake mistake) {
 // Runs all faulty oracles beside a correct one. A mistake is detected at the first difference.
 TEST_CASE("the comparison tells a ledger with any mistake planted from a right one") {
   std::set<int> hidden;
-  for (int n = 1; n <= static_cast<int>(kLastMistake); ++n) hidden.insert(n);
+  const bool agents = GENERATE(true, false);
+  for (int n = 1; n <= static_cast<int>(kLastMistake); ++n) {
+    if (agents == (n >= static_cast<int>(Mistake::kFeedsOverloaded))) hidden.insert(n);
+  }
   for (std::uint64_t seed = 1; seed <= 200 && !hidden.empty(); ++seed) {
     Random random(seed);
     Oracle right;
     Generator generator(random.next(), right);
+    generator.use_agents(agents);
     std::map<int, Oracle> wrong;
     for (const int n : hidden) wrong.emplace(n, Oracle(static_cast<Mistake>(n)));
     for (std::uint64_t i = 1; i <= 300 && !hidden.empty(); ++i) {

@@ -67,7 +67,7 @@ Oracle::Present Oracle::present() const {
     if (is_online(name)) all.emplace(name, SessionId());
   }
   for (const auto& [id, s] : sessions) {
-    if (s.connected && (!s.bearer || s.demanded) && is_online(s.manager))
+    if (!s.agent && s.connected && (!s.bearer || s.demanded) && is_online(s.manager))
       all.emplace(s.manager, id);
   }
   return all;
@@ -104,6 +104,7 @@ Outcome Oracle::apply_command(const std::string& from, const Command& command) {
   if (const auto* c = std::get_if<ActOn>(&command)) return act_on(*c);
   if (const auto* c = std::get_if<Purge>(&command)) return purge(*c);
   if (const auto* c = std::get_if<RemoveQueue>(&command)) return simple(remove_queue(*c));
+  if (const auto* c = std::get_if<SetAgent>(&command)) return simple(set_agent(*c));
   const bool of_center =
       std::holds_alternative<ShardOffline>(command) || std::holds_alternative<TermStart>(command) ||
       std::holds_alternative<Tick>(command) || std::holds_alternative<Remove>(command) ||

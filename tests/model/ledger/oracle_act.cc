@@ -37,6 +37,9 @@ Status Oracle::act(TaskId id, const ActOn& c) {
       cancel(id, Cause::kCancelled, c.reason);
       return {};
     }
+    case TaskAction::kMigrate:
+    case TaskAction::kMigrateNow:
+      return migrate(id, c);
     case TaskAction::kRedrive:
       return redrive(id);
     case TaskAction::kDiscard:

@@ -11,6 +11,7 @@ void Oracle::move(TaskId id, TaskState to, Cause cause, Token token, SessionId s
   effects_.transitions.push_back({id, 1, from, to, cause, token, session});
   if (from == TaskState::kReady) leave_ready(id);
   if (from == TaskState::kClaimed) {
+    leave_agent(id, cause);
     claimed_.erase(id);
     if (has(Mistake::kCheckpointOfClaim)) task.checkpoint = {};
     if (has(Mistake::kProgressOfClaim)) task.progress.clear();
@@ -57,6 +58,7 @@ void Oracle::come_back(TaskId id, Cause cause, Token token, SessionId session) {
     move(id, TaskState::kReady, cause, token, session);
     if (task.attempt + task.failures + task.expiries > 0) return;
     // Treat the task as never claimed.
+    task.has_migrated = task.lost_its_agent = false;
     task.token = Token();
     task.reason = "";
   }

@@ -102,6 +102,9 @@ OperationOutcome Oracle::execute_claim(OracleTask& task, TaskId id, const Operat
       effects_.transitions.push_back({id, 1, TaskState::kClaimed, TaskState::kClaimed,
                                       Cause::kExtended, task.token, task.session});
       break;
+    case OperationKind::kHandOver:
+      move_claim(id, target_of(id, ""), Cause::kMigrated);
+      break;
     case OperationKind::kRenew:
       start(task, id);
       extend(task, std::min(now + task.lease, attempt_end(task)));
@@ -109,6 +112,8 @@ OperationOutcome Oracle::execute_claim(OracleTask& task, TaskId id, const Operat
     case OperationKind::kSave:
       start(task, id);
       save(task, id, op);
+      break;
+    case OperationKind::kOutput:  // The model has no logs.
       break;
   }
   return outcome_of(op, ErrorCode::kOk);
@@ -171,6 +176,7 @@ void Oracle::nack(OracleTask& task, TaskId id, const Operation& op) {
 }
 
 void Oracle::save(OracleTask& task, TaskId id, const Operation& op) {
+  task.lost_its_agent = false;
   if (op.percent || !op.progress.empty()) {
     if (op.percent) task.percent = std::min(*op.percent, 100U);
     task.progress = op.progress;

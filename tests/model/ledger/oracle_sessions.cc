@@ -29,7 +29,10 @@ AttachOutcome Oracle::attach(const std::string& from, const AttachSession& c) {
                       s.incarnation == managers[from].incarnation;
     if (c.conn_epoch <= s.conn_epoch && !same)
       return {{ErrorCode::kConflict, ""}, s.conn_epoch, {}};
-  } else {
+  }
+  if (const ErrorCode code = check_agent(c); code != ErrorCode::kOk)
+    return {{code, ""}, known == sessions.end() ? ConnEpoch() : known->second.conn_epoch, {}};
+  if (known == sessions.end()) {
     sessions[c.session].looked_at = now + 600'000;
     sessions[c.session].bearer = c.bearer;
   }
@@ -60,6 +63,7 @@ AttachOutcome Oracle::attach(const std::string& from, const AttachSession& c) {
     session.last_line = session.served = LineId();
     session.served_in_a_row = 0;
   }
+  attach_agent(c);
   AttachOutcome outcome{{}, session.conn_epoch, {}};
   for (const Token token : c.held) {
     if (find_claim(c.session, token) != nullptr) outcome.kept.push_back(token);
@@ -133,7 +137,8 @@ std::int64_t Oracle::attempt_end(const OracleTask& task) const {
 
 HeartbeatOutcome Oracle::heartbeat(const SessionHeartbeat& c) {
   const auto found = sessions.find(c.session);
-  if (found == sessions.end()) return {{ErrorCode::kNotFound, ""}, c.tokens};
+  if (found == sessions.end() || (found->second.agent && !has_name(c.session)))
+    return {{ErrorCode::kNotFound, ""}, c.tokens};
   found->second.seen = now;
   HeartbeatOutcome outcome;
   for (const Token token : c.tokens) {
@@ -145,6 +150,7 @@ HeartbeatOutcome Oracle::heartbeat(const SessionHeartbeat& c) {
       extend(*task, has(Mistake::kRenewsForEver) ? end : std::min(end, attempt_end(*task)));
     }
   }
+  if (found->second.agent) outcome.orders = hear_agent(c);
   return outcome;
 }
 

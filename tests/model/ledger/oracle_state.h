@@ -65,6 +65,13 @@ struct OracleTask {
   std::uint32_t percent = 0;
   std::string progress;
 
+  std::string target;               // not empty while its holder is asked to hand it over
+  std::int64_t reserved_until = 0;  // lease time; 0: no slot is kept free
+  bool automatic = false;
+  std::uint32_t granted_attempt = 0;  // `attempt` at the last grant
+  bool has_migrated = false;
+  bool lost_its_agent = false;
+
   [[nodiscard]] bool waits() const {
     return state == TaskState::kReady || state == TaskState::kDelayed ||
            state == TaskState::kBlocked || state == TaskState::kPending;
@@ -134,6 +141,20 @@ struct OracleSession {
   bool bearer = false;
   bool connected = false;
   bool demanded = false;
+  std::string name;
+  std::optional<AgentProfile> agent;  // set if it has attached as an agent
+  AgentLoad load;
+  AgentOrders by_hand;
+  std::int64_t heard = 0;
+  bool online = false;
+  bool has_left = false;
+
+  // Returns kIdle for a busy agent too.
+  [[nodiscard]] AgentState standing() const {
+    if (!online) return AgentState::kOffline;
+    if (by_hand.draining || load.draining) return AgentState::kDraining;
+    return by_hand.overloaded || load.overloaded ? AgentState::kOverloaded : AgentState::kIdle;
+  }
 };
 
 struct OracleNumber {

@@ -70,6 +70,7 @@ std::int64_t Oracle::waiting_end(const OracleTask& task) const {
 }
 
 void Oracle::do_due() {
+  expire_agents();
   // Returns the task with the smallest (time, number) among those whose time has passed.
   const auto first_due = [this](std::int64_t over, auto&& time, auto&& number) {
     std::map<std::pair<std::int64_t, std::uint64_t>, TaskId> due;
@@ -170,7 +171,8 @@ void Oracle::drop_idle_sessions() {
     const bool due = session.looked_at <= now;
     const bool claims = std::any_of(claimed_.begin(), claimed_.end(),
                                     [&](TaskId id) { return tasks[id].session == at->first; });
-    const bool in_use = claims || (wants_more(at->first) && !session.lines.empty()) ||
+    const bool in_use = claims || has_name(at->first) ||
+                        (wants_more(at->first) && !session.lines.empty()) ||
                         (session.bearer && session.connected && is_online(session.manager));
     if (due && session.seen + 600'000 <= now && !in_use) {
       at = sessions.erase(at);
