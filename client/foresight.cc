@@ -139,7 +139,7 @@ void Foresight::look_at_payload(const DeadPtr& dead) {
     const ErrorCode code = payload.status().code();
     if (code == ErrorCode::kNotFound || code == ErrorCode::kDataLoss)
       return end(dead, {ErrorCode::kDataLoss, "its payload is gone"});
-    if (!payload.ok()) add_condition(dead->only_if, "its payload is not gone");
+    if (!payload.ok()) add_condition(dead->only_if, "its payload still exists");
     look_at_parent(dead);
   });
 }
@@ -149,7 +149,7 @@ void Foresight::look_at_parent(const DeadPtr& dead) {
   if (task.children_failed > 0) {
     if (task.reason == kDeadOfChildren)
       return end(dead, refused("it is dead because of its children: redrive those first"));
-    add_condition(dead->only_if, "it is not dead because of its children");
+    add_condition(dead->only_if, "a failed child was not the cause of its death");
   }
   if (!task.parent) return end(dead);
   admin_.task(task.parent, timeout_, [this, dead](const Result<TaskInfo>& parent) {

@@ -21,14 +21,13 @@ namespace {
 
 constexpr std::uint32_t kLedgerLog = 0;
 constexpr char kAdviceRefused[] =
-    "the center refuses to start. Put the directory back from a copy that is as new: the managers "
+    "the center refuses to start. Restore the directory from an up-to-date copy: the managers "
     "refuse a ledger that is older than what they have seen";
 constexpr char kAdviceArchive[] =
-    "the center refuses to start until the archive is put back from a copy, or moved away: then "
-    "its "
-    "history starts over, and no task is lost";
+    "the center refuses to start until the archive is restored from a copy or moved away. "
+    "If you move it away, the history starts over, and no task is lost";
 constexpr char kAdviceOldSegment[] =
-    "the history is damaged there, no task is lost: put the file back from a copy";
+    "this part of the history is damaged, but no task is lost: restore the file from a copy";
 
 std::string entry_number(Lsn index) { return "entry " + std::to_string(index.value()); }
 
@@ -218,7 +217,7 @@ class LedgerExamination {
       found.kind = Finding::Kind::kNote;
       found.file = path;
       found.what = pages.status().message();
-      found.advice = "a start does not need it; baton audit verify cannot begin there";
+      found.advice = "the center starts without it, but baton audit verify cannot replay from it";
       tell_(found);
     }
   }
@@ -237,7 +236,7 @@ class LedgerExamination {
       found.kind = Finding::Kind::kNote;
       found.file = path;
       found.what = info.status().code() == ErrorCode::kNotFound ? "is not finished" : "is damaged";
-      found.advice = "all of it is in the log: the next start writes it again";
+      found.advice = "the next start rebuilds it from the log";
       tell_(found);
       return {};
     }

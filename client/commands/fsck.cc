@@ -176,7 +176,7 @@ void say_whose(const ExaminedDir& dir, Report& report) {
   const std::string name = identity.name.empty() ? "" : " " + identity.name;
   if (!dir.has_identity()) {
     return report.say(Json{{"found", "directory"}, {"path", dir.path()}, {"kind", kind}},
-                      dir.path() + ": probably of a " + kind);
+                      dir.path() + ": probably the directory of a " + kind);
   }
   report.say(
       Json{{"found", "directory"},

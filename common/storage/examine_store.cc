@@ -52,7 +52,7 @@ class TableWalk {
     std::uint64_t bytes = 0;
     BATON_RETURN_IF_ERROR(from_leveldb(env_.GetFileSize(table_.file, &bytes)));
     if (bytes != table_.bytes) {
-      return Status(ErrorCode::kDataLoss, "has " + std::to_string(bytes) + " bytes, it had " +
+      return Status(ErrorCode::kDataLoss, "has " + std::to_string(bytes) + " bytes instead of " +
                                               std::to_string(table_.bytes));
     }
     leveldb::RandomAccessFile* file = nullptr;
@@ -115,7 +115,7 @@ class TableWalk {
 }  // namespace
 
 std::string advice_for_refused() {
-  return "the daemon refuses to start. Put the directory back from a copy that was taken while the "
+  return "the daemon refuses to start. Restore the directory from a copy that was taken while the "
          "daemon was stopped; if there is none, see docs/storage-format.md, 'When a directory is "
          "damaged'";
 }

@@ -71,7 +71,7 @@ Status ExaminedDir::lock(const std::vector<std::string>& names) {
 
 Status ExaminedDir::read_identity(const std::vector<std::string>& names, const OnFinding& tell) {
   const std::string file = path_ + "/" + kIdentity;
-  Status why(ErrorCode::kDataLoss, "is missing beside a store");
+  Status why(ErrorCode::kDataLoss, "is missing, although the directory has a store");
   if (has(names, kIdentity)) {
     const Result<std::string> bytes = read_file(env_, file);
     if (!bytes.ok() && bytes.status().code() != ErrorCode::kDataLoss) {

@@ -19,14 +19,13 @@ namespace {
 
 constexpr char kAdviceRefused[] =
     "the manager refuses to start. Restore the directory from a copy (tasks that are newer than "
-    "the copy are then quarantined), or give it up: `baton manager remove` and an empty directory "
-    "quarantine its unfinished tasks";
+    "the copy are then quarantined), or run `baton manager remove` and start with an empty "
+    "directory, which quarantines the manager's unfinished tasks";
 constexpr char kAdviceServed[] =
     "the manager starts and serves the records that are intact; the center quarantines the rest of "
     "these tasks. To recover them, restore the directory from a copy that has them";
 constexpr char kAdviceChunk[] = "this part of the log can no longer be shown; its task is unharmed";
-constexpr char kAdviceResult[] =
-    "the result can no longer be shown; its task is finished all the same";
+constexpr char kAdviceResult[] = "the result can no longer be shown; its task stays finished";
 constexpr char kAdviceDedup[] =
     "the manager starts; it rebuilds the record from the batches that still exist. "
     "A producer that resends a task from that stretch may create a duplicate";

@@ -207,7 +207,7 @@ TEST_CASE("without that snapshot the audit checks what it can and notes the rest
   REQUIRE(report.ok());
   if (report.value().problem) FAIL(report.value().problem->what);
   REQUIRE(report.value().notes.size() == 1);
-  CHECK(report.value().notes[0].find("taken on trust") != std::string::npos);
+  CHECK(report.value().notes[0].find("cannot be verified") != std::string::npos);
   CHECK(report.value().replayed < report.value().entries);
 }
 
@@ -337,7 +337,7 @@ TEST_CASE("a time or a name that was edited is found by the replay") {
   const Lsn at = bench.find(Cause::kGranted);
   SECTION("a time") {
     bench.forge(at, [](ArchivedEntry& entry) { entry.times.calendar.ms += 1; });
-    CHECK(says(bench.problem(), "another time"));
+    CHECK(says(bench.problem(), "time differs"));
   }
   SECTION("a name") {
     bench.forge(at, [](ArchivedEntry& entry) {

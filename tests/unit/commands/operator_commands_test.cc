@@ -162,7 +162,7 @@ TEST_CASE("a dry run of redrive knows of the children of a dead task") {
   check_would(dry_run("dead", "purge", parent), "dropped");
   parent.task.set_reason("killed by an operator");
   check_would(dry_run("dead", "redrive", parent), "redriven",
-              "it is not dead because of its children");
+              "a failed child was not the cause of its death");
 }
 
 TEST_CASE("a dry run of redrive looks whether the parent of a dead task is still at work") {
@@ -172,7 +172,7 @@ TEST_CASE("a dry run of redrive looks whether the parent of a dead task is still
   check_would(dry_run("dead", "redrive", child), "redriven");
   child.other.set_state(v1::CLAIMED);
   check_would(dry_run("dead", "redrive", child), "redriven",
-              "it does not come with the completion of its parent, which is at work");
+              "it is not waiting for the ack of a parent that is still running");
 }
 
 TEST_CASE("a dry run of redrive looks for payloads where a store was replaced, and only there") {
