@@ -1,13 +1,13 @@
 # Every library that Baton uses, with the oldest version it is known to work with (all are in Debian 12).
-set(CMAKE_FIND_PACKAGE_TARGETS_GLOBAL ON)  # a project that takes Baton in links them, too
+set(CMAKE_FIND_PACKAGE_TARGETS_GLOBAL ON)  # a project that embeds Baton links them too
 find_package(Threads REQUIRED)
 find_package(Boost 1.81 REQUIRED)
 find_package(Protobuf 3.21 REQUIRED)
-find_package(Snappy 1.1 CONFIG REQUIRED)  # LevelDB links it, its package does not bring it
+find_package(Snappy 1.1 CONFIG REQUIRED)  # LevelDB's package links it but does not find it
 find_package(leveldb 1.23 CONFIG REQUIRED)
 find_package(CLI11 2.1 CONFIG REQUIRED)
 find_package(spdlog 1.10 CONFIG REQUIRED)
 find_package(nlohmann_json 3.11 CONFIG REQUIRED)
 find_package(OpenSSL 3.0 REQUIRED)
 find_package(ZLIB 1.2 REQUIRED)
-find_package(prometheus-cpp CONFIG REQUIRED)  # 1.0; its package does not tell
+find_package(prometheus-cpp CONFIG REQUIRED)  # 1.0; its package declares no version

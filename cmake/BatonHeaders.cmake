@@ -1,7 +1,7 @@
 # Precompiles the common third-party headers, whose parsing takes a third of a build.
 
 # baton_share_headers(NAME name HEADERS <a> <b> ... LIBRARIES that have them ... FOR targets ... [UNOPTIMISED])
-# UNOPTIMISED: the targets are (baton_leave_unoptimised).
+# UNOPTIMISED: for targets that use baton_leave_unoptimised.
 function(baton_share_headers)
   cmake_parse_arguments(ARG "UNOPTIMISED" "NAME" "HEADERS;LIBRARIES;FOR" ${ARGN})
   set(source "${PROJECT_BINARY_DIR}/generated/${ARG_NAME}.cc")
@@ -17,7 +17,7 @@ function(baton_share_headers)
   endif()
   foreach(target ${ARG_FOR})
     target_precompile_headers(${target} REUSE_FROM ${ARG_NAME})
-    target_compile_options(${target} PRIVATE -fPIC)  # as the shared ones are, also in programs
+    target_compile_options(${target} PRIVATE -fPIC)  # must match the shared headers, even in programs
   endforeach()
 endfunction()
 

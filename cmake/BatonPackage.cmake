@@ -1,4 +1,4 @@
-# The Debian package that scripts/package.sh makes: everything that is installed, as one package.
+# Defines the Debian package that scripts/package.sh builds from all installed files.
 set(CPACK_GENERATOR DEB)
 set(CPACK_PACKAGE_NAME baton)
 set(CPACK_PACKAGE_CONTACT "Baton maintainers <baton@baton.invalid>" CACHE STRING "Who answers for the package")

@@ -5,7 +5,7 @@ include(GNUInstallDirs)
 function(baton_shell_files target)
   set(folder "${PROJECT_BINARY_DIR}/shell/${target}")
   add_custom_command(TARGET ${target} POST_BUILD
-    COMMAND "${CMAKE_COMMAND}" -E rm -rf "${folder}"  # a verb that is gone has no page
+    COMMAND "${CMAKE_COMMAND}" -E rm -rf "${folder}"  # drops the pages of removed verbs
     COMMAND ${target} --shell-files "${folder}"
     VERBATIM)
   install(DIRECTORY "${folder}/man/" DESTINATION "${CMAKE_INSTALL_MANDIR}" COMPONENT shell)

@@ -4,8 +4,8 @@
 #
 #   scripts/bench_life.sh [SECONDS DELAYED]      default: 5 1000000
 #
-# First the ledger alone (tests/bench/life_bench.cc, medians of 5), then a center with three managers: each cycle lasts so many
-# seconds, medians of 3, one JSON line. BATON_BIN names a folder of binaries to use instead of building.
+# Measures the ledger alone (tests/bench/life_bench.cc, medians of 5), then a center with three managers (SECONDS per
+# cycle, medians of 3), and prints one JSON line. BATON_BIN names a folder of binaries to use instead of building.
 set -euo pipefail
 if [[ "${1:-}" == -h || "${1:-}" == --help ]]; then
   sed -n '2,/^[^#]/{s/^# \{0,1\}//p}' "$0"

@@ -1,6 +1,5 @@
 #!/usr/bin/python3
-"""Every row of docs/protocol.md, section 10 (bad input), has a test that is named after it, and every such
-name is a row's.
+"""Checks that each row of docs/protocol.md, section 10 (bad input), has a test named after it, and vice versa.
 
 A row's first column is its id, B1, B2, ...; a test function in tests/integration/python_client begins with it:
 `def B7_delays_and_timeouts`. Two rows may share an id when one test proves both. Run:

@@ -54,7 +54,7 @@ LAYERS = {
 }
 NO_LAYER = ("tests/", "examples/", "build/")  # may include everything
 PRODUCT = ("common/", "center/", "manager/", "client/", "agent/", "gateway/")
-# Only these speak to Asio, so that everything else runs in the simulator too.
+# Only these may use Asio, so that everything else also runs in the simulator.
 ASIO_HOMES = re.compile(r"(common/net|gateway)/asio_|common/daemon/|[a-z]+/main\.cc$|client/(commands|exec)/"
                         r"|agent/(executors|host)/")
 INCLUDE = re.compile(r'^\s*#\s*include\s+([<"])([^>"]+)[>"]')

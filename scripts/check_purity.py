@@ -26,7 +26,7 @@ RULES = {
         r"\bsleep_(?:for|until)\b|\bu?sleep\(|\bnanosleep\b",
         r"common/daemon/"),
 }
-# Cores take values and return effects: not even an interface to the outside.
+# Cores take values and return effects. They may not even use the seams.
 PURE = re.compile(r"(?:center|manager)/core/")
 IMPURE = (r"\bco_await\b|\bco_return\b|\bgetenv\b|\bLogger\b|\bLoop\b|std::unordered_|\bstd::(?:cout|cerr|ofstream|ifstream)\b"
           r"|\bfopen\b|\bprintf\b")

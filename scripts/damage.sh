@@ -1,14 +1,14 @@
 #!/usr/bin/env bash
-# Damages every file of a manager's and of a center's directory, in one way at a time, starts the storage on it, reads
-# everything, and counts what came of it. The ways: each bit of the first 64 KiB, each length within these and within
-# the last 4 KiB, each pair of sectors and of blocks of the first 64 KiB, the file gone, each earlier copy of it.
+# Damages each file of a manager's and a center's directory in one way at a time, opens the store, reads everything and
+# counts the outcomes. It flips each bit and swaps each pair of sectors or blocks in the first 64 KiB, truncates to each
+# length there and in the last 4 KiB, deletes the file, and restores each earlier version.
 #
 #   scripts/damage.sh [--stride N] [--seed S] [--fsck N]
 #
-# --stride 1 (default) takes all of that, N every N-th; --fsck N examines every N-th of them with what `baton
-# fsck` does as well (default 16; 0: none). Prints a table per daemon: kind of file, kind of damage, tried,
-# detected, harmless, missed. Exit 1 when any was missed. All of it takes hours of one processor.
-# Installs what is missing and builds release. BATON_BIN names a folder of binaries to use instead of building.
+# --stride N tries every Nth case (default 1). --fsck N also runs the checks of `baton fsck` on every Nth of those
+# (default 16; 0: none). Prints a table per daemon: kind of file, kind of damage, tried, detected, harmless, missed.
+# Exit 1 when any was missed. A full run takes hours of CPU time. Installs what is missing and builds release.
+# BATON_BIN names a folder of binaries to use instead of building.
 set -euo pipefail
 if [[ "${1:-}" == -h || "${1:-}" == --help ]]; then
   sed -n '2,/^[^#]/{s/^# \{0,1\}//p}' "$0"

@@ -3,11 +3,10 @@
 #
 #   scripts/every_step.sh [--stride N] [--seed N] [--jobs N] [--only payload|ledger|trio] [--scenario TEXT]
 #
-# Takes both stores and the whole trio through their scripted scenarios (tests/recovery) again and again. At each
-# file operation the machine is killed or loses power, and in the stores the recovery is cut off at each of its
-# operations too; and each operation fails with each kind of I/O error, once and for good. --stride N visits each
-# N-th operation only, from a phase that is drawn from the seed; 1, the default, visits all, which takes hours of
-# processor time. --scenario: only those whose name has this text in it.
+# Repeats the scenarios of tests/recovery for both stores and a whole cluster. At each file operation it injects a kill,
+# a power cut, and each kind of I/O error, once or permanently. For the stores it also interrupts each step of the
+# recovery. --stride N visits each N-th operation only, from a start chosen by the seed; 1, the default, visits
+# all, which takes hours of processor time. --scenario selects the scenarios whose name contains TEXT.
 #
 # Installs what is missing and builds release. Prints a table and the first violations of each process. Exit 1 when
 # a promise was broken, or when no scenario has such a name. BATON_BIN names a folder of binaries to use instead of
@@ -50,7 +49,7 @@ export BATON_RECOVERY_STRIDE=$stride BATON_RECOVERY_SEED=$seed BATON_RECOVERY_ON
 said=$(mktemp -d)
 trap 'rm -rf "$said"' EXIT
 
-# The scenarios of one sweep, shared out to as many processes as there are jobs.
+# Runs the scenarios of one sweep, divided among --jobs processes.
 failed=0
 sweep() {
   local name=$1 program=$2 test=$3 part processes=()

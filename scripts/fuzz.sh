@@ -2,13 +2,13 @@
 # Fuzzes one part of Baton, or all of them one after the other, with libFuzzer under ASan and UBSan.
 #
 #   scripts/fuzz.sh TARGET SECONDS      one of the targets of tests/fuzz
-#   scripts/fuzz.sh all SECONDS         each of them for so long
+#   scripts/fuzz.sh all SECONDS         each target for SECONDS
 #   scripts/fuzz.sh --list              their names
 #
 # Installs what is missing, builds the preset fuzz, begins with the seeds in tests/fuzz/corpus/TARGET and with
-# what earlier runs have found (kept in build/fuzz/corpus/TARGET), and ends with one line of figures a target.
-# A find is left as a file in build/fuzz/finds, with the command that repeats it; exit code 1. Fixed, it goes
-# into the target's corpus as regression-WHAT, where every build runs it.
+# what earlier runs have found (kept in build/fuzz/corpus/TARGET), and ends with one line of figures per target.
+# A failing input is saved in build/fuzz/finds with the command that reproduces it, and the exit code is 1. After the
+# fix, add it to the target's corpus as regression-WHAT, so that every build runs it.
 #
 # BATON_FUZZ_FLAGS: more flags for libFuzzer, such as "-only_ascii=1".
 set -euo pipefail

@@ -5,8 +5,8 @@
 #
 # herd:  N consumers hold a task each; the only manager is killed and started again, and all reconnect at once.
 #        Goal: 99 of 100 are back within 10 s, and no claim is lost.
-# surge: twice the tasks per second that a full cycle reaches, for so many seconds, then 0.8 times as many into
-#        another queue. Goal: within 10 s, 95 of 100 of these are completed as fast as they come.
+# surge: produces at twice the cluster's capacity for --seconds, then at 80 % of it into another queue.
+#        Goal: within 10 s, completions reach 95 % of that lower rate.
 #
 # Real daemons on loopback; prints one JSON line each. Exit 1 when a goal is missed. BATON_BIN names a folder of
 # binaries to use instead of building.
@@ -19,6 +19,6 @@ cd "$(dirname "${BASH_SOURCE[0]}")/.."
 # shellcheck source=scripts/lib/release.sh
 source scripts/lib/release.sh
 use_release_binaries herd
-# A client and a manager with thousands of connections.
+# The client and the manager need thousands of file descriptors.
 ulimit -n "$(ulimit -Hn)"
 PYTHONPATH="$PWD/tests/integration" PYTHONDONTWRITEBYTECODE=1 exec scripts/lib/overload.py "$@"

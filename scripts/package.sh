@@ -40,7 +40,7 @@ if [[ -z "$build" ]]; then
   build_release baton_product
   build="$PWD/build/release"
 fi
-# Between two releases: newer than the last, older than the next, in the order of commits.
+# A version between two releases sorts after the last, before the next, and in commit order.
 version="$(sed -n 's/^CMAKE_PROJECT_VERSION:STATIC=//p' "$build/CMakeCache.txt")"
 commits="$(git rev-list --count HEAD 2>/dev/null || echo 0)"
 if [[ "$commits" != 0 ]] && ! git describe --exact-match --match "v$version" >/dev/null 2>&1; then

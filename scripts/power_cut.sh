@@ -4,13 +4,13 @@
 #   scripts/power_cut.sh [--seconds S] [--cuts N] [--seed N] [--mode together|alone] [--filesystem ext4|xfs|both]
 #                        [--rate N] [--no-control] [--keep DIR]
 #
-# A center and three managers work under load, their data on images that can be copied at one instant: what such
-# a copy holds is what a disk holds when the power goes. Two modes, one after the other:
-#   together  one image with all: the copy is mounted, a cluster starts on it, and everything that was confirmed or
-#             completed before has to be there; then it is thrown away. Some are cut again while they recover.
-#   alone     an image each: some machines lose power while the others live; the cluster goes on with what is left,
+# Runs a center and three managers under load, with their data on disk images. An instantaneous copy of an image
+# contains what a power cut would leave. Both modes run by default:
+#   together  all daemons share one image. A cluster starts on the copy and must have everything that was
+#             confirmed or completed before the cut. Some copies are cut again during recovery.
+#   alone     each daemon has its own image, and only some lose power. The cluster continues from the copies,
 #             and in the end everything confirmed must be done, once.
-# First a control: daemons whose fsync does nothing have to lose something, or the run proves nothing.
+# A control run with fsync disabled comes first. It must lose data, or the run proves nothing.
 #
 # Prints totals and, last, one JSON line. Exit 1: a promise was broken, or the run proves nothing. 3: something was
 # left behind. 77 with "skipped: why": the machine cannot do it (root, loop devices, XFS with reflink). Everything

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Installs what is missing, builds release (minutes the first time: a line tells how many), starts a center and three
+# Installs what is missing, builds release (which takes minutes the first time), starts a center and three
 # managers and runs the main job.
 #
 #   scripts/run.sh [--limit N] [--keep]

@@ -2,14 +2,13 @@
 # Checks the guarantees of whole clusters under simulated faults, over many seeds.
 #
 #   scripts/sim.sh --seconds N [--seed FIRST] [--jobs N]    fresh seeds, or from FIRST on, until the time is over
-#   scripts/sim.sh --seeds A..B [--jobs N]                  those
-#   scripts/sim.sh --seed N [--trace]                       one again, with stories of tasks that violations name
+#   scripts/sim.sh --seeds A..B [--jobs N]                  a range of seeds
+#   scripts/sim.sh --seed N [--trace]                       one seed, with the history of each task in a violation
 #
 # Installs what is missing and builds release. Prints each violation, then one summary of all processes: how
-# often each rare thing happened, simulated hours, crashes and checked operations per machine-hour, and a line of
-# JSON. Ctrl-C prints the summary so far. Exit 1 when a promise was broken, or when (in 1,000 runs or more) something
-# that must happen now and then never did.
-# BATON_BIN names a folder of binaries to use instead of building.
+# often each rare event happened, simulated hours, crashes and checked operations per machine-hour, and a line of
+# JSON. Ctrl-C prints the summary so far. Exit 1 when a promise was broken, or when (in 1,000 runs or more) an expected
+# event never happened. BATON_BIN names a folder of binaries to use instead of building.
 set -euo pipefail
 if [[ "${1:-}" == -h || "${1:-}" == --help ]]; then
   sed -n '2,/^[^#]/{s/^# \{0,1\}//p}' "$0"

@@ -57,7 +57,7 @@ def reached_from(root: Path, unit: Path) -> set[Path]:
 
 
 def choose_units(root: Path, build: Path, files: set[Path]) -> list[Path]:
-    """Few compile units that together contain the files. A unit may be several sources that are compiled as one."""
+    """Returns a small set of compile units that covers the files. A unity unit contains several sources."""
     units = sorted({Path(command["file"]) for command in json.loads((build / "compile_commands.json").read_text())})
     chosen: list[Path] = []
     left = set(files)

@@ -21,7 +21,7 @@ def main():
         began = time.monotonic()
         for daemon in trio.daemons():
             daemon.launch()
-        # Started with the daemons: it finds them as soon as they are there.
+        # Start the client with the daemons, so that it connects as soon as they listen.
         consumer = subprocess.Popen(trio.command("consume", "-q", QUEUE, "-n", 1, "--wait", "300s", "-o", "jsonl"),
                                     stdout=subprocess.PIPE)
         assert consumer.stdout

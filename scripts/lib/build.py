@@ -19,12 +19,12 @@ import threading
 import time
 from pathlib import Path
 
-MARK = "@step "  # begins the lines in which Ninja tells of its steps
+MARK = "@step "  # the prefix of Ninja's progress lines
 OUTPUT = re.compile(r"Building CXX object (\S+)")
 # CPU seconds on a 2024 machine for the headers, for 100 kB of source, and for a step that compiles
 # nothing. They affect only the first estimate.
 HEADERS, SOURCE, OTHER = 1.5, 10.0, 0.2
-GUESS_COUNTS = 20.0  # the first guess weighs as much as so many seconds of building
+GUESS_COUNTS = 20.0  # the weight of the first estimate, in seconds of building
 TERMINAL_SECONDS, PIPE_SECONDS = 0.5, 20.0
 
 
@@ -76,7 +76,7 @@ class Remaining:
         now = time.monotonic()
         # Estimated CPU seconds completed per second. On a fast machine this exceeds the core count.
         speed = (self.work_done + GUESS_COUNTS * self.cores) / (self.told - self.began + GUESS_COUNTS)
-        longest = max(self.left.values(), default=0.0) / (speed / self.cores)  # the cores cannot share it
+        longest = max(self.left.values(), default=0.0) / (speed / self.cores)  # one step cannot use several cores
         return max(sum(self.left.values()) / speed - (now - self.told), longest - (now - self.told), 1.0)
 
 

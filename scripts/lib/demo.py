@@ -24,7 +24,7 @@ def start(cluster: Cluster) -> None:
         try:
             for name in missing:
                 cluster.launch(name)
-            if is_new:  # a class kills workers more often than a queue tolerates by default
+            if is_new:  # students kill workers more often than the default allows
                 cluster.ask("queue", "set", "default", "--max-expiries", 1000, "--max-attempts", 3, "--ageing", 0)
         except BaseException:
             if is_new:

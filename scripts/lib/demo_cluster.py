@@ -21,7 +21,7 @@ PATIENCE = 60  # seconds
 
 
 class DemoError(Exception):
-    """A sentence for the user."""
+    """An error whose message is shown to the user."""
 
 
 def wait_until(condition: Callable[[], object], seconds: float = PATIENCE) -> bool:
@@ -87,7 +87,7 @@ class Cluster:
             yield
 
     def pid(self, name: str) -> int | None:
-        """None unless the process runs."""
+        """Returns the pid, or None if the process is not running."""
         pid, birth = self.state["processes"].get(name, (0, None))
         return pid if birth and birth_of(pid) == birth else None
 

@@ -22,7 +22,7 @@ from pathlib import Path
 
 # The programs of a build, or those that are installed.
 BIN = Path(os.environ.get("BATON_BIN") or Path(shutil.which("baton") or "/usr/bin/baton").parent)
-WAIT_SECONDS = 5  # nothing came for so long: the consumers end
+WAIT_SECONDS = 5  # consumers exit after this long without a task
 LISTENING = re.compile(r"\blistening\b.*\baddress=\"?([^\s\"]+)")
 KEPT_PORTS = {"center": 10000, "A": 7101, "B": 7102, "C": 7103}
 HTTP = re.compile(r"\bhttp address=\"?([^\s\"]+)")
@@ -35,7 +35,7 @@ def taken(ports):
     found = []
     for port in ports:
         with socket.socket() as probe:
-            probe.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)  # what a dead one left behind does not count
+            probe.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)  # ignore sockets in TIME_WAIT
             try:
                 probe.bind(("127.0.0.1", port))
             except OSError:
@@ -263,7 +263,7 @@ def main():
         pushed = time.monotonic()
         print("Consumers at B and C run sha256sum on each ...", file=sys.stderr)
         outcomes = work(cluster, len(paths))
-        work_seconds = max(0.001, time.monotonic() - pushed - WAIT_SECONDS)  # they waited for more at the end
+        work_seconds = max(0.001, time.monotonic() - pushed - WAIT_SECONDS)  # exclude the final idle wait
         good = report(paths, ids, outcomes, pushed - began, work_seconds)
         if options.keep:
             tell_how_to_go_on(cluster)

@@ -1,4 +1,4 @@
-# Tests that look at the whole: real daemons on loopback, the installed library, the tree itself.
+# Tests of the whole system: real daemons on loopback, the installed library and the source tree.
 
 # baton_add_script_test(NAME name SCRIPT file [KIND integration] [TIMEOUT seconds] [PROCESSORS n] [LABELS more...]
 #                       [ARGUMENTS ...])

@@ -8,7 +8,7 @@ from trio import START_SECONDS, Trio, await_condition
 
 
 class AgentProcess:
-    """with AgentProcess(trio, name, flags...) as agent: it is ready. It runs in the trio's folder."""
+    """A context manager that runs an agent in the trio's folder and waits until it is ready."""
 
     def __init__(self, trio: Trio, name: str, *flags: object, managers: str | None = None,
                  variables: dict[str, str] | None = None) -> None:

@@ -12,7 +12,7 @@ class Judged:
 
 
 def run_baton_judge(path, *flags):
-    """`path`: a history file; `flags`: of the program, about the run."""
+    """Judges the history file `path`, passing `flags` to baton_judge."""
     done = subprocess.run([str(BIN / "baton_judge"), *flags, str(path)], capture_output=True, text=True, check=False)
     found = [line for line in done.stdout.splitlines() if line[:1] == "C" and line[1:2].isdigit()]
     if done.returncode != (1 if found else 0):

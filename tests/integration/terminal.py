@@ -1,4 +1,4 @@
-"""A terminal with an interactive shell in it, as people have one: typing, reading, Ctrl-C and Ctrl-Z, closing the window."""
+"""Drives an interactive shell in a terminal: typing, reading, Ctrl-C, Ctrl-Z and closing the window."""
 import fcntl
 import os
 import pty

@@ -40,11 +40,11 @@ def await_condition(condition, seconds, what):
 
 
 class Daemon:
-    """One daemon with its data directory, through any number of lives."""
+    """One daemon and its data directory, across restarts."""
 
     def __init__(self, folder, program, name, arguments=(), variables=None, http=False):
         self.folder = Path(folder)
-        self.variables = variables or {}  # of its environment, beside ours
+        self.variables = variables or {}  # added to its environment
         self.program = program
         self.name = name
         self.arguments = list(arguments)
@@ -183,7 +183,7 @@ class Trio:
         return [self.center, *self.managers]
 
     def addresses(self, first=0):
-        """All managers, the one with index `first` first."""
+        """Returns all managers' addresses, starting at index `first`."""
         order = self.managers[first:] + self.managers[:first]
         return ",".join(manager.address for manager in order if manager.address)
 

@@ -1,4 +1,4 @@
-"""A `baton consume` in the background, whose command tells the test through files what it does."""
+"""Runs `baton consume` in the background. Its command reports to the test through files."""
 import atexit
 import json
 import os

@@ -5,7 +5,7 @@ from baton_client import BatonError, Connection, ConnectionLost, Consumer
 from proto import broker_pb2 as broker
 from trio import BIN, Daemon
 
-# Room for operators; the disks of a rig are small.
+# Lower the free-space reserve, because a rig's disks are small.
 DISK_FREE_MIN = "16MiB"
 PAGE = 1000
 

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Runs a program where it can break things: in namespaces of its own, on a machine that it cannot harm.
+"""Runs a program in its own namespaces, so that its faults cannot harm the machine.
 
     tests/rig/enter.py PROGRAM [ARGUMENTS...]
 

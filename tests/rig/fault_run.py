@@ -34,7 +34,7 @@ RESIDENT_MAX, FILES_MAX = 1 << 30, 1024
 
 
 class CannotRun(Exception):
-    """This machine has no namespaces, bridges or loop devices for it; the text is the reason."""
+    """This machine lacks namespaces, bridges or loop devices. The message gives the reason."""
 
 
 class Rig:
@@ -77,7 +77,7 @@ class Rig:
         daemon = RigDaemon(self.folder / "logs", program, name, ["--insecure", *arguments], self.disks[name].place / "data",
                            machine.prefix, None, f"{machine.address}:{PORT}")
         if self.clocks:
-            daemon.variables = self.clocks[name].variables  # the same object: a rate is for the next life
+            daemon.variables = self.clocks[name].variables  # shared, so a new rate applies at the next start
         return daemon
 
     def managers(self):
@@ -146,7 +146,7 @@ class Injector:
         began = time.monotonic_ns()
         try:
             happened = faults.DO[fault.kind](self.rig, fault)
-        except Exception as broken:  # a fault that cannot be done or undone: the run says so
+        except Exception as broken:  # report a fault that cannot be applied or undone
             self.findings.append(f"rig: {fault}: {type(broken).__name__}: {broken}")
             return
         if happened:
@@ -244,7 +244,7 @@ def main():
         verdict, findings = heal_and_judge(options, rig, injector)
     except KeyboardInterrupt:
         interrupted, findings = True, []
-    except Exception as broken:  # what there is must be kept all the same
+    except Exception as broken:  # the evidence must still be kept
         findings = [f"rig: {type(broken).__name__}: {broken}", *injector.findings, *rig.keeper.findings]
     rig.over.set()
     result = report(options, kinds, rig, injector, verdict, findings, time.monotonic() - began)

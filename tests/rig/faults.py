@@ -1,7 +1,7 @@
-"""Each kind of fault (plan.py): how it is done to real processes, and undone.
+"""Applies each kind of fault (plan.py) to real processes, and undoes it.
 
-A fault is a function(rig, fault) that returns whether it happened; it takes as long as the fault lasts and leaves
-nothing of it. It happened when its means took hold: a signal to a process that had ended already is no fault.
+A fault is a function(rig, fault) that returns whether it happened; it blocks while the fault lasts and then
+undoes it. A fault without effect, such as a signal to a dead process, does not count.
 
 `rig` has: network (netns.py), keeper (keeper.py), clients by name, disks by daemon, clocks by daemon, folder,
 over (an event: the run ends, undo at once), lease in seconds.
@@ -269,7 +269,7 @@ def consumer_kill(rig, fault):
     client = rig.clients[fault.target]
     happened = client.alive()
     client.kill()
-    rig.over.wait(1)  # what it held is missing for longer, but this is what is counted
+    rig.over.wait(1)  # counted as the fault's length, though its claims last longer
     return happened
 
 

@@ -1,7 +1,7 @@
 """Turns the events of a run (record.py) into a history file that baton_judge reads (common/history/history_file.h).
 
-Names become numbers. What a command consumer could not tell of a delivery, its payload, comes from the outcome,
-or else from what the payload said that it is.
+Names become numbers. A command consumer does not report a delivery's payload, so that is taken from the outcome
+or looked up by the producer and number in the payload.
 """
 import json
 from itertools import count

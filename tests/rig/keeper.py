@@ -1,4 +1,4 @@
-"""Keeps the daemons of a rig running: whatever ends one, it is started again when nothing holds it down.
+"""Restarts the daemons of a rig, unless a fault is keeping them down.
 
 A daemon may end by itself only where a fault excuses it (a disk that is full or fails), and then with an exit
 code other than 0 and a line that says ERROR. Anything else is a finding.
@@ -16,7 +16,7 @@ class Kept:
 
     def __init__(self, daemon):
         self.daemon = daemon
-        self.lock = threading.RLock()  # around start, kill and what must not cross them
+        self.lock = threading.RLock()  # serialises start, kill and related steps
         self.held_down = 0
         self.killed = False            # its end was ours, or is accounted for
         self.start_at = 0.0            # not before

@@ -12,7 +12,7 @@ from rig.tally import operations_during, pairs_at_once  # noqa: E402
 
 
 class FakeDaemon:
-    """A process that waits for a line and ends as it says."""
+    """A process that reads a line and exits as that line instructs."""
 
     name = "m1"
 

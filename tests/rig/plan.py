@@ -1,4 +1,4 @@
-"""What goes wrong when, drawn from a seed: periods with a random subset of fault kinds, a quarter of them quiet.
+"""Plans faults from a seed. Each period has a random subset of fault kinds, and a quarter of the periods are quiet.
 
 A pure function, so that a seed is a plan. A period prefers kinds that have not happened yet, then kinds that
 have not been together yet: short runs meet every kind, long ones every pair.
@@ -10,7 +10,7 @@ from dataclasses import dataclass
 QUIET = 0.25
 AT_ONCE_MAX = 4
 
-# kind -> what it happens to
+# kind -> its target
 KINDS = {
     "kill": "daemon",              # kill -9; back after a while
     "pause": "daemon",             # SIGSTOP for 0.1 to 3 leases
@@ -37,7 +37,7 @@ class Fault:
     other: str     # the other end of a link, or ""
     after: float   # seconds into the period
     lasts: float   # seconds
-    amount: float  # 0 to 1: how bad
+    amount: float  # severity, 0 to 1
 
 
 @dataclass(frozen=True)

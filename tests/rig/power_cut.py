@@ -27,7 +27,7 @@ SKIPPED = 77
 EATMYDATA = next(Path("/usr/lib").glob("*/libeatmydata.so"), None)
 CONTROL_CUTS = 3
 ANSWER_SECONDS = 60
-HEAL_SECONDS = 60  # how long nothing may get done in the end
+HEAL_SECONDS = 60  # the longest wait without progress at the end
 STATES = {broker.CLAIMED: "claimed", broker.DELAYED: "delayed", broker.DEAD: "dead"}
 
 

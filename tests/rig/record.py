@@ -1,4 +1,4 @@
-"""What the clients of a run asked for and were told: one JSON line an event, a file a process.
+"""Records the clients' requests and answers, with one JSON line per event and one file per process.
 
 An event is written by one system call when it happens, so that the lines of a process that was killed are
 there. Times are CLOCK_MONOTONIC in nanoseconds, which all processes of a machine share; no client runs under

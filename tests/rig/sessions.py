@@ -1,4 +1,4 @@
-"""Consumers that speak the protocol themselves, each with moods: most acks come at once, some late, some never.
+"""Consumers that use the raw protocol. They ack most tasks at once, some late and some never.
 
 A Session is one session of the protocol that survives connections and managers (docs/protocol.md, 6). What it
 does with a claim is drawn from its own random numbers:
@@ -88,7 +88,7 @@ class Session:
             pass
 
     def _begin_anew(self):
-        """The ledger has forgotten the session: what was not answered stays unknown."""
+        """Starts over after the ledger has forgotten the session. Unanswered operations stay unknown."""
         self.consumer = Consumer(self.queue, self.consumer.window, self.consumer.lease_ms)
         self.name += "'"
         self._pending.clear()

@@ -4,7 +4,7 @@ from collections import Counter
 
 
 def operations_during(windows, events):
-    """{kind: Counter of ok, fail, unknown}: operations that ended, or were never ended, while a kind was at work."""
+    """Counts per fault kind the operations that ended or stayed open during it: {kind: Counter of ok, fail, unknown}."""
     invoked, ends = {}, []
     for event in events:
         if "operation" not in event:
@@ -25,6 +25,6 @@ def operations_during(windows, events):
 
 
 def pairs_at_once(windows):
-    """The pairs of kinds that were at work at the same time."""
+    """Returns the pairs of fault kinds that overlapped."""
     return {frozenset((a[0], b[0])) for a in windows for b in windows
             if a[0] != b[0] and a[1] < b[2] and b[1] < a[2]}

@@ -24,7 +24,7 @@ class Told:
         self._later.sort(key=lambda event: event["at"])
 
     def advance(self, instant):
-        """Applies what was told before `instant` (CLOCK_MONOTONIC, nanoseconds)."""
+        """Applies the answers received before `instant` (CLOCK_MONOTONIC, nanoseconds)."""
         count = 0
         for event in self._later:
             if event["at"] >= instant:

@@ -1,4 +1,4 @@
-"""Producers and consumers of a run, as processes that can be killed and paused, and what they were told.
+"""Runs producers and consumers as processes that can be killed and paused, and records their answers.
 
 - Producers are `baton produce` reading lines from us: the C++ library, with all its repeating.
 - Session consumers are consumer_process.py: the protocol itself, with moods.
@@ -29,7 +29,7 @@ BACKLOG_MAX = 800
 
 
 class Client:
-    """A process that is started again whenever it ends, until stopped. `place`: prefix that runs it somewhere."""
+    """A process that is restarted until it is stopped. `place` is the command prefix that selects its machine."""
 
     def __init__(self, name, place):
         self.name = name
@@ -111,7 +111,7 @@ class Producer(Client):
         try:
             while not self.stopping.is_set() and self.alive():
                 if self.hold.is_set() or len(waiting) >= OUTSTANDING_MAX:
-                    began = time.monotonic() - number / self.rate  # what it could not send is not made up for
+                    began = time.monotonic() - number / self.rate  # do not catch up after a stall
                 while number < (time.monotonic() - began) * self.rate and len(waiting) < OUTSTANDING_MAX:
                     number += 1
                     payload = f"{who}-{number}-{'x' * int(rng.paretovariate(0.8) * 8 % 4000)}.".encode()

@@ -12,7 +12,7 @@ from trio import Trio, await_condition, run_cases
 from worker import alive
 
 MANUAL = Path(__file__).resolve().parents[3] / "docs/agents.md"
-# Tells its pid in $SHARED/TASK, and runs until $SHARED/TASK.end exists.
+# Writes its pid to $SHARED/TASK, and runs until $SHARED/TASK.end exists.
 WAITS = 'f=$SHARED/$BATON_TASK_ID; echo $$ >> $f; until [ -e $f.end ]; do sleep 0.05; done; echo finished'
 
 

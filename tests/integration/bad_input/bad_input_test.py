@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Every port against clients that misbehave: the daemons live, say why they closed, serve on, and stay small.
+"""Tests every port with misbehaving clients. The daemons must log why they closed, keep serving and bound their memory.
 
 What a single connection may do wrong is tested row by row in tests/unit/net/server_test.cc; here are the
 real daemons and the large numbers.
@@ -91,7 +91,7 @@ def random_bytes_do_no_harm():
                         connection.sendall(body)
                         connection.shutdown(socket.SHUT_WR)
                     except OSError:
-                        continue  # closed already: right
+                        continue  # closed by the daemon, as expected
                     closed(connection)
             assert resident_kib(daemon) - before < GROWTH_KIB_MAX
         still_work(trio)
@@ -108,7 +108,7 @@ def a_frame_too_large_is_refused_while_it_is_being_sent():
                     for _ in range(64):
                         connection.sendall(b"x" * (1 << 20))
                 except ConnectionError:
-                    pass  # cut off: right
+                    pass  # closed by the daemon, as expected
                 try:
                     closed(connection)
                 except ConnectionError:
@@ -118,7 +118,7 @@ def a_frame_too_large_is_refused_while_it_is_being_sent():
 
 
 class ManyFiles:
-    """with ManyFiles(): this process may have IDLE_CONNECTIONS; False when the machine does not allow it."""
+    """A context manager that raises the open-file limit for IDLE_CONNECTIONS. Yields False if that is not allowed."""
 
     def __enter__(self):
         self.before = resource.getrlimit(resource.RLIMIT_NOFILE)
@@ -127,7 +127,7 @@ class ManyFiles:
         if hard != resource.RLIM_INFINITY and hard < wanted:
             print(f"skipped: the hard file limit of {hard} is below {wanted}")
             return False
-        # What is started from here on has a low limit and must raise it itself.
+        # Processes started from here on inherit a low limit and must raise it themselves.
         resource.setrlimit(resource.RLIMIT_NOFILE, (256, hard))
         return True
 

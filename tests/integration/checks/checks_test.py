@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Each check of scripts/ finds what it is there to find, at the right line, and accepts what is right."""
+"""Each check in scripts/ reports violations at the right line and accepts correct files."""
 import subprocess
 import sys
 import tempfile

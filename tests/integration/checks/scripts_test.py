@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""The package helper of scripts/ installs nothing that is there, and campaigns say how they ended."""
+"""The package helper skips installed packages, and campaigns report their outcome."""
 import os
 import stat
 import subprocess

@@ -11,8 +11,8 @@ from pathlib import Path
 
 RUNNER = Path(__file__).resolve().parents[3] / "scripts" / "lib" / "simulation.py"
 
-# A stand-in: seed 13 breaks a promise, seed 17 breaks down, each run crashes two daemons, and what is rare
-# happens in every tenth run.
+# A fake baton_sim. Seed 13 reports a violation, and seed 17 crashes. Each run reports two daemon crashes, and every tenth a
+# rare event.
 SIMULATION = """#!/usr/bin/python3
 import json, os, sys, time
 with open(sys.argv[0] + ".pieces", "a") as pieces:

@@ -19,7 +19,7 @@ NOBODY = "127.0.0.1:1"  # no manager listens there
 
 
 def run(*arguments, stdin="", environment=None):
-    """The program without a cluster: (exit code, stdout, stderr)."""
+    """Runs baton without a cluster. Returns (exit code, stdout, stderr)."""
     done = subprocess.run([str(BIN / "baton"), *arguments], input=stdin, capture_output=True, text=True, timeout=60,
                           check=False, env={**os.environ, **(environment or {})})
     return done.returncode, done.stdout, done.stderr
@@ -124,7 +124,7 @@ def a_result_is_kept_and_shown():
 
 
 def a_command_that_fails_nacks_and_says_why():
-    TRIO.baton("queue", "set", "failing", "--backoff", "1h..1h")  # whatever a slow machine does meanwhile
+    TRIO.baton("queue", "set", "failing", "--backoff", "1h..1h")  # even on a slow machine
     task = TRIO.produce("failing", ["x"])[0]
     line = TRIO.baton("consume", "-q", "failing", "-n", 1, "--wait", "30s", "--exec", "exit 3")
     expect(line, f"{task}\tnacked\t\n")

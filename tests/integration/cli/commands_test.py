@@ -119,7 +119,7 @@ def under_nohup_commands_go_on_when_the_terminal_is_closed() -> None:
     with Terminal(["sh", "-c", f"exec nohup {shlex.join(command)} >{said} 2>&1"]) as terminal:
         await_condition(lambda: said.exists() and "begun" in said.read_text(), 30, "the command has begun")
         terminal.close()
-        time.sleep(0.3)  # nothing is to happen
+        time.sleep(0.3)  # check that nothing happens
         expect((terminal.process.poll(), state(task)), (None, "claimed"))
         ended.touch()
         expect(terminal.process.wait(30), 0)
@@ -136,7 +136,7 @@ def a_command_in_the_background_of_a_terminal_is_not_stopped_by_reading_from_it(
 
 
 def contained(command: list[str]) -> list[str] | None:
-    """`command` as process 1 of a container; None where that needs more rights."""
+    """Wraps `command` to run as process 1 of a container. Returns None if that is not permitted."""
     namespace = ["unshare", "--pid", "--fork", "--mount-proc", "--kill-child"]
     if os.getuid() == 0 and shutil.which("unshare") and subprocess.run([*namespace, "true"], check=False).returncode == 0:
         return [*namespace, *command]
@@ -169,7 +169,7 @@ def as_process_1_nobody_keeps_the_zombies_of_those_who_come_in() -> None:
             ignored = await_condition(lambda pid=first: ignores(pid, signal.SIGPIPE), 30, "it has begun")
             # Imitate a container health check that leaves a process behind.
             subprocess.run(["nsenter", f"--pid=/proc/{first}/ns/pid", "sh", "-c", "(sleep 0.1 &)"], check=True, timeout=30)
-            time.sleep(0.3)  # longer than that one lives
+            time.sleep(0.3)  # outlast that process
             left = [pid for pid in Path(f"/proc/{first}/task/{first}/children").read_text().split() if not alive(int(pid))]
             expect((ignored, words[1], left), (True, words[1], []))
         finally:

@@ -90,7 +90,7 @@ def a_failed_command_says_why_and_when_its_task_runs_again():
 
 
 def a_failed_command_says_that_its_task_is_dead():
-    TRIO.baton("queue", "set", "dies", "--backoff", "1h..1h")  # whatever a slow machine does meanwhile
+    TRIO.baton("queue", "set", "dies", "--backoff", "1h..1h")  # even on a slow machine
     task, other, usual = TRIO.produce("dies", ["dead", "65", "1"])
     command = "read what; if [ $what = dead ]; then echo dead > $BATON_NACK_FILE; exit 1; fi; exit $what"
     _, _, errors = run("consume", "-q", "dies", "-n", 3, "--dead-on", "64,65", "--exec", command)
@@ -117,7 +117,7 @@ def the_next_attempt_finds_the_progress_of_the_one_before():
                "test $BATON_ATTEMPT = 1 && echo 40 page 4 > $BATON_PROGRESS_FILE; exit 1")
     rows = TRIO.consume("book", 3, "--exec", command)
     expect([(row["id"], row["outcome"]) for row in rows], [(task, "nacked"), (task, "nacked"), (task, "done")])
-    expect(rows[2]["result"], "40 page 4\n2\n")  # the second attempt said nothing new, and took nothing away
+    expect(rows[2]["result"], "40 page 4\n2\n")  # the second attempt left it unchanged
 
 
 def a_consumer_whose_task_an_operator_cancels_says_so():

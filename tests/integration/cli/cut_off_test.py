@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""`baton consume --exec` when the cluster is away for longer than the lease: who stops, and who finishes."""
+"""Tests whether `baton consume --exec` stops or finishes its commands when the cluster is unreachable beyond the lease."""
 import signal
 import sys
 from pathlib import Path

@@ -62,7 +62,7 @@ def dead_tasks_are_listed_by_filters_and_brought_back_or_dropped():
     expect(outcomes(dropped), [(four, "dropped", "cancelled"), (other, "dropped", "cancelled")])  # nothing is kept of them
     expect(listed(), [])
     code, out, _ = run("dead", "redrive", four, three)
-    expect((code, out), (2, ""))  # more than one asks for a yes
+    expect((code, out), (2, ""))  # several ids need --yes
     rows = TRIO.rows("dead", "redrive", four, three, "--yes", code=4)
     expect({row["outcome"] for row in rows}, {"conflict"})
 
@@ -81,12 +81,12 @@ def cancelling_ends_what_waits_and_stops_what_runs():
     page = show(waiting)
     expect((page["state"], page["reason"]), ("cancelled", "wrong address"))
     TRIO.baton("consume", "-q", "cancelled", "--wait", "300ms", code=6)
-    TRIO.baton("task", "cancel", running)  # repeated: it is so already
+    TRIO.baton("task", "cancel", running)  # repeating it succeeds
     expect(run("task", "cancel", str((1 << 44) + 999_999))[0], 3)  # there is no such task
 
 
 def held_and_cut_off_tasks_are_decided_and_a_checkpoint_goes_to_the_next_attempt():
-    """Two workers are killed with -9; what each left is found when their leases are over."""
+    """Kills two workers and checks their tasks after the leases expire."""
     TRIO.baton("queue", "set", "pay", "--on-uncertain", "hold")
     pays = TRIO.produce("pay", ["1", "2", "3", "4"])
     book, = TRIO.produce("book", ["x"])

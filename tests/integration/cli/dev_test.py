@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""`baton dev` and `baton bench --self`: a cluster that comes and goes with one command, and leaves nothing."""
+"""`baton dev` and `baton bench --self` start and stop a cluster and leave nothing behind."""
 import json
 import os
 import signal

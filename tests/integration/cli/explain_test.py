@@ -54,7 +54,7 @@ def a_task_that_waits_for_a_consumer_its_time_its_queue_or_a_limit():
 
 def a_task_that_others_are_before():
     later, ready = produce("turns", {"payload": "x", "delay": "1h"}, {"payload": "y"})
-    worker = Worker(TRIO, "turns", "--task", later)  # who waits, waits for another task
+    worker = Worker(TRIO, "turns", "--task", later)  # the consumer waits for another task
     await_condition(lambda: TRIO.queue("turns")["waiting"], 30, "it waits")
     expect_because(ready, "ready", "no_consumer", "waiting for other, specific tasks")
     worker.signal(signal.SIGTERM)

@@ -54,7 +54,7 @@ def one_damage(folder, text):
 
 
 class Fixture:
-    """A trio of one manager whose tasks are in tables and in a log, stopped; copies of its directories."""
+    """Provides copies of a stopped cluster's directories. Its one manager has tasks in both tables and a log."""
 
     def __enter__(self):
         self.trio = Trio(managers=1).__enter__()
@@ -97,7 +97,7 @@ def directories_that_were_killed_are_clean_and_tell_what_was_acknowledged():
     assert (shard["durable_end"], shard["tasks"], shard["lost"]) == ("251", 250, 0), shard
     found = rows(FIXTURE.center, 0)
     known, = of_kind(found, "known_shard")
-    # Both sides agree: that is how an operator sees whether a copy is older.
+    # Center and manager agree. Operators compare these numbers to detect an outdated copy.
     assert (known["shard"], known["created_hi"]) == (shard["shard"], "251"), known
     ledger, = of_kind(found, "ledger")
     assert (ledger["waiting"], ledger["completions"]) == (230, 20) and ledger["state_hash"], ledger

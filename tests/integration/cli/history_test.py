@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""baton task history and baton audit: what became of a task, and the proof of a real center's history."""
+"""Tests `baton task history` and `baton audit` with a real center."""
 import json
 import shutil
 import signal

@@ -79,7 +79,7 @@ def a_dry_run_of_complete_and_resume_keeps_its_word():
 
 
 def parents(queue, flags=(), children="children"):
-    """A parent that is acked and waits for the one child that it made."""
+    """Makes acked parents that each wait for one child."""
     parent, = TRIO.baton("produce", "-q", queue, *flags, stdin="x\n").split()
     TRIO.consume(queue, 1, "--exec", f"echo x | {BIN}/baton produce -q {children} --child > /dev/null")
     await_state(parent, "blocked")
@@ -186,7 +186,7 @@ def an_interrupted_bulk_command_tells_what_it_did():
     killing.send_signal(signal.SIGINT)
     expect(killing.wait(30), 130)  # its input has not ended
     out, err = killing.communicate()
-    # The second piece was asked for when the first was answered; its own answer may be under way.
+    # The second batch was sent after the first was answered, and may still be unanswered.
     rows = out.splitlines()[1:]
     assert len(rows) in (15, 16) and all(task in row for task, row in zip(tasks, rows)), out
     assert f"interrupted: {len(rows)} killed, 0 refused" in err, err

@@ -44,7 +44,7 @@ def settings_hold_at_every_manager_and_over_a_killed_center():
               "on_uncertain": "hold", "on_dead": "hold", "time_to_live_ms": 86400000, "keep_bytes": 64 << 20, "ageing": 0}
     expect(show("set", managers=TRIO.managers[1].address)["settings"], wanted)
     TRIO.center.restart()
-    code, _, err = run("queue", "set", "set", "--backoff-min", "2h", "--weight", 7)  # above the maximum that holds
+    code, _, err = run("queue", "set", "set", "--backoff-min", "2h", "--weight", 7)  # above the current maximum
     expect((code, "backoff" in err), (2, True))
     expect(show("set")["settings"], wanted)
     set_queue("set", "--max-rate", "default", "--keep", "default")

@@ -60,7 +60,7 @@ def spawn(queue, *flags, after=""):
 def children_come_with_the_completion_of_their_parent_or_not_at_all():
     TRIO.baton("queue", "set", "books", "--max-attempts", 2, "--backoff", "0ms..0ms")
     book, = TRIO.produce("books", ["x"])
-    # The first attempt fails after it has made its children: they are void, nobody sees them.
+    # The first attempt fails after spawning its children, so they become void.
     worker = Worker(TRIO, "books", "-n", "2", managers=TRIO.addresses(1),
                     command=spawn("chapters", "--with-completion", after="; test $BATON_ATTEMPT = 2"))
     expect([row["outcome"] for row in worker.finish(0)[0]], ["nacked", "done"])

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""scripts/demo.sh survives what a class does with it. The tutorial's test covers the scenario and 50 tasks at once."""
+"""scripts/demo.sh survives use in a classroom. The tutorial's test covers the scenario and 50 tasks at once."""
 import json
 import os
 import re

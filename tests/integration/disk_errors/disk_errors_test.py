@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""A disk that fails under a real daemon: it ends, says which file and which error, and has lost nothing."""
+"""When its disk fails, a real daemon exits, names the file and the error, and loses nothing."""
 import os
 import re
 import resource
@@ -18,7 +18,7 @@ os.environ["ASAN_OPTIONS"] = ":".join(filter(None, [os.environ.get("ASAN_OPTIONS
 
 @contextmanager
 def failing(daemon, call, error):
-    """From now on this system call of the running daemon fails."""
+    """Makes this system call fail in the running daemon."""
     tracer = subprocess.Popen(["strace", "-f", "-o", "/dev/null", "-e", f"trace={call}",
                                "-e", f"inject={call}:error={error}", "-p", str(daemon.process.pid)],
                               stderr=subprocess.PIPE, text=True)
@@ -65,7 +65,7 @@ def check_ended(daemon, error):
     assert daemon.process.returncode == 1, f"exit code {daemon.process.returncode}:\n{daemon.said()[-1500:]}"
     reasons = [line for line in daemon.said().splitlines() if "the node cannot go on" in line]
     assert len(reasons) == 1, f"not one reason:\n{daemon.said()[-1500:]}"
-    # Whichever file met the fault first: a log of the store or, of a center, a segment of the archive.
+    # The fault may first hit a log of the store or, in a center, a segment of the archive.
     file = re.escape(str(daemon.data)) + r"/(store/\d{6}\.log|archive/segment-\d+)"
     assert error in reasons[0] and re.search(file, reasons[0]), reasons[0]
 

@@ -14,13 +14,13 @@ ROOM = 56 * MIB
 
 
 def room_of(daemon):
-    """Bytes of its files."""
+    """Returns the total size of the files."""
     total = 0
     for path in daemon.data.rglob("*"):
         try:
             total += path.stat().st_size if path.is_file() else 0
         except FileNotFoundError:
-            pass  # merged just now
+            pass  # just removed by a compaction
     return total
 
 

@@ -101,7 +101,7 @@ class Sampler(threading.Thread):
                 try:
                     self._sample(number, daemon)
                 except (OSError, IndexError, ValueError):
-                    pass  # it died, or a file went, while we looked
+                    pass  # the daemon or a file vanished meanwhile
 
     def _sample(self, number, daemon):
         process = Path("/proc") / str(daemon.process.pid)
@@ -130,7 +130,7 @@ class Chaos(threading.Thread):
         try:
             while not self.stop.wait(self.rng.uniform(0.5, 1.5) * self.period):
                 self._strike()
-        except Exception as error:  # told by the main thread; a daemon that does not come back is a finding
+        except Exception as error:  # the main thread reports a daemon that fails to restart
             self.failure = error
 
     def _strike(self):

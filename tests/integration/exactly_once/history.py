@@ -10,11 +10,11 @@ import zlib
 
 
 def content_of(payload):
-    return zlib.crc32(payload.encode()) + 1  # 0 would mean that nobody knows
+    return zlib.crc32(payload.encode()) + 1  # 0 means unknown
 
 
 def item_of(payload):
-    """(producer, number) of "p3-17"; (0, 0), an item that nobody produced, for anything else."""
+    """Parses "p3-17" as (producer, number). Anything else gives (0, 0), which no producer uses."""
     head, _, tail = payload.partition("-")
     if head[:1] != "p" or not head[1:].isdigit() or not tail.isdigit():
         return 0, 0

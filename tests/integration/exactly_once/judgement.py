@@ -15,7 +15,7 @@ SAMPLE = 25
 
 
 def answer(payload, token):
-    """What the command of every consumer prints, and so the result of its task."""
+    """Returns the output of the consumers' command, which is the task's result."""
     return f"done {payload} {token}\n"
 
 
@@ -33,7 +33,8 @@ class Verdict:
 
 
 def judge(history, show, counts):
-    """show(task): the row of `task show`, or None. counts: {who says so: completions ever}. Closes the history."""
+    """Closes and judges the history. show(task) returns the row of `task show` or None. `counts` maps each source to its
+    total of completions."""
     verdict = Verdict()
     proven = _look_at_tasks(history, show, verdict)
     _judge_results(history, verdict)

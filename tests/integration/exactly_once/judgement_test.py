@@ -15,7 +15,7 @@ from judgement import answer, judge  # noqa: E402
 
 
 class Run:
-    """Three tasks: consumers told of the completion of two; the third was completed by one that was killed."""
+    """A run of three tasks. Two completions were reported; the third task's consumer was killed before reporting."""
 
     def __init__(self, folder):
         self.history = History(Path(folder) / "history.jsonl")
@@ -204,7 +204,7 @@ class Program(unittest.TestCase):
 
     def test_what_cannot_be_decided_is_no_broken_promise_and_no_success(self):
         lines = ['{"baton_history":1}']
-        for number in range(2001):  # more events of one task than a search takes
+        for number in range(2001):  # exceeds the search limit for one task
             lines += [f'{{"at":{number},"action":"state","outcome":"invoke","operation":{number + 1},"task":17}}',
                       f'{{"at":{number},"action":"state","outcome":"ok","operation":{number + 1},"task":17,"state":"waiting"}}']
         done = self.judge("\n".join(lines) + "\n")

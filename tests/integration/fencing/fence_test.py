@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""`baton fence` as scripts use it: what passes, what is refused, with which exit code, whatever goes wrong."""
+"""Tests which tokens `baton fence` accepts, its exit codes, and its behaviour under failures."""
 import itertools
 import os
 import random
@@ -47,7 +47,7 @@ class Fence:
                               check=False, env=environment, cwd=self.folder, **options)
 
     def refused(self, code, words, *arguments, **options):
-        """It exits with `code` and one line that has `words`; the command did not run, the file is as it was."""
+        """Expects exit `code` and one line containing `words`. The command must not run, and the file must not change."""
         before = self.file.read_bytes() if self.file.is_file() else None
         done = self.run(*arguments, "--", "touch", "ran", **options)
         expect((done.returncode, done.stdout), (code, ""))
@@ -77,7 +77,7 @@ def the_token_comes_from_the_environment_when_none_is_given():
         expect(fence.run("--", "sh", "-c", "exit 0", token="7").returncode, 0)
         expect(fence.highest(), 7)
         fence.refused(4, ["token 6", "7"], token="6")
-        expect(fence.run("8", "--", "true", token="6").returncode, 0)  # what is given wins
+        expect(fence.run("8", "--", "true", token="6").returncode, 0)  # the argument takes precedence
         fence.refused(2, ["no token"])
         fence.refused(2, ["the token is empty"], token="")
 
@@ -238,11 +238,11 @@ def others_wait_until_the_command_and_its_children_have_ended():
         holder = subprocess.Popen(fence.command(fence.file, 6, "--", "sh", "-c", "exec 3<&0; (read line <&3) & echo up"),
                                   stdin=subprocess.PIPE, stdout=subprocess.PIPE)
         expect(holder.stdout.readline(), b"up\n")
-        expect(holder.wait(60), 0)  # gone, but its child has inherited the hold
+        expect(holder.wait(60), 0)  # its child has inherited the lock
         fence.refused(6, ["deadline_exceeded", "holds"], 7, "--wait", "0s")
         fence.refused(6, ["deadline_exceeded", "holds"], 7, "--wait", "100ms")
         waiting = subprocess.Popen(fence.command(fence.file, 7, "--", "sh", "-c", "echo through"), stdout=subprocess.PIPE)
-        time.sleep(0.2)  # it must still wait: nothing can be awaited that does not happen
+        time.sleep(0.2)  # check that it keeps waiting
         expect(waiting.poll(), None)
         holder.stdin.close()
         expect(waiting.wait(60), 0)

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""The recipes of docs/fencing.md, taken from the page and run: each lets the right attempt in and keeps the late one out.
+"""Runs the recipes of docs/fencing.md. Each must accept the current attempt and refuse a late one.
 
 Usage: recipes_test.py PAGE [CASE...]. At the end a real cluster: a consumer stands still until its lease is over, another
 does its task, and what the first one does when it wakes up is refused.
@@ -153,11 +153,11 @@ def the_shell_recipe_writes_behind_its_fence():
         expect((Path(folder) / "state/report.fence").read_text().split()[:2], ["baton-fence", "1"])
 
 
-# What both consumers run: notes its token, waits until it may go on, and tries both effects.
+# The command of both consumers. It records its token, waits for the test, and tries both effects.
 EFFECT = r'''
 import os, signal, subprocess, sys, time
 from pathlib import Path
-signal.signal(signal.SIGTERM, signal.SIG_IGN)  # the worst of handlers: it does not stop when it is told to
+signal.signal(signal.SIGTERM, signal.SIG_IGN)  # this handler ignores the request to stop
 folder, baton, who = sys.argv[1:]
 token = os.environ["BATON_TOKEN"]
 (Path(folder) / f"{who}.tmp").write_text(f"{os.getpgrp()} {token} {os.environ['BATON_TASK_ID']} {os.environ['BATON_ATTEMPT']}")

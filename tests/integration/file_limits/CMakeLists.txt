@@ -1,3 +1,3 @@
-# The connections speak with the client in Python, and its protoc output.
+# The test uses the Python client and its protoc output.
 baton_add_script_test(NAME file_limits SCRIPT file_limits_test.py TIMEOUT 300
   ARGUMENTS "${CMAKE_BINARY_DIR}/tests/integration/python_client/generated")

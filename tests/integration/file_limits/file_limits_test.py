@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Few files may be open, and more clients come than fit: daemons refuse them, and go on.
+"""Daemons with a low open-file limit refuse excess clients and keep running.
 
 usage: file_limits_test.py FOLDER_WITH_PROTOC_OUTPUT [case ...]
 """

@@ -32,7 +32,7 @@ SEEN: set[str] = set()  # "GET /tasks 200", "Task.queue"
 
 
 def fields_of(schema: Any, owner: str, value: Any = None) -> Iterator[str]:
-    """The fields that `value` has; without one, all that the schema names."""
+    """Lists the fields of `value`, or all fields of the schema if no value is given."""
     owner = schema.get("$comment", owner)
     for choice in schema.get("oneOf", []):
         if value is None or jsonschema.Draft202012Validator(choice).is_valid(value):
@@ -104,7 +104,7 @@ class Api:
 
 
 class Events:
-    """An open stream; `last_id` is what a browser would send to go on."""
+    """An open event stream. `last_id` is the Last-Event-ID for resuming it."""
 
     def __init__(self, api: Api, query: str = "", **headers: str) -> None:
         self._connection = api.send(f"GET /events?{query}", **headers)

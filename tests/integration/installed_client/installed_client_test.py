@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""The client library as a stranger gets it: installed, found by CMake, and used by the example program.
+"""Installs the client library, finds it with CMake and runs the example program.
 
 Usage: installed_client_test.py BUILD EXAMPLE COMPILER SANITIZERS. Installs from BUILD into a temporary folder,
 builds EXAMPLE against that with COMPILER (and with Debian's g++, when the library is not sanitized), and runs it

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""The main job of scripts/run.sh: does its work, can be broken off, leaves nothing, and can be kept."""
+"""The main job of scripts/run.sh succeeds, can be interrupted, cleans up, and supports --keep."""
 import os
 import re
 import signal

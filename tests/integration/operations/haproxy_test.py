@@ -14,7 +14,7 @@ from trio import Trio, await_condition, run_cases
 
 
 class Load:
-    """Makes, claims and completes tasks on connections that are kept alive, and repeats no request."""
+    """Creates, claims and completes tasks over keep-alive connections, without retries."""
 
     def __init__(self, address: str) -> None:
         self.address = address

@@ -25,7 +25,7 @@ def promtool(*arguments: object, stdin: str = "") -> None:
 
 
 def claimed(address: str, queue: str, **options: object) -> str:
-    """Makes a task and claims it: the path of the claim."""
+    """Creates and claims a task. Returns the claim's path."""
     post(address, "/tasks", {"queue": queue, "payload": "x", **options})
     (claim,) = post(address, f"/queues/{queue}/claims?wait=30&lease=10m&worker=w", {})["claims"]
     return f"/tasks/{claim['taskId']}/claims/{claim['token']}"

@@ -87,13 +87,13 @@ def program(name: str) -> str:
 
 
 def with_addresses(file: Path, ours: dict[int, str]) -> str:
-    """The text of `file` with one of the test's own addresses for each of its ports. KeyError when one is left over."""
+    """Returns the text of `file` with its ports replaced by the test's addresses. Raises KeyError for an unmapped port."""
     return re.sub(r"127\.0\.0\.1:(\d+)", lambda found: ours[int(found[1])], file.read_text())
 
 
 @contextlib.contextmanager
 def running(command: list[str], log: Path, **options: Any) -> Iterator[subprocess.Popen]:
-    """A process for the time of the block. Its output goes to `log`, and is shown when the block fails."""
+    """Runs a process during the block. Its output goes to `log`, and is shown if the block fails."""
     with open(log, "wb") as output:
         process = subprocess.Popen(command, **{"stdout": output, "stderr": output, **options})
     try:

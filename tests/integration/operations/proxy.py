@@ -34,7 +34,7 @@ def proxy_for(trio: Trio) -> Iterator[Proxy]:
     with contextlib.ExitStack() as stack:
         fronts = {port: stack.enter_context(socket.create_server(("127.0.0.1", 0))) for port in (8000, 7100, 8404)}
         ours = {port: f"fd@{front.fileno()}" for port, front in fronts.items()}
-        for number in range(3):  # with fewer managers some stand there twice
+        for number in range(3):  # with fewer managers, some are listed twice
             manager = trio.managers[number % len(trio.managers)]
             ours |= {7101 + number: manager.address, 8080 + number: manager.http}
         config = trio.folder / "haproxy.cfg"

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Baton from a git URL, as a stranger gets it, who has no checkout of his own.
+"""Builds Baton from a git URL, as a user without a checkout would.
 
 Usage: clone_test.py COMPILER [--whole]. A project takes it in with FetchContent and builds the example of the client
 library, which does its work against real daemons. --whole: a clone is built and installed as well, and does the main

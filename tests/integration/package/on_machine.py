@@ -27,7 +27,7 @@ def daemons() -> list[str]:
 
 
 def command_of(unit: str, instance: str, state: Path) -> tuple[list[str], str]:
-    """What systemd would run, and as whom."""
+    """Returns the command that systemd would run, and its user."""
     text = (UNITS / unit).read_text()
     variables = {"STATE_DIRECTORY": str(state)}
     for line in re.findall(r"^Environment=(.*)$", text, re.MULTILINE):
@@ -77,7 +77,7 @@ def units_work() -> None:
 
 def main() -> None:
     package = sys.argv[1]
-    run("dpkg", "--install", package)  # fails unless all that it depends on is here
+    run("dpkg", "--install", package)  # fails if a dependency is missing
     assert daemons() == [], "no daemon was started"
     units_are_valid()
     units_work()

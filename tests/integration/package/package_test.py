@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""The Debian package: it has all that it should, and does the main job on a machine that has no checkout.
+"""The Debian package is complete and runs the main job on a machine without a checkout.
 
 Usage: package_test.py BUILD. Packs what is in BUILD.
 """

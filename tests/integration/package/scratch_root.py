@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Runs a program on what looks like another machine: this system without the checkout, where nothing that it does stays.
+"""Runs a program on a scratch copy of this system that hides the checkout and discards all changes.
 
     scratch_root.py HIDDEN[,HIDDEN...] KEPT PROGRAM [ARGUMENTS...]
 
@@ -40,7 +40,7 @@ def inside(hidden: str, kept: str, program: list[str]) -> int:
     """Process 1 of the namespaces."""
     with socket.socket() as any_socket:
         fcntl.ioctl(any_socket, SIOCSIFFLAGS, struct.pack("16sH14x", b"lo", IFF_UP))
-    layer = Path("/mnt")  # a folder that every system has, and that only we see changed
+    layer = Path("/mnt")  # exists on every system; our mount on it is private
     mount("-t", "tmpfs", "-o", "size=75%", "scratch", layer)
     root = layer / "root"
     for folder in ("changes", "work", "root", "kept"):

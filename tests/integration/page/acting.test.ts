@@ -1,4 +1,4 @@
-// What is done on the page is done in the cluster: no more, no less, and only after its count was shown.
+// Actions on the page show their count first, and then change exactly those tasks.
 import assert from "node:assert/strict";
 import type { Page } from "playwright-core";
 import { cluster, open, press, region, row, sees, stateIs, suite, test } from "./suite";

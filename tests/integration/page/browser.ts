@@ -1,4 +1,4 @@
-// Chromium, and what a first visit costs in it.
+// Starts Chromium and measures a first visit.
 import { type Browser, chromium } from "playwright-core";
 
 export function launch(...flags: string[]): Promise<Browser> {

@@ -1,4 +1,4 @@
-// A real cluster (daemons.py), and what tests do to it behind the page's back.
+// Controls a real cluster (daemons.py) without going through the page.
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";

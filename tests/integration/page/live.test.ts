@@ -1,4 +1,4 @@
-// What happens in the cluster is seen on the page without a reload, and looking costs little.
+// The page shows changes in the cluster without a reload, and with few requests.
 import assert from "node:assert/strict";
 import type { Page, Request } from "playwright-core";
 import { until } from "./cluster";

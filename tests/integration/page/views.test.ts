@@ -7,7 +7,7 @@ import { browser, cluster, open, press, region, sees, suite, test, withPage } fr
 
 const hostile = (what: string) =>
   `"'></pre><img src=x onerror=alert(1)><script>alert(2)</script>\u202e مهمة 任务 ${what}`;
-// Filtered, so that the event that is looked for is never among those that are only counted.
+// Filter the stream, so that its rate limit never skips the expected event.
 const HEARD = "events?queue=heard";
 const LONG_QUEUE = `javascript:/${"w".repeat(180)}`;
 

@@ -1,4 +1,4 @@
-"""What tests of single answers ask with: one cluster, and calls whose refusal is an answer like any other.
+"""Helpers for testing single answers: a shared cluster, and calls that return refusals instead of raising.
 
 `with one_cluster():` starts a center and a manager; `cluster.link` is a connection to that manager.
 """
@@ -101,7 +101,7 @@ def task_of_a_removed_manager():
 
 
 class Claimed:
-    """with Claimed("q") as (consumer, claim): a task of a queue of its own, claimed on a connection of its own."""
+    """A context manager that claims a task of a new queue on a new connection. Yields (consumer, claim)."""
 
     def __init__(self, queue, payload=b"x", **options):
         self.queue, self.payload, self.options = queue, payload, options

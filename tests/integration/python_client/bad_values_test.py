@@ -1,11 +1,10 @@
 #!/usr/bin/python3
-"""docs/protocol.md, section 10, row by row: what real daemons say to values that no correct client sends.
+"""Tests each row of docs/protocol.md, section 10, by sending invalid values to real daemons.
 
 usage: bad_values_test.py FOLDER_WITH_PROTOC_OUTPUT [case ...]
-Each case names the row that it proves; scripts/check_bad_input.py finds rows without one. Where a row has a
-range, both ends of it are accepted, and what lies beyond them, up to the largest number there is, is not.
-All but the wrong value is right, and the sentence that comes with a refusal must name it: what is refused
-for another reason proves nothing.
+Each case names the row that it proves; scripts/check_bad_input.py finds rows without one. Both ends of a
+range must be accepted, and values beyond them refused. Each request has only one wrong value, and the refusal must
+name it, because a refusal for another reason proves nothing.
 """
 import sys
 import time
@@ -27,13 +26,13 @@ from trio import await_condition, run_cases
 YEARS_10_MS = 3653 * 24 * 3600 * 1000
 YEAR_2200_MS = 7258118400000
 U32, U64, I64 = (1 << 32) - 1, (1 << 64) - 1, (1 << 63) - 1
-NO_TASK = (0xFFFFF << 44) | ((1 << 44) - 1)  # a shard that nobody has
+NO_TASK = (0xFFFFF << 44) | ((1 << 44) - 1)  # an unknown shard
 TEXT_MAX = "x" * 200
 MIB = 1 << 20
 
 
 def expect_bounds(option, good, bad, words=None, **others):
-    """The good values of an option are taken; the bad ones are refused with the name of the option, or `words`."""
+    """Checks that good values are accepted, and that the refusal of a bad one contains the option's name or `words`."""
     for value in good:
         expect(item(**{option: value}, **others), ("OK", ""), f"{option} {value}")
     for value in bad:
@@ -57,7 +56,7 @@ def request_refusal(payload=b"x", **fields):
 
 
 def expect_settings(setting, good, bad, words=None, **others):
-    """The good values of a setting are taken; the bad ones are refused with its name, and change nothing."""
+    """Checks that good values are accepted, and that a bad one changes nothing and is refused with the setting's name."""
     for value in good:
         expect(set_queue(**{setting: value}, **others), ("OK", ""), f"{setting} {value}")
     before = cluster.link.query(queue_show=broker.QueueShow(queue="set"))[0].queue.settings
@@ -748,7 +747,7 @@ def B54_what_waits_for_the_ledger_is_of_a_producer():
     expect(said[3], ("OK", ""))
     set_queue(queue="ordered54", ordered=True)
     await_condition(lambda: "must name its producer" in ends("ordered54", [broker.TaskOptions()])[0][1], 20, "the rule is known")
-    # What the manager takes still reaches the ledger.
+    # Tasks that the manager accepts still reach the ledger.
     expect(item(b"after", "plain54", key=b"its own"), ("OK", ""))
 
 

@@ -1,9 +1,9 @@
 #!/usr/bin/python3
-"""docs/protocol.md, proven: requests as large as they may be, each item of which has its own outcome.
+"""Tests requests of the maximum size in which each item has its own outcome (docs/protocol.md).
 
 usage: batches_test.py FOLDER_WITH_PROTOC_OUTPUT [case ...]
-1,024 items at once, good ones among wrong ones of every kind: what each is told, in order, that the others are
-not touched by it, and that a repetition is told the same and does nothing more.
+Each request mixes 1,024 valid and invalid items. Outcomes must come in order, invalid items must not affect the
+others, and a repetition must get the same answers without a second effect.
 """
 import sys
 from collections import Counter
@@ -24,12 +24,12 @@ from trio import await_condition, run_cases
 
 ITEMS = 1024
 HOUR_MS = 3600 * 1000
-NO_TASK = (0xFFFFF << 44) | 1  # a shard that nobody has
+NO_TASK = (0xFFFFF << 44) | 1  # an unknown shard
 PAYLOAD_MAX = 1024
 
 
 def produce(queue, payloads, options=()):
-    """The ids of a request whose items are all good; `options`: none, one for all, or one each."""
+    """Produces valid items and returns their ids. `options` has no entry, one for all, or one per item."""
     producer = Producer(cluster.link)
     outcomes = producer.outcomes(producer.request(queue, payloads, 1, options=list(options)), payloads)
     expect({name(outcome.code) for outcome in outcomes}, {"OK"})
@@ -50,7 +50,7 @@ def claims_of(queue, count, **options):
 
 
 def operate_on(consumer, operations, payloads=None):
-    """One OPERATIONS: the code and the sentence of each, in order. `payloads` has pieces for all, or is none."""
+    """Sends one OPERATIONS and returns each code and message. `payloads`, if given, has an entry per operation."""
     for operation, piece in zip(operations, payloads or ()):
         operation.length = len(piece)
     done = consumer.connection.ask(broker.OPERATIONS, broker.Operations(operation=operations), broker.OPERATIONS_DONE,
@@ -109,7 +109,8 @@ def nothing_was_broken():
 
 
 def kinds_of_items(running, kept, waiting):
-    """(options, payload, code, words, state then) of each kind of item; no payload: the item's number."""
+    """Returns (options, payload, code, words, resulting state) per kind of item. The payload defaults to the item's
+    number."""
     return [
         (dict(), None, "OK", "", "READY"),
         (dict(), b"x" * (PAYLOAD_MAX + 1), "TOO_LARGE", "the payload is over the limit", None),
@@ -270,7 +271,7 @@ def each_of_1024_nacks_has_its_own_outcome():
 def each_of_1024_cancels_has_its_own_outcome():
     share = ITEMS // 10
     produce("acted", [b"holder"], [Options(order_key="line")])
-    before = task("acted")  # what others run after
+    before = task("acted")  # the others depend on it
     with Claimed("parents") as (parent_of, running):
         ready = numbered(share)
         tasks = {

@@ -173,7 +173,7 @@ class Connection:
         return self.answer(self.send(frame_type, message, payload), answer_type, message_type)[0]
 
     def query(self, **what):
-        """One QUERY, repeated while something that it needs cannot be reached: (Answer, payload)."""
+        """Sends a QUERY, retrying while it is unavailable. Returns (Answer, payload)."""
         deadline = time.monotonic() + self.timeout
         while True:
             request_id = self.send(broker.QUERY, broker.Query(timeout_ms=10000, **what))
@@ -184,7 +184,7 @@ class Connection:
             time.sleep(0.05)
 
     def act(self, action, tasks, reason=b"", timeout_ms=10000):
-        """One ACT: (code, message, state) of each task, in order. Repeat what is unavailable."""
+        """Sends one ACT and returns (code, message, state) per task. The caller must retry unavailable ones."""
         act = broker.Act(action=action, task=tasks, reason=reason, timeout_ms=timeout_ms)
         acted = self.ask(broker.ACT, act, broker.ACTED, broker.Acted)
         return [(run.code, run.message, run.state) for run in acted.run for _ in range(run.count)]
@@ -224,7 +224,7 @@ class Producer:
         return ids
 
     def produce_with(self, queue, payloads, options):
-        """Tasks with TaskOptions (one for all, or one each), sent once: the outcome of each."""
+        """Sends tasks once, with one TaskOptions for all or one each. Returns their outcomes."""
         request = self.request(queue, payloads, self.resolved_below, options=options)
         items = self.outcomes(request, payloads)
         if all(item.code not in (error.UNAVAILABLE, error.RETRY_LATER, error.DEADLINE_EXCEEDED) for item in items):

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""docs/protocol.md, proven: what a task may ask for, queues with settings, and acting on tasks.
+"""Tests task options, queue settings and actions as docs/protocol.md describes them.
 
 usage: life_test.py FOLDER_WITH_PROTOC_OUTPUT [case ...]
 """
@@ -176,7 +176,7 @@ def acting_on_tasks_answers_each_and_tells_the_holder():
     claim = consumer.claim()
     codes = [(code, state) for code, _, state in one.act(broker.CANCEL, [*ids, (1 << 44) - 1, ids[1]], b"enough")]
     expect(codes[:2], [(error.OK, broker.CANCELLED)] * 2)
-    expect((codes[2][0], codes[3]), (error.NOT_FOUND, (error.OK, broker.CANCELLED)))  # what is so already is ok
+    expect((codes[2][0], codes[3]), (error.NOT_FOUND, (error.OK, broker.CANCELLED)))  # repeating it succeeds
     await_condition(lambda: two.take(0.1) is not None and claim.token in two.lost, 20, "the consumer is told")
     expect(two.lost[claim.token], broker.LOST_CANCELLED)
     expect(refusal(consumer.ack, claim), "CLAIM_SUPERSEDED")
@@ -241,7 +241,7 @@ def who_waits_is_told_of_an_end_of_which_nothing_is_kept():
     connection = A()
     task, = Producer(connection).produce("unseen", [b"x"])
     waiting = connection.send(broker.QUERY, broker.Query(timeout_ms=20000, task_wait=broker.TaskWait(task=task)))
-    expect(state_of(connection, task), "READY")  # questions are answered in order: the wait is known
+    expect(state_of(connection, task), "READY")  # queries run in order, so the wait is registered
     expect(B().query(queue_purge=broker.QueuePurge(queue="unseen"))[0].purge.tasks, 1)
     ended = connection.answer(waiting, broker.ANSWER, broker.Answer)[0].task
     expect((ended.state, ended.reason), (broker.CANCELLED, b"its queue was purged"))
@@ -290,7 +290,7 @@ def a_changed_setting_counts_for_the_tasks_that_docs_queues_says():
     consumer = consumer_of("changed", connection)
     claim = consumer.claim()
     consumer.nack(claim)
-    expect((claim.task, state_of(connection, older)), (older, "DEAD"))  # max_attempts is asked about at the nack
+    expect((claim.task, state_of(connection, older)), (older, "DEAD"))  # max_attempts is checked at the nack
 
 
 def a_redriven_task_begins_a_second_life():
@@ -327,7 +327,7 @@ def the_page_lists_every_cause_and_every_explanation():
     causes = set(re.findall(r'return "(\w+)"', source[source.index("to_string(Cause "):]))
     table = page[page.index("### Causes"):page.index("## 8.")]
     listed = {word for row in re.findall(r"^\| (`.+?) \|", table, re.M) for word in re.findall(r"`(\w+)`", row)}
-    expect((listed - causes, causes - listed), (set(), {"unknown", "started"}))  # only the feed tells of a start
+    expect((listed - causes, causes - listed), (set(), {"unknown", "started"}))  # only the feed reports a start
 
 
 def A(stores=True):

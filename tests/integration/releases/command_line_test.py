@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Command lines of 0.1.0 are accepted, and end with the exit codes that they ended with.
+"""Command lines of 0.1.0 are still accepted and give the same exit codes.
 
 command_line_0_1_0/flags.txt has the commands and their flags, session.txt lines of a shell that use all of them. They run
 one after the other in a folder of a cluster of two managers, which BATON_MANAGER names.

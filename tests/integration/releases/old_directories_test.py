@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""The data directories of each release are opened by today's programs: all is there as it was told, and work goes on.
+"""Today's programs open each release's data directories, find the recorded state and finish the work.
 
 tests/formats/directories has them, and the program that made them, which says what is in them.
 """
@@ -117,7 +117,7 @@ def work_goes_on() -> None:
 
 
 def check_keys(trio: Trio, told: Told) -> None:
-    """A key that was used names its task still, and is not given to another payload."""
+    """Checks that a used key still names its task and is refused with another payload."""
     line = {"payload": "42 EUR", "key": "order-4711"}
     again = json.loads(trio.baton("produce", "-q", "mail", "--json-lines", "-o", "jsonl", stdin=json.dumps(line)))
     assert again["duplicate"] and again["id"] in of_queue(told, "mail"), again
@@ -152,7 +152,7 @@ def check_what_was_left(trio: Trio, told: Told, done: dict[str, dict[str, Any]])
     assert not set(in_state(told, "done", "cancelled", "quarantined")) & set(done), "what had ended ran again"
     for task in in_state(told, "claimed"):
         assert done[task]["attempt"] == 2 and done[task]["expiries"] == 1, done[task]
-    for task in in_state(told, "pending"):  # the claim that it was to come with has ended
+    for task in in_state(told, "pending"):  # the claim that spawned it has ended
         assert answer(trio, "task", "show", task)["state"] == "void", task
     book, = of_queue(told, "books")
     assert done[book]["result"] == "a long bookpage 4", done[book]

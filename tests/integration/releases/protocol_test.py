@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""A client that knows the protocol of 0.1.0 alone, all of it, talks to today's managers.
+"""A client that uses the whole protocol of 0.1.0 works with today's managers.
 
 Usage: protocol_test.py PROTOC ROOT [case ...]. protocol_0_1_0 is what an author of another client had in 0.1.0: its
 .proto files, and the client that was written from its page. PROTOC compiles them, and today's in ROOT.

@@ -68,8 +68,8 @@ def a_backoff_goes_on_while_the_center_is_away() -> None:
     TRIO.baton("consume", "-q", "away", "-n", "1", "--wait", "60s", "--exec", command, code=None)
     began = time.monotonic()
     TRIO.center.kill()
-    set_clocks(center=-HOUR)  # its machine ran on, and that is what counts
-    time.sleep(15)  # an outage is nothing but time
+    set_clocks(center=-HOUR)  # the monotonic clock kept running
+    time.sleep(15)  # an outage counts as elapsed time
     TRIO.center.start()
     await_condition(lambda: TRIO.baton("manager", "ls", "-o", "jsonl", code=None).count('"up"') == 3, 60, "all are up")
     left = json.loads(TRIO.baton("task", "ls", "-q", "away", "--state", "delayed", "-o", "jsonl"))["ready_in_ms"]

@@ -214,7 +214,7 @@ def an_older_copy_of_the_center_is_refused():
         center.start()
         trio.consume("q", 1)
         for manager in trio.managers:
-            manager.restart()  # what they have seen is synced at register
+            manager.restart()  # registering syncs the position they have seen
             await_condition(said(manager, r"\bregistered\b"), 30, f"{manager.name} is registered")
         trio.produce("q", ["two"])
         center.kill()

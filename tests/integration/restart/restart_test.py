@@ -105,7 +105,7 @@ def open_claims_survive_a_restart_of_everything_managers_first():
 
 
 def produce_in_flight(which):
-    """A producer that sends all the time while daemons die: every id once, every task once."""
+    """Produces continuously while daemons are killed. Each id and each task must appear once."""
     with Trio() as trio:
         payloads = numbered("flight", 3000)
         producer = subprocess.Popen(trio.command("produce", "-q", "q", "--timeout", "60s"), stdin=subprocess.PIPE,

@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """Completion and manual pages as a user gets them: installed, complete, valid, and run by real shells.
 
-Usage: shell_test.py BUILD [CASE...]. Shells and roff programs that are not there are skipped with a line; bash is.
+Usage: shell_test.py BUILD [CASE...]. Needs bash. Other missing shells and roff programs are skipped with a note.
 """
 import functools
 import os

@@ -7,7 +7,7 @@
 namespace baton::node {
 namespace {
 
-// Queues a, b and c, of which one is named; scraped once while all were empty.
+// Queues a, b and c, scraped once while empty. Only one can have its own label.
 struct ThreeQueues {
   ThreeQueues() {
     for (std::uint32_t i = 0; i < queues.size(); ++i) {
