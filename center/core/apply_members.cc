@@ -157,7 +157,7 @@ SimpleOutcome apply_report(Work& work, const Report& command) {
   Shard* shard = work.tables.members.find_shard(command.shard);
   if (shard == nullptr) return {not_found("no such shard")};
   if (command.durable_end.value() > kOffsetMax)
-    return {{ErrorCode::kInvalidArgument, "an offset beyond all"}};
+    return {{ErrorCode::kInvalidArgument, "the offset is out of range"}};
   shard->durable_end = std::max(shard->durable_end, command.durable_end);
   return {};
 }

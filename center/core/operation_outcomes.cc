@@ -17,12 +17,11 @@ OperationOutcome to_outcome(OpSeq seq, Verdict verdict) {
     case Verdict::kBadLease:
       return {seq, ErrorCode::kInvalidArgument, "a lease lasts 3 s to 12 h", false};
     case Verdict::kBadOperation:
-      return {seq, ErrorCode::kInvalidArgument, "not an operation that exists", false};
+      return {seq, ErrorCode::kInvalidArgument, "unknown operation", false};
     case Verdict::kUnknownYet:
       return {seq, ErrorCode::kUnavailable, "the ledger does not know the task yet", false};
     case Verdict::kTooMany:
-      return {seq, ErrorCode::kRetryLater, "too many operations whose answers are not taken",
-              false};
+      return {seq, ErrorCode::kRetryLater, "too many outcomes are not acknowledged", false};
   }
   return {seq, ErrorCode::kInternal, "", false};
 }

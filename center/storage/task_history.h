@@ -23,7 +23,8 @@ struct HistoryEvent {
   bool uncertain = false;  // The attempt was cut off, and its holder may still have been working.
   std::string consumer;
   std::string manager;
-  std::string reason;  // The reason given with a nack or an operator's action.
+  std::string reason;              // The reason given with a nack or an operator's action.
+  std::uint32_t result_bytes = 0;  // The size of an ack's result.
 };
 
 struct HistoryPage {
@@ -40,7 +41,8 @@ struct HistoryCursor {
   std::int64_t latest_ms = 0;            // Keeps event times from going backwards.
 
   [[nodiscard]] std::string to_text() const;
-  // Empty text means the beginning. Fails with invalid_argument if the text is malformed.
+  // Empty text means the beginning, and "@INDEX" that entry. Fails with invalid_argument if the
+  // text is malformed.
   static Result<HistoryCursor> parse(std::string_view text);
 };
 
