@@ -77,7 +77,7 @@ void print_sentences(Output& out, const center::AuditReport& report, double seco
               (problem.index ? ", entry " + text(problem.index.value()) : "") + ": " +
               problem.what + "\n");
   } else {
-    out.write("verified in " + std::string(time) + "\n");
+    out.write("proved in " + std::string(time) + "\n");
   }
 }
 
