@@ -81,9 +81,9 @@ TEST_CASE_METHOD(Scratch, "a marked process is a leftover only of a dead agent o
   const std::uint64_t began = exec::running_process(::getpid())->began - (dead ? 1 : 0);
   const std::string life = (this_boot ? to_string(system_boot()) : "another") + " " +
                            std::to_string(::getpid()) + " " + std::to_string(began);
-  std::filesystem::create_directories(path + "/work/baton-task-1");
-  put("work/baton-agent.life", life);
-  put("work/notes.txt", "the user's");
+  std::filesystem::create_directories(path + "/tasks/baton-task-1");
+  put("tasks/baton-agent.life", life);
+  put("tasks/notes.txt", "the user's");
 
   std::string words[] = {"sleep", "60", "BATON_AGENT_LIFE=" + life};
   char* arguments[] = {words[0].data(), words[1].data(), nullptr};
@@ -92,12 +92,12 @@ TEST_CASE_METHOD(Scratch, "a marked process is a leftover only of a dead agent o
   REQUIRE(::posix_spawnp(&pid, "sleep", nullptr, nullptr, arguments, environment) == 0);
   while (!contents_of(pid, "environ").starts_with(words[2])) REQUIRE(exec::running_process(pid));
 
-  CHECK(WorkDirectory::open(path + "/work").ok());
+  CHECK(WorkDirectory::open(path + "/tasks").ok());
   ::kill(pid, SIGTERM);
   int status = 0;
   ::waitpid(pid, &status, 0);
   CHECK(WTERMSIG(status) == (this_boot && dead ? SIGKILL : SIGTERM));
-  CHECK(get("work/notes.txt") == "the user's");
+  CHECK(get("tasks/notes.txt") == "the user's");
 }
 
 }  // namespace
