@@ -180,7 +180,7 @@ Status act_migrate(Work& work, const TaskFacts& facts, const ActOn& command) {
 void hand_over(Work& work, std::uint32_t slot) {
   const TaskId task = work.tables.rows[slot].task;
   const std::uint32_t target = any_target(work.tables, work.tables.rows[slot]);
-  requeue(work, slot, Cause::kMigrated);
+  requeue_migrating(work, slot, Cause::kMigrated);
   continue_at(work, task, target);
 }
 

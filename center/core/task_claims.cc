@@ -97,11 +97,18 @@ void expire_claim(Work& work, std::uint32_t slot) {
   requeue(work, slot, timed_out ? Cause::kAttemptTimeout : Cause::kExpired);
 }
 
+void requeue_migrating(Work& work, std::uint32_t slot, Cause cause) {
+  // The task was claimed in time and may finish, so its time to live must not cancel it on the way.
+  const std::uint32_t options = work.tables.rows[slot].options;
+  if (options != kNoSlot) work.tables.task_options.edit(options).time_to_live_at_ms = 0;
+  requeue(work, slot, cause);
+}
+
 void take_claim_away(Work& work, std::uint32_t slot) {
   tell_lost(work, slot, LostCause::kMigrated);
   ++work.tables.counters.outcomes.uncertain;
   if (!hold_if_wanted(work, work.tables.rows[slot], Cause::kMigrationForced))
-    requeue(work, slot, Cause::kMigrationForced);
+    requeue_migrating(work, slot, Cause::kMigrationForced);
 }
 
 void cancel_claim(Work& work, std::uint32_t slot, std::string_view reason) {

@@ -24,6 +24,9 @@ void delay_claim(Work& work, std::uint32_t slot, std::int64_t ready_at_ms);
 // depending on its limits and its queue's settings.
 void expire_claim(Work& work, std::uint32_t slot);
 
+// Ends the claim of a task that is to go on at another agent.
+void requeue_migrating(Work& work, std::uint32_t slot, Cause cause);
+
 // Ends the claim for a migration that does not wait, and notifies its session. That is no expiry, but
 // just as uncertain, so the task is requeued or held.
 void take_claim_away(Work& work, std::uint32_t slot);

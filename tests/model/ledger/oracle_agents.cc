@@ -211,6 +211,7 @@ void Oracle::move_claim(TaskId id, const SessionId& target, Cause cause) {
   OracleTask& task = tasks[id];
   const LineId line = target ? line_to_take(target, id) : LineId();
   if (has(Mistake::kMoveExpires)) ++task.expiries;
+  task.ttl_at = 0;  // it was claimed in time
   come_back(id, cause, task.token, task.session);
   if (!target || task.state != TaskState::kReady) return;
   update_waiting(target);

@@ -97,6 +97,18 @@ TEST_CASE("a forced migration is uncertain but no expiry, and happens once") {
   }
 }
 
+TEST_CASE("a running task migrates although its time to live has passed") {
+  AgentWorld w;
+  w.join(1);
+  const TaskId task = w.add(w.m, {.time_to_live = Millis(1000)});
+  const Grant claim = w.grants().at(0);
+  w.join(2);
+  w.live(3, {1, 2});
+  SECTION("handed over") { w.act_as_holder(OperationKind::kHandOver, claim); }
+  SECTION("forced") { REQUIRE(w.migrate(task, "", TaskAction::kMigrateNow).ok()); }
+  CHECK(w.view(task).consumer == "w2");
+}
+
 TEST_CASE("a migration that cannot happen is refused with the cause") {
   Migrating w;
   const auto refusal = [&](TaskId task, const std::string& to) {
