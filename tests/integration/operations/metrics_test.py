@@ -11,7 +11,8 @@ from pathlib import Path
 
 from operator_tools import (DEPLOY, PATIENCE, ask, await_metrics, await_ready, expect, metrics, post, program, running,
                             with_addresses)
-from trio import Trio, await_condition, run_cases
+from agent_process import AgentProcess
+from trio import BIN, Trio, await_condition, run_cases
 
 PROMTOOL, PROMETHEUS = program("promtool"), program("prometheus")
 ALERTS = DEPLOY / "prometheus/alerts.yml"
@@ -67,6 +68,16 @@ def the_center_counts_what_became_of_tasks() -> None:
         trio.managers[1].kill()
         await_metrics(trio.center.restart(), {**lasting, "baton_task_wait_seconds_count": 0,
                                               'baton_manager_up{manager="m1"}': 1, 'baton_manager_up{manager="m2"}': 0})
+
+
+def agents_are_counted_by_state_and_their_history_replays() -> None:
+    with Trio(managers=1, http=True) as trio, AgentProcess(trio, "w1") as agent:
+        post(trio.managers[0].http, "/workers/w1/drain", {})
+        await_metrics(trio.center, {'baton_agents{state="draining"}': 1, 'baton_agents{state="offline"}': 0})
+        agent.process.terminate()
+        await_metrics(trio.center, {'baton_agents{state="draining"}': 0, 'baton_agents{state="offline"}': 1})
+        assert "agent down" in trio.baton("events")  # Reading the archive also writes out its buffer.
+        subprocess.run([BIN / "baton", "audit", "verify", "--data", trio.center.data], timeout=PATIENCE, check=True)
 
 
 def of_many_queues_the_busiest_are_named_and_the_rest_summed() -> None:
@@ -139,5 +150,6 @@ def every_query_of_the_dashboard_has_data_in_prometheus() -> None:
 
 if __name__ == "__main__":
     run_cases([the_center_counts_what_became_of_tasks, of_many_queues_the_busiest_are_named_and_the_rest_summed,
+               agents_are_counted_by_state_and_their_history_replays,
                promtool_accepts_metrics_and_rules_and_the_manual_names_each,
                every_query_of_the_dashboard_has_data_in_prometheus])
