@@ -34,8 +34,19 @@ void LogReader::ask(const Admin::Callback<LogPage>& done) {
                   });
 }
 
+// After a peer has lost power, a manager learns only from a failed fetch that it must connect again.
+void LogReader::doubt_first_gap(LogPage& page) {
+  const auto gap = std::ranges::find(page.pieces, LogPiece::Kind::kUnavailable, &LogPiece::kind);
+  if (gap == page.pieces.end() || std::exchange(has_doubted_, true)) return;
+  page.pieces.erase(gap, page.pieces.end());
+  page.more = true;
+  page.ended = false;
+  pause_ = kLogRetryPause;
+}
+
 void LogReader::advance(LogPage& page) {
   begun_ = true;
+  doubt_first_gap(page);
   const auto missing = std::ranges::find_if(page.pieces, [&](const LogPiece& piece) {
     return piece.kind == LogPiece::Kind::kUnavailable && piece.at.token == page.running;
   });

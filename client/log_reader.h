@@ -35,11 +35,13 @@ class LogReader : public std::enable_shared_from_this<LogReader> {
  private:
   void ask(const Admin::Callback<LogPage>& done);
   void advance(LogPage& page);
+  void doubt_first_gap(LogPage& page);
 
   Loop& loop_;
   Admin& admin_;
   Options options_;
   bool begun_ = false;
+  bool has_doubted_ = false;
   Duration pause_{};                    // Before the next request.
   std::optional<MonoTime> give_up_at_;  // Set while text is unavailable.
 };
