@@ -16,7 +16,8 @@ import time
 
 PIECE_SECONDS = 5        # about how long a process should work at one piece
 PIECE_FIRST = 4          # seeds of the first pieces, before it is known how long one takes
-EXPECTED_FROM_RUNS = 1000  # in fewer runs, what is rare may well never happen
+EXPECTED_FROM_RUNS = 1000  # fewer runs may miss a rare event by chance
+EXPECTED_FROM_AGENT_RUNS = 300
 
 
 class Sum:
@@ -26,6 +27,7 @@ class Sum:
         self.numbers: collections.Counter[str] = collections.Counter()
         self.sometimes: collections.Counter[str] = collections.Counter()
         self.never = None  # names that no piece has seen
+        self.never_with_agents: set[str] = set()  # names that some piece has not seen
         self.violations = 0
         self.began = time.monotonic()
 
@@ -35,9 +37,13 @@ class Sum:
         self.sometimes.update(piece.get("sometimes", {}))
         never = set(piece.get("never", ()))
         self.never = never if self.never is None else self.never & never
+        self.never_with_agents.update(piece.get("never_with_agents", ()))
 
     def never_happened(self):
-        return sorted(name for name in self.never or () if not self.sometimes[name])
+        names = set(self.never or ())
+        if self.sometimes["run with agents"] >= EXPECTED_FROM_AGENT_RUNS:
+            names |= self.never_with_agents
+        return sorted(name for name in names if not self.sometimes[name])
 
     def print(self, jobs):
         seconds = time.monotonic() - self.began
@@ -116,7 +122,7 @@ class Campaign:
             first, last = piece
             began = time.monotonic()
             if not self.run_piece(first, last):
-                for seed in range(first, last + 1):  # which of them was it?
+                for seed in range(first, last + 1):  # find the seed that crashed
                     self.run_piece(seed, seed)
             self.seeds.done(last - first + 1, time.monotonic() - began)
 

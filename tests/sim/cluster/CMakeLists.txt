@@ -1,5 +1,8 @@
 # Whole clusters: the real nodes and the real client library in a simulated world.
 add_library(baton_sim_cluster STATIC
+  sim_agent.cc
+  sim_agent_inspector.cc
+  sim_agent_operator.cc
   sim_boot.cc
   sim_client.cc
   sim_cluster.cc
@@ -13,12 +16,13 @@ add_library(baton_sim_cluster STATIC
   sim_operator.cc
   sim_plan.cc
   sim_producer.cc
+  sim_program.cc
   sim_rogue.cc
   sim_run.cc
   sim_shrink.cc
   sim_tasks.cc)
 target_link_libraries(baton_sim_cluster
-  PUBLIC baton::sim_world baton::sim_env baton::sim_notes baton::sim_life baton::client
+  PUBLIC baton::sim_world baton::sim_env baton::sim_notes baton::sim_life baton::client baton::agent
          baton::center_service baton::manager_service
   PRIVATE baton::warnings)
 

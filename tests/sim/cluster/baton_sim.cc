@@ -94,14 +94,17 @@ void print_json(const Sum& sum, double wall_seconds) {
     std::printf("%s\"%s\":%" PRIu64, comma, what.c_str(), times);
     comma = ",";
   }
-  std::printf("},\"never\":[");
-  comma = "";
-  // This covers only this process; a campaign runs several.
-  for (const std::string& what : missing_events(sum.sometimes, kRunsForSeldom)) {
-    std::printf("%s\"%s\"", comma, what.c_str());
-    comma = ",";
-  }
-  std::printf("]}\n");
+  std::printf("}");
+  const auto print_list = [](const char* key, const std::vector<std::string>& names) {
+    std::printf(",\"%s\":[", key);
+    for (std::size_t i = 0; i < names.size(); i++)
+      std::printf("%s\"%s\"", i == 0 ? "" : ",", names[i].c_str());
+    std::printf("]");
+  };
+  // These cover only this process; a campaign runs several.
+  print_list("never", missing_events(sum.sometimes, kRunsForSeldom));
+  print_list("never_with_agents", missing_agent_events(sum.sometimes, kAgentRunsForSeldom));
+  std::printf("}\n");
 }
 
 void print_line(SimTime at, std::string_view who, std::string_view what) {
@@ -225,7 +228,9 @@ int run_all(const Range& range, const Flags& flags, const SimRunOptions& options
     print_summary(sum, elapsed(), flags.phrases);
   }
   if (single) return sum.bad_runs == 0 ? 0 : 1;
-  const auto missing = missing_events(sum.sometimes, sum.runs);
+  auto missing = missing_events(sum.sometimes, sum.runs);
+  for (const auto& what : missing_agent_events(sum.sometimes, sum.sometimes.count(kRunWithAgents)))
+    missing.push_back(what);
   if (!flags.json) {
     for (const std::string& what : missing) std::cout << "never happened: " << what << "\n";
   }

@@ -28,8 +28,24 @@ TEST_CASE("whole clusters keep every promise under faults") {
   CHECK(missing_events(sometimes, runs) == std::vector<std::string>{});
 }
 
+TEST_CASE("clusters with agents keep every promise while tasks migrate under faults") {
+  Sometimes sometimes;
+  for (auto seed = kFirstAgentSeed; sometimes.count(kRunWithAgents) < kAgentRunsForOften; seed++) {
+    const SimPlan plan = SimPlan::draw(seed);
+    // A night of heartbeats costs as much as several runs.
+    if (!plan.agents.on() || plan.night > Duration(0)) continue;
+    CAPTURE(seed);
+    const SimVerdict verdict = run_seed(seed);
+    CAPTURE(verdict.stories);
+    CHECK(verdict.violations == std::vector<std::string>{});
+    sometimes.add(verdict.sometimes);
+  }
+
+  CHECK(missing_agent_events(sometimes, kAgentRunsForOften) == std::vector<std::string>{});
+}
+
 TEST_CASE("one seed gives one run of a whole cluster, to the last line of its trace") {
-  for (const std::uint64_t seed : {11U, 12U, 13U}) {
+  for (const std::uint64_t seed : {11U, 12U, 13U, 3003U}) {
     CAPTURE(seed);
     const SimVerdict first = run_seed(seed);
     const SimVerdict second = run_seed(seed);

@@ -29,7 +29,7 @@ void SimClient::start() {
   for (std::size_t i = options.managers.size(); i > 1; i--) {
     std::swap(options.managers[i - 1], options.managers[random_.below(i)]);
   }
-  options.name = host_ + "." + std::to_string(lives_);
+  options.name = client_name();
   options.seed = random_.next() | 1;
   auto opened =
       client::open_embedded({life_->loop, life_->transport, life_->logger}, std::move(options));

@@ -43,6 +43,10 @@ class SimClient {
   virtual void on_start() = 0;
   // Must destroy all state of this life. The loop has stopped.
   virtual void on_gone() = 0;
+  // The name under which the cluster knows this life.
+  [[nodiscard]] virtual std::string client_name() const {
+    return host_ + "." + std::to_string(lives_);
+  }
 
   [[nodiscard]] client::Client& client() { return *client_; }
   [[nodiscard]] SimLoop& loop() { return life_->loop; }

@@ -47,8 +47,20 @@ SimCluster::SimCluster(SimWorld& world) : world_(world) {
   }
   if (world.plan.life.on) operator_ = std::make_unique<SimOperator>(world, "operator", addresses);
   inspector_ = std::make_unique<SimInspector>(world, "inspector", addresses);
+  if (world.plan.agents.on()) add_agents(addresses);
   faults_ = std::make_unique<SimFaults>(world, daemons(), programs(),
                                         [this](const auto& host) { return make_manager(host); });
+}
+
+void SimCluster::add_agents(const std::vector<std::string>& managers) {
+  std::vector<SimAgent*> all;
+  for (std::size_t i = 0; i < world_.plan.agents.count; i++) {
+    agents_.push_back(
+        std::make_unique<SimAgent>(world_, "agent" + std::to_string(i + 1), managers, i == 0));
+    all.push_back(agents_.back().get());
+  }
+  agent_operator_ = std::make_unique<SimAgentOperator>(world_, managers, std::move(all));
+  agent_inspector_ = std::make_unique<SimAgentInspector>(world_, "agent-inspector", managers);
 }
 
 std::unique_ptr<SimDaemon> SimCluster::make_manager(const std::string& host) {
@@ -66,6 +78,7 @@ std::vector<SimClient*> SimCluster::programs() {
   for (const auto& producer : producers_) all.push_back(producer.get());
   for (const auto& consumer : consumers_) all.push_back(consumer.get());
   for (const auto& rogue : rogues_) all.push_back(rogue.get());
+  for (const auto& agent : agents_) all.push_back(agent.get());
   return all;
 }
 
@@ -80,6 +93,7 @@ void SimCluster::start() {
     world_.scheduler.after(soon(), [program] { program->come_back(); });
   }
   if (operator_) world_.scheduler.after(soon(), [this] { operator_->come_back(); });
+  if (agent_operator_) world_.scheduler.after(soon(), [this] { agent_operator_->come_back(); });
 }
 
 void SimCluster::run() {
@@ -116,7 +130,8 @@ void SimCluster::finish(Duration limit) {
   for (const auto& consumer : consumers_) consumer->behave();
   for (const auto& rogue : rogues_) rogue->retire();
   // The existing consumers must be able to finish unaided, which exposes leaked slots.
-  for (std::size_t i = 0; i < finishers_.size(); i++) {
+  const bool agents_serve_all = !agents_.empty() && world_.plan.life.copies == 0;
+  for (std::size_t i = 0; !agents_serve_all && i < finishers_.size(); i++) {
     const std::string queue = "q" + std::to_string(i);
     const bool served = std::ranges::any_of(
         consumers_, [&](const auto& consumer) { return consumer->serves(queue); });
@@ -136,7 +151,16 @@ void SimCluster::finish(Duration limit) {
     for (const auto& producer : producers_) producer->produce_some(kMorningTasks);
     finish_everything(limit);
   }
+  if (finished && !agents_.empty()) inspect_agents(limit);
   inspector_->note_states();
+}
+
+void SimCluster::inspect_agents(Duration limit) {
+  if (!run_until([this] { return agent_operator_->all_idle(); }, limit))
+    world_.fail("agents are not idle long after healing");
+  agent_inspector_->start();
+  if (!run_until([this] { return agent_inspector_->finished(); }, limit))
+    world_.fail("logs and histories cannot be read long after healing");
 }
 
 bool SimCluster::finish_everything(Duration limit) {

@@ -5,6 +5,9 @@
 #include <string>
 #include <vector>
 
+#include "tests/sim/cluster/sim_agent.h"
+#include "tests/sim/cluster/sim_agent_inspector.h"
+#include "tests/sim/cluster/sim_agent_operator.h"
 #include "tests/sim/cluster/sim_consumer.h"
 #include "tests/sim/cluster/sim_daemon.h"
 #include "tests/sim/cluster/sim_faults.h"
@@ -39,6 +42,9 @@ class SimCluster {
   [[nodiscard]] std::vector<SimDaemon*> daemons();
   [[nodiscard]] std::vector<SimClient*> programs();
   void look_after_daemons();
+  void add_agents(const std::vector<std::string>& managers);
+  // Waits until the agents are idle, then reads what the cluster knows about their tasks.
+  void inspect_agents(Duration limit);
   // Waits until all produces are answered and all confirmed tasks are done. Returns false after
   // `limit`.
   bool finish_everything(Duration limit);
@@ -54,6 +60,9 @@ class SimCluster {
   std::vector<std::unique_ptr<SimConsumer>> finishers_;  // one per queue, at the end
   std::unique_ptr<SimOperator> operator_;                // Null unless the plan has an operator.
   std::unique_ptr<SimInspector> inspector_;
+  std::vector<std::unique_ptr<SimAgent>> agents_;
+  std::unique_ptr<SimAgentOperator> agent_operator_;  // Both are null unless there are agents.
+  std::unique_ptr<SimAgentInspector> agent_inspector_;
   std::unique_ptr<SimFaults> faults_;
 };
 

@@ -8,7 +8,7 @@
 namespace baton::sim {
 namespace {
 
-constexpr Duration kPatience = std::chrono::seconds(10);
+constexpr Duration kLookLimit = std::chrono::seconds(10);
 constexpr std::size_t kAtOnce = 32;
 constexpr std::size_t kExplained = 5;
 
@@ -27,7 +27,7 @@ void SimInspector::look_at_queues() {
   for (std::uint64_t i = 0; world_.plan.life.on && i < world_.plan.queues; i++) {
     results_awaited_++;
     client().admin().show_queue(
-        "q" + std::to_string(i), kPatience, [this](const Result<client::QueueDetail>& shown) {
+        "q" + std::to_string(i), kLookLimit, [this](const Result<client::QueueDetail>& shown) {
           results_awaited_--;
           if (!shown.ok()) return;
           const client::QueueDetail& queue = shown.value();
@@ -44,7 +44,7 @@ void SimInspector::explain_open() {
   for (const TaskId task : open_) {
     if (left-- == 0) return;
     client().admin().explain_task(
-        task, kPatience, [this, task](const Result<client::Explanation>& answer) {
+        task, kLookLimit, [this, task](const Result<client::Explanation>& answer) {
           world_.fail("task " + to_string(task) + " is still open: " +
                           (answer.ok() ? answer.value().sentence : answer.status().to_string()),
                       task);
@@ -88,7 +88,7 @@ void SimInspector::ask_next() {
   look.action = check::Action::kState;
   look.task = task;
   const std::uint64_t operation = world_.history.invoke(look);
-  client().admin().task(task, kPatience, [=, this](const Result<client::TaskInfo>& answer) {
+  client().admin().task(task, kLookLimit, [=, this](const Result<client::TaskInfo>& answer) {
     note_look(operation, answer);
     learn(task, answer);
     ask_next();
@@ -128,7 +128,7 @@ void SimInspector::wait_for_end(TaskId task, client::TaskState end) {
   if (!random_.one_in(4)) return;
   results_awaited_++;
   client().admin().wait_task(
-      task, kPatience, [this, task, end](const Result<client::TaskInfo>& answer) {
+      task, kLookLimit, [this, task, end](const Result<client::TaskInfo>& answer) {
         results_awaited_--;
         if (answer.ok() && answer.value().state == end) return;
         const std::string told = answer.ok() ? std::string(to_string(answer.value().state))
@@ -144,7 +144,7 @@ void SimInspector::look_at_attempts(TaskId task) {
   if (std::exchange(reading_history_, true)) return;
   results_awaited_++;
   client().admin().task_history(
-      task, 1000, "", kPatience, [this, task](const Result<client::HistoryPage>& page) {
+      task, 1000, "", kLookLimit, [this, task](const Result<client::HistoryPage>& page) {
         results_awaited_--;
         reading_history_ = false;
         if (!page.ok()) return;
@@ -180,7 +180,8 @@ void SimInspector::look_at_result(TaskId task, const client::TaskInfo& info) {
   if (acked->second.empty() || !random_.one_in(2)) return;
   results_awaited_++;
   client().admin().task_result(
-      task, kPatience, [this, task, &acked = acked->second](const Result<client::TaskResult>& got) {
+      task, kLookLimit,
+      [this, task, &acked = acked->second](const Result<client::TaskResult>& got) {
         results_awaited_--;
         const bool gone = got.status().code() == ErrorCode::kNotFound;
         if (gone && world_.plan.life.retentions > 0) return world_.tasks.book.lost_result(task);

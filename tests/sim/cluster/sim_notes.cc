@@ -12,7 +12,7 @@ std::uint64_t note_produce(SimWorld& world, std::uint64_t process, std::string_v
 std::uint64_t note_wish(SimWorld& world, std::uint64_t process, const Wished& wished) {
   const check::Event event = produce_event(world.scheduler.now(), process, wished.payload);
   const std::uint64_t operation = world.history.invoke(event);
-  if (!world.plan.life.on) return operation;
+  if (!world.plan.life.on && !world.plan.agents.on()) return operation;
   const TaskOptions& options = wished.options;
   if (options.attempt_timeout > Millis(0) || options.total_timeout > Millis(0))
     world.tasks.ends_early(event.producer, event.number);

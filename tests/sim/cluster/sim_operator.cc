@@ -42,6 +42,9 @@ const char* name_of(TaskAction action) {
       return "task completed by the operator";
     case TaskAction::kKill:
       return "task killed";
+    case TaskAction::kMigrate:
+    case TaskAction::kMigrateNow:
+      break;
   }
   return "task acted on";
 }

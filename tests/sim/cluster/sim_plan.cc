@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "common/base/limits.h"
 #include "tests/sim/cluster/sim_faults.h"
 #include "tests/support/draw.h"
 
@@ -11,7 +12,46 @@ namespace {
 constexpr std::size_t kFirstParts = 18;  // Parts that every run draws.
 constexpr std::size_t kMoreParts = 7;    // The following parts, drawn by draw_more().
 
+// Adds agents to every third run, and spreads its tasks so that agents have both work and room.
+void draw_agents(std::uint64_t seed, SimPlan& plan) {
+  if (seed < kFirstAgentSeed || seed % 3 != 0) return;
+  Random random(seed ^ 0xa6e275U);
+  AgentPlan& agents = plan.agents;
+  agents.count = 2 + random.below(3);
+  for (const AgentPlan::Part& part : AgentPlan::parts())
+    agents.*part.amount = one_of(random, part.choices);
+  agents.log_bytes = one_of<std::uint64_t>(random, {100, 2000, kLogBytesDefault});
+  agents.step_time_max = one_of<Duration>(random, {300ms, 1500ms, 4s});
+
+  plan.consumers = random.below(3);
+  plan.fault_phase = between(random, 12s, 40s);
+  plan.items_max = 30 + random.below(50);
+  plan.burst_max = 3;
+  plan.produce_interval =
+      plan.fault_phase * static_cast<int>(2 * plan.producers) / static_cast<int>(plan.items_max);
+  if (plan.disks_lie()) return;
+  plan.life.on = true;  // Its checkers judge checkpoints and holds.
+  plan.life.hold = random.one_in(3);
+  // A copy is recognised by a type of its own, which no agent serves, and inherits the labels.
+  if (agents.labels > 0) plan.life.copies = 0;
+}
+
 }  // namespace
+
+std::span<const AgentPlan::Part> AgentPlan::parts() {
+  static constexpr Part kParts[] = {
+      {"labels", &AgentPlan::labels, {0, 30, 70, 100}},
+      {"migrations", &AgentPlan::migrations, {0, 20, 50, 90}},
+      {"forced-migrations", &AgentPlan::forced_migrations, {0, 5, 15, 40}},
+      {"drains", &AgentPlan::drains, {0, 0, 2, 6}},
+      {"overloads", &AgentPlan::overloads, {0, 0, 2, 6}},
+      {"strains", &AgentPlan::strains, {0, 0, 1, 3}},
+      {"signals", &AgentPlan::signals, {0, 0, 2, 6}},
+      {"deaths", &AgentPlan::deaths, {0, 0, 15, 40}},
+      {"output", &AgentPlan::print_bytes_max, {0, 80, 80, 3000}},
+  };
+  return kParts;
+}
 
 std::span<const LifePlan::Part> LifePlan::parts() {
   static constexpr Part kParts[] = {
@@ -143,6 +183,7 @@ SimPlan SimPlan::draw(std::uint64_t seed) {
   // A produce with a key must be retried within the key window (see SimTasks).
   if (plan.life.key_windows > 0)
     plan.produce_timeout = std::min<Duration>(plan.produce_timeout, 15s);
+  draw_agents(seed, plan);
   return plan;
 }
 

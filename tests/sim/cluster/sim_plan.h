@@ -112,6 +112,35 @@ struct LifePlan {
   void draw_more(Random& random);
 };
 
+// Lower seeds have no agents, because tests/planted relies on the course of their runs.
+inline constexpr std::uint64_t kFirstAgentSeed = 3000;
+
+// The agents of a run and what is done to them.
+struct AgentPlan {
+  std::size_t count = 0;
+  std::uint64_t labels = 0;  // The percentage of tasks that ask for labels.
+  // The percentage of the operator's turns, about three a second, in which each happens.
+  std::uint64_t migrations = 0;
+  std::uint64_t forced_migrations = 0;
+  std::uint64_t drains = 0;
+  std::uint64_t overloads = 0;
+  std::uint64_t strains = 0;  // A machine's load rises over the threshold.
+  std::uint64_t signals = 0;
+  std::uint64_t deaths = 0;  // The percentage of migrations whose target or holder is killed.
+  std::uint64_t print_bytes_max = 0;  // In one step of a program.
+  std::uint64_t log_bytes = 0;
+  Duration step_time_max{};
+
+  [[nodiscard]] bool on() const { return count > 0; }
+  // One of the numbers above, with its name for "no-<name>" and the values that it is drawn from.
+  struct Part {
+    const char* name;
+    std::uint64_t AgentPlan::* amount;
+    std::uint64_t choices[4];
+  };
+  static std::span<const Part> parts();
+};
+
 struct SimPlan {
   std::size_t managers = 3;
   std::size_t producers = 2;
@@ -126,6 +155,7 @@ struct SimPlan {
   Duration night{};
   FaultWeights weights;
   LifePlan life;
+  AgentPlan agents;
 
   std::uint64_t items_max = 0;  // tasks that all producers together may produce
   Duration produce_interval{};  // between two bursts of one producer, on average

@@ -1,5 +1,6 @@
 #include "tests/sim/cluster/sim_producer.h"
 
+#include "tests/sim/cluster/sim_agent.h"
 #include "tests/sim/cluster/sim_notes.h"
 #include "tests/support/draw.h"
 #include "tests/support/sim_payload.h"
@@ -44,6 +45,7 @@ void SimProducer::produce_one() {
   Wished wished;
   wished.payload = make_payload({process_, ++number_}, world_.plan.payload_bytes_max, random_);
   wished.queue = "q" + std::to_string(random_.below(world_.plan.queues));
+  if (world_.plan.agents.on()) wish_needs(world_.plan.agents, wished.options, random_);
   if (world_.plan.life.on) world_.tasks.wish(wished, world_.scheduler.now(), random_);
   const std::uint64_t operation = note_wish(world_, process_, wished);
   const std::uint64_t moved = client().metrics().produce_moved;

@@ -8,6 +8,7 @@
 #include "common/history/judge.h"
 #include "tests/sim/cluster/sim_cluster.h"
 #include "tests/sim/cluster/sim_world.h"
+#include "tests/sim/life/agent_checkers.h"
 #include "tests/sim/life/life_checkers.h"
 
 namespace baton::sim {
@@ -86,6 +87,44 @@ constexpr std::string_view kSeldom[] = {
     "waiter told of an end",
     "work after a long silence",
 };
+constexpr std::string_view kOftenWithAgents[] = {
+    "agent died with running tasks",
+    "hand-over for an operator",
+    "log read while its task ran",
+    "migration forced",
+    "migration refused",
+    "migration to a named agent",
+    "program continued from a checkpoint",
+    "program stopped for a lost claim",
+    "strategy least-load",
+    "strategy random",
+    "strategy round-robin",
+};
+constexpr std::string_view kSeldomWithAgents[] = {
+    "agent drained by a signal",
+    "agent drained by hand",
+    "agent ended by a second signal",
+    "agent overloaded by hand",
+    "agent overloaded by its load",
+    "hand-over refused as superseded",
+    "hand-over to relieve an agent",
+    "hand-over with nobody to continue",
+    "log kept whole",
+    "log kept without its middle",
+    "migration forced and held",
+    "migration lost its holder",
+    "migration lost its target",
+    "program finished while being stopped",
+    "request for a checkpoint ignored",
+    "request for a checkpoint withdrawn",
+};
+
+void add_missing(const Sometimes& sometimes, std::span<const std::string_view> names,
+                 std::vector<std::string>& missing) {
+  for (const std::string_view what : names) {
+    if (sometimes.count(what) == 0) missing.emplace_back(what);
+  }
+}
 
 void count_what_happened(SimWorld& world, const check::Totals& totals) {
   const SimNetwork::Counters& network = world.network.counters();
@@ -99,6 +138,9 @@ void count_what_happened(SimWorld& world, const check::Totals& totals) {
   sometimes.happened("unknown produce turned out to exist", totals.recovered);
   sometimes.happened("claim refused as superseded", totals.superseded);
   for (const auto& [phrase, times] : world.phrases) sometimes.happened("log: " + phrase, times);
+  if (!world.plan.agents.on()) return;
+  sometimes.happened(kRunWithAgents);
+  sometimes.happened("agent overloaded by its load", sometimes.count("log: overloaded"));
 }
 
 // Collects the world's failures, then the checkers' violations.
@@ -119,11 +161,14 @@ void judge_run(const SimWorld& world, const check::History& history, SimVerdict&
     options.order.outside = true;
     options.order.max_attempts = 0;
   }
+  if (world.plan.agents.forced_migrations > 0) options.order.outside = true;
   check::Judgement judgement = check::judge(history, options);
   if (world.plan.life.on) {
     for (check::Violation& found : check::check_life(life))
       judgement.violations.push_back(std::move(found));
   }
+  for (check::Violation& found : check::check_agents(world.agents, life))
+    judgement.violations.push_back(std::move(found));
   for (const SimFailure& failure : world.failures) verdict.violations.push_back(failure.what);
   const std::vector<std::string> lines = judgement.lines();
   verdict.violations.insert(verdict.violations.end(), lines.begin(), lines.end());
@@ -212,13 +257,15 @@ SimVerdict run_seed(std::uint64_t seed, const SimRunOptions& options) {
 
 std::vector<std::string> missing_events(const Sometimes& sometimes, std::uint64_t runs) {
   std::vector<std::string> missing;
-  const auto look_for = [&](std::span<const std::string_view> names) {
-    for (const std::string_view what : names) {
-      if (sometimes.count(what) == 0) missing.emplace_back(what);
-    }
-  };
-  if (runs >= kRunsForOften) look_for(kOften);
-  if (runs >= kRunsForSeldom) look_for(kSeldom);
+  if (runs >= kRunsForOften) add_missing(sometimes, kOften, missing);
+  if (runs >= kRunsForSeldom) add_missing(sometimes, kSeldom, missing);
+  return missing;
+}
+
+std::vector<std::string> missing_agent_events(const Sometimes& sometimes, std::uint64_t runs) {
+  std::vector<std::string> missing;
+  if (runs >= kAgentRunsForOften) add_missing(sometimes, kOftenWithAgents, missing);
+  if (runs >= kAgentRunsForSeldom) add_missing(sometimes, kSeldomWithAgents, missing);
   return missing;
 }
 

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <functional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "common/history/checkers.h"
@@ -38,5 +39,11 @@ SimVerdict run_seed(std::uint64_t seed, const SimRunOptions& options = {});
 inline constexpr std::uint64_t kRunsForOften = 40;
 inline constexpr std::uint64_t kRunsForSeldom = 1000;
 std::vector<std::string> missing_events(const Sometimes& sometimes, std::uint64_t runs);
+
+// The same for the runs with agents, which Sometimes counts under this name.
+inline constexpr std::string_view kRunWithAgents = "run with agents";
+inline constexpr std::uint64_t kAgentRunsForOften = 12;
+inline constexpr std::uint64_t kAgentRunsForSeldom = 300;
+std::vector<std::string> missing_agent_events(const Sometimes& sometimes, std::uint64_t runs);
 
 }  // namespace baton::sim

@@ -15,7 +15,7 @@ constexpr std::uint64_t kSeedsTried = 12;  // for each simplification
 std::string kind_of(const std::string& violation) {
   const std::size_t end = violation.find_first_not_of("0123456789", 1);
   const bool has_number = end != std::string::npos && end > 1 && violation[end] == ' ';
-  if (has_number && (violation[0] == 'C' || violation[0] == 'L')) return violation.substr(0, end);
+  if (has_number && violation.find_first_of("ACL") == 0) return violation.substr(0, end);
   // Names of machines and tasks differ from run to run.
   std::string words;
   std::ranges::remove_copy_if(violation.substr(0, 60), std::back_inserter(words),
@@ -81,6 +81,11 @@ std::vector<Simplification> make_simplifications() {
   for (const LifePlan::Part& part : LifePlan::parts()) {
     all.push_back({"no-" + std::string(part.name),
                    [amount = part.amount](SimPlan& plan) { plan.life.*amount = 0; }});
+  }
+  all.push_back({"no-agents", [](SimPlan& plan) { plan.agents = AgentPlan(); }});
+  for (const AgentPlan::Part& part : AgentPlan::parts()) {
+    all.push_back({"no-" + std::string(part.name),
+                   [amount = part.amount](SimPlan& plan) { plan.agents.*amount = 0; }});
   }
   for (const auto& calmer : kCalmer) all.push_back({calmer.name, calmer.apply});
   return all;

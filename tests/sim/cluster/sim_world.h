@@ -15,6 +15,7 @@
 #include "tests/sim/cluster/sim_plan.h"
 #include "tests/sim/cluster/sim_tasks.h"
 #include "tests/sim/cluster/sometimes.h"
+#include "tests/sim/life/agent_book.h"
 #include "tests/support/sim_loop.h"
 #include "tests/support/sim_network.h"
 #include "tests/support/sim_scheduler.h"
@@ -30,6 +31,7 @@ struct SimWorld {
   SimWorld(std::uint64_t seed, SimPlan run_plan)
       : plan(run_plan), scheduler(seed), network(scheduler), tasks(history, plan.life) {
     network.set_quality(plan.network);
+    agents.log_bytes = plan.agents.log_bytes;
     tasks.book.set_clock_error(plan.clock_error_ppm);
     // Absolute times can be checked only with exact wall clocks.
     tasks.book.set_calendar_begin(SimTasks::calendar(SimTime(0)));
@@ -59,6 +61,7 @@ struct SimWorld {
   check::History history;
   SimTasks tasks;
   SimHolds holds;
+  check::AgentBook agents;
   std::map<TaskId, std::string> results;  // of accepted acks
   PhraseCounts phrases;
   Sometimes sometimes;

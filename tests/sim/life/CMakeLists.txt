@@ -1,5 +1,6 @@
-# The records and checkers for task options and operator actions.
+# The records and checkers for task options, operator actions and agents.
 add_library(baton_sim_life STATIC
+  agent_checkers.cc
   check_acts.cc
   check_after.cc
   check_attempts.cc
@@ -25,5 +26,5 @@ add_library(baton::sim_life ALIAS baton_sim_life)
 target_include_directories(baton_sim_life PUBLIC "${PROJECT_SOURCE_DIR}")
 target_link_libraries(baton_sim_life PUBLIC baton::base baton::history PRIVATE baton::warnings)
 
-baton_add_test(NAME life_checkers_test KIND sim SOURCES life_checkers_test.cc life_turns_test.cc
+baton_add_test(NAME life_checkers_test KIND sim SOURCES agent_checkers_test.cc life_checkers_test.cc life_turns_test.cc
   LIBRARIES baton_sim_life)
