@@ -236,8 +236,7 @@ SimpleOutcome apply_give_back(Work& work, Sender sender, const GiveBack& command
       requeue(work, found.row, Cause::kUndelivered, Attempt::kTakenBack);
       return {};
     case GiveBackReason::kUnreachable:
-      tables.bars.unreachable(sender.manager, command.task.shard(), work.now_ms());
-      requeue(work, found.row, Cause::kUnreachable, Attempt::kTakenBack);
+      take_back_unreachable(work, found.row, sender.manager);
       return {};
     case GiveBackReason::kDamaged:
       set_reason(work, command.task, "the payload is damaged or missing");

@@ -89,9 +89,12 @@ class Explainer {
 
   Explanation delayed() const {
     if (facts_.row != kNoSlot) {
-      return {ExplainCode::kBackoff,
-              "it failed" + because() + " and will be retried in " + in_time(view_.ready_in),
-              {}};
+      std::string why = view_.failures > 0 ? "it failed" + because() + " and" : "it";
+      const Shard* absent = absent_checkpoint_shard(tables_, task_);
+      if (absent != nullptr && !absent->removed)
+        why = "manager '" + tables_.members.manager(absent->manager).name +
+              "', which keeps its checkpoint, is away: it";
+      return {ExplainCode::kBackoff, why + " will be retried in " + in_time(view_.ready_in), {}};
     }
     return {ExplainCode::kDelayed, "it is delayed for another " + in_time(view_.ready_in), {}};
   }

@@ -171,6 +171,9 @@ Status act_migrate(Work& work, const TaskFacts& facts, const ActOn& command) {
     work.effects.wakes.push_back({holder.id, holder.incarnation});
     ask_holder(work, row.task, target, false);
   } else {
+    if (const Shard* absent = absent_checkpoint_shard(tables, row.task);
+        absent != nullptr && !absent->removed)
+      return cannot_migrate("the manager that stores the task's last checkpoint is down");
     take_claim_away(work, facts.row);
     continue_at(work, row.task, target);
   }

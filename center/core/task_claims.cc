@@ -10,6 +10,8 @@
 namespace baton::center {
 namespace {
 
+constexpr Millis kCheckpointRetryAfter{5000};
+
 void tell_lost(Work& work, std::uint32_t slot, LostCause cause) {
   const TaskRow& row = work.tables.rows[slot];
   const Session& session = work.tables.sessions[row.session];
@@ -109,6 +111,23 @@ void take_claim_away(Work& work, std::uint32_t slot) {
   ++work.tables.counters.outcomes.uncertain;
   if (!hold_if_wanted(work, work.tables.rows[slot], Cause::kMigrationForced))
     requeue_migrating(work, slot, Cause::kMigrationForced);
+}
+
+void take_back_unreachable(Work& work, std::uint32_t slot, std::uint32_t manager) {
+  Tables& tables = work.tables;
+  const TaskId task = tables.rows[slot].task;
+  const Shard* absent = work.since(Rules::k4) ? absent_checkpoint_shard(tables, task) : nullptr;
+  if (absent == nullptr) {
+    tables.bars.unreachable(manager, task.shard(), work.now_ms());
+  } else if (absent->removed) {
+    tables.checkpoints.erase(task);  // it never comes back, so the work starts over
+  } else if (!is_gone(tables, tables.rows[slot])) {
+    // Only this task has to wait. A bar would hold up all others of its shard.
+    TransitionDetails details{.attempt = Attempt::kTakenBack};
+    details.ready_at_ms = work.real_ms() + kCheckpointRetryAfter.count();
+    return transition(work, task, TaskState::kDelayed, Cause::kUnreachable, details);
+  }
+  requeue(work, slot, Cause::kUnreachable, Attempt::kTakenBack);
 }
 
 void cancel_claim(Work& work, std::uint32_t slot, std::string_view reason) {

@@ -75,6 +75,14 @@ TaskFacts facts_of(const Tables& tables, TaskId task) {
   return facts;
 }
 
+const Shard* absent_checkpoint_shard(const Tables& tables, TaskId task) {
+  const MemberTable& members = tables.members;
+  const Checkpoint* saved = tables.checkpoints.find(task);
+  if (saved == nullptr || !members.is_available(members.shard(task.shard()))) return nullptr;
+  const Shard* shard = members.find_shard(saved->place.shard);
+  return shard == nullptr || members.is_available(*shard) ? nullptr : shard;
+}
+
 Millis age_of(const Tables& tables, TaskId task) {
   const Counters& now = tables.counters;
   const WallTime stored = tables.members.shard(task.shard()).tasks.created(task.offset());

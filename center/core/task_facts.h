@@ -55,6 +55,10 @@ inline const Title& title_of(const Tables& tables, TaskId task) {
   return tables.titles[tables.members.shard(task.shard()).tasks.title(task.offset())];
 }
 
+// Returns the shard that stores the task's checkpoint if only that is unavailable, and the payload's
+// shard is not. Otherwise returns null.
+const Shard* absent_checkpoint_shard(const Tables& tables, TaskId task);
+
 // Returns the calendar time since the task was stored, or 0 if that is unknown.
 Millis age_of(const Tables& tables, TaskId task);
 

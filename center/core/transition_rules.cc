@@ -27,6 +27,7 @@ constexpr Rule kRules[] = {
     {Cause::kReleased, kClaimed, kReady},
     {Cause::kUndelivered, kClaimed, kReady},
     {Cause::kUnreachable, kClaimed, kReady},
+    {Cause::kUnreachable, kClaimed, kDelayed},
     {Cause::kExpired, kClaimed, kReady},
     {Cause::kAttemptTimeout, kClaimed, kReady},
     {Cause::kBackoffOver, kDelayed, kReady},

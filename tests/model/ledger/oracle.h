@@ -251,6 +251,7 @@ class Oracle {
   [[nodiscard]] bool may_act(const SessionId& session, const OracleTask& task) const;
   [[nodiscard]] bool is_spent(const OracleTask& task, std::uint32_t count, std::uint32_t own,
                               std::uint32_t of_its_queue) const;
+  bool lacks_only_checkpoint(TaskId id);
   Status give_back(const std::string& from, const GiveBack& c);
   void lose(TaskId id, LostCause cause);
 

@@ -231,6 +231,8 @@ Status Oracle::migrate(TaskId id, const ActOn& c) {
     effects_.wakes.push_back({task.session, sessions.at(task.session).incarnation});
     return {};
   }
+  if (lacks_only_checkpoint(id) && !shards[task.checkpoint.shard].removed)
+    return {ErrorCode::kConflict, ""};
   lose(id, LostCause::kMigrated);
   if (queue_of(task).settings.on_uncertain == OnUncertain::kHold &&
       !has(Mistake::kMoveNeverHolds)) {

@@ -56,7 +56,7 @@ void Oracle::come_back(TaskId id, Cause cause, Token token, SessionId session) {
     end(id, TaskState::kCancelled, Cause::kTimeToLive, token, session);
   } else {
     move(id, TaskState::kReady, cause, token, session);
-    if (task.attempt + task.failures + task.expiries > 0) return;
+    if (task.attempt + task.failures + task.expiries > 0 || cause == Cause::kBackoffOver) return;
     // Treat the task as never claimed.
     task.has_migrated = task.lost_its_agent = false;
     task.token = Token();

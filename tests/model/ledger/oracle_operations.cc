@@ -196,6 +196,12 @@ void Oracle::lose(TaskId id, LostCause cause) {
       {task.session, session.incarnation, session.conn_epoch, id, task.token, cause});
 }
 
+bool Oracle::lacks_only_checkpoint(TaskId id) {
+  const ResultPlace& saved = tasks[id].checkpoint;
+  return saved && shards.contains(saved.shard) && !available(shards[saved.shard]) &&
+         available(shards[id.shard()]);
+}
+
 Status Oracle::give_back(const std::string& from, const GiveBack& c) {
   const auto found = tasks.find(c.task);
   const bool current = found != tasks.end() && found->second.state == TaskState::kClaimed &&
@@ -208,7 +214,16 @@ Status Oracle::give_back(const std::string& from, const GiveBack& c) {
     return {};
   }
   --task.attempt;
-  if (c.reason == GiveBackReason::kUnreachable) {
+  if (c.reason == GiveBackReason::kUnreachable && lacks_only_checkpoint(c.task)) {
+    if (shards[task.checkpoint.shard].removed) task.checkpoint = {};
+    if (!task.checkpoint || is_gone(c.task)) {
+      come_back(c.task, Cause::kUnreachable, task.token, task.session);
+      return {};
+    }
+    task.deadline = real + 5000;
+    task.backs_off = true;
+    move(c.task, TaskState::kDelayed, Cause::kUnreachable, task.token, task.session);
+  } else if (c.reason == GiveBackReason::kUnreachable) {
     Bar& bar = bars_[{from, c.task.shard()}];
     if (bar.length == 0 || bar.over) {
       bar.length = bar.length == 0 ? 1000 : std::min<std::int64_t>(2 * bar.length, 30'000);
