@@ -59,8 +59,8 @@ Status Host::make_slots(Logger& logger) {
 void Host::attach(AsioLoop& loop, const Closure& on_broken) {
   std::vector<std::string> environment{directory_->mark()};
   for (const auto& [name, value] : options_.environment) environment.push_back(name + "=" + value);
-  support_.reset(new ProgramSupport{loop, directory_->path(), options_.managers,
-                                    std::move(environment), options_.dead_on});
+  support_.reset(new ProgramSupport{loop, *directory_, options_.managers, std::move(environment),
+                                    options_.dead_on});
   for (Slot& slot : slots_) slot.guardian->attach(loop, on_broken);
 }
 

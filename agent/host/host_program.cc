@@ -10,7 +10,6 @@
 #include <unistd.h>
 
 #include "agent/host/small_files.h"
-#include "agent/host/work_directory.h"
 #include "common/base/status_macros.h"
 
 namespace baton::agent {
@@ -71,7 +70,7 @@ Status HostProgram::start(const client::Delivery& task, const Executor& executor
 Result<exec::ChildProcess::Spec> HostProgram::prepare(const client::Delivery& task,
                                                       const Executor& executor) {
   BATON_ASSIGN_OR_RETURN(files_,
-                         exec::ChildFiles::make(kTaskFolderPrefix, support_.work_directory));
+                         exec::ChildFiles::make(kTaskFolderPrefix, support_.work_directory.path()));
   const std::string script = files_->folder() + "/script";
   const std::string directory = files_->folder() + "/work";
   BATON_ASSIGN_OR_RETURN(ProgramPlan plan, executor.plan(task.payload, script));
@@ -111,6 +110,7 @@ void HostProgram::check() {
   const MonoTime now = support_.loop.now();
   if (now < next_look_) return;
   next_look_ = now + kLookAtFilesEvery;
+  (void)support_.work_directory.restore();            // The next start reports a failure.
   (void)note_processes(files_->folder(), processes);  // Without the note there is still the mark.
   files_->keep_fresh(now);
   // The watch reports the checkpoint when it is whole.

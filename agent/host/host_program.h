@@ -11,6 +11,7 @@
 
 #include "agent/executors/executor.h"
 #include "agent/host/limiter.h"
+#include "agent/host/work_directory.h"
 #include "agent/host/write_watch.h"
 #include "agent/machine.h"
 #include "client/exec/child_files.h"
@@ -28,7 +29,7 @@ struct Slot {
 // What the programs of an agent share.
 struct ProgramSupport {
   AsioLoop& loop;
-  std::string work_directory;
+  WorkDirectory& work_directory;
   std::string managers;
   std::vector<std::string> environment;
   exec::ExitCodes dead_on;

@@ -77,8 +77,11 @@ WorkDirectory::~WorkDirectory() {
 }
 
 Status WorkDirectory::restore() {
+  struct stat locked{};
   struct stat found{};
-  if (::fstat(lock_, &found) == 0 && found.st_nlink > 0) return {};
+  if (::fstat(lock_, &locked) == 0 && ::stat(path_.c_str(), &found) == 0 &&
+      locked.st_dev == found.st_dev && locked.st_ino == found.st_ino)
+    return {};
   if (lock_ >= 0) ::close(std::exchange(lock_, -1));
   Status taken = take();
   if (!taken.ok() && lock_ >= 0) ::close(std::exchange(lock_, -1));
@@ -116,7 +119,7 @@ Status WorkDirectory::take() {
 
 void WorkDirectory::clear_former_life() {
   const std::string life = contents_of(path_ + kLifeFile);
-  if (life.empty()) return;
+  if (life.empty() || kLifeVariable + life == mark_) return;
   std::vector<std::string> folders;
   exec::ProcessSet noted;
   std::error_code error;

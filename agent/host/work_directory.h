@@ -32,7 +32,7 @@ class WorkDirectory {
   // NAME=VALUE for every task's environment: boot id, pid and start time of this agent.
   [[nodiscard]] const std::string& mark() const { return mark_; }
   [[nodiscard]] std::size_t leftovers_killed() const { return leftovers_killed_; }
-  // Creates and locks the folder again if somebody has removed it.
+  // Creates and locks the folder again if somebody has removed or renamed it.
   Status restore();
 
  private:

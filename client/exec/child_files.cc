@@ -148,9 +148,10 @@ Status ChildFiles::fill(Entry& entry, const client::Delivery& task) {
 }
 
 // Recreates the folder if it was removed. The commands did not delete their files themselves, so
-// the loss must not be saved as a change.
+// the loss must not be saved as a change, even if the folder cannot be recreated.
 bool ChildFiles::folder_was_removed() {
-  if (!folder_->restore()) return false;
+  if (::access(folder_->path().c_str(), X_OK) == 0) return false;
+  folder_->restore();
   for (auto& [token, entry] : entries_) {
     entry.checkpoint = {};
     entry.progress.clear();
