@@ -19,8 +19,7 @@ class PythonExecutor final : public Executor {
   Result<ProgramPlan> plan(const std::string& payload,
                            const std::string& script_file) const override {
     BATON_ASSIGN_OR_RETURN(Script script, parse_script(payload));
-    // Unbuffered, so that print() shows in the log at once.
-    return plan_script({interpreter_, "-u"}, script_file, std::move(script));
+    return plan_script({interpreter_}, script_file, std::move(script));
   }
 
  private:

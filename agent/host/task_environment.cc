@@ -5,7 +5,8 @@
 namespace baton::agent {
 
 Result<Variables> task_environment(const std::vector<std::string>& extra) {
-  Variables variables{{"PATH", "/usr/local/bin:/usr/bin:/bin"}};
+  // Python would hold back what it prints into a pipe, and lose it when it is stopped.
+  Variables variables{{"PATH", "/usr/local/bin:/usr/bin:/bin"}, {"PYTHONUNBUFFERED", "1"}};
   for (const char* name : {"PATH", "HOME", "USER", "LOGNAME", "LANG", "LC_ALL", "LC_CTYPE", "TZ"}) {
     if (const char* value = std::getenv(name)) variables[name] = value;
   }

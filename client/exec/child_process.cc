@@ -10,12 +10,11 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "client/exec/command_times.h"
+
 namespace baton::exec {
 namespace {
 
-// How long to keep reading after the command exits. A background process may hold the pipe open,
-// but its later output is not part of the result.
-constexpr Duration kOutputGrace = std::chrono::seconds(1);
 constexpr std::size_t kReadBytes = std::size_t{64} << 10;
 constexpr int kReadsOfFullPipe = 16;  // A program may enlarge its pipe to 1 MiB.
 

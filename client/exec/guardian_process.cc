@@ -23,6 +23,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "client/exec/command_times.h"
 #include "client/exec/process_table.h"
 #include "client/exec/step_aside.h"
 #include "common/net/asio_loop.h"
@@ -175,6 +176,7 @@ class GuardianProcess {
     pid_t pid = 0;  // Also its session id.
     bool exited = false;
     int status = 0;
+    bool lingers = false;  // It has exited and left processes behind.
     bool ending = false;
     bool told = false;         // SIGTERM was sent.
     bool interrupted = false;  // It had not exited by then.
@@ -272,7 +274,7 @@ class GuardianProcess {
     auto& [id, command] = *commands_.begin();
     if (!command.exited) return;
     if (children_left) {
-      if (!command.ending) end(command, kOrphanGrace);
+      if (!std::exchange(command.lingers, true)) end_after_output(id);
       return;
     }
     report(id, 0, command.status, command.interrupted);
@@ -288,6 +290,13 @@ class GuardianProcess {
     command.ending = true;
     look_pause_ = kLookFirst;
     look_after(Duration(0));  // One check covers all commands ended in this turn.
+  }
+
+  void end_after_output(std::uint64_t id) {
+    loop_.call_after(kOutputGrace, [this, id] {
+      const auto found = commands_.find(id);
+      if (found != commands_.end() && !found->second.ending) end(found->second, kOrphanGrace);
+    });
   }
 
   void look_after(Duration delay) {
