@@ -1,11 +1,13 @@
 #include "agent/executors/script.h"
 
 #include <algorithm>
+#include <cctype>
 #include <utility>
 
 #include <nlohmann/json.hpp>
 
 #include "common/base/status_macros.h"
+#include "common/base/suggest.h"
 #include "common/base/text_decoder.h"
 
 namespace baton::agent {
@@ -26,9 +28,23 @@ bool take_sign(std::string_view& text, char sign) {
 bool begins_like_object(std::string_view text) {
   if (!take_sign(text, '{')) return false;
   if (take_sign(text, '}')) return true;
-  if (!take_sign(text, '"')) return false;
-  text.remove_prefix(std::min(text.find('"'), text.size()));
-  return take_sign(text, '"') && take_sign(text, ':');
+  const char quote = text.starts_with('\'') ? '\'' : '"';  // Python prints a dict with single ones.
+  if (!take_sign(text, quote)) return false;
+  text.remove_prefix(std::min(text.find(quote), text.size()));
+  return take_sign(text, quote) && take_sign(text, ':');
+}
+
+// Other fields are the producer's business, but a typo would run the script without its input.
+Status check_spelling(const nlohmann::json& object) {
+  for (const auto& field : object.items()) {
+    std::string name = field.key();
+    for (char& c : name) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+    const std::string meant =
+        name == "arguments" ? "args" : suggest(name, {"script", "args", "stdin"});
+    if (!meant.empty() && !object.contains(meant))
+      return refusal("unknown field '" + field.key() + "': did you mean '" + meant + "'?");
+  }
+  return {};
 }
 
 Result<std::vector<std::string>> arguments_of(const nlohmann::json& list) {
@@ -50,6 +66,7 @@ Result<Script> script_of_object(const std::string& text) {
   nlohmann::json object = nlohmann::json::parse(text, nullptr, false);
   if (!object.is_object())
     return refusal("the payload begins like an object but is not valid JSON");
+  BATON_RETURN_IF_ERROR(check_spelling(object));
   if (!object["script"].is_string()) return refusal("the payload needs a text in 'script'");
   Script script;
   BATON_ASSIGN_OR_RETURN(script.text, plain_text(object["script"].get<std::string>()));
@@ -70,6 +87,10 @@ Result<std::string> plain_text(std::string_view bytes) {
   std::string decoded;
   BATON_RETURN_IF_ERROR(decoder.add(bytes, decoded));
   BATON_RETURN_IF_ERROR(decoder.end(decoded));
+  // Lines that end with CR alone. In the middle of a one-line command, a CR is meant as it is.
+  if (decoded.find('\n') == std::string::npos &&
+      (decoded.starts_with('#') || decoded.ends_with('\r')))
+    std::ranges::replace(decoded, '\r', '\n');
   std::string text;
   for (const char byte : decoded) {
     if (byte == '\n' && text.ends_with('\r')) text.pop_back();

@@ -21,7 +21,7 @@ Result<Script> parse_script(std::string_view payload);
 ProgramPlan plan_script(std::vector<std::string> interpreter, const std::string& script_file,
                         Script script);
 
-// Removes a byte order mark, converts UTF-16, and turns CRLF into LF.
+// Removes a byte order mark, converts UTF-16, and turns line ends into LF.
 Result<std::string> plain_text(std::string_view bytes);
 // Returns the error for a payload that no agent could run.
 Status refusal(std::string why);
