@@ -419,7 +419,11 @@ void ConsumerEngine::check_end() {
       std::ranges::any_of(places_, [](const Place& place) { return place.session->may_come(); });
   if (held_.empty() && !may_come) return finish();
   Duration patience = patience_;
-  if (held_.empty()) {
+  // An agent whose name was taken cannot attach, and lost claims are not worth waiting for.
+  const auto lost = [this](const auto& entry) {
+    return places_[entry.second.session].session->lost(entry.first);
+  };
+  if (held_.empty() || (options_.agent && !attached() && std::ranges::all_of(held_, lost))) {
     patience = std::min(patience, attached() ? kIdleEndPatience : kAloneEndPatience);
   }
   give_up_at_ = std::min(give_up_at_, env_.loop.now() + patience);

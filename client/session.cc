@@ -252,6 +252,7 @@ Status Session::on_attached(const Frame& frame) {
   const Status status = status_from_wire(attached);
   if (!status.ok()) {
     conn_epoch_ = std::max(conn_epoch_, attached.conn_epoch());
+    if (options_.agent && status.code() == ErrorCode::kRetryLater) lose_uncertain();
     attach_failed(status);
     return Status();
   }
@@ -457,6 +458,15 @@ void Session::demand_refused(std::uint64_t request, const Status& status) {
   send_end_wait(*line);  // the manager may keep a line that the ledger refused
   SessionLines::close(*line);
   line->not_before = env_.loop.now() + backoff(line->failures);
+}
+
+// The ledger runs but turns the agent away, usually because another has taken its name. It will not
+// say that the leases are over, so the tasks would run on beside their next attempts.
+void Session::lose_uncertain() {
+  for (const Token token : leases_.held()) {
+    const auto* lease = leases_.find(token);
+    if (lease != nullptr && lease->uncertain && !lease->ending) lose(token);
+  }
 }
 
 void Session::lose(Token token, std::optional<LostCause> cause) {

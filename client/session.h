@@ -140,6 +140,7 @@ class Session : public std::enable_shared_from_this<Session> {
   void wait_over(std::uint64_t request);
   void take_leave();
   void lose(Token token, std::optional<LostCause> cause = {});
+  void lose_uncertain();
   Duration backoff(int& failures);
   void pause(MonoTime now);
   void move_on(Status reason);

@@ -124,6 +124,23 @@ TEST_CASE_METHOD(AgentWorld, "an agent whose name is taken says so and keeps try
   beat(50ms);
 }
 
+TEST_CASE_METHOD(AgentWorld, "an agent that lost its name gives up its claim, and can end") {
+  attach_agent();
+  deliver(greeted, 1, {{1, 71}}, 6s);
+  await_claims(1);
+  manager().drop_connections();
+  const bool name_taken = GENERATE(true, false);
+  v1::Attached refusal;
+  refusal.set_code(name_taken ? v1::RETRY_LATER : v1::UNAVAILABLE);
+  for (const MonoTime until = context().loop.now() + 2min; context().loop.now() < until;)
+    manager().expect(v1::ATTACH).answer(v1::ATTACHED, refusal);
+  CHECK(claim().superseded() == name_taken);
+  claim().release(true);
+  consumer->stop(Consumer::StopMode::kFinish, 5min);
+  run_for(10s);
+  CHECK(handler.summary.has_value() == name_taken);
+}
+
 TEST_CASE("an agent skips old managers, and ends if there is no other") {
   AgentWorld world(2);
   const bool all_old = GENERATE(false, true);
