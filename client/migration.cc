@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "client/log_reader.h"
+
 namespace baton::client {
 namespace {
 
@@ -29,7 +31,8 @@ void Migration::start(TaskId task, MigrateOptions options, Duration wait) {
   wait_ = wait;
   if (token_) return request(std::move(options));
   task_.task = task;
-  refresh([this, options = std::move(options)] {
+  refresh([this, options = std::move(options)](const Status& status) {
+    if (!status.ok()) return done_(status, *this);
     const Result<Token> token = options.token ? options.token : claim_to_migrate(task_);
     if (!token.ok()) return done_(token.status(), *this);
     token_ = token.value();
@@ -53,9 +56,11 @@ void Migration::request(MigrateOptions options) {
 }
 
 void Migration::poll(MonoTime since) {
-  refresh([this, since] {
+  refresh([this, since](const Status& status) {
     const Duration waited = loop_.now() - since;
-    if (!pending() || waited >= wait_) return done_(Status(), *this);
+    // The request is in the ledger, so the migration goes on after an outage.
+    const bool open = status.ok() ? pending() : is_outage(status);
+    if (!open || waited >= wait_) return done_(status, *this);
     const Duration pause = std::clamp<Duration>(waited / 8, kLookPauseMin, kLookPauseMax);
     loop_.call_after(std::min(pause, wait_ - waited), [weak = weak_from_this(), since] {
       if (const auto self = weak.lock()) self->poll(since);
@@ -63,14 +68,14 @@ void Migration::poll(MonoTime since) {
   });
 }
 
-void Migration::refresh(Closure then) {
+void Migration::refresh(std::function<void(const Status&)> then) {
   admin_.task(task_.task, timeout_,
               [weak = weak_from_this(), then = std::move(then)](Result<TaskInfo> found) {
                 const auto self = weak.lock();
                 if (!self) return;
-                if (!found.ok()) return self->done_(found.status(), *self);
+                if (!found.ok()) return then(found.status());
                 self->task_ = std::move(found).value();
-                then();
+                then(Status());
               });
 }
 

@@ -46,8 +46,8 @@ class Migration : public std::enable_shared_from_this<Migration> {
  private:
   void request(MigrateOptions options);
   void poll(MonoTime since);
-  // Updates task_ and calls `then`, or reports the error.
-  void refresh(Closure then);
+  // Updates task_, and tells `then` whether that worked.
+  void refresh(std::function<void(const Status&)> then);
 
   Loop& loop_;
   Admin& admin_;

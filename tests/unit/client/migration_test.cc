@@ -76,6 +76,20 @@ TEST_CASE_METHOD(MigrationWorld, "a migration is watched until it is destroyed")
   CHECK(codes.empty());
 }
 
+TEST_CASE_METHOD(MigrationWorld,
+                 "a migration is watched through an outage, until the wait is over") {
+  manager().announce(kAgents);
+  const auto migration = std::make_shared<Migration>(context().loop, client().admin(), 5s, keep());
+  migration->start(TaskId(17), {}, 30s);
+  show_claim(71);
+  accept_act();
+  run_for(20s);
+  CHECK(codes.empty());
+  run_for(20s);
+  REQUIRE(codes.size() == 1);
+  CHECK(codes.front() != ErrorCode::kOk);
+}
+
 TEST_CASE_METHOD(MigrationWorld, "calls about agents are not sent to an old manager") {
   manager().announce(kTaskSearch);
   manager().announce(kEventFeed);
