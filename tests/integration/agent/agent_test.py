@@ -151,6 +151,45 @@ def a_signal_drains_and_a_second_one_ends() -> None:
             assert all((row["state"], row["failures"]) == ("ready", 0) for row in map(show, movable))
 
 
+def output_that_lags_behind_is_not_lost() -> None:
+    with agent("lag"):
+        unflushed = submit("lag", "python3 -c 'import os; print(1); os._exit(0)'")
+        piped = submit("lag", "#!/bin/bash\nexec > >(read -r line; read -r; sleep 0.02; echo $line); echo 2")
+        results = [ended(task).get("result") for task in (unflushed, piped)]
+        assert results == ["1\n", "2\n"], results
+
+
+def a_slip_in_a_script_does_not_pass_for_success() -> None:
+    cases = [("SHELL", "# old line ends\rexit 3\r", "exit code 3"), ("PYTHON_SCRIPT", "{'script': 'print(1)'}", "not valid JSON"),
+             ("SHELL", '{"script": "true", "Arg": ["a"]}', "mean 'args'"), ("SHELL", '{"script": "exit 4", "owner": 1}', "exit code 4")]
+    with agent("slip"):
+        reasons = {words: ended(submit("slip", payload, kind)).get("reason", "") for kind, payload, words in cases}
+        assert all(words in reason for words, reason in reasons.items()), reasons
+
+
+def a_checkpoint_and_the_agent_outlive_the_work_directory() -> None:
+    with agent("gone") as one:
+        task = submit("gone", f'echo saved > "$BATON_CHECKPOINT_FILE"; {WAITS}; false')
+        await_condition(lambda: show(task).get("checkpoint_bytes"), 60, "a checkpoint")
+        one.work.rename(TRIO.folder / "trash")
+        assert (row := finish(task)).get("checkpoint_bytes") == 6, row
+        assert ended(submit("gone", "true"))["state"] == "done"
+
+
+def an_agent_that_lost_its_name_ends_at_the_first_signal() -> None:
+    with agent("twin") as first:
+        task = submit("twin", WAITS)
+        pids(task)
+        first.process.send_signal(signal.SIGSTOP)
+        second = agent("twin-2")
+        second.command[second.command.index("twin-2")] = "twin"
+        with second:
+            first.process.send_signal(signal.SIGCONT)
+            first.await_said("task ended")
+            first.process.terminate()
+            assert first.process.wait(60) == 0
+
+
 def mistakes_are_refused_with_their_cause() -> None:
     with agent("lock") as one:
         named = ["--name", "other", "--work-dir", one.work]
@@ -178,4 +217,6 @@ with Trio(managers=2) as TRIO:
     run_cases([every_executor_runs_its_tasks, each_failure_has_its_reason, nothing_outlives_its_task_its_claim_or_its_agent,
                a_restarted_agent_kills_its_leftovers_and_no_stranger, a_task_moves_with_the_checkpoint_that_it_was_asked_for,
                a_signal_drains_and_a_second_one_ends, mistakes_are_refused_with_their_cause,
+               output_that_lags_behind_is_not_lost, a_slip_in_a_script_does_not_pass_for_success,
+               a_checkpoint_and_the_agent_outlive_the_work_directory, an_agent_that_lost_its_name_ends_at_the_first_signal,
                a_task_runs_once_although_manager_and_center_die])
