@@ -44,3 +44,7 @@ baton_share_headers(NAME baton_protocol_headers
   HEADERS ${standard} <proto/broker.pb.h> <proto/center.pb.h> <proto/peer.pb.h>
   LIBRARIES baton::proto
   FOR baton_net baton_center_storage baton_center_service baton_manager_service baton_client baton_http baton_node)
+
+# Larger units instantiate and optimise the same templates less often.
+set_target_properties(baton_center_core baton_center_service baton_client baton_commands baton_manager_service
+  baton_manager_storage PROPERTIES UNITY_BUILD_BATCH_SIZE 24)
