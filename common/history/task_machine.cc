@@ -28,6 +28,7 @@ void return_claim(TaskState& state) {
   if (state.where != Where::kClaimed) return;
   state.where = Where::kWaiting;
   state.now = std::max(state.now, state.claim_end);
+  ++state.expiries;
 }
 
 bool grant(TaskState& state, const Step& step, const TaskRules& rules) {
@@ -77,7 +78,7 @@ bool refuse(TaskState& state, const Step& step) {
   return true;
 }
 
-bool look(TaskState& state, const Step& step) {
+bool look(TaskState& state, const Step& step, const TaskRules& rules) {
   switch (step.state) {
     case FinalState::kNotFound:
       return state.where == Where::kAbsent;
@@ -95,6 +96,8 @@ bool look(TaskState& state, const Step& step) {
     case FinalState::kDone:
       return state.where == Where::kDone && (!step.token || step.token == state.token);
     case FinalState::kDead:
+      return_claim(state);
+      if (state.expiries >= rules.max_expiries) state.maybe_dead = true;
       if (state.where == Where::kWaiting && state.maybe_dead) state.where = Where::kDead;
       return state.where == Where::kDead;
     case FinalState::kQuarantined:
@@ -111,7 +114,7 @@ bool look(TaskState& state, const Step& step) {
 }
 
 // Applies a state query when causes other than claims can change the task (TaskRules::outside).
-bool look_outside(TaskState& state, const Step& step) {
+bool look_outside(TaskState& state, const Step& step, const TaskRules& rules) {
   const bool acked = state.where == Where::kDone;
   switch (step.state) {
     case FinalState::kOther:  // held or blocked, possibly by its children after its ack
@@ -137,7 +140,7 @@ bool look_outside(TaskState& state, const Step& step) {
     case FinalState::kQuarantined:
       break;
   }
-  return look(state, step);
+  return look(state, step, rules);
 }
 
 bool take(TaskState& state, const Step& step, const TaskRules& rules) {
@@ -153,7 +156,7 @@ bool take(TaskState& state, const Step& step, const TaskRules& rules) {
     case Kind::kExtend:
       return extend(state, step, rules);
     case Kind::kLook:
-      return rules.outside ? look_outside(state, step) : look(state, step);
+      return rules.outside ? look_outside(state, step, rules) : look(state, step, rules);
   }
   return false;
 }

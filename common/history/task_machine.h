@@ -12,6 +12,7 @@
 #include <optional>
 #include <string>
 
+#include "common/base/limits.h"
 #include "common/history/task_steps.h"
 
 namespace baton::check {
@@ -25,6 +26,8 @@ struct TaskRules {
   // task may become dead, cancelled or done, a dead task may become ready, and an acked task may
   // fail because of its children. An acked or cancelled task is still never delivered again.
   bool outside = false;
+  // A task may be dead once this many of its claims have expired.
+  std::uint32_t max_expiries = kMaxExpiriesDefault;
 };
 
 struct TaskState {
@@ -40,6 +43,7 @@ struct TaskState {
   Where where = Where::kAbsent;
   bool maybe_dead = false;
   std::uint32_t nacks = 0;
+  std::uint32_t expiries = 0;
   Token token;  // of the claim, or the completion
   std::uint64_t process = 0;
   Token newest;                              // highest token known to be granted

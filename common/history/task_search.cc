@@ -86,6 +86,7 @@ class Search {
     ByteWriter out(bytes);
     out.u8(static_cast<std::uint8_t>(state.where));
     out.u8(state.maybe_dead ? 1 : 0);
+    out.varint(state.expiries);
     out.u64(state.token.value());
     out.u64(static_cast<std::uint64_t>(state.now.count()));
     out.u64(static_cast<std::uint64_t>(state.claim_end.count()));

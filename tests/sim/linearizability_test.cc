@@ -174,6 +174,15 @@ TEST_CASE("C5 knows how many nacks a task takes") {
   CHECK_FALSE(fits(story, {.max_attempts = 1}));
 }
 
+TEST_CASE("C5 knows how many expiries a task takes") {
+  Story story;
+  story.task(1, 1).delivered(1, 1, 201, 1, 1).delivered(1, 2, 201, 2, 1);
+  story.state(1, FinalState::kDead);
+
+  CHECK(fits(story, {.max_expiries = 2}));
+  CHECK_FALSE(fits(story, {.max_expiries = 3}));
+}
+
 TEST_CASE("C5 finds a claim of a task that is dead or quarantined") {
   Story dead;
   dead.task(1, 1).delivered(1, 5, 201, 1, 1).accepted(Action::kNack, 1, 5, 201);
