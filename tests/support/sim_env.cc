@@ -27,14 +27,14 @@ class SimEnv::Writer final : public leveldb::WritableFile {
 
   leveldb::Status Append(const leveldb::Slice& data) override {
     if (life_ != env_.life_) return io_error(path_, "the process that opened it is dead");
-    if (is_log()) env_.run_background();
+    if (is_log()) env_.run_background_beside_next_operation();
     return env_.append(path_, *file_, data);
   }
   leveldb::Status Close() override { return leveldb::Status::OK(); }
   leveldb::Status Flush() override { return leveldb::Status::OK(); }
   leveldb::Status Sync() override {
     if (life_ != env_.life_) return io_error(path_, "the process that opened it is dead");
-    if (is_log()) env_.run_background();
+    if (is_log()) env_.run_background_beside_next_operation();
     return env_.sync(path_, *file_);
   }
 
@@ -130,6 +130,12 @@ void SimEnv::restart_after_kill() { restart(); }
 void SimEnv::restart_after_power_cut() {
   restart();
   disk_.cut_power(random_);
+}
+
+void SimEnv::run_background_beside_next_operation() {
+  const std::uint64_t before = faults_met_;
+  run_background();
+  if (faults_met_ != before) overlaps_fault_ = operations_ + 1;
 }
 
 void SimEnv::run_background() {

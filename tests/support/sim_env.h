@@ -78,6 +78,8 @@ class SimEnv final : public leveldb::Env, public EnvExtras {
 
   // Runs LevelDB's queued background work.
   void run_background();
+  // For the hook: this operation was already under way when background work met a fault.
+  [[nodiscard]] bool operation_overlaps_fault() const { return overlaps_fault_ == operations_ + 1; }
 
   // Gives access to the disk, to damage or restore it. REQUIRES: no process is alive.
   [[nodiscard]] SimDisk& disk() { return disk_; }
@@ -134,6 +136,7 @@ class SimEnv final : public leveldb::Env, public EnvExtras {
   leveldb::Status append(const std::string& path, SimFile& file, const leveldb::Slice& data);
   leveldb::Status sync(const std::string& path, SimFile& file);
   void restart();
+  void run_background_beside_next_operation();
   void mix(std::string_view bytes);
 
   Random random_;
@@ -161,6 +164,7 @@ class SimEnv final : public leveldb::Env, public EnvExtras {
   std::set<std::string> locks_;
   std::deque<std::pair<void (*)(void*), void*>> background_;
   bool in_background_ = false;
+  std::uint64_t overlaps_fault_ = 0;  // the number of an operation
 };
 
 }  // namespace baton::sim

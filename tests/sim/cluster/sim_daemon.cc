@@ -80,7 +80,8 @@ void SimDaemon::start() {
 }
 
 void SimDaemon::on_operation(const char* kind) {
-  if (disk_error_armed_ && env_.write_faults_met() > write_faults_before_) {
+  if (disk_error_armed_ && env_.write_faults_met() > write_faults_before_ &&
+      !env_.operation_overlaps_fault()) {
     world_.fail(host_ + " goes on with " + kind + " after an I/O error");
     disk_error_armed_ = false;
   }
