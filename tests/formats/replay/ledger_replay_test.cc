@@ -113,20 +113,13 @@ TEST_CASE("the entries of 0.1.0 do what they did, also after its snapshots") {
   }
 }
 
-TEST_CASE("the entries of version 2 do what they did, also after their snapshots") {
-  REQUIRE(recordings_of("entries-2").size() >= 3);
-  for (const NamedRecording& recording : recordings_of("entries-2")) {
+TEST_CASE("the entries of later versions do what they did, also after their snapshots") {
+  const auto [version, count] = GENERATE(table<int, std::size_t>({{2, 4}, {3, 26}, {4, 10}}));
+  const std::string folder = "entries-" + std::to_string(version);
+  REQUIRE(recordings_of(folder).size() == count);
+  for (const NamedRecording& recording : recordings_of(folder)) {
     INFO(recording.name);
-    CHECK(recording.entries.front().bytes.front() == 2);
-    CHECK(replay(recording.entries) == "");
-  }
-}
-
-TEST_CASE("the entries of version 3 do what they did, also after their snapshots") {
-  REQUIRE(recordings_of("entries-3").size() >= 26);
-  for (const NamedRecording& recording : recordings_of("entries-3")) {
-    INFO(recording.name);
-    CHECK(recording.entries.front().bytes.front() == 3);
+    CHECK(recording.entries.front().bytes.front() == version);
     CHECK(replay(recording.entries) == "");
   }
 }
