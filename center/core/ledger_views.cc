@@ -4,6 +4,7 @@
 
 #include "center/core/ledger.h"
 #include "center/core/tables.h"
+#include "center/core/task_facts.h"
 #include "center/core/task_logs.h"
 #include "center/core/task_view.h"
 
@@ -170,6 +171,30 @@ LiveOffsets Ledger::live(ShardId id, Offset from, Offset to) const {
     at = until;
   }
   return live;
+}
+
+std::uint64_t Ledger::record_bytes(TaskId task, RecordKind kind, ShardId shard, Lsn lsn) const {
+  if (kind == RecordKind::kResult) return tables_->rows[facts_of(*tables_, task).row].result_bytes;
+  if (kind == RecordKind::kCheckpoint) return tables_->checkpoints.find(task)->place.bytes;
+  if (kind != RecordKind::kOutput) return 0;
+  for (const AttemptLog& attempt : tables_->logs.find(task)->attempts) {
+    for (const ChunkPlace& chunk : attempt.chunks) {
+      if (chunk.shard == shard && chunk.lsn == lsn) return chunk.length;
+    }
+  }
+  return 0;
+}
+
+std::optional<std::uint64_t> Ledger::live_bytes(ShardId shard, const LiveOffsets& live) const {
+  std::uint64_t tasks_left = 4096;
+  std::uint64_t bytes = 0;
+  for (const LiveOffsets::Run& run : live.runs) {
+    if (run.count > tasks_left) return std::nullopt;
+    tasks_left -= run.count;
+    for (std::uint64_t i = 0; i < run.count; ++i)
+      bytes += payload_bytes(*tables_, TaskId(shard, Offset(run.first.value() + i)));
+  }
+  return bytes;
 }
 
 }  // namespace baton::center

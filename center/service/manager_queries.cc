@@ -31,11 +31,14 @@ void answer_resync(const Ledger& ledger, Incarnation asker, const v1::Resync& qu
   }
 }
 
+// Treats a number that does not fit in a byte as an unknown kind.
+RecordKind record_kind_of(const v1::SettleItem& item) {
+  return item.kind() > UINT8_MAX ? RecordKind() : RecordKind(item.kind());
+}
+
 SettleVerdict verdict_of(const Ledger& ledger, const v1::SettleItem& item) {
-  // Treat a number that does not fit in a byte as an unknown kind.
-  const RecordKind kind = item.kind() > UINT8_MAX ? RecordKind() : RecordKind(item.kind());
-  return ledger.settle(TaskId(item.task()), Token(item.token()), kind, ShardId(item.shard()),
-                       Lsn(item.lsn()));
+  return ledger.settle(TaskId(item.task()), Token(item.token()), record_kind_of(item),
+                       ShardId(item.shard()), Lsn(item.lsn()));
 }
 
 void answer_settle(const Ledger& ledger, const v1::Settle& query, v1::ChannelAnswer& answer) {
@@ -54,11 +57,19 @@ void answer_live(const Ledger& ledger, const v1::Live& query, v1::ChannelAnswer&
     return set_status(invalid_query("live: no such range"), &answer);
   }
   v1::LiveAnswer* found = answer.mutable_live();
-  encode_view(ledger.live(ShardId(query.shard()), Offset(query.from()), Offset(query.to())), found);
+  const ShardId shard(query.shard());
+  const LiveOffsets live = ledger.live(shard, Offset(query.from()), Offset(query.to()));
+  encode_view(live, found);
+  std::optional<std::uint64_t> bytes = ledger.live_bytes(shard, live);
   // A result is garbage only if its claim has ended and the ledger does not point to it.
   for (const v1::SettleItem& item : query.result()) {
-    found->add_result_live(verdict_of(ledger, item) != SettleVerdict::kDrop);
+    const SettleVerdict verdict = verdict_of(ledger, item);
+    found->add_result_live(verdict != SettleVerdict::kDrop);
+    if (bytes && verdict == SettleVerdict::kKeep)
+      *bytes +=
+          ledger.record_bytes(TaskId(item.task()), record_kind_of(item), shard, Lsn(item.lsn()));
   }
+  if (bytes) found->set_live_bytes(*bytes);
 }
 
 void answer_members(const Ledger& ledger, v1::ChannelAnswer& answer) {

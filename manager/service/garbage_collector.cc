@@ -164,13 +164,21 @@ bool GarbageCollector::note_results(Question& question, std::size_t results,
       question.live_results.push_back(result);
   }
   question.results_asked += results;
+  question.live_bytes += answer.has_live_bytes() ? answer.live_bytes() : question.stretch.bytes;
   return true;
 }
 
 bool GarbageCollector::worth_collecting(const Question& question) {
   const Stretch& stretch = question.stretch;
   const std::uint64_t records = stretch.to.value() - stretch.from.value() + stretch.results.size();
-  return (question.live.size() + question.live_results.size()) * kLiveShareMax <= records;
+  if ((question.live.size() + question.live_results.size()) * kLiveShareMax <= records) return true;
+  // A few dropped chunks of a log can outweigh many small live records, so compare bytes too. A
+  // stretch without bytes was collected before, and dropping its survivors copies nothing.
+  const auto chunks_in = [](const std::vector<ResultRecordId>& results) {
+    return std::ranges::count(results, RecordKind::kOutput, &ResultRecordId::kind);
+  };
+  return chunks_in(question.live_results) < chunks_in(stretch.results) &&
+         (stretch.bytes == 0 || question.live_bytes * kLiveShareMax <= stretch.bytes);
 }
 
 void GarbageCollector::collect(const QuestionPtr& question) {

@@ -44,6 +44,7 @@ class GarbageCollector {
     std::size_t results_asked = 0;
     std::vector<Offset> live;
     std::vector<ResultRecordId> live_results;
+    std::uint64_t live_bytes = 0;  // The whole stretch counts if the center does not say.
   };
   using QuestionPtr = std::shared_ptr<Question>;
 

@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 """Tests `baton task logs` with a real agent: limits, attempts, control characters and lost daemons."""
 import subprocess
+import time
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
@@ -69,6 +70,21 @@ def a_follower_sees_everything_and_head_and_tail_are_kept() -> None:
     assert TRIO.baton("task", "logs", task) == f"{whole[:14]}--- {len(whole) - 28} bytes omitted ---\n{whole[-14:]}"
 
 
+def dropped_output_frees_the_disk_although_small_tasks_around_it_live() -> None:
+    with Trio(managers=1) as trio, AgentProcess(trio, "loud", "-q", "loud"):
+        trio.baton("queue", "set", "loud", "--log-bytes", "1KiB")
+        for _ in range(12):
+            trio.produce("waiting", range(100))
+            trio.baton("produce", "-q", "loud", "--type", "SHELL", "--wait", "60s", stdin="head -c 3000000 /dev/urandom >&2")
+        store = trio.managers[0].data
+
+        def mebibytes() -> int:
+            return int(subprocess.run(["du", "-sm", store], capture_output=True, check=False).stdout.split()[0])
+
+        await_condition(lambda: time.sleep(0.5) or mebibytes() < 22, 90, "most of the 36 MB are freed")
+        assert len(trio.consume("waiting", 1200)) == 1200
+
+
 def no_line_is_lost_or_doubled_when_the_agents_manager_and_the_center_die() -> None:
     earlier = script("echo earlier")
     TRIO.baton("task", "wait", earlier)
@@ -99,4 +115,5 @@ with Trio() as TRIO, AgentProcess(TRIO, "worker", "-q", "default", "-q", "small"
         a_follower_goes_through_all_attempts_and_a_log_without_a_result_is_kept,
         a_follower_sees_everything_and_head_and_tail_are_kept,
         no_line_is_lost_or_doubled_when_the_agents_manager_and_the_center_die,
+        dropped_output_frees_the_disk_although_small_tasks_around_it_live,
     ])
