@@ -327,7 +327,9 @@ def the_page_lists_every_cause_and_every_explanation():
     causes = set(re.findall(r'return "(\w+)"', source[source.index("to_string(Cause "):]))
     table = page[page.index("### Causes"):page.index("## 8.")]
     listed = {word for row in re.findall(r"^\| (`.+?) \|", table, re.M) for word in re.findall(r"`(\w+)`", row)}
-    expect((listed - causes, causes - listed), (set(), {"unknown", "started"}))  # only the feed reports a start
+    only_in_the_feed = {"started", "output", "overloaded", "draining", "recovered", "heartbeat"}
+    expect((listed - causes, causes - listed), (set(), {"unknown"} | only_in_the_feed))
+    assert all(re.search(rf"[`\"]{cause}[`\"]", page) for cause in only_in_the_feed)
 
 
 def A(stores=True):
