@@ -299,7 +299,8 @@ void ConsumerEngine::operate(PendingOperation operation) {
       // The handler is done with the lost claim, so free its slot.
       if (operation.ends_claim()) give_back(operation.token, held, true);
     } else if (operation.ends_claim()) {
-      end_claim(operation.token, held, std::move(operation));
+      const Token ended = operation.token;
+      end_claim(ended, held, std::move(operation));
     } else if (operation.kind != OperationKind::kRenew ||
                places_[held.session].session->takes_renew()) {
       places_[held.session].session->submit(std::move(operation));

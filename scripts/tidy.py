@@ -82,6 +82,7 @@ def main() -> int:
     parser.add_argument("files", nargs="*", type=Path, help="check these instead of the changed ones")
     parser.add_argument("--since", metavar="COMMIT", help="compare with this commit")
     parser.add_argument("--all", action="store_true", help="check every file")
+    parser.add_argument("--units-max", type=int, metavar="N", help="stop after N compile units, and name the files that are left")
     parser.add_argument("--root", type=Path, default=Path(__file__).resolve().parents[1], help=argparse.SUPPRESS)
     options = parser.parse_args()
     root, build = options.root.resolve(), options.build.resolve()
@@ -94,7 +95,7 @@ def main() -> int:
         parser.error(f"{options.since} is not a commit")
     base = [] if options.all else [options.since] if options.since else default_base(root)
     files = {file.resolve() for file in options.files} or changed_files(root, base)
-    units = choose_units(root, build, files)
+    units = choose_units(root, build, files)[:options.units_max]
     failed = False
     with ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
         for found in pool.map(lambda unit: findings(root, build, unit, files), units):
@@ -103,7 +104,7 @@ def main() -> int:
     outside = files.difference(*(reached_from(root, unit) for unit in units))
     print(f"checked {len(files) - len(outside)} files in {len(units)} compile units")
     for file in sorted(outside):
-        print(f"not part of this build: {file}")
+        print(f"not checked (not in this build, or beyond --units-max): {file}")
     return int(failed)
 
 

@@ -11,8 +11,8 @@ baton_add_script_test(NAME planted_bugs SCRIPT planted_bugs_test.py KIND checks)
 baton_add_script_test(NAME simulation SCRIPT simulation_test.py KIND checks)
 baton_add_script_test(NAME lint SCRIPT ../../../scripts/lint.py KIND checks TIMEOUT 240)
 baton_add_script_test(NAME lint_finds SCRIPT lint_test.py KIND checks)
-add_test(NAME checks/tidy COMMAND "${PROJECT_SOURCE_DIR}/scripts/tidy.py" "${PROJECT_BINARY_DIR}")
-# It uses every core, and a change to the whole tree takes minutes.
+add_test(NAME checks/tidy COMMAND "${PROJECT_SOURCE_DIR}/scripts/tidy.py" --units-max 32 "${PROJECT_BINARY_DIR}")
+# It uses every core, and the limit keeps it to a few minutes after a change to the whole tree.
 set_tests_properties(checks/tidy PROPERTIES LABELS checks SKIP_RETURN_CODE 77 RUN_SERIAL ON TIMEOUT 1200)
 baton_add_script_test(NAME tidy_finds SCRIPT tidy_test.py KIND checks)
 baton_add_script_test(NAME protocol_tables SCRIPT ../../../scripts/protocol_tables.py KIND checks ARGUMENTS --check)

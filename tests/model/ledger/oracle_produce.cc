@@ -161,8 +161,8 @@ void Oracle::append_task(const Arrival& arrival, const std::string& manager) {
   task.options = run.options;
   OracleQueue& queue = queue_of(task);
   const QueueSettings& settings = queue.settings;
-  const auto in = [this](Millis stated, Millis of_queue_) -> std::int64_t {
-    const Millis span = stated == Millis(0) ? of_queue_ : stated;
+  const auto in = [this](Millis stated, Millis fallback) -> std::int64_t {
+    const Millis span = stated == Millis(0) ? fallback : stated;
     return span == Millis(0) ? 0 : now + span.count();
   };
   if (run.options.delay > Millis(0)) task.delay_end = real + run.options.delay.count();

@@ -20,7 +20,7 @@ std::map<std::string, Received> demands(FakeManager& manager, std::size_t count)
   for (std::size_t i = 0; i < count; ++i) {
     Received demand = manager.expect(v1::DEMAND);
     const std::string queue = demand.as<v1::Demand>().queue();
-    CHECK(found.emplace(queue, std::move(demand)).second);
+    CHECK(found.emplace(queue, demand).second);
   }
   return found;
 }
