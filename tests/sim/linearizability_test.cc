@@ -174,13 +174,14 @@ TEST_CASE("C5 knows how many nacks a task takes") {
   CHECK_FALSE(fits(story, {.max_attempts = 1}));
 }
 
-TEST_CASE("C5 knows how many expiries a task takes") {
+TEST_CASE("C5 knows that a task is dead after ten expiries, and not before") {
+  const std::uint32_t claims = GENERATE(9U, 10U);
   Story story;
-  story.task(1, 1).delivered(1, 1, 201, 1, 1).delivered(1, 2, 201, 2, 1);
+  story.task(1, 1);
+  for (std::uint32_t n = 1; n <= claims; ++n) story.delivered(1, n, 201, n, 1);
   story.state(1, FinalState::kDead);
 
-  CHECK(fits(story, {.max_expiries = 2}));
-  CHECK_FALSE(fits(story, {.max_expiries = 3}));
+  CHECK(fits(story) == (claims == 10));
 }
 
 TEST_CASE("C5 finds a claim of a task that is dead or quarantined") {
