@@ -5,6 +5,8 @@
 #include <iterator>
 #include <utility>
 
+#include "client/admin.h"
+
 namespace baton::client {
 namespace {
 
