@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "center/storage/command_codec.h"
+#include "common/base/wire_options.h"
 #include "common/storage/stored_files.h"
 
 namespace baton::center {
