@@ -55,7 +55,7 @@ class Cluster:
         self.keep = keep
         self.folder = KEPT_FOLDER if keep else Path(tempfile.mkdtemp(prefix="baton-run-"))
         # Use a new queue to avoid tasks left by an earlier kept run.
-        self.queue = time.strftime("headers-%Y%m%d-%H%M%S") if keep else "headers"
+        self.queue = time.strftime("headers-%Y%m%d-%H%M%S-") + os.urandom(3).hex() if keep else "headers"
         self.processes = {}
         self.addresses = {}
         self.urls = {}  # of a kept one

@@ -15,7 +15,9 @@ from trio import BIN, await_condition, run_cases  # noqa: E402  (the path must b
 
 SCRIPTS = Path(__file__).resolve().parents[3] / "scripts"
 # With --keep, but on free ports, since the default ones may be somebody else's.
-KEPT = ("import sys, main_job; main_job.KEPT_PORTS.update(center={0}, A={0}, B={0}, C={0}); "
+# The clock stands still, as if every run began in the same second.
+KEPT = ("import sys, time, main_job; time.strftime = lambda form: form.replace('%', ''); "
+        "main_job.KEPT_PORTS.update(center={0}, A={0}, B={0}, C={0}); "
         "main_job.HTTP_PORTS.update(center=0, A={1}, B=0, C=0); sys.exit(main_job.run())")
 
 
