@@ -10,7 +10,9 @@ add_library(baton_client STATIC
   claim.cc
   claim_logs.cc
   client.cc
+  consumer_claims.cc
   consumer_engine.cc
+  consumer_options.cc
   environment.cc
   event_engine.cc
   events.cc
@@ -20,14 +22,20 @@ add_library(baton_client STATIC
   log_buffer.cc
   log_reader.cc
   migration.cc
+  new_task.cc
   operation_queue.cc
   operation_sender.cc
   operations.cc
   output_events.cc
   producer_engine.cc
+  producer_outcomes.cc
+  producer_sending.cc
   query_engine.cc
   queue_producers.cc
   session.cc
+  session_attach.cc
+  session_claims.cc
+  session_demand.cc
   session_lines.cc
   session_wire.cc
   threads.cc)

@@ -35,6 +35,7 @@ BearerLink::BearerLink(BearerEnvironment& environment, Uuid session, std::string
   options.ping_interval = kLinkPingInterval;
   options.dead_after = 3 * kLinkPingInterval;
   ChannelEvents channel_events;
+  channel_events.fill_hello = fill_session_hello;
   channel_events.on_open = [this](const v1::HelloOk& hello) { return on_open(hello); };
   channel_events.on_frame = [this](const Frame& frame) { on_frame(frame); };
   channel_ = Channel::create(env_.loop, env_.transport, env_.logger, env_.random.next(),
@@ -57,6 +58,7 @@ Status BearerLink::on_open(const v1::HelloOk& hello) {
     return refusal;
   }
   manager_ = hello.name();
+  takes_runs_ = announces(hello, kRuns);
   attach();
   return {};
 }

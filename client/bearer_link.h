@@ -42,6 +42,8 @@ class BearerLink {
   [[nodiscard]] bool attached() const { return attached_ && channel_->is_open(); }
   // Returns the name of the manager.
   [[nodiscard]] const std::string& manager() const { return manager_; }
+  // Returns true if it has the feature "runs".
+  [[nodiscard]] bool takes_runs() const { return takes_runs_; }
 
   // Returns the request's id. REQUIRES: attached.
   std::uint64_t send(v1::FrameType type, const google::protobuf::MessageLite& message,
@@ -63,6 +65,7 @@ class BearerLink {
   const Events events_;
   std::unique_ptr<Channel> channel_;
   std::string manager_;
+  bool takes_runs_ = false;
   bool attached_ = false;
   std::uint64_t attach_request_ = 0;  // 0 if no ATTACH is in flight
   MonoTime try_again_at_{};           // when to retry if the session is still not attached

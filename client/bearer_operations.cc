@@ -105,9 +105,10 @@ void BearerOperations::expire(MonoTime now) {
 
 void BearerOperations::send(MonoTime now) {
   // Every manager's frames have room for the largest result.
-  sender_.flush(kResultBytesMax, now, [this](const v1::Operations& message, auto payload) {
-    return link_->send(v1::OPERATIONS, message, payload);
-  });
+  sender_.flush(kResultBytesMax, link_->takes_runs(), now,
+                [this](const v1::Operations& message, auto payload) {
+                  return link_->send(v1::OPERATIONS, message, payload);
+                });
   link_->set_outstanding(sender_.in_flight());
 }
 

@@ -127,15 +127,16 @@ Status BearerSession::on_frame(const Frame& frame) {
 Status BearerSession::on_tasks(const Frame& frame) {
   v1::Tasks tasks;
   BATON_RETURN_IF_ERROR(parse_metadata(frame.metadata, tasks));
-  BATON_ASSIGN_OR_RETURN(const auto pieces, cut_deliveries(tasks, frame.payload));
-  came_ += static_cast<std::uint64_t>(tasks.delivery_size() + tasks.died_size());
-  if (!pieces.empty()) task_bytes_ = 1;
-  std::size_t piece = 0;
-  for (const v1::Delivery& from : tasks.delivery()) {
-    Delivery task = read_delivery(from, queue_, link_.manager(), pieces[piece], pieces[piece + 1]);
-    piece += 2;
-    task_bytes_ = std::max(task_bytes_, bytes_of(task));
-    hand_out(std::move(task));
+  std::string_view payload = frame.payload;
+  BATON_RETURN_IF_ERROR(check_deliveries(tasks, payload));
+  came_ += sum_of_run_sizes(tasks.delivery()) + static_cast<std::uint64_t>(tasks.died_size());
+  if (tasks.delivery_size() > 0) task_bytes_ = 1;
+  for (const v1::Delivery& run : tasks.delivery()) {
+    for (std::uint32_t i = 0; i < run_size(run); ++i) {
+      Delivery task = read_delivery(run, i, queue_, link_.manager(), payload);
+      task_bytes_ = std::max(task_bytes_, bytes_of(task));
+      hand_out(std::move(task));
+    }
   }
   return {};
 }

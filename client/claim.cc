@@ -1,26 +1,19 @@
 #include <utility>
 
 #include "client/claim_state.h"
-#include "client/consumer_engine.h"
 #include "client/operations.h"
 
 namespace baton::client {
 
 Claim::State::~State() {
-  if (!ended_.set()) return;
-  post(PendingOperation{{.kind = OperationKind::kRelease,
-                         .task = delivery_.task,
-                         .token = delivery_.token,
-                         .started = true}});
+  if (ended_.is_set()) return;
+  consumer_->push(PendingOperation{{.kind = OperationKind::kRelease,
+                                    .task = delivery_.task,
+                                    .token = delivery_.token,
+                                    .started = true}});
 }
 
-void Claim::State::post(PendingOperation operation) const {
-  home_->post([consumer = consumer_, operation = std::move(operation)]() mutable {
-    if (const auto engine = consumer.lock()) engine->operate(std::move(operation));
-  });
-}
-
-void Claim::State::operate(PendingOperation operation) {
+void Claim::State::operate(PendingOperation&& operation) {
   Status refused = check_operation(operation);
   if (refused.ok()) {
     const bool free = operation.ends_claim() ? ended_.set() : !ended_.is_set();
@@ -28,19 +21,19 @@ void Claim::State::operate(PendingOperation operation) {
   }
   if (!refused.ok()) {
     if (!operation.done) return;
-    home_->post(
+    consumer_->home().post(
         [done = std::move(operation.done), refused] { done(OperationResult{refused, false}); });
     return;
   }
   operation.task = delivery_.task;
   operation.token = delivery_.token;
-  post(std::move(operation));
+  consumer_->push(std::move(operation));
 }
 
 const Delivery& Claim::delivery() const { return state_->delivery(); }
 
 void Claim::ack(std::string result, OperationCallback done) const {
-  ack(std::move(result), AckOptions(), std::move(done));
+  state_->operate(ack_operation(std::move(result), {}, std::move(done)));
 }
 
 void Claim::ack(std::string result, AckOptions options, OperationCallback done) const {

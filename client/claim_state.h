@@ -11,12 +11,12 @@
 
 namespace baton::client {
 
-class ConsumerEngine;
+using OperationInbox = Inbox<PendingOperation>;
 
 class Claim::State {
  public:
-  State(Delivery delivery, std::shared_ptr<Home> home, std::weak_ptr<ConsumerEngine> consumer)
-      : delivery_(std::move(delivery)), home_(std::move(home)), consumer_(std::move(consumer)) {}
+  State(Delivery&& delivery, std::shared_ptr<OperationInbox> consumer)
+      : delivery_(std::move(delivery)), consumer_(std::move(consumer)) {}
   // Releases the claim if it is still open.
   ~State();
   State(const State&) = delete;
@@ -26,7 +26,7 @@ class Claim::State {
 
   // Fills in task and token and passes the operation to the consumer. The operation fails with
   // conflict if the claim has already ended.
-  void operate(PendingOperation operation);
+  void operate(PendingOperation&& operation);
 
   // Lets the consumer end the claim in place of the handler. Returns false if it has already ended.
   bool end() { return ended_.set(); }
@@ -42,11 +42,8 @@ class Claim::State {
   }
 
  private:
-  void post(PendingOperation operation) const;
-
   const Delivery delivery_;
-  const std::shared_ptr<Home> home_;
-  const std::weak_ptr<ConsumerEngine> consumer_;
+  const std::shared_ptr<OperationInbox> consumer_;
   Flag ended_;
   Flag superseded_;
   SetOnce cause_;  // a LostCause

@@ -7,6 +7,7 @@
 #include "client/admin_facade.h"
 #include "client/baton.h"
 #include "client/consumer_engine.h"
+#include "client/consumer_options.h"
 #include "client/embedded.h"
 #include "client/environment.h"
 #include "client/event_engine.h"
@@ -33,6 +34,10 @@ class ProducerFacade final : public Producer {
           [room = room_](std::size_t items, std::size_t bytes) { room->give_back(items, bytes); });
       engine_->start();
     });
+    inbox_ = std::make_shared<Inbox<NewTask>>(
+        home_, [engine = std::weak_ptr(engine_)](std::span<NewTask> tasks) {
+          if (const auto alive = engine.lock()) alive->add(tasks);
+        });
   }
   ~ProducerFacade() override {
     room_->close();
@@ -52,16 +57,7 @@ class ProducerFacade final : public Producer {
       });
       return;
     }
-    // Most tasks have default options: avoid the allocation for them.
-    std::shared_ptr<const TaskOptions> asked;
-    if (options != TaskOptions()) asked = std::make_shared<const TaskOptions>(std::move(options));
-    home_->post([engine = std::weak_ptr<ProducerEngine>(engine_), queue = std::move(queue),
-                 payload = std::move(payload), asked = std::move(asked),
-                 done = std::move(done)]() mutable {
-      if (const auto alive = engine.lock()) {
-        alive->add(std::move(queue), std::move(payload), asked.get(), std::move(done));
-      }
-    });
+    inbox_->push(NewTask(std::move(queue), std::move(payload), options, std::move(done)));
   }
 
   [[nodiscard]] bool has_room(std::size_t payload_bytes) const override {
@@ -80,6 +76,7 @@ class ProducerFacade final : public Producer {
   const bool wait_;
   const std::shared_ptr<Room> room_;
   std::shared_ptr<ProducerEngine> engine_;
+  std::shared_ptr<Inbox<NewTask>> inbox_;
 };
 
 class ConsumerFacade final : public Consumer {
@@ -305,7 +302,9 @@ std::future<ProduceOutcome> Producer::produce(std::string queue, std::string pay
   auto promise = std::make_shared<std::promise<ProduceOutcome>>();
   auto future = promise->get_future();
   produce(std::move(queue), std::move(payload), std::move(options),
-          [promise](const ProduceOutcome& outcome) { promise->set_value(outcome); });
+          [promise = std::move(promise)](const ProduceOutcome& outcome) {
+            promise->set_value(outcome);
+          });
   return future;
 }
 

@@ -1,19 +1,12 @@
 #include "client/consumer_engine.h"
 
 #include <algorithm>
-#include <set>
-#include <string_view>
-
-#include "common/base/agent_rules.h"
-#include "common/base/check.h"
-#include "common/base/limits.h"
 
 namespace baton::client {
 namespace {
 
-// Prefetch as many tasks as the handler finished in this span, so that a slow consumer does not
-// hoard tasks.
-constexpr Duration kPrefetchSpan = std::chrono::milliseconds(100);
+// Buffered tasks run back to back for at most this long before their operations are sent.
+constexpr Duration kHandlerTurnMax = std::chrono::microseconds(200);
 // The shortest wait. Even a ready task takes a moment to arrive.
 constexpr Duration kWaitMin = std::chrono::milliseconds(500);
 // An outage is reported after this time, which is longer than a fail-over takes.
@@ -31,36 +24,7 @@ ConsumerOptions normal(ConsumerOptions options) {
   return options;
 }
 
-Status invalid(std::string why) { return Status(ErrorCode::kInvalidArgument, std::move(why)); }
-
-Status validate_queues(const std::vector<std::string>& queues) {
-  if (queues.empty() || queues.size() > kSessionLinesMax)
-    return invalid("a consumer waits on 1 to " + std::to_string(kSessionLinesMax) + " queues");
-  std::set<std::string_view> names;
-  for (const std::string& queue : queues) {
-    BATON_RETURN_IF_ERROR(validate_queue_name(queue));
-    if (!names.insert(queue).second) return invalid("the queue " + queue + " is named twice");
-  }
-  return Status();
-}
-
 }  // namespace
-
-Status validate(const ConsumerOptions& options) {
-  BATON_RETURN_IF_ERROR(validate_queues(options.queues));
-  if (options.task && options.queues.size() != 1)
-    return invalid("waiting for one task requires exactly one queue");
-  if (options.lease != Millis(0)) BATON_RETURN_IF_ERROR(validate_lease(options.lease));
-  if (options.concurrency < 1 || options.concurrency + options.prefetch_max > kSessionWindowMax) {
-    return invalid("concurrency plus prefetch must be 1 to " + std::to_string(kSessionWindowMax));
-  }
-  if (options.wait_max && *options.wait_max < Duration(0)) {
-    return invalid("the wait must not be negative");
-  }
-  if (!options.agent) return Status();
-  if (options.pick != Pick::kStay) return invalid("an agent uses one manager at a time");
-  return validate_agent_profile(*options.agent);
-}
 
 ConsumerEngine::ConsumerEngine(Environment& environment, std::shared_ptr<Home> home,
                                ConsumerOptions options, ConsumerHandlers handlers)
@@ -68,15 +32,19 @@ ConsumerEngine::ConsumerEngine(Environment& environment, std::shared_ptr<Home> h
       home_(std::move(home)),
       options_(normal(std::move(options))),
       handlers_(std::move(handlers)),
-      random_(environment.random.fork()) {}
+      random_(environment.random.fork()),
+      prefetch_(options_.prefetch_max) {}
 
 void ConsumerEngine::start() {
   const std::size_t count = options_.pick == Pick::kStay ? 1 : env_.managers.size();
   const std::weak_ptr<ConsumerEngine> weak = weak_from_this();
+  inbox_ = std::make_shared<OperationInbox>(home_, [weak](std::span<PendingOperation> operations) {
+    if (const auto self = weak.lock()) self->operate(operations);
+  });
   for (std::size_t i = 0; i < count; ++i) {
     SessionEvents events;
-    events.on_delivery = [weak, i](Delivery delivery) {
-      if (const auto self = weak.lock()) self->on_delivery(i, std::move(delivery));
+    events.on_delivery = [weak, i](Delivery&& delivery, MonoTime now) {
+      if (const auto self = weak.lock()) self->on_delivery(i, std::move(delivery), now);
     };
     events.on_lost = [weak](Token token, std::optional<LostCause> cause) {
       if (const auto self = weak.lock()) self->on_lost(token, cause);
@@ -118,82 +86,7 @@ void ConsumerEngine::shutdown() {
   drop_buffer();
   for (const Place& place : places_) place.session->shutdown();
   calls_.clear();
-}
-
-// ---- events of the sessions -----------------------------------------------------------------
-
-void ConsumerEngine::on_delivery(std::size_t session, Delivery delivery) {
-  const Token token = delivery.token;
-  auto state = std::make_shared<Claim::State>(std::move(delivery), home_, weak_from_this());
-  Held& held = held_[token];
-  held = Held{Stage::kBuffered, session, state->delivery().task, false, state};
-  Place& place = places_[session];
-  ++place.held;
-  // A grant may arrive after the window was reduced. Every held claim needs a slot.
-  place.slots = std::max(place.slots, place.held);
-  idle_since_ = env_.loop.now();
-  if (ending_) {
-    state->end();
-    give_back(token, held, false);
-    return;
-  }
-  ++accepted_;
-  buffer_.push_back(std::move(state));
-}
-
-void ConsumerEngine::on_lost(Token token, std::optional<LostCause> cause) {
-  const auto found = held_.find(token);
-  if (found == held_.end()) return;
-  Held& held = found->second;
-  if (held.stage == Stage::kBuffered) {
-    std::erase_if(buffer_, [&](const auto& state) {
-      return state->delivery().token == token && (state->end(), true);
-    });
-    --accepted_;
-    give_back(token, held, false);
-  } else if (held.stage == Stage::kRunning) {
-    ++env_.metrics.claims_superseded;
-    // If the last copy was destroyed, its release is already posted to operate().
-    auto state = held.state.lock();
-    if (!state) return;
-    state->set_superseded(cause);
-    calls_.push_back([this, state = std::move(state)] {
-      if (handlers_.on_superseded) handlers_.on_superseded(Claim(state));
-    });
-  } else if (const auto state = held.state.lock()) {
-    state->set_superseded(cause);  // its final operation was refused; keep the cause
-  }
-}
-
-// A running task may continue with an uncertain claim, but a buffered one must not start.
-void ConsumerEngine::on_uncertain(Token token) {
-  const auto found = held_.find(token);
-  if (found == held_.end()) return;
-  if (found->second.stage == Stage::kBuffered) return on_lost(token, {});
-  auto state = found->second.state.lock();
-  if (!state) return;
-  calls_.push_back([this, state = std::move(state)] {
-    if (handlers_.on_uncertain) handlers_.on_uncertain(Claim(state));
-  });
-}
-
-void ConsumerEngine::on_answered(Token token) {
-  const auto found = held_.find(token);
-  if (found == held_.end()) return;
-  Place& place = places_[found->second.session];
-  --place.held;
-  --place.slots;
-  if (found->second.wanted_next) --anticipated_;
-  held_.erase(found);
-  idle_since_ = env_.loop.now();
-}
-
-void ConsumerEngine::on_refused(const Status& status) {
-  if (ended_) return;
-  summary_.status = status;
-  summary_.end = ConsumerEnd::kRefused;
-  finish();
-  schedule_settle();  // the sessions are shut down and will not call on_change
+  starting_.clear();
 }
 
 // ---- slots ----------------------------------------------------------------------------------
@@ -204,15 +97,8 @@ std::size_t ConsumerEngine::slots() const {
   return sum;
 }
 
-// Estimates how many tasks the handler will take next from how many it just finished.
-std::size_t ConsumerEngine::prefetch() {
-  const MonoTime oldest = env_.loop.now() - kPrefetchSpan;
-  while (!finished_at_.empty() && finished_at_.front() < oldest) finished_at_.pop_front();
-  return finished_at_.size();
-}
-
 std::size_t ConsumerEngine::slots_wanted() {
-  std::size_t wanted = options_.concurrency + prefetch();
+  std::size_t wanted = options_.concurrency + prefetch_.tasks();
   if (options_.tasks_max > 0) {
     // A task requested with `wants_next` reuses the slot of that operation's claim.
     const std::uint64_t promised = accepted_ + anticipated_;
@@ -247,106 +133,10 @@ void ConsumerEngine::fill() {
 // then grant the next task in the same entry.
 bool ConsumerEngine::wants_next() {
   if (options_.pick != Pick::kStay || ending_) return false;
-  if (slots() > options_.concurrency + prefetch()) return false;
+  if (slots() - retiring_ > options_.concurrency + prefetch_.tasks()) return false;
   if (options_.tasks_max == 0) return true;
   const std::uint64_t promised = accepted_ + (slots() - held_.size()) + anticipated_;
   return promised < options_.tasks_max;
-}
-
-// ---- claims ---------------------------------------------------------------------------------
-
-void ConsumerEngine::start_buffered() {
-  const auto enough = [this] { return options_.tasks_max > 0 && handled_ >= options_.tasks_max; };
-  while (!ending_ && !enough() && running_ < options_.concurrency && !buffer_.empty()) {
-    auto state = std::move(buffer_.front());
-    buffer_.pop_front();
-    held_.at(state->delivery().token).stage = Stage::kRunning;
-    ++running_;
-    ++handled_;
-    calls_.push_back([this, state = std::move(state)]() mutable {
-      if (handlers_.on_task) handlers_.on_task(Claim(std::move(state)));
-    });
-  }
-  if (enough() && !ending_) begin_end(ConsumerEnd::kTasksMax, kOwnEndPatience);
-}
-
-void ConsumerEngine::operate(PendingOperation operation) {
-  if (stopped_) return;
-  if (ended_) {  // the consumer was refused while the handler was still working
-    if (!operation.done) return;
-    calls_.push_back([done = std::move(operation.done)] {
-      done(OperationResult{Status(ErrorCode::kUnavailable, "the consumer has ended"), false});
-    });
-    return schedule_settle();
-  }
-  const auto found = held_.find(operation.token);
-  const bool open = found != held_.end() && found->second.stage == Stage::kRunning;
-  if (!open) {
-    if (operation.done) {
-      calls_.push_back([done = std::move(operation.done)] {
-        done(OperationResult{Status(ErrorCode::kConflict, "the claim has already ended"), false});
-      });
-    }
-  } else {
-    Held& held = found->second;
-    if (places_[held.session].session->lost(operation.token)) {
-      if (operation.done) {
-        calls_.push_back([done = std::move(operation.done)] {
-          done(OperationResult{Status(ErrorCode::kClaimSuperseded, "the claim was already lost"),
-                               false});
-        });
-      }
-      // The handler is done with the lost claim, so free its slot.
-      if (operation.ends_claim()) give_back(operation.token, held, true);
-    } else if (operation.ends_claim()) {
-      const Token ended = operation.token;
-      end_claim(ended, held, std::move(operation));
-    } else if (operation.kind != OperationKind::kRenew ||
-               places_[held.session].session->takes_renew()) {
-      places_[held.session].session->submit(std::move(operation));
-    } else if (operation.done) {
-      calls_.push_back([done = std::move(operation.done)] {
-        done(OperationResult{manager_too_old("start reports"), false});
-      });
-    }
-  }
-  schedule_settle();
-}
-
-void ConsumerEngine::give_back(Token token, Held& held, bool started) {
-  end_claim(token, held,
-            PendingOperation{{.kind = OperationKind::kRelease,
-                              .task = held.task,
-                              .token = token,
-                              .started = started}});
-}
-
-void ConsumerEngine::end_claim(Token token, Held& held, PendingOperation operation) {
-  BATON_CHECK(held.stage != Stage::kEnding);
-  if (held.stage == Stage::kRunning) {
-    --running_;
-    finished_at_.push_back(env_.loop.now());
-    if (finished_at_.size() > options_.prefetch_max) finished_at_.pop_front();
-  }
-  if (operation.kind == OperationKind::kHandOver && !options_.agent) {
-    operation.kind = OperationKind::kRelease;
-    operation.started = true;
-  }
-  held.stage = Stage::kEnding;
-  Session& session = *places_[held.session].session;
-  held.wanted_next = !session.lost(token) && wants_next();
-  if (held.wanted_next) ++anticipated_;
-  operation.wants_next = held.wanted_next;
-  session.submit(std::move(operation));
-}
-
-// Makes the sessions give back the buffered tasks when they shut down.
-void ConsumerEngine::drop_buffer() {
-  for (const auto& state : std::exchange(buffer_, {})) {
-    const Token token = state->delivery().token;
-    state->end();
-    places_[held_.at(token).session].session->disown(token);
-  }
 }
 
 // ---- agents ---------------------------------------------------------------------------------
@@ -366,8 +156,8 @@ void ConsumerEngine::tell_orders() {
   if (!orders_) return;
   AgentOrders orders = *orders_;
   std::erase_if(orders.hand_over, [this](Token token) {
-    const auto found = held_.find(token);
-    return found == held_.end() || found->second.stage != Stage::kRunning;
+    Held* found = held_.find(token);
+    return found == nullptr || found->stage != Stage::kRunning;
   });
   if (ended_ || orders == orders_told_ || !handlers_.on_orders) return;
   orders_told_ = orders;
@@ -387,7 +177,7 @@ void ConsumerEngine::stop(Consumer::StopMode mode, Duration patience) {
     }
   }
   if (mode == Consumer::StopMode::kRelease) {
-    for (auto& [token, held] : held_) {
+    for (auto& [token, held] : held_.items()) {
       if (held.stage != Stage::kRunning) continue;
       // If the handler has just ended the claim, that operation is already posted to operate().
       const auto state = held.state.lock();
@@ -397,6 +187,14 @@ void ConsumerEngine::stop(Consumer::StopMode mode, Duration patience) {
   schedule_settle();
 }
 
+void ConsumerEngine::on_refused(const Status& status) {
+  if (ended_) return;
+  summary_.status = status;
+  summary_.end = ConsumerEnd::kRefused;
+  finish();
+  schedule_settle();  // the sessions are shut down and will not call on_change
+}
+
 void ConsumerEngine::begin_end(ConsumerEnd end, Duration patience) {
   ending_ = true;
   summary_.end = end;
@@ -404,12 +202,7 @@ void ConsumerEngine::begin_end(ConsumerEnd end, Duration patience) {
   if (end == ConsumerEnd::kNothingCame && !attached()) {
     summary_.status = places_.front().session->last_error();
   }
-  for (const auto& state : buffer_) {
-    const Token token = state->delivery().token;
-    state->end();
-    give_back(token, held_.at(token), false);
-  }
-  buffer_.clear();
+  give_back_buffer();
   for (const Place& place : places_) place.session->end_wait();
 }
 
@@ -424,7 +217,8 @@ void ConsumerEngine::check_end() {
   const auto lost = [this](const auto& entry) {
     return places_[entry.second.session].session->lost(entry.first);
   };
-  if (held_.empty() || (options_.agent && !attached() && std::ranges::all_of(held_, lost))) {
+  if (held_.empty() ||
+      (options_.agent && !attached() && std::ranges::all_of(held_.items(), lost))) {
     patience = std::min(patience, attached() ? kIdleEndPatience : kAloneEndPatience);
   }
   give_up_at_ = std::min(give_up_at_, env_.loop.now() + patience);
@@ -436,10 +230,7 @@ void ConsumerEngine::finish() {
   drop_buffer();
   for (const Place& place : places_) {
     for (OperationCallback& done : place.session->abandon()) {
-      calls_.push_back([done = std::move(done)] {
-        done(OperationResult{Status(ErrorCode::kUnavailable, "no answer before the consumer ended"),
-                             false});
-      });
+      refuse(std::move(done), {ErrorCode::kUnavailable, "no answer before the consumer ended"});
     }
     place.session->shutdown();
   }
@@ -476,18 +267,28 @@ void ConsumerEngine::settle() {
   if (stopped_ || settling_) return;
   const auto self = shared_from_this();
   settling_ = true;
-  start_buffered();
-  tell_orders();
-  fill();
-  check_end();
-  watch_cut_off();
-  while (!stopped_ && !calls_.empty()) {
-    for (const auto& call : std::exchange(calls_, {})) {
-      if (!stopped_) call();
-    }
-  }
+  const MonoTime now = env_.loop.now();
+  prefetch_.advance(now);
+  if (std::exchange(active_, false)) idle_since_ = now;
+  // A handler that ends its claim at once gets the next buffered task in the same turn, so that
+  // its operations share a request.
+  do {
+    start_buffered();
+    if (handled_enough() && !ending_) begin_end(ConsumerEnd::kTasksMax, kOwnEndPatience);
+    tell_orders();
+    fill();
+    check_end();
+    watch_cut_off();
+    run_calls();
+  } while (!buffer_.empty() && env_.loop.now() < now + kHandlerTurnMax && inbox_->take_now() &&
+           !stopped_);
   settling_ = false;
   if (!stopped_) arm();
+}
+
+void ConsumerEngine::run_calls() {
+  for (std::size_t i = 0; !stopped_ && i < calls_.size(); ++i) std::exchange(calls_[i], {})();
+  calls_.clear();
 }
 
 // Calls on_cut_off once when no session has been attached for kCutOffTold.
@@ -510,7 +311,7 @@ bool ConsumerEngine::may_tell_cut_off() const {
 }
 
 void ConsumerEngine::arm() {
-  MonoTime next = give_up_at_;
+  MonoTime next = std::min(give_up_at_, buffer_due());
   if (!ending_ && options_.wait_max) next = std::min(next, idle_since_ + *options_.wait_max);
   if (may_tell_cut_off()) next = std::min(next, cut_off_since_ + kCutOffTold);
   if (ended_ || next == MonoTime::max()) return;
@@ -537,6 +338,8 @@ void ConsumerEngine::on_timer() {
     finish();
     return;
   }
+  prefetch_.advance(now);
+  if (now >= buffer_due()) give_back_buffer();
   if (ending_ || !options_.wait_max) return;
   const bool could_come = slots() > held_.size();
   if (!could_come) {

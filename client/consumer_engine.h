@@ -10,21 +10,20 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
-#include <map>
 #include <memory>
 #include <optional>
+#include <span>
 #include <utility>
 #include <vector>
 
 #include "client/claim_state.h"
 #include "client/consumer.h"
 #include "client/environment.h"
+#include "client/prefetch.h"
 #include "client/session.h"
+#include "client/token_map.h"
 
 namespace baton::client {
-
-// Returns invalid_argument if an option is out of range.
-Status validate(const ConsumerOptions& options);
 
 class ConsumerEngine : public std::enable_shared_from_this<ConsumerEngine> {
  public:
@@ -38,15 +37,13 @@ class ConsumerEngine : public std::enable_shared_from_this<ConsumerEngine> {
   void shutdown();
   void stop(Consumer::StopMode mode, Duration patience);
 
-  // Takes an operation from the handler. Claim::State passes at most one final operation per claim.
-  void operate(PendingOperation operation);
-
  private:
   enum class Stage : std::uint8_t { kBuffered, kRunning, kEnding };
   struct Held {
     Stage stage = Stage::kBuffered;
     std::size_t session = 0;
     TaskId task;
+    MonoTime came_at;
     bool wanted_next = false;
     std::weak_ptr<Claim::State> state;  // owned by buffer_ or the handler's Claim objects
   };
@@ -56,25 +53,30 @@ class ConsumerEngine : public std::enable_shared_from_this<ConsumerEngine> {
     std::size_t held = 0;
   };
 
-  // ---- events of the sessions -----------------------------------------------------------------
-  void on_delivery(std::size_t session, Delivery delivery);
-  void on_lost(Token token, std::optional<LostCause> cause);
-  void on_uncertain(Token token);
-  void on_answered(Token token);
-  void on_refused(const Status& status);
-
   // ---- slots ----------------------------------------------------------------------------------
   void fill();
   [[nodiscard]] std::size_t slots_wanted();
   [[nodiscard]] std::size_t slots() const;
-  [[nodiscard]] std::size_t prefetch();
   [[nodiscard]] std::size_t pick();
   [[nodiscard]] bool wants_next();
 
-  // ---- claims ---------------------------------------------------------------------------------
+  // ---- claims (consumer_claims.cc) -------------------------------------------------------------
+  void on_delivery(std::size_t session, Delivery&& delivery, MonoTime now);
+  void on_lost(Token token, std::optional<LostCause> cause);
+  void on_uncertain(Token token);
+  void on_answered(Token token);
+  [[nodiscard]] bool handled_enough() const;
   void start_buffered();
+  void call_on_task();
+  // Take operations from the handler. Claim::State passes at most one final operation per claim.
+  void operate(std::span<PendingOperation> operations);
+  void operate(PendingOperation&& operation);
+  void refuse(OperationCallback done, Status why);
   void give_back(Token token, Held& held, bool started);
-  void end_claim(Token token, Held& held, PendingOperation operation);
+  void end_claim(Token token, Held& held, PendingOperation&& operation);
+  // Returns when the buffered tasks have waited too long, or MonoTime::max().
+  [[nodiscard]] MonoTime buffer_due() const;
+  void give_back_buffer();
   void drop_buffer();
 
   // ---- agents ---------------------------------------------------------------------------------
@@ -82,11 +84,13 @@ class ConsumerEngine : public std::enable_shared_from_this<ConsumerEngine> {
   void tell_orders();
 
   // ---- ending ---------------------------------------------------------------------------------
+  void on_refused(const Status& status);
   void begin_end(ConsumerEnd end, Duration patience);
   void check_end();
   void finish();
   // Runs after every event: starts tasks, fills slots, calls handlers and sets the timer.
   void settle();
+  void run_calls();
   void schedule_settle();
   void arm();
   void on_timer();
@@ -99,18 +103,22 @@ class ConsumerEngine : public std::enable_shared_from_this<ConsumerEngine> {
   const ConsumerOptions options_;
   const ConsumerHandlers handlers_;
   Random random_;
+  std::shared_ptr<OperationInbox> inbox_;
 
   std::vector<Place> places_;
   std::size_t next_place_ = 0;
-  std::map<Token, Held> held_;                        // claims whose end is not answered yet
-  std::deque<std::shared_ptr<Claim::State>> buffer_;  // waiting for the handler, oldest first
+  TokenMap<Held> held_;                                  // claims whose end is not answered yet
+  std::deque<std::shared_ptr<Claim::State>> buffer_;     // waiting for the handler, oldest first
+  std::vector<std::shared_ptr<Claim::State>> starting_;  // for call_on_task()
   std::size_t running_ = 0;
   std::size_t anticipated_ = 0;  // unanswered operations with `wants_next`
+  std::size_t retiring_ = 0;     // unanswered ends of claims without it
   std::uint64_t accepted_ = 0;   // deliveries that count towards tasks_max
   std::uint64_t handled_ = 0;
-  std::deque<MonoTime> finished_at_;  // when the last claims ended; at most prefetch_max entries
-  MonoTime idle_since_{};             // start of the current wait for a task
-  MonoTime cut_off_since_{};          // start of the current outage; max() while attached
+  Prefetch prefetch_;
+  bool active_ = false;       // a claim came or went since the last settle()
+  MonoTime idle_since_{};     // start of the current wait for a task
+  MonoTime cut_off_since_{};  // start of the current outage; max() while attached
   bool cut_off_told_ = false;
   std::optional<AgentOrders> orders_;       // from the last heartbeat
   std::optional<AgentOrders> orders_told_;  // what the handler was last told

@@ -41,6 +41,10 @@ class Credit {
   // Records a refused DEMAND. The ledger is then assumed to have no credit.
   void refused() { known_ = stated_ = 0; }
 
+  // Returns by how much the ledger's total is too low.
+  [[nodiscard]] std::size_t missing() const {
+    return static_cast<std::size_t>(std::max<std::int64_t>(total() - known_, 0));
+  }
   // Returns the total if the ledger does not have it yet. The caller must send it.
   [[nodiscard]] std::optional<std::uint64_t> take_statement() { return take(known_); }
   // Same, but does not rely on raises by `wants_next`, in case the ledger missed one.

@@ -1,9 +1,6 @@
 #include "client/lease_table.h"
 
 #include <algorithm>
-#include <utility>
-
-#include "common/base/check.h"
 
 namespace baton::client {
 namespace {
@@ -13,32 +10,26 @@ Duration believed(Millis lease) { return Duration(lease) / 10 * 9; }
 
 }  // namespace
 
-void LeaseTable::add(Token token, TaskId task, std::string queue, Millis length, MonoTime now) {
-  const bool added = leases_
-                         .emplace(token, Lease{.task = task,
-                                               .length = length,
-                                               .deadline = now + Duration(length) / 3,
-                                               .heartbeat_due = now + first_heartbeat_after(length),
-                                               .queue = std::move(queue)})
-                         .second;
-  BATON_CHECK(added);
-}
-
-LeaseTable::Lease* LeaseTable::find(Token token) {
-  const auto found = leases_.find(token);
-  return found == leases_.end() ? nullptr : &found->second;
+void LeaseTable::add(Token token, TaskId task, const std::string& queue, Millis length,
+                     MonoTime now) {
+  if (last_name_ == nullptr || *last_name_ != queue) last_name_ = &*names_.insert(queue).first;
+  leases_.add(token, {.task = task,
+                      .length = length,
+                      .deadline = now + Duration(length) / 3,
+                      .heartbeat_due = now + first_heartbeat_after(length),
+                      .queue = last_name_});
 }
 
 std::vector<Token> LeaseTable::held() const {
   std::vector<Token> tokens;
   tokens.reserve(leases_.size());
-  for (const auto& [token, lease] : leases_) tokens.push_back(token);
+  for (const auto& [token, lease] : leases_.items()) tokens.push_back(token);
   return tokens;
 }
 
 std::vector<Token> LeaseTable::to_renew() const {
   std::vector<Token> tokens;
-  for (const auto& [token, lease] : leases_) {
+  for (const auto& [token, lease] : leases_.items()) {
     if (!lease.lost) tokens.push_back(token);
   }
   return tokens;
@@ -46,8 +37,8 @@ std::vector<Token> LeaseTable::to_renew() const {
 
 std::set<std::string> LeaseTable::queues() const {
   std::set<std::string> queues;
-  for (const auto& [token, lease] : leases_) {
-    if (!lease.lost) queues.insert(lease.queue);
+  for (const auto& [token, lease] : leases_.items()) {
+    if (!lease.lost) queues.insert(*lease.queue);
   }
   return queues;
 }
@@ -80,16 +71,16 @@ bool LeaseTable::lose(Token token, std::optional<LostCause> cause) {
 }
 
 std::optional<LostCause> LeaseTable::lost_cause(Token token) const {
-  const auto found = leases_.find(token);
-  return found == leases_.end() ? std::nullopt : found->second.cause;
+  const Lease* lease = leases_.find(token);
+  return lease == nullptr ? std::nullopt : lease->cause;
 }
 
 LeaseTable::Expired LeaseTable::expire(
     MonoTime now, const std::function<bool(const std::string& queue)>& goes_on) {
   Expired expired;
-  for (auto& [token, lease] : leases_) {
+  for (auto& [token, lease] : leases_.items()) {
     if (lease.lost || lease.ending || lease.uncertain || lease.deadline > now) continue;
-    lease.uncertain = goes_on(lease.queue);
+    lease.uncertain = goes_on(*lease.queue);
     lease.lost = !lease.uncertain;
     (lease.lost ? expired.lost : expired.uncertain).push_back(token);
   }
@@ -98,7 +89,7 @@ LeaseTable::Expired LeaseTable::expire(
 
 MonoTime LeaseTable::heartbeat_due() const {
   MonoTime due = MonoTime::max();
-  for (const auto& [token, lease] : leases_) {
+  for (const auto& [token, lease] : leases_.items()) {
     if (!lease.lost) due = std::min(due, lease.heartbeat_due);
   }
   return due;
@@ -106,7 +97,7 @@ MonoTime LeaseTable::heartbeat_due() const {
 
 MonoTime LeaseTable::deadline() const {
   MonoTime next = MonoTime::max();
-  for (const auto& [token, lease] : leases_) {
+  for (const auto& [token, lease] : leases_.items()) {
     if (!lease.lost && !lease.ending && !lease.uncertain) next = std::min(next, lease.deadline);
   }
   return next;
@@ -114,7 +105,7 @@ MonoTime LeaseTable::deadline() const {
 
 Millis LeaseTable::shortest(Millis fallback) const {
   Millis shortest = Millis::max();
-  for (const auto& [token, lease] : leases_) {
+  for (const auto& [token, lease] : leases_.items()) {
     if (!lease.lost) shortest = std::min(shortest, lease.length);
   }
   return shortest == Millis::max() ? fallback : shortest;

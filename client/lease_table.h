@@ -11,12 +11,12 @@
 
 #include <cstddef>
 #include <functional>
-#include <map>
 #include <optional>
 #include <set>
 #include <string>
 #include <vector>
 
+#include "client/token_map.h"
 #include "common/base/ids.h"
 #include "common/base/protocol_enums.h"
 #include "common/base/time.h"
@@ -33,15 +33,15 @@ class LeaseTable {
     bool lost = false;                 // known or assumed to be lost; the token is still held
     std::optional<LostCause> cause{};  // why it was lost, if the cluster reported that
     bool ending = false;  // its ack, nack or release is pending, so the deadline is ignored
-    std::string queue{};
+    const std::string* queue = nullptr;
     bool uncertain = false;  // the deadline has passed, but the handler continues
   };
 
   // REQUIRES: the token is not held.
-  void add(Token token, TaskId task, std::string queue, Millis length, MonoTime now);
+  void add(Token token, TaskId task, const std::string& queue, Millis length, MonoTime now);
   void erase(Token token) { leases_.erase(token); }
   // Returns null if the token is not held.
-  [[nodiscard]] Lease* find(Token token);
+  [[nodiscard]] Lease* find(Token token) { return leases_.find(token); }
   [[nodiscard]] std::size_t size() const { return leases_.size(); }
 
   // Returns all tokens, for ATTACH.
@@ -80,7 +80,9 @@ class LeaseTable {
   static Duration first_heartbeat_after(Millis lease) { return Duration(lease) / 8; }
 
  private:
-  std::map<Token, Lease> leases_;
+  TokenMap<Lease> leases_;
+  std::set<std::string> names_;  // of all queues so far
+  const std::string* last_name_ = nullptr;
 };
 
 }  // namespace baton::client

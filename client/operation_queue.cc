@@ -1,5 +1,6 @@
 #include "client/operation_queue.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "common/base/check.h"
@@ -15,47 +16,48 @@ constexpr std::size_t kMetadataSpare = 1024;
 
 }  // namespace
 
-PendingOperation& OperationQueue::add(PendingOperation operation) {
-  operation.seq = OpSeq(first_.value() + operations_.size());
-  to_send_.insert(operation.seq);
-  return operations_.emplace_back(std::move(operation));
+PendingOperation& OperationQueue::add(PendingOperation&& operation) {
+  operation.seq = end();
+  return **operations_.emplace_back(slots_.add(std::move(operation)));
 }
 
 PendingOperation* OperationQueue::find(OpSeq seq) {
-  if (seq < first_ || seq.value() - first_.value() >= operations_.size()) return nullptr;
-  PendingOperation& found = operations_[seq.value() - first_.value()];
-  return found.answered ? nullptr : &found;
+  if (seq < first_ || seq >= end()) return nullptr;
+  Slot* slot = operations_[seq.value() - first_.value()];
+  return slot == nullptr ? nullptr : &**slot;
 }
 
 PendingOperation OperationQueue::take_answered(OpSeq seq) {
   PendingOperation* operation = find(seq);
   BATON_CHECK(operation != nullptr);
-  to_send_.erase(seq);
+  if (!again_.empty()) again_.erase(seq);
+  if (seq == unsent_) advance_unsent();
   PendingOperation taken = std::move(*operation);
-  operation->answered = true;
-  while (!operations_.empty() && operations_.front().answered) {
+  slots_.remove(std::exchange(operations_[seq.value() - first_.value()], nullptr));
+  while (!operations_.empty() && operations_.front() == nullptr) {
     operations_.pop_front();
     first_ = first_.next();
   }
   return taken;
 }
 
+// Skips operations that were given up before they were sent.
+void OperationQueue::advance_unsent() {
+  unsent_ = unsent_.next();
+  while (unsent_ < end() && find(unsent_) == nullptr) unsent_ = unsent_.next();
+}
+
 std::size_t OperationQueue::send_all_again() {
-  std::size_t sent_before = 0;
-  for (PendingOperation& operation : operations_) {
-    if (operation.answered) continue;
-    sent_before += operation.sent ? 1 : 0;
-    send_again(operation.seq);
-  }
-  return sent_before;
+  for (OpSeq seq = first_; seq < unsent_; seq = seq.next()) send_again(seq);
+  return again_.size();
 }
 
 void OperationQueue::send_again(OpSeq seq) {
   PendingOperation* operation = find(seq);
-  if (operation == nullptr) return;
+  if (operation == nullptr || seq >= unsent_) return;
   // The first copy may already have raised the credit, and a repetition does not raise it again.
-  operation->anticipated = operation->anticipated && !operation->sent;
-  to_send_.insert(seq);
+  operation->anticipated = false;
+  again_.insert(seq);
 }
 
 bool OperationQueue::may_send(OpSeq seq) const {
@@ -65,47 +67,56 @@ bool OperationQueue::may_send(OpSeq seq) const {
 std::vector<PendingOperation*> OperationQueue::take_to_send(std::size_t items_max,
                                                             std::size_t bytes_max, MonoTime now) {
   std::vector<PendingOperation*> batch;
+  batch.reserve(std::min(items_max, operations_.size()));
   std::size_t bytes = 0;
   std::size_t metadata = 0;
-  while (!to_send_.empty() && batch.size() < items_max) {
-    PendingOperation* operation = find(*to_send_.begin());
+  while (has_to_send() && batch.size() < items_max) {
+    PendingOperation* operation = find(again_.empty() ? unsent_ : *again_.begin());
     BATON_CHECK(operation != nullptr);
     if (!may_send(operation->seq)) break;
     if (!batch.empty() && bytes + operation->bytes.size() > bytes_max) break;
     metadata += kOperationBytes + operation->content_type.size() + operation->progress.size();
     if (!batch.empty() && metadata > kFrameMetadataBytesMax - kMetadataSpare) break;
     bytes += operation->bytes.size();
-    operation->sent = true;
     operation->sent_at = now;
     batch.push_back(operation);
-    to_send_.erase(to_send_.begin());
+    if (again_.empty()) {
+      advance_unsent();
+    } else {
+      again_.erase(again_.begin());
+    }
   }
   return batch;
 }
 
+bool OperationQueue::anticipates(std::size_t count) const {
+  for (const Slot* slot : operations_) {
+    if (count == 0) break;
+    if (slot != nullptr && (*slot)->seq < unsent_ && (*slot)->anticipated) --count;
+  }
+  return count == 0;
+}
+
 void OperationQueue::forget_anticipation() {
-  for (PendingOperation& operation : operations_) {
-    if (operation.sent) operation.anticipated = false;
+  for (Slot* slot : operations_) {
+    if (slot != nullptr && (*slot)->seq < unsent_) (*slot)->anticipated = false;
   }
 }
 
 std::vector<Token> OperationQueue::unstarted() const {
   std::vector<Token> tokens;
-  for (const PendingOperation& operation : operations_) {
-    const bool unstarted = operation.kind == OperationKind::kRelease && !operation.started;
-    if (unstarted && !operation.answered) tokens.push_back(operation.token);
+  for (const Slot* slot : operations_) {
+    if (slot != nullptr && (*slot)->kind == OperationKind::kRelease && !(*slot)->started)
+      tokens.push_back((*slot)->token);
   }
   return tokens;
 }
 
 std::vector<OperationCallback> OperationQueue::abandon() {
   std::vector<OperationCallback> callbacks;
-  for (PendingOperation& operation : operations_) {
-    if (!operation.answered && operation.done) callbacks.push_back(std::move(operation.done));
+  while (!empty()) {
+    if (OperationCallback done = take_answered(first_).done) callbacks.push_back(std::move(done));
   }
-  first_ = OpSeq(first_.value() + operations_.size());
-  operations_.clear();
-  to_send_.clear();
   return callbacks;
 }
 

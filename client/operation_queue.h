@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "client/consumer.h"
+#include "client/slots.h"
 #include "common/base/ids.h"
 #include "common/base/operation.h"
 #include "common/base/time.h"
@@ -25,8 +26,6 @@ struct PendingOperation : Operation {
   Status instead{};                       // If set, `done` receives this error in place of success.
   LogStream stream = LogStream::kStdout;  // From Claim::write_log(): where `bytes` were written.
 
-  bool answered = false;
-  bool sent = false;         // It was sent at least once.
   bool anticipated = false;  // The ledger will raise our credit when it accepts this operation.
   MonoTime sent_at{};        // When it was last sent.
 };
@@ -34,7 +33,7 @@ struct PendingOperation : Operation {
 class OperationQueue {
  public:
   // Assigns the next sequence number.
-  PendingOperation& add(PendingOperation operation);
+  PendingOperation& add(PendingOperation&& operation);
 
   // Returns null if the operation is answered or unknown.
   [[nodiscard]] PendingOperation* find(OpSeq seq);
@@ -53,13 +52,15 @@ class OperationQueue {
   // metadata limit.
   std::vector<PendingOperation*> take_to_send(std::size_t items_max, std::size_t bytes_max,
                                               MonoTime now);
-  [[nodiscard]] bool has_to_send() const { return !to_send_.empty(); }
+  [[nodiscard]] bool has_to_send() const { return !again_.empty() || unsent_ < end(); }
 
   // Returns the number up to which all operations are answered.
   [[nodiscard]] OpSeq answered_through() const { return OpSeq(first_.value() - 1); }
   [[nodiscard]] bool empty() const { return operations_.empty(); }
   // Returns true if the ledger has room to remember this operation's outcome.
   [[nodiscard]] bool may_send(OpSeq seq) const;
+  // Returns true if at least `count` sent operations are anticipated.
+  [[nodiscard]] bool anticipates(std::size_t count) const;
   // Clears `anticipated` on all sent operations. Call it when they may have reached the ledger
   // either before or after our stated credit.
   void forget_anticipation();
@@ -69,9 +70,16 @@ class OperationQueue {
   std::vector<OperationCallback> abandon();
 
  private:
-  OpSeq first_{1};                           // The number of operations_.front().
-  std::deque<PendingOperation> operations_;  // Has no gaps. The front is unanswered.
-  std::set<OpSeq> to_send_;
+  using Slot = Slots<PendingOperation>::Slot;
+
+  [[nodiscard]] OpSeq end() const { return OpSeq(first_.value() + operations_.size()); }
+  void advance_unsent();
+
+  Slots<PendingOperation> slots_;
+  OpSeq first_{1};                // The number of operations_.front(), which is unanswered.
+  std::deque<Slot*> operations_;  // Has no gaps. Null once answered.
+  OpSeq unsent_{1};               // The first operation that was never sent, or end().
+  std::set<OpSeq> again_;         // Earlier operations to send again.
 };
 
 }  // namespace baton::client

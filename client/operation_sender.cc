@@ -27,7 +27,7 @@ void drop_oversized_payload(PendingOperation& operation, std::size_t bytes_max) 
 
 }  // namespace
 
-void OperationSender::flush(std::size_t bytes_max, MonoTime now, const Send& send) {
+void OperationSender::flush(std::size_t bytes_max, bool runs, MonoTime now, const Send& send) {
   while (queue_.has_to_send()) {
     const auto batch = queue_.take_to_send(kBatchItemsMax, bytes_max, now);
     if (batch.empty()) return;
@@ -35,12 +35,20 @@ void OperationSender::flush(std::size_t bytes_max, MonoTime now, const Send& sen
     message.set_answered_through(queue_.answered_through().value());
     std::vector<std::string_view> payload;
     Request request{{}, now};
+    request.seqs.reserve(batch.size());
+    const Operation* previous = nullptr;  // set if the next operation may join it in a run
     for (PendingOperation* operation : batch) {
       // A chunk fits into the room that every frame has for a checkpoint.
       if (operation->bytes.size() > bytes_max && operation->kind != OperationKind::kOutput)
         drop_oversized_payload(*operation, bytes_max);
-      write_operation(*operation, message.add_operation());
-      payload.push_back(operation->bytes);
+      if (operation->bytes.empty() && operation->content_type.empty()) {
+        add_item<Operation>(previous, *operation, message.mutable_operation());
+        if (runs) previous = operation;
+      } else {
+        write_operation(*operation, message.add_operation());
+        payload.push_back(operation->bytes);
+        previous = nullptr;
+      }
       request.seqs.push_back(operation->seq);
     }
     requests_.emplace(send(message, payload), std::move(request));
@@ -50,15 +58,19 @@ void OperationSender::flush(std::size_t bytes_max, MonoTime now, const Send& sen
 Status OperationSender::on_done(const Frame& frame, const OnOutcome& on_outcome) {
   v1::OperationsDone done;
   BATON_RETURN_IF_ERROR(parse_metadata(frame.metadata, done));
+  BATON_RETURN_IF_ERROR(count_outcomes(done.outcome()).status());
   const std::vector<OpSeq> seqs = take(frame.request_id);
   std::vector<bool> answered(seqs.size());
   for (const v1::OperationOutcome& outcome : done.outcome()) {
-    const OpSeq seq(outcome.seq());
-    const auto at = static_cast<std::size_t>(std::ranges::lower_bound(seqs, seq) - seqs.begin());
+    const OperationResult result{status_from_wire(outcome), outcome.finished_unknown()};
     // Ignore outcomes for other operations, which may not even have been sent.
-    if (at == seqs.size() || seqs[at] != seq || answered[at]) continue;
-    answered[at] = true;
-    on_outcome(seq, {status_from_wire(outcome), outcome.finished_unknown()});
+    auto at = static_cast<std::size_t>(std::ranges::lower_bound(seqs, OpSeq(outcome.seq())) -
+                                       seqs.begin());
+    for (; at < seqs.size() && seqs[at].value() - outcome.seq() < run_size(outcome); ++at) {
+      if (answered[at]) continue;
+      answered[at] = true;
+      on_outcome(seqs[at], result);
+    }
   }
   for (std::size_t at = 0; at < seqs.size(); ++at) {
     if (!answered[at]) queue_.send_again(seqs[at]);

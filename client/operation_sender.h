@@ -14,6 +14,7 @@
 
 #include "proto/broker.pb.h"
 
+#include "client/gathering.h"
 #include "client/operation_queue.h"
 #include "common/net/frame.h"
 
@@ -24,14 +25,15 @@ class OperationSender {
   // Sends one request and returns its id.
   using Send = std::function<std::uint64_t(const v1::Operations&,
                                            std::span<const std::string_view> payload)>;
-  using OnOutcome = std::function<void(OpSeq, OperationResult)>;
+  using OnOutcome = std::function<void(OpSeq, const OperationResult&)>;
 
   // `queue` must outlive this object. `timeout` is how long a request may stay unanswered.
   OperationSender(OperationQueue& queue, Duration timeout) : queue_(queue), timeout_(timeout) {}
 
   // Sends all operations that the queue has ready, with at most `bytes_max` of payload per request.
   // An ack whose result is larger becomes a nack, and a save loses a checkpoint that is larger.
-  void flush(std::size_t bytes_max, MonoTime now, const Send& send);
+  // Set `runs` only if the manager has announced that feature on this connection.
+  void flush(std::size_t bytes_max, bool runs, MonoTime now, const Send& send);
 
   // Reads an OPERATIONS_DONE frame and calls `on_outcome` once for each operation of the request that
   // it answers. The request's other operations are queued again. A malformed frame returns an error
@@ -44,6 +46,8 @@ class OperationSender {
 
   [[nodiscard]] bool in_flight() const { return !requests_.empty(); }
   [[nodiscard]] bool awaits(std::uint64_t request) const { return requests_.contains(request); }
+  // Returns until when further operations should wait for an answer (gathering.h).
+  [[nodiscard]] MonoTime gathers_until() const { return gather_until(requests_); }
   // Returns when the oldest request times out, or MonoTime::max() if there is none.
   [[nodiscard]] MonoTime answer_due() const;
 

@@ -22,7 +22,8 @@ Status check_text(const char* what, const std::string& text) {
 
 }  // namespace
 
-PendingOperation ack_operation(std::string result, AckOptions options, OperationCallback done) {
+PendingOperation ack_operation(std::string&& result, AckOptions&& options,
+                               OperationCallback&& done) {
   return {{.kind = OperationKind::kAck, .on_failed_child = options.on_failed_child},
           std::move(done),
           std::move(result),
@@ -49,6 +50,7 @@ PendingOperation save_operation(Progress progress, OperationCallback done) {
 Status check_operation(const PendingOperation& operation) {
   switch (operation.kind) {
     case OperationKind::kAck:
+      if (operation.bytes.empty() && operation.content_type.empty()) return Status();
       BATON_RETURN_IF_ERROR(check_size("result", operation.bytes.size(), kResultBytesMax));
       return check_text("content type", operation.content_type);
     case OperationKind::kNack:

@@ -9,7 +9,8 @@
 namespace baton::client {
 
 // The caller must fill in the task and the token.
-PendingOperation ack_operation(std::string result, AckOptions options, OperationCallback done);
+PendingOperation ack_operation(std::string&& result, AckOptions&& options,
+                               OperationCallback&& done);
 PendingOperation nack_operation(std::string reason, NackOptions options, OperationCallback done);
 PendingOperation save_operation(Progress progress, OperationCallback done);
 

@@ -54,8 +54,8 @@ struct ProducerOptions {
   // also fit into a frame.
   std::size_t batch_items_max = 1024;
 
-  // Maximum number of tasks without an outcome. At most 1,024 of them are in flight; the rest wait
-  // in the producer.
+  // Maximum number of tasks without an outcome. At most 1,024 of them are in flight, and fewer
+  // while the manager answers much later than usual; the rest wait in the producer.
   std::size_t unresolved_items_max = 8192;
   // Maximum total payload size of those tasks. One larger payload is accepted if no other task is
   // unresolved.

@@ -17,11 +17,15 @@
 #include <list>
 #include <map>
 #include <memory>
+#include <optional>
+#include <span>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "client/environment.h"
+#include "client/flight_limit.h"
+#include "client/new_task.h"
 #include "client/producer.h"
 #include "client/producer_window.h"
 #include "common/base/random.h"
@@ -40,9 +44,8 @@ class ProducerEngine : public std::enable_shared_from_this<ProducerEngine> {
   ProducerEngine& operator=(const ProducerEngine&) = delete;
 
   void start();
-  // `done` never runs inside this call. Pass null for default options.
-  void add(std::string queue, std::string payload, const TaskOptions* options,
-           ProduceCallback done);
+  // Moves from the tasks. Their callbacks never run inside this call.
+  void add(std::span<NewTask> tasks);
   // Makes add() fail from now on, and calls `done` once all tasks have an outcome.
   void close(std::function<void()> done);
   // Stops immediately and drops all tasks without running their callbacks.
@@ -55,40 +58,37 @@ class ProducerEngine : public std::enable_shared_from_this<ProducerEngine> {
     std::deque<Item*> waiting;  // items not sent yet, oldest first
     std::size_t unsettled = 0;  // items that point to this queue; it is erased at 0
   };
-  struct Item {
+  struct Item : NewTask {
+    explicit Item(NewTask&& task) : NewTask(std::move(task)) {}
+
     Queue* queue = nullptr;
-    std::string payload;
-    std::string options;  // a serialized v1::TaskOptions; empty for the defaults
-    bool waits = false;   // the answer waits for the ledger, so resends are always moved
-    bool needs_task_search = false;
-    bool has_labels = false;
-    ProduceCallback done;
     MonoTime deadline;
     std::uint64_t seq = 0;  // 0 until the item is first sent
     bool moved = false;
     std::vector<ShardId> maybe_at;  // shards that may have stored the item
-    Status last_error;
-    std::list<Item>::iterator self;
+    std::list<std::optional<Item>>::iterator self;
   };
   struct Request {
     std::uint64_t seq = 0;
     std::size_t count = 0;
     std::size_t bytes = 0;
     MonoTime sent_at;
+    bool waits = false;
   };
   struct Batch;
+  using Callback = std::pair<ProduceCallback, ProduceOutcome>;
+
+  void add(NewTask&& task, MonoTime deadline);
 
   // ---- events of the channel ------------------------------------------------------------------
   Status on_open(const v1::HelloOk& hello);
   void on_closed(const Status& reason);
   void on_frame(const Frame& frame);
-  void on_produced(const Frame& frame);
-  void on_error(const Frame& frame);
 
-  // ---- sending --------------------------------------------------------------------------------
-  void schedule_flush();
+  // ---- sending (producer_sending.cc) -----------------------------------------------------------
   void flush();
   [[nodiscard]] bool may_send() const;
+  [[nodiscard]] bool window_has_room() const;
   // Returns an error if the connected manager cannot accept the item.
   [[nodiscard]] Status check_for_manager(const Item& item) const;
   void send_repeats();
@@ -99,10 +99,12 @@ class ProducerEngine : public std::enable_shared_from_this<ProducerEngine> {
   void send_resolved();
   [[nodiscard]] bool fits_plain(const Item& item) const;
 
-  // ---- outcomes -------------------------------------------------------------------------------
+  // ---- outcomes (producer_outcomes.cc) ---------------------------------------------------------
+  void on_produced(const Frame& frame);
+  void on_error(const Frame& frame);
   // `per_item` is true for a run of PRODUCED, and false for an ERROR about the whole request.
   void answered(Item& item, const v1::ProducedRun& run, std::uint32_t index, bool per_item);
-  void settle(Item& item, ProduceOutcome outcome);
+  void settle(Item& item, ProduceOutcome&& outcome);
   // Settles the item as failed, or as unknown if it may have been stored.
   void give_up(Item& item, Status status, bool in_flight = false);
   [[nodiscard]] static bool decided_by_ledger(const Item& item, ErrorCode code);
@@ -115,6 +117,7 @@ class ProducerEngine : public std::enable_shared_from_this<ProducerEngine> {
   void on_timer();
   [[nodiscard]] MonoTime answer_due() const;
 
+  void schedule_flush();
   template <class Event>
   void event(Event&& run);
 
@@ -125,10 +128,14 @@ class ProducerEngine : public std::enable_shared_from_this<ProducerEngine> {
   const Uuid producer_;
   std::unique_ptr<Channel> channel_;
 
-  std::list<Item> items_;                // unresolved items by arrival, and thus by deadline
-  std::map<std::string, Queue> queues_;  // the queues of items_
-  std::deque<Queue*> ring_;              // queues with waiting items, next to send first
+  std::list<std::optional<Item>> items_;  // unresolved items by arrival, and thus by deadline
+  std::list<std::optional<Item>> spare_;  // empty nodes for items_
+  std::map<std::string, Queue> queues_;   // the queues of items_
+  std::deque<Queue*> ring_;               // queues with waiting items, next to send first
   ProducerWindow<Item> window_;
+  // Items that wait for the ledger do not count for the limit: their latency is not the manager's.
+  FlightLimit limit_;
+  std::size_t limited_ = 0;                     // the items of window_ that count
   std::map<std::uint64_t, Request> in_flight_;  // by request id, oldest first
   std::size_t in_flight_bytes_ = 0;
 
@@ -140,10 +147,12 @@ class ProducerEngine : public std::enable_shared_from_this<ProducerEngine> {
   int refusals_ = 0;                   // consecutive temporary errors
   MonoTime pause_until_{};
   Status pause_reason_;
+  MonoTime send_gathered_at_ = MonoTime::max();
   std::uint64_t resolved_told_ = 1;
   MonoTime tell_resolved_at_ = MonoTime::max();
 
-  std::vector<std::pair<ProduceCallback, ProduceOutcome>> settled_now_;
+  std::vector<Callback> settled_now_;
+  std::vector<Callback> delivering_;
   std::size_t settled_bytes_ = 0;
   std::vector<std::function<void()>> on_closed_;
   bool closing_ = false;

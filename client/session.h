@@ -19,6 +19,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -49,7 +50,7 @@ struct SessionOptions {
 
 // These callbacks never run inside a call to the session.
 struct SessionEvents {
-  std::function<void(Delivery)> on_delivery;
+  std::function<void(Delivery&&, MonoTime now)> on_delivery;
   // A claim was lost, with the cause if it is known. Also called, before on_answered, when an ack,
   // nack or release fails with claim_superseded.
   std::function<void(Token, std::optional<LostCause>)> on_lost;
@@ -80,7 +81,7 @@ class Session : public std::enable_shared_from_this<Session> {
   void set_window(std::size_t window);
   // Sends the operation until it is answered, then calls `operation.done`. REQUIRES: the token is
   // held, and no ack, nack or release was submitted for it.
-  void submit(PendingOperation operation);
+  void submit(PendingOperation&& operation);
   // Stops requesting tasks. Deliveries can still arrive until may_come() returns false.
   void end_wait();
 
@@ -105,45 +106,56 @@ class Session : public std::enable_shared_from_this<Session> {
  private:
   using Line = SessionLines::Line;
 
-  // ---- events of the channel ------------------------------------------------------------------
+  // Returns true if the request can be retried unchanged. Another manager may not share an internal
+  // error.
+  static bool may_repeat(ErrorCode code) {
+    return is_retriable(code) || code == ErrorCode::kInternal;
+  }
+
+  void event(const Closure& run);
+  void on_frame(const Frame& frame);
+  void on_error(const Frame& frame);
+  void schedule_flush();
+  void flush();
+  Duration backoff(int& failures);
+  void pause(MonoTime now);
+
+  // ---- connections (session_attach.cc) ---------------------------------------------------------
   Status on_open(const v1::HelloOk& hello);
   Status skip_old_manager();
   void on_closed();
-  void on_frame(const Frame& frame);
-  Status on_attached(const Frame& frame);
-  Status on_tasks(const Frame& frame);
-  Status on_claims_lost(const Frame& frame);
-  Status on_operations_done(const Frame& frame);
-  Status on_heartbeat_done(const Frame& frame);
-  void on_error(const Frame& frame);
-  void attach_failed(const Status& status);
-  void heartbeat_failed(const Status& status);
-  void demand_refused(std::uint64_t request, const Status& status);
-  void operation_answered(OpSeq seq, const Status& status, bool finished_unknown);
-
-  // ---- sending --------------------------------------------------------------------------------
-  void flush();
-  void advance_logs();
-  void schedule_flush();
-  void send_attach();
   [[nodiscard]] v1::Attach next_attach();
+  void send_attach();
+  Status on_attached(const Frame& frame);
+  void attach_failed(const Status& status);
+  void take_leave();
+  void move_on(Status reason);
+
+  // ---- getting tasks (session_demand.cc) -------------------------------------------------------
   void state_credit();
   void open_lines();
-  void end_lines();
   std::uint64_t send_demand(const Line& line, std::uint64_t total);
-  void send_operations();
-  void send_heartbeat(MonoTime now);
-  void hurry_heartbeat();
-  void ask_cut_off(const std::string& queue);
-  Status on_answer(const Frame& frame);  // handles the answer to ask_cut_off()
+  void demand_refused(std::uint64_t request, const Status& status);
+  Status on_tasks(const Frame& frame);
+  Status take_run(const v1::Delivery& run, std::string_view& payload, MonoTime now);
+  void end_lines();
   std::uint64_t send_end_wait(const Line& line);
   void wait_over(std::uint64_t request);
-  void take_leave();
+
+  // ---- keeping and ending claims (session_claims.cc) -------------------------------------------
+  void advance_logs();
+  void send_operations();
+  Status on_operations_done(const Frame& frame);
+  void operation_answered(OpSeq seq, const OperationResult& result);
+  void send_heartbeat(MonoTime now);
+  void hurry_heartbeat();
+  Status on_heartbeat_done(const Frame& frame);
+  void heartbeat_failed(const Status& status);
+  void ask_cut_off(const std::string& queue);
+  Status on_answer(const Frame& frame);  // handles the answer to ask_cut_off()
+  Status on_claims_lost(const Frame& frame);
   void lose(Token token, std::optional<LostCause> cause = {});
   void lose_uncertain();
-  Duration backoff(int& failures);
-  void pause(MonoTime now);
-  void move_on(Status reason);
 
   // ---- time -----------------------------------------------------------------------------------
   void on_timer();
@@ -151,9 +163,6 @@ class Session : public std::enable_shared_from_this<Session> {
   // Returns when the first unanswered attach, heartbeat or operation times out.
   [[nodiscard]] MonoTime answer_due() const;
   void arm(MonoTime at);
-
-  template <class Event>
-  void event(Event&& run);
 
   Environment& env_;
   const SessionOptions options_;
@@ -178,6 +187,7 @@ class Session : public std::enable_shared_from_this<Session> {
   std::size_t bytes_max_ = 0;
   bool takes_renew_ = false;
   bool takes_agents_ = false;
+  bool takes_runs_ = false;
   bool open_ = false;
   bool going_ = false;  // the manager sent GOODBYE
   bool attached_ = false;

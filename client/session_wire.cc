@@ -2,11 +2,15 @@
 
 #include <algorithm>
 
+#include "common/base/features.h"
+#include "common/base/wire_ledger.h"
 #include "common/base/wire_operation.h"
 #include "common/base/wire_options.h"
 #include "common/net/frame.h"
 
 namespace baton::client {
+
+void fill_session_hello(v1::Hello& hello) { hello.add_feature(std::string(kRuns)); }
 
 void write_operation(const PendingOperation& from, v1::Operation* to) {
   to_wire(from, to);
@@ -14,31 +18,36 @@ void write_operation(const PendingOperation& from, v1::Operation* to) {
   if (!from.content_type.empty()) to->set_content_type(from.content_type);
 }
 
-Result<std::vector<std::string_view>> cut_deliveries(const v1::Tasks& tasks,
-                                                     std::string_view payload) {
-  std::vector<std::uint32_t> lengths;
-  for (const v1::Delivery& delivery : tasks.delivery()) {
-    lengths.push_back(delivery.length());
-    lengths.push_back(delivery.checkpoint_length());
+Status check_deliveries(const v1::Tasks& tasks, std::string_view payload) {
+  BATON_RETURN_IF_ERROR(count_grants(tasks.delivery(), kHeldMax).status());
+  std::uint64_t bytes = 0;
+  for (const v1::Delivery& run : tasks.delivery()) {
+    bytes += run.checkpoint_length();
+    for (std::uint32_t i = 0; i < run_size(run); ++i) bytes += length_in_run(run, i);
   }
-  return cut_payload(payload, lengths);
+  if (bytes == payload.size()) return {};
+  return {ErrorCode::kInvalidArgument, "the lengths of the tasks do not add up to the payload"};
 }
 
-Delivery read_delivery(const v1::Delivery& from, const std::string& queue,
-                       const std::string& manager, std::string_view payload,
-                       std::string_view checkpoint) {
-  Delivery delivery{.task = TaskId(from.task()),
+Delivery read_delivery(const v1::Delivery& from, std::uint32_t index, const std::string& queue,
+                       const std::string& manager, std::string_view& payload) {
+  const std::size_t length = length_in_run(from, index);
+  Delivery delivery{.task = TaskId(from.task() + index),
                     .queue = queue,
                     .attempt = from.attempt(),
-                    .token = Token(from.token()),
+                    .token = Token(from.token() + index),
                     .lease = Millis(from.lease_ms()),
-                    .payload = std::string(payload),
+                    .payload = std::string(payload.substr(0, length)),
                     .manager = manager,
                     .options = {},
                     .expiries = from.expiries(),
-                    .checkpoint = std::string(checkpoint),
+                    .checkpoint = {},
                     .percent = {},
-                    .progress = from.progress()};
+                    .progress = {}};
+  if (from.checkpoint_length() > 0)
+    delivery.checkpoint = payload.substr(length, from.checkpoint_length());
+  payload.remove_prefix(length + from.checkpoint_length());
+  if (!from.progress().empty()) delivery.progress = from.progress();
   if (from.percent() > 0) delivery.percent = std::min(from.percent(), 100U);
   if (from.has_options()) delivery.options = task_options_from_wire(from.options());
   return delivery;

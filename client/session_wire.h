@@ -3,7 +3,6 @@
 
 #include <string>
 #include <string_view>
-#include <vector>
 
 #include "proto/broker.pb.h"
 
@@ -12,15 +11,18 @@
 
 namespace baton::client {
 
+// Announces what every session can read.
+void fill_session_hello(v1::Hello& hello);
+
 // The caller must append `from.bytes` to the frame's payload.
 void write_operation(const PendingOperation& from, v1::Operation* to);
 
-// Returns two pieces for each delivery: its payload and its checkpoint.
-Result<std::vector<std::string_view>> cut_deliveries(const v1::Tasks& tasks,
-                                                     std::string_view payload);
-Delivery read_delivery(const v1::Delivery& from, const std::string& queue,
-                       const std::string& manager, std::string_view payload,
-                       std::string_view checkpoint);
+// Returns invalid_argument if a run is malformed, or if the lengths do not add up to the payload.
+Status check_deliveries(const v1::Tasks& tasks, std::string_view payload);
+// Reads task `index` of a run, or a single task with index 0, and removes its bytes from the front of
+// `payload`. REQUIRES: check_deliveries() has passed.
+Delivery read_delivery(const v1::Delivery& from, std::uint32_t index, const std::string& queue,
+                       const std::string& manager, std::string_view& payload);
 
 // Returns the status contained in the metadata of an ERROR frame.
 Status read_error(std::string_view metadata);

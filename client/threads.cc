@@ -8,27 +8,36 @@ namespace baton::client {
 // Closures run in batches, so that a burst wakes the loop once. A closure may call post() or
 // close().
 bool Home::post(Closure closure) {
-  const std::lock_guard lock(mutex_);
+  std::unique_lock lock(mutex_);
   if (closed_) return false;
-  posted_.push_back(std::move(closure));
-  if (posted_.size() == 1) {
-    loop_.post([weak = weak_from_this()] {
-      if (const auto self = weak.lock()) self->drain();
-    });
-  }
+  ++posts_;
+  enqueue(std::move(closure), lock);
   return true;
+}
+
+void Home::enqueue(Closure closure, std::unique_lock<std::mutex>& lock) {
+  posted_.push_back(std::move(closure));
+  if (posted_.size() > 1) return lock.unlock();
+  const std::lock_guard waking(waking_);
+  lock.unlock();  // or the loop would wake up only to wait for it
+  loop_.post([weak = weak_from_this()] {
+    if (const auto self = weak.lock()) self->drain();
+  });
 }
 
 void Home::drain() {
   std::vector<Closure> batch;
+  std::uint64_t posts = 0;
   {
     const std::lock_guard lock(mutex_);
     batch.swap(posted_);
+    posts = posts_;
   }
   for (Closure& closure : batch) {
     closure();
     closure = nullptr;
   }
+  posts_run_ = posts;
 }
 
 void Home::run(const Closure& closure) {
@@ -52,6 +61,7 @@ void Home::close() {
   // Destroy the closures after unlocking, because their destructors may call post().
   std::vector<Closure> dropped;
   const std::lock_guard lock(mutex_);
+  const std::lock_guard waking(waking_);
   closed_ = true;
   dropped.swap(posted_);
 }
@@ -78,9 +88,11 @@ bool Room::wait_and_take(std::size_t bytes) {
 }
 
 void Room::give_back(std::size_t items, std::size_t bytes) {
-  const std::lock_guard lock(mutex_);
-  items_ -= items;
-  bytes_ -= bytes;
+  {
+    const std::lock_guard lock(mutex_);
+    items_ -= items;
+    bytes_ -= bytes;
+  }
   changed_.notify_all();
 }
 

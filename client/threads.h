@@ -7,10 +7,13 @@
 #include <atomic>
 #include <condition_variable>
 #include <cstddef>
+#include <cstdint>
 #include <functional>
 #include <memory>
 #include <mutex>
+#include <span>
 #include <thread>
+#include <utility>
 #include <vector>
 
 #include "common/base/loop.h"
@@ -40,6 +43,11 @@ class Home : public std::enable_shared_from_this<Home> {
   void close();
 
  private:
+  template <class Item>
+  friend class Inbox;
+
+  // Queues the closure and wakes the loop if necessary. Unlocks `lock`.
+  void enqueue(Closure closure, std::unique_lock<std::mutex>& lock);
   void drain();
 
   Loop& loop_;
@@ -47,7 +55,77 @@ class Home : public std::enable_shared_from_this<Home> {
   std::atomic<std::thread::id> thread_;
   std::mutex mutex_;
   std::vector<Closure> posted_;
+  std::uint64_t posts_ = 0;      // calls to post()
+  std::uint64_t posts_run_ = 0;  // of these, how many are known to have run; used on the loop only
+  std::mutex waking_;            // held while calling the loop, which may be gone after close()
   bool closed_ = false;
+};
+
+// Carries items from any thread to the loop, in batches. Only the first item of a batch allocates
+// or wakes the loop. Items keep their order, also relative to the closures of Home::post().
+template <class Item>
+class Inbox : public std::enable_shared_from_this<Inbox<Item>> {
+ public:
+  // Runs on the loop, and may move from the items.
+  using Take = std::function<void(std::span<Item>)>;
+
+  Inbox(std::shared_ptr<Home> home, Take take) : home_(std::move(home)), take_(std::move(take)) {}
+
+  [[nodiscard]] Home& home() const { return *home_; }
+
+  // Does nothing after Home::close().
+  void push(Item&& item) {
+    std::unique_lock lock(home_->mutex_);
+    if (home_->closed_) return;
+    if (open_ != nullptr && opened_after_ == home_->posts_)
+      return open_->push_back(std::move(item));
+    auto batch = std::make_shared<Batch>(std::exchange(spare_, {}));
+    batch->push_back(std::move(item));
+    open_ = batch.get();
+    opened_after_ = home_->posts_;
+    home_->enqueue(
+        [self = this->shared_from_this(), batch = std::move(batch)] { self->deliver(*batch); },
+        lock);
+  }
+
+  // Passes the waiting items to `take` inside this call. Returns false if there are none, or if
+  // closures wait too. Call it on the loop.
+  bool take_now() {
+    {
+      const std::lock_guard lock(home_->mutex_);
+      if (home_->closed_ || open_ == nullptr || home_->posts_ != home_->posts_run_) return false;
+      taken_.swap(*open_);
+    }
+    return pass_taken();
+  }
+
+ private:
+  using Batch = std::vector<Item>;
+
+  void deliver(Batch& batch) {
+    {
+      const std::lock_guard lock(home_->mutex_);
+      if (open_ == &batch) open_ = nullptr;
+      spare_ = std::exchange(taken_, std::move(batch));
+    }
+    pass_taken();
+  }
+
+  bool pass_taken() {
+    if (taken_.empty()) return false;
+    take_(taken_);
+    taken_.clear();
+    return true;
+  }
+
+  const std::shared_ptr<Home> home_;
+  const Take take_;
+  Batch taken_;  // used on the loop only
+
+  // Guarded by the home's mutex.
+  Batch* open_ = nullptr;           // the newest batch; its closure owns it
+  std::uint64_t opened_after_ = 0;  // Home::posts_ when it began
+  Batch spare_;                     // empty; kept for its memory
 };
 
 // A thread-safe budget of items and bytes.

@@ -156,8 +156,10 @@ TEST_CASE("prefetch follows what the handler finishes") {
   world.claim().ack();
   // One task just finished, so the consumer prefetches one.
   CHECK(total(world.manager().expect(v1::DEMAND)) == 2);
-  answer_operation(world.manager());
-  CHECK(total(world.manager().expect(v1::DEMAND)) == 3);
+  // The ack follows the demand, so the ledger adds its credit.
+  CHECK(answer_operation(world.manager()).wants_next());
+  world.run_for(1s);
+  CHECK_FALSE(world.manager().has(v1::DEMAND));
 }
 
 TEST_CASE("round robin places each pull at the next manager, in sessions of its own") {

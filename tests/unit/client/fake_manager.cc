@@ -58,6 +58,7 @@ void FakeManager::accept(const ConnectionPtr& connection) {
 void FakeManager::on_frame(const ConnectionPtr& connection, const Frame& frame) {
   const ConnectionPtr alive = connection;
   if (frame.type == v1::HELLO) {
+    REQUIRE(parse_metadata(frame.metadata, last_hello_).ok());
     v1::HelloOk hello;
     hello.set_version(1);
     hello.set_name(name_);

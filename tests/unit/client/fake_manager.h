@@ -61,6 +61,7 @@ class FakeManager {
   [[nodiscard]] std::size_t count(v1::FrameType type) const;
   [[nodiscard]] std::size_t connections() const { return connections_.size(); }
   [[nodiscard]] std::size_t greeted() const { return greeted_; }
+  [[nodiscard]] const v1::Hello& last_hello() const { return last_hello_; }
   [[nodiscard]] std::string address() const { return name_ + ":7101"; }
 
   // Closes all connections as if the manager had crashed, but keeps listening.
@@ -87,6 +88,7 @@ class FakeManager {
   std::uint64_t payload_bytes_max_ = std::uint64_t{1} << 20;
   std::vector<ConnectionPtr> connections_;
   std::size_t greeted_ = 0;
+  v1::Hello last_hello_;
   std::vector<std::string> features_;
   std::deque<Received> received_;
 };
