@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "common/net/asio_accept.h"
+#include "common/net/asio_reader.h"
 
 namespace baton {
 namespace {
@@ -61,30 +62,25 @@ class Socket final : public ByteStream, public std::enable_shared_from_this<Sock
 
  private:
   void await_bytes() {
-    if (awaiting_ || paused_ || ended_ || !socket_.is_open()) return;
-    awaiting_ = true;
-    socket_.async_wait(tcp::socket::wait_read,
-                       [self = shared_from_this()](const error_code& error) {
-                         self->awaiting_ = false;
-                         if (!error && !self->paused_) self->read();
-                       });
+    if (paused_ || ended_ || !socket_.is_open()) return;
+    reader_.await([self = shared_from_this()] { self->read(); });
   }
 
   void read() {
-    error_code error;
-    const std::size_t bytes = socket_.read_some(asio::buffer(shared_->read_buffer), error);
-    if (error == asio::error::eof) {
+    if (paused_ || !socket_.is_open()) return;
+    const std::string_view bytes = reader_.take();
+    if (bytes.empty()) {
+      if (reader_.error() != asio::error::eof) return fail();
       ended_ = true;
       return closing_ ? flush_soon() : events_.on_end();
     }
-    if (error && error != asio::error::would_block) return fail();
-    if (bytes > 0 && !closing_) events_.on_bytes({shared_->read_buffer.data(), bytes});
+    if (!closing_) events_.on_bytes(bytes);
     await_bytes();
   }
 
   void flush_soon() {
     if (!std::exchange(flushing_, true))
-      shared_->loop.post([self = shared_from_this()] { self->flush(); });
+      shared_->loop.post_send([self = shared_from_this()] { self->flush(); });
   }
 
   void flush() {
@@ -124,12 +120,12 @@ class Socket final : public ByteStream, public std::enable_shared_from_this<Sock
 
   const std::shared_ptr<AsioShared> shared_;
   tcp::socket socket_;
+  AsioReader reader_{shared_->loop, socket_, shared_->read_buffer};
   std::string host_;
   Events events_;
   std::string out_;
   std::size_t written_ = 0;  // bytes of out_ that were sent
   Loop::TimerId close_timer_ = 0;
-  bool awaiting_ = false;
   bool flushing_ = false;
   bool paused_ = false;
   bool ended_ = false;    // the other end has stopped sending

@@ -26,6 +26,11 @@ class Loop {
   // Runs `closure` on the loop after all closures posted earlier. This is the only method that
   // other threads may call.
   virtual void post(Closure closure) = 0;
+  // Runs `closure` at the end of this turn, after the turn's frames have been sent. It is for work
+  // that answers should not wait for. Do not rely on its order relative to post().
+  virtual void post_last(Closure closure) { post(std::move(closure)); }
+  // Returns true if input was left unread in this turn, so that blocking now would delay it.
+  [[nodiscard]] virtual bool has_unread_input() const { return false; }
 
   // Runs `closure` on the loop at `at` or soon after. It never runs inside this call, even if `at`
   // has passed.

@@ -15,7 +15,8 @@ add_library(baton_net STATIC
   reconnect_policy.cc
   reply.cc
   server.cc
-  server_connection.cc)
+  server_connection.cc
+  turn_queue.cc)
 add_library(baton::net ALIAS baton_net)
 target_link_libraries(baton_net PUBLIC baton::base baton::proto Boost::headers Threads::Threads PRIVATE baton::warnings)
 

@@ -15,11 +15,9 @@ using boost::system::error_code;
 namespace baton {
 namespace {
 
-// Reads per wake-up: one busy connection must not keep the others waiting.
-constexpr int kReadsPerTurn = 4;
 // Send buffers up to this size are kept for the next write.
 constexpr std::size_t kKeptBufferBytes = std::size_t{256} << 10;
-constexpr std::size_t kSmallBufferBytes = std::size_t{16} << 10;
+constexpr std::size_t kKeptBuffers = 32;
 // Limits unsent bytes in the kernel, where bytes_queued() cannot see them and they delay pings.
 constexpr int kUnsentBytesMax = 256 << 10;
 // The connection is closed if sent bytes stay unacknowledged for this long.
@@ -90,41 +88,22 @@ void AsioStream::start(Connection::Events events) {
 // ---- reading ------------------------------------------------------------------------------------
 
 void AsioStream::wait_readable() {
-  if (reading_ || input_ended_ || state_ == State::kClosed) return;
-  if (paused_ && state_ == State::kOpen) return;
-  reading_ = true;
-  socket_.async_wait(asio::ip::tcp::socket::wait_read,
-                     [self = shared_from_this()](const error_code& error) {
-                       self->reading_ = false;
-                       if (!error) self->on_readable();
-                     });
+  if (input_ended_ || state_ == State::kClosed || (paused_ && state_ == State::kOpen)) return;
+  reader_.await([self = shared_from_this()] { self->on_readable(); });
 }
 
 void AsioStream::on_readable() {
-  for (int i = 0; i < kReadsPerTurn; ++i) {
-    if (state_ == State::kClosed || (paused_ && state_ == State::kOpen)) return;
-    if (!read_once()) break;
+  if (state_ == State::kClosed || (paused_ && state_ == State::kOpen)) return;
+  const std::string_view bytes = reader_.take();
+  if (bytes.empty()) {
+    if (reader_.error() == asio::error::eof) return on_end_of_input();
+    return fail(Status(ErrorCode::kUnavailable, "connection lost: " + reader_.error().message()));
   }
-  wait_readable();
-}
-
-bool AsioStream::read_once() {
-  error_code error;
-  const std::size_t bytes = socket_.read_some(asio::buffer(shared_->read_buffer), error);
-  if (error == asio::error::would_block || error == asio::error::interrupted) return false;
-  if (error == asio::error::eof) {
-    on_end_of_input();
-    return false;
-  }
-  if (error) {
-    fail(Status(ErrorCode::kUnavailable, "connection lost: " + error.message()));
-    return false;
-  }
-  bytes_received_ += bytes;
+  bytes_received_ += bytes.size();
   // While closing, read and discard. Unread input would reset the connection and destroy the data
   // we just sent.
-  if (state_ == State::kOpen) take(std::string_view(shared_->read_buffer.data(), bytes));
-  return bytes == AsioShared::kReadBytes;
+  if (state_ == State::kOpen) take(bytes);
+  wait_readable();
 }
 
 // The other end has stopped sending but may still read, so flush the queue before closing.
@@ -208,6 +187,10 @@ void AsioStream::send(v1::FrameType type, std::uint64_t request_id,
                       const google::protobuf::MessageLite& metadata,
                       std::span<const std::string_view> payload) {
   if (state_ != State::kOpen) return;
+  if (pending_.empty() && !shared_->send_buffers.empty()) {
+    pending_ = std::move(shared_->send_buffers.back());
+    shared_->send_buffers.pop_back();
+  }
   append_frame(pending_, type, request_id, metadata, payload);
   schedule_flush();
 }
@@ -215,7 +198,7 @@ void AsioStream::send(v1::FrameType type, std::uint64_t request_id,
 void AsioStream::schedule_flush() {
   if (flush_posted_ || waiting_writable_) return;
   flush_posted_ = true;
-  shared_->loop.post([self = shared_from_this()] {
+  shared_->loop.post_send([self = shared_from_this()] {
     self->flush_posted_ = false;
     self->flush();
     self->tell_writable();
@@ -226,7 +209,7 @@ void AsioStream::flush() {
   if (state_ != State::kOpen && state_ != State::kClosing) return;
   while (bytes_queued() > 0) {
     if (written_ == writing_.size()) {
-      trim(writing_, written_);
+      give_back(writing_);
       std::swap(pending_, writing_);
       written_ = 0;
     }
@@ -238,7 +221,7 @@ void AsioStream::flush() {
       return wait_writable();
     if (error) return fail(Status(ErrorCode::kUnavailable, "connection lost: " + error.message()));
   }
-  trim(writing_, written_);
+  give_back(writing_);
   written_ = 0;
   if (state_ == State::kClosing) all_is_sent();
 }
@@ -258,12 +241,14 @@ void AsioStream::tell_writable() {
   if (state_ == State::kOpen && events_.on_writable) events_.on_writable();
 }
 
-// Clears a buffer after `used` bytes were sent, and frees its memory if it is oversized.
-void AsioStream::trim(std::string& buffer, std::size_t used) {
-  const bool too_big = buffer.capacity() > kKeptBufferBytes;
-  const bool idle = buffer.capacity() > kSmallBufferBytes && used < buffer.capacity() / 8;
-  buffer.clear();
-  if (too_big || idle) buffer = std::string();
+// Leaves a buffer whose bytes were sent to the next stream that needs one.
+void AsioStream::give_back(std::string& buffer) {
+  if (buffer.empty()) return;
+  std::string sent;
+  sent.swap(buffer);
+  if (sent.capacity() > kKeptBufferBytes || shared_->send_buffers.size() == kKeptBuffers) return;
+  sent.clear();
+  shared_->send_buffers.push_back(std::move(sent));
 }
 
 // ---- closing ------------------------------------------------------------------------------------
@@ -325,6 +310,7 @@ void AsioStream::report(Status reason) {
 
 void AsioStream::abandon() {
   abandoned_ = true;
+  if (state_ == State::kOpen && flush_posted_) flush();  // the frames of this turn
   if (state_ == State::kOpen) shut();
   // report() releases the callbacks in a later turn, because one of them may still be running.
   if (!reported_) report(Status());

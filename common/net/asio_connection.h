@@ -1,8 +1,7 @@
 // AsioStream: one TCP connection of AsioTransport. AsioConnection is the handle that owners hold.
 //
-// A stream waits until its socket is readable and then reads into a buffer shared by the whole
-// transport, so an idle connection needs no buffer. Frames sent during one loop turn go out in a
-// single write at the end of the turn.
+// Input and output use buffers of the whole transport, so an idle connection costs little memory.
+// Frames sent during one loop turn go out in a single write at the end of the turn.
 #pragma once
 
 #include <cstddef>
@@ -18,6 +17,7 @@
 #include "common/base/logger.h"
 #include "common/net/asio_lookup.h"
 #include "common/net/asio_loop.h"
+#include "common/net/asio_reader.h"
 #include "common/net/asio_transport.h"
 #include "common/net/frame.h"
 #include "common/net/transport.h"
@@ -39,9 +39,10 @@ struct AsioShared {
   Logger& logger;
   const AsioTransportOptions options;
   const std::shared_ptr<AsioLookup> lookup;
-  std::vector<char> read_buffer;  // valid inside one read callback
-  std::size_t receive_bytes = 0;  // buffered bytes of unfinished frames
-  std::size_t sockets = 0;        // open sockets, including those that are closing
+  std::vector<char> read_buffer;          // valid inside one read callback
+  std::vector<std::string> send_buffers;  // empty, and not in use by a stream
+  std::size_t receive_bytes = 0;          // buffered bytes of unfinished frames
+  std::size_t sockets = 0;                // open sockets, including those that are closing
   std::size_t sockets_max = std::numeric_limits<std::size_t>::max();
   bool stopped = false;  // the transport is gone: no new connections are delivered
 };
@@ -82,8 +83,6 @@ class AsioStream : public std::enable_shared_from_this<AsioStream> {
 
   void wait_readable();
   void on_readable();
-  // Reads once. Returns true if more data may be available.
-  bool read_once();
   void on_end_of_input();
   void take(std::string_view bytes);
   void account_buffered();
@@ -95,7 +94,7 @@ class AsioStream : public std::enable_shared_from_this<AsioStream> {
   void flush();
   void wait_writable();
   void tell_writable();
-  void trim(std::string& buffer, std::size_t used);
+  void give_back(std::string& buffer);
 
   // Sends `answer` in response to invalid input, then closes the connection.
   void refuse(const std::string& answer, Status reason);
@@ -116,11 +115,11 @@ class AsioStream : public std::enable_shared_from_this<AsioStream> {
   bool abandoned_ = false;
   bool reported_ = false;
 
+  AsioReader reader_{shared_->loop, socket_, shared_->read_buffer};
   FrameDecoder decoder_;
   std::uint64_t bytes_received_ = 0;
   std::uint64_t frames_received_ = 0;
   std::size_t buffered_ = 0;  // this stream's share of shared_->receive_bytes
-  bool reading_ = false;      // a wait for readability is under way
   bool paused_ = false;
   bool input_ended_ = false;  // end of stream was read
   MonoTime unfinished_since_{};

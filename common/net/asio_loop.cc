@@ -1,6 +1,7 @@
 #include "common/net/asio_loop.h"
 
 #include <algorithm>
+#include <atomic>
 #include <condition_variable>
 #include <deque>
 #include <fstream>
@@ -19,11 +20,15 @@
 #include <time.h>
 
 #include "common/base/check.h"
+#include "common/net/turn_queue.h"
 
 namespace asio = boost::asio;
 
 namespace baton {
 namespace {
+
+// Sockets and timers handled per turn, so that steady input cannot hold back the answers.
+constexpr int kEventsPerTurn = 64;
 
 MonoTime boot_time() {
   timespec now{};
@@ -58,11 +63,30 @@ class AsioLoop::Impl {
   bool closing = false;
   asio::io_context context{1};
   asio::executor_work_guard<asio::io_context::executor_type> work = asio::make_work_guard(context);
+  // Declared after the context, because closures may own sockets.
+  TurnQueue closures{[this] {
+    if (!context.get_executor().running_in_this_thread()) asio::post(context, [] {});
+  }};
+  std::atomic<bool> stopped = false;
+  bool unread_input = false;
 
   Impl() = default;
   Impl(const Impl&) = delete;
   Impl& operator=(const Impl&) = delete;
   ~Impl() { closing = true; }
+
+  void restart() {
+    context.restart();
+    stopped = false;
+  }
+
+  void run_turn(const Loop& clock) {
+    int events = 0;
+    while (events < kEventsPerTurn && context.poll_one() > 0) ++events;
+    if (events == kEventsPerTurn) unread_input = true;
+    closures.run_turn(clock, stopped);
+    unread_input = false;
+  }
 
   TimerId add_timer(MonoTime at, Closure closure) {
     if (closing) return 0;
@@ -136,8 +160,19 @@ WallTime AsioLoop::wall_now() const {
 }
 
 void AsioLoop::post(Closure closure) {
-  if (!impl_->closing) asio::post(impl_->context, std::move(closure));
+  if (!impl_->closing) impl_->closures.post(std::move(closure));
 }
+
+void AsioLoop::post_send(Closure closure) {
+  if (!impl_->closing) impl_->closures.post_send(std::move(closure));
+}
+
+void AsioLoop::post_last(Closure closure) {
+  if (!impl_->closing) impl_->closures.post_last(std::move(closure));
+}
+
+void AsioLoop::note_unread_input() { impl_->unread_input = true; }
+bool AsioLoop::has_unread_input() const { return impl_->unread_input; }
 
 Loop::TimerId AsioLoop::call_at(MonoTime at, Closure closure) {
   return impl_->add_timer(at, std::move(closure));
@@ -145,19 +180,28 @@ Loop::TimerId AsioLoop::call_at(MonoTime at, Closure closure) {
 void AsioLoop::cancel(TimerId timer) { impl_->remove_timer(timer); }
 
 void AsioLoop::run() noexcept {
-  impl_->context.restart();
-  impl_->context.run();
+  impl_->restart();
+  while (!impl_->context.stopped()) {
+    if (impl_->closures.try_sleep()) impl_->context.run_one();
+    impl_->run_turn(*this);
+  }
 }
 
-void AsioLoop::stop() { impl_->context.stop(); }
+void AsioLoop::stop() {
+  impl_->stopped = true;
+  impl_->context.stop();
+}
 
 bool AsioLoop::run_until(const std::function<bool()>& ready, Duration timeout) {
   const MonoTime deadline = boot_time() + timeout;
-  impl_->context.restart();
+  impl_->restart();
   while (!ready()) {
     const MonoTime now = boot_time();
     if (now >= deadline) return false;
-    impl_->context.run_one_for(std::min<Duration>(deadline - now, std::chrono::milliseconds(20)));
+    if (impl_->closures.try_sleep()) {
+      impl_->context.run_one_for(std::min<Duration>(deadline - now, std::chrono::milliseconds(20)));
+    }
+    impl_->run_turn(*this);
   }
   return true;
 }

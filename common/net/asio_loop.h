@@ -13,7 +13,8 @@ class io_context;  // NOLINT(readability-identifier-naming)
 
 namespace baton {
 
-// Runs one io_context on the thread that calls run().
+// Runs one io_context on the thread that calls run(). Each turn handles the ready sockets and
+// timers, and then the closures (see turn_queue.h).
 class AsioLoop : public Loop {
  public:
   AsioLoop();
@@ -24,8 +25,15 @@ class AsioLoop : public Loop {
   [[nodiscard]] MonoTime now() const override;       // CLOCK_BOOTTIME
   [[nodiscard]] WallTime wall_now() const override;  // CLOCK_REALTIME
   void post(Closure closure) override;               // from any thread
+  void post_last(Closure closure) override;
+  [[nodiscard]] bool has_unread_input() const override;
   TimerId call_at(MonoTime at, Closure closure) override;
   void cancel(TimerId timer) override;
+
+  // For connections: runs `closure` when the posted closures of this turn have run.
+  void post_send(Closure closure);
+  // For connections: one of them has more input than it read in this turn.
+  void note_unread_input();
 
   // Runs closures, or waits for more, until stop() is called. An exception that escapes a closure
   // terminates the process.

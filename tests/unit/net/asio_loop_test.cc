@@ -26,6 +26,40 @@ TEST_CASE("tasks run in the order they were posted") {
   CHECK(order == "abc");
 }
 
+TEST_CASE("a turn runs the posted closures, then the sends, then the last closures") {
+  AsioLoop loop;
+  std::string order;
+  loop.post_last([&] { order += 'd'; });
+  loop.post_send([&] { order += 'c'; });
+  loop.post([&] { order += 'a'; });
+  loop.post([&] { order += 'b'; });
+  CHECK(loop.run_until([&] { return order.size() == 4; }, seconds(5)));
+  CHECK(order == "abcd");
+}
+
+TEST_CASE("a closure that posts itself for ever starves nothing") {
+  AsioLoop loop;
+  Closure again = [&] { loop.post(again); };
+  again();
+  int ran = 0;
+  loop.post_send([&] { ++ran; });
+  loop.post_last([&] { ++ran; });
+  loop.call_after(milliseconds(1), [&] { ++ran; });
+  CHECK(loop.run_until([&] { return ran == 3; }, seconds(5)));
+}
+
+TEST_CASE("a loop that is stopped still sends, and keeps its other closures for the next run") {
+  AsioLoop loop;
+  std::string order;
+  loop.post_send([&] { order += 'a'; });
+  loop.post([&] { loop.stop(); });
+  loop.post([&] { order += 'b'; });
+  loop.post_last([&] { order += 'c'; });
+  loop.run();
+  CHECK(order == "a");
+  CHECK(loop.run_until([&] { return order == "abc"; }, seconds(5)));
+}
+
 TEST_CASE("timers run at their time, earliest first, whatever order they were made in") {
   AsioLoop loop;
   std::string order;
