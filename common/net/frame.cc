@@ -94,12 +94,14 @@ void append_frame(std::string& out, v1::FrameType type, std::uint64_t request_id
 }
 
 Status parse_metadata(std::string_view metadata, google::protobuf::MessageLite& message) {
-  const Status bad(ErrorCode::kInvalidArgument, "metadata is not a valid " + message.GetTypeName());
-  if (metadata.size() > kFrameBytesHardMax) return bad;
+  const auto bad = [&] {
+    return Status(ErrorCode::kInvalidArgument, "metadata is not a valid " + message.GetTypeName());
+  };
+  if (metadata.size() > kFrameBytesHardMax) return bad();
   google::protobuf::io::CodedInputStream input(
       reinterpret_cast<const std::uint8_t*>(metadata.data()), static_cast<int>(metadata.size()));
   input.SetRecursionLimit(kNestingMax);
-  if (!message.ParseFromCodedStream(&input) || !input.ConsumedEntireMessage()) return bad;
+  if (!message.ParseFromCodedStream(&input) || !input.ConsumedEntireMessage()) return bad();
   return {};
 }
 

@@ -33,8 +33,9 @@ class JobGate {
   }
   // Wraps a Loop closure. It needs no lock, because the object is destroyed on the loop. The
   // closure itself may destroy the object.
-  [[nodiscard]] Closure on_loop(Closure closure) const {
-    return [state = state_, closure = std::move(closure)] {
+  template <typename Callable>
+  [[nodiscard]] Closure on_loop(Callable closure) const {
+    return [state = state_, closure = std::move(closure)]() mutable {
       if (state->open) closure();
     };
   }
