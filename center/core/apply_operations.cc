@@ -181,7 +181,8 @@ void anticipate_credit(Work& work, std::uint32_t slot, const Operation& operatio
   const bool current = manager.online && manager.incarnation == session.incarnation;
   if (!operation.wants_next || !operation.ends_claim() || !current) return;
   ++work.tables.sessions.edit(slot).credit;
-  work.eager_sessions.push_back(slot);
+  if (work.eager_sessions.empty() || work.eager_sessions.back() != slot)
+    work.eager_sessions.push_back(slot);
 }
 
 void apply_one(Work& work, std::uint32_t slot, const Operation& operation,

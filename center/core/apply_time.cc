@@ -191,6 +191,9 @@ std::int64_t next_lease_ms(const Tables& tables) {
   const auto wait_for = [&](std::int64_t at) { next = std::min(next, at); };
   if (!tables.lease_ends.empty())
     wait_for(std::max(tables.lease_ends.top().deadline, tables.counters.grace_until_ms));
+  // Under Rules::k1 real time is lease time, and passes only in ticks.
+  if (tables.counters.rules == Rules::k1 && !tables.backoff_ends.empty())
+    wait_for(tables.backoff_ends.top().deadline);
   if (!tables.sessions.idle().empty()) wait_for(tables.sessions.idle().top().deadline);
   if (const std::int64_t at = tables.producers.next_idle_ms(); at != 0) wait_for(at);
   if (const auto at = tables.bars.next_ms()) wait_for(*at);
@@ -198,6 +201,7 @@ std::int64_t next_lease_ms(const Tables& tables) {
   if (!tables.waiting_ends.empty()) wait_for(tables.waiting_ends.begin()->first.first);
   if (const auto trim = tables.logs.next_trim()) wait_for(trim->first);
   if (!tables.kept_ends.empty()) wait_for(tables.kept_ends.begin()->first);
+  if (!tables.lease_ends.empty()) return next;  // ticks are frequent enough for any rate
   const bool rated = std::any_of(tables.rated_queues.begin(), tables.rated_queues.end(),
                                  [&](QueueId id) { return waits_for_rate(tables, id); });
   if (rated) wait_for(tables.counters.lease_ms + kTickWhileClaimed.count());
@@ -240,6 +244,7 @@ TickPlan plan_ticks(const Tables& tables) {
     plan.next_deadline = left_until(lease, counters.lease_ms);
   }
   if (calendar != kNever) plan.calendar_deadline = WallTime{calendar};
+  if (counters.rules == Rules::k1) return plan;
   if (const std::int64_t real = next_real_ms(tables); real != kNever)
     plan.clock_deadline = Millis(counters.clock_ms) + left_until(real, counters.real_ms);
   return plan;

@@ -26,7 +26,6 @@ Auditor::RowMap::Row* Auditor::RowMap::find(TaskId task) {
 }
 
 Auditor::RowMap::Row& Auditor::RowMap::put(TaskId task) {
-  if (Row* known = find(task); known != nullptr) return *known;
   if (2 * (used_ + 1) > rows_.size()) grow();
   ++used_;
   std::size_t at = home(task);
@@ -68,7 +67,7 @@ Auditor::Auditor() = default;
 
 void Auditor::begin_at(const Ledger& ledger) {
   shards_.clear();
-  rows_.clear();
+  for (RowMap& rows : rows_) rows.clear();
   newest_ = Token((std::uint64_t{ledger.generation().value()} << 52) | ledger.totals().grants);
   begun_late_ = false;
   for (ShardId id(1); !ledger.manager_of(id).empty(); id = id.next()) {
@@ -108,7 +107,7 @@ TaskState Auditor::state_of(TaskId task) const {
   if (!task.valid() || number > shards_.size()) return TaskState::kNone;
   const Shard& in = shards_[number - 1];
   if (task.offset() >= in.created_hi) return TaskState::kNone;
-  return state_in(in, task.offset(), rows_.find(task));
+  return state_in(in, task.offset(), rows_[map_of(task)].find(task));
 }
 
 // A task with a row is in none of the sets.
@@ -122,7 +121,8 @@ TaskState Auditor::state_in(const Shard& in, Offset offset, const RowMap::Row* r
 }
 
 std::size_t Auditor::memory_bytes() const {
-  std::size_t bytes = rows_.memory_bytes() + shards_.capacity() * sizeof(Shard);
+  std::size_t bytes = shards_.capacity() * sizeof(Shard);
+  for (const RowMap& rows : rows_) bytes += rows.memory_bytes();
   for (const Shard& in : shards_) {
     bytes += in.finished.memory_bytes() + in.quarantined.memory_bytes() +
              in.delayed.memory_bytes() + in.blocked.memory_bytes();
@@ -208,9 +208,11 @@ TaskId Auditor::first_unknown_to(const Auditor& other) const {
   const auto look = [&](TaskId task) {
     if (other.state_of(task) == TaskState::kNone && (!first || task < first)) first = task;
   };
-  rows_.for_each([&](const RowMap::Row& row) {
-    if (row.state != TaskState::kReady) look(row.task);
-  });
+  for (const RowMap& rows : rows_) {
+    rows.for_each([&](const RowMap::Row& row) {
+      if (row.state != TaskState::kReady) look(row.task);
+    });
+  }
   for (std::size_t i = 0; i < shards_.size(); ++i) {
     const ShardId id(static_cast<std::uint32_t>(i + 1));
     for (const RunSet* set : {&shards_[i].delayed, &shards_[i].blocked}) {
@@ -281,7 +283,7 @@ void Auditor::check_moved(TaskId task, const Transition& transition) {
     if (!begun_late_ || in.adopted) violated(transition, task, "it was never created");
     in.created_hi = in.known_from = task.offset().next();
   }
-  RowMap::Row* const row = rows_.find(task);
+  RowMap::Row* const row = rows_[map_of(task)].find(task);
   const TaskState state = state_in(in, task.offset(), row);
   if (state == TaskState::kDone) {
     const bool again = transition.to == TaskState::kDone;
@@ -348,12 +350,12 @@ void Auditor::put(Shard& in, TaskId task, RowMap::Row* row, const RowMap::Row& k
   RunSet* plain = is_final(known.state) ? &in.finished : in.plain(known.state);
   const bool forgets = known.state == TaskState::kReady && task.offset() >= in.known_from;
   if ((plain == nullptr && !forgets) || (known.acked && !is_final(known.state))) {
-    if (row == nullptr) row = &rows_.put(task);
+    if (row == nullptr) row = &rows_[map_of(task)].put(task);
     *row = known;
     return;
   }
   if (plain != nullptr) plain->insert(offset);
-  if (row != nullptr) rows_.erase(row);
+  if (row != nullptr) rows_[map_of(task)].erase(row);
 }
 
 void Auditor::violated(const Transition& transition, TaskId task, std::string what) {

@@ -16,6 +16,7 @@
 // offsets.
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <string>
 #include <vector>
@@ -85,7 +86,7 @@ class Auditor {
     RowMap() : rows_(16) {}
     [[nodiscard]] Row* find(TaskId task);
     [[nodiscard]] const Row* find(TaskId task) const;
-    Row& put(TaskId task);  // finds or inserts the row
+    Row& put(TaskId task);  // REQUIRES: the task has no row
     void erase(Row* row);
     void clear();
     template <class Visit>
@@ -139,7 +140,10 @@ class Auditor {
   void violated(const Transition& transition, TaskId task, std::string what);
 
   std::vector<Shard> shards_;  // indexed by id - 1
-  RowMap rows_;
+  // Several tables take turns by offset, so that growing one is a short pause.
+  static constexpr std::size_t kRowMaps = 16;
+  static std::size_t map_of(TaskId task) { return task.value() / 4096 % kRowMaps; }
+  std::array<RowMap, kRowMaps> rows_;
   Token newest_;
   bool begun_late_ = false;  // unknown shards may predate the audit
   Lsn index_;                // the entry being checked

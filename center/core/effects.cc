@@ -2,6 +2,21 @@
 
 namespace baton::center {
 
+void Effects::clear() {
+  batches.clear();
+  grants.clear();
+  lost.clear();
+  rules.clear();
+  transitions.clear();
+  types.clear();
+  presence.clear();
+  waited.clear();
+  ran.clear();
+  wakes.clear();
+  outputs.clear();
+  calendar_jumped = false;
+}
+
 std::string_view to_string(Cause cause) {
   switch (cause) {
     case Cause::kCreated:

@@ -211,6 +211,9 @@ struct Effects {
 
   std::vector<NewOutput> outputs{};  // in order
 
+  // Empties all fields but keeps their memory.
+  void clear();
+
   [[nodiscard]] std::string_view type_of(const Transition& transition) const {
     return transition.type == 0 ? std::string_view() : types[transition.type - 1];
   }

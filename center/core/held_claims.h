@@ -52,6 +52,12 @@ class HeldClaims {
 
  private:
   [[nodiscard]] std::vector<Item>::const_iterator place(Token token) const {
+    // Within a run of tokens no search is needed.
+    const std::uint64_t behind = items_.empty() ? 0 : items_.back().token.value() - token.value();
+    if (behind < items_.size()) {
+      const auto guess = items_.end() - 1 - static_cast<std::ptrdiff_t>(behind);
+      if (guess->token == token) return guess;
+    }
     return std::lower_bound(items_.begin(), items_.end(), token,
                             [](const Item& item, Token t) { return item.token < t; });
   }

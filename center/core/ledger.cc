@@ -172,23 +172,29 @@ Ledger::Ledger(Ledger&&) noexcept = default;
 Ledger& Ledger::operator=(Ledger&&) noexcept = default;
 
 Effects Ledger::apply(const Entry& entry) {
+  Effects effects;
+  apply(entry, effects);
+  return effects;
+}
+
+void Ledger::apply(const Entry& entry, Effects& effects) {
   Tables& tables = *tables_;
   BATON_CHECK(entry.index == tables.counters.index.next());
   BATON_CHECK(entry.rules >= tables.counters.rules);
   if (tables.counters.rules < Rules::k3 && entry.rules >= Rules::k3) adopt_sessions(tables);
   tables.counters.index = entry.index;
   tables.counters.rules = entry.rules;
-  Effects effects;
+  effects.clear();
   Work work(tables, effects);
   if (entry.clock) read_clock(work, *entry.clock);
   effects.batches.reserve(entry.batches.size());
   for (const Batch& batch : entry.batches) effects.batches.push_back(apply_batch(work, batch));
   tables.counters.state_hash =
       next_hash(tables.counters.state_hash, entry.index, effects.transitions);
-  return effects;
 }
 
 Lsn Ledger::index() const { return tables_->counters.index; }
+Rules Ledger::rules() const { return tables_->counters.rules; }
 ClusterId Ledger::cluster() const { return tables_->counters.cluster; }
 Generation Ledger::generation() const { return tables_->counters.generation; }
 std::uint64_t Ledger::state_hash() const { return tables_->counters.state_hash; }

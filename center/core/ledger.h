@@ -38,8 +38,12 @@ class Ledger {
   // Never fails: commands are validated here, and an invalid one is refused in its outcome.
   // REQUIRES: entry.index follows index(), and entry.rules are not older than the previous entry's.
   Effects apply(const Entry& entry);
+  // The same, but replaces `effects` and reuses their memory.
+  void apply(const Entry& entry, Effects& effects);
 
   [[nodiscard]] Lsn index() const;
+  // The rules of the newest entry, which are the cluster's feature level.
+  [[nodiscard]] Rules rules() const;
   [[nodiscard]] ClusterId cluster() const;  // unset before the first TermStart
   [[nodiscard]] Generation generation() const;
   [[nodiscard]] std::uint64_t state_hash() const;  // a rolling hash of indexes and transitions

@@ -5,7 +5,7 @@ namespace baton::center {
 OperationOutcome to_outcome(OpSeq seq, Verdict verdict) {
   switch (verdict) {
     case Verdict::kOk:
-      return {seq, ErrorCode::kOk, "", false};
+      return {seq, ErrorCode::kOk, {}, false};
     case Verdict::kFinishedUnknown:
       return {seq, ErrorCode::kOk, "the task is finished; by whom is no longer known", true};
     case Verdict::kSuperseded:

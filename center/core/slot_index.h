@@ -3,14 +3,17 @@
 // The table supplies hashing and comparison: `place` is the hash of the key to find, and
 // `place_of(slot)` returns the hash of a row. The index cannot be iterated, so its order has no
 // effect.
+//
+// It consists of many parts that grow at different times, so that no entry has to rehash millions of rows.
 #pragma once
 
-#include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <utility>
+#include <vector>
 
 #include "center/core/slot_table.h"
-#include "common/base/paged_vector.h"
+#include "common/base/cow.h"
 
 namespace baton::center {
 
@@ -19,64 +22,74 @@ class SlotIndex {
   // Returns the slot for which `is(slot)` is true, or kNoSlot.
   template <class Is>
   [[nodiscard]] std::uint32_t find(std::uint64_t place, Is&& is) const {
-    if (slots_.empty()) return kNoSlot;
-    std::size_t at = place & mask();
-    while (slots_[at] != kNoSlot && !is(slots_[at])) at = next(at);
-    return slots_[at];
+    if (parts_.empty()) return kNoSlot;
+    const Part& part = *parts_[part_of(place)];
+    std::size_t at = place & part.mask();
+    while (part.slots[at] != kNoSlot && !is(part.slots[at])) at = part.next(at);
+    return part.slots[at];
   }
 
   // REQUIRES: the slot is not in the index.
   template <class PlaceOf>
   void add(std::uint32_t slot, PlaceOf&& place_of) {
-    if (slots_.empty() || (size_ + 1) * 4 > slots_.size() * 3) grow(place_of);
-    put(slot, place_of(slot));
-    ++size_;
+    if (parts_.empty()) parts_.assign(kParts, Cow<Part>(Part()));
+    const std::uint64_t place = place_of(slot);
+    Part& part = parts_[part_of(place)].edit();
+    // The first part grows when it is 11/16 full, and the last at 13/16.
+    if (++part.used * 16 * kParts > part.slots.size() * (11 * kParts + 2 * part_of(place))) {
+      const Slots old = std::exchange(part.slots, Slots(2 * part.slots.size(), kNoSlot));
+      for (const std::uint32_t known : old) {
+        if (known != kNoSlot) part.put(known, place_of(known));
+      }
+    }
+    part.put(slot, place);
   }
 
   // Shifts later entries back so that no search stops at the gap. REQUIRES: the slot is in the
   // index.
   template <class PlaceOf>
   void remove(std::uint32_t slot, PlaceOf&& place_of) {
-    std::size_t gap = place_of(slot) & mask();
-    while (slots_[gap] != slot) gap = next(gap);
-    for (std::size_t at = next(gap); slots_[at] != kNoSlot; at = next(at)) {
-      const std::size_t home = place_of(slots_[at]) & mask();
-      if (((at - home) & mask()) < ((at - gap) & mask())) continue;  // the gap is before its home
-      slots_.edit(gap) = slots_[at];
+    const std::uint64_t place = place_of(slot);
+    Part& part = parts_[part_of(place)].edit();
+    const std::size_t mask = part.mask();
+    std::size_t gap = place & mask;
+    while (part.slots[gap] != slot) gap = part.next(gap);
+    for (std::size_t at = part.next(gap); part.slots[at] != kNoSlot; at = part.next(at)) {
+      const std::size_t home = place_of(part.slots[at]) & mask;
+      if (((at - home) & mask) < ((at - gap) & mask)) continue;  // the gap is before its home
+      part.slots[gap] = part.slots[at];
       gap = at;
     }
-    slots_.edit(gap) = kNoSlot;
-    --size_;
+    part.slots[gap] = kNoSlot;
+    --part.used;
   }
 
-  [[nodiscard]] std::size_t memory_bytes() const { return slots_.memory_bytes(); }
+  [[nodiscard]] std::size_t memory_bytes() const {
+    std::size_t bytes = parts_.size() * (sizeof(Cow<Part>) + sizeof(Part));
+    for (const Cow<Part>& part : parts_) bytes += part->slots.size() * sizeof(std::uint32_t);
+    return bytes;
+  }
 
  private:
-  static constexpr std::size_t kSizeMin = 1024;
+  static constexpr std::size_t kParts = 256;
+  using Slots = std::vector<std::uint32_t>;
 
-  [[nodiscard]] std::size_t mask() const { return slots_.size() - 1; }
-  [[nodiscard]] std::size_t next(std::size_t at) const { return (at + 1) & mask(); }
+  struct Part {
+    Slots slots = Slots(4, kNoSlot);  // the size is a power of two; kNoSlot means empty
+    std::size_t used = 0;
 
-  void put(std::uint32_t slot, std::uint64_t place) {
-    std::size_t at = place & mask();
-    while (slots_[at] != kNoSlot) at = next(at);
-    slots_.edit(at) = slot;
-  }
-
-  template <class PlaceOf>
-  void grow(PlaceOf&& place_of) {
-    const PagedVector<std::uint32_t> old = slots_;
-    const std::size_t size = std::max(kSizeMin, old.size() * 2);
-    slots_ = PagedVector<std::uint32_t>();
-    slots_.resize(size);
-    for (std::size_t at = 0; at < size; ++at) slots_.edit(at) = kNoSlot;
-    for (std::size_t at = 0; at < old.size(); ++at) {
-      if (old[at] != kNoSlot) put(old[at], place_of(old[at]));
+    [[nodiscard]] std::size_t mask() const { return slots.size() - 1; }
+    [[nodiscard]] std::size_t next(std::size_t at) const { return (at + 1) & mask(); }
+    void put(std::uint32_t slot, std::uint64_t place) {
+      std::size_t at = place & mask();
+      while (slots[at] != kNoSlot) at = next(at);
+      slots[at] = slot;
     }
-  }
+  };
 
-  PagedVector<std::uint32_t> slots_;  // the size is a power of two; kNoSlot means empty
-  std::size_t size_ = 0;
+  static std::size_t part_of(std::uint64_t place) { return (place >> 32) % kParts; }
+
+  std::vector<Cow<Part>> parts_;  // empty until the first add()
 };
 
 }  // namespace baton::center

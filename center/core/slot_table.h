@@ -30,7 +30,7 @@ class SlotTable {
       return static_cast<std::uint32_t>(rows_.size() - 1);
     }
     const std::uint32_t slot = free_[free_.size() - 1];
-    free_.resize(free_.size() - 1);
+    free_.pop_back();
     rows_.edit(slot) = std::move(row);
     return slot;
   }

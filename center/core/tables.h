@@ -14,6 +14,7 @@
 #include "center/core/finished_table.h"
 #include "center/core/job_table.h"
 #include "center/core/key_table.h"
+#include "center/core/lease_table.h"
 #include "center/core/lent_table.h"
 #include "center/core/line_table.h"
 #include "center/core/log_table.h"
@@ -109,7 +110,7 @@ struct Tables {
   BarTable bars;
   JobTable jobs;
   PagedMap<TaskId, std::string> reasons;  // why a task is in its state, for people
-  DeadlineHeap lease_ends;                // claimed rows
+  LeaseTable lease_ends;                  // claimed rows
   DeadlineHeap backoff_ends;              // delayed rows, in real time
 
   OptionsTable task_options;

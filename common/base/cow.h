@@ -28,13 +28,16 @@ class Cow {
   // until this Cow is next copied.
   T& edit() {
     if (value_.use_count() > 1) [[unlikely]]
-      value_ = std::make_shared<T>(std::as_const(*value_));
+      unshare();
     return *value_;
   }
 
   void reset() { value_.reset(); }
 
  private:
+  // Kept out of line, so that edit() is small enough to be inlined.
+  [[gnu::noinline]] void unshare() { value_ = std::make_shared<T>(std::as_const(*value_)); }
+
   std::shared_ptr<T> value_;
 };
 

@@ -21,6 +21,10 @@ class DeadlineHeap {
     std::uint32_t id = 0;
   };
 
+  static bool before(const Entry& a, const Entry& b) {
+    return a.deadline != b.deadline ? a.deadline < b.deadline : a.tie < b.tie;
+  }
+
   [[nodiscard]] bool empty() const { return heap_.empty(); }
   [[nodiscard]] std::size_t size() const { return heap_.size(); }
   [[nodiscard]] bool contains(std::uint32_t id) const {
@@ -51,7 +55,7 @@ class DeadlineHeap {
     const std::size_t at = place_[id];
     place_.edit(id) = kNowhere;
     const Entry last = heap_[heap_.size() - 1];
-    heap_.resize(heap_.size() - 1);
+    heap_.pop_back();
     if (at == heap_.size()) return;
     put(at, last);
     down(up(at));
@@ -64,9 +68,6 @@ class DeadlineHeap {
  private:
   static constexpr std::uint32_t kNowhere = 0xffffffffU;
 
-  static bool before(const Entry& a, const Entry& b) {
-    return a.deadline != b.deadline ? a.deadline < b.deadline : a.tie < b.tie;
-  }
   void put(std::size_t at, const Entry& entry) {
     heap_.edit(at) = entry;
     place_.edit(entry.id) = static_cast<std::uint32_t>(at);

@@ -27,14 +27,18 @@ class PagedVector {
   T& edit(std::size_t i) { return pages_[i / kPageItems].edit()[i % kPageItems]; }
 
   T& push_back(T value) {
-    resize(size_ + 1);
-    return edit(size_ - 1) = std::move(value);
+    if (size_ == pages_.size() * kPageItems) add_page();
+    return edit(size_++) = std::move(value);
+  }
+  // Keeps one empty page, so that a size that goes up and down allocates nothing.
+  void pop_back() {
+    if (--size_ + 2 * kPageItems <= pages_.size() * kPageItems) pages_.pop_back();
   }
 
   // New pages are filled with T{}. Shrinking destroys an element only when its whole page is freed.
   void resize(std::size_t size) {
     const std::size_t pages = (size + kPageItems - 1) / kPageItems;
-    while (pages_.size() < pages) pages_.emplace_back(Page{});
+    while (pages_.size() < pages) add_page();
     pages_.resize(pages);
     size_ = size;
   }
@@ -45,6 +49,8 @@ class PagedVector {
 
  private:
   using Page = std::array<T, kPageItems>;
+
+  [[gnu::noinline]] void add_page() { pages_.emplace_back(Page{}); }
 
   std::vector<Cow<Page>> pages_;
   std::size_t size_ = 0;

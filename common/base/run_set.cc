@@ -53,6 +53,10 @@ void RunSet::push_run(std::uint64_t first, std::uint64_t count) {
 
 bool RunSet::find_at_or_below(std::uint64_t number, Place& place) const {
   if (count_ == 0) return false;
+  if (const auto& last = pages_.back()->runs; number >= first_of(last.back())) {
+    place = {pages_.size() - 1, last.size() - 1};
+    return true;
+  }
   const auto page_after = std::upper_bound(
       pages_.begin(), pages_.end(), number,
       [](std::uint64_t n, const Cow<Page>& page) { return n < first_of(page->runs[page->begin]); });
@@ -117,11 +121,11 @@ bool RunSet::insert(std::uint64_t number) {
 }
 
 bool RunSet::erase(std::uint64_t number) {
-  if (!contains(number)) return false;
-  if (number == front()) {
+  if (!empty() && number == front()) {
     pop_front();
     return true;
   }
+  if (!contains(number)) return false;
   Place place{};
   BATON_CHECK(find_at_or_below(number, place));
   --count_;

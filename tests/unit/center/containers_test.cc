@@ -6,6 +6,8 @@
 
 #include <catch2/catch.hpp>
 
+#include "center/core/lease_table.h"
+#include "center/core/slot_index.h"
 #include "common/base/deadline_heap.h"
 #include "common/base/hash64.h"
 #include "common/base/paged_map.h"
@@ -237,6 +239,50 @@ TEST_CASE(
     for (const auto& [known, deadline] : plain) first = std::min(first, {deadline, known});
     REQUIRE(heap.top().id == first.second);
     REQUIRE(heap.deadline(heap.top().id) == first.first);
+  }
+}
+
+TEST_CASE("a lease table ends leases in the order of a heap") {
+  const std::uint64_t seed = seed_of_run();
+  INFO("BATON_SEED=" << seed);
+  Random random(seed);
+  center::LeaseTable leases;
+  DeadlineHeap heap;
+  for (std::uint64_t i = 0; i < 10'000; ++i) {
+    auto id = static_cast<std::uint32_t>(random.below(40));
+    if (random.one_in(2)) {
+      if (!heap.empty() && random.one_in(2)) id = heap.top().id;
+      heap.erase(id);
+      leases.erase(id);
+    } else {
+      const auto deadline =
+          static_cast<std::int64_t>(i / 4 + (random.one_in(4) ? random.below(20) : 0));
+      heap.set(id, deadline, id);
+      leases.set(id, deadline, id);
+    }
+    REQUIRE(leases.empty() == heap.empty());
+    if (!heap.empty()) REQUIRE(leases.top().id == heap.top().id);
+  }
+}
+
+TEST_CASE("a slot index never rehashes more than a small part, and a copy stays as it was") {
+  constexpr std::uint32_t kRows = 30'000;
+  center::SlotIndex index;
+  std::uint32_t hashed = 0;
+  std::uint32_t most = 0;
+  const auto place_of = [&](std::uint32_t slot) { return ++hashed, hash64(slot); };
+  for (std::uint32_t slot = 0; slot < kRows; ++slot) {
+    hashed = 0;
+    index.add(slot, place_of);
+    most = std::max(most, hashed);
+  }
+  CHECK(most < kRows / 100);
+  const center::SlotIndex copy = index;
+  for (std::uint32_t slot = 0; slot < kRows; slot += 2) index.remove(slot, place_of);
+  for (std::uint32_t slot = 0; slot < kRows; slot += 7) {
+    const auto is = [slot](std::uint32_t other) { return other == slot; };
+    REQUIRE(copy.find(hash64(slot), is) == slot);
+    REQUIRE(index.find(hash64(slot), is) == (slot % 2 == 0 ? center::kNoSlot : slot));
   }
 }
 
