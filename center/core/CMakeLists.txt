@@ -48,6 +48,7 @@ add_library(baton_center_core STATIC
   series_jobs.cc
   session_table.cc
   snapshot_agents.cc
+  snapshot_completions.cc
   snapshot_link.cc
   snapshot_read.cc
   snapshot_write.cc

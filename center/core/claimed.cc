@@ -49,6 +49,9 @@ void end_in_queue(Work& work, const TaskRow& row) {
 void take_turn(Tables& tables, const TaskFacts& facts) {
   Queue& queue = tables.queues.edit(facts.queue);
   Level& level = queue.level(facts.priority);
+  // With its last task a lane loses its debt, since no task that was overtaken is left.
+  if (tables.counters.rules >= Rules::k5 && facts.fair_key == kNoSlot && level.plain.ready == 1)
+    level.plain.overtaken = {};
   if (level.fair.empty()) return;
   // A key can wait for an agent for days, and must not have the queue to itself afterwards.
   const bool catches_up = tables.counters.rules < Rules::k4;

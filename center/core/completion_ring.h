@@ -13,6 +13,8 @@ namespace baton::center {
 class CompletionRing {
  public:
   static constexpr std::size_t kSize = std::size_t{1} << 20;
+  // The ring grows, and is written to snapshots, in blocks of this many slots.
+  static constexpr std::size_t kBlock = 1024;
 
   struct Item {
     Token token;
@@ -21,7 +23,7 @@ class CompletionRing {
 
   void add(TaskId task, Token token) {
     const std::size_t at = token.value() % kSize;
-    if (at >= items_.size()) items_.resize(at + 1);
+    if (at >= items_.size()) items_.resize((at / kBlock + 1) * kBlock);
     items_.edit(at) = {token, task};
   }
 

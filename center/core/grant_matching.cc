@@ -39,10 +39,11 @@ bool match_queue(Work& work, QueueId id) {
   Tables& tables = work.tables;
   if (!can_match(tables.queues[id])) return true;
   RingTasks tasks(tables, id);
+  RingLines lines(tables, id);
   while (can_match(tables.queues[id])) {
     const std::optional<TaskId> task = tasks.next();
     if (!task) break;
-    const std::uint32_t line = choose_line(tables, tables.queues[id], *task);
+    const std::uint32_t line = lines.choose(*task);
     if (line == kNoSlot) {
       tasks.skip();
       continue;

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "center/core/routing.h"
+#include "center/core/task_facts.h"
 #include "common/base/hash64.h"
 #include "common/base/strategies.h"
 
@@ -11,6 +12,7 @@ namespace {
 
 constexpr std::uint32_t kContendersMax = 1024;  // the rest move up as these are served
 constexpr std::uint32_t kLinesLookedAt = 16;    // how far a task searches for a local line
+constexpr std::uint64_t kShareMin = 4;          // smaller shares are dealt task by task
 
 // Visits the first `count` lines that can take the task, in order of turn, until `visit` returns
 // true.
@@ -52,6 +54,22 @@ std::uint32_t local_line(const Tables& tables, const Queue& queue, TaskId task) 
   return local;
 }
 
+// Counts the ready tasks that any plain consumer could take right after this one, including it. Returns 0 if a limit, a fairness key or the strategy has a say in each grant.
+std::uint64_t count_alike(const Tables& tables, const Queue& queue, TaskId task) {
+  const QueueSettings& settings = queue.settings;
+  if (settings.strategy != Strategy::kRoundRobin || settings.max_in_flight > 0 ||
+      settings.max_rate > 0)
+    return 0;
+  const Level& level =
+      *std::ranges::find(queue.levels, facts_of(tables, task).priority, &Level::priority);
+  if (!level.fair.empty()) return 0;
+  std::uint64_t count = 0;
+  for (const ReadyShard& ready : level.plain.shards) {
+    if (ready.shard == task.shard() && ready.asks != Asks::kLabels) count += ready.offsets.size();
+  }
+  return count;
+}
+
 }  // namespace
 
 std::uint32_t choose_line(const Tables& tables, const Queue& queue, TaskId task) {
@@ -71,6 +89,41 @@ std::uint32_t choose_line(const Tables& tables, const Queue& queue, TaskId task)
     return lowest == 0;
   });
   return best;
+}
+
+std::uint32_t RingLines::choose(TaskId task) {
+  const bool goes_on = tasks_left_ > 0 && task.shard() == shard_ && tables_.lines[line_].waiting &&
+                       route_of(tables_, task).asks != Asks::kLabels;
+  if (!goes_on) {
+    const std::uint32_t line = choose_line(tables_, tables_.queues[queue_], task);
+    if (line == kNoSlot || tables_.counters.rules < Rules::k5) return line;
+    if (turns_left_ == 0 || task.shard() != shard_) begin_round(task);
+    --turns_left_;
+    line_ = line;
+    tasks_left_ = share_;
+  }
+  --tasks_left_;
+  return line_;
+}
+
+void RingLines::begin_round(TaskId task) {
+  const Queue& queue = tables_.queues[queue_];
+  shard_ = task.shard();
+  share_ = 1;
+  turns_left_ = queue.ring_size;
+  const std::uint64_t tasks = count_alike(tables_, queue, task);
+  // In a short ring every task finds the local lines, so only they take turns.
+  const bool is_short = queue.ring_size <= kLinesLookedAt;
+  if (tasks < kShareMin * (is_short ? 1 : queue.ring_size)) return;
+  const std::uint32_t home = tables_.members.shard(shard_).manager;
+  std::uint32_t local = 0;
+  for (std::uint32_t slot = queue.ring_first; slot != kNoSlot; slot = tables_.lines[slot].after) {
+    const Session& session = tables_.sessions[tables_.lines[slot].session];
+    if (tables_.agents.of(session) != nullptr) return;
+    if (session.manager == home) ++local;
+  }
+  if (is_short && local > 0) turns_left_ = local;
+  if (tasks >= kShareMin * turns_left_) share_ = tasks / turns_left_;
 }
 
 }  // namespace baton::center

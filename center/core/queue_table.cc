@@ -154,7 +154,7 @@ void Queue::take_place(Level& in, Lane& lane, std::uint32_t fair_key) {
   update_shelves(in, lane, fair_key);
 }
 
-void Queue::restore_lane(Level& in, std::uint32_t fair_key, std::uint32_t overtaken,
+void Queue::restore_lane(Level& in, std::uint32_t fair_key, Overtakings overtaken,
                          std::uint64_t pass, bool in_turn) {
   Lane& lane = in.edit_lane(fair_key);
   leave_turns(in, lane);

@@ -41,10 +41,15 @@ struct ReadyShard {
   RunSet offsets;
 };
 
+// What a lane owes to its older tasks. A local task that overtakes them adds one, and a grant of the oldest repays one.
+struct Overtakings {
+  std::uint32_t count = 0;
+  bool repaying = false;  // the limit was reached, and nothing overtakes until all are repaid
+};
+
 // The ready tasks of one priority and one fairness key (or none).
 struct Lane {
-  // Incremented when a local task overtakes an older one, decremented when the oldest is granted.
-  std::uint32_t overtaken = 0;
+  Overtakings overtaken;
   std::uint64_t ready = 0;
   std::vector<ReadyShard> shards;  // by shard id and asks; may have empty sets
   // The lane's position in Shelf::turns. It is listed there only while in_turn is true.
@@ -157,8 +162,8 @@ struct Queue {
     return ready + delayed + claimed + held + blocked + pending;
   }
   // Restores the lane's position from a snapshot.
-  void restore_lane(Level& level, std::uint32_t fair_key, std::uint32_t overtaken,
-                    std::uint64_t pass, bool in_turn);
+  void restore_lane(Level& level, std::uint32_t fair_key, Overtakings overtaken, std::uint64_t pass,
+                    bool in_turn);
 
   // Returns true if the queue appears in lists.
   [[nodiscard]] bool is_shown() const { return created > 0 || waiting > 0 || is_set; }

@@ -20,7 +20,7 @@
 namespace baton::center {
 
 inline constexpr std::uint32_t kSnapshotMagic = 0x4e534c42;  // "BLSN"
-inline constexpr std::uint16_t kSnapshotVersion = 5;
+inline constexpr std::uint16_t kSnapshotVersion = 6;
 inline constexpr std::uint16_t kSnapshotVersionMin = 1;
 
 enum class SnapshotSection : std::uint16_t {
@@ -55,13 +55,13 @@ enum class SnapshotSection : std::uint16_t {
   kAgents = 29,
   kMigrations = 30,
   kLogs = 36,
+  kCompletionRuns = 37,  // replaces kCompletions since version 6
 };
 
 constexpr std::uint16_t snapshot_version_of(Rules rules) {
-  if (rules == Rules::k1) return 2;
-  if (rules == Rules::k2) return 3;
-  return rules == Rules::k3 ? 4 : kSnapshotVersion;
+  return static_cast<std::uint16_t>(static_cast<int>(rules) + 1);
 }
+static_assert(snapshot_version_of(kRulesNewest) == kSnapshotVersion);
 
 // Fails with data_loss, naming the first damaged page or the inconsistency.
 Result<Tables> read_snapshot(const std::vector<std::string>& pages);

@@ -102,18 +102,25 @@ void fields(Archive& ar, QueueSettings& settings) {
 }
 
 template <class Archive>
+void fields(Archive& ar, Overtakings& overtaken) {
+  ar(overtaken.count);
+  if (ar.since(6)) ar(overtaken.repaying);
+}
+
+template <class Archive>
 void fields(Archive& ar, Queue& q) {
   ar(q.id), ar(q.name), ar(q.ready), ar(q.delayed), ar(q.claimed), ar(q.dead), ar(q.quarantined);
   ar(q.done), ar(q.created), ar(q.done_first), ar(q.done_last), ar(q.done_rows);
   if (!ar.since(2)) {
-    ar.list(q.levels, [](auto& a, Level& level) { a(level.priority), a(level.plain.overtaken); });
+    ar.list(q.levels,
+            [](auto& a, Level& level) { a(level.priority), fields(a, level.plain.overtaken); });
     return;
   }
   ar(q.held), ar(q.blocked), ar(q.acked), ar(q.pending), ar(q.cancelled), ar(q.bytes), ar(q.is_set),
       ar(q.purging), ar(q.rate_credit);
   fields(ar, q.settings);
   ar.list(q.levels, [](auto& a, Level& level) {
-    a(level.priority), a(level.passed), a(level.pass), a(level.plain.overtaken),
+    a(level.priority), a(level.passed), a(level.pass), fields(a, level.plain.overtaken),
         a(level.plain.pass), a(level.plain.in_turn);
   });
   if (ar.since(3)) ar(q.pause_real_end_ms), ar(q.stay);
@@ -123,7 +130,7 @@ void fields(Archive& ar, Queue& q) {
 // The part of a lane that cannot be rebuilt from its tasks.
 struct LaneItem {
   std::uint32_t priority = 0;
-  std::uint32_t overtaken = 0;
+  Overtakings overtaken;
   std::uint64_t pass = 0;
   bool in_turn = false;
 };
@@ -132,7 +139,7 @@ void fields(Archive& ar, std::uint32_t& slot, FairKey& key, std::vector<LaneItem
   ar(slot), ar(key.queue), ar(key.name), ar(key.serial), ar(key.weight), ar(key.claimed),
       ar(key.tasks);
   ar.list(lanes, [](auto& a, LaneItem& lane) {
-    a(lane.priority), a(lane.overtaken), a(lane.pass), a(lane.in_turn);
+    a(lane.priority), fields(a, lane.overtaken), a(lane.pass), a(lane.in_turn);
   });
 }
 

@@ -5,6 +5,7 @@
 
 #include "center/core/snapshot.h"
 #include "center/core/snapshot_agents.h"
+#include "center/core/snapshot_completions.h"
 #include "center/core/snapshot_fields.h"
 #include "center/core/snapshot_link.h"
 #include "center/core/task_logs.h"
@@ -72,6 +73,8 @@ class SnapshotLoader {
         return read_moved(ar);
       case SnapshotSection::kCompletions:
         return read_completion(ar);
+      case SnapshotSection::kCompletionRuns:
+        return read_completion_runs(ar, t_.completions);
       case SnapshotSection::kBars:
         return read_bar(ar);
       case SnapshotSection::kJobs:

@@ -5,6 +5,7 @@
 
 #include "center/core/snapshot.h"
 #include "center/core/snapshot_agents.h"
+#include "center/core/snapshot_completions.h"
 #include "center/core/snapshot_fields.h"
 #include "common/base/crc32c.h"
 
@@ -67,6 +68,7 @@ class LedgerSnapshot::Pages {
       : t_(tables), version_(snapshot_version_of(tables.counters.rules)) {
     add_members();
     add_tasks();
+    add_completions();
     add_sessions();
     add_agents();
     add_producers();
@@ -212,6 +214,17 @@ class LedgerSnapshot::Pages {
            ++at;
            return true;
          }});
+  }
+
+  void add_completions() {
+    if (version_ >= 6) {
+      return add(
+          SnapshotSection::kCompletionRuns,
+          [this] { return t_.completions.slots() / CompletionRing::kBlock; },
+          [this](SnapshotWriter& ar, std::size_t i) {
+            return write_completion_runs(ar, t_.completions, i);
+          });
+    }
     add(
         SnapshotSection::kCompletions, [this] { return t_.completions.slots(); },
         [this](SnapshotWriter& ar, std::size_t i) {

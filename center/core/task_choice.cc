@@ -133,11 +133,15 @@ std::optional<TaskId> choose_task(Tables& tables, QueueId id, const Session& ses
   });
   if (lane == nullptr || !found.oldest) return std::nullopt;
   const TaskId oldest = found.oldest->task;
-  if (found.local && found.local->task != oldest && lane->overtaken < kOvertakenMax) {
-    ++lane->overtaken;
+  Overtakings& owed = lane->overtaken;
+  // Repaying one at a time would alternate between two shards, and so break every run.
+  if (owed.count >= kOvertakenMax && tables.counters.rules >= Rules::k5) owed.repaying = true;
+  if (found.local && found.local->task != oldest && owed.count < kOvertakenMax && !owed.repaying) {
+    ++owed.count;
     return found.local->task;
   }
-  if (lane->overtaken > 0) --lane->overtaken;
+  if (owed.count > 0) --owed.count;
+  if (owed.count == 0) owed.repaying = false;
   return oldest;
 }
 

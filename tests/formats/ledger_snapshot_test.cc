@@ -129,7 +129,7 @@ TEST_CASE("a snapshot has the bytes of version 4") {
 }
 
 TEST_CASE("a snapshot has the bytes of version 5") {
-  test::AgentWorld world;
+  test::AgentWorld world(Rules::k4);
   world.join(1);
   const Grant claim = world.run();
   Operation output = test::LedgerDriver::operation(9, OperationKind::kOutput, claim);
@@ -147,4 +147,32 @@ TEST_CASE("a snapshot has the bytes of version 5") {
   CHECK(ledger.find(labelled).value().labels == std::vector<std::string>{"gpu"});
   CHECK(ledger.list_agents("w1", "", 1).consumers.at(0).agent->load.cpu_percent == 90);
   CHECK(ledger.count_agents(AgentState::kDraining) == 1);
+}
+
+TEST_CASE("a snapshot has the bytes of version 6") {
+  test::LedgerDriver world(Rules::k5);
+  const test::TestManager a = world.manager(1);
+  const test::TestManager b = world.manager(2);
+  world.create(a, 5);
+  world.create(b, 1030);
+  SessionOperations acks;
+  for (const std::uint64_t session : {1U, 2U}) {
+    world.attach(b, session);
+    world.demand(b, session, 513);
+    acks = {test::session_of(session), {}, {}};
+    for (const Grant& grant : world.grants())
+      acks.operations.push_back(
+          test::LedgerDriver::operation(grant.number.value(), OperationKind::kAck, grant));
+    world.send(b.incarnation, acks);
+    world.send(b.incarnation, SessionOperations{acks.session, OpSeq(513), {}});
+  }
+
+  world.ledger() = golden_ledger("ledger_snapshot_v6.hex", world.ledger());
+  world.demand(b, 2, 514);
+  CHECK(world.grants().at(0).task == TaskId(a.shard, Offset(3)));  // the lane still repays
+  acks.session = test::session_of(3);  // unknown, so only the completion ring can answer
+  const auto repeated = world.ask<OperationsOutcome>(b.incarnation, acks).outcomes;
+  CHECK(std::ranges::count_if(repeated, [](const OperationOutcome& one) {
+          return one.code == ErrorCode::kOk && !one.finished_unknown;
+        }) == 513);
 }

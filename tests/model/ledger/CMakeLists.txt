@@ -23,5 +23,5 @@ target_include_directories(baton_ledger_model PUBLIC "${PROJECT_SOURCE_DIR}")
 target_link_libraries(baton_ledger_model PUBLIC baton::center_core PRIVATE baton::warnings)
 
 baton_add_test(NAME ledger_model_test KIND model TIMEOUT 300
-  SOURCES ledger_model_test.cc routing_model_test.cc
+  SOURCES ledger_model_test.cc routing_model_test.cc runs_model_test.cc
   LIBRARIES baton_ledger_model)

@@ -96,11 +96,13 @@ enum class Mistake {
   kMoveExpires,        // a migration counts as an expiry
   kMoveNeverHolds,     // a forced migration ignores on_uncertain=hold
   kFlaps,              // a task that has just migrated is sent on at once
-  // Those after kLastMistake are for routing_model_test.cc.
+  // Those after kLastMistake are for routing_model_test.cc and runs_model_test.cc.
   kAnyType,      // an agent gets tasks of any type
   kAnyLabels,    // an agent gets tasks whose labels it lacks
   kNoRandom,     // the strategy random is round-robin
   kNoLeastLoad,  // the strategy least-load is round-robin
+  kNoRuns,       // consumers always take turns task by task
+  kNoPayback,    // a lane overtakes again as soon as it has repaid once
 };
 inline constexpr Mistake kLastMistake = Mistake::kFlaps;
 
@@ -326,7 +328,15 @@ class Oracle {
   void offer(TaskId id);
   void match_task(TaskId task);
   void match_queue(const std::string& queue);
-  bool match_lane(const std::string& queue, const OracleLane& lane);
+  // The turns in which one call of match_queue() deals out tasks of one shard.
+  struct Round {
+    ShardId shard{};
+    std::vector<std::size_t> shares{};  // of the turns to come
+    std::pair<SessionId, LineId> line{};
+    std::size_t owed = 0;  // to that line
+  };
+  bool match_lane(const std::string& queue, const OracleLane& lane, Round& round);
+  std::vector<std::size_t> shares_from(TaskId first);
   void match_session(const SessionId& id);
   void update_waiting(const SessionId& id);
   void grant(TaskId task, const SessionId& session, LineId line);

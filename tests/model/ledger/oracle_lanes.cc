@@ -70,6 +70,8 @@ void Oracle::refresh_turns(const std::string& name, const std::string& key) {
 void Oracle::had_turn(const OracleTask& task) {
   OracleQueue& queue = queue_of(task);
   OracleLevel& level = queue.levels[task.priority];
+  if (task.options.fair_key.empty() && level.lanes[""].tasks.size() == 1)
+    level.lanes[""].overtaken = 0;
   if (!level.is_shared()) return;
   const std::string& key = task.options.fair_key;
   OracleLane& lane = level.lanes[key];

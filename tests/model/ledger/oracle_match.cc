@@ -129,11 +129,12 @@ std::vector<TaskId> Oracle::oldest_first(const std::set<TaskId>& ready) const {
 void Oracle::match_queue(const std::string& queue) {
   std::vector<SessionId> takers;
   for (const auto& [session, line] : ring(queue)) takers.push_back(session);
+  Round round;
   const auto match_one = [&] {
     if (!is_open(queue) || ring(queue).empty()) return false;
     for (OracleLevel* level : levels_in_order(queue, takers)) {
       for (const OracleLane* lane : lanes_in_order(queue, *level)) {
-        if (match_lane(queue, *lane)) return true;
+        if (match_lane(queue, *lane, round)) return true;
       }
     }
     return false;
@@ -142,8 +143,28 @@ void Oracle::match_queue(const std::string& queue) {
   }
 }
 
+std::vector<std::size_t> Oracle::shares_from(TaskId first) {
+  const OracleTask& task = tasks[first];
+  const QueueSettings& settings = queue_of(task).settings;
+  OracleLevel& level = queue_of(task).levels[task.priority];
+  const Ring lines = ring(task.queue);
+  bool plain = settings.strategy == Strategy::kRoundRobin && settings.max_in_flight == 0 &&
+               settings.max_rate == 0 && !level.is_shared() && !has(Mistake::kNoRuns);
+  std::size_t local = 0;
+  for (const auto& [session, line] : lines) {
+    if (sessions[session].agent) plain = false;
+    if (sessions[session].manager == shards[first.shard()].manager) ++local;
+  }
+  std::size_t alike = 0;
+  for (const TaskId id : level.lanes[""].tasks) {
+    if (plain && id.shard() == first.shard() && tasks[id].options.labels.empty()) ++alike;
+  }
+  const std::size_t turns = alike >= 4 && local > 0 && lines.size() <= 16 ? local : lines.size();
+  return std::vector<std::size_t>(turns, alike / turns >= 4 ? alike / turns : 1);
+}
+
 // Grants the lane's oldest task that some line may take.
-bool Oracle::match_lane(const std::string& queue, const OracleLane& lane) {
+bool Oracle::match_lane(const std::string& queue, const OracleLane& lane, Round& round) {
   for (const TaskId id : oldest_first(lane.tasks)) {
     Ring may;
     for (const auto& line : ring(queue)) {
@@ -151,8 +172,15 @@ bool Oracle::match_lane(const std::string& queue, const OracleLane& lane) {
         may.push_back(line);
     }
     if (may.empty()) continue;
-    const auto [session, line] = by_strategy(id, may);
-    grant(id, session, line);
+    if (id.shard() != round.shard) round = {id.shard()};
+    if (round.owed == 0 || std::ranges::count(may, round.line) == 0) {
+      if (round.shares.empty()) round.shares = shares_from(id);
+      round.line = by_strategy(id, may);
+      round.owed = round.shares.back();
+      round.shares.pop_back();
+    }
+    --round.owed;
+    grant(id, round.line.first, round.line.second);
     return true;
   }
   return false;
@@ -190,7 +218,9 @@ std::optional<TaskId> Oracle::pick_from(OracleLane& lane, const SessionId& sessi
   const auto own = std::find_if(waiting.begin(), waiting.end(),
                                 [&](TaskId id) { return shards[id.shard()].manager == manager; });
   const bool overtakes = own != waiting.end() && own->shard() != oldest.shard();
-  if (overtakes && lane.overtaken < 1024 && !has(Mistake::kNoLocality)) {
+  if (lane.overtaken == 0 || has(Mistake::kNoPayback)) lane.repaying = false;
+  if (lane.overtaken == 1024) lane.repaying = true;
+  if (overtakes && !lane.repaying && !has(Mistake::kNoLocality)) {
     ++lane.overtaken;
     return *own;
   }

@@ -182,6 +182,7 @@ struct OracleLane {
   std::uint64_t pass = 0;
   bool in_turn = false;
   std::uint32_t overtaken = 0;
+  bool repaying = false;
 };
 
 struct OracleLevel {

@@ -20,6 +20,7 @@ baton_add_test(NAME ledger_test KIND unit ALONE
     queue_removal_test.cc
     queues_test.cc
     routing_test.cc
+    runs_test.cc
     real_time_test.cc
     sessions_test.cc
     snapshot_test.cc

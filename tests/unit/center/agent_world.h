@@ -9,6 +9,8 @@
 namespace baton::center::test {
 
 struct AgentWorld : LedgerDriver {
+  using LedgerDriver::LedgerDriver;
+
   TestManager m = manager(1);
   std::uint64_t seq = 0;
 
