@@ -1,6 +1,8 @@
 #include "center/storage/archive.h"
 
 #include <algorithm>
+#include <charconv>
+#include <functional>
 #include <utility>
 
 #include "common/log/snapshot_place.h"
@@ -13,9 +15,11 @@ namespace {
 constexpr std::string_view kFilePrefix = "segment-";
 constexpr std::string_view kIndexPrefix = "index-";
 constexpr std::string_view kScratch = "scratch";
-// Kept snapshots are at least bytes_max / kKeptParts of history apart. A snapshot larger than half
-// that distance is not kept.
+// A snapshot is kept after bytes_max / kKeptParts of history, unless it is larger than half of that.
 constexpr std::uint64_t kKeptParts = 4;
+// Small snapshots are kept more often, so that an audit can replay from many places at once.
+constexpr std::uint64_t kHistoryPerKeptByte = 8;
+constexpr std::uint64_t kKeptApartMin = std::uint64_t{2} << 20;
 // Bytes to buffer before writing, so that each hand-over to the worker is worth its cost.
 constexpr std::size_t kFlushBytes = std::size_t{256} << 10;
 
@@ -26,6 +30,14 @@ std::string segment_path(const std::string& directory, Lsn first) {
 std::string entry_number(Lsn index) { return "entry " + std::to_string(index.value()); }
 
 }  // namespace
+
+Lsn snapshot_index(std::string_view name) {
+  if (!name.starts_with(kSnapshotFilePrefix)) return {};
+  name.remove_prefix(kSnapshotFilePrefix.size());
+  std::uint64_t index = 0;
+  const auto [end, error] = std::from_chars(name.data(), name.data() + name.size(), index);
+  return error == std::errc() && end == name.data() + name.size() ? Lsn(index) : Lsn();
+}
 
 Archive::Archive(Loop& loop, Worker& worker, DurableEnv& env, Options options, Position snapshot)
     : loop_(loop),
@@ -96,15 +108,14 @@ Status Archive::read_kept(const std::vector<std::string>& names) {
   for (const std::string& name : names) {
     if (!name.starts_with(kSnapshotFilePrefix)) continue;
     const std::string path = options_.directory + "/" + name;
-    const auto fits = [&](Lsn index) {
-      return path == snapshot_path(options_.directory, index) ? index : Lsn();
-    };
-    Lsn found = segments_.empty() ? Lsn() : fits(Lsn(segments_.front().first.value() - 1));
-    for (const SegmentInfo& segment : segments_) {
-      if (segment.last <= snapshot_ && !found) found = fits(segment.last);
-    }
+    const Lsn found = snapshot_index(name);
+    const SegmentInfo* segment = finished_from(found);
+    const bool fits =
+        found && segment != nullptr &&
+        (segment->first == found.next() || (segment->last == found && found <= snapshot_));
     std::uint64_t bytes = 0;
-    if (found && env_.GetFileSize(path, &bytes).ok()) {
+    if (fits && path == snapshot_path(options_.directory, found) &&
+        env_.GetFileSize(path, &bytes).ok()) {
       kept_.push_back({found, bytes});
       kept_bytes_ += bytes;
     } else {
@@ -124,8 +135,8 @@ Status Archive::queue_indexes(const std::vector<std::string>& names) {
   }
   for (const std::string& name : names) {
     const std::string path = options_.directory + "/" + name;
-    const bool orphan = name.starts_with(kIndexPrefix) &&
-                        std::find(wanted.begin(), wanted.end(), path) == wanted.end();
+    const bool orphan =
+        name.starts_with(kIndexPrefix) && !std::ranges::binary_search(wanted, path, std::greater());
     if (orphan) BATON_RETURN_IF_ERROR(from_leveldb(env_.RemoveFile(path)));
   }
   return Status();
@@ -189,12 +200,12 @@ void Archive::append(const AppliedEntry& applied) {
   const bool known = applied.index <= last_known;
   if (known) {
     // Encode replayed entries in their segment's version, so that the hashes can be compared.
-    const auto segment =
-        std::find_if(segments_.begin(), segments_.end(),
-                     [&](const SegmentInfo& info) { return info.first == applied.index; });
-    if (segment != segments_.end()) writer_.begin_segment(segment->version);
-  } else if (!open_) {
-    begin_segment(applied.index);
+    const SegmentInfo& segment = *finished_from(applied.index);
+    if (segment.first == applied.index) writer_.begin_segment(segment.version);
+  } else {
+    const std::uint8_t version = segment_version_of(applied.entry.rules);
+    if (open_ && open_info_.version != version) end_segment();
+    if (!open_) begin_segment(applied.index, version);
   }
 
   std::string replayed;  // An entry that is already archived is hashed but not written.
@@ -219,9 +230,8 @@ void Archive::write_out() {
 }
 
 std::optional<Archive::Located> Archive::locate(Lsn from) {
-  const auto segment = std::find_if(segments_.begin(), segments_.end(),
-                                    [&](const SegmentInfo& info) { return info.last >= from; });
-  if (segment != segments_.end()) return Located{*segment, segment->last, false, {}, {}};
+  if (const SegmentInfo* segment = finished_from(from); segment != nullptr)
+    return Located{*segment, segment->last, false, {}, {}};
   if (!open_ || from > head_.index) return std::nullopt;
   write_out();
   return Located{open_info_, head_.index, true, {}, {}};
@@ -245,24 +255,29 @@ std::vector<SegmentInfo> Archive::readable_segments() {
 
 // At the end of each segment, the replayed hash must equal the archived one.
 void Archive::check_replayed() {
-  const auto segment =
-      std::find_if(segments_.begin(), segments_.end(),
-                   [this](const SegmentInfo& info) { return info.last == head_.index; });
-  if (segment == segments_.end() || segment->after == head_.hash) return;
+  const SegmentInfo* segment = finished_from(head_.index);
+  if (segment->last != head_.index || segment->after == head_.hash) return;
   fail(Status(ErrorCode::kDataLoss, "the archive is damaged: " + segment->path +
                                         " differs from the replayed log at " +
                                         entry_number(head_.index)));
 }
 
-void Archive::begin_segment(Lsn first) {
+// Returns the first finished segment that has entries at or after `index`, or null.
+const SegmentInfo* Archive::finished_from(Lsn index) const {
+  const auto segment = std::ranges::lower_bound(segments_, index, {}, &SegmentInfo::last);
+  return segment == segments_.end() ? nullptr : &*segment;
+}
+
+void Archive::begin_segment(Lsn first, std::uint8_t version) {
   open_ = std::make_shared<Open>();
   open_->path = segment_path(options_.directory, first);
   open_info_ = SegmentInfo();
   open_info_.path = open_->path;
   open_info_.first = first;
   open_info_.before = head_.hash;
-  writer_.begin_segment(kSegmentVersion);
-  buffer_ = encode_segment_header(first, head_.hash);
+  open_info_.version = version;
+  writer_.begin_segment(version);
+  buffer_ = encode_segment_header(first, head_.hash, version);
   open_bytes_ = buffer_.size();
   run([this, open = open_] {
     leveldb::WritableFile* file = nullptr;
@@ -338,7 +353,7 @@ bool Archive::should_keep(Lsn index, std::uint64_t file_bytes) const {
   for (const SegmentInfo& segment : segments_) {
     if (segment.first > before && segment.last <= index) between += segment.bytes;
   }
-  return between >= apart;
+  return between >= std::min(apart, std::max(kKeptApartMin, kHistoryPerKeptByte * file_bytes));
 }
 
 // Segments that a restart needs are kept, however small the limit. The archive should begin at a

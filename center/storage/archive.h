@@ -33,6 +33,9 @@
 
 namespace baton::center {
 
+// Returns the index in a snapshot's file name, or 0 for any other name.
+Lsn snapshot_index(std::string_view name);
+
 class Archive {
  public:
   struct Options {
@@ -111,7 +114,8 @@ class Archive {
   Status check_chain() const;
   void check_replayed();
 
-  void begin_segment(Lsn first);
+  [[nodiscard]] const SegmentInfo* finished_from(Lsn index) const;
+  void begin_segment(Lsn first, std::uint8_t version);
   void end_segment();
   void flush();
   void drop_oldest();

@@ -16,9 +16,6 @@ constexpr std::size_t kHashBytes = 32;
 constexpr std::size_t kHeaderBytes = kSegmentHeaderBytes;
 constexpr std::size_t kFooterBytes = 4 + 8 + kHashBytes + 4;
 constexpr std::uint32_t kFooterMark = 0xffffffffU;
-constexpr std::size_t kTransitionBytes = 40;
-constexpr std::size_t kContentFixedBytes = 8 + 8 + 4 + 4;
-constexpr std::size_t kTimesAndNamesBytes = 8 + 8 + 4;  // Added in version 2.
 constexpr std::size_t kReadBytes = std::size_t{256} << 10;
 
 Status damaged(const std::string& path, const std::string& what) {
@@ -47,6 +44,38 @@ Transition read_transition(ByteReader& in) {
   transition.token = Token(in.u64());
   transition.session = SessionId(in.uuid());
   return transition;
+}
+
+void step_in_run(Transition& transition) {
+  transition.first = TaskId(transition.first.value() + 1);
+  transition.token = Token(transition.token.value() + 1);
+}
+
+void append_transitions(ByteWriter& out, const std::vector<Transition>& transitions, bool as_runs) {
+  for (auto at = transitions.begin(); at != transitions.end();) {
+    Transition expected = *at++;
+    append_transition(out, expected);
+    if (!as_runs) continue;
+    std::uint8_t more = 0;
+    for (; at != transitions.end() && more < UINT8_MAX; ++at, ++more) {
+      step_in_run(expected);
+      if (!same_in_archive(*at, expected)) break;
+    }
+    out.u8(more);
+  }
+}
+
+void read_transitions(ByteReader& in, std::size_t count, bool as_runs,
+                      std::vector<Transition>& transitions) {
+  transitions.clear();
+  while (transitions.size() < count && in.ok()) {
+    Transition transition = read_transition(in);
+    for (int left = 1 + (as_runs ? in.u8() : 0); left > 0; --left) {
+      transitions.push_back(transition);
+      step_in_run(transition);
+    }
+  }
+  if (transitions.size() != count) in.fail();
 }
 
 void append_crc(std::string& bytes) {
@@ -91,10 +120,8 @@ bool read_content(std::string_view content, std::uint8_t version, ArchivedEntry&
   const std::uint32_t entry_bytes = in.u32();
   const std::uint32_t transitions = in.u32();
   const std::uint32_t names = version >= 2 ? in.u32() : 0;
-  entry.entry = std::string(in.bytes(entry_bytes));
-  if (in.remaining() < transitions * kTransitionBytes) return false;
-  entry.transitions.clear();
-  for (std::uint32_t i = 0; i < transitions; ++i) entry.transitions.push_back(read_transition(in));
+  entry.entry = in.bytes(entry_bytes);
+  read_transitions(in, transitions, version >= 4, entry.transitions);
   entry.names.clear();
   for (std::uint32_t i = 0; i < names && in.ok(); ++i) {
     SessionName name;
@@ -104,7 +131,8 @@ bool read_content(std::string_view content, std::uint8_t version, ArchivedEntry&
     entry.names.push_back(std::move(name));
   }
   entry.facts.reset();
-  if (version >= 3 && in.remaining() > 0) entry.facts = read_event_facts(in, transitions);
+  if (version >= 3 && in.remaining() > 0)
+    entry.facts = read_event_facts(in, transitions, version >= 4);
   return in.at_end();
 }
 
@@ -140,21 +168,8 @@ std::string encode_segment_header(Lsn first, const ChainHash& before, std::uint8
 
 ChainHash append_archive_record(std::string& bytes, const ChainHash& before,
                                 const ArchiveRecord& record, std::uint8_t version) {
-  std::string tail;  // Names and facts.
-  if (version >= 2) {
-    ByteWriter out(tail);
-    for (const SessionName& name : record.names) {
-      out.uuid(name.session);
-      out.sized(name.consumer);
-      out.sized(name.manager);
-    }
-    if (version >= 3 && record.facts != nullptr) write_event_facts(out, *record.facts);
-  }
   ByteWriter out(bytes);
-  const std::size_t length = kContentFixedBytes + (version >= 2 ? kTimesAndNamesBytes : 0) +
-                             record.entry.size() + record.transitions.size() * kTransitionBytes +
-                             tail.size();
-  out.u32(static_cast<std::uint32_t>(length));
+  out.u32(0);  // The length, which is known at the end.
   const std::size_t content = bytes.size();
   out.u64(record.index.value());
   out.u64(record.term.value());
@@ -166,8 +181,18 @@ ChainHash append_archive_record(std::string& bytes, const ChainHash& before,
   out.u32(static_cast<std::uint32_t>(record.transitions.size()));
   if (version >= 2) out.u32(static_cast<std::uint32_t>(record.names.size()));
   out.bytes(record.entry);
-  for (const Transition& transition : record.transitions) append_transition(out, transition);
-  out.bytes(tail);
+  append_transitions(out, record.transitions, version >= 4);
+  if (version >= 2) {
+    for (const SessionName& name : record.names) {
+      out.uuid(name.session);
+      out.sized(name.consumer);
+      out.sized(name.manager);
+    }
+  }
+  if (version >= 3 && record.facts != nullptr) write_event_facts(out, *record.facts, version >= 4);
+  std::string length;
+  ByteWriter(length).u32(static_cast<std::uint32_t>(bytes.size() - content));
+  length.copy(&bytes[content - length.size()], length.size());
   const ChainHash after = chain_hash(before, std::string_view(bytes).substr(content));
   out.bytes(bytes_of(after));
   return after;

@@ -5,8 +5,9 @@
 //   footer     0xffffffff u32 | last index u64 | hash after it, 32 bytes | CRC32C u32
 //
 //   content    index u64 | term u64 | lease time u64, ms | calendar time u64, ms since 1970 |
-//              entry length u32 | transitions u32 | names u32 | entry | transitions | names |
+//              entry length u32 | transitions u32 | names u32 | entry | runs | names |
 //              facts (event_facts.h), if the entry is of Rules::k3 or later
+//   run        transition | more u8: how many follow, each for the next task with the next token
 //   transition first task u64 | count u32 | from u8 | to u8 | cause u8 | from checkpoint u8 |
 //              token u64 | session, 16 bytes; 40 bytes in all
 //   name       session, 16 bytes | consumer sized | manager sized
@@ -18,8 +19,7 @@
 // The names belong to sessions in the transitions (see record_writer.h). Both times are the
 // ledger's after the entry.
 //
-// Older versions can be read. Version 2 has no facts; version 1 also lacks times, names and the
-// name count.
+// Version 3 has single transitions instead of runs. Version 2 also has no facts. Version 1, which is only read, also lacks times, names and the name count.
 #pragma once
 
 #include <cstdint>
@@ -41,7 +41,12 @@
 
 namespace baton::center {
 
-inline constexpr std::uint8_t kSegmentVersion = 3;
+inline constexpr std::uint8_t kSegmentVersion = 4;
+// Returns the version to write for entries of these rules: the one that their Baton can read.
+constexpr std::uint8_t segment_version_of(Rules rules) {
+  if (rules < Rules::k3) return 2;
+  return rules < Rules::k5 ? 3 : kSegmentVersion;
+}
 inline constexpr std::size_t kSegmentHeaderBytes = 4 + 4 + 8 + 32 + 4;
 
 // The contents of a finished segment's header and footer.
@@ -54,6 +59,13 @@ struct SegmentInfo {
   ChainHash after{};
   std::uint64_t bytes = 0;
 };
+
+// Compares the fields of two transitions that the archive stores.
+inline bool same_in_archive(const Transition& a, const Transition& b) {
+  return a.first == b.first && a.count == b.count && a.from == b.from && a.to == b.to &&
+         a.cause == b.cause && a.token == b.token && a.session == b.session &&
+         a.from_checkpoint == b.from_checkpoint;
+}
 
 // An entry read back from the archive.
 struct ArchivedEntry {

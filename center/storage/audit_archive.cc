@@ -1,7 +1,8 @@
 #include "center/storage/audit_archive.h"
 
 #include <algorithm>
-#include <charconv>
+#include <array>
+#include <deque>
 #include <utility>
 
 #include "center/core/auditor.h"
@@ -16,12 +17,6 @@
 namespace baton::center {
 namespace {
 
-bool same(const Transition& a, const Transition& b) {
-  return a.first == b.first && a.count == b.count && a.from == b.from && a.to == b.to &&
-         a.cause == b.cause && a.token == b.token && a.session == b.session &&
-         a.from_checkpoint == b.from_checkpoint;
-}
-
 std::string to_text(const Transition& transition) {
   std::string text = "task " + to_string(transition.first);
   if (transition.count != 1) text += " and " + std::to_string(transition.count - 1) + " more";
@@ -35,7 +30,7 @@ std::string difference(const std::vector<Transition>& archived,
                        const std::vector<Transition>& replayed) {
   const std::size_t both = std::min(archived.size(), replayed.size());
   for (std::size_t i = 0; i < both; ++i) {
-    if (same(archived[i], replayed[i])) continue;
+    if (same_in_archive(archived[i], replayed[i])) continue;
     return "the archive has " + to_text(archived[i]) + ", but the replay has " +
            to_text(replayed[i]);
   }
@@ -46,13 +41,14 @@ std::string difference(const std::vector<Transition>& archived,
   return {};
 }
 
-// Returns the index in a snapshot's file name, or 0 for any other name.
-Lsn snapshot_index(std::string_view name) {
-  if (!name.starts_with(kSnapshotFilePrefix)) return {};
-  name.remove_prefix(kSnapshotFilePrefix.size());
-  std::uint64_t index = 0;
-  const auto [end, error] = std::from_chars(name.data(), name.data() + name.size(), index);
-  return error == std::errc() && end == name.data() + name.size() ? Lsn(index) : Lsn();
+constexpr std::array kSnapshotFolders{"/archive", "/snapshots"};
+
+// What must be equal where one replay ends and the next begins.
+using LedgerDigest = std::array<std::uint64_t, 6>;
+LedgerDigest digest_of(const Ledger& ledger) {
+  const LedgerTotals totals = ledger.totals();
+  return {ledger.state_hash(), totals.waiting, totals.claimed,
+          totals.sessions,     totals.grants,  totals.completions};
 }
 
 class Audit {
@@ -60,12 +56,9 @@ class Audit {
   Audit(leveldb::Env& env, std::string data, const OnProgress& progress)
       : env_(env), data_(std::move(data)), archive_(data_ + "/archive"), progress_(progress) {}
 
-  Result<AuditReport> run() {
+  Result<AuditReport> run(const RunJobs& run_jobs) {
     BATON_RETURN_IF_ERROR(find_segments());
-    for (std::size_t i = 0; i < segments_.size() && !report_.problem; ++i) {
-      if (i > 0) follow(segments_[i - 1], segments_[i]);
-      if (!report_.problem) audit_segment(segments_[i]);
-    }
+    audit_from(run_jobs && !report_.problem ? audit_side_by_side(run_jobs) : 0);
     if (!report_.problem) finish();
     if (!report_.problem && report_.entries == 0)
       return Status(ErrorCode::kNotFound, "the archive of " + data_ + " has no entry");
@@ -77,6 +70,60 @@ class Audit {
   }
 
  private:
+  void audit_from(std::size_t first) {
+    for (std::size_t i = first; i < segments_.size() && !report_.problem; ++i) {
+      if (i > 0) follow(segments_[i - 1], segments_[i]);
+      if (!report_.problem) audit_segment(segments_[i]);
+    }
+  }
+
+  [[nodiscard]] bool is_clean() const { return !report_.problem && report_.notes.empty(); }
+
+  [[nodiscard]] bool follows_snapshot(const SegmentInfo& segment) const {
+    return std::ranges::any_of(kSnapshotFolders, [&](const char* folder) {
+      return env_.FileExists(snapshot_path(data_ + folder, Lsn(segment.first.value() - 1)));
+    });
+  }
+
+  // Audits the finished segments and returns their number. If there is anything to report, returns 0 and changes nothing.
+  std::size_t audit_side_by_side(const RunJobs& run_jobs) {
+    Audit guarantees(env_, data_, progress_);
+    guarantees.replays_ = false;
+    std::deque<Audit> replays;
+    for (const SegmentInfo& segment : segments_) {
+      if (!segment.last) break;
+      if (replays.empty() || follows_snapshot(segment))
+        replays.emplace_back(env_, data_, progress_).checks_guarantees_ = false;
+      replays.back().segments_.push_back(segment);
+      guarantees.segments_.push_back(segment);
+    }
+    if (replays.empty()) return 0;
+    std::vector<std::function<void()>> jobs{[&guarantees] { guarantees.audit_from(0); }};
+    for (Audit& part : replays) {
+      jobs.emplace_back([&part, is_last = &part == &replays.back()] {
+        part.audit_from(0);
+        if (part.ledger_) part.ended_as_ = digest_of(*part.ledger_);
+        if (!is_last) part.ledger_.reset();
+      });
+    }
+    run_jobs(jobs);
+
+    const auto breaks = [](const Audit& a, const Audit& b) { return a.ended_as_ != b.began_as_; };
+    if (!guarantees.is_clean() || !std::ranges::all_of(replays, &Audit::is_clean) ||
+        std::ranges::adjacent_find(replays, breaks) != replays.end())
+      return 0;
+    guarantees.report_.first = report_.first;
+    guarantees.report_.notes = std::move(report_.notes);
+    report_ = std::move(guarantees.report_);
+    for (const Audit& part : replays) {
+      report_.replayed += part.report_.replayed;
+      report_.uncertain += part.report_.uncertain;
+    }
+    auditor_ = std::move(guarantees.auditor_);
+    ledger_ = std::move(replays.back().ledger_);
+    return guarantees.segments_.size();
+  }
+
   void wrong(const std::string& file, Lsn index, std::string what) {
     if (!report_.problem) report_.problem = {file, index, std::move(what)};
   }
@@ -137,7 +184,7 @@ class Audit {
 
   // Returns the snapshot taken after entry `index`, if a usable one exists.
   std::optional<RestoredCenter> find_snapshot(Lsn index) {
-    for (const char* folder : {"/archive", "/snapshots"}) {
+    for (const char* folder : kSnapshotFolders) {
       const std::string path = snapshot_path(data_ + folder, index);
       if (!env_.FileExists(path)) continue;
       Result<std::vector<std::string>> pages = read_snapshot_file(env_, path, index);
@@ -159,6 +206,7 @@ class Audit {
   void begin_segment(const SegmentInfo& segment) {
     const Lsn before(segment.first.value() - 1);
     const bool oldest = segment.first == segments_.front().first;
+    if (!oldest && !replays_) return;
     if (!before) {
       ledger_.emplace();
       report_.replayed_from = before;
@@ -180,8 +228,9 @@ class Audit {
                        " belongs to another history");
     }
     if (!ledger_) {
-      if (oldest) auditor_.begin_at(center->ledger);
-      ledger_ = std::move(center->ledger);
+      if (oldest && checks_guarantees_) auditor_.begin_at(center->ledger);
+      began_as_ = digest_of(center->ledger);
+      if (replays_) ledger_ = std::move(center->ledger);
       report_.replayed_from = before;
     } else if (center->ledger.state_hash() != ledger_->state_hash()) {
       wrong(segment.path, before, "the snapshot after it differs from the replayed state");
@@ -199,31 +248,36 @@ class Audit {
       }
       if (entry.value() == nullptr) break;
       audit_entry(segment, *entry.value());
-      progress_(reader.position() - std::exchange(told, reader.position()));
+      if (checks_guarantees_) progress_(reader.position() - std::exchange(told, reader.position()));
     }
     segment.last ? static_cast<void>(++report_.segments)
                  : static_cast<void>(report_.open_end = true);
   }
 
   void audit_entry(const SegmentInfo& segment, const ArchivedEntry& archived) {
+    if (!replays_) return check_transitions(segment, archived);
     const Result<Entry> entry = decode_entry(archived.index, archived.entry);
     if (!entry.ok()) return wrong(segment.path, archived.index, entry.status().message());
-    ++report_.entries;
-    report_.last = archived.index;
-    report_.transitions += archived.transitions.size();
     for (const Transition& transition : archived.transitions) {
       report_.uncertain += attempt_end(transition, entry.value()) == AttemptEnd::kUncertain;
     }
-    if (auditor_.check(archived.index, archived.transitions) != 0) {
-      wrong(segment.path, archived.index, "a promise is broken: " + auditor_.first().what);
-    }
+    if (checks_guarantees_) check_transitions(segment, archived);
     if (ledger_) replay(segment, archived, entry.value());
   }
 
+  void check_transitions(const SegmentInfo& segment, const ArchivedEntry& archived) {
+    ++report_.entries;
+    report_.last = archived.index;
+    report_.transitions += archived.transitions.size();
+    if (auditor_.check(archived.index, archived.transitions) != 0) {
+      wrong(segment.path, archived.index, "a promise is broken: " + auditor_.first().what);
+    }
+  }
+
   void replay(const SegmentInfo& segment, const ArchivedEntry& archived, const Entry& entry) {
-    const Effects effects = ledger_->apply(entry);
+    ledger_->apply(entry, effects_);
     ++report_.replayed;
-    if (const std::string found = difference(archived.transitions, effects.transitions);
+    if (const std::string found = difference(archived.transitions, effects_.transitions);
         !found.empty()) {
       return wrong(segment.path, archived.index, "the replay differs: " + found);
     }
@@ -232,7 +286,7 @@ class Audit {
       return wrong(segment.path, archived.index,
                    "the replayed time differs from the archived time");
     }
-    if (archived.facts != event_facts(entry, effects, *ledger_)) {
+    if (archived.facts != event_facts(entry, effects_, *ledger_)) {
       return wrong(
           segment.path, archived.index,
           "the replay gives its events another time, queue or type, or other presence events");
@@ -271,6 +325,12 @@ class Audit {
   const OnProgress& progress_;
   std::vector<SegmentInfo> segments_;
   std::optional<Ledger> ledger_;
+  Effects effects_;
+  // A job of audit_side_by_side() does only one of the two.
+  bool replays_ = true;
+  bool checks_guarantees_ = true;
+  LedgerDigest began_as_{};
+  LedgerDigest ended_as_{};
   Auditor auditor_;
   bool trusting_ = false;  // The auditor does not know the state before the first segment.
   AuditReport report_;
@@ -279,8 +339,8 @@ class Audit {
 }  // namespace
 
 Result<AuditReport> audit_archive(leveldb::Env& env, const std::string& data,
-                                  const OnProgress& progress) {
-  return Audit(env, data, progress).run();
+                                  const OnProgress& progress, const RunJobs& run_jobs) {
+  return Audit(env, data, progress).run(run_jobs);
 }
 
 }  // namespace baton::center

@@ -10,8 +10,8 @@ namespace baton::center {
 namespace {
 
 // A new ledger has had no tick yet, so fall back on the time in TermStart.
-WallTime time_of_entry(const Entry& entry, const Ledger& ledger) {
-  if (const WallTime time = ledger.entry_time(); time.ms != 0) return time;
+WallTime time_of_entry(const Entry& entry, WallTime time) {
+  if (time.ms != 0) return time;
   for (const Batch& batch : entry.batches) {
     for (const Command& command : batch.commands) {
       if (const auto* start = std::get_if<TermStart>(&command)) return start->wall;
@@ -46,30 +46,46 @@ void read_agent_news(ByteReader& in, Presence& presence) {
 
 std::optional<EventFacts> event_facts(const Entry& entry, const Effects& effects,
                                       const Ledger& ledger) {
+  return event_facts(entry, effects, ledger, ledger.entry_time());
+}
+
+std::optional<EventFacts> event_facts(const Entry& entry, const Effects& effects,
+                                      const Ledger& ledger, WallTime time) {
   if (entry.rules < Rules::k3) return std::nullopt;
-  EventFacts facts{time_of_entry(entry, ledger), {}, {}, effects.presence, effects.outputs};
+  EventFacts facts{time_of_entry(entry, time), {}, {}, effects.presence, effects.outputs};
   facts.label_of.reserve(effects.transitions.size());
   std::map<std::pair<QueueId, std::uint32_t>, std::uint32_t> places;
-  for (const Transition& transition : effects.transitions) {
+  const auto end = effects.transitions.end();
+  for (auto at = effects.transitions.begin(); at != end;) {
+    const Transition& transition = *at;
     const auto [place, is_new] = places.try_emplace({transition.queue, transition.type},
                                                     static_cast<std::uint32_t>(places.size()));
     if (is_new) {
       facts.labels.push_back({std::string(ledger.queue_name(transition.queue)),
                               std::string(effects.type_of(transition))});
     }
-    facts.label_of.push_back(place->second);
+    while (at != end && at->queue == transition.queue && at->type == transition.type) ++at;
+    facts.label_of.resize(static_cast<std::size_t>(at - effects.transitions.begin()),
+                          place->second);
   }
   return facts;
 }
 
-void write_event_facts(ByteWriter& out, const EventFacts& facts) {
+void write_event_facts(ByteWriter& out, const EventFacts& facts, bool as_runs) {
   out.u64(static_cast<std::uint64_t>(facts.time.ms));
   out.varint(facts.labels.size());
   for (const EventLabel& label : facts.labels) {
     out.sized(label.queue);
     out.sized(label.type);
   }
-  for (const std::uint32_t label : facts.label_of) out.varint(label);
+  for (auto at = facts.label_of.begin(); at != facts.label_of.end();) {
+    const std::uint32_t label = *at++;
+    out.varint(label);
+    if (!as_runs) continue;
+    std::uint64_t more = 0;
+    for (; at != facts.label_of.end() && *at == label; ++at) ++more;
+    out.varint(more);
+  }
   out.varint(facts.presence.size());
   for (const Presence& presence : facts.presence) {
     out.u8(static_cast<std::uint8_t>(presence.who));
@@ -87,7 +103,7 @@ void write_event_facts(ByteWriter& out, const EventFacts& facts) {
   }
 }
 
-EventFacts read_event_facts(ByteReader& in, std::size_t transitions) {
+EventFacts read_event_facts(ByteReader& in, std::size_t transitions, bool as_runs) {
   EventFacts facts;
   facts.time.ms = static_cast<std::int64_t>(in.u64());
   for (std::uint64_t left = in.varint(); left > 0 && in.ok(); --left) {
@@ -99,7 +115,9 @@ EventFacts read_event_facts(ByteReader& in, std::size_t transitions) {
   while (facts.label_of.size() < transitions && in.ok()) {
     const std::uint64_t label = in.varint();
     if (label >= facts.labels.size()) in.fail();
-    facts.label_of.push_back(static_cast<std::uint32_t>(label));
+    const std::size_t size = facts.label_of.size() + 1;
+    const std::uint64_t more = as_runs ? in.varint_max(transitions - size) : 0;
+    facts.label_of.resize(size + more, static_cast<std::uint32_t>(label));
   }
   for (std::uint64_t left = in.varint(); left > 0 && in.ok(); --left) {
     Presence& presence = facts.presence.emplace_back();

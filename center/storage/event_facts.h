@@ -2,7 +2,8 @@
 // archive stores it for entries from Rules::k3 on.
 //
 //   facts     time u64, ms since 1970 | labels varint | labels |
-//             for each transition the number of its label, from 0: varint |
+//             for each transition the number of its label, from 0: varint; as runs, each
+//             number is followed by how many more transitions have it: varint |
 //             presences varint | presences | if there are any: outputs varint | outputs
 //   label     queue sized | type sized
 //   presence  who u8 | up u8 | session, 16 bytes | consumer sized | manager sized |
@@ -43,9 +44,12 @@ struct EventFacts {
 // Returns the facts of the entry that `ledger` has just applied, or nothing before Rules::k3.
 std::optional<EventFacts> event_facts(const Entry& entry, const Effects& effects,
                                       const Ledger& ledger);
+// The same for an earlier entry, after which Ledger::entry_time() was `time`.
+std::optional<EventFacts> event_facts(const Entry& entry, const Effects& effects,
+                                      const Ledger& ledger, WallTime time);
 
-void write_event_facts(ByteWriter& out, const EventFacts& facts);
+void write_event_facts(ByteWriter& out, const EventFacts& facts, bool as_runs);
 // Marks `in` as failed if the bytes are not valid facts for that many transitions.
-EventFacts read_event_facts(ByteReader& in, std::size_t transitions);
+EventFacts read_event_facts(ByteReader& in, std::size_t transitions, bool as_runs);
 
 }  // namespace baton::center

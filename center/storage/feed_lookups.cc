@@ -13,6 +13,9 @@ namespace {
 // A job stops once it has read this much, which is a little less than SegmentReader's buffer.
 constexpr std::uint64_t kFeedJobBytes = std::uint64_t{192} << 10;
 constexpr std::uint64_t kMarkEveryBytes = std::uint64_t{32} << 10;
+// The same two limits in transitions, because a few bytes of runs can hold many.
+constexpr std::size_t kFeedJobTransitions = 8192;
+constexpr std::size_t kMarkEveryTransitions = 1024;
 constexpr std::size_t kMapBytesMax = std::size_t{8} << 20;  // Not counting the map in use.
 
 WallTime time_of_record(const ArchivedEntry& record) {
@@ -66,7 +69,10 @@ struct FeedLookups::SegmentMap {
       names.emplace(std::pair(name.session, record.index), name);
       bytes += 2 * sizeof(name) + name.consumer.size() + name.manager.size();
     }
-    if (behind.byte - marks.back().place.byte < kMarkEveryBytes) return;
+    unmarked += record.transitions.size();
+    if (behind.byte - marks.back().place.byte < kMarkEveryBytes && unmarked < kMarkEveryTransitions)
+      return;
+    unmarked = 0;
     marks.push_back({behind, latest});
     bytes += sizeof(Mark);
   }
@@ -90,6 +96,7 @@ struct FeedLookups::SegmentMap {
   Lsn last;
   WallTime latest;
   std::vector<Mark> marks;
+  std::size_t unmarked = 0;  // Transitions since the last mark.
   std::map<std::pair<SessionId, Lsn>, SessionName> names;
   std::size_t bytes = sizeof(SegmentMap) + sizeof(Mark);
 };
@@ -108,12 +115,15 @@ struct FeedLookups::Lookup {
     reader.go_to(map.place_for(wanted));
     wanted.from = std::max(wanted.from, reader.next_index());
     const std::uint64_t stop = reader.position() + kFeedJobBytes;
-    while (reader.next_index() <= segment.last && reader.position() < stop) {
+    std::size_t transitions = 0;
+    while (reader.next_index() <= segment.last && reader.position() < stop &&
+           transitions < kFeedJobTransitions) {
       BATON_ASSIGN_OR_RETURN(const ArchivedEntry* record, reader.next());
       if (record == nullptr) {
         return Status(ErrorCode::kDataLoss,
                       "the archive is damaged: " + segment.info.path + " is cut off");
       }
+      transitions += record->transitions.size();
       map.learn(*record, reader.place());
       if (record->index >= wanted.from) take(*record, map);
     }

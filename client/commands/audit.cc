@@ -12,6 +12,7 @@
 #include "client/commands/info_json.h"
 #include "client/commands/program.h"
 #include "client/commands/query.h"
+#include "common/daemon/side_by_side.h"
 #include "common/storage/durable_env.h"
 
 namespace baton::commands {
@@ -19,6 +20,7 @@ namespace {
 
 // Redraw the progress line after this many bytes.
 constexpr std::uint64_t kBytesPerDraw = std::uint64_t{32} << 20;
+constexpr unsigned kReplaysAtOnceMax = 4;  // Each needs the memory of a ledger.
 
 std::string text(std::uint64_t number) { return std::to_string(number); }
 Json index_or_null(Lsn index) { return index ? Json(index.value()) : Json(); }
@@ -87,12 +89,14 @@ int verify(const CommonOptions& common, const std::string& data) {
   const std::uint64_t began_us = env.NowMicros();
   std::uint64_t done = 0;
   std::uint64_t drawn_at = 0;
-  const auto report = center::audit_archive(env, data, [&](std::uint64_t bytes) {
+  const auto progress = [&](std::uint64_t bytes) {
     done += bytes;
     if (!stderr_is_terminal() || done - drawn_at < kBytesPerDraw) return;
     drawn_at = done;
     std::fprintf(stderr, "\rverified %llu MiB\033[K", static_cast<unsigned long long>(done >> 20));
-  });
+  };
+  const auto report = center::audit_archive(
+      env, data, progress, [](const auto& jobs) { run_side_by_side(jobs, kReplaysAtOnceMax); });
   if (drawn_at > 0) std::fprintf(stderr, "\r\033[K");
   if (!report.ok()) {
     print_error(report.status());

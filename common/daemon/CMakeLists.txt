@@ -15,6 +15,7 @@ add_library(baton_daemon STATIC
   process.cc
   rate_limit.cc
   shell_files.cc
+  side_by_side.cc
   stderr_logger.cc)
 add_library(baton::daemon ALIAS baton_daemon)
 target_include_directories(baton_daemon SYSTEM PRIVATE "${PROJECT_BINARY_DIR}/generated")

@@ -11,6 +11,7 @@
 #include "center/storage/archive_segment.h"
 #include "center/storage/command_codec.h"
 #include "center/storage/entry_codec.h"
+#include "center/storage/entry_level.h"
 #include "center/storage/segment_index.h"
 #include "tests/formats/hex_lines.h"
 #include "tests/support/sim_env.h"
@@ -115,7 +116,26 @@ TEST_CASE("the bytes of versions 2 and 3 are read as the entries they were, and 
 
 TEST_CASE("an entry of the ledger's log has the bytes of version 4") {
   const v1::LedgerEntry wire = entry_in_words("ledger_entry_v4");
-  check_reads_as(golden("ledger_entry_v4", encode_entry(wire)), wire, Rules::k4);
+  check_reads_as(golden("ledger_entry_v4", encode_entry(wire, Rules::k4)), wire, Rules::k4);
+}
+
+TEST_CASE("a run in version 5 means the single acks that version 4 writes for it") {
+  v1::LedgerEntry wire = entry_in_words("ledger_entry_v5");
+  const std::string runs = golden("ledger_entry_v5", encode_at_level(wire, Rules::k5, {}));
+  const std::string singles = encode_at_level(wire, Rules::k4, {});
+  REQUIRE(wire.batch(0).command(0).operations().operation_size() == 5);
+  check_reads_as(runs, wire, Rules::k5);
+  check_reads_as(singles, wire, Rules::k4);
+}
+
+TEST_CASE("a count means nothing in an entry of version 4") {
+  v1::LedgerEntry wire = entry_in_words("ledger_entry_v5");
+  auto& run =
+      *wire.mutable_batch(0)->mutable_command(0)->mutable_operations()->mutable_operation(1);
+  run.set_count(GENERATE(3U, UINT32_MAX));
+  const std::string bytes = encode_entry(wire, Rules::k4);
+  run.clear_count();
+  check_reads_as(bytes, wire, Rules::k4);
 }
 
 TEST_CASE("an entry of version 3 has no labels and no agents") {
@@ -236,4 +256,25 @@ TEST_CASE("a segment keeps the news of agents, and whether a grant had a checkpo
   const ArchivedEntry entry = read_back(golden("ledger_entry_segment_v3_agents", bytes)).at(0);
   CHECK(entry.facts == facts);
   CHECK(entry.transitions.at(0).from_checkpoint);
+}
+
+TEST_CASE("a segment of version 4 writes consecutive tasks and tokens once") {
+  std::vector<Transition> transitions;
+  for (std::uint64_t i = 1; i <= 300; ++i) {
+    transitions.push_back({TaskId(ShardId(3), Offset(i)), 1, TaskState::kReady, TaskState::kClaimed,
+                           Cause::kGranted, Token(70 + i), SessionId(Uuid{1, 2})});
+  }
+  transitions[280].from_checkpoint = true;
+  transitions[299].token = Token(999);
+  EventFacts facts{WallTime{1'790'000'000'456}, {{"a", ""}, {"b", ""}}, {0, 0}, {}};
+  facts.label_of.resize(transitions.size(), 1);
+  std::string bytes = encode_segment_header(Lsn(1), {}, 4);
+  const ChainHash hash =
+      append_archive_record(bytes, {}, {Lsn(1), Term(1), {}, "e", transitions, {}, &facts}, 4);
+  bytes += encode_segment_footer(Lsn(1), hash);
+
+  CHECK(bytes.size() < 500);
+  const ArchivedEntry entry = read_back(golden("ledger_entry_segment_v4", bytes)).at(0);
+  CHECK(entry.facts == facts);
+  CHECK(std::ranges::equal(entry.transitions, transitions, same_in_archive));
 }

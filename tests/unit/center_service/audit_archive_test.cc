@@ -58,8 +58,21 @@ struct Bench {
       manager->send(commands);
     }
   }
+  // Audits in order and side by side, which must give the same report.
   Result<AuditReport> audit() {
-    return audit_archive(world.env, world.options.data, [](std::uint64_t) {});
+    std::uint64_t bytes = 0;
+    const auto count = [&bytes](std::uint64_t more) { bytes += more; };
+    Result<AuditReport> report = audit_archive(world.env, world.options.data, count);
+    const std::uint64_t once = std::exchange(bytes, 0);
+    const auto other = audit_archive(world.env, world.options.data, count, [](const auto& jobs) {
+      for (auto job = jobs.rbegin(); job != jobs.rend(); ++job) (*job)();
+    });
+    REQUIRE(other.status() == report.status());
+    if (!report.ok()) return report;
+    CHECK(other.value() == report.value());
+    // A sound history gives no reason to start over.
+    if (!report.value().problem && report.value().notes.empty()) CHECK(bytes == once);
+    return report;
   }
   std::string folder() const { return world.options.data + "/archive"; }
   std::vector<std::string> files(const std::string& prefix) {
