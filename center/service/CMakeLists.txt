@@ -11,8 +11,10 @@ add_library(baton_center_service STATIC
   command_queue.cc
   command_service.cc
   entry_proposer.cc
+  entry_recorder.cc
   event_feed.cc
   event_page.cc
+  finalizer.cc
   forgotten_ends.cc
   fresh_view.cc
   hello_check.cc

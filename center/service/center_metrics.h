@@ -49,8 +49,17 @@ struct TaskTimes {
   Histogram run;
 
   void add(const std::vector<Millis>& waited, const std::vector<Millis>& ran) {
-    for (const Millis time : waited) wait.add(time);
-    for (const Millis time : ran) run.add(time);
+    add_each(waited, wait);
+    add_each(ran, run);
+  }
+
+ private:
+  // Tasks that travel together have equal times.
+  static void add_each(const std::vector<Millis>& times, Histogram& to) {
+    for (std::size_t first = 0, end = 0; first < times.size(); first = end) {
+      while (end < times.size() && times[end] == times[first]) ++end;
+      to.add(times[first], end - first);
+    }
   }
 };
 

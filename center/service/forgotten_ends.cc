@@ -35,18 +35,23 @@ void ForgottenEnds::applied(const Effects& effects) {
     // Only the archive has the reason that an operator gave for cancelling.
     const bool known = is_final(transition.to) && transition.cause != Cause::kCancelled;
     if (!known || transition.count != 1) continue;
-    if (newer_.size() >= kRememberedMax) {
-      older_ = std::move(newer_);
-      newer_ = Recent();
+    if (!recent_.empty()) {
+      Remembered& run = recent_.front();
+      if (run.first.value() + run.count == transition.first.value() && run.state == transition.to &&
+          run.cause == transition.cause && run.count < UINT32_MAX) {
+        ++run.count;
+        continue;
+      }
     }
-    newer_[transition.first.value()] = {transition.to, transition.cause};
+    if (recent_.size() == kRememberedMax) recent_.pop_back();
+    recent_.push_front({transition.first, 1, transition.to, transition.cause});
   }
 }
 
+// Most tasks are found at once, and a search in vain costs less than the lookup that follows.
 const ForgottenEnds::Remembered* ForgottenEnds::find(TaskId task) const {
-  for (const Recent* recent : {&newer_, &older_}) {
-    if (const auto found = recent->find(task.value()); found != recent->end())
-      return &found->second;
+  for (const Remembered& run : recent_) {
+    if (task.value() - run.first.value() < run.count) return &run;
   }
   return nullptr;
 }

@@ -6,11 +6,11 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <map>
 #include <optional>
 #include <string>
-#include <unordered_map>
 #include <vector>
 
 #include "center/service/ledger_host.h"
@@ -30,7 +30,7 @@ class ForgottenEnds {
     std::string reason;
   };
   using Told = std::function<void(const Result<End>&)>;
-  // The size of each of the cache's two generations.
+  // How many runs of tasks that ended alike are cached.
   static constexpr std::size_t kRememberedMax = 65'536;
   static constexpr std::size_t kAskingMax = 4096;
 
@@ -43,10 +43,11 @@ class ForgottenEnds {
 
  private:
   struct Remembered {
+    TaskId first;
+    std::uint32_t count;
     TaskState state;
     Cause cause;
   };
-  using Recent = std::unordered_map<std::uint64_t, Remembered>;  // Never iterated.
 
   [[nodiscard]] const Remembered* find(TaskId task) const;
   void look_up(TaskId task, const std::string& cursor, std::optional<HistoryEvent> last);
@@ -54,8 +55,7 @@ class ForgottenEnds {
   void tell(TaskId task, const Result<End>& end);
 
   LedgerHost& host_;
-  Recent newer_;
-  Recent older_;
+  std::deque<Remembered> recent_;  // Newest first.
   std::map<TaskId, std::vector<Told>> asking_;
   std::size_t askers_ = 0;
   JobGate gate_;  // Declared last, so that it closes before the other members are destroyed.

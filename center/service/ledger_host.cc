@@ -1,9 +1,11 @@
 #include "center/service/ledger_host.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "center/storage/command_codec.h"
 #include "center/storage/entry_codec.h"
+#include "center/storage/entry_level.h"
 #include "center/storage/snapshot_pages.h"
 
 namespace baton::center {
@@ -20,9 +22,10 @@ LedgerHost::LedgerHost(Loop& loop, Worker& worker, DurableEnv& env, Logger& logg
             [this](ShardId shard) { return ledger_.manager_of(shard); }),
       options_(std::move(options)),
       ledger_(std::move(ledger)),
+      recorder_(std::make_unique<EntryRecorder>(loop, logger, ledger_, *archive_, feed_)),
+      schedule_(options_.snapshot_log_bytes),
       audited_from_(snapshot_index.next()),
       snapshot_index_(snapshot_index) {
-  auditor_.begin_at(ledger_);
   archive_->set_name_of([this](const SessionId& id) { return ledger_.session_name(id); });
 }
 
@@ -32,15 +35,19 @@ Result<std::unique_ptr<LedgerHost>> LedgerHost::open(Loop& loop, Worker& worker,
                                                      Options options) {
   BATON_ASSIGN_OR_RETURN(ReplicatedLog::Restored restored, log->restore());
   const Lsn snapshot_index = restored.index;
+  std::uint64_t snapshot_bytes = 0;
+  for (const std::string& page : restored.pages) snapshot_bytes += page.size();
   BATON_ASSIGN_OR_RETURN(RestoredCenter center, restore_center(std::move(restored)));
   BATON_ASSIGN_OR_RETURN(std::unique_ptr<Archive> archive,
                          Archive::open(loop, worker, env, options.archive, center.archive));
   if (snapshot_index && archive->first_index() > snapshot_index) {
     logger.warn("archive begins with a gap", {kv("first_entry", archive->first_index())});
   }
-  return std::unique_ptr<LedgerHost>(new LedgerHost(loop, worker, env, logger, std::move(log),
-                                                    std::move(archive), std::move(center.ledger),
-                                                    std::move(options), snapshot_index));
+  std::unique_ptr<LedgerHost> host(new LedgerHost(loop, worker, env, logger, std::move(log),
+                                                  std::move(archive), std::move(center.ledger),
+                                                  std::move(options), snapshot_index));
+  host->schedule_.wrote(snapshot_bytes);
+  return host;
 }
 
 void LedgerHost::start(Events events) {
@@ -67,51 +74,45 @@ Millis LedgerHost::clock() const {
 // starts a grace period in which no lease expires, so that consumers can reconnect.
 void LedgerHost::lead(Term term) {
   if (failed_) return;
+  level_ = std::max(ledger_.index() ? ledger_.rules() : options_.first_level, options_.level_min);
   v1::LedgerEntry entry;
   const ClusterId cluster = ledger_.cluster() ? ledger_.cluster() : options_.cluster;
   encode_command(TermStart{term, cluster, options_.boot, clock(), loop_.wall_now()},
                  entry.add_batch()->add_command());
-  log_->propose(encode_entry(entry), [this, term](ProposalFate fate, Lsn index) {
-    if (fate != ProposalFate::kApplied || failed_) return;
-    serving_ = true;
-    logger_.info("serving", {kv("term", term), kv("index", index)});
-    events_.on_serving();
-  });
+  log_->propose(encode_at_level(entry, level_, loop_.wall_now()), 1,
+                [this, term](ProposalFate fate, Lsn index) {
+                  if (fate != ProposalFate::kApplied || failed_) return;
+                  serving_ = true;
+                  logger_.info("serving", {kv("term", term), kv("index", index)});
+                  events_.on_serving();
+                });
 }
 
-void LedgerHost::propose(v1::LedgerEntry entry, Applied done) {
+void LedgerHost::propose(v1::LedgerEntry entry, Applied done, std::uint32_t work) {
   BATON_CHECK(serving_);
   entry.set_clock_ms(static_cast<std::uint64_t>(clock().count()));
-  log_->propose(encode_entry(entry), [this, done = std::move(done)](ProposalFate fate, Lsn index) {
-    const bool applied = fate == ProposalFate::kApplied && !failed_;
-    done(index, applied ? &effects_ : nullptr);
-  });
+  log_->propose(encode_at_level(entry, level_, loop_.wall_now()), work,
+                [this, done = std::move(done)](ProposalFate fate, Lsn index) {
+                  const bool applied = fate == ProposalFate::kApplied && !failed_;
+                  done(index, applied ? effects_ : nullptr);
+                });
 }
 
 void LedgerHost::apply(Lsn index, Term term, std::string_view bytes) {
   if (failed_) return;
-  const Result<Entry> entry = decode_entry(index, bytes);
+  Result<Entry> entry = decode_entry(index, bytes);
   if (!entry.ok()) return fail(entry.status());
-  effects_ = ledger_.apply(entry.value());
-  AppliedEntry applied{index, term, bytes, entry.value(), effects_.transitions, ledger_.times()};
-  applied.facts = event_facts(entry.value(), effects_, ledger_);
-  archive_->append(applied);
-  feed_.add(applied);
-  audit(index);
+  effects_ = &recorder_->apply(std::move(entry).value(), term, bytes);
+  if (!serving_) recorder_->catch_up();
+  schedule_.applied(effects_->transitions);
   ++entries_;
-  if (serving_) events_.on_applied(effects_);
+  if (serving_) events_.on_applied(*effects_);
   save_snapshot_if_due();
-}
-
-// The logger rate-limits repeated events.
-void LedgerHost::audit(Lsn index) {
-  if (auditor_.check(index, effects_.transitions) == 0) return;
-  logger_.error("audit violation", {kv("index", index), kv("what", auditor_.last().what),
-                                    kv("violations", auditor_.violations())});
 }
 
 void LedgerHost::look_up(TaskId task, std::string_view cursor, std::size_t limit,
                          HistoryLookups::Done done) {
+  recorder_->catch_up();
   lookups_->look_up(task, cursor, limit,
                     [this, task, done = std::move(done)](const Result<HistoryPage>& found) {
                       if (!found.ok()) return done(found);
@@ -128,11 +129,15 @@ void LedgerHost::look_up(TaskId task, std::string_view cursor, std::size_t limit
 // The archive must be durable before the log is truncated. The snapshot captures the ledger as of
 // this call, even if entries are applied while it is written.
 void LedgerHost::save_snapshot_if_due() {
-  if (saving_ || !serving_ || log_->bytes_since_snapshot() < options_.snapshot_log_bytes) return;
+  if (saving_ || !serving_ || !schedule_.is_due(log_->bytes_since_snapshot())) return;
+  recorder_->catch_up();
+  schedule_.began();
   saving_ = true;
   const Lsn index = ledger_.index();
-  auto source = std::make_shared<std::unique_ptr<SnapshotSource>>(
-      std::make_unique<CenterSnapshotSource>(archive_->head(), ledger_.snapshot()));
+  auto source =
+      std::make_shared<std::unique_ptr<SnapshotSource>>(std::make_unique<CenterSnapshotSource>(
+          archive_->head(), ledger_.snapshot(),
+          [this](std::size_t bytes) { schedule_.wrote(bytes); }));
   archive_->seal([this, index, source](const Status& sealed) {
     if (!sealed.ok() || failed_) return;  // Reported through on_failed.
     log_->save_snapshot(index, std::move(*source), [this, index](const Status& saved) {

@@ -3,8 +3,7 @@
 // It restores the snapshot, replays the log, begins each term with a TermStart, applies committed
 // entries and writes snapshots. It knows nothing of managers or connections.
 //
-// An auditor checks every entry. Violations are only logged: they need a person, and stopping the
-// center would not help.
+// The archive, the feed and the auditor get each entry after its answers have left (entry_recorder.h). They catch up whenever one of them is asked for.
 #pragma once
 
 #include <cstdint>
@@ -16,7 +15,9 @@
 
 #include "center/core/auditor.h"
 #include "center/core/ledger.h"
+#include "center/service/entry_recorder.h"
 #include "center/service/event_feed.h"
+#include "center/service/snapshot_schedule.h"
 #include "center/storage/archive.h"
 #include "center/storage/history_lookups.h"
 #include "common/base/logger.h"
@@ -32,6 +33,9 @@ class LedgerHost {
     std::uint64_t snapshot_log_bytes = 0;  // Log growth that triggers a snapshot.
     ClusterId cluster;                     // From the data directory; used in the first TermStart.
     Uuid boot{};                           // See NodeContext::boot.
+    // The level of a new ledger, and the level to which an existing one is raised when it starts.
+    Rules first_level = kRulesNewest;
+    Rules level_min = Rules::k1;
   };
   struct Events {
     // The first entry of our term was applied. The center serves until on_stopped.
@@ -55,7 +59,11 @@ class LedgerHost {
   void start(Events events);
 
   // Stamps the entry with the current time and proposes it. REQUIRES: serving().
-  void propose(v1::LedgerEntry entry, Applied done);
+  void propose(v1::LedgerEntry entry, Applied done, std::uint32_t work = 1);
+  // The rules of the next proposal. They are ahead of the ledger's from raise_level() until that
+  // proposal is applied. REQUIRES: serving().
+  [[nodiscard]] Rules level() const { return level_; }
+  void raise_level() { level_ = kRulesNewest; }
   // Calls `done(ok)` once all earlier proposals are applied and this center still leads. A read at
   // that point is linearizable.
   void barrier(std::function<void(Status)> done) { log_->barrier(std::move(done)); }
@@ -63,17 +71,31 @@ class LedgerHost {
   // Like HistoryLookups::look_up, but also fills in the manager of the creation event.
   void look_up(TaskId task, std::string_view cursor, std::size_t limit, HistoryLookups::Done done);
 
-  [[nodiscard]] EventFeed& feed() { return feed_; }
+  [[nodiscard]] EventFeed& feed() {
+    recorder_->catch_up();
+    return feed_;
+  }
 
   // Flushes the entries applied so far to the archive's files.
-  void write_out_archive() { archive_->write_out(); }
-  [[nodiscard]] const Auditor& auditor() const { return auditor_; }
+  void write_out_archive() {
+    recorder_->catch_up();
+    archive_->write_out();
+  }
+  [[nodiscard]] const Auditor& auditor() const {
+    recorder_->catch_up();
+    return recorder_->auditor();
+  }
   [[nodiscard]] Lsn audited_from() const { return audited_from_; }
-  [[nodiscard]] const Archive& archive() const { return *archive_; }
+  [[nodiscard]] const Archive& archive() const {
+    recorder_->catch_up();
+    return *archive_;
+  }
   [[nodiscard]] bool serving() const { return serving_; }
   [[nodiscard]] const Ledger& ledger() const { return ledger_; }
-  // Returns the time since the last entry. REQUIRES: serving().
-  [[nodiscard]] Millis since_entry() const { return clock() - ledger_.clock(); }
+  // Returns the time since the last entry, or 0 while entries have no clock. REQUIRES: serving().
+  [[nodiscard]] Millis since_entry() const {
+    return ledger_.rules() == Rules::k1 ? Millis(0) : clock() - ledger_.clock();
+  }
   [[nodiscard]] const ReplicatedLog& log() const { return *log_; }
   [[nodiscard]] Lsn snapshot_index() const { return snapshot_index_; }
   [[nodiscard]] std::uint64_t entries() const { return entries_; }
@@ -87,7 +109,6 @@ class LedgerHost {
   [[nodiscard]] Millis clock() const;
   void lead(Term term);
   void apply(Lsn index, Term term, std::string_view bytes);
-  void audit(Lsn index);
   void save_snapshot_if_due();
   void fail(const Status& status);
 
@@ -101,9 +122,11 @@ class LedgerHost {
   Events events_;
 
   Ledger ledger_;
-  Effects effects_;  // The effects of the last entry.
-  Auditor auditor_;
+  const std::unique_ptr<EntryRecorder> recorder_;
+  const Effects* effects_ = nullptr;  // The effects of the last entry.
+  SnapshotSchedule schedule_;
   Lsn audited_from_;  // The first entry that the auditor checked.
+  Rules level_ = Rules::k1;
   bool serving_ = false;
   bool failed_ = false;
   bool saving_ = false;

@@ -30,8 +30,8 @@ Result<Archive::Position> read_first_page(std::string_view page, Lsn index) {
 }  // namespace
 
 CenterSnapshotSource::CenterSnapshotSource(const Archive::Position& archive,
-                                           std::unique_ptr<LedgerSnapshot> ledger)
-    : first_page_(std::string()), ledger_(std::move(ledger)) {
+                                           std::unique_ptr<LedgerSnapshot> ledger, OnPage on_page)
+    : first_page_(std::string()), ledger_(std::move(ledger)), on_page_(std::move(on_page)) {
   ByteWriter out(*first_page_);
   out.bytes(kMagic);
   out.u8(kVersion);
@@ -42,7 +42,9 @@ CenterSnapshotSource::CenterSnapshotSource(const Archive::Position& archive,
 
 std::optional<std::string> CenterSnapshotSource::next_page() {
   if (first_page_) return std::exchange(first_page_, std::nullopt);
-  return ledger_->next_page();
+  std::optional<std::string> page = ledger_->next_page();
+  if (page && on_page_) on_page_(page->size());
+  return page;
 }
 
 Result<RestoredCenter> restore_center(ReplicatedLog::Restored restored) {

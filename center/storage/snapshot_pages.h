@@ -3,6 +3,8 @@
 //   page 0: "BtCS" | version u8 | 0 x3 | index u64 | archive hash, 32 bytes
 #pragma once
 
+#include <cstddef>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -19,12 +21,16 @@ namespace baton::center {
 // Produces page 0, then the ledger's pages on demand.
 class CenterSnapshotSource final : public SnapshotSource {
  public:
-  CenterSnapshotSource(const Archive::Position& archive, std::unique_ptr<LedgerSnapshot> ledger);
+  using OnPage = std::function<void(std::size_t bytes)>;  // Told of each of the ledger's pages.
+
+  CenterSnapshotSource(const Archive::Position& archive, std::unique_ptr<LedgerSnapshot> ledger,
+                       OnPage on_page = {});
   std::optional<std::string> next_page() override;
 
  private:
   std::optional<std::string> first_page_;
   std::unique_ptr<LedgerSnapshot> ledger_;
+  OnPage on_page_;
 };
 
 struct RestoredCenter {

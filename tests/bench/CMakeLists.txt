@@ -1,5 +1,16 @@
+# Any build makes this one on request, to put the library's threads under load.
+if(TARGET baton::client)
+  add_executable(baton_library_bench EXCLUDE_FROM_ALL library_bench.cc)
+  target_link_libraries(baton_library_bench PRIVATE baton::client baton::warnings)
+endif()
+
+add_subdirectory(load)
+
 # Programs that print figures. Only where the figures mean something: optimised, without sanitizers.
+add_executable(center_bench center_bench.cc)
+target_link_libraries(center_bench PRIVATE baton::center_service baton::sim_env baton::warnings)
 if(NOT CMAKE_BUILD_TYPE STREQUAL "RelWithDebInfo" OR BATON_SANITIZE)
+  set_target_properties(center_bench PROPERTIES EXCLUDE_FROM_ALL ON)
   return()
 endif()
 foreach(name ledger_bench life_bench)
@@ -8,6 +19,7 @@ foreach(name ledger_bench life_bench)
 endforeach()
 
 if(TARGET baton::client)
+  set_target_properties(baton_library_bench PROPERTIES EXCLUDE_FROM_ALL OFF)
   add_executable(herd herd.cc)
   target_link_libraries(herd PRIVATE baton::client nlohmann_json::nlohmann_json baton::warnings)
 endif()
