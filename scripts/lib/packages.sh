@@ -109,6 +109,35 @@ install_packages() {
   return $status
 }
 
+installed_packages() {
+  dpkg-query -W -f '${db:Status-Status} ${binary:Package}\n' | sed -n 's/^installed //p' | sort
+}
+
+# disable_services PACKAGE...: keeps their services from starting at the next boot.
+disable_services() {
+  local file
+  for file in $(dpkg-query -L "$@" | grep -E '^/etc/init\.d/.|/systemd/system/[^@/]+\.(service|socket|timer)$'); do
+    if [[ "$file" == /etc/* ]]; then
+      as_root update-rc.d "${file##*/}" disable
+    elif command -v systemctl >/dev/null; then
+      as_root systemctl --quiet disable "${file##*/}"
+    fi
+  done
+}
+
+# Like install_packages, and disables the services of all that it installed, even if it was cut short.
+install_servers() (
+  [[ -n "$(missing_packages "$@")" ]] || exit 0
+  before="$(installed_packages)"
+  # shellcheck disable=SC2317  # the trap calls it
+  disable_new() {
+    mapfile -t new < <(comm -13 <(echo "$before") <(installed_packages))
+    [[ ${#new[@]} == 0 ]] || disable_services "${new[@]}" >&2
+  }
+  trap disable_new EXIT
+  (install_packages "$@")
+)
+
 # Installs the tools that build the page. Checks for commands, not packages, because Debian's
 # packages conflict with a Node.js from another source.
 install_node() {

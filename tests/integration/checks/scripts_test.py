@@ -95,6 +95,15 @@ class Packages(unittest.TestCase):
         self.assertIn("create_main_cluster = false", done.stderr)
         self.assertFalse(setting.exists())
 
+    def test_only_the_services_of_newly_installed_servers_are_disabled(self):
+        for status in (0, 100):
+            with self.subTest(apt_status=status):
+                self.calls.write_text("")
+                done = self.shell("""installed_packages() { if [[ -s $CALLS ]]; then echo new; fi; echo old; }
+                                     disable_services() { echo "disabled $*."; }; install_servers run""", apt_status=status)
+                self.assertEqual(done.returncode, status, done.stderr)
+                self.assertIn("disabled new.", done.stderr)
+
     def test_a_policy_that_was_there_before_stays(self):
         self.policy.write_text("#!/bin/sh\nexit 102\n")
         self.policy.chmod(stat.S_IRWXU)
