@@ -1,0 +1,93 @@
+#!/usr/bin/python3
+"""Measures how Baton scales with the work; run by scripts/bench_scale.sh, which explains the parts and flags."""
+import argparse
+import json
+import resource
+import statistics
+import time
+from collections.abc import Iterator
+
+from peers.command_line import chosen, count, run, seconds
+from peers.measure import FAULTS, PROGRAMS, Figures, backlog, connected_load, load
+from peers.results import hardware, rounded
+from peers.server import BenchError
+from peers.systems import Baton
+
+
+def drain(flags: argparse.Namespace) -> Iterator[Figures]:
+    runs: dict[int, list[Figures]] = {tasks: [] for tasks in sorted(flags.backlogs)}
+    for _ in range(flags.runs):
+        for tasks, done in runs.items():
+            with Baton(PROGRAMS, flags.managers) as server:
+                done.append(backlog(server, tasks, 36000, restart=False))
+    smallest = statistics.median(figures["drain_rate"] for figures in runs[min(runs)])
+    for done in runs.values():
+        medians = {key: statistics.median(figures[key] for figures in done) for key, value in done[0].items() if value is not None}
+        yield medians | {"drain_rates": [round(figures["drain_rate"]) for figures in done],
+                         "drain_against_smallest": medians["drain_rate"] / smallest if smallest else None,
+                         **{fault: sum(figures[fault] for figures in done) for fault in FAULTS}}
+
+
+def steady(flags: argparse.Namespace) -> Iterator[Figures]:
+    with Baton(PROGRAMS, flags.managers) as server:
+        disk: list[int] = []
+        figures = load(server, "paced", rate=flags.rate, seconds=flags.seconds, window=256, progress=flags.rate,
+                       watch=lambda _: disk.append(server.disk_bytes()))
+        # Collection shows as a disk that stays far smaller than the payloads.
+        yield figures | {"stall_count": len(figures["stalls"]), "snapshots": server.output().count("snapshot saved"),
+                         "payloads_mb": figures["tasks"] * 256 / 1e6, "disk_peak_mb": max(disk) / 1e6,
+                         "memory_mb": server.memory_bytes() / 1e6}
+
+
+def crowd(flags: argparse.Namespace) -> Iterator[Figures]:
+    files, allowed = flags.consumers * 5 // 4 + 100, resource.getrlimit(resource.RLIMIT_NOFILE)[1]
+    if allowed < files:
+        raise BenchError(f"{flags.consumers} consumers need about {files} open files, but `ulimit -Hn` allows {allowed}")
+    resource.setrlimit(resource.RLIMIT_NOFILE, (allowed, allowed))
+    with Baton(PROGRAMS, flags.managers, flags=("--connections-max", str(flags.consumers + 10))) as server:
+        load(server, "single", tasks=1)
+        empty, began, connected = server.memory_bytes(), time.monotonic(), []
+        with connected_load(server, "paced", lambda _: connected.append(time.monotonic()), rate=5000, tasks=4 * flags.consumers,
+                            producers=1, window=1024, consumers=flags.consumers, queues=flags.queues, fetch=1) as figures:
+            cpu = server.cpu_seconds()
+            time.sleep(flags.idle_seconds)
+            idle, memory = (server.cpu_seconds() - cpu) / flags.idle_seconds, server.memory_bytes()
+        after = load(server, "single", tasks=10)
+        yield figures | {"unserved": flags.consumers - figures["consumers_served"], "connect_seconds": connected[0] - began,
+                         "idle_cpu_percent": 100 * idle, "memory_mb": memory / 1e6,
+                         "memory_bytes_per_consumer": (memory - empty) / flags.consumers,
+                         "end_to_end_after_leaving_ms": after.get("end_to_end_max_ms")}
+
+
+PARTS = {"drain": drain, "steady": steady, "crowd": crowd}
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser("scripts/bench_scale.sh", usage=argparse.SUPPRESS, add_help=False)
+    parser.add_argument("parts", nargs="*")
+    parser.add_argument("--backlogs", type=lambda text: list(map(count, text.split(","))), default=[10**5, 10**6, 10**7])
+    for name, default in (("managers", 1), ("runs", 3), ("rate", 50_000), ("consumers", 10_000), ("queues", 1_000)):
+        parser.add_argument(f"--{name}", type=count, default=default)
+    parser.add_argument("--seconds", type=seconds, default=600)
+    parser.add_argument("--idle-seconds", type=seconds, default=3)
+    parser.add_argument("--check", action="store_true")  # only checks the flags
+    flags = parser.parse_intermixed_args()
+    parts = chosen("part", ",".join(flags.parts) or None, PARTS)
+    if flags.queues > flags.consumers:
+        parser.error(f"each of the {flags.queues} --queues needs one of the --consumers")
+    if flags.managers > 4:
+        parser.error("the load has clients for at most 4 --managers")
+    if flags.check:
+        return 0
+    print(json.dumps({"version": Baton(PROGRAMS).version(), "hardware": hardware()}, ensure_ascii=False), flush=True)
+    faults = 0
+    for part in parts:
+        for figures in PARTS[part](flags):
+            figures.pop("first_task_at", None)
+            print(json.dumps({"part": part, **rounded(figures)}), flush=True)
+            faults += sum(figures.get(fault, 0) for fault in (*FAULTS, "unserved"))
+    return 1 if faults else 0
+
+
+if __name__ == "__main__":
+    run(main)

@@ -1,0 +1,1 @@
+"""What scripts/bench_peers.sh and scripts/bench_scale.sh share: servers, measuring, results and their presentation."""

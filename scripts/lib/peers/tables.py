@@ -1,0 +1,89 @@
+"""Writes the results as a page of Markdown."""
+import re
+from collections.abc import Iterable, Iterator
+
+from peers.measure import FAULTS
+from peers.results import Results, number_text
+from peers.workloads import COLUMNS, GOALS, METRICS, WORKLOADS
+
+INTRODUCTION = """# Baton and its peers
+
+Written by `scripts/bench_peers.sh`; [peers.json](peers.json) has every run. A figure is the median of its runs, with their range
+in brackets. The systems take turns, on one machine that also runs the load. None of them is replicated.
+
+![The main figures as bars](peers.svg)"""
+
+METHOD = """## Method
+
+- One thread drives 4 producers and 4 consumers over loopback TCP, with 256 random bytes a task. "In flight" is for each client.
+  Every system has a lean client of its protocol (`tests/bench/load`), so no figure includes Baton's library.
+- A **cycle** produces and consumes at once, as fast as possible, and lasts from the first task to the last ack.
+- With **one in flight**, one producer sends a task when the one before is confirmed and acked.
+- At a **fixed rate** tasks are evenly spaced, and times count from when a task was due. A system that reaches less than 90 % of the
+  rate is *saturated*, and its times only show how long the run was. **End to end** lasts until a consumer has the task.
+- A **backlog** is filled on a new server, which is then killed, started and drained. A system that runs out of time has fewer
+  tasks, which favours its restart. **Restart** lasts from the start to the first delivery, with a warm page cache.
+- **Memory** and **disk** are slopes over the last 60 % of the fill, and rough for a short one. They leave out the page cache,
+  PostgreSQL's shared buffers and WAL, and an unfinished rewrite of Redis.
+- **Server CPU** is user and system time of all its processes, until they are idle again. Work that a timer starts later is not
+  counted; `others_cpu_percent` in the JSON is what the waiting servers used of one core during a run."""
+
+
+def table(title: str, head: Iterable[str], rows: Iterable[list[str]], align: str = "---:") -> Iterator[str]:
+    """Yields nothing without rows."""
+    head, rows = list(head), list(rows)
+    if rows:
+        lines = [head, ["---"] + [align] * (len(head) - 1), *rows]
+        yield f"## {title}\n\n" + "\n".join("| " + " | ".join(text.replace("|", "\\|") for text in line) + " |" for line in lines)
+
+
+def code(text: str) -> str:
+    return "`" + re.sub(r"[`\s]+", " ", text) + "`"
+
+
+def cell(results: Results, workload: str, system: str, metric: str) -> str:
+    values = results.values(workload, system, metric)
+    if not values:
+        return "failed" if results.values(workload, system, "error") else "–"
+    low, high = number_text(min(values)), number_text(max(values))
+    return number_text(results.median(workload, system, metric)) + (f" ({low}–{high})" if low != high else "")
+
+
+def goal_rows(results: Results) -> Iterator[list[str]]:
+    for workload, metric, sign, bound, system, against in GOALS:
+        value = results.median(workload, system, metric)
+        base = results.median(workload, against, metric) if against else 1
+        if not results.values(workload, system, metric) or not base:
+            continue
+        met = value / base >= bound if sign == "≥" else value / base <= bound
+        yield [f"{WORKLOADS[workload].title}: {METRICS[metric]}" + ("" if system == "baton" else ", 3 managers"), number_text(value),
+               f"{results.systems[against]['title']}: {number_text(base)}" if against else "", f"{value / base:.2f} ×" if against else "",
+               f"{sign} {bound}" + (" ×" if against else ""), "met" if met else "**missed**"]
+
+
+def figure_tables(results: Results) -> Iterator[str]:
+    titles = {system: about["title"] for system, about in results.systems.items()}
+    sizes = [name for name, workload in WORKLOADS.items() if "bytes" in workload.flags]
+    yield from table("Goals", ["work", "Baton", "against", "ratio", "goal", ""], goal_rows(results))
+    for name, (title, kind, _) in WORKLOADS.items():
+        yield from table(title, ["system", "runs", *(METRICS[metric] for metric in COLUMNS[kind])], (
+            [titles[system] + (" (*saturated*)" if results.saturated(name, system) else ""),
+             f"{len(results.values(name, system, 'tasks'))}" + (
+                 f" × {results.median(name, system, 'seconds'):.1f} s" if results.values(name, system, "seconds") else ""),
+             *(cell(results, name, system, metric) for metric in COLUMNS[kind])]
+            for system in results.systems_in(name) if name not in sizes))
+    yield from table("Cycle with other payloads, tasks/s", ["system", *(WORKLOADS[name].title for name in sizes)], (
+        [titles[system], *(cell(results, name, system, "rate") for name in sizes)] for system in results.systems_in(*sizes)))
+    yield from table("Checks", ["system", "tasks", *FAULTS, "refused and sent again"], (
+        [titles[system], *(f"{results.total(system, metric):,}" for metric in ("tasks", *FAULTS, "refused"))] for system in titles))
+    yield from table("Failed runs", ["system", "work", "cause"], (
+        [titles[system], WORKLOADS[name].title, code(error)]
+        for name in WORKLOADS for system in titles for error in results.values(name, system, "error")), "---")
+
+
+def page(results: Results) -> str:
+    systems = table("Systems", ["system", "version", "a confirmed task is", "used with"], (
+        [about[key] for key in ("title", "version", "confirmed", "usage")] for about in results.systems.values()), "---")
+    commands = table("Commands", ["command", "day", "machine"], (
+        [code(run["command"]), run["day"], run["hardware"]] for run in results.commands), "---")
+    return "\n\n".join([INTRODUCTION, *figure_tables(results), *systems, METHOD, *commands]) + "\n"

@@ -1,0 +1,100 @@
+#!/usr/bin/python3
+"""Tiny runs of scripts/bench_peers.sh and scripts/bench_scale.sh, with Baton alone."""
+import json
+import os
+import signal
+import subprocess
+import sys
+import tempfile
+import unittest
+from pathlib import Path
+from xml.etree import ElementTree
+
+SCRIPTS = Path(__file__).resolve().parents[3] / "scripts"
+sys.path.insert(0, str(SCRIPTS / "lib"))
+
+from demo_cluster import birth_of
+from peers.measure import slope
+from peers.results import Results
+from peers.server import family_of
+from peers.tables import cell, goal_rows
+
+
+class Scripts(unittest.TestCase):
+    def setUp(self) -> None:
+        self.folder = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="baton bench ")))
+
+    def tearDown(self) -> None:
+        self.assertEqual(list(self.folder.glob("baton-bench-*")), [])
+
+    def start(self, line: str) -> subprocess.Popen[str]:
+        name, *flags = line.split()
+        harmless = ["--out=out", "--systems=baton", "--runs=1"] if name == "peers" else []
+        return subprocess.Popen([SCRIPTS / f"bench_{name}.sh", *harmless, *flags], stdout=subprocess.PIPE, stderr=subprocess.PIPE,
+                                text=True, cwd=self.folder, env={**os.environ, "TMPDIR": str(self.folder)})
+
+    def call(self, line: str, code: int = 0) -> str:
+        process = self.start(line)
+        out, errors = process.communicate()
+        self.assertEqual(process.returncode, code, errors)
+        return errors if code else out
+
+    def test_a_comparison_writes_three_files_and_an_update_replaces_only_its_own_runs(self) -> None:
+        self.call("peers --workloads Cycle-64,backlog --tasks 300 --backlog 500")
+        self.call("peers --workloads cycle-64 --systems baton,baton-2 --tasks 100 --runs 2 --update")
+        runs = json.loads((self.folder / "out/peers.json").read_text())["runs"]
+        self.assertEqual({(work, system): figures["tasks"] for work in runs for system, figures in runs[work].items()},
+                         {("cycle-64", "baton"): [100, 100], ("cycle-64", "baton-2"): [100, 100], ("backlog", "baton"): [500]})
+        self.assertGreater(runs["backlog"]["baton"]["restart_seconds"][0], 0)
+        page = (self.folder / "out/peers.md").read_text()
+        self.assertIn("| Baton | 700 | 0 | 0 | 0 |", page)
+        self.assertIn("--backlog 500", page)
+        self.assertEqual(len(ElementTree.parse(self.folder / "out/peers.svg").findall(".//*[@class='baton']")), 4)
+
+    def test_a_server_that_does_not_start_is_a_failed_run(self) -> None:
+        for name in ("baton-center", "baton-manager"):
+            (self.folder / name).write_text("#!/bin/sh\necho out of order\n")
+            (self.folder / name).chmod(0o700)
+        self.assertIn("out of order", self.call("peers --baton broken=. --systems broken --workloads single", code=1))
+        self.assertIn("baton-center did not start", (self.folder / "out/peers.md").read_text())
+
+    def test_a_signal_ends_the_servers_and_keeps_the_results(self) -> None:
+        process = self.start("peers --workloads single --tasks 5 --runs 100000")
+        self.assertIn("#2", process.stderr.readline() + process.stderr.readline())
+        births = {pid: birth for pid in family_of(process.pid) if (birth := birth_of(pid))}
+        process.send_signal(signal.SIGTERM)
+        process.communicate()
+        self.assertEqual(process.returncode, 130)
+        self.assertEqual([pid for pid, birth in births.items() if birth_of(pid) == birth], [])
+        self.assertIn("single", json.loads((self.folder / "out/peers.json").read_text())["runs"])
+
+    def test_every_part_of_the_scale_runs(self) -> None:
+        out = self.call("scale --backlogs 300 --runs 1 --seconds 0.2 --rate 100 --consumers 8 --queues 8 --idle-seconds 0.01")
+        _, drain, steady, crowd = map(json.loads, out.splitlines())
+        self.assertEqual((drain["tasks"], steady["lost"], crowd["consumers_served"]), (300, 0, 8))
+
+    def test_bad_flags_are_refused_with_the_cause(self) -> None:
+        for line, cause in (("peers --systems kafka", "no system 'kafka'"), ("peers --workloads=", "choose from cycle-64"),
+                            ("peers --runs 0", "whole number"), ("peers --seconds nan", "number of seconds"),
+                            ("peers --baton old=nowhere", "no baton-manager"), ("scale all", "no part 'all'"),
+                            ("scale --consumers 5", "--queues")):
+            with self.subTest(line):
+                self.assertIn(cause, self.call(line, code=2))
+        self.assertIn("no results to update", self.call("peers --update", code=1))
+
+
+class Arithmetic(unittest.TestCase):
+    def test_a_slope_leaves_out_a_cache_that_fills_first(self) -> None:
+        self.assertAlmostEqual(slope([(tasks, 20 * tasks + 256 * min(tasks, 30)) for tasks in range(100)]), 20)
+
+    def test_goals_compare_medians(self) -> None:
+        results = Results()
+        results.systems = {"redis": {"title": "Redis"}}
+        results.runs = {"cycle-64": {"baton": {"rate": [100, 2000, 90049]}, "redis": {"rate": [1000]}},
+                        "single": {"baton": {"confirm_p50_ms": [0.2]}, "redis": {"confirm_p50_ms": [0.1]}}}
+        self.assertEqual([row[3:] for row in goal_rows(results)], [["2.00 ×", "≥ 1.5 ×", "met"], ["2.00 ×", "≤ 0.8 ×", "**missed**"]])
+        self.assertEqual(cell(results, "cycle-64", "baton", "rate"), "2,000 (100–90,000)")
+
+
+if __name__ == "__main__":
+    unittest.main()
