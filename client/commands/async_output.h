@@ -1,11 +1,12 @@
 // AsyncOutput: writes to an Output on a worker thread, so that a slow reader never delays
-// heartbeats.
+// heartbeats. Writes that come while the thread is busy are handed over together.
 #pragma once
 
 #include <cstddef>
 #include <functional>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "client/commands/output.h"
 #include "common/net/asio_loop.h"
@@ -24,9 +25,19 @@ class AsyncOutput {
   [[nodiscard]] bool busy() const { return busy_ > 0; }
 
  private:
+  struct Chunk {
+    std::string bytes;
+    std::vector<std::function<void(bool)>> done;
+    bool ok = false;
+  };
+
+  void hand_over();
+
   AsioLoop& loop_;
   Output& output_;
   std::size_t busy_ = 0;
+  std::vector<Chunk> waiting_;
+  std::size_t handed_over_ = 0;         // Chunks at the worker.
   std::unique_ptr<AsioWorker> worker_;  // Started by the first write.
 };
 

@@ -54,6 +54,26 @@ TEST_CASE("writes keep their order and are flushed before their callback") {
   CHECK_FALSE(async.busy());
 }
 
+TEST_CASE("writes that gather behind another keep their order and each get their callback") {
+  AsioLoop loop;
+  Pipe pipe;
+  Output output(pipe.file);
+  AsyncOutput async(loop, output);
+  std::string written;
+  std::string confirmed;
+  for (int i = 0; i < 1200; ++i) {  // more than one flush takes
+    const std::string line = std::to_string(i) + "\n";
+    written += line;
+    async.write(line, [&, line](bool ok) { confirmed += ok ? line : "-"; });
+  }
+  REQUIRE(loop.run_until([&] { return !async.busy(); }, kPatience));
+
+  std::string read(written.size(), ' ');
+  CHECK(::read(pipe.ends[0], read.data(), read.size()) > 0);
+  CHECK(read == written);
+  CHECK(confirmed == written);
+}
+
 TEST_CASE("a closed reader fails this write and all later ones") {
   std::signal(SIGPIPE, SIG_IGN);
   AsioLoop loop;
