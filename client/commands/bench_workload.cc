@@ -10,6 +10,7 @@ namespace baton::commands {
 namespace {
 
 constexpr std::size_t kHeaderBytes = 2 * sizeof(std::uint64_t);
+constexpr std::uint64_t kOddMixer = 0x9E37'79B9'7F4A'7C15;
 
 std::uint64_t number_at(std::string_view bytes, std::size_t at) {
   std::uint64_t number = 0;
@@ -26,11 +27,14 @@ void BenchWorkload::fill(std::uint64_t number, std::string& payload) const {
   payload.resize(payload_bytes_);
   std::memcpy(payload.data(), &run_, sizeof(run_));
   std::memcpy(payload.data() + sizeof(run_), &number, sizeof(number));
-  Random random(run_ ^ number);
-  for (std::size_t at = kHeaderBytes; at < payload_bytes_; at += sizeof(std::uint64_t)) {
-    const std::uint64_t word = random.next();
-    std::memcpy(payload.data() + at, &word, std::min(sizeof(word), payload_bytes_ - at));
-  }
+  // Every word depends on the task and on its place. This is much cheaper than a random one each.
+  std::uint64_t word = Random(run_ ^ number).next() | 1;
+  char* const bytes = payload.data();
+  const std::size_t size = payload.size();
+  std::size_t at = kHeaderBytes;
+  for (; at + sizeof(word) <= size; at += sizeof(word), word *= kOddMixer)
+    std::memcpy(bytes + at, &word, sizeof(word));
+  std::memcpy(bytes + at, &word, size - at);
 }
 
 std::string BenchWorkload::make(MonoTime now, std::uint64_t& number) {
