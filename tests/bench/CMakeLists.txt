@@ -1,7 +1,9 @@
-# Any build makes this one on request, to put the library's threads under load.
+# Any build makes these on request, to put the library's threads and the daemons under load.
 if(TARGET baton::client)
   add_executable(baton_library_bench EXCLUDE_FROM_ALL library_bench.cc)
   target_link_libraries(baton_library_bench PRIVATE baton::client baton::warnings)
+  add_executable(surge EXCLUDE_FROM_ALL surge.cc)
+  target_link_libraries(surge PRIVATE baton::client baton::daemon baton::net nlohmann_json::nlohmann_json baton::warnings)
 endif()
 
 add_subdirectory(load)
@@ -19,9 +21,7 @@ foreach(name ledger_bench life_bench)
 endforeach()
 
 if(TARGET baton::client)
-  set_target_properties(baton_library_bench PROPERTIES EXCLUDE_FROM_ALL OFF)
+  set_target_properties(baton_library_bench surge PROPERTIES EXCLUDE_FROM_ALL OFF)
   add_executable(herd herd.cc)
   target_link_libraries(herd PRIVATE baton::client nlohmann_json::nlohmann_json baton::warnings)
-  add_executable(surge surge.cc)
-  target_link_libraries(surge PRIVATE baton::client baton::daemon baton::net nlohmann_json::nlohmann_json baton::warnings)
 endif()
