@@ -62,7 +62,7 @@ class Redis(Server):
     title = "Redis Streams"
     package = "redis-server"
     confirmed = "synced (`appendfsync always`); so are each delivery and each ack"
-    usage = "pipelined XADD; XACK and XREADGROUP in one write; acked entries trimmed in bulk; default AOF rewrites, no RDB snapshots"
+    usage = "pipelined XADD, in MULTI above 16 KiB; XACK and XREADGROUP in one write; trimmed in bulk; AOF rewrites, no RDB snapshots"
     scratch = ("temp-",)
 
     def launch(self) -> None:

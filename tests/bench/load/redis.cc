@@ -23,10 +23,15 @@ class RedisClient final : public SocketClient {
   }
 
   void publish(std::span<const std::string_view> payloads) override {
+    // Redis syncs after each read. A transaction keeps a batch of several reads to one sync.
+    const bool together = payloads.size() > 1 &&
+                          payloads.size() * (add_.size() + payloads.front().size()) > kReadBytes;
+    if (together) command(1, "MULTI");
     for (const std::string_view payload : payloads) {
       put(add_);
       word(payload);
     }
+    if (together) command(1, "EXEC");
   }
 
   void start_consuming() override {
@@ -35,6 +40,7 @@ class RedisClient final : public SocketClient {
   }
 
  private:
+  static constexpr std::size_t kReadBytes = 16 << 10;
   static constexpr std::size_t kTrimBytes = 1 << 18;
   // For each consumer, the time in the last id that it acked. All entries before the least are done.
   static inline std::vector<std::uint64_t> acked_ms;
@@ -52,8 +58,12 @@ class RedisClient final : public SocketClient {
     const char kind = input.front();
     if (!take_strings(input)) return false;
     answered_ = true;
-    if (kind == '$') observer_.confirmed(confirmed_++, 1);
-    if (kind == '*') on_entries();
+    if (kind == '*' && options_.consumes) {
+      on_entries();
+    } else if (kind == '*' || kind == '$') {
+      observer_.confirmed(confirmed_, strings_.size());
+      confirmed_ += strings_.size();
+    }
     if (kind == ':' && acking_ > 0) {  // a second number answers XTRIM
       observer_.acked(leading_number(strings_.front()));
       acking_ = 0;
