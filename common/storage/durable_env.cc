@@ -115,6 +115,11 @@ class DurableEnv::Latch {
     return status;
   }
 
+  Status note(Status status, bool may_lack_room) {
+    if (!status.ok() && !(may_lack_room && is_lack_of_room(status))) fail(status);
+    return status;
+  }
+
   void note_damage(const std::string& where) {
     const std::lock_guard lock(mutex_);
     damage_seen_ = where;
@@ -199,6 +204,37 @@ class DurableEnv::WholeFile final : public leveldb::SequentialFile {
   std::shared_ptr<Latch> latch_;
 };
 
+class DurableEnv::Blocks final : public BlockFile {
+ public:
+  Blocks(BlockFilePtr base, std::shared_ptr<Latch> latch, bool preparing)
+      : base_(std::move(base)), latch_(std::move(latch)), preparing_(preparing) {}
+
+  Status write_at(std::uint64_t offset, std::span<const std::string_view> parts) override {
+    return guarded([&] { return base_->write_at(offset, parts); });
+  }
+  Status sync() override {
+    return guarded([&] { return base_->sync(); });
+  }
+  Status truncate(std::uint64_t bytes) override {
+    return guarded([&] { return base_->truncate(bytes); });
+  }
+  Result<std::size_t> read_at(std::uint64_t offset, std::span<char> into) const override {
+    return base_->read_at(offset, into);
+  }
+  Result<std::uint64_t> size() const override { return base_->size(); }
+
+ private:
+  template <class Operation>
+  Status guarded(Operation operation) {
+    BATON_RETURN_IF_ERROR(from_leveldb(latch_->check()));
+    return latch_->note(operation(), preparing_);
+  }
+
+  const BlockFilePtr base_;
+  const std::shared_ptr<Latch> latch_;
+  const bool preparing_;
+};
+
 DurableEnv::DurableEnv(leveldb::Env& base)
     : EnvWrapper(&base),
       extras_(dynamic_cast<EnvExtras*>(&base)),
@@ -211,6 +247,10 @@ void DurableEnv::add_on_failed(std::function<void(const Status&)> on_failed) {
 }
 
 Status DurableEnv::failure() const { return latch_->failure(); }
+
+void DurableEnv::stop(const Status& why) {
+  static_cast<void>(latch_->note(why, /*may_lack_room=*/false));
+}
 
 std::string DurableEnv::damage_seen() const { return latch_->damage_seen(); }
 
@@ -230,6 +270,28 @@ leveldb::Status DurableEnv::sync_directory(const std::string& directory) {
   if (leveldb::Status stopped = latch_->check(); !stopped.ok()) return stopped;
   return latch_->note(extras_ != nullptr ? extras_->sync_directory(directory)
                                          : sync_directory_of_system(directory));
+}
+
+Result<BlockFilePtr> DurableEnv::open_block_file(const std::string& name, BlockMode mode) {
+  Result<BlockFilePtr> file = open_blocks(name, mode, /*preparing=*/false);
+  if (file.ok() && mode == BlockMode::kCreate) {
+    BATON_RETURN_IF_ERROR(from_leveldb(sync_directory(parent_of(name))));
+  }
+  return file;
+}
+
+Result<BlockFilePtr> DurableEnv::begin_preparing(const std::string& name) {
+  return open_blocks(name, BlockMode::kCreate, /*preparing=*/true);
+}
+
+Result<BlockFilePtr> DurableEnv::open_blocks(const std::string& name, BlockMode mode,
+                                             bool preparing) {
+  const bool creates = mode == BlockMode::kCreate;
+  if (creates) BATON_RETURN_IF_ERROR(from_leveldb(latch_->check()));
+  Result<BlockFilePtr> file = extras_ != nullptr ? extras_->open_block_file(name, mode)
+                                                 : open_block_file_of_system(name, mode);
+  if (!file.ok()) return creates ? latch_->note(file.status(), preparing) : file.status();
+  return BlockFilePtr(std::make_unique<Blocks>(std::move(file).value(), latch_, preparing));
 }
 
 leveldb::Status DurableEnv::NewSequentialFile(const std::string& name,

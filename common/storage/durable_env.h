@@ -5,6 +5,7 @@
 // It is fail-stop: after one failed write, sync, create, rename or remove, all later ones fail too,
 // so nothing is acknowledged on top of lost data. A failed sync is never retried, because the
 // kernel may have marked the lost pages clean. Reads keep working.
+// The one exception is lack of room for a file that holds nothing yet (begin_preparing).
 //
 // An error in a sequential read also stops all writes. LevelDB would mistake it for the end of its
 // log and persist the truncated state.
@@ -22,6 +23,7 @@
 #include <leveldb/env.h>
 
 #include "common/base/status.h"
+#include "common/storage/block_file.h"
 
 namespace baton {
 
@@ -30,6 +32,7 @@ namespace baton {
 class EnvExtras {
  public:
   virtual ~EnvExtras() = default;
+  virtual Result<BlockFilePtr> open_block_file(const std::string& name, BlockMode mode) = 0;
   virtual leveldb::Status sync_directory(const std::string& directory) = 0;
   virtual std::uint64_t free_bytes(const std::string& directory) = 0;
   // Returns the size of the file system, which is unlimited by default.
@@ -49,6 +52,8 @@ class DurableEnv final : public leveldb::EnvWrapper {
   void add_on_failed(std::function<void(const Status&)> on_failed);
   // Returns the first failure, or ok if there has been none.
   [[nodiscard]] Status failure() const;
+  // Stops the store as a failed write does.
+  void stop(const Status& why);
 
   // Returns the location of the last damaged table block that was read, or an empty string.
   [[nodiscard]] std::string damage_seen() const;
@@ -58,6 +63,14 @@ class DurableEnv final : public leveldb::EnvWrapper {
   [[nodiscard]] std::uint64_t total_bytes(const std::string& directory) const;
   // Makes every name in `directory` durable.
   leveldb::Status sync_directory(const std::string& directory);
+
+  // Opens a file that is overwritten in place. A created file's name is durable. Neither a failed
+  // read nor a failure to open an existing file stops the store. A missing file is not_found.
+  Result<BlockFilePtr> open_block_file(const std::string& name, BlockMode mode);
+  // Creates a file to be filled ahead of its use. Lack of room (is_lack_of_room), here or in any call
+  // of the result, does not stop the store: remove the file then. Once it is synced, make its name
+  // durable, and open it again for data.
+  Result<BlockFilePtr> begin_preparing(const std::string& name);
 
   leveldb::Status NewSequentialFile(const std::string& name,
                                     leveldb::SequentialFile** result) override;
@@ -74,7 +87,9 @@ class DurableEnv final : public leveldb::EnvWrapper {
   class Latch;
   class File;
   class WholeFile;
+  class Blocks;
 
+  Result<BlockFilePtr> open_blocks(const std::string& name, BlockMode mode, bool preparing);
   leveldb::Status wrap(leveldb::Status created, const std::string& name,
                        leveldb::WritableFile** result);
   leveldb::Status open_for_reading(const std::string& name,

@@ -57,6 +57,54 @@ class OverlayEnv::Reader final : public leveldb::SequentialFile, public leveldb:
   std::uint64_t at_ = 0;
 };
 
+class OverlayEnv::Blocks final : public BlockFile {
+ public:
+  Blocks(const OverlayEnv& env, Bytes bytes) : env_(env), bytes_(std::move(bytes)) {}
+
+  Status write_at(std::uint64_t offset, std::span<const std::string_view> parts) override {
+    const std::lock_guard lock(env_.mutex_);
+    if (bytes_->size() < offset) bytes_->resize(offset);
+    for (const std::string_view part : parts) {
+      bytes_->replace(offset, part.size(), part);
+      offset += part.size();
+    }
+    return {};
+  }
+  Result<std::size_t> read_at(std::uint64_t offset, std::span<char> into) const override {
+    const std::lock_guard lock(env_.mutex_);
+    return bytes_->copy(into.data(), into.size(), std::min<std::uint64_t>(offset, bytes_->size()));
+  }
+  Status sync() override { return {}; }
+  Result<std::uint64_t> size() const override {
+    const std::lock_guard lock(env_.mutex_);
+    return std::uint64_t{bytes_->size()};
+  }
+  Status truncate(std::uint64_t bytes) override {
+    const std::lock_guard lock(env_.mutex_);
+    bytes_->resize(bytes);
+    return {};
+  }
+
+ private:
+  const OverlayEnv& env_;
+  const Bytes bytes_;
+};
+
+Result<BlockFilePtr> OverlayEnv::open_block_file(const std::string& path, BlockMode mode) {
+  BATON_RETURN_IF_ERROR(from_leveldb(check_open()));
+  Bytes bytes = mode == BlockMode::kCreate ? std::make_shared<std::string>() : find(path);
+  if (bytes == nullptr) {
+    if (is_removed(path)) return Status(ErrorCode::kNotFound, path + " is missing");
+    if (mode == BlockMode::kRead) return files_.open_block_file(path, mode);
+    bytes = std::make_shared<std::string>();
+    BATON_RETURN_IF_ERROR(from_leveldb(leveldb::ReadFileToString(&files_, path, bytes.get())));
+  }
+  const std::lock_guard lock(mutex_);
+  written_[path] = bytes;
+  removed_.erase(path);
+  return BlockFilePtr(std::make_unique<Blocks>(*this, std::move(bytes)));
+}
+
 OverlayEnv::Bytes OverlayEnv::find(const std::string& path) const {
   const std::lock_guard lock(mutex_);
   const auto found = written_.find(path);
@@ -144,10 +192,8 @@ leveldb::Status OverlayEnv::RemoveFile(const std::string& path) {
   return leveldb::Status::OK();
 }
 
-leveldb::Status OverlayEnv::CreateDir(const std::string& path) {
-  return target()->FileExists(path) ? leveldb::Status::OK()
-                                    : leveldb::Status::IOError(path, "it is missing");
-}
+// Files in memory need no folder.
+leveldb::Status OverlayEnv::CreateDir(const std::string&) { return leveldb::Status::OK(); }
 
 leveldb::Status OverlayEnv::RemoveDir(const std::string& path) {
   return leveldb::Status::NotSupported(path, "no folder is removed in an examination");

@@ -2,7 +2,7 @@
 //
 // It lets LevelDB open and recover a store without modifying it, so examining a damaged directory
 // cannot make things worse. It is meant only for the writes of an open, which converts the log to
-// one table. Compactions never run, so they cannot fill memory.
+// one table and closes the open log segments. Compactions never run, so they cannot fill memory.
 //
 // Thread-safe.
 #pragma once
@@ -24,9 +24,11 @@ namespace baton {
 class OverlayEnv final : public leveldb::EnvWrapper, public EnvExtras {
  public:
   // `files` is only read and must outlive this object.
-  explicit OverlayEnv(leveldb::Env& files) : EnvWrapper(&files) {}
+  explicit OverlayEnv(DurableEnv& files) : EnvWrapper(&files), files_(files) {}
 
   // ---- EnvExtras ----
+  // A file that is opened for writing is copied into memory whole.
+  Result<BlockFilePtr> open_block_file(const std::string& path, BlockMode mode) override;
   leveldb::Status sync_directory(const std::string&) override { return leveldb::Status::OK(); }
   std::uint64_t free_bytes(const std::string&) override { return 0; }
 
@@ -57,6 +59,7 @@ class OverlayEnv final : public leveldb::EnvWrapper, public EnvExtras {
  private:
   class Writer;
   class Reader;
+  class Blocks;
   using Bytes = std::shared_ptr<std::string>;
 
   // Returns the file if it was written to the overlay, otherwise null.
@@ -64,6 +67,7 @@ class OverlayEnv final : public leveldb::EnvWrapper, public EnvExtras {
   [[nodiscard]] bool is_removed(const std::string& path) const;
   leveldb::Status check_open() const;
 
+  DurableEnv& files_;
   mutable std::mutex mutex_;
   std::map<std::string, Bytes> written_;
   std::set<std::string> removed_;

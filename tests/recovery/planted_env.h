@@ -18,6 +18,7 @@ enum class Plant : std::uint8_t {
   kLateSync,         // a sync reports success but is deferred until the file's next write
   kErrorsIgnored,    // a failed write or sync reports success
   kNoDirectorySync,  // names are never made durable
+  kNoSegmentSync,    // like kNoSync, but only for files that are overwritten
 };
 
 class PlantedEnv final : public leveldb::EnvWrapper, public EnvExtras {
@@ -28,6 +29,7 @@ class PlantedEnv final : public leveldb::EnvWrapper, public EnvExtras {
   leveldb::Status NewWritableFile(const std::string& name, leveldb::WritableFile** result) override;
   leveldb::Status NewAppendableFile(const std::string& name,
                                     leveldb::WritableFile** result) override;
+  Result<BlockFilePtr> open_block_file(const std::string& name, BlockMode mode) override;
   leveldb::Status sync_directory(const std::string& directory) override;
   std::uint64_t free_bytes(const std::string& directory) override {
     return disk_.free_bytes(directory);
@@ -35,6 +37,7 @@ class PlantedEnv final : public leveldb::EnvWrapper, public EnvExtras {
 
  private:
   class File;
+  class Blocks;
   leveldb::Status wrap(const leveldb::Status& opened, leveldb::WritableFile** result) const;
 
   sim::SimEnv& disk_;

@@ -56,16 +56,12 @@ void SimDisk::remove_directory(const std::string& path) {
 void SimDisk::rename(const std::string& from, const std::string& to) {
   const SimFilePtr file = find(from);
   change({NameChange::Kind::kSet, to, file});
-  change({NameChange::Kind::kRemove, from, nullptr});
+  change({NameChange::Kind::kRemove, from, nullptr, /*ends_rename=*/true});
 }
 
 void SimDisk::sync_file(const std::string& path, SimFile& file) {
-  file.synced = file.data.size();
+  file.sync();
   if (!strict_) sync_directory(parent_directory(path));
-}
-
-void SimDisk::lose_pages(SimFile& file) {
-  if (file.synced < file.data.size()) file.lost_pages.emplace_back(file.synced, file.data.size());
 }
 
 void SimDisk::sync_directory(const std::string& directory) {
@@ -79,7 +75,8 @@ void SimDisk::sync_directory(const std::string& directory) {
 }
 
 void SimDisk::cut_power(Random& random) {
-  const std::size_t survived = random.one_in(2) ? 0 : random.below(unsynced_.size() + 1);
+  std::size_t survived = random.one_in(2) ? 0 : random.below(unsynced_.size() + 1);
+  if (survived < unsynced_.size() && unsynced_[survived].ends_rename) ++survived;
   for (std::size_t i = 0; i < survived; ++i) {
     apply(unsynced_[i], durable_names_, durable_directories_);
   }
@@ -95,40 +92,15 @@ void SimDisk::cut_power(Random& random) {
   std::erase_if(durable_names_,
                 [&](const auto& name) { return !is_directory(parent_directory(name.first)); });
   names_ = durable_names_;
-  for (const auto& [path, file] : names_) tear(*file, random);
-}
-
-// Any part of the unsynced data may have reached the disk: the file may end anywhere in that data,
-// and some sectors may still be empty.
-void SimDisk::tear(SimFile& file, Random& random) {
-  constexpr std::size_t kSector = 512;
-  const std::size_t unsynced = file.data.size() - file.synced;
-  std::size_t keep = unsynced;
-  if (unsynced > 0 && !random.one_in(4)) keep = random.one_in(3) ? 0 : random.below(unsynced + 1);
-  file.data.resize(file.synced + keep);
-  if (random.one_in(2)) {
-    for (std::size_t at = file.synced; at < file.data.size();) {
-      const std::size_t end = std::min((at / kSector + 1) * kSector, file.data.size());
-      if (random.one_in(4))
-        std::fill(file.data.begin() + static_cast<std::ptrdiff_t>(at),
-                  file.data.begin() + static_cast<std::ptrdiff_t>(end), '\0');
-      at = end;
-    }
-  }
-  for (const auto& [from, to] : file.lost_pages) {
-    const std::size_t end = std::min(to, file.data.size());
-    for (std::size_t at = from; at < end; ++at) file.data[at] = '\0';
-  }
-  file.lost_pages.clear();
-  file.synced = file.data.size();
+  for (const auto& [path, file] : names_) file->cut_power(random);
 }
 
 SimDisk SimDisk::copy() const {
   SimDisk copy(strict_);
   for (const auto& [path, file] : names_) {
-    auto twin = std::make_shared<SimFile>(*file);
-    twin->synced = twin->data.size();
-    twin->lost_pages.clear();
+    auto twin = std::make_shared<SimFile>();
+    twin->data = file->data;
+    twin->sync();
     copy.names_[path] = std::move(twin);
   }
   copy.directories_ = directories_;

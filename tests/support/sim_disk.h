@@ -1,8 +1,7 @@
 // SimDisk: the files of one simulated machine, and the effect of a power cut on them.
 //
-// A file consists of its written bytes (the page cache, which every reader sees) and a synced
-// length. Names are tracked separately: a create, rename or remove is durable only after its
-// directory is synced. Files are append-only, as in LevelDB.
+// Names are tracked apart from the bytes (sim_file.h): a create, rename or remove is durable only
+// after its directory is synced. A rename happens whole or not at all.
 #pragma once
 
 #include <cstdint>
@@ -14,16 +13,9 @@
 #include <vector>
 
 #include "common/base/random.h"
+#include "tests/support/sim_file.h"
 
 namespace baton::sim {
-
-struct SimFile {
-  std::string data;
-  std::size_t synced = 0;  // bytes at the front that survive a power cut
-  // Ranges that a failed sync marked clean. They stay readable, but a power cut loses them.
-  std::vector<std::pair<std::size_t, std::size_t>> lost_pages;
-};
-using SimFilePtr = std::shared_ptr<SimFile>;
 
 class SimDisk {
  public:
@@ -43,8 +35,6 @@ class SimDisk {
   void remove_directory(const std::string& path);
   void rename(const std::string& from, const std::string& to);
   void sync_file(const std::string& path, SimFile& file);
-  // Simulates a failed sync: the unsynced bytes stay readable but never become durable.
-  static void lose_pages(SimFile& file);
   void sync_directory(const std::string& directory);
 
   // Keeps some sectors of the unsynced data and a prefix of the unsynced name changes.
@@ -61,12 +51,12 @@ class SimDisk {
     Kind kind;
     std::string path;
     SimFilePtr file;
+    bool ends_rename = false;
   };
 
   void change(NameChange change);
   static void apply(const NameChange& change, std::map<std::string, SimFilePtr>& names,
                     std::set<std::string>& directories);
-  static void tear(SimFile& file, Random& random);
 
   bool strict_;
   std::map<std::string, SimFilePtr> names_;

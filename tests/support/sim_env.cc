@@ -13,6 +13,11 @@ leveldb::Status io_error(const std::string& path, const char* what) {
   return leveldb::Status::IOError(path, what);
 }
 
+bool is_preparing(std::string_view kind, const std::string& path) {
+  return path.find("/segments/scratch-") != std::string::npos && kind != "rename" &&
+         kind != "remove";
+}
+
 class NoLogger final : public leveldb::Logger {
  public:
   void Logv(const char* /*format*/, std::va_list /*arguments*/) override {}
@@ -104,7 +109,10 @@ class SimEnv::Lock final : public leveldb::FileLock {
 };
 
 SimEnv::SimEnv(Options options)
-    : random_(options.seed), disk_(options.strict_directories), capacity_(options.capacity_bytes) {}
+    : random_(options.seed),
+      disk_(options.strict_directories),
+      capacity_(options.capacity_bytes),
+      copy_on_write_(options.copy_on_write) {}
 
 SimEnv::~SimEnv() = default;
 
@@ -165,6 +173,7 @@ void SimEnv::mix(std::string_view bytes) {
 
 SimEnv::Outcome SimEnv::operation(const char* kind, const std::string& path, std::uint64_t size) {
   if (stopped_) return {io_error(path, "the machine has stopped"), 0};
+  operation_path_ = path;
   if (hook_) hook_(kind);
   ++operations_;
   mix(kind);
@@ -176,7 +185,7 @@ SimEnv::Outcome SimEnv::operation(const char* kind, const std::string& path, std
   }
   const bool fails = operations_ == fail_at_ || (sticky_ && operations_ > fail_at_);
   if (!fails) return {leveldb::Status::OK()};
-  ++faults_met_;
+  ++(fault_ == Fault::kNoSpace && is_preparing(kind, path) ? mild_faults_met_ : faults_met_);
   switch (fault_) {
     case Fault::kError:
       return {io_error(path, "Input/output error"), 0};
@@ -193,7 +202,7 @@ SimEnv::Outcome SimEnv::operation(const char* kind, const std::string& path, std
 leveldb::Status SimEnv::read_operation(const std::string& path) {
   if (stopped_) return io_error(path, "the machine has stopped");
   if (++reads_ == fail_read_at_) {
-    ++read_faults_met_;
+    ++mild_faults_met_;
     return io_error(path, "Input/output error");
   }
   return leveldb::Status::OK();
@@ -205,8 +214,7 @@ leveldb::Status SimEnv::append(const std::string& path, SimFile& file, const lev
   if (!outcome.status.ok()) {
     size = static_cast<std::size_t>(static_cast<double>(size) * outcome.part);
   }
-  const std::uint64_t used = disk_.used_bytes();
-  const std::size_t room = used >= capacity_ ? 0 : static_cast<std::size_t>(capacity_ - used);
+  const std::size_t room = free_bytes(path);
   file.data.append(data.data(), std::min(size, room));
   if (outcome.status.ok() && size > room) return io_error(path, "No space left on device");
   return outcome.status;
@@ -215,7 +223,7 @@ leveldb::Status SimEnv::append(const std::string& path, SimFile& file, const lev
 leveldb::Status SimEnv::sync(const std::string& path, SimFile& file) {
   const Outcome outcome = operation("sync", path, file.data.size());
   if (outcome.status.ok() || outcome.may_have_happened) disk_.sync_file(path, file);
-  if (outcome.clean_pages) SimDisk::lose_pages(file);
+  if (outcome.clean_pages) file.lose_pages();
   if (outcome.status.ok()) ++syncs_;
   return outcome.status;
 }
@@ -227,7 +235,10 @@ leveldb::Status SimEnv::sync_directory(const std::string& directory) {
 }
 
 std::uint64_t SimEnv::free_bytes(const std::string& /*directory*/) {
-  const std::uint64_t used = disk_.used_bytes();
+  std::uint64_t used = disk_.used_bytes();
+  if (copy_on_write_) {
+    for (const auto& [path, file] : disk_.files()) used += file->overwritten_bytes();
+  }
   return used >= capacity_ ? 0 : capacity_ - used;
 }
 
@@ -251,16 +262,18 @@ leveldb::Status SimEnv::NewRandomAccessFile(const std::string& path,
   return leveldb::Status::OK();
 }
 
-leveldb::Status SimEnv::NewWritableFile(const std::string& path, leveldb::WritableFile** result) {
-  *result = nullptr;
+leveldb::Status SimEnv::create(const std::string& path) {
   const Outcome outcome = operation("create", path, 0);
   const bool possible = disk_.is_directory(parent_directory(path)) && !disk_.is_directory(path);
-  if (possible && (outcome.status.ok() || outcome.may_have_happened)) {
-    SimFilePtr file = disk_.create(path);
-    if (outcome.status.ok()) *result = new Writer(*this, path, std::move(file));
-  }
+  if (possible && (outcome.status.ok() || outcome.may_have_happened)) disk_.create(path);
   if (outcome.status.ok() && !possible) return io_error(path, "No such file or directory");
   return outcome.status;
+}
+
+leveldb::Status SimEnv::NewWritableFile(const std::string& path, leveldb::WritableFile** result) {
+  leveldb::Status created = create(path);
+  *result = created.ok() ? new Writer(*this, path, disk_.find(path)) : nullptr;
+  return created;
 }
 
 leveldb::Status SimEnv::NewAppendableFile(const std::string& path, leveldb::WritableFile** result) {

@@ -29,8 +29,8 @@ namespace baton::sim {
 // What goes wrong with an operation.
 enum class Fault : std::uint8_t {
   kError,       // EIO; the operation had no effect
-  kNoSpace,     // ENOSPC; half of an append was written
-  kShortWrite,  // EIO; half of an append was written
+  kNoSpace,     // ENOSPC; half of an append or write was written
+  kShortWrite,  // EIO; half of an append or write was written
   kCleanPages,  // EIO from a sync, after which the kernel takes the unwritten pages for clean
 };
 
@@ -40,6 +40,8 @@ class SimEnv final : public leveldb::Env, public EnvExtras {
     std::uint64_t seed = 1;
     bool strict_directories = true;
     std::uint64_t capacity_bytes = std::uint64_t{1} << 50;
+    // As on btrfs and ZFS: an overwrite needs room, and the old bytes keep theirs until the sync.
+    bool copy_on_write = false;
   };
   explicit SimEnv(Options options);
   SimEnv() : SimEnv(Options{}) {}
@@ -47,13 +49,13 @@ class SimEnv final : public leveldb::Env, public EnvExtras {
 
   // ---- Test controls ----
 
-  // Operations that change the disk, counted from 1: create, append, sync, rename, remove,
-  // directories.
+  // Operations that change the disk, counted from 1: create, append, write, truncate, sync,
+  // rename, remove, directories.
   [[nodiscard]] std::uint64_t operations() const { return operations_; }
   [[nodiscard]] std::uint64_t reads() const { return reads_; }
   [[nodiscard]] std::uint64_t syncs() const { return syncs_; }
-  [[nodiscard]] std::uint64_t faults_met() const { return faults_met_ + read_faults_met_; }
-  // Excludes read faults.
+  [[nodiscard]] std::uint64_t faults_met() const { return faults_met_ + mild_faults_met_; }
+  // Those that must stop a store: not failed reads, nor lack of room to prepare a log segment.
   [[nodiscard]] std::uint64_t write_faults_met() const { return faults_met_; }
   // Returns a hash of all operations so far.
   [[nodiscard]] std::uint64_t trace_hash() const { return trace_hash_; }
@@ -78,6 +80,8 @@ class SimEnv final : public leveldb::Env, public EnvExtras {
 
   // Runs LevelDB's queued background work.
   void run_background();
+  // For the hook: the file or directory of this operation. That of a rename is "from>to".
+  [[nodiscard]] std::string_view operation_path() const { return operation_path_; }
   // For the hook: this operation was already under way when background work met a fault.
   [[nodiscard]] bool operation_overlaps_fault() const { return overlaps_fault_ == operations_ + 1; }
 
@@ -90,6 +94,7 @@ class SimEnv final : public leveldb::Env, public EnvExtras {
   [[nodiscard]] std::vector<std::string> paths_ending(const std::string& suffix) const;
 
   // ---- EnvExtras ----
+  Result<BlockFilePtr> open_block_file(const std::string& path, BlockMode mode) override;
   leveldb::Status sync_directory(const std::string& directory) override;
   std::uint64_t free_bytes(const std::string& directory) override;
 
@@ -122,6 +127,7 @@ class SimEnv final : public leveldb::Env, public EnvExtras {
   class Writer;
   class Sequential;
   class RandomAccess;
+  class Blocks;
   class Lock;
   struct Outcome {
     leveldb::Status status;
@@ -133,6 +139,7 @@ class SimEnv final : public leveldb::Env, public EnvExtras {
   // Counts the operation and decides its outcome.
   Outcome operation(const char* kind, const std::string& path, std::uint64_t size);
   leveldb::Status read_operation(const std::string& path);
+  leveldb::Status create(const std::string& path);
   leveldb::Status append(const std::string& path, SimFile& file, const leveldb::Slice& data);
   leveldb::Status sync(const std::string& path, SimFile& file);
   void restart();
@@ -142,13 +149,15 @@ class SimEnv final : public leveldb::Env, public EnvExtras {
   Random random_;
   SimDisk disk_;
   std::uint64_t capacity_;
+  bool copy_on_write_;
+  std::string_view operation_path_;
   std::function<void(const char*)> hook_;
 
   std::uint64_t operations_ = 0;
   std::uint64_t reads_ = 0;
   std::uint64_t syncs_ = 0;
   std::uint64_t faults_met_ = 0;
-  std::uint64_t read_faults_met_ = 0;
+  std::uint64_t mild_faults_met_ = 0;
   std::uint64_t trace_hash_ = 0xcbf29ce484222325U;
   std::uint64_t micros_ = 0;
 

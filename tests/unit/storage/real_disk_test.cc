@@ -12,9 +12,12 @@
 #include "common/net/asio_loop.h"
 #include "common/storage/data_dir.h"
 #include "manager/storage/payload_log.h"
+#include "tests/support/temp_directory.h"
 
 namespace baton::manager {
 namespace {
+
+using testing::TempDirectory;
 
 constexpr Duration kTimeout = std::chrono::seconds(60);
 
@@ -23,20 +26,6 @@ ErrorCode code_of(const Result<std::string>& payload) {
   if (payload.ok()) CHECK(payload.value() == std::string(500, 'x'));
   return payload.status().code();
 }
-
-class TempDirectory {
- public:
-  TempDirectory() {
-    std::string pattern = (std::filesystem::temp_directory_path() / "baton-store-XXXXXX").string();
-    if (::mkdtemp(pattern.data()) == nullptr) throw std::runtime_error("mkdtemp failed");
-    path = pattern;
-  }
-  ~TempDirectory() { std::filesystem::remove_all(path); }
-  TempDirectory(const TempDirectory&) = delete;
-  TempDirectory& operator=(const TempDirectory&) = delete;
-
-  std::string path;
-};
 
 TEST_CASE("a payload log on a real disk with a real storage thread keeps everything") {
   TempDirectory directory;
