@@ -155,8 +155,9 @@ struct ConsumerOptions {
   std::size_t concurrency = 1;
   // Maximum number of additional tasks to claim in advance, so that the handler need not wait for
   // the next one. Up to this limit, the consumer prefetches as many tasks as were finished in the
-  // last 100 ms. If one of them has waited for 1 s, all are given back for other consumers; that counts as no attempt.
-  // Use 0 for long tasks. concurrency + prefetch_max must not exceed 1,024.
+  // last 100 ms. If one of them has waited for 1 s, all are given back for other consumers, which
+  // does not count as an attempt. Use 0 for long tasks. concurrency + prefetch_max must not exceed
+  // 1,024.
   std::size_t prefetch_max = 0;
 
   // The consumer ends after passing this many tasks to the handler. 0 means no limit.
