@@ -113,7 +113,7 @@ class ByteReader {
       ok_ = false;
       return {};
     }
-    const std::string_view data = in_.substr(at_, static_cast<std::size_t>(size));
+    const std::string_view data(in_.data() + at_, static_cast<std::size_t>(size));
     at_ += data.size();
     return data;
   }
@@ -126,9 +126,11 @@ class ByteReader {
  private:
   std::uint64_t little(std::size_t width) {
     const std::string_view data = bytes(width);
+    if (data.empty()) return 0;
+    // With a constant `width`, this loop compiles to one load.
     std::uint64_t value = 0;
-    for (std::size_t i = data.size(); i-- > 0;)
-      value = value << 8 | static_cast<std::uint8_t>(data[i]);
+    for (std::size_t i = 0; i < width; ++i)
+      value |= std::uint64_t{static_cast<std::uint8_t>(data[i])} << (8 * i);
     return value;
   }
   std::uint64_t big(std::size_t width) {

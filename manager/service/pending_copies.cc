@@ -44,14 +44,14 @@ void PendingCopies::on_fetched(const std::shared_ptr<Copying>& copying, std::siz
                                Result<StoredTask> task) {
   ProduceRequest& request = copying->request;
   --copying->open;
-  const std::size_t bytes = task.ok() ? task.value().payload.size() : 0;
+  const std::size_t bytes = task.ok() ? task.value().payload().size() : 0;
   // Always accept the first original, so that every request makes progress.
   const bool too_many = copying->bytes > 0 && copying_bytes_ + bytes > limits_.bytes_max;
   if (task.ok() && !too_many) {
     copying->bytes += bytes;
     copying_bytes_ += bytes;
-    request.options[item] = copy_options(task.value().options, request.options[item]);
-    request.payloads[item] = copying->payloads.emplace_back(std::move(task.value().payload));
+    request.options[item] = copy_options(task.value().options(), request.options[item]);
+    request.payloads[item] = copying->payloads.emplace_back(task.value().payload());
   } else if (task.ok()) {
     request.refused[item] = {1, ErrorCode::kRetryLater, TaskId(),
                              "too many bytes are being copied at once on this manager",

@@ -160,6 +160,7 @@ Status QueryService::check(const v1::Query& query) {
       return validate_manager_name(query.manager_remove().name());
     case v1::Query::kManagerList:
     case v1::Query::kCenterStatus:
+    case v1::Query::kCenterFinalize:
     case v1::Query::kAuditStatus:
       return {};
     case v1::Query::WHAT_NOT_SET:
@@ -183,6 +184,9 @@ void QueryService::ask(const QuestionPtr& question) {
   }
   if (!link_.is_open()) {
     return fail(*question, Status(ErrorCode::kUnavailable, "the center cannot be reached"));
+  }
+  if (question->query.has_center_finalize() && !link_.center_has(kFeatureLevels)) {
+    return fail(*question, center_too_old("feature levels"));
   }
   if (needs_agents(question->query) && !link_.center_has(kAgents)) {
     return fail(*question, center_too_old("agents, strategies and logs"));
@@ -304,7 +308,7 @@ void QueryService::fetch_payload(const QuestionPtr& question, v1::Answer answer)
                                 "the payload of task " + to_string(task) + " is not kept any more")
                        : found.status());
     }
-    const std::string& payload = found.value().payload;
+    const std::string_view payload = found.value().payload();
     answer.mutable_task()->set_payload_bytes(static_cast<std::uint32_t>(payload.size()));
     send(*question, answer, payload);
   });

@@ -1,6 +1,7 @@
 # A manager's payload log, which stores payloads durably and finds them by offset.
 add_library(baton_manager_storage STATIC
   batch_cache.cc
+  batch_walk.cc
   collector.cc
   dedup_record.cc
   examine_shards.cc
@@ -11,14 +12,17 @@ add_library(baton_manager_storage STATIC
   payload_log_append.cc
   payload_log_collect.cc
   payload_log_read.cc
+  payload_log_scan.cc
   option_codec.cc
   reclaimer.cc
   record_codec.cc
   record_finder.cc
+  stored_task.cc
   stretch.cc
   stretch_table.cc
   survivor.cc
   task_batch.cc
+  task_reader.cc
   verifier.cc)
 add_library(baton::manager_storage ALIAS baton_manager_storage)
 target_include_directories(baton_manager_storage PUBLIC "${PROJECT_SOURCE_DIR}")

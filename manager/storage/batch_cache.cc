@@ -4,21 +4,22 @@
 
 namespace baton::manager {
 
-const TaskBatch* BatchCache::find(Offset offset) const {
+std::shared_ptr<const TaskBatch> BatchCache::find(Offset offset) const {
   const auto after = by_first_.upper_bound(offset);
   if (after == by_first_.begin()) return nullptr;
-  const TaskBatch* batch = std::prev(after)->second.get();
+  const auto& batch = std::prev(after)->second;
   return batch->has(offset) ? batch : nullptr;
 }
 
 void BatchCache::add(std::shared_ptr<const TaskBatch> batch) {
-  if (batch->first() == batch->end() || by_first_.contains(batch->first())) return;
-  bytes_ += batch->stored().bytes.size();
-  in_order_of_arrival_.push_back(batch->first());
-  by_first_.emplace(batch->first(), std::move(batch));
+  if (batch->first() == batch->end()) return;
+  const auto [at, added] = by_first_.try_emplace(batch->first(), std::move(batch));
+  if (!added) return;
+  bytes_ += at->second->footprint();
+  in_order_of_arrival_.push_back(at);
   while (bytes_ > bytes_max_ && in_order_of_arrival_.size() > 1) {
-    const auto oldest = by_first_.find(in_order_of_arrival_.front());
-    bytes_ -= oldest->second->stored().bytes.size();
+    const auto oldest = in_order_of_arrival_.front();
+    bytes_ -= oldest->second->footprint();
     by_first_.erase(oldest);
     in_order_of_arrival_.pop_front();
   }

@@ -17,7 +17,7 @@ class BatchCache {
   explicit BatchCache(std::size_t bytes_max) : bytes_max_(bytes_max) {}
 
   // Returns the batch that contains `offset`, or null.
-  [[nodiscard]] const TaskBatch* find(Offset offset) const;
+  [[nodiscard]] std::shared_ptr<const TaskBatch> find(Offset offset) const;
   // Ignores batches without tasks. Evicts the oldest first, but always keeps the newest batch even
   // if it exceeds the limit.
   void add(std::shared_ptr<const TaskBatch> batch);
@@ -26,7 +26,7 @@ class BatchCache {
   const std::size_t bytes_max_;
   std::size_t bytes_ = 0;
   std::map<Offset, std::shared_ptr<const TaskBatch>> by_first_;
-  std::deque<Offset> in_order_of_arrival_;
+  std::deque<decltype(by_first_)::iterator> in_order_of_arrival_;
 };
 
 }  // namespace baton::manager

@@ -1,12 +1,14 @@
 #include "manager/storage/collector.h"
 
 #include <algorithm>
+#include <set>
 #include <string>
 #include <utility>
 
 #include "common/base/bytes.h"
-#include "common/storage/batch_reader.h"
+#include "common/storage/batch_log_meta.h"
 #include "common/storage/small_record.h"
+#include "manager/storage/batch_walk.h"
 #include "manager/storage/payload_keys.h"
 #include "manager/storage/record_finder.h"
 #include "manager/storage/survivor.h"
@@ -46,14 +48,18 @@ Result<Collector::Outcome> Collector::collect(const Job& job) {
 }
 
 Status Collector::copy_from_log(const Job& job, Outcome& outcome) {
-  const BatchReader reader(store_, shard_.value());
+  BatchWalk walk(store_, shard_, job.stretch.last);
   std::vector<Offset> missing;
   for (const OffsetRun& run : outcome.stretch.survivors) {
     for (std::uint64_t i = 0; i < run.count; ++i) missing.emplace_back(run.first.value() + i);
   }
+  std::vector<ResultRecordId> results = outcome.stretch.results;
+  std::ranges::sort(results, {}, &ResultRecordId::lsn);
   KvBatch changes;
   for (Lsn lsn = job.stretch.first; lsn <= job.stretch.last; lsn = lsn.next()) {
-    Result<std::string> raw = reader.get_raw(lsn);
+    // A stretch without live records is not read at all.
+    if (missing.empty() && (results.empty() || results.back().lsn < lsn)) break;
+    Result<std::string> raw = walk.get_raw(lsn);
     // A temporary read error must not cause anything to be dropped.
     if (raw.status().code() == ErrorCode::kUnavailable) return raw.status();
     if (!raw.ok()) continue;
@@ -75,8 +81,8 @@ Status Collector::copy_from_log(const Job& job, Outcome& outcome) {
     }
     // Offsets that remain in `missing` at the end are lost.
     missing.insert(missing.erase(begin, end), lost.begin(), lost.end());
-    for (const ResultRecordId& id : outcome.stretch.results) {
-      if (id.lsn != lsn) continue;
+    for (const ResultRecordId& id :
+         std::ranges::equal_range(results, lsn, {}, &ResultRecordId::lsn)) {
       // A lost result stays listed in the stretch record, so that reading it returns data_loss.
       const Result<std::string> value = encode_result_survivor(shard_, id, *batch);
       if (!value.ok()) continue;
@@ -114,19 +120,10 @@ Status Collector::put(KvBatch& changes, const std::string& key, const std::strin
 Status Collector::finish(const Job& job, Outcome& outcome) {
   StretchRecord& stretch = outcome.stretch;
   stretch.collected = true;
-  stretch.index.clear();
+  stretch.index = std::vector<IndexEntry>();
   stretch.bytes = 0;
 
   KvBatch changes;
-  if (!job.stretch.collected) {
-    for (Lsn lsn = stretch.first; lsn <= stretch.last; lsn = lsn.next()) {
-      // If live tasks were lost, keep the damaged batches for manual repair.
-      const bool evidence = !outcome.damaged.empty() &&
-                            std::find(damaged_batches_.begin(), damaged_batches_.end(), lsn) !=
-                                damaged_batches_.end();
-      if (!evidence) changes.remove(batch_key(shard_.value(), lsn));
-    }
-  }
   // Remove survivors of earlier collections, including interrupted ones, that are not live any
   // more.
   BATON_RETURN_IF_ERROR(store_.scan(survivor_key(shard_, stretch.from),
@@ -136,15 +133,13 @@ Status Collector::finish(const Job& job, Outcome& outcome) {
                                         changes.remove(key);
                                       return true;
                                     }));
+  std::set<std::string, std::less<>> live_keys;
+  for (const ResultRecordId& id : stretch.results)
+    live_keys.insert(result_survivor_key(shard_, id));
   BATON_RETURN_IF_ERROR(store_.scan(result_survivors_from(shard_, stretch.first),
                                     result_survivors_from(shard_, stretch.last.next()),
                                     [&](std::string_view key, std::string_view) {
-                                      const bool lives = std::any_of(
-                                          stretch.results.begin(), stretch.results.end(),
-                                          [&](const ResultRecordId& id) {
-                                            return result_survivor_key(shard_, id) == key;
-                                          });
-                                      if (!lives) changes.remove(key);
+                                      if (!live_keys.contains(key)) changes.remove(key);
                                       return true;
                                     }));
   for (const Lsn lsn : job.old_dedup) changes.remove(dedup_key(shard_, lsn));
@@ -161,7 +156,11 @@ Status Collector::finish(const Job& job, Outcome& outcome) {
   }
   const std::string key = stretch_key(shard_, stretch.first);
   changes.put(key, seal_record(key, kStretchVersion, encode_stretch(stretch)));
-  return store_.write(changes);
+  if (job.stretch.collected) return store_.write(changes);
+  // If live tasks were lost, keep the damaged batches for manual repair.
+  if (outcome.damaged.empty()) damaged_batches_.clear();
+  return remove_batches(store_, shard_.value(), job.stretch.first, job.stretch.last, changes,
+                        damaged_batches_);
 }
 
 }  // namespace baton::manager

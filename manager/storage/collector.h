@@ -1,8 +1,8 @@
 // Collector deletes one closed stretch except for its live records. It runs on the Worker.
 //
 // It first writes and syncs the survivors. A single synced write then updates the stretch record to
-// list them and removes the batches. A crash in between leaves extra survivors, which a later
-// collection overwrites or removes.
+// list them and removes the batches. Only then is the stretch's file reused. A crash in between
+// leaves extra survivors, which a later collection overwrites or removes.
 #pragma once
 
 #include <vector>

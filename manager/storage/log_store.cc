@@ -10,7 +10,7 @@ void LogStore::read(std::vector<Offset> offsets, std::size_t bytes_max,
     Payloads payloads;
     payloads.reserve(tasks.size());
     for (Result<StoredTask>& task : tasks) {
-      payloads.push_back(task.ok() ? Result<std::string>(std::move(task.value().payload))
+      payloads.push_back(task.ok() ? Result<std::string>(std::string(task.value().payload()))
                                    : task.status());
     }
     done(std::move(payloads));

@@ -10,6 +10,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <optional>
 #include <span>
 #include <string>
@@ -23,6 +24,7 @@
 #include "common/base/status.h"
 #include "common/base/task_options.h"
 #include "common/base/time.h"
+#include "manager/storage/stored_task.h"
 
 namespace baton::manager {
 
@@ -49,12 +51,6 @@ struct StoredRun {
   std::uint32_t crc_last = 0;               // record CRC32C of the last task
   WallTime stored_at;
   bool unreadable = false;  // damaged, so only the offsets are known
-};
-
-// The data needed to deliver or copy a stored task.
-struct StoredTask {
-  std::string payload;
-  TaskOptions options;
 };
 
 struct ResultRecord {
@@ -160,15 +156,19 @@ class LogStore {
   // dropped.
   virtual void note_live(Offset first, std::uint64_t count) = 0;
 
-  // Returns up to `max` closed, durable stretches whose first batch is `wanted`. Uncollected ones
-  // come first, then collected ones with survivors, which may have finished since. Each group is
-  // ordered oldest first.
-  using Wanted = std::function<bool(Lsn first)>;
-  [[nodiscard]] virtual std::vector<Stretch> closed_stretches(std::size_t max,
-                                                              const Wanted& wanted) const = 0;
-  [[nodiscard]] std::vector<Stretch> closed_stretches(std::size_t max) const {
-    return closed_stretches(max, [](Lsn) { return true; });
-  }
+  // What has happened to the stretches since the last call. Each is named by its first batch. The
+  // first call lists as closed all that still hold a record.
+  struct StretchNews {
+    std::map<Lsn, std::uint64_t> closed;  // with the number of their tasks and results
+    std::map<Lsn, std::uint64_t> read;    // closed ones, with the number of tasks read from them
+  };
+  virtual StretchNews take_stretch_news() = 0;
+  // Returns nullopt unless the stretch is closed and durable, holds a record, and is not being
+  // collected.
+  [[nodiscard]] virtual std::optional<Stretch> closed_stretch(Lsn first) const = 0;
+  // Returns up to `max` such stretches. Uncollected ones come first, then collected ones with
+  // survivors. Each group is ordered oldest first.
+  [[nodiscard]] virtual std::vector<Stretch> closed_stretches(std::size_t max) const = 0;
   // Deletes a stretch after copying and syncing its live tasks and results with their original
   // envelope. `live` and `live_results` must come from the ledger. The caller decides whether the
   // copying is worthwhile.

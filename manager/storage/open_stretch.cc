@@ -13,9 +13,11 @@ constexpr std::uint64_t kIndexStepBytes = std::uint64_t{64} << 10;
 }  // namespace
 
 void OpenStretch::begin_batch(Lsn lsn) {
-  BATON_CHECK(lsn.value() == first_.value() + index_.size());
+  BATON_CHECK(lsn == last_.next());
+  last_ = lsn;
+  if (bytes_ < next_entry_at_) return;
   index_.push_back({to_, lsn});
-  index_bytes_.push_back(bytes_);
+  next_entry_at_ = bytes_ + kIndexStepBytes;
 }
 
 void OpenStretch::add_tasks(std::uint32_t count, std::uint64_t bytes) {
@@ -23,16 +25,8 @@ void OpenStretch::add_tasks(std::uint32_t count, std::uint64_t bytes) {
   bytes_ += bytes;
 }
 
-void OpenStretch::add_dedup_run(StoredRun run) {
-  TaskAttributes numbers;
-  numbers.producer = run.attributes.producer;
-  numbers.seq = run.attributes.seq;
-  run.attributes = std::move(numbers);
-  dedup_runs_.push_back(std::move(run));
-}
-
 void OpenStretch::add_result(TaskId task, Token token, RecordKind kind, std::uint64_t bytes) {
-  results_.push_back({task, token, kind, index_.back().lsn});
+  results_.push_back({task, token, kind, last_});
   bytes_ += bytes;
 }
 
@@ -40,17 +34,12 @@ StretchRecord OpenStretch::close() {
   BATON_CHECK(!empty());
   StretchRecord record;
   record.first = first_;
-  record.last = index_.back().lsn;
+  record.last = last_;
   record.from = from_;
   record.to = to_;
   record.bytes = bytes_;
   record.results = std::move(results_);
-  std::uint64_t next_entry_at = 0;
-  for (std::size_t i = 0; i < index_.size(); ++i) {
-    if (index_bytes_[i] < next_entry_at) continue;
-    record.index.push_back(index_[i]);
-    next_entry_at = index_bytes_[i] + kIndexStepBytes;
-  }
+  record.index = std::move(index_);
   *this = OpenStretch(record.last.next(), record.to);
   return record;
 }

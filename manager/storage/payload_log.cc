@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "common/base/check.h"
+#include "common/storage/log_segments.h"
 #include "manager/storage/dedup_record.h"
 
 namespace baton::manager {
@@ -33,6 +34,11 @@ Result<std::unique_ptr<PayloadLog>> PayloadLog::open(Loop& loop, Worker& worker,
                                                      Random& random, Options options) {
   BATON_CHECK(options.shard && options.shard.value() <= kShardIdMax);
   BATON_ASSIGN_OR_RETURN(StretchTable table, StretchTable::load(store, options.shard));
+  for (const StretchRecord& stretch : table.all()) {
+    if (stretch.collected) continue;
+    BATON_RETURN_IF_ERROR(
+        store.segments().check_recorded(options.shard.value(), stretch.first, stretch.last));
+  }
   std::unique_ptr<PayloadLog> log(new PayloadLog(loop, worker, store, options, std::move(table)));
   BATON_RETURN_IF_ERROR(log->recover(random));
   log->verify_later();
@@ -52,6 +58,7 @@ Status PayloadLog::recover(Random& random) {
     BatchLog::Options options;
     options.log = options_.shard.value();
     options.sync_mode = options_.sync_mode;
+    options.workers = options_.workers;
     options.checkpoint_bytes = options_.stretch_bytes;
     options.cache_bytes = options_.cache_bytes;
     options.on_checkpoint = [this](Lsn end, KvBatch& changes) { close_stretch(end, changes); };
@@ -61,7 +68,7 @@ Status PayloadLog::recover(Random& random) {
     life_ = log_->life();
     last = log_->last_lsn();
   }
-  const Lsn known = open_.empty() ? Lsn(table_.end_lsn().value() - 1) : open_.batches().back().lsn;
+  const Lsn known = open_.last();
   if (last == known) return {};
   return Status(ErrorCode::kDataLoss, "the stretch records of shard " +
                                           std::to_string(options_.shard.value()) +
@@ -72,8 +79,7 @@ Status PayloadLog::recover(Random& random) {
 Status PayloadLog::recover_batch(const StoredBatch& stored) {
   const std::string name = "batch " + std::to_string(stored.lsn().value()) + " of shard " +
                            std::to_string(options_.shard.value());
-  const Lsn expected = open_.empty() ? table_.end_lsn() : open_.batches().back().lsn.next();
-  if (stored.lsn() != expected) {
+  if (stored.lsn() != open_.last().next()) {
     return Status(ErrorCode::kDataLoss, "the last stretch record before " + name + " is missing");
   }
   auto bytes = std::make_shared<const StoredBatch>(stored);
@@ -92,8 +98,8 @@ Status PayloadLog::recover_batch(const StoredBatch& stored) {
   open_.begin_batch(stored.lsn());
   open_.add_tasks(static_cast<std::uint32_t>(batch.value()->end().value() - open_.end().value()),
                   stored.bytes.size());
-  for (StoredRun& run : runs) {
-    if (is_deduplicated(run.attributes)) open_.add_dedup_run(std::move(run));
+  for (const StoredRun& run : runs) {
+    if (is_deduplicated(run.attributes)) open_dedup_.add(run);
   }
   for (const TaskBatch::ResultPlace& result : batch.value()->results()) {
     open_.add_result(result.task, result.token, result.kind, 0);
@@ -104,9 +110,9 @@ Status PayloadLog::recover_batch(const StoredBatch& stored) {
 Lsn PayloadLog::durable_lsn() const { return log_ ? log_->durable_lsn() : sealed_end_; }
 
 Offset PayloadLog::durable_end() const {
-  const Lsn durable = durable_lsn();
-  while (!unsynced_.empty() && unsynced_.front().lsn <= durable) unsynced_.pop_front();
-  return unsynced_.empty() ? open_.end() : unsynced_.front().first;
+  const Lsn next = durable_lsn().next();
+  if (next > open_.last()) return open_.end();
+  return recent_[next.value() - recent_.front().lsn.value()].first;
 }
 
 void PayloadLog::set_on_failed(std::function<void(const Status&)> on_failed) {

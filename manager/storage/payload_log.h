@@ -1,5 +1,5 @@
-// PayloadLog implements LogStore (see log_store.h for the contract) on a BatchLog in the manager's
-// KvStore.
+// PayloadLog implements LogStore (see log_store.h for the contract) on a BatchLog. Its batches are in
+// log segments, or in LevelDB if they were written before the store had segments.
 //
 // The log is a sequence of stretches. New batches go to the last one. When it is full, it is closed
 // with a stretch record (stretch.h) at a checkpoint of the log. A closed stretch is collected as a
@@ -17,6 +17,7 @@
 #include <utility>
 #include <vector>
 
+#include "common/base/log_workers.h"
 #include "common/base/loop.h"
 #include "common/base/random.h"
 #include "common/storage/batch_log.h"
@@ -24,6 +25,7 @@
 #include "common/storage/kv_store.h"
 #include "manager/storage/batch_cache.h"
 #include "manager/storage/collector.h"
+#include "manager/storage/dedup_record.h"
 #include "manager/storage/log_store.h"
 #include "manager/storage/open_stretch.h"
 #include "manager/storage/reclaimer.h"
@@ -42,6 +44,7 @@ class PayloadLog final : public LogStore {
     std::size_t stretch_bytes = std::size_t{4} << 20;
     std::size_t cache_bytes = std::size_t{8} << 20;
     Worker* background = nullptr;  // reclaims disk space; if null, that is left to LevelDB
+    LogWorkers workers{};
   };
 
   // Opens the shard, which is empty if it was never written. Verifies the batches after the last
@@ -79,14 +82,20 @@ class PayloadLog final : public LogStore {
 
   [[nodiscard]] std::optional<Dropped> next_dropped(Offset from) const override;
   void note_live(Offset first, std::uint64_t count) override;
-  using LogStore::closed_stretches;
-  [[nodiscard]] std::vector<Stretch> closed_stretches(std::size_t max,
-                                                      const Wanted& wanted) const override;
+  StretchNews take_stretch_news() override;
+  [[nodiscard]] std::optional<Stretch> closed_stretch(Lsn first) const override;
+  [[nodiscard]] std::vector<Stretch> closed_stretches(std::size_t max) const override;
   void collect(const Stretch& stretch, std::vector<Offset> live,
                std::vector<ResultRecordId> live_results, std::function<void(Status)> done) override;
 
  private:
-  using Found = std::vector<Result<FoundTask>>;
+  struct ColdRead;
+  // Tasks that were read ahead. The first read that reaches them starts the next read-ahead.
+  struct Ahead {
+    Offset from;
+    Offset to;
+    std::uint64_t tasks = 0;  // how many to read each time
+  };
   struct Collection {
     Lsn first;
     std::vector<Offset> live;
@@ -104,19 +113,29 @@ class PayloadLog final : public LogStore {
   BatchLog::Gathering gather(std::uint32_t records, std::size_t bytes);
   void close_stretch(Lsn last, KvBatch& changes);
 
-  // Reading (payload_log_read.cc). find_at_hand() returns nullopt if the store must be read.
+  // Reading (payload_log_read.cc).
   void find_tasks(const std::vector<Offset>& offsets, std::size_t bytes_max,
-                  std::function<void(Found)> done);
-  std::optional<Result<FoundTask>> find_at_hand(Offset offset);
+                  std::function<void(Tasks)> done);
+  std::shared_ptr<const TaskBatch> batch_at_hand(Offset offset);
+  void finish_cold_read(ColdRead& read);
+  void keep_reading_ahead(Offset first, Offset last);
+  void read_ahead(Offset from, std::uint64_t tasks);
   [[nodiscard]] ReadPlace place_of(Offset offset) const;
-  Result<FoundTask> judge(Offset offset, Result<FoundTask> found);
-  [[nodiscard]] Lsn last_uncollected(Lsn from) const;
-  Status visit_runs_in_log(Lsn first, const std::function<void(const StoredRun&)>& visit) const;
+  Status judge(Offset offset, Status failure);
   void note_damaged(Offset offset);
-  // Returns true if garbage collection removed the result.
+  // Return true if garbage collection removed the task or result.
+  [[nodiscard]] bool was_dropped(Offset offset) const;
   [[nodiscard]] bool was_dropped(const ResultRecordId& id) const;
 
+  // Reading attributes (payload_log_scan.cc).
+  [[nodiscard]] Lsn last_to_scan(const ReadPlace& place, std::size_t tasks) const;
+  Status visit_runs_in_log(Lsn first, const std::function<void(const StoredRun&)>& visit) const;
+
   // Collecting and verifying (payload_log_collect.cc).
+  // The last batch whose stretch may be collected, because its records are durable.
+  [[nodiscard]] Lsn collectable_lsn() const;
+  void note_read(std::span<const Offset> offsets);
+  void note_dedup_record(Lsn first);
   void collect_next();
   Collector::Job collector_job(const StretchRecord& stretch, const Collection& collection) const;
   void reclaim(const StretchRecord& stretch, std::uint64_t bytes);
@@ -138,15 +157,19 @@ class PayloadLog final : public LogStore {
 
   StretchTable table_;
   OpenStretch open_;
-  struct Unsynced {
-    Lsn lsn;
-    Offset first;
-  };
-  mutable std::deque<Unsynced> unsynced_;  // batches that were not durable at the last check
-  // The stretches that have a dedup record, in order. recent_runs() loads the stored ones.
-  std::deque<Lsn> dedup_records_;
+  DedupRuns open_dedup_;
+  WallTime batch_begun_at_;
+  std::deque<IndexEntry> recent_;  // every batch that is not durable or still in the log's cache
+  // The stretches that have a dedup record. recent_runs() loads the stored ones.
+  std::deque<Lsn> recent_dedup_;  // kept even if the stretch is collected
+  std::set<Lsn> old_dedup_;       // deleted with the stretch
+  std::set<Lsn> obsolete_dedup_;  // deleted by the next collection
+
+  Lsn news_from_{1};  // the first stretch that take_stretch_news() has not listed
+  std::map<Lsn, std::uint64_t> tasks_read_;  // by stretch
 
   BatchCache cache_;
+  std::vector<Ahead> ahead_;  // oldest first
   std::set<Offset> known_damaged_;
   std::vector<Offset> damaged_;  // not yet returned by take_damaged()
 

@@ -1,7 +1,6 @@
 #include <utility>
 
 #include "common/base/check.h"
-#include "common/base/content_hash.h"
 #include "common/storage/small_record.h"
 #include "manager/storage/dedup_record.h"
 #include "manager/storage/payload_keys.h"
@@ -14,10 +13,13 @@ BatchLog::Gathering PayloadLog::gather(std::uint32_t records, std::size_t bytes)
   BATON_CHECK(log_ != nullptr);  // nothing is appended to a sealed shard
   BatchLog::Gathering batch = log_->gather(records, bytes);
   if (batch.fresh) {
-    write_prologue(batch.body, open_.end(), loop_.wall_now());
-    if (open_.empty() || open_.batches().back().lsn != batch.lsn) open_.begin_batch(batch.lsn);
-    static_cast<void>(durable_end());  // prunes unsynced_
-    unsynced_.push_back({batch.lsn, open_.end()});
+    batch_begun_at_ = loop_.wall_now();
+    write_prologue(batch.body, open_.end(), batch_begun_at_);
+    open_.begin_batch(batch.lsn);
+    recent_.push_back({open_.end(), batch.lsn});
+    while (recent_.front().lsn <= durable_lsn() && log_->cached(recent_.front().lsn) == nullptr) {
+      recent_.pop_front();
+    }
   }
   return batch;
 }
@@ -31,19 +33,10 @@ LogStore::Appended PayloadLog::append_tasks(const TaskAttributes& attributes,
 
   const BatchLog::Gathering batch = gather(count, bytes);
   const std::size_t before = batch.body.size();
-  const std::vector<RecordHeader> headers =
-      write_task_run(batch.body, options_.shard, open_.end(), attributes, payloads);
-  Appended appended;
-  appended.lsn = batch.lsn;
-  appended.first = open_.end();
-  appended.content_hash.reserve(headers.size());
-  for (const RecordHeader& header : headers) {
-    appended.content_hash.push_back(content_hash(header.payload_crc, header.length));
-  }
-  appended.crc_last = headers.back().record_crc;
+  WrittenRun run = write_task_run(batch.body, options_.shard, open_.end(), attributes, payloads);
+  Appended appended{batch.lsn, open_.end(), std::move(run.content_hash), run.crc_last};
   if (is_deduplicated(attributes)) {
-    open_.add_dedup_run({appended.first, count, attributes, appended.content_hash,
-                         appended.crc_last, loop_.wall_now()});
+    open_dedup_.add(attributes, appended.first, batch_begun_at_, appended.content_hash);
   }
   open_.add_tasks(count, batch.body.size() - before);
   return appended;
@@ -62,17 +55,19 @@ void PayloadLog::when_durable(Lsn lsn, std::function<void(Status)> done) {
   log_->when_durable(lsn, std::move(done));
 }
 
-// Called at each checkpoint. The stretch and dedup records become durable with batch `last`.
+// Called at each checkpoint. The stretch and dedup records become durable with batch `last` or after
+// it. If a crash loses them, the next open reads the batches and calls this again.
 void PayloadLog::close_stretch(Lsn last, KvBatch& changes) {
-  const std::vector<StoredRun> dedup_runs = open_.dedup_runs();
   StretchRecord record = open_.close();
   BATON_CHECK(record.last == last);
   const std::string key = stretch_key(options_.shard, record.first);
   changes.put(key, seal_record(key, kStretchVersion, encode_stretch(record)));
-  if (!dedup_runs.empty()) {
+  if (!open_dedup_.empty()) {
+    open_dedup_.drop_resolved();
     const std::string dedup = dedup_key(options_.shard, record.first);
-    changes.put(dedup, seal_record(dedup, kDedupVersion, encode_dedup(dedup_runs)));
-    dedup_records_.push_back(record.first);
+    changes.put(dedup, seal_record(dedup, kDedupVersion, encode_dedup(open_dedup_)));
+    open_dedup_.clear();
+    note_dedup_record(record.first);
   }
   table_.add(std::move(record));
 }

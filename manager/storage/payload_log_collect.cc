@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/storage/log_segments.h"
 #include "manager/storage/payload_log.h"
 
 namespace baton::manager {
@@ -17,7 +18,9 @@ constexpr Duration kVerifyPause = std::chrono::milliseconds(20);
 }  // namespace
 
 std::optional<LogStore::Dropped> PayloadLog::next_dropped(Offset from) const {
-  for (const StretchRecord& stretch : table_.all()) {
+  const StretchRecord* start = table_.find(std::max(from, Offset(1)));
+  if (start == nullptr) return {};
+  for (const StretchRecord& stretch : table_.from(start->first)) {
     if (stretch.collected && stretch.to > from)
       return Dropped{std::max(from, stretch.from), stretch.to};
   }
@@ -26,31 +29,65 @@ std::optional<LogStore::Dropped> PayloadLog::next_dropped(Offset from) const {
 
 void PayloadLog::note_live(Offset first, std::uint64_t count) {
   for (Offset offset = first; offset.value() < first.value() + count; offset = offset.next()) {
-    const StretchRecord* stretch = table_.find(offset);
-    if (stretch != nullptr && stretch->collected && !contains(stretch->survivors, offset))
-      note_damaged(offset);
+    if (was_dropped(offset)) note_damaged(offset);
   }
 }
 
-std::vector<Stretch> PayloadLog::closed_stretches(std::size_t max, const Wanted& wanted) const {
-  std::vector<Stretch> stretches;
-  const auto add = [&](const StretchRecord& stretch) {
-    if (stretches.size() >= max || stretch.empty() || stretch.last > durable_lsn()) return;
-    if (!wanted(stretch.first)) return;
-    const bool busy = std::any_of(
-        collections_.begin(), collections_.end(),
-        [&](const Collection& collection) { return collection.first == stretch.first; });
-    if (busy) return;
-    stretches.push_back(
-        {stretch.first, stretch.last, stretch.from, stretch.to, stretch.bytes, stretch.results});
-  };
-  for (const StretchRecord& stretch : table_.all()) {
-    if (!stretch.collected) add(stretch);
+Lsn PayloadLog::collectable_lsn() const { return log_ ? log_->checkpoint_lsn() : sealed_end_; }
+
+void PayloadLog::note_read(std::span<const Offset> offsets) {
+  for (auto at = offsets.begin(); at != offsets.end();) {
+    const StretchRecord* stretch = table_.find(*at);
+    const Offset from = stretch != nullptr ? stretch->from : table_.end_offset();
+    const Offset to = stretch != nullptr ? stretch->to : open_.end();
+    const auto end = std::find_if(at + 1, offsets.end(),
+                                  [&](Offset offset) { return offset < from || offset >= to; });
+    tasks_read_[stretch != nullptr ? stretch->first : open_.first()] +=
+        static_cast<std::uint64_t>(end - at);
+    at = end;
   }
-  for (const StretchRecord& stretch : table_.all()) {
-    if (stretch.collected) add(stretch);
+}
+
+LogStore::StretchNews PayloadLog::take_stretch_news() {
+  StretchNews news;
+  for (const StretchRecord& stretch : table_.from(news_from_)) {
+    if (stretch.last > collectable_lsn()) break;
+    news_from_ = stretch.last.next();
+    if (stretch.empty()) continue;
+    news.closed[stretch.first] = stretch.to.value() - stretch.from.value() + stretch.results.size();
+  }
+  while (!tasks_read_.empty() && tasks_read_.begin()->first < news_from_) {
+    news.read.insert(tasks_read_.extract(tasks_read_.begin()));
+  }
+  return news;
+}
+
+std::optional<Stretch> PayloadLog::closed_stretch(Lsn first) const {
+  const StretchRecord* found = table_.find(first);
+  if (found == nullptr || found->empty() || found->last > collectable_lsn()) return {};
+  if (std::ranges::count(collections_, found->first, &Collection::first) > 0) return {};
+  return Stretch{found->first, found->last, found->from, found->to, found->bytes, found->results};
+}
+
+std::vector<Stretch> PayloadLog::closed_stretches(std::size_t max) const {
+  std::vector<Stretch> stretches;
+  for (const bool collected : {false, true}) {
+    for (const StretchRecord& record : table_.all()) {
+      if (stretches.size() >= max) return stretches;
+      if (record.collected != collected) continue;
+      if (auto stretch = closed_stretch(record.first)) stretches.push_back(std::move(*stretch));
+    }
   }
   return stretches;
+}
+
+void PayloadLog::note_dedup_record(Lsn first) {
+  recent_dedup_.push_back(first);
+  if (recent_dedup_.size() <= kDedupRecordsKept) return;
+  const StretchRecord* owner = table_.find(recent_dedup_.front());
+  (owner != nullptr && owner->collected ? obsolete_dedup_ : old_dedup_)
+      .insert(recent_dedup_.front());
+  recent_dedup_.pop_front();
 }
 
 void PayloadLog::collect(const Stretch& stretch, std::vector<Offset> live,
@@ -77,7 +114,7 @@ void PayloadLog::collect_next() {
     finish_collection(collection, *outcome);
     if (watch.open()) collect_next();
   };
-  if (stretch == nullptr || stretch->first != next.first || stretch->last > durable_lsn()) {
+  if (stretch == nullptr || stretch->first != next.first || stretch->last > collectable_lsn()) {
     loop_.post(gate_.on_loop(finish));
     return;
   }
@@ -97,20 +134,15 @@ Collector::Job PayloadLog::collector_job(const StretchRecord& stretch,
     const StretchRecord* neighbour = table_.find(beside);
     if (neighbour != nullptr && neighbour->empty()) job.empty_neighbours.push_back(*neighbour);
   }
-  const std::size_t old =
-      dedup_records_.size() - std::min(dedup_records_.size(), kDedupRecordsKept);
-  for (std::size_t i = 0; i < old; ++i) {
-    const StretchRecord* owner = table_.find(dedup_records_[i]);
-    if (owner != nullptr && (owner->collected || owner->first == stretch.first)) {
-      job.old_dedup.push_back(dedup_records_[i]);
-    }
-  }
+  job.old_dedup.assign(obsolete_dedup_.begin(), obsolete_dedup_.end());
+  if (old_dedup_.contains(stretch.first)) job.old_dedup.push_back(stretch.first);
   return job;
 }
 
 void PayloadLog::reclaim(const StretchRecord& stretch, std::uint64_t bytes) {
   const std::uint32_t log = options_.shard.value();
-  if (reclaimer_)
+  const std::optional<Lsn> in_segments = store_.segments().first_lsn(log);
+  if (reclaimer_ && (!in_segments || stretch.first < *in_segments))
     reclaimer_->add(batch_key(log, stretch.first), batch_key(log, stretch.last.next()), bytes);
 }
 
@@ -138,9 +170,8 @@ void PayloadLog::finish_collection(const Collection& collection,
       reclaim(*before, before->bytes);
     table_.replace(outcome.value().stretch);
     ++collected_so_far_;
-    const std::vector<Lsn>& gone = outcome.value().old_dedup;
-    std::erase_if(dedup_records_,
-                  [&](Lsn lsn) { return std::binary_search(gone.begin(), gone.end(), lsn); });
+    if (old_dedup_.erase(collection.first) > 0) obsolete_dedup_.insert(collection.first);
+    for (const Lsn gone : outcome.value().old_dedup) obsolete_dedup_.erase(gone);
     std::for_each(outcome.value().damaged.begin(), outcome.value().damaged.end(),
                   [this](Offset offset) { note_damaged(offset); });
   }

@@ -2,9 +2,6 @@
 #include <utility>
 
 #include "common/base/check.h"
-#include "common/storage/small_record.h"
-#include "manager/storage/dedup_record.h"
-#include "manager/storage/payload_keys.h"
 #include "manager/storage/payload_log.h"
 
 namespace baton::manager {
@@ -14,125 +11,184 @@ Status no_such_task(TaskId task) {
   return Status(ErrorCode::kNotFound, "task " + to_string(task) + " is not stored here");
 }
 
-// Returns the batch of the last entry at or before `offset`. It must be the last, because a batch
+// So many backlogs can be read ahead side by side. Each has up to two steps in the cache.
+constexpr std::size_t kBacklogsReadAhead = 8;
+
+// Returns the entry after the last one at or before `offset`. It must be the last, because a batch
 // without tasks has the same offset as the next one.
-Lsn start_of(const std::vector<IndexEntry>& index, Offset offset) {
-  const auto after = std::partition_point(
-      index.begin(), index.end(), [&](const IndexEntry& entry) { return entry.first <= offset; });
-  BATON_CHECK(after != index.begin());
-  return std::prev(after)->lsn;
+template <class Index>
+auto entry_after(const Index& index, Offset offset) {
+  return std::ranges::upper_bound(index, offset, {}, &IndexEntry::first);
 }
 
 }  // namespace
 
+// A read that needs the worker.
+struct PayloadLog::ColdRead {
+  Tasks tasks;
+  std::vector<ReadPlace> places;     // of the tasks that are not in memory
+  std::vector<std::size_t> indexes;  // where each belongs in `tasks`
+  Tasks found;
+  RecordFinder::Batches batches;
+};
+
 void PayloadLog::read_tasks(std::vector<Offset> offsets, std::size_t bytes_max,
                             std::function<void(Tasks)> done) {
-  find_tasks(offsets, bytes_max, [done = std::move(done)](Found found) {
-    Tasks tasks;
-    tasks.reserve(found.size());
-    for (Result<FoundTask>& task : found) {
-      tasks.push_back(task.ok() ? Result<StoredTask>(std::move(task.value().task)) : task.status());
-    }
-    done(std::move(tasks));
-  });
+  note_read(offsets);
+  find_tasks(offsets, bytes_max, std::move(done));
+  if (!offsets.empty()) keep_reading_ahead(offsets.front(), offsets.back());
 }
 
 void PayloadLog::record_crc(Offset offset, std::function<void(Result<std::uint32_t>)> done) {
-  find_tasks({offset}, 1, [done = std::move(done)](Found found) {
-    const Result<FoundTask>& task = found.front();
-    done(task.ok() ? Result<std::uint32_t>(task.value().record_crc) : task.status());
-  });
+  find_tasks({offset}, 1,
+             [id = TaskId(options_.shard, offset), done = std::move(done)](Tasks tasks) {
+               const Result<StoredTask>& task = tasks.front();
+               if (!task.ok()) return done(task.status());
+               done(RecordHeader::of_task(id, task.value().payload()).record_crc);
+             });
 }
 
 void PayloadLog::find_tasks(const std::vector<Offset>& offsets, std::size_t bytes_max,
-                            std::function<void(Found)> done) {
-  struct Question {
-    Found found;
-    std::vector<ReadPlace> places;     // tasks that are not in memory
-    std::vector<std::size_t> indexes;  // where each belongs in `found`
-    Found cold;
-    RecordFinder::Batches batches;
-  };
-  const auto question = std::make_shared<Question>();
+                            std::function<void(Tasks)> done) {
+  Tasks tasks;
+  tasks.reserve(offsets.size());
+  std::shared_ptr<ColdRead> cold;
+  TaskReader reader;
   std::size_t bytes = 0;
   for (const Offset offset : offsets) {
     if (bytes >= bytes_max) {
-      question->found.push_back(RecordFinder::not_read());
+      tasks.emplace_back(RecordFinder::not_read());
       continue;
     }
-    std::optional<Result<FoundTask>> at_hand = find_at_hand(offset);
-    if (at_hand && at_hand->ok()) bytes += at_hand->value().task.payload.size();
-    if (!at_hand) {
-      question->places.push_back(place_of(offset));
-      question->indexes.push_back(question->found.size());
-      at_hand = no_such_task(TaskId(options_.shard, offset));
+    if (!reader.has(offset)) reader.open(batch_at_hand(offset));
+    if (reader.has(offset)) {
+      Result<StoredTask>& task = tasks.emplace_back(reader.read(offset));
+      if (task.ok()) {
+        bytes += task.value().payload().size();
+      } else {
+        task = judge(offset, task.status());
+      }
+    } else if (!offset || offset >= durable_end() || was_dropped(offset)) {
+      tasks.emplace_back(no_such_task(TaskId(options_.shard, offset)));
+    } else {
+      if (cold == nullptr) cold = std::make_shared<ColdRead>();
+      cold->places.push_back(place_of(offset));
+      cold->indexes.push_back(tasks.size());
+      tasks.emplace_back(StoredTask());
     }
-    question->found.push_back(std::move(*at_hand));
   }
-  if (question->places.empty()) {
-    loop_.post(
-        gate_.on_loop([question, done = std::move(done)] { done(std::move(question->found)); }));
-    return;
+  if (cold == nullptr) {
+    return loop_.post(gate_.on_loop(
+        [tasks = std::move(tasks), done = std::move(done)]() mutable { done(std::move(tasks)); }));
   }
+  cold->tasks = std::move(tasks);
   // Cached tasks may have used up the limit. The finder reads at least one task anyway.
   const std::size_t room = bytes_max - std::min(bytes, bytes_max);
-  worker_.run(gate_.job([this, question, room] {
-    question->cold = finder_.read(question->places, room, question->batches);
+  worker_.run(gate_.job([this, cold, room] {
+    cold->found = finder_.read(cold->places, room, cold->batches);
   }),
-              gate_.on_loop([this, question, done = std::move(done)] {
-                for (auto& batch : question->batches) cache_.add(std::move(batch));
-                for (std::size_t i = 0; i < question->places.size(); ++i) {
-                  question->found[question->indexes[i]] =
-                      judge(question->places[i].offset, std::move(question->cold[i]));
-                }
-                done(std::move(question->found));
+              gate_.on_loop([this, cold, done = std::move(done)] {
+                finish_cold_read(*cold);
+                done(std::move(cold->tasks));
               }));
 }
 
-std::optional<Result<FoundTask>> PayloadLog::find_at_hand(Offset offset) {
-  if (!offset || offset >= durable_end()) return no_such_task(TaskId(options_.shard, offset));
+// Returns the task's batch if it is durable, in memory and not collected, otherwise null.
+std::shared_ptr<const TaskBatch> PayloadLog::batch_at_hand(Offset offset) {
   const StretchRecord* stretch = table_.find(offset);
-  const bool collected = stretch != nullptr && stretch->collected;
-  if (collected && !contains(stretch->survivors, offset)) {
-    return no_such_task(TaskId(options_.shard, offset));
-  }
-  if (const TaskBatch* batch = cache_.find(offset)) {
-    Result<FoundTask> found = record_in(*batch, offset);
-    return found.ok() ? found : judge(offset, std::move(found));
-  }
-  if (collected) return {};
-  if (log_ == nullptr) return {};
-  const auto fresh = log_->cached(place_of(offset).start);
-  if (fresh == nullptr) return {};
-  Result<std::shared_ptr<const TaskBatch>> batch = TaskBatch::decode(options_.shard, fresh);
-  if (!batch.ok() || !batch.value()->has(offset)) return {};
-  cache_.add(batch.value());
-  return record_in(*batch.value(), offset);
+  if (stretch != nullptr && stretch->collected) return nullptr;
+  if (auto batch = cache_.find(offset)) return batch;
+  const auto after = entry_after(recent_, offset);
+  auto fresh = after == recent_.begin() ? nullptr : log_->cached(std::prev(after)->lsn);
+  if (fresh == nullptr) return nullptr;
+  Result<std::shared_ptr<const TaskBatch>> batch =
+      TaskBatch::decode(options_.shard, std::move(fresh));
+  if (!batch.ok()) return nullptr;
+  // Nobody will come for the rest of a batch that has a single task.
+  if (batch.value()->end() > batch.value()->first().next()) cache_.add(batch.value());
+  return std::move(batch).value();
 }
 
-// REQUIRES: the offset is durable.
-ReadPlace PayloadLog::place_of(Offset offset) const {
-  if (const StretchRecord* stretch = table_.find(offset)) {
-    if (stretch->collected) return {offset, stretch->first, stretch->last, true};
-    return {offset, start_of(stretch->index, offset), stretch->last, false};
+void PayloadLog::finish_cold_read(ColdRead& read) {
+  for (std::size_t i = 0; i < read.places.size(); ++i) {
+    Result<StoredTask>& found = read.found[i];
+    read.tasks[read.indexes[i]] =
+        found.ok() ? std::move(found) : judge(read.places[i].offset, found.status());
   }
-  const Lsn lsn = start_of(open_.batches(), offset);
-  return {offset, lsn, lsn, false};
+  if (read.batches.empty()) return;
+  const bool in_sequence =
+      cache_.find(Offset(read.batches.front()->first().value() - 1)) != nullptr;
+  std::uint64_t bytes = 0;
+  std::uint64_t tasks = 0;
+  for (const auto& batch : read.batches) {
+    bytes += batch->footprint();
+    tasks += batch->end().value() - batch->first().value();
+    cache_.add(batch);
+  }
+  // A read that goes on where an earlier one ended is draining a backlog. If it is as large as a
+  // step, reading ahead would save nothing.
+  const std::uint64_t step = options_.cache_bytes / (2 * kBacklogsReadAhead) * tasks / bytes;
+  if (in_sequence && step > read.tasks.size()) read_ahead(read.batches.back()->end(), step);
+}
+
+void PayloadLog::keep_reading_ahead(Offset first, Offset last) {
+  const auto reached = std::ranges::find_if(ahead_, [&](const Ahead& ahead) {
+    return first < ahead.to && last >= ahead.from && last.value() < ahead.to.value() + ahead.tasks;
+  });
+  if (reached == ahead_.end()) return;
+  const Ahead ahead = *reached;
+  ahead_.erase(reached);
+  read_ahead(ahead.to, ahead.tasks);
+}
+
+void PayloadLog::read_ahead(Offset from, std::uint64_t tasks) {
+  const auto covers = [from](const Ahead& ahead) { return ahead.from <= from && from < ahead.to; };
+  if (from >= durable_end() || batch_at_hand(from) || std::ranges::any_of(ahead_, covers)) return;
+  const ReadPlace first = place_of(from);
+  const ReadPlace last =
+      place_of(Offset(std::min(from.value() + tasks, durable_end().value()) - 1));
+  if (first.collected || last.collected) return;
+  if (ahead_.size() == kBacklogsReadAhead) ahead_.erase(ahead_.begin());
+  ahead_.push_back({from, last.end, tasks});
+  const auto batches = std::make_shared<RecordFinder::Batches>();
+  // The limit matters only if the payloads ahead are much larger than those behind.
+  worker_.run(gate_.job([this, batches, first, last] {
+    *batches = finder_.read_ahead(first.start, last.last, options_.cache_bytes / 4);
+  }),
+              gate_.on_loop([this, batches] {
+                for (auto& batch : *batches) cache_.add(std::move(batch));
+              }));
+}
+
+// Returns the durable batches between two entries of the index. REQUIRES: the offset is durable.
+ReadPlace PayloadLog::place_of(Offset offset) const {
+  const StretchRecord* stretch = table_.find(offset);
+  if (stretch != nullptr && stretch->collected)
+    return {offset, stretch->first, stretch->last, true};
+  const std::vector<IndexEntry>& index = stretch != nullptr ? stretch->index : open_.index();
+  const auto after = entry_after(index, offset);
+  BATON_CHECK(after != index.begin());
+  IndexEntry end{durable_end(), durable_lsn().next()};
+  if (stretch != nullptr && stretch->last < end.lsn) end = {stretch->to, stretch->last.next()};
+  if (after != index.end() && after->lsn < end.lsn) end = *after;
+  return {offset, std::prev(after)->lsn, Lsn(end.lsn.value() - 1), false, end.first};
 }
 
 // Uses the stretch records to decide whether a missing task was collected or lost.
-Result<FoundTask> PayloadLog::judge(Offset offset, Result<FoundTask> found) {
-  if (found.ok() || !is_lost(found.status())) return found;
+Status PayloadLog::judge(Offset offset, Status failure) {
+  if (!is_lost(failure)) return failure;
   const TaskId task(options_.shard, offset);
-  const StretchRecord* stretch = table_.find(offset);
-  if (stretch != nullptr && stretch->collected && !contains(stretch->survivors, offset)) {
-    return no_such_task(task);
-  }
+  if (was_dropped(offset)) return no_such_task(task);
   // A failed collection write may still have taken effect, so a stopped store cannot decide.
-  if (const Status stopped = store_.failure(); !stopped.ok()) return stopped;
+  if (Status stopped = store_.failure(); !stopped.ok()) return stopped;
   note_damaged(offset);
-  if (found.status().code() == ErrorCode::kDataLoss) return found;
+  if (failure.code() == ErrorCode::kDataLoss) return failure;
   return Status(ErrorCode::kDataLoss, "the record of task " + to_string(task) + " is missing");
+}
+
+bool PayloadLog::was_dropped(Offset offset) const {
+  const StretchRecord* stretch = table_.find(offset);
+  return stretch != nullptr && stretch->collected && !contains(stretch->survivors, offset);
 }
 
 void PayloadLog::note_damaged(Offset offset) {
@@ -180,106 +236,6 @@ void PayloadLog::read_record(const ResultRecordId& id,
                 done(Status(was_dropped(id) ? ErrorCode::kNotFound : ErrorCode::kDataLoss,
                             "the result of task " + to_string(id.task) + " is missing"));
               }));
-}
-
-// Returns the last batch of the uncollected range that starts at `from`.
-Lsn PayloadLog::last_uncollected(Lsn from) const {
-  for (const StretchRecord& stretch : table_.all()) {
-    if (stretch.last >= from && stretch.collected) return Lsn(stretch.first.value() - 1);
-  }
-  return durable_lsn();
-}
-
-void PayloadLog::scan(Offset from, std::size_t tasks_max,
-                      std::function<void(Result<std::vector<StoredRun>>)> done) {
-  using Runs = Result<std::vector<StoredRun>>;
-  const auto post = [&](Runs runs) {
-    loop_.post(gate_.on_loop([done = std::move(done), runs = std::move(runs)] { done(runs); }));
-  };
-  if (from >= durable_end() || tasks_max == 0) {
-    post(std::vector<StoredRun>());
-    return;
-  }
-  const ReadPlace place = place_of(std::max(from, Offset(1)));
-  if (place.collected) {
-    post(Status(ErrorCode::kConflict, "the attributes of task " +
-                                          to_string(TaskId(options_.shard, place.offset)) +
-                                          " were collected after being reported to the ledger"));
-    return;
-  }
-  const auto runs = std::make_shared<Runs>(std::vector<StoredRun>());
-  const Lsn last = std::min(last_uncollected(place.start), durable_lsn());
-  const Offset end = last == durable_lsn() ? durable_end() : table_.find(last)->to;
-  worker_.run(gate_.job([this, place, last, end, tasks_max, runs] {
-    *runs = finder_.scan(place.offset, place.start, last, end, tasks_max);
-  }),
-              gate_.on_loop([this, from, tasks_max, runs, asked_at = collected_so_far_,
-                             done = std::move(done)] {
-                const bool whole =
-                    runs->ok() && (runs->value().empty() || !runs->value().front().unreadable);
-                // A stopped store cannot distinguish damage from a collection.
-                const Status stopped = store_.failure();
-                if (whole) {
-                  done(std::move(*runs));
-                } else if (!stopped.ok()) {
-                  done(stopped);
-                } else if (asked_at != collected_so_far_) {
-                  // A collection may have removed the batches meanwhile, so retry.
-                  scan(from, tasks_max, done);
-                } else {
-                  done(std::move(*runs));
-                }
-              }));
-}
-
-Status PayloadLog::recent_runs(std::function<void(const StoredRun&)> visit) {
-  dedup_records_.clear();
-  Status outcome;
-  const auto visit_record = [&](std::string_view key, std::string_view value) {
-    const Lsn first(number_of_key(key));
-    const Result<std::string_view> body = open_record(key, value, kDedupVersion, "a dedup record");
-    const Result<std::vector<StoredRun>> runs =
-        body.ok() ? decode_dedup(body.value()) : body.status();
-    dedup_records_.push_back(first);
-    if (runs.ok()) {
-      std::for_each(runs.value().begin(), runs.value().end(), visit);
-    } else {
-      outcome = visit_runs_in_log(first, visit);
-    }
-    return outcome.ok();
-  };
-  const Status read =
-      store_.scan(dedup_key(options_.shard, Lsn(0)),
-                  dedup_key(ShardId(options_.shard.value() + 1), Lsn(0)), visit_record);
-  BATON_RETURN_IF_ERROR(outcome);
-  if (read.code() == ErrorCode::kUnavailable) return read;
-  if (!read.ok()) {
-    // Some dedup records were unreadable. Rebuild them from the log.
-    const std::set<Lsn> seen(dedup_records_.begin(), dedup_records_.end());
-    for (const StretchRecord& stretch : table_.all()) {
-      if (seen.contains(stretch.first)) continue;
-      BATON_RETURN_IF_ERROR(visit_runs_in_log(stretch.first, visit));
-    }
-  }
-  std::for_each(open_.dedup_runs().begin(), open_.dedup_runs().end(), visit);
-  return {};
-}
-
-// Visits the runs of a stretch's dedup record by reading its batches, if they still exist.
-Status PayloadLog::visit_runs_in_log(Lsn first,
-                                     const std::function<void(const StoredRun&)>& visit) const {
-  const StretchRecord* stretch = table_.find(first);
-  if (stretch == nullptr || stretch->collected) return {};
-  const auto all = static_cast<std::size_t>(stretch->to.value() - stretch->from.value());
-  if (all == 0) return {};
-  const Result<std::vector<StoredRun>> runs =
-      finder_.scan(stretch->from, stretch->first, stretch->last, stretch->to, all);
-  if (runs.status().code() == ErrorCode::kUnavailable) return runs.status();
-  if (!runs.ok()) return {};  // also damaged; background verification reports its tasks
-  for (const StoredRun& run : runs.value()) {
-    if (!run.unreadable && is_deduplicated(run.attributes)) visit(run);
-  }
-  return {};
 }
 
 }  // namespace baton::manager

@@ -1,8 +1,10 @@
 #include "manager/storage/record_codec.h"
 
+#include <array>
 #include <utility>
 
 #include "common/base/check.h"
+#include "common/base/content_hash.h"
 #include "common/base/crc32c.h"
 #include "common/base/limits.h"
 #include "manager/storage/option_codec.h"
@@ -28,20 +30,28 @@ constexpr std::uint64_t kFlagsKnown = kFlagWaits | kFlagWithCompletion | kFlagOn
 // Far above the validation limit, so that changing that keeps old records readable.
 constexpr std::uint64_t kMaybeAtReadMax = 1024;
 
-// The record CRC covers the owner, the length and the payload CRC.
-std::uint32_t record_crc_of(std::string_view owner, std::uint32_t length,
-                            std::uint32_t payload_crc) {
-  std::string numbers;
-  ByteWriter out(numbers);
-  out.u32(length);
-  out.u32(payload_crc);
-  return crc32c_extend(crc32c(owner), numbers);
+// Enough for a queue's name and a producer, so that the usual block is allocated once.
+constexpr std::size_t kUsualBlockBytes = 128;
+
+// Like ByteWriter::u32(), into room that exists. It runs several times per task.
+void store_u32(char* at, std::uint32_t value) {
+  for (int i = 0; i < 4; ++i) at[i] = static_cast<char>(value >> (8 * i));
 }
 
+void store_header(char* at, const RecordHeader& header) {
+  store_u32(at, header.length);
+  store_u32(at + 4, header.payload_crc);
+  store_u32(at + 8, header.record_crc);
+}
+
+// The record CRC covers the owner, the length and the payload CRC.
 std::uint32_t bind_task(TaskId task, std::uint32_t length, std::uint32_t payload_crc) {
-  std::string owner;
-  ByteWriter(owner).u64(task.value());
-  return record_crc_of(owner, length, payload_crc);
+  std::array<char, 16> bytes{};
+  store_u32(bytes.data(), static_cast<std::uint32_t>(task.value()));
+  store_u32(bytes.data() + 4, static_cast<std::uint32_t>(task.value() >> 32));
+  store_u32(bytes.data() + 8, length);
+  store_u32(bytes.data() + 12, payload_crc);
+  return crc32c({bytes.data(), bytes.size()});
 }
 
 std::uint32_t bind_result(const ResultOwner& owner, std::uint32_t length,
@@ -52,7 +62,9 @@ std::uint32_t bind_result(const ResultOwner& owner, std::uint32_t length,
   out.u64(owner.token.value());
   out.u8(static_cast<std::uint8_t>(owner.kind));
   out.bytes(owner.content_type);
-  return record_crc_of(bytes, length, payload_crc);
+  out.u32(length);
+  out.u32(payload_crc);
+  return crc32c(bytes);
 }
 
 void field(ByteWriter& out, Tag tag, std::string_view value) {
@@ -159,17 +171,9 @@ RecordHeader RecordHeader::of_result(const ResultOwner& owner, std::string_view 
 }
 
 void RecordHeader::write(ByteWriter& out) const {
-  out.u32(length);
-  out.u32(payload_crc);
-  out.u32(record_crc);
-}
-
-RecordHeader RecordHeader::read(ByteReader& in) {
-  RecordHeader header;
-  header.length = in.u32();
-  header.payload_crc = in.u32();
-  header.record_crc = in.u32();
-  return header;
+  std::array<char, kBytes> bytes{};
+  store_header(bytes.data(), *this);
+  out.bytes({bytes.data(), bytes.size()});
 }
 
 bool RecordHeader::fits_task(TaskId task, std::string_view payload) const {
@@ -188,23 +192,28 @@ void write_prologue(std::string& body, Offset first, WallTime stored_at) {
   out.varint(static_cast<std::uint64_t>(stored_at.ms));
 }
 
-std::vector<RecordHeader> write_task_run(std::string& body, ShardId shard, Offset first,
-                                         const TaskAttributes& attributes,
-                                         std::span<const std::string_view> payloads) {
+WrittenRun write_task_run(std::string& body, ShardId shard, Offset first,
+                          const TaskAttributes& attributes,
+                          std::span<const std::string_view> payloads) {
   ByteWriter out(body);
   out.u8(kTaskRunItem);
   out.varint(payloads.size());
   out.sized(encode_attributes(attributes));
-  std::vector<RecordHeader> headers;
-  headers.reserve(payloads.size());
+  WrittenRun run;
+  run.content_hash.reserve(payloads.size());
+  std::size_t header_at = body.size();
+  body.resize(header_at + payloads.size() * RecordHeader::kBytes);
   Offset offset = first;
   for (const std::string_view payload : payloads) {
-    headers.push_back(RecordHeader::of_task(TaskId(shard, offset), payload));
-    headers.back().write(out);
+    const RecordHeader header = RecordHeader::of_task(TaskId(shard, offset), payload);
+    store_header(&body[header_at], header);
+    out.bytes(payload);
+    run.content_hash.push_back(content_hash(header.payload_crc, header.length));
+    run.crc_last = header.record_crc;
+    header_at += RecordHeader::kBytes;
     offset = offset.next();
   }
-  for (const std::string_view payload : payloads) out.bytes(payload);
-  return headers;
+  return run;
 }
 
 void write_result(std::string& body, const ResultRecord& result) {
@@ -221,6 +230,7 @@ void write_result(std::string& body, const ResultRecord& result) {
 
 std::string encode_attributes(const TaskAttributes& attributes) {
   std::string block;
+  block.reserve(kUsualBlockBytes);
   ByteWriter out(block);
   field(out, kQueue, attributes.queue);
   number_field(out, kPriority, attributes.options.priority);
@@ -270,6 +280,18 @@ Result<TaskAttributes> decode_attributes(std::string_view block) {
   }
   if (!in.at_end()) return malformed();
   return attributes;
+}
+
+bool has_no_options(std::string_view block) {
+  ByteReader in(block);
+  while (in.remaining() > 0) {
+    const std::uint8_t tag = in.u8();
+    ByteReader value(in.sized());
+    const bool usual = tag == kQueue || tag == kProducer ||
+                       (tag == kPriority && value.varint() == kPriorityDefault);
+    if (!usual) return false;
+  }
+  return in.at_end();
 }
 
 Result<TaskOptions> decode_options(std::string_view block) {

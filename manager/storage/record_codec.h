@@ -50,7 +50,7 @@ struct RecordHeader {
   static RecordHeader of_task(TaskId task, std::string_view payload);
   static RecordHeader of_result(const ResultOwner& owner, std::string_view bytes);
   void write(ByteWriter& out) const;
-  static RecordHeader read(ByteReader& in);
+  static RecordHeader read(ByteReader& in) { return {in.u32(), in.u32(), in.u32()}; }
   // Return true if the header matches both the owner and the bytes.
   [[nodiscard]] bool fits_task(TaskId task, std::string_view payload) const;
   [[nodiscard]] bool fits_result(const ResultOwner& owner, std::string_view bytes) const;
@@ -59,10 +59,14 @@ struct RecordHeader {
 };
 
 void write_prologue(std::string& body, Offset first, WallTime stored_at);
-// Appends a run of tasks with consecutive offsets from `first`; returns their headers.
-std::vector<RecordHeader> write_task_run(std::string& body, ShardId shard, Offset first,
-                                         const TaskAttributes& attributes,
-                                         std::span<const std::string_view> payloads);
+// Appends a run of tasks with consecutive offsets from `first`.
+struct WrittenRun {
+  std::vector<std::uint64_t> content_hash;  // one per task
+  std::uint32_t crc_last = 0;               // record CRC of the last task
+};
+WrittenRun write_task_run(std::string& body, ShardId shard, Offset first,
+                          const TaskAttributes& attributes,
+                          std::span<const std::string_view> payloads);
 void write_result(std::string& body, const ResultRecord& result);
 
 // The attribute block: fields of {tag u8, sized value}; docs/storage-format.md has the tags.
@@ -71,5 +75,7 @@ std::string encode_attributes(const TaskAttributes& attributes);
 Result<TaskAttributes> decode_attributes(std::string_view block);
 // Returns only the options, which is all that a delivery needs.
 Result<TaskOptions> decode_options(std::string_view block);
+// A quick test for the usual block, whose options are all defaults.
+bool has_no_options(std::string_view block);
 
 }  // namespace baton::manager

@@ -10,9 +10,9 @@
 namespace baton::manager {
 namespace {
 
-// Limits the batches returned for caching, so that reading small payloads from many large batches
-// does not fill memory.
-constexpr std::size_t kBatchesBytesMax = std::size_t{8} << 20;
+// Limits the batches that one read keeps, so that reading small payloads from many large batches
+// does not fill memory. Payloads from further batches are copied.
+constexpr std::size_t kBatchesBytesMax = std::size_t{4} << 20;
 
 bool is_missing(const Status& status) { return status.code() == ErrorCode::kNotFound; }
 
@@ -36,71 +36,86 @@ StoredRun unreadable_run(Offset from, Offset end, std::size_t tasks_max) {
 
 }  // namespace
 
-Result<FoundTask> record_in(const TaskBatch& batch, Offset offset) {
-  BATON_ASSIGN_OR_RETURN(const TaskBatch::TaskRecord record, batch.task(offset));
-  BATON_ASSIGN_OR_RETURN(TaskOptions options, decode_options(record.attributes));
-  return FoundTask{record.header.record_crc, {std::string(record.payload), std::move(options)}};
-}
-
 Status RecordFinder::not_read() { return Status(ErrorCode::kRetryLater, "the answer is full"); }
 
-std::vector<Result<FoundTask>> RecordFinder::read(const std::vector<ReadPlace>& places,
-                                                  std::size_t bytes_max, Batches& batches) const {
-  std::vector<Result<FoundTask>> found;
+std::vector<Result<StoredTask>> RecordFinder::read(const std::vector<ReadPlace>& places,
+                                                   std::size_t bytes_max, Batches& batches) const {
+  std::vector<Result<StoredTask>> found;
   found.reserve(places.size());
-  std::shared_ptr<const TaskBatch> last_batch;  // offsets are usually consecutive
+  TaskReader reader;
+  Batches nearby;  // offsets are usually consecutive
   std::size_t bytes = 0;
+  std::size_t kept_bytes = 0;
+  bool kept = true;  // whether `batches` has those of `nearby`
   for (const ReadPlace& place : places) {
     if (bytes >= bytes_max && !found.empty()) {
-      found.push_back(not_read());
+      found.emplace_back(not_read());
       continue;
     }
-    found.push_back(read_one(place, last_batch, batches));
-    if (found.back().ok()) bytes += found.back().value().task.payload.size();
+    Result<StoredTask>& task = found.emplace_back(read_one(place, reader, nearby));
+    if (!nearby.empty() && (batches.empty() || batches.back() != nearby.back())) {
+      kept = kept_bytes < kBatchesBytesMax;
+      for (std::size_t i = 0; kept && i < nearby.size(); ++i) {
+        kept_bytes += batches.emplace_back(nearby[i])->footprint();
+      }
+    }
+    if (!task.ok()) continue;
+    if (!kept) task = task.value().detached();
+    bytes += task.value().payload().size();
   }
   return found;
 }
 
-Result<FoundTask> RecordFinder::read_one(const ReadPlace& place,
-                                         std::shared_ptr<const TaskBatch>& last_batch,
-                                         Batches& batches) const {
-  if (place.collected) return read_survivor(place.offset);
-  if (last_batch != nullptr && last_batch->has(place.offset)) {
-    return record_in(*last_batch, place.offset);
-  }
-  Result<std::shared_ptr<const TaskBatch>> batch = find_batch(place, batches);
-  if (batch.ok()) {
-    last_batch = batch.value();
-    return record_in(*last_batch, place.offset);
-  }
-  if (!is_missing(batch.status())) return batch.status();
-  // The stretch may have been collected since the read was requested.
-  return read_survivor(place.offset);
+RecordFinder::Batches RecordFinder::read_ahead(Lsn start, Lsn last, std::size_t bytes_max) const {
+  Batches batches;
+  std::size_t bytes = 0;
+  // Errors are left to the read that needs the batch.
+  static_cast<void>(reader_.scan_raw(start, last, [&](Lsn lsn, std::string_view raw) {
+    Result<std::shared_ptr<const TaskBatch>> batch =
+        TaskBatch::check(shard_, lsn, std::string(raw));
+    if (batch.ok()) bytes += batches.emplace_back(std::move(batch).value())->footprint();
+    return bytes < bytes_max;
+  }));
+  return batches;
 }
 
-Result<std::shared_ptr<const TaskBatch>> RecordFinder::find_batch(const ReadPlace& place,
-                                                                  Batches& batches) const {
-  std::shared_ptr<const TaskBatch> found;
-  std::optional<std::string> damaged;  // the last damaged batch that could contain the offset
-  const auto look = [&](std::string_view key, std::string_view value) {
-    Result<std::shared_ptr<const TaskBatch>> batch =
-        TaskBatch::check(shard_, Lsn(number_of_key(key)), std::string(value));
-    if (!batch.ok()) {
-      damaged = std::string(value);
-      return true;
-    }
-    if (batch.value()->first() > place.offset) return false;
-    damaged.reset();
-    if (!batch.value()->has(place.offset)) return true;
-    found = std::move(batch).value();
-    return false;
-  };
-  const Status read = store_.scan(batch_key(shard_.value(), place.start),
-                                  batch_key(shard_.value(), place.last.next()), look);
-  if (found != nullptr) {
-    note_batch(found, batches);
-    return found;
+Result<StoredTask> RecordFinder::read_one(const ReadPlace& place, TaskReader& reader,
+                                          Batches& nearby) const {
+  if (place.collected) return read_survivor(place.offset);
+  if (!reader.has(place.offset)) {
+    Result<std::shared_ptr<const TaskBatch>> batch = find_batch(place, nearby);
+    // The stretch may have been collected since the read was requested.
+    if (!batch.ok())
+      return is_missing(batch.status()) ? read_survivor(place.offset) : batch.status();
+    reader.open(std::move(batch).value());
   }
+  return reader.read(place.offset);
+}
+
+// Looks in `nearby` first. Otherwise replaces it with all intact batches of the place.
+Result<std::shared_ptr<const TaskBatch>> RecordFinder::find_batch(const ReadPlace& place,
+                                                                  Batches& nearby) const {
+  const auto find_nearby = [&]() -> std::shared_ptr<const TaskBatch> {
+    const auto at = std::ranges::partition_point(
+        nearby, [&](const auto& batch) { return batch->end() <= place.offset; });
+    return at != nearby.end() && (*at)->has(place.offset) ? *at : nullptr;
+  };
+  if (auto found = find_nearby()) return found;
+  nearby.clear();
+  std::optional<std::string> damaged;  // the last damaged batch that could contain the offset
+  const auto look = [&](Lsn lsn, std::string_view raw) {
+    Result<std::shared_ptr<const TaskBatch>> batch =
+        TaskBatch::check(shard_, lsn, std::string(raw));
+    if (batch.ok()) {
+      if (batch.value()->first() <= place.offset) damaged.reset();
+      nearby.push_back(std::move(batch).value());
+    } else if (nearby.empty() || nearby.back()->end() <= place.offset) {
+      damaged = std::string(raw);
+    }
+    return true;
+  };
+  const Status read = reader_.scan_raw(place.start, place.last, look);
+  if (auto found = find_nearby()) return found;
   if (damaged) {
     std::shared_ptr<const TaskBatch> rest = TaskBatch::salvage(shard_, std::move(*damaged));
     if (rest->has(place.offset)) return rest;
@@ -111,20 +126,11 @@ Result<std::shared_ptr<const TaskBatch>> RecordFinder::find_batch(const ReadPlac
   return Status(ErrorCode::kNotFound, "no batch has this task");
 }
 
-void RecordFinder::note_batch(const std::shared_ptr<const TaskBatch>& batch, Batches& batches) {
-  std::size_t bytes = batch->stored().bytes.size();
-  for (const auto& kept : batches) bytes += kept->stored().bytes.size();
-  for (; !batches.empty() && bytes > kBatchesBytesMax; batches.pop_front()) {
-    bytes -= batches.front()->stored().bytes.size();
-  }
-  batches.push_back(batch);
-}
-
-Result<FoundTask> RecordFinder::read_survivor(Offset offset) const {
+Result<StoredTask> RecordFinder::read_survivor(Offset offset) const {
   BATON_ASSIGN_OR_RETURN(const std::string value, store_.get(survivor_key(shard_, offset)));
   BATON_ASSIGN_OR_RETURN(Survivor survivor, decode_survivor(shard_, offset, value));
   BATON_ASSIGN_OR_RETURN(TaskOptions options, decode_options(survivor.attributes));
-  return FoundTask{survivor.header.record_crc, {std::move(survivor.payload), std::move(options)}};
+  return StoredTask(std::move(survivor.payload), std::move(options));
 }
 
 Result<ResultContent> RecordFinder::read_result(const ResultRecordId& id) const {
@@ -154,8 +160,9 @@ Result<std::vector<StoredRun>> RecordFinder::scan(Offset from, Lsn start, Lsn la
   std::size_t left = tasks_max;
   Offset next = from;                  // the first task not yet in `runs`
   std::optional<std::uint32_t> chain;  // CRC of the previous batch, if it was intact
+  BatchWalk walk(store_, shard_, last);
   for (Lsn lsn = start; lsn <= last && left > 0; lsn = lsn.next()) {
-    const Result<std::shared_ptr<const TaskBatch>> read = chained_batch(lsn, chain);
+    const Result<std::shared_ptr<const TaskBatch>> read = chained_batch(walk, lsn, chain);
     chain.reset();
     if (!read.ok() && is_damage(read.status()) && runs.empty()) continue;  // skip the damage
     if (!read.ok()) {
@@ -185,8 +192,8 @@ Result<std::vector<StoredRun>> RecordFinder::scan(Offset from, Lsn start, Lsn la
 
 // Also returns data_loss if the batch is intact but not chained to its predecessor.
 Result<std::shared_ptr<const TaskBatch>> RecordFinder::chained_batch(
-    Lsn lsn, std::optional<std::uint32_t> chain) const {
-  BATON_ASSIGN_OR_RETURN(std::string raw, reader_.get_raw(lsn));
+    BatchWalk& walk, Lsn lsn, std::optional<std::uint32_t> chain) const {
+  BATON_ASSIGN_OR_RETURN(std::string raw, walk.get_raw(lsn));
   BATON_ASSIGN_OR_RETURN(std::shared_ptr<const TaskBatch> batch,
                          TaskBatch::check(shard_, lsn, std::move(raw)));
   if (!chain || batch->stored().header.chain == *chain) return batch;

@@ -13,7 +13,9 @@
 #include "common/base/status.h"
 #include "common/storage/batch_reader.h"
 #include "common/storage/kv_store.h"
+#include "manager/storage/batch_walk.h"
 #include "manager/storage/task_batch.h"
+#include "manager/storage/task_reader.h"
 
 namespace baton::manager {
 
@@ -24,16 +26,8 @@ struct ReadPlace {
   Lsn start;
   Lsn last;
   bool collected = false;
+  Offset end{};  // the first offset after batch `last`
 };
-
-struct FoundTask {
-  std::uint32_t record_crc = 0;
-  StoredTask task;
-};
-
-// Extracts a task's payload and options. Fails like TaskBatch::task, or like decode_attributes if
-// the attribute block is damaged.
-Result<FoundTask> record_in(const TaskBatch& batch, Offset offset);
 
 class RecordFinder {
  public:
@@ -43,11 +37,13 @@ class RecordFinder {
   // Returns one result per place: the record, data_loss if it is damaged, or not_found if it is
   // neither in the log nor a survivor. The caller decides whether not_found means collected or
   // lost. Reading stops after the payload that reaches `bytes_max`, and the rest get not_read().
-  // `batches` receives the last few MiB of intact batches read.
+  // `batches` receives the first few MiB of intact batches read.
   using Batches = std::deque<std::shared_ptr<const TaskBatch>>;
-  std::vector<Result<FoundTask>> read(const std::vector<ReadPlace>& places, std::size_t bytes_max,
-                                      Batches& batches) const;
+  std::vector<Result<StoredTask>> read(const std::vector<ReadPlace>& places, std::size_t bytes_max,
+                                       Batches& batches) const;
   static Status not_read();
+  // Returns the intact batches of [start, last], up to the one that reaches `bytes_max`.
+  [[nodiscard]] Batches read_ahead(Lsn start, Lsn last, std::size_t bytes_max) const;
 
   // Reads a result, with the same errors as read().
   Result<ResultContent> read_result(const ResultRecordId& id) const;
@@ -59,13 +55,11 @@ class RecordFinder {
 
  private:
   Result<std::shared_ptr<const TaskBatch>> find_batch(const ReadPlace& place,
-                                                      Batches& batches) const;
-  Result<FoundTask> read_one(const ReadPlace& place, std::shared_ptr<const TaskBatch>& last_batch,
-                             Batches& batches) const;
-  static void note_batch(const std::shared_ptr<const TaskBatch>& batch, Batches& batches);
-  [[nodiscard]] Result<FoundTask> read_survivor(Offset offset) const;
+                                                      Batches& nearby) const;
+  Result<StoredTask> read_one(const ReadPlace& place, TaskReader& reader, Batches& nearby) const;
+  [[nodiscard]] Result<StoredTask> read_survivor(Offset offset) const;
   [[nodiscard]] Result<std::shared_ptr<const TaskBatch>> chained_batch(
-      Lsn lsn, std::optional<std::uint32_t> chain) const;
+      BatchWalk& walk, Lsn lsn, std::optional<std::uint32_t> chain) const;
 
   const KvStore& store_;
   const ShardId shard_;

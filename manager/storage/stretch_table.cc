@@ -51,11 +51,15 @@ const StretchRecord* StretchTable::find(Offset offset) const {
   return found != stretches_.end() && found->from <= offset ? &*found : nullptr;
 }
 
+StretchTable::Range StretchTable::from(Lsn lsn) const {
+  return {std::partition_point(stretches_.begin(), stretches_.end(),
+                               [&](const StretchRecord& stretch) { return stretch.last < lsn; }),
+          stretches_.end()};
+}
+
 const StretchRecord* StretchTable::find(Lsn lsn) const {
-  const auto found =
-      std::partition_point(stretches_.begin(), stretches_.end(),
-                           [&](const StretchRecord& stretch) { return stretch.last < lsn; });
-  return found != stretches_.end() && found->first <= lsn ? &*found : nullptr;
+  const Range rest = from(lsn);
+  return !rest.empty() && rest.front().first <= lsn ? &rest.front() : nullptr;
 }
 
 void StretchTable::add(StretchRecord record) {

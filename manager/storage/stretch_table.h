@@ -2,7 +2,8 @@
 #pragma once
 
 #include <cstddef>
-#include <vector>
+#include <deque>
+#include <ranges>
 
 #include "common/base/ids.h"
 #include "common/base/status.h"
@@ -19,7 +20,10 @@ class StretchTable {
   // The position after the last closed stretch, where the open one begins.
   [[nodiscard]] Lsn end_lsn() const;
   [[nodiscard]] Offset end_offset() const;
-  [[nodiscard]] const std::vector<StretchRecord>& all() const { return stretches_; }
+  [[nodiscard]] const std::deque<StretchRecord>& all() const { return stretches_; }
+  // Returns the stretch that contains the batch, and all later ones.
+  using Range = std::ranges::subrange<std::deque<StretchRecord>::const_iterator>;
+  [[nodiscard]] Range from(Lsn lsn) const;
 
   // Return the stretch that contains the offset or batch, or null.
   [[nodiscard]] const StretchRecord* find(Offset offset) const;
@@ -31,7 +35,7 @@ class StretchTable {
   void replace(StretchRecord record);
 
  private:
-  std::vector<StretchRecord> stretches_;  // each begins where the previous one ends
+  std::deque<StretchRecord> stretches_;  // each begins where the previous one ends
 };
 
 }  // namespace baton::manager

@@ -17,6 +17,7 @@ Result<std::shared_ptr<const TaskBatch>> TaskBatch::decode(
     ShardId shard, std::shared_ptr<const StoredBatch> batch) {
   std::shared_ptr<TaskBatch> taken(new TaskBatch(shard, std::move(batch)));
   BATON_RETURN_IF_ERROR(taken->take_apart());
+  taken->intact_ = true;
   return std::shared_ptr<const TaskBatch>(std::move(taken));
 }
 
@@ -35,6 +36,12 @@ std::shared_ptr<const TaskBatch> TaskBatch::salvage(ShardId shard, std::string b
   // Keep whatever was parsed before the first error.
   static_cast<void>(taken->take_apart());
   return taken;
+}
+
+std::size_t TaskBatch::footprint() const {
+  return sizeof(TaskBatch) + sizeof(StoredBatch) + batch_->bytes.capacity() +
+         runs_.capacity() * sizeof(Run) + positions_.capacity() * sizeof(std::uint32_t) +
+         results_.capacity() * sizeof(ResultPlace);
 }
 
 Status TaskBatch::take_apart() {
@@ -70,8 +77,9 @@ Status TaskBatch::read_run(ByteReader& in) {
   ByteReader headers(in.bytes(count * RecordHeader::kBytes));
   if (!in.ok() || count == 0) return malformed("a run of tasks that is cut off");
   std::uint64_t position = in.position();
+  positions_.resize(run.first_record + count);
   for (std::uint64_t i = 0; i < count; ++i) {
-    positions_.push_back(static_cast<std::uint32_t>(position));
+    positions_[run.first_record + i] = static_cast<std::uint32_t>(position);
     position += RecordHeader::read(headers).length;
   }
   in.bytes(position - in.position());
@@ -103,13 +111,10 @@ RecordHeader TaskBatch::header_of(const Run& run, std::uint32_t place) const {
   return RecordHeader::read(in);
 }
 
-Result<TaskBatch::TaskRecord> TaskBatch::task(Offset offset) const {
+TaskBatch::TaskRecord TaskBatch::unverified_task(Offset offset) const {
   const auto after =
       std::upper_bound(runs_.begin(), runs_.end(), offset,
                        [](Offset wanted, const Run& run) { return wanted < run.first; });
-  if (!has(offset) || after == runs_.begin()) {
-    return Status(ErrorCode::kNotFound, "the batch does not have this task");
-  }
   const Run& run = *std::prev(after);
   TaskRecord record;
   record.place_in_run = static_cast<std::uint32_t>(offset.value() - run.first.value());
@@ -117,6 +122,12 @@ Result<TaskBatch::TaskRecord> TaskBatch::task(Offset offset) const {
   record.attributes = run.attributes;
   record.payload = batch_->body().substr(positions_[run.first_record + record.place_in_run],
                                          record.header.length);
+  return record;
+}
+
+Result<TaskBatch::TaskRecord> TaskBatch::task(Offset offset) const {
+  if (!has(offset)) return Status(ErrorCode::kNotFound, "the batch does not have this task");
+  const TaskRecord record = unverified_task(offset);
   const TaskId task(shard_, offset);
   if (!record.header.fits_task(task, record.payload)) {
     return Status(ErrorCode::kDataLoss, "the payload of task " + to_string(task) + " is damaged");

@@ -19,7 +19,6 @@ namespace baton::manager {
 
 class TaskBatch {
  public:
-  // A task's verified record.
   struct TaskRecord {
     RecordHeader header;
     std::string_view payload;     // points into the batch
@@ -52,6 +51,10 @@ class TaskBatch {
   static std::shared_ptr<const TaskBatch> salvage(ShardId shard, std::string bytes);
 
   [[nodiscard]] const StoredBatch& stored() const { return *batch_; }
+  // Returns false if the batch was salvaged.
+  [[nodiscard]] bool intact() const { return intact_; }
+  // Returns about how much memory the batch takes. A small one takes much more than its bytes.
+  [[nodiscard]] std::size_t footprint() const;
   [[nodiscard]] Offset first() const { return first_; }
   [[nodiscard]] Offset end() const { return end_; }
   [[nodiscard]] bool has(Offset offset) const { return offset >= first_ && offset < end_; }
@@ -59,6 +62,8 @@ class TaskBatch {
 
   // Returns not_found if the task is not in the batch, or data_loss if it is damaged.
   [[nodiscard]] Result<TaskRecord> task(Offset offset) const;
+  // REQUIRES: has(offset).
+  [[nodiscard]] TaskRecord unverified_task(Offset offset) const;
   // Returns the last matching record, because a claim's later checkpoint replaces an earlier one.
   [[nodiscard]] Result<ResultView> result(TaskId task, Token token, RecordKind kind) const;
   // Returns the runs of up to `tasks_max` tasks, starting at `from`.
@@ -82,6 +87,7 @@ class TaskBatch {
 
   const ShardId shard_;
   const std::shared_ptr<const StoredBatch> batch_;
+  bool intact_ = false;
   Offset first_;
   Offset end_;
   WallTime stored_at_;

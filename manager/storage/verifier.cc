@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "manager/storage/batch_walk.h"
 #include "manager/storage/record_finder.h"
 #include "manager/storage/task_batch.h"
 
@@ -19,7 +20,7 @@ void add_unreadable(const TaskBatch* batch, Offset from, Offset to, std::vector<
 
 Verifier::Step Verifier::verify_batches(const StretchRecord& stretch, Cursor at,
                                         std::size_t bytes_max) const {
-  const BatchReader reader(store_, shard_.value());
+  BatchWalk walk(store_, shard_, stretch.last);
   Step step;
   std::size_t bytes = 0;
   Offset expected = at.offset;
@@ -28,7 +29,7 @@ Verifier::Step Verifier::verify_batches(const StretchRecord& stretch, Cursor at,
   Lsn lsn = at.lsn;
   // Do not stop right after a damaged batch: only the next intact one shows which tasks it held.
   for (; lsn <= stretch.last && (bytes < bytes_max || damaged != nullptr); lsn = lsn.next()) {
-    Result<std::string> raw = reader.get_raw(lsn);
+    Result<std::string> raw = walk.get_raw(lsn);
     if (raw.status().code() == ErrorCode::kUnavailable)
       return step;  // a temporary error is not damage
     if (!raw.ok()) {

@@ -1,4 +1,4 @@
-// Seeds for the recovery readers and the text parsers: T4, T6.
+// Seeds for the recovery readers and the text parsers: T4, T6, T10.
 #include <span>
 #include <string>
 #include <string_view>
@@ -92,7 +92,10 @@ void recovery_readers_corpus() {
   manager::StoredRun run{Offset(41), 2, {}, {11, 12}, 0, WallTime{1'790'000'000'123}, false};
   run.attributes.producer = ProducerId(Uuid{1, 2});
   run.attributes.seq = ProducerSeq(300);
-  small("dedup", 2, manager::encode_dedup({run, run}));
+  manager::DedupRuns twice;
+  twice.add(run);
+  twice.add(run);
+  small("dedup", 2, manager::encode_dedup(twice));
   run.attributes.queue = "mail";
   run.attributes.maybe_at = {ShardId(4)};
   small("attributes", 3, manager::encode_attributes(run.attributes));
@@ -114,6 +117,21 @@ void recovery_readers_corpus() {
       save("recovery_readers", "store-" + std::to_string(kind) + "-" + std::to_string(file),
            Bytes().u8(5).u8(file * 3 + kind).u8(kind).u16(300 * kind + 77).u8(9).u8(9).str());
     }
+  }
+}
+
+void segment_scanner_corpus() {
+  for (const bool recycled : {false, true}) {
+    const auto seed = [&](const std::string& name, const Bytes& event) {
+      Bytes input;
+      input.u8(recycled ? 1 : 0).u8(4);
+      for (std::uint64_t i = 1; i <= 4; ++i) input.u8(i).sized(std::string(300, 'b'));
+      save("segment_scanner", name + (recycled ? "-recycled" : ""), input.raw(event.str()).str());
+    };
+    seed("torn", Bytes().u8(0).u8(0).u8(1).u8(1));
+    seed("frame", Bytes().u8(1).u16(3).u8(1));
+    seed("batch", Bytes().u8(1).u16(500).u8(1));
+    seed("long-frame", Bytes().u8(2).u16(512).u8(0).u8(201).u8(0));
   }
 }
 

@@ -9,11 +9,15 @@
 #include <vector>
 
 #include "common/base/random.h"
+#include "common/storage/log_segments.h"
 #include "manager/storage/payload_log.h"
 #include "tests/support/manual_loop.h"
 #include "tests/support/sim_env.h"
 
 namespace baton::manager::testing {
+
+// Where batches go. With kTakeOver the store gets segments after its first batch.
+enum class Medium : std::uint8_t { kLevelDb, kSegments, kTakeOver };
 
 class PayloadLogRig {
  public:
@@ -22,8 +26,14 @@ class PayloadLogRig {
     options_.stretch_bytes = 8 << 10;
     options_.cache_bytes = 16 << 10;
   }
+  explicit PayloadLogRig(Medium medium) : PayloadLogRig() { set_medium(medium); }
   ~PayloadLogRig() { close(); }
 
+  void set_medium(Medium medium) {
+    medium_ = medium;
+    store_options_.segments = medium == Medium::kSegments;
+    if (store_ && store_options_.segments) store_->use_segments();
+  }
   PayloadLog::Options& options() { return options_; }
   KvStore::Options& store_options() { return store_options_; }
   sim::SimEnv& env() { return env_; }
@@ -86,7 +96,10 @@ class PayloadLogRig {
     }
   }
 
-  void settle() { run_until_idle(loop_, worker_); }
+  void settle() {
+    run_until_idle(loop_, worker_);
+    if (medium_ == Medium::kTakeOver && log_ && log_->durable_lsn()) set_medium(Medium::kSegments);
+  }
   void advance(Duration by) {
     loop_.advance(by);
     settle();
@@ -144,6 +157,19 @@ class PayloadLogRig {
     });
     return wait(answer).status();
   }
+  // Flips a bit in the first byte of `text` in a stored batch.
+  void spoil(Lsn lsn, std::string_view text) {
+    const std::uint32_t log = options_.shard.value();
+    if (Result<std::string> batch = store_->get(batch_key(log, lsn)); batch.ok()) {
+      batch.value().at(batch.value().find(text)) ^= 1;
+      KvBatch change;
+      change.put(batch_key(log, lsn), batch.value());
+      return require(store_->write(change));
+    }
+    const auto place = store_->segments().locate(log, lsn).value();
+    std::string& data = env_.disk().find(place.file)->data;
+    data.at(data.find(text, place.position)) ^= 1;
+  }
   // Counts the payload log's keys that start with `kind`.
   std::size_t keys_of_kind(char kind) {
     std::size_t count = 0;
@@ -168,6 +194,7 @@ class PayloadLogRig {
 
   sim::SimEnv env_;
   Random random_;
+  Medium medium_ = Medium::kLevelDb;
   baton::testing::ManualLoop loop_;
   baton::testing::ManualWorker worker_;
   PayloadLog::Options options_;

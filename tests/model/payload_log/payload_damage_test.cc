@@ -15,6 +15,7 @@
 namespace baton::manager {
 namespace {
 
+using testing::Medium;
 using testing::PayloadLogRig;
 
 constexpr std::uint64_t kTasks = 240;
@@ -92,12 +93,12 @@ Outcome examine(const Disk& made, const sim::SimDisk& damaged, const std::string
   for (std::uint64_t offset = 1; offset <= kTasks; ++offset) {
     const Result<StoredTask> task = rig.read_task(Offset(offset));
     if (made.dropped.contains(offset)) {
-      if (task.ok()) REQUIRE(task.value().payload == payload_of(offset));
+      if (task.ok()) REQUIRE(task.value().payload() == payload_of(offset));
       continue;
     }
     if (task.ok()) {
-      REQUIRE(task.value().payload == payload_of(offset));
-      REQUIRE(task.value().options.type == type_of(offset));
+      REQUIRE(task.value().payload() == payload_of(offset));
+      REQUIRE(task.value().options().type == type_of(offset));
     } else {
       REQUIRE(task.status().code() == ErrorCode::kDataLoss);
       ++outcome.lost;
@@ -161,17 +162,12 @@ TEST_CASE("a file that is gone is refused") {
 }
 
 TEST_CASE("damage to one record does not lose the others in its batch") {
-  PayloadLogRig rig;
+  PayloadLogRig rig(GENERATE(Medium::kLevelDb, Medium::kSegments));
   rig.open();
   rig.append("mail", {"one", "two", "three"});
   rig.fill_stretch();
   rig.reopen();
-  const std::string key = batch_key(rig.shard().value(), Lsn(1));
-  std::string batch = rig.store().get(key).value();
-  batch[batch.find("two")] = 'T';
-  KvBatch change;
-  change.put(key, batch);
-  REQUIRE(rig.store().write(change).ok());
+  rig.spoil(Lsn(1), "two");
 
   rig.verify_all();
 
@@ -227,7 +223,7 @@ TEST_CASE("both verification and reads report a missing survivor") {
 }
 
 TEST_CASE("a damaged dedup record is rebuilt from the log") {
-  PayloadLogRig rig;
+  PayloadLogRig rig(GENERATE(Medium::kLevelDb, Medium::kSegments));
   rig.open();
   TaskAttributes attributes;
   attributes.queue = "mail";

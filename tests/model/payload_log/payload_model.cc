@@ -25,8 +25,13 @@ void PayloadModel::fail(const std::string& what) const {
 }
 
 void PayloadModel::run(int steps) {
+  // A run uses LevelDB, segments, or changes to segments halfway.
+  if (seed_ % 3 == 1) rig_.set_medium(testing::Medium::kSegments);
   open();
-  for (int i = 0; i < steps; ++i) step();
+  for (int i = 0; i < steps; ++i) {
+    if (seed_ % 3 == 2 && i == steps / 2) rig_.set_medium(testing::Medium::kSegments);
+    step();
+  }
   end_process();
   check_everything();
 }
@@ -152,8 +157,8 @@ void PayloadModel::check_task(Offset offset, bool told, const Result<StoredTask>
   const OracleTask* task = oracle_.find(offset);
   const std::string name = "offset " + std::to_string(offset.value());
   if (found.ok()) {
-    require(task != nullptr && found.value().payload == task->payload, name + " has wrong bytes");
-    require(found.value().options == task->attributes.options, name + " has wrong options");
+    require(task != nullptr && found.value().payload() == task->payload, name + " has wrong bytes");
+    require(found.value().options() == task->attributes.options, name + " has wrong options");
     if (told && !task->finished && task->offered) ++counts_.survivors_read;
     return;
   }

@@ -12,10 +12,14 @@
 namespace baton::manager {
 namespace {
 
+using testing::Medium;
 using testing::PayloadLogRig;
 
+// Makes the test run once for each.
+Medium every_medium() { return GENERATE(Medium::kLevelDb, Medium::kSegments, Medium::kTakeOver); }
+
 TEST_CASE("an empty shard begins at epoch 1 and offset 1") {
-  PayloadLogRig rig;
+  PayloadLogRig rig(every_medium());
 
   rig.open();
 
@@ -26,7 +30,7 @@ TEST_CASE("an empty shard begins at epoch 1 and offset 1") {
 }
 
 TEST_CASE("what was appended is durable only after a posted event") {
-  PayloadLogRig rig;
+  PayloadLogRig rig(every_medium());
   rig.open();
 
   const LogStore::Appended appended = rig.append("mail", {"one", "two"});
@@ -46,7 +50,7 @@ TEST_CASE("what was appended is durable only after a posted event") {
 }
 
 TEST_CASE("a new open raises the epoch, draws a new life and goes on behind the last offset") {
-  PayloadLogRig rig;
+  PayloadLogRig rig(every_medium());
   rig.open();
   rig.append("mail", {"one", "", std::string(100'000, 'x')});
   rig.settle();
@@ -63,7 +67,7 @@ TEST_CASE("a new open raises the epoch, draws a new life and goes on behind the 
 }
 
 TEST_CASE("a result is found by its task, token and batch, also after a restart") {
-  PayloadLogRig rig;
+  PayloadLogRig rig(every_medium());
   rig.open();
   const TaskId task(rig.shard(), Offset(7));
   const Lsn lsn = rig.log().append_result({task, Token(9), RecordKind::kResult, "the result"});
@@ -77,7 +81,7 @@ TEST_CASE("a result is found by its task, token and batch, also after a restart"
 }
 
 TEST_CASE("records of one claim are told apart by their kind, in one batch and as survivors") {
-  PayloadLogRig rig;
+  PayloadLogRig rig(every_medium());
   rig.open();
   const TaskId task(rig.shard(), Offset(7));
   const auto unknown = static_cast<RecordKind>(200);
@@ -110,7 +114,7 @@ TEST_CASE("records of one claim are told apart by their kind, in one batch and a
   }
 }
 TEST_CASE("a task is read with its options, fresh, cold and as a survivor") {
-  PayloadLogRig rig;
+  PayloadLogRig rig(every_medium());
   rig.open();
   TaskAttributes attributes;
   attributes.queue = "mail";
@@ -122,9 +126,9 @@ TEST_CASE("a task is read with its options, fresh, cold and as a survivor") {
   const Stretch stretch = rig.log().closed_stretches(1).at(0);
 
   for (int round = 0; round < 3; ++round) {
-    CHECK(rig.read_task(Offset(1)).value().payload == "keyed");
-    CHECK(rig.read_task(Offset(1)).value().options == attributes.options);
-    CHECK(rig.read_task(Offset(2)).value().options == TaskOptions());
+    CHECK(rig.read_task(Offset(1)).value().payload() == "keyed");
+    CHECK(rig.read_task(Offset(1)).value().options() == attributes.options);
+    CHECK(rig.read_task(Offset(2)).value().options() == TaskOptions());
     if (round == 1) REQUIRE(rig.collect(stretch, {Offset(1), Offset(2)}, {}).ok());
     rig.reopen();
   }
@@ -132,7 +136,7 @@ TEST_CASE("a task is read with its options, fresh, cold and as a survivor") {
 
 TEST_CASE(
     "a result keeps its content type, and of two checkpoints in a batch the later one counts") {
-  PayloadLogRig rig;
+  PayloadLogRig rig(every_medium());
   rig.open();
   const TaskId task(rig.shard(), Offset(7));
   const ResultRecordId result{
@@ -155,7 +159,7 @@ TEST_CASE(
 }
 
 TEST_CASE("scan gives the attributes of what was stored, from the middle of a run too") {
-  PayloadLogRig rig;
+  PayloadLogRig rig(every_medium());
   rig.open();
   TaskAttributes attributes;
   attributes.queue = "mail";
@@ -190,18 +194,8 @@ TEST_CASE("scan gives the attributes of what was stored, from the middle of a ru
   CHECK(rig.record_crc(Offset(3)).value() == plain.crc_last);
 }
 
-// Flips a bit in the middle of a stored batch.
-void damage_batch(PayloadLogRig& rig, Lsn lsn) {
-  const std::string key = batch_key(rig.shard().value(), lsn);
-  std::string bytes = rig.store().get(key).value();
-  bytes[bytes.size() / 2] = static_cast<char>(bytes[bytes.size() / 2] ^ 1);
-  KvBatch change;
-  change.put(key, bytes);
-  REQUIRE(rig.store().write(change).ok());
-}
-
 TEST_CASE("scan ends in front of a damaged batch, and tells how far the damage goes") {
-  PayloadLogRig rig;
+  PayloadLogRig rig(every_medium());
   rig.open();
   rig.append("mail", {"one"});
   rig.settle();
@@ -209,7 +203,7 @@ TEST_CASE("scan ends in front of a damaged batch, and tells how far the damage g
   rig.settle();
   const Lsn third = rig.append("mail", {"four"}).lsn;
   rig.settle();
-  damage_batch(rig, second);
+  rig.spoil(second, "two");
 
   const auto before = rig.scan(Offset(1), 100).value();
   REQUIRE(before.size() == 1);
@@ -226,14 +220,14 @@ TEST_CASE("scan ends in front of a damaged batch, and tells how far the damage g
   REQUIRE(behind.size() == 1);
   CHECK_FALSE(behind[0].unreadable);
 
-  damage_batch(rig, third);
+  rig.spoil(third, "four");
   const auto to_the_end = rig.scan(Offset(2), 100).value();
   REQUIRE(to_the_end.size() == 1);
   CHECK(to_the_end[0].count == 3);
 }
 
 TEST_CASE("recent runs are the plain ones of producers, from closed stretches and the open one") {
-  PayloadLogRig rig;
+  PayloadLogRig rig(every_medium());
   rig.open();
   TaskAttributes attributes;
   attributes.queue = "mail";
@@ -263,7 +257,7 @@ TEST_CASE("recent runs are the plain ones of producers, from closed stretches an
 }
 
 TEST_CASE("every task of a log of many stretches is found again, warm and cold") {
-  PayloadLogRig rig;
+  PayloadLogRig rig(every_medium());
   rig.open();
   for (int i = 0; i < 300; ++i) {
     rig.append("mail", {"first of " + std::to_string(i), std::string(200, 'x'), ""});
@@ -282,7 +276,7 @@ TEST_CASE("every task of a log of many stretches is found again, warm and cold")
 }
 
 TEST_CASE("a read ends with the payload that reaches its limit, warm and cold") {
-  PayloadLogRig rig;
+  PayloadLogRig rig(every_medium());
   rig.open();
   for (int i = 0; i < 4; ++i) {
     rig.append("mail", {std::string(1000, 'x')});
@@ -300,7 +294,7 @@ TEST_CASE("a read ends with the payload that reaches its limit, warm and cold") 
 }
 
 TEST_CASE("a collected stretch keeps what lives and drops the rest, over restarts") {
-  PayloadLogRig rig;
+  PayloadLogRig rig(every_medium());
   rig.open();
   const TaskId task(rig.shard(), Offset(1));
   rig.append("mail", {"one", "two", "three", "four"});
@@ -330,7 +324,7 @@ TEST_CASE("a collected stretch keeps what lives and drops the rest, over restart
 }
 
 TEST_CASE("survivors dropped during verification are not reported as damaged") {
-  PayloadLogRig rig;
+  PayloadLogRig rig(every_medium());
   rig.open();
   rig.append("mail", {"one", "two"});
   rig.fill_stretch();
@@ -349,7 +343,7 @@ TEST_CASE("survivors dropped during verification are not reported as damaged") {
 }
 
 TEST_CASE("a live task that was dropped is reported missing, but a survivor is not") {
-  PayloadLogRig rig;
+  PayloadLogRig rig(every_medium());
   rig.open();
   rig.fill_stretch();
   rig.fill_stretch();
@@ -369,7 +363,7 @@ TEST_CASE("a live task that was dropped is reported missing, but a survivor is n
 }
 
 TEST_CASE("survivors that end are dropped by the next collection, and empty stretches are joined") {
-  PayloadLogRig rig;
+  PayloadLogRig rig(every_medium());
   rig.open();
   for (int i = 0; i < 4; ++i) rig.fill_stretch();
   const std::vector<Stretch> stretches = rig.log().closed_stretches(100);
@@ -395,7 +389,7 @@ TEST_CASE("survivors that end are dropped by the next collection, and empty stre
 }
 
 TEST_CASE("an old dedup record is deleted once, not again by every later collection") {
-  PayloadLogRig rig;
+  PayloadLogRig rig(every_medium());
   rig.open();
   TaskAttributes attributes;
   attributes.queue = "mail";
@@ -420,7 +414,7 @@ TEST_CASE("an old dedup record is deleted once, not again by every later collect
 }
 
 TEST_CASE("all live tasks are kept, even if they fill the whole stretch") {
-  PayloadLogRig rig;
+  PayloadLogRig rig(every_medium());
   rig.open();
   rig.fill_stretch();
   const Stretch stretch = rig.log().closed_stretches(1).at(0);
@@ -435,23 +429,68 @@ TEST_CASE("all live tasks are kept, even if they fill the whole stretch") {
   for (const Offset offset : live) CHECK(rig.read(offset).ok());
 }
 
-TEST_CASE("unwanted stretches do not count towards the limit") {
-  PayloadLogRig rig;
+TEST_CASE("each closed stretch is news once in a life, and so are the reads from it") {
+  using Counts = std::map<Lsn, std::uint64_t>;
+  PayloadLogRig rig(every_medium());
   rig.open();
-  for (int i = 0; i < 4; ++i) rig.fill_stretch();
-  const std::vector<Stretch> all = rig.log().closed_stretches(100);
-  REQUIRE(all.size() == 4);
+  rig.append("mail", {"one", "two"});
+  rig.settle();
+  rig.read({Offset(1), Offset(2)}, 100);
+  CHECK(rig.log().take_stretch_news().read.empty());
+  rig.fill_stretch();
+  const Counts closed{{Lsn(1), rig.log().closed_stretch(Lsn(1)).value().to.value() - 1}};
 
-  const std::vector<Stretch> some =
-      rig.log().closed_stretches(2, [&](Lsn first) { return first >= all[1].first; });
+  const LogStore::StretchNews news = rig.log().take_stretch_news();
 
-  REQUIRE(some.size() == 2);
-  CHECK(some[0].first == all[1].first);
-  CHECK(some[1].first == all[2].first);
+  CHECK(news.closed == closed);
+  CHECK(news.read == Counts{{Lsn(1), 2}});
+  CHECK(rig.log().take_stretch_news().closed.empty());
+  rig.reopen();
+  CHECK(rig.log().take_stretch_news().closed == closed);
+}
+
+TEST_CASE("a sealed shard is collected") {
+  PayloadLogRig rig(every_medium());
+  rig.open();
+  rig.append("mail", {"one", "two"});
+  rig.fill_stretch();
+  rig.options().sealed = true;
+  rig.reopen();
+
+  REQUIRE(rig.collect(rig.log().closed_stretches(1).at(0), {Offset(2)}, {}).ok());
+
+  rig.reopen();
+  CHECK(rig.read(Offset(2)).value() == "two");
+  CHECK(rig.keys_of_kind('b') == 0);
+  CHECK_FALSE(BatchReader(rig.store(), rig.shard().value()).get_raw(Lsn(2)).ok());
+}
+
+TEST_CASE("stretch and dedup records that a crash kept from the store are made again") {
+  PayloadLogRig rig(Medium::kSegments);
+  rig.options().sync_mode = SyncMode::kInline;
+  rig.open();
+  rig.settle();
+  TaskAttributes attributes;
+  attributes.queue = "mail";
+  attributes.producer = ProducerId(Uuid{1, 2});
+  attributes.seq = ProducerSeq(1);
+  rig.append(attributes, {std::string(9000, 'x')});
+  rig.loop().advance(Duration(0));
+  while (!rig.log().durable_lsn() && rig.worker().run_job()) rig.loop().advance(Duration(0));
+  REQUIRE(rig.log().durable_end() == Offset(2));
+  REQUIRE(rig.keys_of_kind('s') == 0);
+  CHECK(rig.log().closed_stretches(1).empty());
+
+  rig.die(true);
+  rig.open();
+
+  CHECK(rig.log().closed_stretches(9).size() == 1);
+  CHECK(rig.keys_of_kind('s') == 1);
+  CHECK(rig.keys_of_kind('d') == 1);
 }
 
 TEST_CASE("two shards share a store, and a sealed one stays readable without a new epoch") {
-  PayloadLogRig rig;
+  PayloadLogRig rig(every_medium());
   rig.open();
   rig.append("mail", {"in the first"});
   rig.settle();
@@ -469,7 +508,7 @@ TEST_CASE("two shards share a store, and a sealed one stays readable without a n
 }
 
 TEST_CASE("after a failed sync nothing is acknowledged and the owner is told once") {
-  PayloadLogRig rig;
+  PayloadLogRig rig(every_medium());
   rig.open();
   rig.append("mail", {"durable"});
   rig.settle();

@@ -55,12 +55,12 @@ TEST_CASE("a request with a copy is held until the original is fetched") {
   CHECK(ready.empty());
 
   SECTION("and then has all its payloads") {
-    fetched(StoredTask{"original", {}});
+    fetched(StoredTask("original", TaskOptions()));
     CHECK(ready == std::vector<std::string>{"plain", "original"});
   }
   SECTION("and is dropped if its connection closes") {
     copies.on_closed(1);
-    fetched(StoredTask{"original", {}});
+    fetched(StoredTask("original", TaskOptions()));
     CHECK(ready.empty());
   }
   CHECK_FALSE(copies.is_full());
