@@ -158,15 +158,29 @@ Status DataDir::create_identity(StoreKind kind, Random& random) {
 }
 
 Status DataDir::save(const Identity& identity) {
+  BATON_RETURN_IF_ERROR(write_identity(identity, ++changes_));
+  identity_ = identity;
+  return {};
+}
+
+std::function<Status()> DataDir::save_later(const Identity& identity) {
+  identity_ = identity;
+  return [this, identity, change = ++changes_] { return write_identity(identity, change); };
+}
+
+Status DataDir::write_identity(const Identity& identity, std::uint64_t change) {
+  const std::lock_guard lock(writing_);
+  if (change < change_written_) return {};
   BATON_RETURN_IF_ERROR(write_file_atomically(env_, file(kIdentity), file(kIdentityScratch),
                                               encode_identity(identity)));
-  identity_ = identity;
+  change_written_ = change;
   return {};
 }
 
 Result<std::unique_ptr<KvStore>> DataDir::open_store(KvStore::Options options) {
   const std::string store_path = file(kStore);
   options.create = !identity_.has_store;
+  options.segments = identity_.has_segments;
   if (const std::uint64_t total = env_.total_bytes(path_); total > 0 && total < kSmallDisk) {
     options.write_buffer_bytes = std::min(options.write_buffer_bytes, kSmallWriteBuffer);
     options.table_bytes = std::min(options.table_bytes, kSmallTable);
@@ -200,6 +214,15 @@ Result<std::unique_ptr<KvStore>> DataDir::open_store(KvStore::Options options) {
     BATON_RETURN_IF_ERROR(save(identity));
   }
   return store;
+}
+
+Status DataDir::start_segments(KvStore& store) {
+  if (identity_.has_segments) return {};
+  Identity identity = identity_;
+  identity.has_segments = true;
+  BATON_RETURN_IF_ERROR(save(identity));
+  store.use_segments();
+  return {};
 }
 
 }  // namespace baton

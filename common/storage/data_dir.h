@@ -3,13 +3,17 @@
 //   LOCK       locked while the daemon runs
 //   identity   who the directory belongs to (identity.h), replaced as a whole
 //   store/     the KvStore
+//   segments/  its log segments, from identity version 2 on
 // A daemon may keep further files of its own beside them.
 //
 // Every error is one sentence for the operator that names the path and the problem. A directory
 // that is refused stays unchanged.
 #pragma once
 
+#include <cstdint>
+#include <functional>
 #include <memory>
+#include <mutex>
 #include <string>
 
 #include "common/base/random.h"
@@ -40,15 +44,22 @@ class DataDir {
   // Replaces the identity durably. On error, identity() is unchanged. Blocks while it writes one
   // small file, which is rare outside startup, enrolment and sealing.
   Status save(const Identity& identity);
+  // Replaces identity() at once, and returns a job for any thread that makes it durable. The job
+  // never undoes a later save, and must not outlive the DataDir.
+  [[nodiscard]] std::function<Status()> save_later(const Identity& identity);
 
   // Opens the key-value store, creating it the first time. Returns data_loss if it is damaged or
   // lost, or conflict if it belongs to another directory. Destroy the store before the DataDir.
   Result<std::unique_ptr<KvStore>> open_store(KvStore::Options options);
   Result<std::unique_ptr<KvStore>> open_store() { return open_store(KvStore::Options{}); }
+  // Lets the logs of `store` continue in log segments, now and after every later open. The identity
+  // is saved first, so that an older Baton refuses the directory before there is a segment.
+  Status start_segments(KvStore& store);
 
  private:
   DataDir(DurableEnv& env, std::string path) : env_(env), path_(std::move(path)) {}
   Status lock();
+  Status write_identity(const Identity& identity, std::uint64_t change);
   Status read_identity(StoreKind kind);
   Status create_identity(StoreKind kind, Random& random);
   [[nodiscard]] std::string file(const char* name) const { return path_ + "/" + name; }
@@ -57,6 +68,9 @@ class DataDir {
   const std::string path_;
   leveldb::FileLock* lock_ = nullptr;
   Identity identity_;
+  std::uint64_t changes_ = 0;
+  std::mutex writing_;
+  std::uint64_t change_written_ = 0;  // guarded by writing_
 };
 
 }  // namespace baton

@@ -1,5 +1,6 @@
 # The manager's rules as values: nothing here knows a socket, a file or a clock.
 add_library(baton_manager_core STATIC
+  collection_plan.cc
   created_reporter.cc
   dedup_table.cc
   delivery_table.cc

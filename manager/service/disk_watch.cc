@@ -5,7 +5,8 @@
 namespace baton::manager {
 namespace {
 
-// A payload is written twice: to LevelDB's log, and later to a table.
+// A payload may take room twice: in LevelDB's log and later in a table, or as zeros in a log segment
+// and again on a copy-on-write file system.
 constexpr std::uint64_t kWrites = 2;
 // Measuring the store blocks the loop. Measure a large store less often: listing its files is slow,
 // and it takes longer to shrink.
@@ -19,6 +20,7 @@ void DiskWatch::look() {
   disk_ = logs_.disk();
   disk_.stored = stored;
   floor_ = configured_floor_.value_or(disk_floor(disk_.total));
+  logs_.set_disk_floor(floor_);
   admitted_ = 0;
   if (!is_disk_low(disk_, floor_, state_ != State::kRoom)) return change(State::kRoom);
   const MonoTime now = context_.loop.now();

@@ -1,6 +1,7 @@
 #include "manager/service/garbage_collector.h"
 
 #include <algorithm>
+#include <functional>
 #include <utility>
 
 #include "common/base/limits.h"
@@ -10,13 +11,9 @@ namespace baton::manager {
 namespace {
 
 constexpr Duration kQueryTimeout = std::chrono::seconds(5);
-// A stretch is not worth copying while more than a quarter of it is live.
-constexpr std::uint64_t kLiveShareMax = 4;
 constexpr Duration kAskAgain = std::chrono::seconds(30);
 constexpr Duration kAskAgainSoon = std::chrono::seconds(5);
-// Surviving records eventually become garbage too.
-constexpr Duration kAskAboutSurvivors = std::chrono::minutes(10);
-constexpr std::size_t kStretchesConsidered = 256;
+constexpr std::size_t kQuestionsPerRound = 16;
 constexpr std::size_t kSettleMax = 1024;
 constexpr std::size_t kResultsPerQuery = 8192;
 
@@ -32,7 +29,7 @@ SettleVerdict verdict_from_wire(v1::SettleVerdict verdict) {
 void GarbageCollector::tick() {
   if (!link_.is_open()) return;
   settle();
-  begin();
+  begin_round();
 }
 
 void GarbageCollector::settle() {
@@ -62,36 +59,46 @@ void GarbageCollector::settle() {
       });
 }
 
-void GarbageCollector::begin() {
-  if (busy_) return;
+void GarbageCollector::begin_round() {
+  if (busy_ || !link_.is_open()) return;
+  const MonoTime now = context_.loop.now();
   for (const auto& [shard, log] : logs_.all()) {
-    std::optional<Stretch> stretch = candidate(*log);
-    if (!stretch) continue;
-    busy_ = true;
+    const LogStore::StretchNews news = log->take_stretch_news();
+    for (const auto& [first, records] : news.closed) plan_.add({shard, first}, records, now);
+    for (const auto& [first, tasks] : news.read) plan_.note_read({shard, first}, tasks, now);
+  }
+  busy_ = true;
+  questions_left_ = kQuestionsPerRound;
+  ask_next();
+}
+
+void GarbageCollector::ask_next() {
+  const MonoTime now = context_.loop.now();
+  while (questions_left_ > 0) {
+    const std::optional<CollectionPlan::Key> key = plan_.take_due(now);
+    if (!key) break;
+    --questions_left_;
+    std::optional<Stretch> stretch = logs_.find(key->first)->closed_stretch(key->second);
+    if (!stretch || !is_reported(key->first, *stretch)) {
+      plan_.retry_at(*key, now + kPingInterval);
+      continue;
+    }
     auto question = std::make_shared<Question>();
-    question->shard = shard;
+    question->shard = key->first;
     question->stretch = std::move(*stretch);
     question->index_seen = link_.index_seen();
     return ask(question);
   }
+  end_questions();
 }
 
-std::optional<Stretch> GarbageCollector::candidate(LogStore& log) const {
-  const auto known = created_hi_.find(log.shard());
-  const auto is_due = [&](Lsn first) {
-    const auto wait = not_before_.find({log.shard(), first});
-    return wait == not_before_.end() || context_.loop.now() >= wait->second;
-  };
-  for (Stretch& stretch : log.closed_stretches(kStretchesConsidered, is_due)) {
-    // The stretch must end strictly below created_hi, because registration needs the CRC of record
-    // created_hi - 1. For a sealed shard, only the center knows created_hi.
-    const bool has_tasks = stretch.from < stretch.to;
-    const bool is_known =
-        known == created_hi_.end() ? &log != logs_.active() : stretch.to < known->second;
-    if (has_tasks && !is_known) continue;
-    return std::move(stretch);
-  }
-  return {};
+// The stretch must end strictly below created_hi, because registration needs the CRC of record
+// created_hi - 1. For a sealed shard, only the center knows created_hi.
+bool GarbageCollector::is_reported(ShardId shard, const Stretch& stretch) const {
+  if (stretch.from == stretch.to) return true;
+  const auto known = created_hi_.find(shard);
+  return known == created_hi_.end() ? logs_.find(shard) != logs_.active()
+                                    : stretch.to < known->second;
 }
 
 void GarbageCollector::ask(const QuestionPtr& question) {
@@ -117,8 +124,7 @@ void GarbageCollector::ask(const QuestionPtr& question) {
               [this, question, results](const Status& status, const v1::ChannelAnswer& answer) {
                 if (status.ok() && answer.code() == v1::OK)
                   return on_live(question, results, answer);
-                busy_ = false;
-                postpone(*question, kAskAgainSoon);
+                on_unanswered(*question);
               });
 }
 
@@ -130,13 +136,22 @@ void GarbageCollector::on_live(const QuestionPtr& question, std::size_t results,
   const bool first = question->results_asked == 0;
   if (!recent || (first && !note_tasks(*question, answer.live())) ||
       !note_results(*question, results, answer.live())) {
-    busy_ = false;
-    return postpone(*question, kAskAgainSoon);
+    return on_unanswered(*question);
   }
   if (question->results_asked < question->stretch.results.size()) return ask(question);
-  if (worth_collecting(*question)) return collect(question);
-  busy_ = false;
-  postpone(*question, kAskAgain);
+  const MonoTime now = context_.loop.now();
+  const bool finishing = !question->live.empty() && plan_.is_finishing(question->key(), now);
+  if (worth_collecting(*question) && !finishing) {
+    garbage_.push_back(question);
+  } else {
+    plan_.keep(question->key(), question->live_records(), now);
+  }
+  ask_next();
+}
+
+void GarbageCollector::on_unanswered(const Question& question) {
+  plan_.retry_at(question.key(), context_.loop.now() + kAskAgainSoon);
+  end_questions();
 }
 
 bool GarbageCollector::note_tasks(Question& question, const v1::LiveAnswer& answer) const {
@@ -171,43 +186,54 @@ bool GarbageCollector::note_results(Question& question, std::size_t results,
 bool GarbageCollector::worth_collecting(const Question& question) {
   const Stretch& stretch = question.stretch;
   const std::uint64_t records = stretch.to.value() - stretch.from.value() + stretch.results.size();
-  if ((question.live.size() + question.live_results.size()) * kLiveShareMax <= records) return true;
+  if (is_mostly_garbage(question.live_records(), records)) return true;
   // A few dropped chunks of a log can outweigh many small live records, so compare bytes too. A
   // stretch without bytes was collected before, and dropping its survivors copies nothing.
   const auto chunks_in = [](const std::vector<ResultRecordId>& results) {
     return std::ranges::count(results, RecordKind::kOutput, &ResultRecordId::kind);
   };
   return chunks_in(question.live_results) < chunks_in(stretch.results) &&
-         (stretch.bytes == 0 || question.live_bytes * kLiveShareMax <= stretch.bytes);
+         (stretch.bytes == 0 || is_mostly_garbage(question.live_bytes, stretch.bytes));
+}
+
+void GarbageCollector::end_questions() {
+  collecting_ = garbage_.size();
+  busy_ = collecting_ > 0;
+  if (!busy_) return;
+  // Save the ledger position before deleting anything, so that an older ledger, which would still
+  // need these records, is refused later.
+  const auto on_saved = [this](const Status& status) {
+    for (const QuestionPtr& question : std::exchange(garbage_, {})) {
+      if (status.ok()) {
+        collect(question);
+      } else {
+        on_collected(question->key(), false, status);
+      }
+    }
+  };
+  logs_.note_ledger(link_.generation_seen(), link_.index_seen(), context_.guarded(on_saved));
 }
 
 void GarbageCollector::collect(const QuestionPtr& question) {
-  LogStore* log = logs_.find(question->shard);
-  // Save the ledger position before deleting anything, so that an older ledger, which would still
-  // need these records, is refused later.
-  if (Status status = logs_.note_ledger(link_.generation_seen(), link_.index_seen());
-      !status.ok()) {
-    busy_ = false;
-    return context_.logger.error("ledger position not saved", {kv("status", status)});
-  }
-  log->collect(question->stretch, std::move(question->live), std::move(question->live_results),
-               context_.guarded([this, question](const Status& status) {
-                 busy_ = false;
-                 postpone(*question, status.ok() ? kAskAboutSurvivors : kAskAgain);
-                 if (!status.ok()) {
-                   return context_.logger.error("collection failed", {kv("status", status)});
-                 }
-                 ++context_.metrics.stretches_collected;
-                 if (link_.is_open()) begin();
-               }));
+  const auto done = std::bind_front(&GarbageCollector::on_collected, this, question->key(),
+                                    question->live_records() > 0);
+  LogStore& log = *logs_.find(question->shard);
+  log.collect(question->stretch, std::move(question->live), std::move(question->live_results),
+              context_.guarded(done));
 }
 
-void GarbageCollector::postpone(const Question& question, Duration by) {
-  const MonoTime now = context_.loop.now();
-  if (not_before_.size() > 4 * kStretchesConsidered) {
-    std::erase_if(not_before_, [now](const auto& wait) { return wait.second <= now; });
+void GarbageCollector::on_collected(CollectionPlan::Key key, bool has_survivors,
+                                    const Status& status) {
+  if (status.ok()) {
+    ++context_.metrics.stretches_collected;
+    plan_.collected(key, has_survivors, context_.loop.now());
+  } else {
+    context_.logger.error("collection failed", {kv("status", status)});
+    plan_.retry_at(key, context_.loop.now() + kAskAgain);
   }
-  not_before_[{question.shard, question.stretch.first}] = now + by;
+  if (--collecting_ > 0) return;
+  busy_ = false;
+  begin_round();
 }
 
 }  // namespace baton::manager

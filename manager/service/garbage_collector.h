@@ -2,6 +2,8 @@
 //
 // A closed stretch of a log becomes a candidate once the ledger knows all of its tasks. The ledger
 // lists its live offsets and results. If few are left, they are copied and the stretch is dropped.
+// CollectionPlan says when to ask. The answers of one round share one save of the ledger's position.
+//
 // A result whose ack may still be applied counts as live. Records at or above created_hi are never
 // collected, nor is the one just below it, whose CRC the next registration needs.
 #pragma once
@@ -15,6 +17,7 @@
 
 #include "proto/center.pb.h"
 
+#include "manager/core/collection_plan.h"
 #include "manager/core/result_watch.h"
 #include "manager/service/center_link.h"
 #include "manager/service/service_context.h"
@@ -29,7 +32,7 @@ class GarbageCollector {
 
   // Call a few times a second while registered. At most one query of each kind is in flight.
   void tick();
-  // Returns true from the first query about a stretch to the end of its collection.
+  // Returns true from the first query of a round to the end of its last collection.
   [[nodiscard]] bool busy() const { return busy_; }
   // Records the latest created_hi that the ledger returned for `shard`.
   void set_created_hi(ShardId shard, Offset created_hi) { created_hi_[shard] = created_hi; }
@@ -45,28 +48,36 @@ class GarbageCollector {
     std::vector<Offset> live;
     std::vector<ResultRecordId> live_results;
     std::uint64_t live_bytes = 0;  // The whole stretch counts if the center does not say.
+
+    [[nodiscard]] CollectionPlan::Key key() const { return {shard, stretch.first}; }
+    [[nodiscard]] std::uint64_t live_records() const { return live.size() + live_results.size(); }
   };
   using QuestionPtr = std::shared_ptr<Question>;
 
   void settle();
-  void begin();
-  [[nodiscard]] std::optional<Stretch> candidate(LogStore& log) const;
+  void begin_round();
+  void ask_next();
+  [[nodiscard]] bool is_reported(ShardId shard, const Stretch& stretch) const;
   void ask(const QuestionPtr& question);
   void on_live(const QuestionPtr& question, std::size_t results, const v1::ChannelAnswer& answer);
   // Both return false if the answer does not match the question.
   bool note_tasks(Question& question, const v1::LiveAnswer& answer) const;
   bool note_results(Question& question, std::size_t results, const v1::LiveAnswer& answer) const;
   [[nodiscard]] static bool worth_collecting(const Question& question);
+  void on_unanswered(const Question& question);
+  void end_questions();
   void collect(const QuestionPtr& question);
-  void postpone(const Question& question, Duration by);
+  void on_collected(CollectionPlan::Key key, bool has_survivors, const Status& status);
 
   ServiceContext& context_;
   ShardLogs& logs_;
   CenterLink& link_;
   ResultWatch& results_;
   std::map<ShardId, Offset> created_hi_;
-  // When to ask again about stretches that were mostly live or have just been collected.
-  std::map<std::pair<ShardId, Lsn>, MonoTime> not_before_;
+  CollectionPlan plan_;
+  std::size_t questions_left_ = 0;    // In this round.
+  std::vector<QuestionPtr> garbage_;  // What this round will collect.
+  std::size_t collecting_ = 0;
   bool busy_ = false;
   bool settling_ = false;
 };

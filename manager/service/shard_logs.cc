@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "common/storage/batch_log_meta.h"
+#include "common/storage/log_segments.h"
 
 namespace baton::manager {
 
@@ -65,6 +66,17 @@ Status ShardLogs::note_ledger(Generation generation, Lsn index) {
   return data_dir_->save(identity);
 }
 
+void ShardLogs::note_ledger(Generation generation, Lsn index,
+                            std::function<void(const Status&)> done) {
+  Identity identity = data_dir_->identity();
+  std::tie(identity.generation, identity.ledger_index) =
+      std::max(std::pair(generation, index), std::pair(identity.generation, identity.ledger_index));
+  const auto outcome = std::make_shared<Status>();
+  context_.worker.run(
+      gate_.job([outcome, save = data_dir_->save_later(identity)] { *outcome = save(); }),
+      gate_.on_loop([outcome, done = std::move(done)] { done(*outcome); }));
+}
+
 LogStore* ShardLogs::find(ShardId shard) {
   const auto found = logs_.find(shard);
   return found == logs_.end() ? nullptr : found->second.get();
@@ -98,6 +110,8 @@ void ShardLogs::set_on_failed(std::function<void(const Status&)> on_failed) {
   })](const Status&) { loop.post(tell); });
 }
 
+void ShardLogs::set_disk_floor(std::uint64_t bytes) { store_->segments().set_floor(bytes); }
+
 void ShardLogs::fail(const Status& status) {
   if (auto on_failed = std::exchange(on_failed_, nullptr)) on_failed(status);
 }
@@ -107,6 +121,7 @@ Result<std::unique_ptr<LogStore>> ShardLogs::open_log(ShardId shard, bool sealed
   options.shard = shard;
   options.sealed = sealed;
   options.background = context_.background;
+  options.workers = context_.log_workers;
   BATON_ASSIGN_OR_RETURN(
       std::unique_ptr<PayloadLog> log,
       PayloadLog::open(context_.loop, context_.worker, *store_, random_, options));

@@ -37,6 +37,10 @@ class ShardLogs {
   Status set_cluster(ClusterId cluster);
   // Saves the ledger position durably, unless the saved one is newer.
   Status note_ledger(Generation generation, Lsn index);
+  // The same without blocking the loop. Posts `done` once the position is durable.
+  void note_ledger(Generation generation, Lsn index, std::function<void(const Status&)> done);
+  // See DataDir::start_segments.
+  Status start_segments() { return data_dir_->start_segments(*store_); }
 
   // Returns null before the first enrollment.
   [[nodiscard]] LogStore* active() { return active_; }
@@ -52,6 +56,8 @@ class ShardLogs {
   // itself, which can fail before a log exists.
   void set_on_failed(std::function<void(const Status&)> on_failed);
   [[nodiscard]] const Histogram& syncs() const { return store_->syncs(); }
+  // Keeps spare and prepared log segments out of the last `bytes` of the disk.
+  void set_disk_floor(std::uint64_t bytes);
   [[nodiscard]] DiskFacts disk() const { return store_->disk(); }
   [[nodiscard]] std::uint64_t stored_bytes(std::uint64_t enough) const {
     return store_->stored_bytes(enough);

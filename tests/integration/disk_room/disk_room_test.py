@@ -9,8 +9,8 @@ from trio import Trio, await_condition, run_cases  # noqa: E402  (the path must 
 TASKS = 400
 PAYLOAD_BYTES = 200_000
 MIB = 1 << 20
-# The log that is being written, the stretch that is open, and tables that were not merged yet.
-ROOM = 56 * MIB
+# The open log segment, the prepared one, a spare, the stretch of the last task, and LevelDB.
+ROOM = 24 * MIB
 
 
 def room_of(daemon):

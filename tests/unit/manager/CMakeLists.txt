@@ -1,5 +1,6 @@
 baton_add_test(NAME manager_core_test KIND unit ALONE
   SOURCES
+    core/collection_plan_test.cc
     core/created_reporter_test.cc
     core/dedup_table_test.cc
     core/delivery_table_test.cc
@@ -28,6 +29,7 @@ if(TARGET baton::manager_service AND TARGET baton::center_service AND TARGET bat
       service/node_world.cc
       service/own_address_test.cc
       service/produce_parts_test.cc
+      service/runs_test.cc
       service/services_test.cc
       service/session_service_test.cc
     LIBRARIES baton::center_service baton::manager_service baton::sim_world baton::sim_env)

@@ -1,4 +1,5 @@
 // Tests of garbage collection and of the audit that checks it.
+#include "common/storage/data_dir.h"
 #include "tests/unit/manager/service/node_world.h"
 
 namespace baton::manager {
@@ -93,6 +94,93 @@ TEST_CASE_METHOD(GarbageWorld, "a live task that a collection dropped is reporte
   const std::size_t asked = center.lives.size();
   run_for(std::chrono::minutes(2));
   CHECK(center.lives.size() == asked);
+}
+
+// A log of small segments, whose tasks below `done_below` have ended.
+class SegmentWorld : public NodeWorld {
+ public:
+  static constexpr std::uint64_t kFloor = std::uint64_t{1} << 20;
+
+  SegmentWorld() {
+    options.stretch_bytes = 64 << 10;
+    options.disk_free_min = kFloor;
+    start_segments();
+    center.on_live = [this](const v1::Live& asked) {
+      v1::LiveAnswer answer;
+      answer.set_created_hi(center.created_hi);
+      if (const std::uint64_t first = std::max(asked.from(), done_below); first < asked.to()) {
+        answer.add_first(first);
+        answer.add_count(asked.to() - first);
+      }
+      for (int i = 0; i < asked.result_size(); ++i) answer.add_result_live(false);
+      return answer;
+    };
+    center.start();
+    start_registered();
+    worker = client();
+  }
+  void start_segments() {
+    DurableEnv files(env);
+    Random random(1);
+    const auto dir = DataDir::open(files, options.data, StoreKind::kManager, random).value();
+    REQUIRE(dir->start_segments(*dir->open_store().value()).ok());
+  }
+  // Produces one stretch of eight tasks. Returns false if they are refused.
+  bool store_stretch() {
+    const std::vector<std::string> payloads(8, std::string(8 << 10, 'x'));
+    return produce(*worker, std::exchange(seq, seq + 8), payloads).run(0).code() == v1::OK;
+  }
+
+  std::uint64_t seq = 1;
+  std::uint64_t done_below = 1;
+  std::unique_ptr<ScriptedConnection> worker;
+};
+
+TEST_CASE_METHOD(SegmentWorld, "a delivered stretch is collected as soon as its last task ends") {
+  for (int i = 0; i < 20; ++i) REQUIRE(store_stretch());
+  run_for(std::chrono::seconds(3));
+  CHECK(center.lives.size() <= 4);
+  consume(*worker);
+  for (std::uint64_t i = 1; i <= 8; ++i) {
+    center.grant(grant(i, task(i)));
+    worker->await(v1::TASKS);
+  }
+
+  done_below = 8;
+  run_for(Millis(500));
+  CHECK(metrics().stretches_collected == 0);
+  done_below = 9;
+  run_for(Millis(700));
+  CHECK(metrics().stretches_collected == 1);
+}
+
+TEST_CASE_METHOD(SegmentWorld, "a disk that tasks have filled keeps room for acks, and recovers") {
+  env.set_capacity(env.disk().used_bytes() + 3 * kFloor);
+  run_for(Millis(300));
+  while (store_stretch()) run_for(Millis(300));
+  run_for(std::chrono::seconds(1));
+  CHECK(env.free_bytes("/") > kFloor / 2);
+  CHECK(env.free_bytes("/") < 2 * kFloor);
+
+  consume(*worker);
+  v1::Operations operations;
+  v1::Operation& ack = *operations.add_operation();
+  ack.set_seq(1);
+  ack.set_kind(v1::ACK);
+  ack.set_task(task(1).value());
+  ack.set_token(9);
+  ack.set_length(100'000);
+  const std::string result(ack.length(), 'r');
+  const std::string_view pieces[] = {result};
+  worker->say(v1::OPERATIONS, 60, operations, pieces);
+  CHECK(worker->await_message<v1::OperationsDone>(v1::OPERATIONS_DONE, 60).outcome(0).code() ==
+        v1::OK);
+  CHECK_FALSE(store_stretch());
+
+  done_below = seq;
+  run_for(std::chrono::seconds(5));
+  CHECK(env.free_bytes("/") > 2 * kFloor);
+  CHECK(store_stretch());
 }
 
 TEST_CASE_METHOD(GarbageWorld, "a stale answer collects nothing") {
