@@ -89,6 +89,8 @@ std::optional<CreatedBatch> CreatedReporter::next_batch() {
 
   CreatedBatch batch;
   batch.from = first->first;
+  batch.runs.reserve(
+      std::min(static_cast<std::size_t>(runs_.end() - first), options_.batch_runs_max));
   std::size_t tasks = 0;
   for (auto run = first; run != runs_.end() && batch.runs.size() < options_.batch_runs_max; ++run) {
     if (!batch.runs.empty() && tasks + run->count > options_.batch_tasks_max) break;
@@ -152,7 +154,7 @@ QueueId CreatedReporter::find_queue(const std::string& name) const {
   return found == queues_.end() ? QueueId() : found->second;
 }
 
-void CreatedReporter::append(ReportRun run) {
+void CreatedReporter::append(ReportRun&& run) {
   tasks_in_memory_ += run.count;
   if (!merge(run)) runs_.push_back(std::move(run));
 }

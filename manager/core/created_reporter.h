@@ -112,7 +112,7 @@ class CreatedReporter {
   [[nodiscard]] std::size_t in_flight() const { return in_flight_.size(); }
 
  private:
-  void append(ReportRun run);
+  void append(ReportRun&& run);
   bool merge(const ReportRun& run);
   void drop_reported();
   void settle_refusal();

@@ -49,6 +49,8 @@ class DedupTable {
 
   // Returns null unless the number is stored as a plain record.
   [[nodiscard]] const Stored* find(ProducerId producer, ProducerSeq seq) const;
+  // Returns true if no number from `seq` on is recorded, which saves looking for each.
+  [[nodiscard]] bool is_new_from(ProducerId producer, ProducerSeq seq) const;
   // Returns true if the number was recorded with record_waiting().
   [[nodiscard]] bool waited(ProducerId producer, ProducerSeq seq) const;
 
@@ -95,7 +97,6 @@ class DedupTable {
   std::unordered_map<ProducerId, Window> windows_;  // It is never iterated.
   std::list<ProducerId> by_use_;                    // Least recently used first.
   std::size_t slots_ = 0;
-  bool any_waited_ = false;  // Saves a lookup per item in the common case that none waited.
 };
 
 }  // namespace baton::manager

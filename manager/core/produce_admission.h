@@ -50,7 +50,9 @@ Result<std::vector<AdmittedRun>> admit_produce(DedupTable& table, const ProduceN
       !status.ok()) {
     return status;
   }
-  if (numbers.moved) return std::vector{AdmittedRun{.count = numbers.count}};
+  if (numbers.moved || table.is_new_from(numbers.producer, numbers.seq)) {
+    return std::vector{AdmittedRun{.count = numbers.count}};
+  }
 
   std::vector<AdmittedRun> runs;
   for (std::size_t i = 0; i < numbers.count; ++i) {

@@ -66,12 +66,15 @@ void CreatedSender::channel_closed() {
 
 Status CreatedSender::check_options(const TaskOptions& options) const {
   BATON_RETURN_IF_ERROR(validate_task_options(options));
-  if (!options.labels.empty() && !link_.center_has(kAgents)) return center_too_old("labels");
-  if (!options.needs_task_search() || link_.center_has(kTaskSearch)) return {};
-  return center_too_old("the options name and max_total_attempts");
+  if (!options.labels.empty()) return link_.require({FeatureLevel::k4, "labels"});
+  if (options.needs_task_search())
+    return link_.require({FeatureLevel::k3, "the options name and max_total_attempts"});
+  if (options.max_expiries != 0)
+    return link_.require({FeatureLevel::k2, "the option max_expiries"});
+  return {};
 }
 
-void CreatedSender::stored(ReportRun run) { reporter_->stored(std::move(run)); }
+void CreatedSender::stored(ReportRun&& run) { reporter_->stored(std::move(run)); }
 
 void CreatedSender::pump() {
   if (!reporter_) return;
@@ -87,7 +90,7 @@ void CreatedSender::send(const CreatedBatch& batch) {
   v1::Created& created = *commands_.add_command()->mutable_created();
   created.set_shard(log_->shard().value());
   created.set_epoch(epoch_.value());
-  to_wire(batch, *reporter_, context_.machine_time(), link_.takes_delays(), created);
+  to_wire(batch, *reporter_, context_.machine_time(), takes_delays(), created);
   link_.send(commands_, [this, id = batch.id, end = batch.end, turn = turn_](
                             const Status& status, const v1::ChannelOutcomes& outcomes) {
     if (turn == turn_) on_outcome(id, end, status, outcomes);

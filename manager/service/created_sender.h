@@ -46,7 +46,7 @@ class CreatedSender {
   void channel_closed();
 
   // Queues a durable run of the open log. REQUIRES: see CreatedReporter::stored().
-  void stored(ReportRun run);
+  void stored(ReportRun&& run);
   // Sends as much as possible. Call it after a group of stored() calls.
   void pump();
 
@@ -56,6 +56,8 @@ class CreatedSender {
   // Returns an error unless the ledger will accept and honor all of `options`. Check this before
   // storing a task, because a confirmed task can never be refused.
   [[nodiscard]] Status check_options(const TaskOptions& options) const;
+  // Returns false if a delay must be stored and reported as its end on the wall clock.
+  [[nodiscard]] bool takes_delays() const { return link_.level() >= FeatureLevel::k2; }
 
  private:
   void send(const CreatedBatch& batch);

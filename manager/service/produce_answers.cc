@@ -15,7 +15,7 @@ void ProduceAnswers::send(const ProduceCaller& caller, std::span<const ProduceOu
     out.set_count(static_cast<std::uint32_t>(run.count));
     out.set_code(to_wire(run.code));
     out.set_first_task(run.first.value());
-    out.set_message(run.message);
+    if (!run.message.empty()) out.set_message(run.message);
     out.set_retry_after_ms(run.retry_after_ms);
     out.set_duplicate(run.duplicate);
     out.set_state(run.state);

@@ -6,6 +6,7 @@
 #include "common/base/limits.h"
 #include "common/net/frame.h"
 #include "manager/service/wire.h"
+#include "manager/storage/record_codec.h"
 
 namespace baton::manager {
 namespace {
@@ -52,6 +53,7 @@ void refuse_invalid_items(const OptionsCheck& check, ProduceRequest& request) {
   for (std::size_t i = 0; i < request.options.size(); ++i) {
     TaskOptions& options = request.options[i];
     const Status status = check(options);
+    if (status.ok() && !options.retry_of) continue;
     const bool for_all = request.options.size() == 1;
     for (std::size_t item = for_all ? 0 : i; item < (for_all ? items : i + 1); ++item) {
       if (!status.ok()) {
@@ -65,6 +67,12 @@ void refuse_invalid_items(const OptionsCheck& check, ProduceRequest& request) {
 }
 
 }  // namespace
+
+std::uint64_t ProduceRequest::bytes() const {
+  std::uint64_t sum = payloads.size() * RecordHeader::kBytes;
+  for (const std::string_view payload : payloads) sum += payload.size();
+  return sum;
+}
 
 bool ProduceRequest::has_copies() const {
   return std::ranges::any_of(

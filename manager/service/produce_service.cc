@@ -28,6 +28,7 @@ Status ProduceService::open(LogStore& log) {
   log_ = &log;
   // Do not confirm pending appends to the previous log. Their producers will retry.
   durable_queue_.clear();
+  unsynced_bytes_ = 0;
   durable_asked_ = Lsn();
   dedup_ = std::make_unique<DedupTable>(options_.dedup);
   BATON_RETURN_IF_ERROR(log.recent_runs([this](const StoredRun& run) {
@@ -51,6 +52,7 @@ Status ProduceService::on_produce(const v1::Produce& produce, std::string_view p
   // Until the center is known, refuse no option as too new for it. The whole request gets a
   // retriable error instead, and its ordered items must hold back later ones.
   const auto check = [this](const TaskOptions& options) {
+    if (options == StoredTask::no_options()) return Status();
     return rules_.known() ? sender_.check_options(options) : validate_task_options(options);
   };
   if (const Status status = read_produce(produce, std::move(payloads), check, request_);
@@ -102,6 +104,7 @@ void ProduceService::read_rule(ProduceRequest& request) const {
 void ProduceService::note_waited(ProduceRequest& request) const {
   request.waited.clear();
   if (!request.producer || request.moved || request.queue_ordered) return;
+  if (dedup_->is_new_from(request.producer, request.seq)) return;
   for (std::size_t item = 0; item < request.payloads.size(); ++item) {
     if (dedup_->waited(request.producer, request.seq_of(item))) request.waited.insert(item);
   }
@@ -129,22 +132,32 @@ ProduceOutcome ProduceService::refusal(const ProduceRequest& request) {
             .retry_after_ms = kProduceRetryAfterMs / 10};
   }
   std::size_t waits = 0;
-  for (std::size_t item = 0; item < request.payloads.size(); ++item) {
-    waits += request.waits(item) ? 1 : 0;
+  if (!request.is_plain()) {
+    for (std::size_t item = 0; item < request.payloads.size(); ++item) {
+      waits += request.waits(item) ? 1 : 0;
+    }
   }
   if (waits > 0 && waits_.undecided_items() + waits > options_.waiting_max) {
     return {.code = ErrorCode::kRetryLater,
             .message = "too many tasks wait for the center",
             .retry_after_ms = kProduceRetryAfterMs};
   }
-  std::uint64_t bytes = 0;
-  for (const std::string_view payload : request.payloads) bytes += payload.size();
-  if (const Status room = disk_.admit(bytes); !room.ok()) {
+  if (is_overloaded(request.caller.arrived)) {
+    return {.code = ErrorCode::kRetryLater,
+            .message = "this manager is overloaded: tasks arrive faster than its disk takes them",
+            .retry_after_ms = kProduceRetryAfterMs / 10};
+  }
+  if (const Status room = disk_.admit(request.bytes()); !room.ok()) {
     return {.code = room.code(),
             .message = room.message(),
             .retry_after_ms = is_retriable(room.code()) ? kProduceRetryAfterMs : 0};
   }
   return {};
+}
+
+bool ProduceService::is_overloaded(MonoTime now) const {
+  return unsynced_bytes_ > options_.overload_bytes &&
+         now - durable_queue_.front().caller.arrived >= options_.overload_wait;
 }
 
 // Called when a whole request gets a retriable error. Keeps the producer's later ordered items
@@ -174,12 +187,13 @@ void ProduceService::store(ProduceRequest& request) {
     if (again) close_gate(request);
     return request.caller.reply.fail(admitted.status(), Millis(again ? kProduceRetryAfterMs : 0));
   }
+  no_credit_.clear();
   attributes_.queue = request.queue;
   attributes_.producer = numbers.producer;
   attributes_.moved = numbers.moved;
   attributes_.maybe_at = request.maybe_at;
 
-  WhenDurable stored{.caller = request.caller, .shard = log_->shard()};
+  WhenDurable stored{.caller = request.caller, .shard = log_->shard(), .bytes = request.bytes()};
   for (const AdmittedRun& run : admitted.value()) append(request, run, stored);
   if (std::any_of(stored.outcomes.begin(), stored.outcomes.end(),
                   [](const ProduceOutcome& run) { return run.waits; })) {
@@ -204,6 +218,13 @@ void ProduceService::append(ProduceRequest& request, const AdmittedRun& run, Whe
     stored.outcomes.push_back({run.count, ErrorCode::kOk, TaskId(stored.shard, run.offset)});
     context_.metrics.tasks_repeated += run.count;
     return;
+  }
+  const auto fits = [this](std::string_view payload) {
+    return payload.size() <= options_.payload_bytes_max;
+  };
+  if (request.is_plain() && std::ranges::all_of(request.payloads, fits)) {
+    order_.decided(request.connection(), attributes_.producer, request.seq_of(run.item), run.count);
+    return append_run(request, run.item, run.item + run.count, stored);
   }
   // Items with equal options share a run in the log. A task with a key gets its own run.
   const auto goes_on = [&request](std::size_t item) {
@@ -257,7 +278,8 @@ ProduceOutcome ProduceService::judge(const ProduceRequest& request, std::size_t 
     return {1, ErrorCode::kTooLarge, TaskId(), rules_.final_refusal(attributes_.queue)};
   }
   if (request.queue_limited && !rules_.take(attributes_.queue, bytes)) {
-    return {1, ErrorCode::kRetryLater, TaskId(), rules_.refusal(attributes_.queue),
+    if (no_credit_.empty()) no_credit_ = rules_.refusal(attributes_.queue);
+    return {1, ErrorCode::kRetryLater, TaskId(), no_credit_,
             rules_.retry_after_ms(attributes_.queue)};
   }
   order_.decided(request.connection(), attributes_.producer, request.seq_of(item), 1);
@@ -283,6 +305,9 @@ void ProduceService::append_run(const ProduceRequest& request, std::size_t begin
                                 WhenDurable& stored) {
   attributes_.seq = request.seq_of(begin);
   attributes_.options = request.options_of(begin);
+  if (Millis& delay = attributes_.options.delay; delay > Millis(0) && !sender_.takes_delays())
+    attributes_.options.not_before =
+        WallTime{request.taken.wall.ms + std::exchange(delay, Millis(0)).count()};
   attributes_.taken = attributes_.options.delay > Millis(0) ? request.taken : MachineTime();
   attributes_.waits = request.waits(begin);
   const std::span payloads(request.payloads.data() + begin, end - begin);
@@ -299,7 +324,7 @@ void ProduceService::append_run(const ProduceRequest& request, std::size_t begin
     rules_.stored(attributes_.queue, Offset(appended.first.value() + payloads.size()), amount);
   }
 
-  ReportRun report = report_run(attributes_, appended.content_hash);
+  ReportRun& report = stored.reports.emplace_back(report_run(attributes_, appended.content_hash));
   report.first = appended.first;
   report.resolved_below = request.resolved_below;
   report.crc_last = appended.crc_last;
@@ -308,7 +333,6 @@ void ProduceService::append_run(const ProduceRequest& request, std::size_t begin
   stored.outcomes.push_back({.count = payloads.size(),
                              .first = TaskId(stored.shard, appended.first),
                              .waits = attributes_.waits});
-  stored.reports.push_back(std::move(report));
 }
 
 // ---- durable ------------------------------------------------------------------------------------
@@ -321,6 +345,7 @@ void ProduceService::enqueue(WhenDurable stored) {
   // Keep the queue ordered: a repeated request may name an earlier batch, but waits for the latest.
   stored.lsn = std::max(stored.lsn, durable_asked_);
   const Lsn lsn = stored.lsn;
+  unsynced_bytes_ += stored.bytes;
   durable_queue_.push_back(std::move(stored));
   if (lsn == durable_asked_) return;
   durable_asked_ = lsn;
@@ -337,6 +362,7 @@ void ProduceService::on_durable(Lsn lsn, const Status& status) {
     if (front.waiting == 0) answers_.send(front.caller, front.outcomes, front.shard);
     for (ReportRun& run : front.reports) sender_.stored(std::move(run));
     if (front.waiting != 0) waits_.on_durable(front.waiting);
+    unsynced_bytes_ -= front.bytes;
     durable_queue_.pop_front();
   }
   sender_.pump();

@@ -42,6 +42,10 @@ class ProduceService {
     std::size_t waiting_max = 65'536;  // Items that wait for the ledger.
     PendingCopies::Limits copies{};
     DedupTable::Options dedup{};
+    // New tasks are refused while more than these bytes wait for the disk, the oldest for this
+    // long. A longer line would only cost memory and make every confirmation late.
+    std::uint64_t overload_bytes = std::uint64_t{8} << 20;
+    Duration overload_wait = std::chrono::milliseconds(500);
   };
 
   // For `may_append`, see Registrar.
@@ -72,6 +76,7 @@ class ProduceService {
     ProduceCaller caller{};
     LedgerWaits::Id waiting = 0;  // If set, LedgerWaits sends the answer.
     ShardId shard{};
+    std::uint64_t bytes = 0;
     std::vector<ProduceOutcome> outcomes{};
     std::vector<ReportRun> reports{};
   };
@@ -81,6 +86,7 @@ class ProduceService {
   void handle(ProduceRequest& request);
   // Returns ok if the request may be stored, and otherwise the outcome for all its items.
   [[nodiscard]] ProduceOutcome refusal(const ProduceRequest& request);
+  [[nodiscard]] bool is_overloaded(MonoTime now) const;
   void refuse_all(const ProduceRequest& request, ProduceOutcome refused);
   void close_gate(const ProduceRequest& request);
   void store(ProduceRequest& request);
@@ -108,11 +114,13 @@ class ProduceService {
   bool draining_ = false;
 
   std::deque<WhenDurable> durable_queue_;  // Ordered by lsn.
+  std::uint64_t unsynced_bytes_ = 0;       // The total of durable_queue_.
   Lsn durable_asked_;
 
   // Reused to avoid allocations.
   ProduceRequest request_;
   TaskAttributes attributes_;
+  std::string no_credit_;  // Why a full queue refuses the items of this request.
 };
 
 }  // namespace baton::manager

@@ -22,13 +22,12 @@ ReportRun report_run(const TaskAttributes& attributes,
   run.only_waits = attributes.waits && !attributes.moved;
   run.maybe_at = attributes.maybe_at;
   if (run.waits) run.content_hash.assign(content_hash.begin(), content_hash.end());
+  const bool same = std::ranges::all_of(content_hash, [&](std::uint64_t hash) {
+    return content_bytes(hash) == content_bytes(content_hash.front());
+  });
+  if (same && run.count > 1) content_hash = content_hash.first(1);
   run.payload_bytes.reserve(content_hash.size());
-  for (const std::uint64_t hash : content_hash) {
-    run.payload_bytes.push_back(content_bytes(hash));
-  }
-  const bool same = std::all_of(run.payload_bytes.begin(), run.payload_bytes.end(),
-                                [&](std::uint32_t bytes) { return bytes == run.payload_bytes[0]; });
-  if (same) run.payload_bytes.resize(std::min<std::size_t>(run.payload_bytes.size(), 1));
+  for (const std::uint64_t hash : content_hash) run.payload_bytes.push_back(content_bytes(hash));
   return run;
 }
 

@@ -15,12 +15,15 @@ void fill(const ReportRun& from, const CreatedReporter& reporter, const MachineT
     to.set_queue(from.queue);
   }
   to.set_priority(from.options.priority);
-  TaskOptions options = from.options;
-  options.priority = kPriorityDefault;
-  options.delay = left_of(options.delay, from.taken, now);
-  if (options.delay > Millis(0) && !takes_delays)
-    options.not_before = WallTime{now.wall.ms + std::exchange(options.delay, Millis(0)).count()};
-  if (options != TaskOptions()) to_wire(options, to.mutable_options());
+  static const TaskOptions none;
+  if (from.options != none) {
+    TaskOptions options = from.options;
+    options.priority = kPriorityDefault;
+    options.delay = left_of(options.delay, from.taken, now);
+    if (options.delay > Millis(0) && !takes_delays)
+      options.not_before = WallTime{now.wall.ms + std::exchange(options.delay, Millis(0)).count()};
+    if (options != none) to_wire(options, to.mutable_options());
+  }
   if (from.key_hash) {
     to.add_key_hash(from.key_hash.hi);
     to.add_key_hash(from.key_hash.lo);

@@ -44,7 +44,7 @@ struct ServiceBench {
   std::unique_ptr<ShardLogs> logs =
       ShardLogs::open({loop, worker, transport, env, logger, 7}, "/data", random, {}).value();
   LogStore& log = *logs->open_shard(ShardId(NodeWorld::kShard)).value();
-  CenterLink link{context, transport, *logs, {{"center", 10000}}, 1, {[] {}, [] {}, {}, {}}};
+  CenterLink link{context, transport, *logs, {{"center", 10000}}, 1, {[] {}, [] {}, {}, {}, {}}};
   FakeOutbox outbox;
 };
 
@@ -67,6 +67,19 @@ TEST_CASE_METHOD(ServiceBench, "the produce service") {
     CHECK(outbox.messages<v1::Produced>().at(0).run(0).first_task() == NodeWorld::task(1).value());
     CHECK(outbox.sent[0].connection == 3);
     CHECK(outbox.sent[0].request == 50);
+  }
+  SECTION("refuses at once while much has waited long for the disk, and only then") {
+    ProduceService strict(context, sender, rules, {}, disk, [] { return true; },
+                          {.overload_bytes = 10, .overload_wait = Duration(0)});
+    REQUIRE(strict.open(log).ok());
+    const v1::Produce next = NodeWorld::produce_request(3, {"d"});
+    REQUIRE(strict.on_produce(produce, "abc", {outbox, 3, 50}).ok());
+    REQUIRE(strict.on_produce(next, "d", {outbox, 3, 51}).ok());
+    CHECK(outbox.messages<v1::Produced>().at(0).run(0).code() == v1::RETRY_LATER);
+    settle();
+    REQUIRE(strict.on_produce(next, "d", {outbox, 3, 52}).ok());
+    settle();
+    CHECK(outbox.messages<v1::Produced>().at(2).run(0).first_task() == NodeWorld::task(3).value());
   }
   SECTION("leaves a malformed request to the server") {
     CHECK_FALSE(service.on_produce(produce, "too long", {outbox, 3, 50}).ok());
