@@ -375,3 +375,21 @@ TEST_CASE("a forged queue of an event is found by the replay") {
   CHECK(bench.problem().index == at);
   CHECK(says(bench.problem(), "another time, queue or type"));
 }
+
+TEST_CASE("a center writes a snapshot after much work in little log") {
+  Bench bench;
+  for (int round = 0; round < 20; ++round) {
+    std::vector<v1::Command> reports;
+    for (int i = 0; i < 100; ++i) {
+      reports.push_back(created(*bench.manager, bench.next, 4096, "backlog"));
+      bench.next = Offset(bench.next.value() + 4096);
+    }
+    bench.manager->send(reports);
+  }
+  bench.world.run(2s);
+  const AuditReport report = bench.audit().value();
+  CHECK_FALSE(report.problem);
+  CHECK(report.tasks == 2000 * 4096);
+  CHECK(report.segments == 1);
+  CHECK(bench.world.env.disk().children(bench.world.options.data + "/snapshots").size() == 1);
+}

@@ -452,3 +452,18 @@ TEST_CASE("heartbeats and output come only on request, and the other events keep
   CHECK(bench.page(follow).run(0).kind() == v1::EVENT_AGENT);
   CHECK(bench.page(follow).run(0).load().cpu_percent() == 93);
 }
+
+TEST_CASE("runs in the archive are read as single events, a bounded number at a time") {
+  Bench bench(0, 1 << 20);
+  bench.come("w");
+  for (std::uint64_t offset = 1; offset <= 10'000; ++offset) {
+    bench.ack(offset);
+    bench.transitions.back().token = Token(offset);
+    if (offset % 1000 == 0) bench.apply();
+  }
+  CHECK(bench.read(after(1)) == bench.all);
+
+  v1::Follow nothing = after(1);
+  nothing.set_queue("other");
+  CHECK(bench.page(nothing).cursor().index() == 10);
+}
