@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "common/storage/batch_log_meta.h"
+#include "common/storage/log_segments.h"
 
 namespace baton {
 namespace {
@@ -39,9 +40,15 @@ Result<std::unique_ptr<LocalLog>> LocalLog::open(Loop& loop, Worker& worker, Dur
                                                  KvStore& store, Random& random, Options options) {
   std::unique_ptr<LocalLog> log(new LocalLog(loop, worker, env, std::move(options)));
   BATON_ASSIGN_OR_RETURN(log->snapshot_, read_snapshot_place(store));
+  const LogSegments& segments = store.segments();
+  BATON_RETURN_IF_ERROR(
+      segments.check_recorded(kLog, log->snapshot_.index.next(), segments.last_lsn(kLog)));
   BatchLog::Options batch_options;
   batch_options.log = kLog;
   batch_options.sync_mode = log->options_.sync_mode;
+  batch_options.checkpoint_bytes = log->options_.segment_bytes;
+  batch_options.cache_bytes = 0;  // an entry is applied from its proposal
+  batch_options.workers = log->options_.workers;
   BATON_ASSIGN_OR_RETURN(log->log_,
                          BatchLog::open(loop, worker, store, random, std::move(batch_options),
                                         [](const StoredBatch&) { return Status(); }));
@@ -114,13 +121,14 @@ void LocalLog::replay_some() {
   events_.on_leader(term());
 }
 
-void LocalLog::propose(std::string entry, std::function<void(ProposalFate, Lsn)> done) {
+void LocalLog::propose(std::string entry, std::uint32_t work,
+                       std::function<void(ProposalFate, Lsn)> done) {
   if (!leader_ || !failure_.ok()) {
     const ProposalFate fate = failure_.ok() ? ProposalFate::kDropped : ProposalFate::kUnknown;
     loop_.post(gate_.on_loop([done = std::move(done), fate] { done(fate, Lsn()); }));
     return;
   }
-  BatchLog::Gathering batch = log_->gather(1, entry.size());
+  BatchLog::Gathering batch = log_->gather(work, entry.size());
   const Lsn index = batch.lsn;
   batch.body.append(entry);
   log_->close_batch();

@@ -35,6 +35,8 @@ class LocalLog final : public ReplicatedLog {
     // caller must remove them, and a crash may lose one. If empty, they are deleted instead.
     std::string replaced_directory;
     SyncMode sync_mode = SyncMode::kAdaptive;
+    std::size_t segment_bytes = BatchLog::Options().checkpoint_bytes;
+    LogWorkers workers;
   };
 
   // Opens the log in `store` and raises the term. Returns data_loss, naming the entry, if one is
@@ -46,7 +48,8 @@ class LocalLog final : public ReplicatedLog {
   // Reads and verifies the snapshot and all later entries. Blocks.
   Result<Restored> restore() override;
   void start(Events events) override;
-  void propose(std::string entry, std::function<void(ProposalFate, Lsn)> done) override;
+  void propose(std::string entry, std::uint32_t work,
+               std::function<void(ProposalFate, Lsn)> done) override;
   void barrier(std::function<void(Status)> done) override;
   [[nodiscard]] bool is_leader() const override { return leader_; }
   [[nodiscard]] Term term() const override { return Term(log_->epoch().value()); }

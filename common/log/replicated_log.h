@@ -56,8 +56,10 @@ class ReplicatedLog {
   virtual void start(Events events) = 0;
 
   // Calls `done(kApplied, index)` right after on_entry returns for that index, before the next
-  // on_entry. The proposal is dropped if this node is not the leader.
-  virtual void propose(std::string entry, std::function<void(ProposalFate, Lsn)> done) = 0;
+  // on_entry. The proposal is dropped if this node is not the leader. `work` counts the
+  // commands and tasks in the entry, which tells the log how busy its owner is.
+  virtual void propose(std::string entry, std::uint32_t work,
+                       std::function<void(ProposalFate, Lsn)> done) = 0;
   // Calls `done(ok)` once all earlier proposals are applied and leadership is confirmed. Use it for
   // linearizable reads.
   virtual void barrier(std::function<void(Status)> done) = 0;

@@ -9,7 +9,6 @@
 namespace baton {
 namespace {
 
-constexpr std::string_view kMagic = "Bt";
 constexpr std::uint64_t kU32Max = std::numeric_limits<std::uint32_t>::max();
 
 Status damaged(const char* why) { return Status(ErrorCode::kDataLoss, why); }
@@ -27,7 +26,7 @@ std::uint32_t seal_batch(const BatchHeader& header, std::string& batch) {
   std::string bytes;
   bytes.reserve(kBatchHeaderBytes);
   ByteWriter out(bytes);
-  out.bytes(kMagic);
+  out.bytes(kBatchMagic);
   out.u8(kBatchVersion);
   out.u8(0);
   out.u32(header.log);
@@ -49,7 +48,7 @@ std::uint32_t seal_batch(const BatchHeader& header, std::string& batch) {
 Result<OpenedBatch> open_batch(std::string_view batch) {
   if (batch.size() < kBatchHeaderBytes + kBatchFooterBytes) return damaged("it is too short");
   ByteReader in(batch);
-  if (in.bytes(kMagic.size()) != kMagic) return damaged("it is not a batch");
+  if (in.bytes(kBatchMagic.size()) != kBatchMagic) return damaged("it is not a batch");
   const std::uint8_t version = in.u8();
   in.u8();
   OpenedBatch opened;

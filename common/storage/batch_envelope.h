@@ -20,6 +20,7 @@
 
 namespace baton {
 
+inline constexpr std::string_view kBatchMagic = "Bt";
 inline constexpr std::uint8_t kBatchVersion = 1;
 inline constexpr std::size_t kBatchHeaderBytes = 32;
 inline constexpr std::size_t kBatchFooterBytes = 8;

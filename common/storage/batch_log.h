@@ -1,16 +1,20 @@
-// BatchLog: a log of numbered, chained batches in a KvStore, with group commit.
+// BatchLog: a log of numbered, chained batches, with group commit.
+//
+// Batches go to log segments once the store uses them, and are keys of the store before that.
 //
 // Records accumulate in the open batch, which is closed and written as soon as no sync is in flight
 // (see commit_pacer.h for the exact rule). Batch numbers (lsn) start at 1, have no gaps, and
-// continue across restarts. Each open raises the epoch.
+// continue across restarts. Each open raises the epoch, which every batch carries as its term.
 //
 // Everything runs on the Loop, except that syncs and uncached reads may run on the Worker.
 // Callbacks are always posted, never called from inside a method. Any write or sync error stops the
-// log permanently. The destructor waits for a running Worker job and drops pending callbacks.
+// log permanently. The destructor waits for running Worker jobs, drops pending callbacks and
+// records where the segments end.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <map>
 #include <memory>
@@ -18,6 +22,7 @@
 #include <string_view>
 
 #include "common/base/ids.h"
+#include "common/base/log_workers.h"
 #include "common/base/loop.h"
 #include "common/base/random.h"
 #include "common/base/status.h"
@@ -29,6 +34,9 @@
 
 namespace baton {
 
+class SegmentAppender;
+class SegmentKeeper;
+
 class BatchLog {
  public:
   struct Options {
@@ -37,13 +45,15 @@ class BatchLog {
     std::uint32_t batch_records_max = 1024;
     // A record that exceeds this gets a batch of its own.
     std::size_t batch_bytes_max = std::size_t{1} << 20;
-    // Bytes between checkpoints. This bounds how much the next open has to verify.
+    // Bytes between checkpoints, each of which ends a segment. This bounds how much the next open has to verify.
     std::size_t checkpoint_bytes = std::size_t{4} << 20;
     // Size of the cache of recent batches.
     std::size_t cache_bytes = std::size_t{8} << 20;
     // Called on the loop when a checkpoint is taken at batch `last`. Anything added to `changes`
-    // becomes durable together with that batch.
+    // becomes durable with that batch or after it (see checkpoint_lsn). If a crash comes in between,
+    // open() calls it again, right after `on_tail` has seen that batch.
     std::function<void(Lsn last, KvBatch& changes)> on_checkpoint;
+    LogWorkers workers;
   };
 
   // Verifies the chain from the last checkpoint to the end, passing each batch to `on_tail` in
@@ -65,6 +75,8 @@ class BatchLog {
   [[nodiscard]] Lsn last_lsn() const { return last_; }
   // The last synced batch.
   [[nodiscard]] Lsn durable_lsn() const { return durable_; }
+  // The last checkpoint whose changes are durable.
+  [[nodiscard]] Lsn checkpoint_lsn() const { return checkpoint_; }
   [[nodiscard]] const Status& failure() const { return failure_; }
 
   // `on_failed` is posted once after the first failure, including one in LevelDB's background work.
@@ -100,32 +112,49 @@ class BatchLog {
 
   // Drops all batches below `first_kept`. `changes` become durable together with the new front,
   // before the batches are removed. Posts `done` when everything is synced.
-  // REQUIRES: first_kept <= durable_lsn() + 1.
+  // REQUIRES: first_kept <= durable_lsn() + 1, and the last call is done.
   void truncate_front(Lsn first_kept, KvBatch changes, Done done);
+
+  // The next two are for a change of leader, which is rare. They block.
+
+  // Raises the epoch to `term`, durably. Later batches carry it.
+  Status begin_term(Epoch term);
+  // Drops all batches after `last_kept` for good, in one write with `changes`. That batch becomes
+  // the checkpoint, without a call of on_checkpoint. Changes nothing if it returns retry_later (a
+  // commit or truncate_front is under way) or invalid_argument (the next batch is in no segment).
+  Status truncate_tail(Lsn last_kept, KvBatch changes);
 
  private:
   struct OpenBatch {
     std::string bytes;  // room for the header, then the body
     std::uint32_t records = 0;
+    bool grew = false;  // gather() has returned it more than once
   };
   struct Commit;
 
   BatchLog(Loop& loop, Worker& worker, KvStore& store, Options options);
-  void restore(const LogState& state);
-  Status start_epoch(const LogEpoch& last, Random& random);
+  Status recover(Random& random, const BatchReader::Visit& on_tail);
+  void start_segments(std::uint32_t chain);
+  void take_checkpoint(Lsn last, std::uint32_t crc, KvBatch& changes);
 
+  [[nodiscard]] CommitLoad waiting() const;
   void schedule_commit();
   void commit_when_due();
   void seal_open_batch();
-  void start_commit(std::uint32_t records);
-  void finish_commit(const Commit& commit, const Status& outcome, Duration took);
+  void start_commit();
+  [[nodiscard]] bool place_pending();
+  Status write_commit(const Commit& commit);
+  void note_durable(const Commit& commit);
+  void finish_commit(const Commit& commit, Duration took);
   void stop(const Status& failure);
   void release(std::multimap<Lsn, Done> waiters, const Status& outcome);
   void remember(std::shared_ptr<const StoredBatch> batch);
-  Status remove_batches(Lsn from, Lsn to);
+  void cut_front(Lsn from, Lsn to, KvBatch changes, Done done);
+  Status remove_front(Lsn from, Lsn to);
 
   Loop& loop_;
   Worker& worker_;
+  Worker& commit_worker_;
   KvStore& store_;
   const Options options_;
   const BatchReader reader_;
@@ -135,6 +164,8 @@ class BatchLog {
   Lsn first_{1};
   Lsn last_;
   Lsn durable_;
+  Lsn checkpoint_;
+  bool cutting_front_ = false;
   Status failure_;
   std::function<void(const Status&)> on_failed_;
 
@@ -143,17 +174,23 @@ class BatchLog {
   std::unique_ptr<Commit> pending_;
   std::uint32_t chain_ = 0;           // CRC of the last sealed batch
   std::size_t since_checkpoint_ = 0;  // bytes sealed since the last checkpoint
+  std::size_t expected_bytes_ = 0;    // of the next batch, judged by the last ones
 
-  // At most one commit is in flight, and at most one is posted or on the timer.
+  // Both are null until the log is in segments.
+  std::unique_ptr<SegmentKeeper> keeper_;
+  std::unique_ptr<SegmentAppender> appender_;
+  Random generations_{0};
+
+  // At most one commit is in flight, and at most one is posted.
   CommitPacer pacer_;
   bool commit_in_flight_ = false;
   bool commit_posted_ = false;
-  Loop::TimerId commit_timer_ = 0;
 
   std::multimap<Lsn, Done> waiters_;
-  std::map<Lsn, std::shared_ptr<const StoredBatch>> cache_;
+  std::deque<std::shared_ptr<const StoredBatch>> cache_;  // consecutive batches
   std::size_t cache_bytes_ = 0;
-  JobGate gate_;  // must be last, so that it closes before other members are destroyed
+  JobGate commit_gate_;  // a gate runs one job at a time, and a commit must not wait for a read
+  JobGate gate_;
 };
 
 }  // namespace baton

@@ -1,8 +1,10 @@
 #include "common/storage/batch_reader.h"
 
 #include <limits>
+#include <utility>
 
 #include "common/base/bytes.h"
+#include "common/storage/log_segments.h"
 
 namespace baton {
 namespace {
@@ -41,7 +43,35 @@ std::string batch_key(std::uint32_t log, Lsn lsn) {
   return key;
 }
 
-Result<std::string> BatchReader::get_raw(Lsn lsn) const { return store_.get(batch_key(log_, lsn)); }
+Result<std::string> BatchReader::get_raw(Lsn lsn) const {
+  const std::optional<Lsn> in_segments = store_.segments().first_lsn(log_);
+  if (!in_segments || lsn < *in_segments) return store_.get(batch_key(log_, lsn));
+  std::optional<std::string> found;
+  BATON_RETURN_IF_ERROR(store_.segments().scan(log_, lsn, lsn, [&](Lsn, std::string_view bytes) {
+    found.emplace(bytes);
+    return false;
+  }));
+  if (!found) return Status(ErrorCode::kNotFound, batch_name(log_, lsn) + " is in no segment");
+  return std::move(*found);
+}
+
+Status BatchReader::scan_raw(Lsn from, Lsn last, const VisitRaw& visit) const {
+  const Lsn in_segments = store_.segments().first_lsn(log_).value_or(Lsn(kToEnd));
+  bool more = true;
+  Status keys_read;
+  if (from < in_segments) {
+    const Lsn end = last < in_segments ? last.next() : in_segments;
+    keys_read = store_.scan(batch_key(log_, from), batch_key(log_, end),
+                            [&](std::string_view key, std::string_view value) {
+                              more = visit(Lsn(ByteReader(key.substr(5)).be64()), value);
+                              return more;
+                            });
+  }
+  // Damage among the keys must not hide the segments.
+  if (more && last >= in_segments)
+    BATON_RETURN_IF_ERROR(store_.segments().scan(log_, from, last, visit));
+  return keys_read;
+}
 
 Result<StoredBatch> BatchReader::get(Lsn lsn) const {
   BATON_ASSIGN_OR_RETURN(std::string bytes, get_raw(lsn));
@@ -52,9 +82,7 @@ Status BatchReader::scan(Lsn from, Lsn last, std::optional<std::uint32_t> chain,
                          const Visit& visit) const {
   Status outcome;
   Lsn expected = from;
-  const auto visit_one = [&](std::string_view key, std::string_view value) {
-    ByteReader key_reader(key.substr(5));
-    const Lsn lsn(key_reader.be64());
+  const auto visit_one = [&](Lsn lsn, std::string_view value) {
     if (lsn != expected) {
       outcome = lost(log_, expected, "is missing, though " + batch_name(log_, lsn) + " is there");
       return false;
@@ -72,8 +100,7 @@ Status BatchReader::scan(Lsn from, Lsn last, std::optional<std::uint32_t> chain,
     expected = lsn.next();
     return outcome.ok();
   };
-  const std::uint64_t end = last.value() == kToEnd ? kToEnd : last.value() + 1;
-  const Status read = store_.scan(batch_key(log_, from), batch_key(log_, Lsn(end)), visit_one);
+  const Status read = scan_raw(from, last, visit_one);
   BATON_RETURN_IF_ERROR(outcome);
   BATON_RETURN_IF_ERROR(read);
   if (last.value() != kToEnd && expected <= last) return lost(log_, expected, "is missing");

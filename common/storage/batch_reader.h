@@ -1,4 +1,5 @@
-// BatchReader reads the batches of one log from the store and verifies them.
+// BatchReader reads the batches of one log and verifies them, whether they are in log segments or
+// are keys of the store.
 //
 // It is stateless and thread-safe. All calls block.
 #pragma once
@@ -37,6 +38,10 @@ class BatchReader {
   [[nodiscard]] Result<StoredBatch> get(Lsn lsn) const;
   // Returns the stored bytes unverified, for salvaging records from a damaged batch.
   [[nodiscard]] Result<std::string> get_raw(Lsn lsn) const;
+  // Passes the unverified batches in [from, last] to `visit` until it returns false. Skips removed
+  // ones. A damaged one may be empty. Small batches share a read, unlike with get_raw().
+  using VisitRaw = std::function<bool(Lsn lsn, std::string_view bytes)>;
+  Status scan_raw(Lsn from, Lsn last, const VisitRaw& visit) const;
 
   // Passes the batches in [from, last] to `visit` in order, and stops if it returns an error.
   // Returns data_loss, naming the batch, if one is missing, damaged or not chained to its
@@ -54,7 +59,7 @@ class BatchReader {
 // Verifies that `bytes` are an intact batch `lsn` of `log`. Returns data_loss otherwise.
 Result<StoredBatch> check_batch(std::uint32_t log, Lsn lsn, std::string bytes);
 
-// The key of a batch: 'b' | log, big-endian | lsn, big-endian.
+// The key of a batch that is not in a segment: 'b' | log, big-endian | lsn, big-endian.
 std::string batch_key(std::uint32_t log, Lsn lsn);
 
 }  // namespace baton

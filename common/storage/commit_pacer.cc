@@ -1,27 +1,26 @@
 #include "common/storage/commit_pacer.h"
 
-#include <algorithm>
+#include <chrono>
 
 namespace baton {
+namespace {
 
-MonoTime CommitPacer::start_at(MonoTime now, std::uint32_t waiting) const {
-  if (!is_deep(waiting) || waiting >= kFullRecords) return now;
-  return std::max(now, last_start_ + kGather);
+constexpr std::uint32_t kLightRecords = 64;
+constexpr std::size_t kLightBytes = std::size_t{64} << 10;
+constexpr Duration kFastSync = std::chrono::milliseconds(1);
+
+}  // namespace
+
+bool CommitPacer::runs_on_worker(const CommitLoad& load) const {
+  if (mode_ == SyncMode::kAlternating) return worker_turn_;
+  if (mode_ != SyncMode::kAdaptive) return mode_ == SyncMode::kWorker;
+  return load.unread_input || load.records > kLightRecords || load.bytes > kLightBytes ||
+         last_took_ >= kFastSync;
 }
 
-bool CommitPacer::runs_on_worker(std::uint32_t waiting) {
-  switch (mode_) {
-    case SyncMode::kAdaptive:
-      return is_deep(waiting) || last_took_ >= kFastSync;
-    case SyncMode::kInline:
-      return false;
-    case SyncMode::kWorker:
-      return true;
-    case SyncMode::kAlternating:
-      worker_turn_ = !worker_turn_;
-      return worker_turn_;
-  }
-  return true;
+void CommitPacer::finished(Duration took) {
+  last_took_ = took;
+  worker_turn_ = !worker_turn_;
 }
 
 }  // namespace baton

@@ -10,6 +10,7 @@
 #include <leveldb/iterator.h>
 #include <leveldb/options.h>
 
+#include "common/storage/log_segments.h"
 #include "common/storage/wal_check.h"
 
 namespace baton {
@@ -69,13 +70,21 @@ void KvBatch::remove(std::string_view key) {
   ++changes_;
 }
 
+void KvBatch::append(const KvBatch& later) {
+  batch_.Append(later.batch_);
+  changes_ += later.changes_;
+}
+
 void KvBatch::clear() {
   batch_.Clear();
   changes_ = 0;
 }
 
 KvStore::KvStore(DurableEnv& env, std::string directory)
-    : env_(env), directory_(std::move(directory)), silent_(std::make_unique<SilentLogger>()) {}
+    : env_(env),
+      directory_(std::move(directory)),
+      silent_(std::make_unique<SilentLogger>()),
+      segments_(std::make_unique<LogSegments>(env, *this, directory_)) {}
 
 KvStore::~KvStore() {
   // A simulated Env runs LevelDB's background work only during a sleep. Without this call, closing
@@ -125,17 +134,21 @@ Result<std::unique_ptr<KvStore>> KvStore::open(DurableEnv& env, const std::strin
     return reason.ok() ? read_error(opened, directory, env) : reason;
   }
   BATON_RETURN_IF_ERROR(env.failure());
+  store->uses_segments_ = options.segments;
+  BATON_RETURN_IF_ERROR(store->segments_->recover());
   return store;
 }
 
 std::uint64_t KvStore::stored_bytes(std::uint64_t enough) const {
-  std::vector<std::string> names;
-  if (!env_.GetChildren(directory_, &names).ok()) return 0;
   std::uint64_t stored = 0;
-  for (const std::string& name : names) {
-    if (stored >= enough) break;
-    std::uint64_t bytes = 0;
-    if (env_.GetFileSize(directory_ + "/" + name, &bytes).ok()) stored += bytes;
+  for (const std::string& folder : {directory_, segments_->directory()}) {
+    std::vector<std::string> names;
+    if (!env_.GetChildren(folder, &names).ok()) continue;
+    for (const std::string& name : names) {
+      if (stored >= enough) return stored;
+      std::uint64_t bytes = 0;
+      if (env_.GetFileSize(folder + "/" + name, &bytes).ok()) stored += bytes;
+    }
   }
   return stored;
 }

@@ -14,6 +14,7 @@
 #include "common/storage/batch_envelope.h"
 #include "common/storage/batch_log_meta.h"
 #include "common/storage/identity.h"
+#include "common/storage/log_segments.h"
 #include "common/storage/small_record.h"
 #include "manager/storage/dedup_record.h"
 #include "manager/storage/payload_keys.h"
@@ -121,6 +122,41 @@ TEST_CASE("batch version 1 and its records are read and written as ever") {
   CHECK(runs[1].attributes == all_attributes());
 }
 
+TEST_CASE("a log segment of version 1 and its records are read and written as ever") {
+  const LogSegmentHeader header{kShard.value(), 3, 0x1122334455667788, true};
+  const std::string batch = payload_batch();
+  std::string file = encode_log_segment_header(header);
+  append_segment_frame(
+      {static_cast<std::uint32_t>(batch.size()), 0, 0, open_batch(batch).value().crc},
+      header.generation, file.size(), file);
+  file = golden("log_segment_v1", file + batch);
+  CHECK(decode_log_segment_header(file, "it").value() == header);
+  CHECK(scan_log_segment(header, file).batches == std::vector<std::string_view>{batch});
+
+  sim::SimEnv disk;
+  DurableEnv env(disk);
+  const auto store = KvStore::open(env, "/store").value();
+  KvBatch changes;
+  put_take_over(header.log, {Lsn(12), 0xdeadbeef}, changes);
+  put_segment_tail(header.log, {4, 6, 0x0102030405060708, Lsn(400), Lsn(410)}, changes);
+  put_segment_record(header.log,
+                     {3, header.generation, Lsn(12), Lsn(399), 50'000, {{0, 512}, {200, 30'000}}},
+                     changes);
+  REQUIRE(store->write(changes).ok());
+  std::string records;
+  const auto add = [&](std::string_view key, std::string_view value) {
+    records.append(key).append(value);
+    return true;
+  };
+  REQUIRE(store->scan("", "z", add).ok());
+  golden("segment_records_v1", records);
+  const SegmentTable table = read_segment_tables(*store).value().at(header.log);
+  CHECK(table.take_over.chain == 0xdeadbeef);
+  CHECK(table.tail.synced == Lsn(410));
+  CHECK(table.segments.at(Lsn(12)).last == Lsn(399));
+  CHECK(table.segments.at(Lsn(12)).index.at(1).position == 30'000);
+}
+
 TEST_CASE("the options of a task are read and written as ever") {
   const std::string bytes = golden("options_v1", encode_attributes(all_options()));
 
@@ -198,7 +234,7 @@ TEST_CASE("a batch costs 40 bytes and a task 12 beside its payload and the attri
   CHECK(RecordHeader::kBytes == 12);
 }
 
-TEST_CASE("identity version 1 is read and written as ever") {
+TEST_CASE("identity versions 1 and 2 are read and written as ever") {
   Identity identity;
   identity.kind = StoreKind::kManager;
   identity.store = StoreId(Uuid{0x0102030405060708, 0x090a0b0c0d0e0f10});
@@ -212,16 +248,18 @@ TEST_CASE("identity version 1 is read and written as ever") {
   const std::string bytes = golden("identity_v1", encode_identity(identity));
 
   CHECK(decode_identity(bytes).value() == identity);
+  identity.has_segments = true;
+  CHECK(decode_identity(golden("identity_v2", encode_identity(identity))).value() == identity);
 }
 
 TEST_CASE("an identity of a newer version is refused as such, not as damaged") {
   std::string bytes = encode_identity(Identity{});
-  bytes[8] = 2;
+  bytes[8] = 3;
   bytes.resize(bytes.size() - 4);
   ByteWriter(bytes).u32(crc32c(bytes));
   const Status status = decode_identity(bytes).status();
   CHECK(status.code() == ErrorCode::kUnsupportedVersion);
-  CHECK(status.message().find("format 2") != std::string::npos);
+  CHECK(status.message().find("format 3") != std::string::npos);
 }
 
 TEST_CASE("a batch and a record of a newer version are refused as such") {
@@ -315,12 +353,16 @@ TEST_CASE("a dedup record version 1 is read and written as ever") {
   second.attributes.producer = ProducerId(Uuid{3, 4});
   second.content_hash = {10};
   second.stored_at = WallTime{1'789'999'999'000};  // the wall clock went back
+  DedupRuns both;
+  both.add(first);
+  both.add(second);
   const std::string key = dedup_key(kShard, Lsn(10));
 
-  const std::string bytes =
-      golden("dedup_v1", seal_record(key, kDedupVersion, encode_dedup({first, second})));
+  const std::string bytes = golden("dedup_v1", seal_record(key, kDedupVersion, encode_dedup(both)));
 
-  const auto runs = decode_dedup(open_record(key, bytes, kDedupVersion, "it").value()).value();
+  const auto read = decode_dedup(open_record(key, bytes, kDedupVersion, "it").value()).value();
+  std::vector<StoredRun> runs;
+  read.for_each([&](const StoredRun& run) { runs.push_back(run); });
   REQUIRE(runs.size() == 2);
   CHECK(runs[0].content_hash == first.content_hash);
   CHECK(runs[1].first == Offset(150));

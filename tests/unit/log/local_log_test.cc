@@ -155,6 +155,7 @@ TEST_CASE("a long log is replayed over several turns of the loop") {
 
 TEST_CASE("an entry that is missing or damaged refuses to open, and is named") {
   LogMachine machine;
+  machine.segments = false;
   start_and_lead(machine);
   for (int i = 1; i <= 20; ++i) machine.life->propose("entry " + std::to_string(i));
   machine.run();

@@ -44,8 +44,8 @@ class LogLife {
   }
 
   // Opens and starts the log. Run the loop to replay the entries.
-  Status open() {
-    BATON_ASSIGN_OR_RETURN(store_, KvStore::open(env_, kStoreDirectory));
+  Status open(bool segments) {
+    BATON_ASSIGN_OR_RETURN(store_, KvStore::open(env_, kStoreDirectory, {.segments = segments}));
     LocalLog::Options options;
     options.snapshot_directory = kSnapshotDirectory;
     options.sync_mode = mode_;
@@ -68,7 +68,7 @@ class LogLife {
 
   void propose(const std::string& entry) {
     ++proposed;
-    log_->propose(entry, [this, entry](ProposalFate fate, Lsn index) {
+    log_->propose(entry, 1, [this, entry](ProposalFate fate, Lsn index) {
       fates.emplace_back(entry, fate);
       if (fate != ProposalFate::kApplied) return;
       // A proposal's callback must directly follow its on_entry.
@@ -114,7 +114,7 @@ struct LogMachine {
   Status start(SyncMode mode = SyncMode::kAdaptive) {
     end();
     life = std::make_unique<LogLife>(env, loop, worker, ++seed, mode);
-    return life->open();
+    return life->open(segments);
   }
   // Runs posted closures and due timers. A group commit may wait briefly for more records.
   void run() {
@@ -131,6 +131,7 @@ struct LogMachine {
   }
 
   std::uint64_t seed;
+  bool segments = true;
   sim::SimEnv env;
   ManualLoop loop;
   ManualWorker worker;

@@ -7,81 +7,15 @@
 
 #include <catch2/catch.hpp>
 
-#include "tests/support/manual_loop.h"
-#include "tests/unit/storage/store_rig.h"
+#include "tests/unit/storage/log_rig.h"
 
 namespace baton {
 namespace {
 
-using testing::ManualLoop;
-using testing::ManualWorker;
-using testing::StoreRig;
-
-class LogRig : public StoreRig {
- public:
-  LogRig() : worker(loop) {}
-  ~LogRig() { log.reset(); }
-
-  Status try_open_log() {
-    log.reset();
-    BATON_RETURN_IF_ERROR(try_open());
-    recovered.clear();
-    BATON_ASSIGN_OR_RETURN(
-        log, BatchLog::open(loop, worker, store(), random, options, [&](const StoredBatch& batch) {
-          recovered.emplace_back(batch.body());
-          return Status();
-        }));
-    return {};
-  }
-  void open_log() {
-    const Status opened = try_open_log();
-    if (!opened.ok()) throw std::runtime_error(opened.to_string());
-  }
-  void end(bool power_cut) {
-    env().stop();
-    log.reset();
-    loop.drop_everything();
-    worker.drop_everything();
-    power_cut ? cut_power() : kill();
-  }
-
-  Lsn add(const std::string& text, std::uint32_t records = 1) {
-    const BatchLog::Gathering batch = log->gather(records, text.size());
-    batch.body.append(text);
-    return batch.lsn;
-  }
-  // Writes and syncs one batch per text.
-  void add_batches(const std::vector<std::string>& texts) {
-    for (const std::string& text : texts) {
-      add(text);
-      log->close_batch();
-    }
-    settle();
-  }
-  void settle() { run_until_idle(loop, worker); }
-  Result<StoredBatch> read(Lsn lsn) {
-    std::optional<Result<StoredBatch>> answer;
-    log->read(lsn, [&](Result<StoredBatch> batch) { answer = std::move(batch); });
-    CHECK_FALSE(answer);
-    settle();
-    return *answer;
-  }
-  void change(Lsn lsn, const std::function<void(std::string&)>& edit) {
-    std::string batch = store().get(batch_key(options.log, lsn)).value();
-    edit(batch);
-    REQUIRE(put(batch_key(options.log, lsn), batch).ok());
-  }
-
-  ManualLoop loop;
-  ManualWorker worker;
-  Random random{1};
-  BatchLog::Options options;
-  std::vector<std::string> recovered;
-  std::unique_ptr<BatchLog> log;
-};
+using testing::LogRig;
 
 TEST_CASE("what is added in one turn of the loop is one batch and one sync") {
-  LogRig rig;
+  LogRig rig(GENERATE(false, true));
   rig.open_log();
   const std::uint64_t syncs = rig.env().syncs();
 
@@ -96,7 +30,7 @@ TEST_CASE("what is added in one turn of the loop is one batch and one sync") {
 }
 
 TEST_CASE("closed batches have numbers of their own and share a sync") {
-  LogRig rig;
+  LogRig rig(GENERATE(false, true));
   rig.open_log();
   const std::uint64_t syncs = rig.env().syncs();
 
@@ -109,7 +43,7 @@ TEST_CASE("closed batches have numbers of their own and share a sync") {
 }
 
 TEST_CASE("a batch is closed by its number of records and by its size") {
-  LogRig rig;
+  LogRig rig(GENERATE(false, true));
   rig.options.batch_records_max = 3;
   rig.options.batch_bytes_max = 1000;
   rig.open_log();
@@ -123,7 +57,7 @@ TEST_CASE("a batch is closed by its number of records and by its size") {
 
 TEST_CASE(
     "waiters are told in order of batch, never inside the call, also when it is durable already") {
-  LogRig rig;
+  LogRig rig(GENERATE(false, true));
   rig.open_log();
   std::vector<int> told;
   rig.add("a");
@@ -142,7 +76,7 @@ TEST_CASE(
 }
 
 TEST_CASE("while a sync runs on the worker the next batches gather for one sync") {
-  LogRig rig;
+  LogRig rig(GENERATE(false, true));
   rig.options.sync_mode = SyncMode::kWorker;
   rig.open_log();
   rig.add("a");
@@ -164,40 +98,29 @@ TEST_CASE("while a sync runs on the worker the next batches gather for one sync"
   CHECK(rig.read(Lsn(2)).value().body() == "bc");
 }
 
-TEST_CASE("many waiting records wait for more, or for 0.7 ms since the last sync began") {
+TEST_CASE("only a light commit of an idle loop on a fast disk blocks the loop") {
   CommitPacer pacer(SyncMode::kAdaptive);
-  const MonoTime start{std::chrono::seconds(5)};
-  pacer.started(start);
-  pacer.finished(std::chrono::microseconds(300));
-  const MonoTime now = start + std::chrono::microseconds(400);
-
-  CHECK(pacer.start_at(now, 64) == now);
-  CHECK(pacer.start_at(now, 65) == start + std::chrono::microseconds(700));
-  CHECK(pacer.start_at(now, 255) == start + std::chrono::microseconds(700));
-  CHECK(pacer.start_at(now, 256) == now);
-  CHECK_FALSE(pacer.runs_on_worker(64));
-  CHECK(pacer.runs_on_worker(65));
+  const CommitLoad light{.records = 1, .bytes = 300};
+  CHECK_FALSE(pacer.runs_on_worker(light));
+  CHECK(pacer.runs_on_worker({.records = 5000, .bytes = 300}));
+  CHECK(pacer.runs_on_worker({.records = 1, .bytes = 1 << 20}));
+  CHECK(pacer.runs_on_worker({.records = 1, .bytes = 300, .unread_input = true}));
   pacer.finished(std::chrono::milliseconds(1));
-  CHECK(pacer.runs_on_worker(1));
+  CHECK(pacer.runs_on_worker(light));
 }
 
-TEST_CASE("the pause before a deep commit ends by itself") {
-  LogRig rig;
+TEST_CASE("no commit waits for more records") {
+  LogRig rig(GENERATE(false, true));
   rig.open_log();
-  rig.add("a", 1);
-  rig.settle();
-  rig.add("b", 100);
-  rig.settle();
-  CHECK(rig.log->durable_lsn() == Lsn(1));
-
-  rig.loop.advance(std::chrono::microseconds(700));
-  rig.settle();
-
-  CHECK(rig.log->durable_lsn() == Lsn(2));
+  for (const std::uint32_t records : {1U, 100U, 1000U}) {
+    rig.add("a", records);
+    rig.settle();
+    CHECK(rig.log->durable_lsn() == rig.log->last_lsn());
+  }
 }
 
 TEST_CASE("each open raises the epoch, draws a life and goes on behind the last batch") {
-  LogRig rig;
+  LogRig rig(GENERATE(false, true));
   rig.open_log();
   const Life life = rig.log->life();
   rig.add_batches({"a", "b"});
@@ -214,8 +137,8 @@ TEST_CASE("each open raises the epoch, draws a life and goes on behind the last 
 }
 
 TEST_CASE("open reads only the batches after the last checkpoint") {
-  LogRig rig;
-  rig.options.checkpoint_bytes = 300;
+  LogRig rig(GENERATE(false, true));
+  rig.options.checkpoint_bytes = 400;
   std::vector<Lsn> checkpoints;
   rig.options.on_checkpoint = [&](Lsn last, KvBatch& changes) {
     checkpoints.push_back(last);
@@ -305,7 +228,7 @@ TEST_CASE("a log that ends before what an earlier open had synced is refused") {
 }
 
 TEST_CASE("a log that lost its epoch is refused") {
-  LogRig rig;
+  LogRig rig(GENERATE(false, true));
   rig.open_log();
   rig.add_batches({"first"});
   KvBatch batch;
@@ -316,7 +239,7 @@ TEST_CASE("a log that lost its epoch is refused") {
 }
 
 TEST_CASE("truncating removes what is in front and survives a restart") {
-  LogRig rig;
+  LogRig rig(GENERATE(false, true));
   rig.open_log();
   rig.add_batches({"a", "b", "c", "d"});
   KvBatch changes;
@@ -341,7 +264,7 @@ TEST_CASE("truncating removes what is in front and survives a restart") {
 }
 
 TEST_CASE("a log may be truncated as a whole and go on") {
-  LogRig rig;
+  LogRig rig(GENERATE(false, true));
   rig.open_log();
   rig.add_batches({"a", "b"});
   rig.log->truncate_front(Lsn(3), {}, [](const Status&) {});
@@ -398,7 +321,7 @@ TEST_CASE("after a failed commit every waiter fails, the owner is told once, not
 }
 
 TEST_CASE("a callback may destroy the log") {
-  LogRig rig;
+  LogRig rig(GENERATE(false, true));
   rig.open_log();
   const Lsn lsn = rig.add("a");
   int later = 0;
