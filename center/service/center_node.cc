@@ -9,6 +9,7 @@
 #include "common/log/local_log.h"
 #include "common/storage/data_dir.h"
 #include "common/storage/durable_env.h"
+#include "common/storage/log_segments.h"
 #include "version.h"
 
 namespace baton::center {
@@ -61,10 +62,12 @@ Status CenterNode::open_directory() {
   if (!directory_->identity().cluster) {
     Identity identity = directory_->identity();
     identity.cluster = ClusterId(random_.uuid());
+    identity.has_segments = options_.first_level >= FeatureLevel::k5;
     BATON_RETURN_IF_ERROR(directory_->save(identity));
     context_.logger.info("new cluster", {kv("cluster", identity.cluster)});
   }
   BATON_ASSIGN_OR_RETURN(store_, directory_->open_store());
+  if (options_.disk_free_min) store_->segments().set_floor(*options_.disk_free_min);
   return Status();
 }
 
@@ -73,6 +76,10 @@ Status CenterNode::open_ledger() {
   log_options.snapshot_directory = directory_->path() + "/snapshots";
   log_options.replaced_directory = directory_->path() + "/archive";
   log_options.sync_mode = options_.sync_mode;
+  // A snapshot frees only whole segments.
+  log_options.segment_bytes =
+      std::min<std::size_t>(log_options.segment_bytes, options_.snapshot_log_bytes);
+  log_options.workers = context_.log_workers;
   BATON_ASSIGN_OR_RETURN(std::unique_ptr<LocalLog> log,
                          LocalLog::open(context_.loop, context_.worker, *env_, *store_, random_,
                                         std::move(log_options)));
@@ -83,6 +90,8 @@ Status CenterNode::open_ledger() {
   options.snapshot_log_bytes = options_.snapshot_log_bytes;
   options.cluster = directory_->identity().cluster;
   options.boot = context_.boot;
+  options.first_level = options_.first_level;
+  if (options_.finalize) options.level_min = kFeatureLevelNewest;
   BATON_ASSIGN_OR_RETURN(host_,
                          LedgerHost::open(context_.loop, context_.worker, *env_, context_.logger,
                                           std::move(log), std::move(options)));
@@ -108,20 +117,35 @@ void CenterNode::start() {
   judge_disk(store_->disk());
   check_disk();
   host_->start({
-      .on_serving =
-          [this] {
-            if (const Status cluster = check_cluster(); !cluster.ok()) return fail(cluster);
-            channels_->start();
-          },
+      .on_serving = [this] { on_serving(); },
       .on_stopped =
           [this] { channels_->stop(Status(ErrorCode::kNotLeader, "this center no longer leads")); },
       .on_applied =
           [this](const Effects& effects) {
+            if (const Status level = follow_level(); !level.ok()) return fail(level);
             times_.add(effects.waited, effects.ran);
             channels_->service().on_applied(effects);
           },
       .on_failed = [this](const Status& status) { fail(status); },
   });
+}
+
+void CenterNode::on_serving() {
+  if (const Status cluster = check_cluster(); !cluster.ok()) return fail(cluster);
+  if (const Status level = follow_level(); !level.ok()) return fail(level);
+  if (host_->level() < kFeatureLevelNewest) {
+    context_.logger.warn("upgrade is not final", {kv("feature_level", level_number(host_->level())),
+                                                  kv("hint", kFinalizeAdvice)});
+  }
+  channels_->start();
+}
+
+// The ledger decides and the directory follows, so the next start completes what a crash cut short.
+Status CenterNode::follow_level() {
+  if (directory_->identity().has_segments || host_->ledger().rules() < FeatureLevel::k5) return {};
+  BATON_RETURN_IF_ERROR(directory_->start_segments(*store_));
+  context_.logger.info("upgrade is final", {kv("feature_level", level_number(host_->level()))});
+  return {};
 }
 
 Status CenterNode::check_cluster() const {

@@ -46,13 +46,17 @@ std::unique_ptr<DevCluster::Part> DevCluster::make_part(const std::string& name,
 }
 
 DevCluster::Part::Part(AsioLoop& loop, const std::string& name, LogLevel level)
-    : logger(log_options(name, level)), worker(loop, name), transport(loop, logger) {}
+    : logger(log_options(name, level)),
+      worker(loop, name),
+      commits(loop, "commits"),
+      upkeep(loop, "upkeep"),
+      transport(loop, logger) {}
 
 DevCluster::~DevCluster() = default;
 
 NodeContext DevCluster::context_of(Part& part) {
-  return {loop_,       part.worker,   part.transport, *leveldb::Env::Default(),
-          part.logger, system_seed(), nullptr,        system_boot()};
+  return {loop_,         part.worker, part.transport, *leveldb::Env::Default(),     part.logger,
+          system_seed(), nullptr,     system_boot(),  {&part.commits, &part.upkeep}};
 }
 
 DoorFlags DevCluster::door_at(const Address& address, bool or_next_port,

@@ -50,6 +50,8 @@ class DevCluster {
     Part(AsioLoop& loop, const std::string& name, LogLevel level);
     StderrLogger logger;
     AsioWorker worker;
+    AsioWorker commits;
+    AsioWorker upkeep;
     AsioTransport transport;
     RunningNode node;
   };

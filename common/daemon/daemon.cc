@@ -130,8 +130,9 @@ class DaemonRun {
     share_files_out();
     const SignalWatch signals(
         loop_, [this](int signal) { announce_drain(signal); }, [this](int) { stop_at_once(); });
-    const NodeContext context{loop_,   worker_,       transport_,   *leveldb::Env::Default(),
-                              logger_, system_seed(), &background_, system_boot()};
+    const NodeContext context{
+        loop_,         worker_,      transport_,    *leveldb::Env::Default(), logger_,
+        system_seed(), &background_, system_boot(), {&commits_, &upkeep_}};
     Result<RunningNode> opened =
         spec_.open(context, flags_.daemon, [this](const Status& status) { on_failed(status); });
     if (!opened.ok()) return refuse_to_start(spec_.name, opened.status());
@@ -215,6 +216,8 @@ class DaemonRun {
   AsioTransport transport_;
   AsioWorker worker_{loop_};
   AsioWorker background_{loop_, "background"};
+  AsioWorker commits_{loop_, "commits"};
+  AsioWorker upkeep_{loop_, "upkeep"};
   RunningNode node_;  // Declared last because it uses the members above.
   int exit_code_ = 0;
 };

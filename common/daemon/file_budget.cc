@@ -12,8 +12,8 @@ namespace {
 // Reserved for the standard streams, the loop, timers, signals and name lookups.
 constexpr std::size_t kFilesOfProcess = 24;
 // Reserved for a node's files other than tables: locks, logs, the manifest, files being written,
-// directories being synced, the archive, snapshots and the listener.
-constexpr std::size_t kFilesOfNode = 14;
+// directories being synced, the archive, snapshots, log segments and the listener.
+constexpr std::size_t kFilesOfNode = 19;
 constexpr std::size_t kLinksOfNode = 8;  // Connections to the center and to peers.
 constexpr std::size_t kTablesMax = 500;  // Per node; the size of a store's table cache.
 constexpr std::size_t kHandshakesMin = 4;

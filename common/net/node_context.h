@@ -5,6 +5,7 @@
 #include <cstdint>
 
 #include "common/base/ids.h"
+#include "common/base/log_workers.h"
 #include "common/base/logger.h"
 #include "common/base/loop.h"
 #include "common/net/transport.h"
@@ -28,6 +29,7 @@ struct NodeContext {
   // The machine's boot id, or zero if unknown. Processes with the same boot id can compare their
   // monotonic clocks.
   Uuid boot{};
+  LogWorkers log_workers{};
 };
 
 }  // namespace baton

@@ -20,8 +20,8 @@ struct ManagerParts {
 };
 
 NodeContext with_transport(NodeContext context, Transport& transport) {
-  return {context.loop,   context.worker, transport,          context.env,
-          context.logger, context.seed,   context.background, context.boot};
+  return {context.loop, context.worker,     transport,    context.env,        context.logger,
+          context.seed, context.background, context.boot, context.log_workers};
 }
 
 std::vector<http::ReadyCheck> checks_of(const manager::ManagerState& state) {

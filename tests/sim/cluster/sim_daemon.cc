@@ -33,7 +33,9 @@ SimDaemon::SimDaemon(SimWorld& world, std::string host, Boot boot)
       boot_(std::move(boot)),
       random_(world.scheduler.random().fork()),
       clock_(world.plan.draw_clock(random_)),
-      env_(SimEnv::Options{.seed = random_.next(), .strict_directories = random_.one_in(2)}) {}
+      env_(SimEnv::Options{.seed = random_.next(),
+                           .strict_directories = random_.one_in(2),
+                           .copy_on_write = random_.one_in(3)}) {}
 
 SimDaemon::~SimDaemon() {
   if (!up()) return;
@@ -64,10 +66,15 @@ void SimDaemon::start() {
   env_.set_on_operation([this](const char* kind) { on_operation(kind); });
   process.logger.set_on_line([this](LogLevel level, std::string_view event,
                                     const std::string& line) { on_log(level, event, line); });
-  const NodeContext context{process.loop,      process.worker,
-                            process.transport, env_,
-                            process.logger,    random_.next(),
-                            nullptr,           Uuid{boots_, std::hash<std::string>()(host_)}};
+  const NodeContext context{process.loop,
+                            process.worker,
+                            process.transport,
+                            env_,
+                            process.logger,
+                            random_.next(),
+                            nullptr,
+                            Uuid{boots_, std::hash<std::string>()(host_)},
+                            {&process.commits, &process.upkeep}};
   auto booted = boot_(context, [this](const Status& why) { ended("ended itself", why); });
   if (booted.ok()) {
     life_->running = std::move(booted).value();
@@ -86,7 +93,7 @@ void SimDaemon::on_operation(const char* kind) {
     disk_error_armed_ = false;
   }
   SimLife& process = life_->process;
-  if (kind != std::string_view("sync") || process.worker.in_job()) return;
+  if (kind != std::string_view("sync") || process.in_job()) return;
   const bool slow = world_.scheduler.now() < slow_until_;
   const Duration longest = slow ? slow_sync_max_ : world_.plan.sync_time_max;
   process.loop.spend(below(random_, longest));
@@ -227,7 +234,7 @@ void SimDaemon::damage_payload(Duration back_after) {
   };
   std::vector<Place> places;
   for (const auto& [path, file] : env_.disk().files()) {
-    if (!path.ends_with(".ldb")) continue;
+    if (!path.ends_with(".ldb") && !path.starts_with("/data/segments/")) continue;
     for (const std::size_t at : payload_places(file->data)) places.push_back({file, at});
   }
   if (places.empty()) return;
@@ -246,7 +253,8 @@ void SimDaemon::damage_payload(Duration back_after) {
 void SimDaemon::heal() {
   if (!env_.stopped()) {
     env_.crash_at(kNever);
-    if (!up() || env_.faults_met() == faults_before_) env_.fail_at(kNever, Fault::kError);
+    if (!up() || env_.write_faults_met() == write_faults_before_)
+      env_.fail_at(kNever, Fault::kError);
     env_.fail_read_at(kNever);
   }
   room_turn_++;

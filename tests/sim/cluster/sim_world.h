@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "common/history/history.h"
+#include "tests/sim/cluster/runs_transport.h"
 #include "tests/sim/cluster/sim_holds.h"
 #include "tests/sim/cluster/sim_logger.h"
 #include "tests/sim/cluster/sim_plan.h"
@@ -29,7 +30,11 @@ struct SimFailure {
 
 struct SimWorld {
   SimWorld(std::uint64_t seed, SimPlan run_plan)
-      : plan(run_plan), scheduler(seed), network(scheduler), tasks(history, plan.life) {
+      : plan(run_plan),
+        versions(seed),
+        scheduler(seed),
+        network(scheduler),
+        tasks(history, plan.life) {
     network.set_quality(plan.network);
     agents.log_bytes = plan.agents.log_bytes;
     tasks.book.set_clock_error(plan.clock_error_ppm);
@@ -52,10 +57,16 @@ struct SimWorld {
       return span.first <= confirmed && asked <= span.second;
     });
   }
+  void run_sent(v1::FrameType type, bool receiver_announced) {
+    const std::string what = "run in " + v1::FrameType_Name(type);
+    sometimes.happened(what);
+    if (!receiver_announced) fail(what + " for a process that did not announce runs");
+  }
   // Names a session or a producer in the history: each life of each has its own.
   std::uint64_t next_process() { return ++last_process; }
 
   const SimPlan plan;
+  Random versions;  // Decides which lives lack the feature "runs".
   SimScheduler scheduler;
   SimNetwork network;
   check::History history;
@@ -81,15 +92,26 @@ struct SimLife {
   SimLife(SimWorld& world, const std::string& host, const SimClock& clock)
       : loop(world.scheduler, host, clock),
         worker(loop, world.plan.worker, world.plan.worker_delay_max),
+        commits(loop, world.plan.worker, world.plan.worker_delay_max),
+        upkeep(loop, world.plan.worker, world.plan.worker_delay_max),
         logger(world.scheduler, host, world.phrases),
-        transport(world.network, loop, host) {
+        network(world.network, loop, host),
+        transport(network, !world.versions.one_in(4),
+                  std::bind_front(&SimWorld::run_sent, &world)) {
     loop.set_timer_slack(world.plan.timer_slack);
+  }
+
+  [[nodiscard]] bool in_job() const {
+    return worker.in_job() || commits.in_job() || upkeep.in_job();
   }
 
   SimLoop loop;
   SimWorker worker;
+  SimWorker commits;
+  SimWorker upkeep;
   SimLogger logger;
-  SimTransport transport;
+  SimTransport network;
+  RunsTransport transport;
 };
 
 }  // namespace baton::sim

@@ -35,8 +35,9 @@ Boot DoorCluster::with_door(std::size_t i, Boot boot) {
   return [this, i, boot = std::move(boot)](NodeContext outer,
                                            OnFailed on_failed) -> Result<RunningNode> {
     const auto parts = std::make_shared<ManagerAndDoor>(outer);
-    const NodeContext context{outer.loop,   outer.worker, parts->transport, outer.env,
-                              outer.logger, outer.seed,   outer.background, outer.boot};
+    const NodeContext context{outer.loop,       outer.worker, parts->transport,
+                              outer.env,        outer.logger, outer.seed,
+                              outer.background, outer.boot,   outer.log_workers};
     BATON_ASSIGN_OR_RETURN(parts->manager, boot(context, std::move(on_failed)));
     const http::OwnManager own{parts->transport, manager_address(host(i)), ~outer.seed | 1};
     BATON_ASSIGN_OR_RETURN(parts->door,

@@ -19,7 +19,7 @@ TEST_CASE("with few files connections are what is left, and their limits fit the
     for (const std::size_t files : {256U, 512U, 1000U, 1024U, 4096U, 12000U}) {
       CAPTURE(nodes, files);
       const FileBudget budget = share_files(files, nodes, 10'000);
-      const std::size_t for_stores = 14 * nodes + budget.tables;
+      const std::size_t for_stores = 19 * nodes + budget.tables;
       CHECK(budget.sockets * nodes + for_stores + 24 <= files);
       CHECK(budget.connections >= 10);
       CHECK(budget.connections + budget.handshakes < budget.sockets);
