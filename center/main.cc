@@ -35,6 +35,9 @@ int main(int argc, char** argv) {
     baton::add_bytes_flag(
         app, "--snapshot-log-bytes", options.snapshot_log_bytes,
         "Write a snapshot after this much log; smaller values speed up a restart");
+    app.add_flag("--finalize", options.finalize,
+                 "Finish an upgrade at start, like `baton center finalize`; older versions of "
+                 "Baton then refuse the cluster's data");
   };
   spec.open = [&](baton::NodeContext context, const baton::DaemonFlags& flags,
                   std::function<void(const baton::Status&)> on_failed)

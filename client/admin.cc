@@ -173,4 +173,12 @@ void Admin::task_log(LogRequest, Duration, Callback<LogPage> done) {
   done(Status(ErrorCode::kUnsupportedVersion, "this Admin cannot read logs"));
 }
 
+void Admin::finalize(Duration, Callback<CenterInfo> done) {
+  done(Status(ErrorCode::kUnsupportedVersion, "this Admin cannot finalize an upgrade"));
+}
+
+Result<CenterInfo> Admin::finalize(Duration timeout) {
+  return wait_for<CenterInfo>([&](auto done) { finalize(timeout, std::move(done)); });
+}
+
 }  // namespace baton::client

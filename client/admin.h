@@ -110,6 +110,9 @@ class Admin {
   // Returns a page of the task's log. `timeout` is in addition to `request.wait`. A task that wrote
   // nothing, or whose log was dropped, has no pieces.
   virtual void task_log(LogRequest request, Duration timeout, Callback<LogPage> done);
+  // Raises the cluster's feature level to the highest that its center knows. Older versions of Baton
+  // then refuse its data. Repeating it is safe. Fails with conflict while older managers are up.
+  virtual void finalize(Duration timeout, Callback<CenterInfo> done);
 
   // Blocking versions of the calls above. Do not use them from a callback.
   Result<TaskInfo> task(TaskId task, Duration timeout);
@@ -141,6 +144,7 @@ class Admin {
   Status set_agent(std::string name, AgentAction action, Duration timeout);
   Status migrate(TaskId task, MigrateOptions options, Duration timeout);
   Result<LogPage> task_log(LogRequest request, Duration timeout);
+  Result<CenterInfo> finalize(Duration timeout);
 
  protected:
   Admin() = default;

@@ -107,6 +107,8 @@ CenterInfo read_center(const v1::CenterInfo& from) {
   info.tasks_held = from.tasks_held();
   info.tasks_blocked = from.tasks_blocked();
   info.tasks_dead = from.tasks_dead();
+  info.feature_level = from.feature_level();
+  info.feature_level_max = from.feature_level_max();
   return info;
 }
 

@@ -255,6 +255,14 @@ void AdminFacade::center_status(Duration timeout, Callback<CenterInfo> done) {
       [](const v1::Answer& answer, std::string_view) { return read_center(answer.center()); });
 }
 
+void AdminFacade::finalize(Duration timeout, Callback<CenterInfo> done) {
+  v1::Query query;
+  query.mutable_center_finalize();
+  ask<CenterInfo>(
+      std::move(query), timeout, std::move(done),
+      [](const v1::Answer& answer, std::string_view) { return read_center(answer.center()); });
+}
+
 void AdminFacade::task_history(TaskId task, std::uint32_t limit, std::string cursor,
                                Duration timeout, Callback<HistoryPage> done) {
   v1::Query query;

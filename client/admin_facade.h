@@ -38,6 +38,7 @@ class AdminFacade final : public Admin {
   void remove_manager(std::string name, Duration timeout,
                       std::function<void(const Status&)> done) override;
   void center_status(Duration timeout, Callback<CenterInfo> done) override;
+  void finalize(Duration timeout, Callback<CenterInfo> done) override;
   void task_history(TaskId task, std::uint32_t limit, std::string cursor, Duration timeout,
                     Callback<HistoryPage> done) override;
   void audit_status(Duration timeout, Callback<AuditInfo> done) override;

@@ -42,8 +42,10 @@ Status manager_too_old(const std::string& what) {
 }
 
 Status agents_unsupported() {
-  return {ErrorCode::kUnsupportedVersion,
-          "the manager or the center is too old for agents, strategies and logs: upgrade them"};
+  return {
+      ErrorCode::kUnsupportedVersion,
+      "the manager or the center is too old for agents, labels, strategies and logs: upgrade them, "
+      "then run `baton center finalize`"};
 }
 
 }  // namespace baton::client

@@ -74,6 +74,7 @@ void QueryEngine::connect() {
     ++self->env_.metrics.connections_opened;
     self->searches_ = announces(hello, kTaskSearch);
     self->agents_ = announces(hello, kAgents);
+    self->levels_ = announces(hello, kFeatureLevels);
     self->env_.loop.post([weak] {
       if (const auto again = weak.lock()) again->event([] {});
     });
@@ -263,12 +264,13 @@ Status QueryEngine::check_features(const Question& question) const {
   const bool migrates = is_migration(static_cast<TaskAction>(question.act.action()));
   if (!agents_ && (migrates || needs_agents(question.query))) return agents_unsupported();
   if (!searches_ && needs_task_search(question.query)) return manager_too_old("this list");
+  if (!levels_ && question.query.has_center_finalize()) return manager_too_old("feature levels");
   return Status();
 }
 
 // Fails the requests with fields that an old manager would silently ignore.
 void QueryEngine::refuse_unsupported() {
-  while (!stopped_ && !(searches_ && agents_) && channel_ && channel_->is_open()) {
+  while (!stopped_ && !(searches_ && agents_ && levels_) && channel_ && channel_->is_open()) {
     const auto found = std::ranges::find_if(
         questions_, [this](const auto& entry) { return !check_features(entry.second).ok(); });
     if (found == questions_.end()) return;

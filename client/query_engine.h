@@ -83,7 +83,8 @@ class QueryEngine : public std::enable_shared_from_this<QueryEngine> {
   std::vector<std::shared_ptr<QueryEngine>> wait_engines_;
   bool searches_ = false;  // the manager has the feature "task_search"
   bool agents_ = false;    // the manager has the feature "agents"
-  int failures_ = 0;       // consecutive temporary errors
+  bool levels_ = false;
+  int failures_ = 0;  // consecutive temporary errors
   MonoTime pause_until_{};
   bool stopped_ = false;
   int depth_ = 0;

@@ -10,6 +10,7 @@
 #include <variant>
 #include <vector>
 
+#include "common/base/feature_level.h"
 #include "common/base/ids.h"
 #include "common/base/ledger_values.h"
 #include "common/base/limits.h"
@@ -169,11 +170,9 @@ struct Batch {
 };
 
 // An entry is always applied by the rules of the version that wrote it. Any change to the effect of
-// an entry needs a new number, which the code checks where behavior differs. 1 is release 0.1.0. 3
-// adds task types and names, bearer sessions and presence events. 4 adds agents, labels,
-// strategies, migrations and logs.
-enum class Rules : std::uint8_t { k1 = 1, k2 = 2, k3 = 3, k4 = 4 };
-inline constexpr Rules kRulesNewest = Rules::k4;
+// an entry needs a new number, which the code checks where behavior differs.
+using Rules = FeatureLevel;
+inline constexpr Rules kRulesNewest = kFeatureLevelNewest;
 
 // One entry of the log.
 struct Entry {

@@ -10,6 +10,7 @@
 #include <string>
 
 #include "center/service/center_metrics.h"
+#include "common/base/feature_level.h"
 #include "common/base/histogram.h"
 #include "common/base/limits.h"
 #include "common/base/random.h"
@@ -44,6 +45,8 @@ struct CenterOptions {
   std::uint64_t snapshot_log_bytes = std::uint64_t{64} << 20;
   SyncMode sync_mode = SyncMode::kAdaptive;  // The simulator forces the other modes.
   Duration manager_dead_after = kConnectionDeadAfter;
+  bool finalize = false;  // Raise an existing cluster to the newest feature level at once.
+  FeatureLevel first_level = kFeatureLevelNewest;  // Of a new cluster. Tests start lower.
 };
 
 // The state of a center at one moment.
@@ -79,6 +82,8 @@ class CenterNode {
   Status listen();
   void start();
   [[nodiscard]] Status check_cluster() const;
+  void on_serving();
+  Status follow_level();
   void check_disk();
   void judge_disk(const DiskFacts& disk);
   void fail(const Status& status);

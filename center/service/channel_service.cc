@@ -37,7 +37,9 @@ ChannelService::ChannelService(Loop& loop, Logger& logger, LedgerHost& host, Out
           std::bind_front(&ChannelService::answer_entry, this)),
       commands_(host.ledger(), connections_, proposer_, pushes_, metrics_),
       timekeeper_(loop, logger, host.ledger(), liveness_, connections_, proposer_, metrics_),
-      queries_(loop, host, proposer_, ListQueries(loop, host, liveness_, std::move(address)),
+      finalizer_(host, proposer_, timekeeper_, connections_, outbox),
+      queries_(loop, host, proposer_, finalizer_,
+               ListQueries(loop, host, liveness_, std::move(address)),
                [this](Incarnation manager, std::uint64_t number) {
                  return pushes_.ask_for_beat(host_.ledger().index(), manager, number);
                }) {}
@@ -100,8 +102,12 @@ Result<v1::HelloOk> ChannelService::on_hello(ConnectionId id, const v1::Hello& h
   answer.set_name("center");
   answer.set_generation(position.generation.value());
   answer.set_index(position.index.value());
-  for (const std::string_view feature : {kBearerClaims, kTaskSearch, kEventFeed, kAgents}) {
-    answer.add_feature(std::string(feature));
+  // A manager that knows no levels would use features that the ledger does not have yet.
+  const bool offers =
+      connections_.at(id).follows_level || !host_.serving() || host_.level() >= Rules::k4;
+  for (const std::string_view feature :
+       {kBearerClaims, kTaskSearch, kEventFeed, kRuns, kAgents, kFeatureLevels}) {
+    if (offers) answer.add_feature(std::string(feature));
   }
   // Tell a manager that listens on all interfaces at which address it can be reached.
   if (const auto seen = parse_address(address); seen.ok()) {
@@ -142,6 +148,10 @@ void ChannelService::on_query(const v1::ChannelQuery& query, Reply<v1::ChannelAn
 void ChannelService::on_follow(const v1::Follow& follow, Reply<v1::Events> reply) {
   const ConnectionId id = reply.connection();
   if (follow.cancel() != 0) return host_.feed().cancel({id, follow.cancel()});
+  if (!follow.queue().empty() || !follow.type().empty()) {
+    const Status known = check_level(host_.level(), {Rules::k3, "events by queue or type"});
+    if (!known.ok()) return reply.fail(known);
+  }
   const auto answer = [reply](const Result<v1::Events>& events) {
     if (!events.ok()) return reply.fail(events.status());
     reply(events.value());

@@ -16,6 +16,7 @@
 #include "center/service/center_metrics.h"
 #include "center/service/command_service.h"
 #include "center/service/entry_proposer.h"
+#include "center/service/finalizer.h"
 #include "center/service/ledger_host.h"
 #include "center/service/manager_connections.h"
 #include "center/service/manager_liveness.h"
@@ -84,6 +85,7 @@ class ChannelService {
   EntryProposer proposer_;
   CommandService commands_;
   Timekeeper timekeeper_;
+  Finalizer finalizer_;
   QueryService queries_;
 
   bool stopped_ = false;

@@ -3,22 +3,43 @@
 #include <memory>
 
 #include "center/storage/command_codec.h"
+#include "center/storage/entry_level.h"
 #include "center/storage/outcome_codec.h"
 #include "center/storage/wire_values.h"
 
 namespace baton::center {
+namespace {
+
+// A run takes few bytes, but its outcomes may take as many as those of single acks. So the runs of a
+// frame are limited, and count towards the unanswered bytes as if they were written out.
+constexpr std::size_t kAcksInRunsMax = 4 * kEntryTasksMax;
+constexpr std::size_t kSingleAckBytes = 28;
+
+std::size_t acks_in_runs(const v1::ChannelCommands& request) {
+  std::size_t acks = 0;
+  for (const v1::Command& command : request.command()) {
+    for (const v1::LedgerOperation& operation : command.operations().operation())
+      acks += operation.count();
+  }
+  return acks;
+}
+
+}  // namespace
 
 void CommandService::on_commands(v1::ChannelCommands&& request, std::size_t bytes,
                                  Reply<v1::ChannelOutcomes> reply) {
   const Incarnation incarnation(request.incarnation());
   const Status current = connections_.check_and_bind(reply.connection(), incarnation);
   if (!current.ok()) return refuse(current, reply);
+  const std::size_t acks = acks_in_runs(request);
+  if (acks > kAcksInRunsMax)
+    return refuse({ErrorCode::kInvalidArgument, "the runs of a frame have too many acks"}, reply);
 
   ManagerConnection& connection = connections_.at(reply.connection());
   auto commands = std::make_shared<CommandFrame>();
   commands->reply = reply;
   commands->incarnation = incarnation;
-  commands->bytes = bytes;
+  commands->bytes = bytes + acks * kSingleAckBytes;
   for (v1::Command& command : *request.mutable_command()) {
     v1::Outcome* outcome = commands->answer.add_outcome();
     if (const Status admitted = admit(connection, incarnation, command); !admitted.ok()) {
@@ -63,11 +84,13 @@ Status CommandService::admit(const ManagerConnection& connection, Incarnation in
       return Status(ErrorCode::kDenied, "a manager may enroll or register only its own store");
     }
   }
+  if (ledger_.rules() < kRulesNewest)
+    BATON_RETURN_IF_ERROR(check_level(ledger_.rules(), level_need(command)));
   if (command.has_created() && !disk_low_.empty()) {
     ++metrics_.created_postponed;
     return Status(ErrorCode::kRetryLater, disk_low_);
   }
-  return decode_command(command).status();
+  return check_command(command);
 }
 
 void CommandService::refuse(const Status& status, Reply<v1::ChannelOutcomes> reply) const {
@@ -99,13 +122,14 @@ void CommandService::answer_share(const MergedEntry::Share& share, Lsn index,
   CommandFrame& frame = *share.frame;
   const ConnectionId id = frame.reply.connection();
   const bool open = frame.reply.is_open();
+  const bool runs = frame.reply.takes_runs();
   if (!effects.status.ok()) {
     set_status(effects.status, &frame.answer);
   } else {
     for (int k = 0; k < share.count; ++k) {
       const Outcome& outcome = effects.outcomes[static_cast<std::size_t>(k)];
       const auto slot = frame.slots[static_cast<std::size_t>(share.first + k)];
-      encode_outcome(outcome, frame.answer.mutable_outcome(slot));
+      encode_outcome(outcome, frame.answer.mutable_outcome(slot), runs);
       const auto* registered = std::get_if<RegisterOutcome>(&outcome);
       if (open && registered != nullptr && registered->result == RegisterResult::kRegistered) {
         connections_.bind(id, registered->incarnation);
@@ -121,6 +145,7 @@ void CommandService::answer_share(const MergedEntry::Share& share, Lsn index,
 
 void CommandService::answer_frame(CommandFrame& frame) const {
   frame.answer.set_generation(ledger_.generation().value());
+  if (!frame.incarnation) frame.answer.set_feature_level(level_number(ledger_.rules()));
   if (frame.answer.code() != v1::OK) frame.answer.clear_outcome();
   frame.reply(frame.answer);
 }

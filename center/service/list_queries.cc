@@ -137,6 +137,8 @@ void ListQueries::center_status(v1::Answer& answer) const {
   info->set_state_hash(ledger().state_hash());
   info->set_address(address_());
   info->set_version(kVersion);
+  info->set_feature_level(level_number(ledger().rules()));
+  info->set_feature_level_max(level_number(kRulesNewest));
   info->set_grants(totals.grants);
   info->set_completions(totals.completions);
   info->set_superseded(totals.superseded);

@@ -11,6 +11,7 @@ void ManagerConnections::add(ConnectionId id, const v1::Hello& hello) {
   const auto& features = hello.feature();
   const bool beats = std::find(features.begin(), features.end(), kBeatsWhenAsked) != features.end();
   connections_[id] = {.store = StoreId(from_wire(hello.store())), .beats_when_asked = beats};
+  at(id).follows_level = std::ranges::count(hello.feature(), kFeatureLevels) > 0;
 }
 
 void ManagerConnections::remove(ConnectionId id) {

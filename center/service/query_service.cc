@@ -6,6 +6,7 @@
 
 #include "center/service/manager_queries.h"
 #include "center/storage/command_codec.h"
+#include "center/storage/entry_level.h"
 
 namespace baton::center {
 namespace {
@@ -63,11 +64,19 @@ v1::Command requested_change(const v1::Query& query) {
   return wire;
 }
 
+LevelNeed need_of_query(const v1::Query& query) {
+  if (!query.task_list().type().empty()) return {FeatureLevel::k3, "lists by type"};
+  return level_need(requested_change(query));
+}
+
 }  // namespace
 
 void QueryService::on_query(Incarnation asker, const v1::ChannelQuery& query, QueryReply reply) {
   if (!query.has_query()) return reply(answer_manager_query(host_.ledger(), asker, query));
   const v1::Query& asked = query.query();
+  if (asked.has_center_finalize()) return finalize(reply);
+  if (const Status possible = check_level(host_.level(), need_of_query(asked)); !possible.ok())
+    return reply.refuse(possible);
   const Millis timeout =
       query.timeout_ms() == 0 ? kTimeoutDefault : std::min(Millis(query.timeout_ms()), kTimeoutMax);
   const MonoTime now = loop_.now();
@@ -110,6 +119,15 @@ void QueryService::propose(const Command& command, QueryReply reply) {
       lists_.show_agent(set->name, *answer.mutable_answer());
     set_client_status(status, answer);
     reply(answer);
+  });
+}
+
+void QueryService::finalize(QueryReply reply) {
+  finalizer_.finalize([this, reply](const Status& status) {
+    if (!status.ok()) return reply.refuse(status);
+    v1::Query show;
+    show.mutable_center_status();
+    read_or_change(show, reply);
   });
 }
 

@@ -9,6 +9,7 @@
 #include "proto/center.pb.h"
 
 #include "center/service/entry_proposer.h"
+#include "center/service/finalizer.h"
 #include "center/service/fresh_view.h"
 #include "center/service/list_queries.h"
 #include "center/service/query_reply.h"
@@ -22,11 +23,12 @@ class QueryService {
   static constexpr Millis kTimeoutMax = std::chrono::seconds(60);
 
   // The referenced objects must outlive this one.
-  QueryService(Loop& loop, LedgerHost& host, EntryProposer& proposer, ListQueries lists,
-               FreshView::Ask ask)
+  QueryService(Loop& loop, LedgerHost& host, EntryProposer& proposer, Finalizer& finalizer,
+               ListQueries lists, FreshView::Ask ask)
       : loop_(loop),
         host_(host),
         proposer_(proposer),
+        finalizer_(finalizer),
         lists_(std::move(lists)),
         tasks_(loop, host),
         fresh_(loop, host, std::move(ask)) {}
@@ -48,10 +50,12 @@ class QueryService {
  private:
   void read_or_change(const v1::Query& query, QueryReply reply);
   void propose(const Command& command, QueryReply reply);
+  void finalize(QueryReply reply);
 
   Loop& loop_;
   const LedgerHost& host_;
   EntryProposer& proposer_;
+  Finalizer& finalizer_;
   const ListQueries lists_;
   TaskQueries tasks_;
   FreshView fresh_;

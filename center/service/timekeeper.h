@@ -36,10 +36,11 @@ class Timekeeper {
 
   // Returns the commands that must precede this register in its entry.
   [[nodiscard]] std::vector<Command> before_register(const v1::Register& request) const;
+  // Returns a tick that adds no lease time.
+  [[nodiscard]] Tick calendar_tick() const;
 
  private:
   void propose_tick(Tick tick, std::function<void()> done);
-  [[nodiscard]] Tick calendar_tick() const;
   [[nodiscard]] Tick with_own_clock(Tick tick) const;
 
   void check_liveness();

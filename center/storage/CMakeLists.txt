@@ -10,6 +10,7 @@ add_library(baton_center_storage STATIC
   command_decode.cc
   command_encode.cc
   entry_codec.cc
+  entry_level.cc
   event_facts.cc
   examine_ledger.cc
   feed_entry.cc

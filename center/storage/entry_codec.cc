@@ -3,6 +3,8 @@
 #include <utility>
 
 #include "center/storage/command_codec.h"
+#include "center/storage/scratch_arena.h"
+#include "common/base/wire_operation.h"
 #include "common/base/wire_options.h"
 #include "common/storage/stored_files.h"
 
@@ -41,12 +43,30 @@ void forget_routing(Command& command) {
   }
 }
 
+void forget_counts(v1::Command& command) {
+  if (!command.has_operations()) return;
+  for (v1::LedgerOperation& operation : *command.mutable_operations()->mutable_operation())
+    operation.clear_count();
+}
+
 }  // namespace
 
-std::string encode_entry(const v1::LedgerEntry& wire) {
+void unfold_runs(v1::SessionOperations& wire) {
+  google::protobuf::RepeatedPtrField<v1::LedgerOperation> singles;
+  for (const v1::LedgerOperation& run : wire.operation()) {
+    Operation operation = operation_from_wire(run);
+    for (std::uint32_t i = 0; i < run_size(run); ++i) {
+      to_wire(operation, singles.Add());
+      advance_in_run(operation, 1);
+    }
+  }
+  wire.mutable_operation()->Swap(&singles);
+}
+
+std::string encode_entry(const v1::LedgerEntry& wire, Rules rules) {
   std::string bytes;
   bytes.reserve(1 + wire.ByteSizeLong());
-  bytes.push_back(static_cast<char>(kRulesNewest));
+  bytes.push_back(static_cast<char>(rules));
   wire.AppendToString(&bytes);
   return bytes;
 }
@@ -56,7 +76,8 @@ Result<Entry> decode_entry(Lsn index, std::string_view bytes) {
   const auto version = static_cast<std::uint8_t>(bytes.front());
   BATON_RETURN_IF_ERROR(
       check_format_version(at_index(index), version, static_cast<std::uint8_t>(kRulesNewest)));
-  v1::LedgerEntry wire;
+  ScratchArena arena;
+  auto& wire = arena.make<v1::LedgerEntry>();
   bytes.remove_prefix(1);
   if (!wire.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) {
     return Status(ErrorCode::kDataLoss, at_index(index) + " cannot be read");
@@ -64,10 +85,11 @@ Result<Entry> decode_entry(Lsn index, std::string_view bytes) {
   Entry entry{.index = index, .batches = {}, .rules = static_cast<Rules>(version)};
   if (wire.has_clock_ms()) entry.clock = millis_from_wire(wire.clock_ms());
   entry.batches.reserve(static_cast<std::size_t>(wire.batch_size()));
-  for (const v1::LedgerBatch& from : wire.batch()) {
+  for (v1::LedgerBatch& from : *wire.mutable_batch()) {
     Batch& batch = entry.batches.emplace_back(Batch{Incarnation(from.incarnation()), {}});
     batch.commands.reserve(static_cast<std::size_t>(from.command_size()));
-    for (const v1::Command& command : from.command()) {
+    for (v1::Command& command : *from.mutable_command()) {
+      if (entry.rules < Rules::k5) forget_counts(command);
       Result<Command> decoded = decode_command(command);
       if (!decoded.ok()) {
         return Status(ErrorCode::kDataLoss, at_index(index) + ": " + decoded.status().message());

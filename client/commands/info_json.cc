@@ -152,7 +152,9 @@ Json to_json(const client::CenterInfo& center) {
           {"audit_violations", center.audit_violations},
           {"memory_bytes", center.memory_bytes},
           {"state_hash", hex(center.state_hash)},
-          {"clock_off_ms", center.clock_off.count()}};
+          {"clock_off_ms", center.clock_off.count()},
+          {"feature_level", center.feature_level == 0 ? Json() : Json(center.feature_level)},
+          {"final", center.feature_level == center.feature_level_max}};
 }
 
 Json to_json(const client::HistoryEvent& event) {

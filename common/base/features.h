@@ -15,5 +15,9 @@ inline constexpr std::string_view kTaskSearch = "task_search";
 inline constexpr std::string_view kEventFeed = "events";
 // Agents, labels, strategies, migrations and logs.
 inline constexpr std::string_view kAgents = "agents";
+// The daemon follows the cluster's feature level, and knows the query center_finalize.
+inline constexpr std::string_view kFeatureLevels = "feature_levels";
+// The sender can read runs of deliveries, grants, acks, outcomes and payloads (wire_runs.h).
+inline constexpr std::string_view kRuns = "runs";
 
 }  // namespace baton

@@ -21,7 +21,7 @@ std::string encode_identity(const Identity& identity) {
   std::string bytes;
   ByteWriter out(bytes);
   out.bytes(kMagic);
-  out.u32(kIdentityVersion);
+  out.u32(identity.has_segments ? kIdentityVersion : 1);
   out.u8(static_cast<std::uint8_t>(identity.kind));
   out.u8(identity.has_store ? 1 : 0);
   out.uuid(identity.store);
@@ -47,12 +47,13 @@ Result<Identity> decode_identity(std::string_view bytes) {
                               crc32c(bytes.substr(0, bytes.size() - 4))) {
     return damaged;
   }
-  if (version != kIdentityVersion) {
+  if (version == 0 || version > kIdentityVersion) {
     return Status(ErrorCode::kUnsupportedVersion, "it has format " + std::to_string(version) +
-                                                      ", this Baton knows only format " +
+                                                      ", this Baton knows formats up to " +
                                                       std::to_string(kIdentityVersion));
   }
   Identity identity;
+  identity.has_segments = version >= 2;
   const std::uint8_t kind = in.u8();
   if (kind != 1 && kind != 2) return damaged;
   identity.kind = static_cast<StoreKind>(kind);

@@ -14,7 +14,7 @@ namespace baton {
 enum class StoreKind : std::uint8_t { kCenter = 1, kManager = 2 };
 std::string_view to_string(StoreKind kind);
 
-inline constexpr std::uint32_t kIdentityVersion = 1;
+inline constexpr std::uint32_t kIdentityVersion = 2;
 
 struct Identity {
   struct Shard {
@@ -33,6 +33,9 @@ struct Identity {
   Lsn ledger_index;
   // Set once the key-value store is created and synced. A missing store then means data loss.
   bool has_store = false;
+  // Logs may continue in log segments. This makes the file version 2, which an older Baton refuses:
+  // it would overlook the segments and open a shortened log.
+  bool has_segments = false;
 
   friend bool operator==(const Identity&, const Identity&) = default;
 };

@@ -31,6 +31,9 @@ void add_totals(MetricList& list, const center::Ledger& ledger) {
   list.counter("baton_claims_uncertain_total", "Attempts that were cut off.", outcomes.uncertain);
   list.gauge("baton_ledger_memory_bytes", "Memory used by the ledger's tables.",
              totals.memory_bytes);
+  list.gauge("baton_feature_level", "The cluster's feature level.", level_number(ledger.rules()));
+  list.gauge("baton_upgrade_final", "0 after an upgrade, until it is finalized.",
+             ledger.rules() == kFeatureLevelNewest);
 }
 
 void add_members(MetricList& list, const center::Ledger& ledger) {

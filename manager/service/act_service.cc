@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "common/base/agent_rules.h"
-#include "common/base/features.h"
 #include "common/base/limits.h"
 #include "common/net/frame.h"
 #include "manager/service/wire.h"
@@ -76,8 +75,10 @@ Status ActService::check(const v1::Act& act) {
 void ActService::act(const ActingPtr& acting) {
   if (draining_) fail_open(*acting, ErrorCode::kUnavailable, "the manager is stopping");
   if (!registered_()) fail_open(*acting, ErrorCode::kUnavailable, "the center cannot be reached");
-  if (is_migration(acting->act.action) && !link_.center_has(kAgents))
-    fail_open(*acting, ErrorCode::kUnsupportedVersion, center_too_old("migrations").message());
+  if (is_migration(acting->act.action)) {
+    const Status possible = link_.require({FeatureLevel::k4, "migrations"});
+    if (!possible.ok()) fail_open(*acting, possible.code(), possible.message());
+  }
   if (acting->open.empty()) return answer(*acting);
   acting->judged = acting->missing;
   ActOn remaining = acting->act;
@@ -105,6 +106,10 @@ void ActService::on_outcome(const ActingPtr& acting, const Status& status,
   for (std::size_t i = 0; i < acting->open.size(); ++i) {
     const v1::ActedItem& item = outcomes.outcome(0).act().item(static_cast<int>(i));
     acting->items[acting->open[i]] = item;
+    if (acting->act.action == TaskAction::kDiscard && item.state() == v1::QUARANTINED) {
+      const Status possible = link_.require({FeatureLevel::k2, "discarding quarantined tasks"});
+      if (!possible.ok()) acting->items[acting->open[i]].set_message(possible.message());
+    }
     if (item.code() == v1::UNAVAILABLE) again.push_back(acting->open[i]);
   }
   acting->open = std::move(again);

@@ -1,5 +1,6 @@
 #include "manager/service/center_link.h"
 
+#include <algorithm>
 #include <string>
 #include <tuple>
 #include <utility>
@@ -73,6 +74,8 @@ void CenterLink::fill_hello(v1::Hello& hello) {
   hello.set_generation_seen(identity.generation.value());
   hello.set_index_seen(identity.ledger_index.value());
   hello.add_feature(std::string(kBeatsWhenAsked));
+  hello.add_feature(std::string(kRuns));
+  hello.add_feature(std::string(kFeatureLevels));
 }
 
 Status CenterLink::on_hello_ok(const v1::HelloOk& hello) {
@@ -96,6 +99,7 @@ Status CenterLink::on_hello_ok(const v1::HelloOk& hello) {
   note_position(generation, index);
   seen_host_ = hello.seen_host();
   features_ = {hello.feature().begin(), hello.feature().end()};
+  if (!center_has(kFeatureLevels)) note_level(level_number(level_by_features()), index);
   // Check liveness even when no request is open, because consumers wait for pushed grants.
   channel_->set_outstanding(true);
   ++context_.metrics.center_connections;
@@ -137,6 +141,7 @@ void CenterLink::on_frame(const Frame& frame) {
       if (Status status = parse_metadata(frame.metadata, grants_); !status.ok()) {
         return reconnect(status);
       }
+      note_level(grants_.feature_level(), Lsn(grants_.index()));
       return events_.on_grants(grants_);
     case v1::EVENTS:
       return finish_follow(frame.request_id, Status(), frame.metadata);
@@ -156,6 +161,7 @@ void CenterLink::on_outcomes(const Frame& frame) {
   const OutcomesDone done = std::move(found->second);
   commands_.erase(found);
   note_position(Generation(outcomes_.generation()), Lsn(outcomes_.index()));
+  note_level(outcomes_.feature_level(), Lsn(outcomes_.index()));
   done(status_from_wire(outcomes_), outcomes_);
 }
 
@@ -254,6 +260,26 @@ void CenterLink::finish_follow(std::uint64_t request, const Status& status,
 
 void CenterLink::send_beat(const v1::ChannelBeat& beat) {
   channel_->send(v1::CHANNEL_BEAT, 0, beat);
+}
+
+Status CenterLink::require(LevelNeed need) const {
+  if (level() < need.level && !center_has(kFeatureLevels))
+    return center_too_old(std::string(need.what));
+  return check_level(level(), need);
+}
+
+// A center that knows no levels always writes its newest entries.
+FeatureLevel CenterLink::level_by_features() const {
+  if (center_has(kAgents)) return FeatureLevel::k4;
+  if (center_has(kTaskSearch)) return FeatureLevel::k3;
+  return seen_host_.empty() ? FeatureLevel::k1 : FeatureLevel::k2;
+}
+
+void CenterLink::note_level(std::uint32_t number, Lsn index) {
+  if (number == 0) return;
+  note_position(generation_, index);
+  const auto level = static_cast<FeatureLevel>(std::min(number, level_number(kFeatureLevelNewest)));
+  if (std::exchange(level_, level) != level && events_.on_level) events_.on_level();
 }
 
 void CenterLink::note_position(Generation generation, Lsn index) {

@@ -10,6 +10,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -18,6 +19,7 @@
 #include "proto/center.pb.h"
 #include "proto/events.pb.h"
 
+#include "common/base/feature_level.h"
 #include "common/base/ids.h"
 #include "common/base/status.h"
 #include "common/net/channel.h"
@@ -33,6 +35,8 @@ class CenterLink {
     std::function<void()> on_open;    // An acceptable center answered HELLO.
     std::function<void()> on_closed;  // Called after all open requests have failed.
     std::function<void(const v1::ChannelGrants&)> on_grants;
+    // level() has become known or has changed. Called before anything that depends on it.
+    std::function<void()> on_level;
     // The center does not match this data directory. The process must exit with this error.
     std::function<void(const Status&)> on_foreign;
   };
@@ -76,13 +80,15 @@ class CenterLink {
   // 0.1.0 center.
   [[nodiscard]] const std::string& seen_host() const { return seen_host_; }
 
-  // Returns true if the center accepts delays as durations. A 0.1.0 center refuses them.
-  [[nodiscard]] bool takes_delays() const { return !seen_host_.empty(); }
-
   // Returns true if the most recently reached center announced `feature` (common/base/features.h).
   [[nodiscard]] bool center_has(std::string_view feature) const {
     return features_.contains(feature);
   }
+
+  // The cluster's feature level. It is known before the first registration succeeds.
+  [[nodiscard]] FeatureLevel level() const { return level_.value_or(FeatureLevel::k1); }
+  // Returns unsupported_version, with advice, if the level is too low.
+  [[nodiscard]] Status require(LevelNeed need) const;
 
   // The highest ledger position seen in any answer.
   [[nodiscard]] Generation generation_seen() const { return generation_; }
@@ -106,6 +112,8 @@ class CenterLink {
   void finish_query(std::uint64_t request, const Status& status, const v1::ChannelAnswer& answer);
   void finish_follow(std::uint64_t request, const Status& status, std::string_view events = {});
   void note_position(Generation generation, Lsn index);
+  void note_level(std::uint32_t number, Lsn index);
+  [[nodiscard]] FeatureLevel level_by_features() const;
 
   ServiceContext& context_;
   ShardLogs& logs_;
@@ -113,6 +121,7 @@ class CenterLink {
   std::unique_ptr<Channel> channel_;
   std::string seen_host_;
   std::set<std::string, std::less<>> features_;
+  std::optional<FeatureLevel> level_;
   Incarnation incarnation_;
   Generation generation_;
   Lsn index_;

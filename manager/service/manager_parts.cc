@@ -85,6 +85,7 @@ CenterLink::Events ManagerParts::link_events() {
     sessions.on_grants(grants);
     if (grants.ask() != 0) duties.on_asked(grants.ask());
   };
+  hooks.on_level = [this] { on_level(); };
   hooks.on_foreign = fail;
   return hooks;
 }
@@ -128,8 +129,23 @@ void ManagerParts::on_center_open() {
   if (const Status status = identity.on_center_reached(link.seen_host()); !status.ok()) {
     return fail(status);
   }
+  registrar.set_address(members.self()->to_string());
+  registrar.channel_open();
+}
+
+void ManagerParts::on_level() {
+  if (link.level() < kFeatureLevelNewest) {
+    context.logger.warn("upgrade is not final", {kv("feature_level", level_number(link.level())),
+                                                 kv("hint", kFinalizeAdvice)});
+  }
+  if (link.level() >= FeatureLevel::k5 && !logs.identity().has_segments) {
+    // With the position saved, a copy of the ledger from before it was final is refused.
+    Status status = logs.note_ledger(link.generation_seen(), link.index_seen());
+    if (status.ok()) status = logs.start_segments();
+    if (!status.ok()) return fail(status);
+  }
   // Clients learn of features only in HELLO_OK.
-  if (identity.set_center_has_agents(link.center_has(kAgents))) {
+  if (identity.set_center_has_agents(link.level() >= FeatureLevel::k4)) {
     Server& server = dispatcher.server();
     server.for_each([&server](ServerConnection& connection) {
       if (connection.role() != v1::ROLE_CLIENT) return;
@@ -137,8 +153,6 @@ void ManagerParts::on_center_open() {
                    {ErrorCode::kUnavailable, "the center was upgraded: reconnect"});
     });
   }
-  registrar.set_address(members.self()->to_string());
-  registrar.channel_open();
 }
 
 void ManagerParts::on_center_closed() {

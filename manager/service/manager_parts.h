@@ -90,6 +90,7 @@ struct ManagerParts {
   CreatedSender::Events sender_events();
 
   void on_center_open();
+  void on_level();
   void on_center_closed();
   Status on_shard_opened(LogStore& log);
   void on_registered(Incarnation incarnation, Offset created_hi);

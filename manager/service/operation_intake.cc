@@ -23,16 +23,17 @@ OperationIntake::OperationIntake(ServiceContext& context, ShardLogs& logs, const
 void OperationIntake::submit(Request request, const v1::Operations& wire,
                              std::span<const std::string_view> payloads) {
   Lsn last_lsn;
-  request.accepted.reserve(payloads.size());
+  request.accepted.reserve(sum_of_run_sizes(wire.operation()));
   for (std::size_t i = 0; i < payloads.size(); ++i) {
     const v1::Operation& one = wire.operation(static_cast<int>(i));
-    Result<Operation> operation = accept(one, payloads[i]);
+    const Result<Operation> operation = accept(one, payloads[i]);
     if (operation.ok()) {
       last_lsn = std::max(last_lsn, operation.value().result.lsn);
-      request.accepted.push_back(std::move(operation).value());
+      unfold_run(operation.value(), run_size(one), request.accepted);
     } else {
-      request.refused.push_back(
-          {OpSeq(one.seq()), operation.status().code(), operation.status().message()});
+      const Status refusal = operation.status();
+      unfold_run(OperationOutcome{OpSeq(one.seq()), refusal.code(), refusal.message()},
+                 run_size(one), request.refused);
     }
   }
   if (last_lsn || waiting_.contains(request.connection)) {
@@ -44,9 +45,9 @@ void OperationIntake::submit(Request request, const v1::Operations& wire,
 
 Result<Operation> OperationIntake::accept(const v1::Operation& wire, std::string_view payload) {
   BATON_RETURN_IF_ERROR(check_operation(wire));
-  if (wire.kind() == v1::RENEW && !link_.center_has(kBearerClaims)) return center_too_old("RENEW");
-  if (wire.kind() == v1::HAND_OVER && !link_.center_has(kAgents))
-    return center_too_old("HAND_OVER");
+  if (wire.kind() == v1::RENEW) BATON_RETURN_IF_ERROR(link_.require({FeatureLevel::k3, "RENEW"}));
+  if (wire.kind() == v1::HAND_OVER)
+    BATON_RETURN_IF_ERROR(link_.require({FeatureLevel::k4, "HAND_OVER"}));
   Operation operation = operation_from_wire(wire);
   operation.clear_unused_options();
   if (wire.kind() == v1::NACK) operation.reason = payload;
@@ -59,7 +60,7 @@ Result<Operation> OperationIntake::accept(const v1::Operation& wire, std::string
 
 // A record is identified by its claim, kind and batch, so two chunks of a claim must not share a batch.
 Status OperationIntake::store_chunk(std::string_view bytes, Operation& operation) {
-  if (!link_.center_has(kAgents)) return center_too_old("OUTPUT");
+  BATON_RETURN_IF_ERROR(link_.require({FeatureLevel::k4, "OUTPUT"}));
   BATON_ASSIGN_OR_RETURN(const LogChunk chunk, decode_log_chunk(bytes));
   if (chunk.offset != operation.log_offset || chunk.length != operation.log_length)
     return {ErrorCode::kInvalidArgument, "log_offset and log_length do not describe the chunk"};

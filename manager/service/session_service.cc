@@ -33,10 +33,11 @@ SessionService::SessionService(ServiceContext& context, Outbox& outbox, ShardLog
 
 Status SessionService::on_attach(const v1::Attach& attach, Reply<v1::Attached> reply) {
   BATON_RETURN_IF_ERROR(check_items("held", attach.held_size(), kHeldMax));
-  const bool unsupported = attach.bearer() && relay_.is_up() && !link_.center_has(kBearerClaims);
-  Status status = unsupported ? center_too_old("bearer claims") : check_attach(attach);
-  if (attach.has_agent() && relay_.is_up() && !link_.center_has(kAgents))
-    status = center_too_old("agents");
+  LevelNeed need;
+  if (attach.bearer()) need = {FeatureLevel::k3, "bearer claims"};
+  if (attach.has_agent()) need = {FeatureLevel::k4, "agents"};
+  Status status = relay_.is_up() ? link_.require(need) : Status();
+  if (status.ok()) status = check_attach(attach);
   if (!status.ok()) {
     reply.fail(status);
     return {};
@@ -84,7 +85,7 @@ Status SessionService::on_heartbeat(const v1::Heartbeat& heartbeat,
 
 Status SessionService::on_operations(const v1::Operations& operations, std::string_view payload,
                                      Reply<v1::OperationsDone> reply) {
-  BATON_RETURN_IF_ERROR(check_items("operation", operations.operation_size(), kBatchItemsMax));
+  BATON_ASSIGN_OR_RETURN(const std::size_t count, count_operations(operations.operation()));
   std::vector<std::uint32_t> lengths;
   lengths.reserve(static_cast<std::size_t>(operations.operation_size()));
   for (const v1::Operation& one : operations.operation()) lengths.push_back(one.length());
@@ -95,7 +96,7 @@ Status SessionService::on_operations(const v1::Operations& operations, std::stri
     reply.fail({ErrorCode::kInvalidArgument, "this connection has not attached a session"});
     return {};
   }
-  context_.metrics.operations += lengths.size();
+  context_.metrics.operations += count;
   intake_.submit(
       {reply.connection(), reply.request(), session, OpSeq(operations.answered_through())},
       operations, pieces);
@@ -162,7 +163,13 @@ void SessionService::flush() {
     }
     courier_.pump();
   }
-  channel_.send_commands();
+  // Commands leave after this turn's sync, together with its report. Sent now, they would make the
+  // report wait for a sync of their own at the center.
+  if (std::exchange(send_planned_, true)) return;
+  context_.loop.post_last(context_.guarded([this] {
+    send_planned_ = false;
+    channel_.send_commands();
+  }));
 }
 
 void SessionService::perform(TellAttached& effect) {
@@ -184,9 +191,8 @@ void SessionService::perform(TellOperationsDone& effect) {
     refused_.erase(refused);
   }
   operations_done_.Clear();
-  for (const OperationOutcome& outcome : effect.outcomes) {
-    to_wire(outcome, operations_done_.add_outcome());
-  }
+  add_items(effect.outcomes, outbox_.takes_runs(effect.connection),
+            operations_done_.mutable_outcome());
   outbox_.answer(effect.connection, effect.request, operations_done_);
 }
 

@@ -1,0 +1,45 @@
+#include "center/service/finalizer.h"
+
+#include <string>
+#include <utility>
+
+namespace baton::center {
+
+void Finalizer::finalize(std::function<void(const Status&)> done) {
+  if (host_.ledger().rules() == kRulesNewest) return done(Status());
+  if (const Status ready = check_managers(); !ready.ok()) return done(ready);
+  host_.raise_level();
+  // Any entry would do. A tick also records this machine's wall clock, which level 1 does not.
+  proposer_.push_own(timekeeper_.calendar_tick(),
+                     [this, done = std::move(done)](Lsn index, const Outcome* outcome) {
+                       if (outcome == nullptr)
+                         return done({ErrorCode::kUnavailable, "this center no longer leads"});
+                       done(Status());
+                       tell_managers(index);
+                     });
+}
+
+// An older manager works at any level, but its own upgrade could no longer be undone. One that is
+// away may never return, so it holds nothing up.
+Status Finalizer::check_managers() const {
+  std::string names;
+  for (const ManagerView& manager : host_.ledger().managers()) {
+    const auto connection = connections_.find_open(manager.incarnation);
+    if (!connection || connections_.at(*connection).follows_level) continue;
+    names += (names.empty() ? "" : ", ") + manager.name;
+  }
+  if (names.empty()) return {};
+  return {ErrorCode::kConflict, "upgrade or stop these older managers first: " + names};
+}
+
+void Finalizer::tell_managers(Lsn index) {
+  v1::ChannelGrants message;
+  message.set_index(index.value());
+  message.set_feature_level(level_number(host_.ledger().rules()));
+  for (const ManagerView& manager : host_.ledger().managers()) {
+    if (const auto connection = connections_.find_open(manager.incarnation))
+      outbox_.push(*connection, message);
+  }
+}
+
+}  // namespace baton::center

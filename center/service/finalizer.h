@@ -1,0 +1,44 @@
+// Finalizer: raises the cluster's feature level while it runs.
+//
+// The level rises when the first entry under the new rules is durable. Managers hear of it only
+// then: at once if they are connected, otherwise when they next register.
+#pragma once
+
+#include <functional>
+
+#include "center/service/entry_proposer.h"
+#include "center/service/ledger_host.h"
+#include "center/service/manager_connections.h"
+#include "center/service/timekeeper.h"
+#include "common/base/status.h"
+#include "common/net/reply.h"
+
+namespace baton::center {
+
+class Finalizer {
+ public:
+  // The referenced objects must outlive this one.
+  Finalizer(LedgerHost& host, EntryProposer& proposer, const Timekeeper& timekeeper,
+            ManagerConnections& connections, Outbox& outbox)
+      : host_(host),
+        proposer_(proposer),
+        timekeeper_(timekeeper),
+        connections_(connections),
+        outbox_(outbox) {}
+
+  // Calls `done`, now or later, with ok once the ledger has the newest level, or with conflict if an
+  // older manager is connected. REQUIRES: the host is serving.
+  void finalize(std::function<void(const Status&)> done);
+
+ private:
+  [[nodiscard]] Status check_managers() const;
+  void tell_managers(Lsn index);
+
+  LedgerHost& host_;
+  EntryProposer& proposer_;
+  const Timekeeper& timekeeper_;
+  ManagerConnections& connections_;
+  Outbox& outbox_;
+};
+
+}  // namespace baton::center

@@ -1,0 +1,45 @@
+// The feature level of a cluster: the version of the entries that its ledger writes.
+//
+// No daemon writes anything that the Baton of that level cannot open, so an upgrade can be undone.
+// Only `baton center finalize` raises the level, and nothing lowers it.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "common/base/status.h"
+
+namespace baton {
+
+enum class FeatureLevel : std::uint8_t {
+  k1 = 1,  // release 0.1.0
+  k2 = 2,  // real time, max_expiries, removing queues
+  k3 = 3,  // task types and names, bearer sessions, presence events
+  k4 = 4,  // agents, labels, strategies, migrations, logs
+  k5 = 5,  // runs, lanes that pay back, log segments
+};
+inline constexpr FeatureLevel kFeatureLevelNewest = FeatureLevel::k5;
+inline constexpr char kFinalizeAdvice[] =
+    "new features wait for `baton center finalize`, after which there is no way back";
+
+constexpr std::uint32_t level_number(FeatureLevel level) {
+  return static_cast<std::uint32_t>(level);
+}
+
+// The lowest level at which a request is possible, and the part of it that is the reason.
+struct LevelNeed {
+  FeatureLevel level = FeatureLevel::k1;
+  std::string_view what{};
+};
+
+// Returns unsupported_version, with advice for the operator, if `level` is too low.
+inline Status check_level(FeatureLevel level, LevelNeed need) {
+  if (level >= need.level) return {};
+  return {ErrorCode::kUnsupportedVersion, "the cluster's feature level " +
+                                              std::to_string(level_number(level)) +
+                                              " is too low for " + std::string(need.what) +
+                                              ": finish the upgrade with `baton center finalize`"};
+}
+
+}  // namespace baton
