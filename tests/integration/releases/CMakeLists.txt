@@ -1,5 +1,6 @@
 # Tests data written by earlier releases, and programs written for them.
 baton_add_script_test(NAME old_directories SCRIPT old_directories_test.py TIMEOUT 300)
+baton_add_script_test(NAME upgrade SCRIPT upgrade_test.py TIMEOUT 300)
 baton_add_script_test(NAME old_library_user SCRIPT library_test.py TIMEOUT 300
   ARGUMENTS "${CMAKE_BINARY_DIR}" "${CMAKE_CXX_COMPILER}" "${BATON_SANITIZE}")
 baton_add_script_test(NAME old_protocol SCRIPT protocol_test.py ARGUMENTS "$<TARGET_FILE:protobuf::protoc>" "${PROJECT_SOURCE_DIR}")

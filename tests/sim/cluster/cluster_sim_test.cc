@@ -44,6 +44,22 @@ TEST_CASE("clusters with agents keep every promise while tasks migrate under fau
   CHECK(missing_agent_events(sometimes, kAgentRunsForOften) == std::vector<std::string>{});
 }
 
+TEST_CASE("clusters keep every promise while an upgrade is finalized under faults") {
+  Sometimes sometimes;
+  for (auto seed = kFirstAgentSeed; seed < kFirstAgentSeed + 48; seed++) {
+    const SimPlan plan = SimPlan::draw(seed);
+    if (plan.first_level == kFeatureLevelNewest || plan.agents.on() || plan.night > Duration(0))
+      continue;
+    CAPTURE(seed);
+    const SimVerdict verdict = run_seed(seed);
+    CAPTURE(verdict.stories);
+    CHECK(verdict.violations == std::vector<std::string>{});
+    sometimes.add(verdict.sometimes);
+  }
+
+  CHECK(sometimes.count("upgrade finalized under faults") > 0);
+}
+
 TEST_CASE("one seed gives one run of a whole cluster, to the last line of its trace") {
   for (const std::uint64_t seed : {11U, 12U, 13U, 3003U}) {
     CAPTURE(seed);

@@ -25,6 +25,7 @@ Boot boot_center(const BootOptions& boot) {
   options.listen = kCenterAddress;
   options.data = "/data";
   options.snapshot_log_bytes = boot.snapshot_log_bytes;
+  options.first_level = boot.first_level;
   options.sync_mode = boot.sync_mode;
   options.disk_free_min = kDiskFloor;
   return [options](NodeContext context, OnFailed on_failed) -> Result<RunningNode> {

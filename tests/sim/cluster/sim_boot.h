@@ -7,6 +7,7 @@
 #include <string_view>
 #include <vector>
 
+#include "common/base/feature_level.h"
 #include "common/base/logger.h"
 #include "common/base/status.h"
 #include "common/net/node_context.h"
@@ -31,6 +32,7 @@ struct BootOptions {
   SyncMode sync_mode = SyncMode::kAdaptive;
   std::size_t stretch_bytes = 0;         // of managers
   std::uint64_t snapshot_log_bytes = 0;  // of the center
+  FeatureLevel first_level = kFeatureLevelNewest;
 };
 // The center runs on the host "center", and managers run on the others.
 Boot boot_center(const BootOptions& options);

@@ -15,7 +15,7 @@ constexpr std::uint64_t kMorningTasks = 20;  // of each producer
 std::string manager_host(std::size_t i) { return "manager" + std::to_string(i + 1); }
 
 BootOptions boot_options(const SimPlan& plan) {
-  return {plan.sync, plan.stretch_bytes, plan.snapshot_log_bytes};
+  return {plan.sync, plan.stretch_bytes, plan.snapshot_log_bytes, plan.first_level};
 }
 
 }  // namespace
@@ -46,6 +46,8 @@ SimCluster::SimCluster(SimWorld& world) : world_(world) {
         std::make_unique<SimConsumer>(world, "finisher-" + queue, addresses, queue));
   }
   if (world.plan.life.on) operator_ = std::make_unique<SimOperator>(world, "operator", addresses);
+  if (world.plan.first_level < kFeatureLevelNewest)
+    upgrader_ = std::make_unique<SimUpgrader>(world, "upgrader", addresses);
   inspector_ = std::make_unique<SimInspector>(world, "inspector", addresses);
   if (world.plan.agents.on()) add_agents(addresses);
   faults_ = std::make_unique<SimFaults>(world, daemons(), programs(),
@@ -94,6 +96,8 @@ void SimCluster::start() {
   }
   if (operator_) world_.scheduler.after(soon(), [this] { operator_->come_back(); });
   if (agent_operator_) world_.scheduler.after(soon(), [this] { agent_operator_->come_back(); });
+  if (upgrader_)
+    world_.scheduler.after(world_.plan.finalize_after, [this] { upgrader_->come_back(); });
 }
 
 void SimCluster::run() {
@@ -151,6 +155,8 @@ void SimCluster::finish(Duration limit) {
     for (const auto& producer : producers_) producer->produce_some(kMorningTasks);
     finish_everything(limit);
   }
+  if (upgrader_ && !run_until([this] { return upgrader_->finished(); }, limit))
+    world_.fail("the upgrade cannot be finalized long after healing");
   if (finished && !agents_.empty()) inspect_agents(limit);
   inspector_->note_states();
 }

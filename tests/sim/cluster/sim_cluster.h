@@ -15,6 +15,7 @@
 #include "tests/sim/cluster/sim_operator.h"
 #include "tests/sim/cluster/sim_producer.h"
 #include "tests/sim/cluster/sim_rogue.h"
+#include "tests/sim/cluster/sim_upgrader.h"
 #include "tests/sim/cluster/sim_world.h"
 
 namespace baton::sim {
@@ -59,6 +60,7 @@ class SimCluster {
   std::vector<std::unique_ptr<SimRogue>> rogues_;
   std::vector<std::unique_ptr<SimConsumer>> finishers_;  // one per queue, at the end
   std::unique_ptr<SimOperator> operator_;                // Null unless the plan has an operator.
+  std::unique_ptr<SimUpgrader> upgrader_;                // Null unless it starts at a lower level.
   std::unique_ptr<SimInspector> inspector_;
   std::vector<std::unique_ptr<SimAgent>> agents_;
   std::unique_ptr<SimAgentOperator> agent_operator_;  // Both are null unless there are agents.

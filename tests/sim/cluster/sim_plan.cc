@@ -36,6 +36,17 @@ void draw_agents(std::uint64_t seed, SimPlan& plan) {
   if (agents.labels > 0) plan.life.copies = 0;
 }
 
+// Starts every fourth run at a lower feature level.
+void draw_upgrade(std::uint64_t seed, SimPlan& plan) {
+  if (seed < kFirstAgentSeed || seed % 4 != 1) return;
+  Random random(seed ^ 0x1e7e1U);
+  plan.finalize_after = below(random, plan.fault_phase);
+  plan.first_level = plan.agents.on() || random.one_in(3) ? FeatureLevel::k4 : FeatureLevel::k1;
+  if (plan.first_level != FeatureLevel::k1) return;
+  // Level 1 measures these on wall clocks, and the checkers expect real time.
+  plan.life.delays = plan.life.pauses_until = 0;
+}
+
 }  // namespace
 
 std::span<const AgentPlan::Part> AgentPlan::parts() {
@@ -184,6 +195,7 @@ SimPlan SimPlan::draw(std::uint64_t seed) {
   if (plan.life.key_windows > 0)
     plan.produce_timeout = std::min<Duration>(plan.produce_timeout, 15s);
   draw_agents(seed, plan);
+  draw_upgrade(seed, plan);
   return plan;
 }
 

@@ -10,6 +10,7 @@
 #include <string_view>
 #include <vector>
 
+#include "common/base/feature_level.h"
 #include "common/base/random.h"
 #include "common/storage/commit_pacer.h"
 #include "tests/support/sim_clock.h"
@@ -112,7 +113,7 @@ struct LifePlan {
   void draw_more(Random& random);
 };
 
-// Lower seeds have no agents, because tests/planted relies on the course of their runs.
+// Lower seeds have no agents or upgrades, because tests/planted relies on the course of their runs.
 inline constexpr std::uint64_t kFirstAgentSeed = 3000;
 
 // The agents of a run and what is done to them.
@@ -156,6 +157,8 @@ struct SimPlan {
   FaultWeights weights;
   LifePlan life;
   AgentPlan agents;
+  FeatureLevel first_level = kFeatureLevelNewest;
+  Duration finalize_after{};  // if the first level is lower
 
   std::uint64_t items_max = 0;  // tasks that all producers together may produce
   Duration produce_interval{};  // between two bursts of one producer, on average

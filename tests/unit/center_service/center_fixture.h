@@ -88,6 +88,8 @@ class TestManager {
   std::uint32_t generation_seen = 0;
 
   bool beats_when_asked = false;   // Announced as a feature in HELLO.
+  bool takes_runs = false;         // Likewise.
+  bool follows_level = true;       // Likewise.
   std::uint64_t asked = 0;         // The number in the center's latest request for a beat.
   std::vector<v1::Grant> grants;   // In order of arrival.
   std::vector<Status> failures;    // Failed connection attempts.
