@@ -114,7 +114,8 @@ TEST_CASE("the entries of 0.1.0 do what they did, also after its snapshots") {
 }
 
 TEST_CASE("the entries of later versions do what they did, also after their snapshots") {
-  const auto [version, count] = GENERATE(table<int, std::size_t>({{2, 4}, {3, 26}, {4, 10}}));
+  const auto [version, count] =
+      GENERATE(table<int, std::size_t>({{2, 4}, {3, 26}, {4, 10}, {5, 8}}));
   const std::string folder = "entries-" + std::to_string(version);
   REQUIRE(recordings_of(folder).size() == count);
   for (const NamedRecording& recording : recordings_of(folder)) {
