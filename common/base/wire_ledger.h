@@ -120,19 +120,21 @@ void to_wire(const SessionClosed& closed, Message* out) {
   out->set_conn_epoch(closed.conn_epoch.value());
 }
 
+// REQUIRES: count_operations() accepts them.
 template <class Message>
 SessionOperations operations_from_wire(const Message& wire) {
   SessionOperations batch{SessionId(from_wire(wire.session())), OpSeq(wire.answered_through()), {}};
-  batch.operations.reserve(static_cast<std::size_t>(wire.operation_size()));
-  for (const auto& one : wire.operation()) batch.operations.push_back(operation_from_wire(one));
+  batch.operations.reserve(sum_of_run_sizes(wire.operation()));
+  for (const auto& one : wire.operation())
+    unfold_run(operation_from_wire(one), run_size(one), batch.operations);
   return batch;
 }
 
 template <class Message>
-void to_wire(const SessionOperations& batch, Message* out) {
+void to_wire(const SessionOperations& batch, Message* out, bool runs = false) {
   to_wire(batch.session, out->mutable_session());
   out->set_answered_through(batch.answered_through.value());
-  for (const Operation& operation : batch.operations) to_wire(operation, out->add_operation());
+  add_items(batch.operations, runs, out->mutable_operation());
 }
 
 template <class Message>
@@ -201,17 +203,19 @@ void to_wire(const AttachOutcome& outcome, Message* out) {
   ids_to_wire(outcome.kept, out->mutable_kept());
 }
 
+// REQUIRES: count_outcomes() accepts them.
 template <class Message>
 OperationsOutcome operations_outcome_from_wire(const Message& wire) {
   OperationsOutcome batch;
-  batch.outcomes.reserve(static_cast<std::size_t>(wire.outcome_size()));
-  for (const auto& one : wire.outcome()) batch.outcomes.push_back(operation_outcome_from_wire(one));
+  batch.outcomes.reserve(sum_of_run_sizes(wire.outcome()));
+  for (const auto& one : wire.outcome())
+    unfold_run(operation_outcome_from_wire(one), run_size(one), batch.outcomes);
   return batch;
 }
 
 template <class Message>
-void to_wire(const OperationsOutcome& batch, Message* out) {
-  for (const OperationOutcome& outcome : batch.outcomes) to_wire(outcome, out->add_outcome());
+void to_wire(const OperationsOutcome& batch, Message* out, bool runs = false) {
+  add_items(batch.outcomes, runs, out->mutable_outcome());
 }
 
 template <class Message>
@@ -273,6 +277,38 @@ void to_wire(const Grant& grant, Message* out) {
     checkpoint->set_length(grant.checkpoint.bytes);
     checkpoint->set_kind(static_cast<decltype(checkpoint->kind())>(RecordKind::kCheckpoint));
   }
+}
+
+// Only first attempts that inherit nothing form runs (wire_runs.h).
+inline bool continues_run(const Grant& last, const Grant& next) {
+  const auto is_fresh = [](const Grant& grant) {
+    return grant.attempt == 1 && grant.expiries == 0 && !grant.checkpoint && grant.percent == 0 &&
+           grant.progress.empty();
+  };
+  return id_follows(last.token, next.token) && id_follows(last.task, next.task) &&
+         id_follows(last.number, next.number) && last.session == next.session &&
+         last.conn_epoch == next.conn_epoch && last.line == next.line && last.lease == next.lease &&
+         is_fresh(last) && is_fresh(next);
+}
+
+inline void advance_in_run(Grant& grant, std::uint32_t by) {
+  grant.number = id_in_run(grant.number, by);
+  grant.task = id_in_run(grant.task, by);
+  grant.token = id_in_run(grant.token, by);
+}
+
+// Checks the runs among the v1::Grant or v1::Delivery of one frame, and returns the number of tasks.
+template <class Messages>
+Result<std::size_t> count_grants(const Messages& grants, std::size_t tasks_max) {
+  return count_items("grant", grants, tasks_max, [](const auto& run) {
+    if constexpr (requires { run.session(); }) {
+      if (run.has_checkpoint()) return false;
+    } else {
+      if (run.checkpoint_length() != 0 || !has_valid_lengths(run)) return false;
+    }
+    return run.attempt() == 1 && run.progress().empty() && run_fits(run.number(), run.count()) &&
+           run_fits(TaskId(run.task()), run.count()) && run_fits(run.token(), run.count());
+  });
 }
 
 template <class Message>

@@ -9,8 +9,10 @@
 
 #include <cstdint>
 
+#include "common/base/limits.h"
 #include "common/base/operation.h"
 #include "common/base/wire_options.h"
+#include "common/base/wire_runs.h"
 
 namespace baton {
 
@@ -83,6 +85,56 @@ void to_wire(const OperationOutcome& outcome, Message* out) {
   out->set_code(static_cast<decltype(out->code())>(outcome.code));
   if (!outcome.message.empty()) out->set_message(outcome.message);
   out->set_finished_unknown(outcome.finished_unknown);
+}
+
+// ---- runs (wire_runs.h) ----
+
+// A client must also check that neither operation has a payload or a content type.
+inline bool continues_run(const Operation& last, const Operation& next) {
+  return last.kind == OperationKind::kAck && next.kind == OperationKind::kAck && !last.result &&
+         !next.result && id_follows(last.seq, next.seq) && id_follows(last.task, next.task) &&
+         id_follows(last.token, next.token) && last.wants_next == next.wants_next &&
+         last.on_failed_child == next.on_failed_child && last.started == next.started &&
+         last.lease == next.lease;
+}
+
+inline bool continues_run(const OperationOutcome& last, const OperationOutcome& next) {
+  return id_follows(last.seq, next.seq) && last.code == next.code && last.message.empty() &&
+         next.message.empty() && last.finished_unknown == next.finished_unknown;
+}
+
+inline void advance_in_run(Operation& operation, std::uint32_t by) {
+  operation.seq = id_in_run(operation.seq, by);
+  operation.task = id_in_run(operation.task, by);
+  operation.token = id_in_run(operation.token, by);
+}
+
+inline void advance_in_run(OperationOutcome& outcome, std::uint32_t by) {
+  outcome.seq = id_in_run(outcome.seq, by);
+}
+
+// Checks the runs and the limit of one request, and returns the number of its operations.
+template <class Messages>
+Result<std::size_t> count_operations(const Messages& operations) {
+  using Message = typename Messages::value_type;
+  return count_items("operation", operations, kBatchItemsMax, [](const Message& run) {
+    if constexpr (LedgerOperationMessage<Message>) {
+      if (run.result_lsn() != 0 || !run.reason().empty() || !run.progress().empty()) return false;
+    } else {
+      if (run.length() != 0) return false;
+    }
+    return enum_from_wire<OperationKind>(run.kind()) == OperationKind::kAck &&
+           run_fits(run.seq(), run.count()) && run_fits(TaskId(run.task()), run.count()) &&
+           run_fits(run.token(), run.count());
+  });
+}
+
+// Checks the runs and the limit of one answer, and returns the number of its outcomes.
+template <class Messages>
+Result<std::size_t> count_outcomes(const Messages& outcomes) {
+  return count_items("outcome", outcomes, kBatchItemsMax, [](const auto& run) {
+    return run.message().empty() && run_fits(run.seq(), run.count());
+  });
 }
 
 }  // namespace baton

@@ -40,6 +40,8 @@ class Outbox {
   [[nodiscard]] virtual bool is_behind(ConnectionId connection) const = 0;
   // Returns the amount of unread output, or 0 if the connection is not open.
   [[nodiscard]] virtual std::size_t bytes_queued(ConnectionId connection) const = 0;
+  // Returns true if the connection is open and its HELLO announced the feature kRuns.
+  [[nodiscard]] virtual bool takes_runs(ConnectionId connection) const = 0;
   // Sends `reason` as an error and closes the connection.
   virtual void close(ConnectionId connection, Status reason) = 0;
 
@@ -80,6 +82,7 @@ class Reply {
 
   [[nodiscard]] bool is_open() const { return outbox_->is_open(connection_); }
   [[nodiscard]] bool is_behind() const { return outbox_->is_behind(connection_); }
+  [[nodiscard]] bool takes_runs() const { return outbox_->takes_runs(connection_); }
 
   // A pure core keeps these two numbers instead of the Reply; its service then uses the Outbox.
   [[nodiscard]] ConnectionId connection() const { return connection_; }

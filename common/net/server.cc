@@ -97,6 +97,11 @@ bool Server::is_behind(ConnectionId id) const {
   return connection != nullptr && connection->is_behind();
 }
 
+bool Server::takes_runs(ConnectionId id) const {
+  const ServerConnection* connection = find(id);
+  return connection != nullptr && connection->takes_runs();
+}
+
 std::size_t Server::bytes_queued(ConnectionId id) const {
   const ServerConnection* connection = find(id);
   return connection == nullptr ? 0 : connection->bytes_queued();

@@ -78,6 +78,7 @@ class Server final : public Outbox {
   [[nodiscard]] bool is_open(ConnectionId id) const override { return find(id) != nullptr; }
   [[nodiscard]] bool is_behind(ConnectionId id) const override;
   [[nodiscard]] std::size_t bytes_queued(ConnectionId id) const override;
+  [[nodiscard]] bool takes_runs(ConnectionId id) const override;
   void close(ConnectionId id, Status reason) override;
 
   // Stops accepting and sends GOODBYE on every connection. Requests are still served. Only the first

@@ -1,5 +1,7 @@
 #include "common/net/server_connection.h"
 
+#include "common/base/wire_features.h"
+
 namespace baton {
 
 void ServerConnection::send(v1::FrameType type, std::uint64_t request_id,
@@ -48,6 +50,7 @@ void ServerConnection::refuse_unparsable(std::uint64_t request_id, const Status&
 
 void ServerConnection::open() {
   open_ = true;
+  takes_runs_ = announces(hello_, kRuns);
   wire_->set_frame_bytes_max(options_.frame_bytes_max);
 }
 

@@ -53,6 +53,7 @@ class ServerConnection {
   [[nodiscard]] ConnectionId id() const { return id_; }
   [[nodiscard]] v1::Role role() const { return hello_.role(); }
   [[nodiscard]] const v1::Hello& hello() const { return hello_; }
+  [[nodiscard]] bool takes_runs() const { return takes_runs_; }
   // Returns HOST:PORT of the other end.
   [[nodiscard]] std::string address() const { return address_; }
   [[nodiscard]] std::size_t bytes_queued() const { return wire_->bytes_queued(); }
@@ -108,6 +109,7 @@ class ServerConnection {
   const std::string address_;
   const MonoTime accepted_at_;
   v1::Hello hello_;
+  bool takes_runs_ = false;
   bool open_ = false;
   CloseCause cause_ = CloseCause::kNone;
   int unparsable_ = 0;

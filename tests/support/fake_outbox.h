@@ -43,9 +43,11 @@ class FakeOutbox final : public Outbox {
   [[nodiscard]] std::size_t bytes_queued(ConnectionId id) const override {
     return is_behind(id) ? SIZE_MAX : 0;
   }
+  [[nodiscard]] bool takes_runs(ConnectionId id) const override { return runs && is_open(id); }
   void close(ConnectionId id, Status reason) override { closed.emplace(id, std::move(reason)); }
 
   std::vector<Sent> sent;
+  bool runs = false;
   std::set<ConnectionId> behind;
   std::map<ConnectionId, Status> closed;  // All other connections are open.
 
