@@ -1,28 +1,55 @@
 #include "center/service/pushes.h"
 
 #include <map>
+#include <optional>
 
+#include "center/storage/scratch_arena.h"
 #include "center/storage/wire_values.h"
 
 namespace baton::center {
+namespace {
+
+// What one entry has for one manager.
+struct ManagerNews {
+  v1::ChannelGrants* message = nullptr;
+  std::optional<ConnectionId> connection;
+  bool runs = false;
+  const Grant* last = nullptr;  // The grant that the next one may continue.
+};
+
+}  // namespace
 
 void Pushes::send(Lsn index, const Effects& effects) {
-  std::map<Incarnation, v1::ChannelGrants> by_manager;
-  for (const Grant& grant : effects.grants) to_wire(grant, by_manager[grant.manager].add_grant());
-  for (const LostClaim& lost : effects.lost) to_wire(lost, by_manager[lost.manager].add_lost());
-  for (const Wake& wake : effects.wakes) to_wire(wake.session, by_manager[wake.manager].add_wake());
-  if (!effects.rules.empty()) {
-    for (const auto& [manager, connection] : connections_.bound()) {
-      for (const QueueRule& rule : effects.rules) to_wire(rule, by_manager[manager].add_rule());
-    }
+  ScratchArena arena;
+  std::map<Incarnation, ManagerNews> by_manager;
+  const auto news_for = [&](Incarnation manager) -> ManagerNews& {
+    ManagerNews& news = by_manager[manager];
+    if (news.message != nullptr) return news;
+    news.message = &arena.make<v1::ChannelGrants>();
+    news.message->set_index(index.value());
+    news.connection = connections_.find_open(manager);
+    news.runs = news.connection && outbox_.takes_runs(*news.connection);
+    return news;
+  };
+  for (const Grant& grant : effects.grants) {
+    ManagerNews& news = news_for(grant.manager);
+    add_item(news.last, grant, news.message->mutable_grant());
+    if (news.runs) news.last = &grant;
+  }
+  for (const LostClaim& lost : effects.lost)
+    to_wire(lost, news_for(lost.manager).message->add_lost());
+  for (const Wake& wake : effects.wakes)
+    to_wire(wake.session, news_for(wake.manager).message->add_wake());
+  for (const QueueRule& rule : effects.rules) {
+    for (const auto& [manager, connection] : connections_.bound())
+      to_wire(rule, news_for(manager).message->add_rule());
   }
   metrics_.grants += effects.grants.size();
-  for (auto& [manager, message] : by_manager) {
-    if (const auto connection = connections_.find_open(manager)) {
-      message.set_index(index.value());
-      outbox_.push(*connection, message);
+  for (const auto& [manager, news] : by_manager) {
+    if (news.connection) {
+      outbox_.push(*news.connection, *news.message);
     } else {
-      metrics_.grants_unrouted += static_cast<std::uint64_t>(message.grant_size());
+      metrics_.grants_unrouted += sum_of_run_sizes(news.message->grant());
     }
   }
 }

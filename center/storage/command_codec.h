@@ -14,6 +14,8 @@ namespace baton::center {
 
 // Returns invalid_argument, naming the field, if a limit of docs/protocol.md is exceeded.
 Result<Command> decode_command(const v1::Command& wire);
+// Returns the status that decode_command() would, without unfolding runs of acks.
+Status check_command(const v1::Command& wire);
 
 void encode_command(const Command& command, v1::Command* wire);
 

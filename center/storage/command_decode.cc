@@ -212,12 +212,16 @@ Status check_operation(const v1::LedgerOperation& wire) {
   return {};
 }
 
-Result<Command> decode(const v1::SessionOperations& wire) {
+Status check_operations(const v1::SessionOperations& wire) {
   BATON_RETURN_IF_ERROR(check(is_uuid(wire.session()), "operations: no session"));
-  BATON_RETURN_IF_ERROR(check(wire.operation_size() <= static_cast<int>(kBatchItemsMax),
-                              "operations: more than 1024"));
+  BATON_RETURN_IF_ERROR(count_operations(wire.operation()).status());
   for (const v1::LedgerOperation& operation : wire.operation())
     BATON_RETURN_IF_ERROR(check_operation(operation));
+  return {};
+}
+
+Result<Command> decode(const v1::SessionOperations& wire) {
+  BATON_RETURN_IF_ERROR(check_operations(wire));
   return Command(operations_from_wire(wire));
 }
 
@@ -395,6 +399,11 @@ Result<Command> decode_command(const v1::Command& wire) {
   return invalid("this center does not know the command");
 }
 
+Status check_command(const v1::Command& wire) {
+  return wire.has_operations() ? check_operations(wire.operations())
+                               : decode_command(wire).status();
+}
+
 bool is_center_command(const v1::Command& wire) {
   switch (wire.kind_case()) {
     case v1::Command::kShardOffline:
@@ -418,7 +427,7 @@ std::size_t command_weight(const v1::Command& wire) {
     case v1::Command::kAttach:
       return kSessionWindowMax;  // All of the session's claims may be given back.
     case v1::Command::kOperations:
-      return 1 + static_cast<std::size_t>(wire.operations().operation_size());
+      return 1 + sum_of_run_sizes(wire.operations().operation());
     case v1::Command::kHeartbeat:
       return 1 + static_cast<std::size_t>(wire.heartbeat().token_size());
     case v1::Command::kQuarantine:

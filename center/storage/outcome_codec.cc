@@ -89,8 +89,10 @@ T refused(const Status& status) {
 
 }  // namespace
 
-void encode_outcome(const Outcome& outcome, v1::Outcome* wire) {
+void encode_outcome(const Outcome& outcome, v1::Outcome* wire, bool runs) {
   wire->Clear();
+  if (const auto* operations = std::get_if<OperationsOutcome>(&outcome))
+    return to_wire(*operations, wire->mutable_operations(), runs);
   std::visit([wire](const auto& kind) { encode(kind, wire); }, outcome);
 }
 
@@ -109,9 +111,11 @@ void encode_refusal(const v1::Command& command, const Status& status, v1::Outcom
       return encode(refused<HeartbeatOutcome>(status), wire);
     case v1::Command::kOperations: {
       OperationsOutcome outcome;
-      for (const v1::LedgerOperation& operation : command.operations().operation()) {
-        outcome.outcomes.push_back(
-            {.seq = OpSeq(operation.seq()), .code = status.code(), .message = status.message()});
+      const auto& operations = command.operations().operation();
+      const bool counts_valid = count_operations(operations).ok();
+      for (const v1::LedgerOperation& operation : operations) {
+        unfold_run(OperationOutcome{OpSeq(operation.seq()), status.code(), status.message()},
+                   counts_valid ? run_size(operation) : 1, outcome.outcomes);
       }
       return encode(outcome, wire);
     }

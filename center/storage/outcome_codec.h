@@ -8,7 +8,8 @@
 
 namespace baton::center {
 
-void encode_outcome(const Outcome& outcome, v1::Outcome* wire);
+// `runs` says whether the manager takes them.
+void encode_outcome(const Outcome& outcome, v1::Outcome* wire, bool runs = false);
 
 // Writes the outcome for a command that was refused before it reached the ledger, using the message
 // that its kind of command expects. REQUIRES: !status.ok().

@@ -32,9 +32,10 @@ void collect_unset(const google::protobuf::Message& message, std::vector<std::st
       }
     } else if (!reflection->HasField(message, field)) {
       // Only one field of a oneof can be set, and the ledger does not store all task options.
-      static const std::set<std::string> kNotTheLedgers = {"baton.v1.TaskOptions.priority",
-                                                           "baton.v1.TaskOptions.delay_ms",
-                                                           "baton.v1.TaskOptions.key"};
+      // Runs are unfolded before it sees them.
+      static const std::set<std::string> kNotTheLedgers = {
+          "baton.v1.TaskOptions.priority", "baton.v1.TaskOptions.delay_ms",
+          "baton.v1.TaskOptions.key", "baton.v1.LedgerOperation.count"};
       if (field->containing_oneof() == nullptr && !kNotTheLedgers.contains(field->full_name()))
         unset.push_back(field->full_name());
     } else if (field->cpp_type() == google::protobuf::FieldDescriptor::CPPTYPE_MESSAGE) {
