@@ -25,7 +25,7 @@ DeliveryTable::Fate fate_of(ErrorCode code, bool progress) {
 
 }  // namespace
 
-void DeliveryTable::add(Deliver delivery) {
+void DeliveryTable::add(Deliver&& delivery) {
   const ShardId shard = delivery.grant.task.shard();
   shards_[shard].waiting.push_back(std::move(delivery));
   ++waiting_;
@@ -35,8 +35,50 @@ void DeliveryTable::mark_lost(const std::set<Token>& tokens) {
   const auto mark = [&tokens](Deliver& delivery) {
     if (tokens.contains(delivery.grant.token)) delivery.lost = true;
   };
-  for (auto& [shard, queue] : shards_) std::ranges::for_each(queue.waiting, mark);
+  for (auto& [shard, queue] : shards_) {
+    std::ranges::for_each(queue.waiting, mark);
+    for (auto& [connection, deliveries] : queue.held_up) std::ranges::for_each(deliveries, mark);
+  }
   for (auto& [id, fetch] : fetches_) std::ranges::for_each(fetch.deliveries, mark);
+}
+
+std::optional<DeliveryTable::Fetch> DeliveryTable::next_fetch(const MayDeliver& may_deliver) {
+  if (waiting_ == 0) return {};
+  for (auto& [shard, queue] : shards_) {
+    if (queue.in_flight >= options_.fetches_per_shard_max) continue;
+    std::vector<Deliver> chosen = choose(queue, may_deliver);
+    if (!chosen.empty()) return start_fetch(shard, queue, std::move(chosen));
+  }
+  return {};
+}
+
+std::vector<Deliver> DeliveryTable::choose(ShardQueue& queue, const MayDeliver& may_deliver) const {
+  std::erase_if(queue.held_up, [&](const auto& held_up) {
+    if (!may_deliver(held_up.first)) return false;
+    put_first(queue, held_up.second);
+    return true;
+  });
+  std::vector<Deliver>& waiting = queue.waiting;
+  const std::size_t tasks_max = std::min(fetch_tasks(queue), waiting.size() - queue.next);
+  std::vector<Deliver> chosen;
+  chosen.reserve(tasks_max);
+  while (queue.next < waiting.size() && chosen.size() < tasks_max) {
+    Deliver& delivery = waiting[queue.next++];
+    const ConnectionId connection = delivery.connection;
+    const bool may =
+        (!chosen.empty() && chosen.back().connection == connection) || may_deliver(connection);
+    (may ? chosen : queue.held_up[connection]).push_back(std::move(delivery));
+  }
+  if (2 * queue.next >= waiting.size()) {
+    waiting.erase(waiting.begin(), waiting.begin() + static_cast<std::ptrdiff_t>(queue.next));
+    queue.next = 0;
+  }
+  return chosen;
+}
+
+void DeliveryTable::put_first(ShardQueue& queue, const std::vector<Deliver>& deliveries) {
+  queue.waiting.insert(queue.waiting.begin() + static_cast<std::ptrdiff_t>(queue.next),
+                       deliveries.begin(), deliveries.end());
 }
 
 std::vector<DeliveryTable::Item> DeliveryTable::finish(std::uint64_t fetch,
@@ -53,14 +95,13 @@ std::vector<DeliveryTable::Item> DeliveryTable::finish(std::uint64_t fetch,
                                     [](ErrorCode code) { return code != ErrorCode::kRetryLater; });
   std::vector<Item> items;
   items.reserve(codes.size());
-  std::size_t again = 0;
+  std::vector<Deliver> again;
   for (std::size_t i = 0; i < codes.size(); ++i) {
     items.push_back({std::move(done.deliveries[i]), fate_of(codes[i], progress)});
-    if (items.back().fate != Fate::kAgain) continue;
-    queue.waiting.insert(queue.waiting.begin() + static_cast<std::ptrdiff_t>(again++),
-                         items.back().delivery);
-    ++waiting_;
+    if (items.back().fate == Fate::kAgain) again.push_back(items.back().delivery);
   }
+  put_first(queue, again);
+  waiting_ += again.size();
   return items;
 }
 

@@ -9,7 +9,7 @@
 #pragma once
 
 #include <cstdint>
-#include <deque>
+#include <functional>
 #include <map>
 #include <optional>
 #include <set>
@@ -45,21 +45,14 @@ class DeliveryTable {
   DeliveryTable() = default;
   explicit DeliveryTable(Options options) : options_(options) {}
 
-  void add(Deliver delivery);
+  void add(Deliver&& delivery);
   // Sets `lost` on the waiting and in-flight deliveries that have one of these tokens.
   void mark_lost(const std::set<Token>& tokens);
 
   // Returns the next fetch, if one can start. Grants stay queued while `may_deliver(connection)`
   // returns false.
-  template <class MayDeliver>
-  std::optional<Fetch> next_fetch(MayDeliver may_deliver) {
-    for (auto& [shard, queue] : shards_) {
-      if (queue.in_flight >= options_.fetches_per_shard_max || queue.waiting.empty()) continue;
-      std::vector<Deliver> chosen = choose(queue, may_deliver);
-      if (!chosen.empty()) return start_fetch(shard, queue, std::move(chosen));
-    }
-    return {};
-  }
+  using MayDeliver = std::function<bool(ConnectionId)>;
+  std::optional<Fetch> next_fetch(const MayDeliver& may_deliver);
 
   // Completes a fetch. `codes` has one entry per task, and `bytes` is the total payload size.
   // data_loss and not_found mean damaged. retry_later (the payload did not fit, or the shard is not
@@ -72,7 +65,10 @@ class DeliveryTable {
 
  private:
   struct ShardQueue {
-    std::deque<Deliver> waiting;
+    std::vector<Deliver> waiting;  // Those before `next` have left.
+    std::size_t next = 0;
+    // Set aside, so that the grants of a slow reader are not passed over again and again.
+    std::map<ConnectionId, std::vector<Deliver>> held_up;
     std::size_t in_flight = 0;
     // A running average. It starts high in case the payloads are large.
     std::size_t bytes_per_task = std::size_t{64} << 10;
@@ -85,25 +81,8 @@ class DeliveryTable {
   [[nodiscard]] std::size_t fetch_tasks(const ShardQueue& queue) const;
   Fetch start_fetch(ShardId shard, ShardQueue& queue, std::vector<Deliver> chosen);
   InFlight take(std::uint64_t fetch);
-
-  template <class MayDeliver>
-  std::vector<Deliver> choose(ShardQueue& queue, MayDeliver may_deliver) {
-    std::vector<Deliver> chosen;
-    const std::size_t tasks_max = fetch_tasks(queue);
-    std::deque<Deliver> kept;
-    while (!queue.waiting.empty() && chosen.size() < tasks_max) {
-      Deliver next = std::move(queue.waiting.front());
-      queue.waiting.pop_front();
-      if (may_deliver(next.connection)) {
-        chosen.push_back(std::move(next));
-      } else {
-        kept.push_back(std::move(next));
-      }
-    }
-    queue.waiting.insert(queue.waiting.begin(), std::make_move_iterator(kept.begin()),
-                         std::make_move_iterator(kept.end()));
-    return chosen;
-  }
+  std::vector<Deliver> choose(ShardQueue& queue, const MayDeliver& may_deliver) const;
+  static void put_first(ShardQueue& queue, const std::vector<Deliver>& deliveries);
 
   Options options_;
   std::map<ShardId, ShardQueue> shards_;

@@ -273,6 +273,7 @@ void SessionRelay::resync_session(Session& session, ResyncResult& result) {
 }
 
 void SessionRelay::granted(std::span<const Grant> grants) {
+  effects_.reserve(grants.size());
   for (const Grant& grant : grants) {
     Session* session = find(grant.session, grant.conn_epoch);
     if (session == nullptr) {

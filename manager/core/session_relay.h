@@ -140,8 +140,8 @@ class SessionRelay {
   void orphan(Session& session);
   void end_session(SessionId session);
   template <class T>
-  void tell(T effect) {
-    effects_.emplace_back(std::move(effect));
+  void tell(T&& effect) {
+    effects_.emplace_back(std::forward<T>(effect));
   }
 
   bool up_ = false;

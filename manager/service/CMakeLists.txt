@@ -10,6 +10,7 @@ if(TARGET baton::manager_storage)
     disk_watch.cc
     dispatcher.cc
     event_relay.cc
+    fetched_frame.cc
     garbage_collector.cc
     ledger_waits.cc
     live_audit.cc
@@ -36,6 +37,7 @@ if(TARGET baton::manager_storage)
     session_service.cc
     shard_logs.cc
     task_copies.cc
+    tasks_frame.cc
     wire.cc)
   add_library(baton::manager_service ALIAS baton_manager_service)
   target_link_libraries(baton_manager_service

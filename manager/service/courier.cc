@@ -1,37 +1,12 @@
 #include "manager/service/courier.h"
 
 #include <algorithm>
-#include <iterator>
 #include <memory>
 #include <utility>
 
 #include "common/base/limits.h"
-#include "manager/service/wire.h"
 
 namespace baton::manager {
-namespace {
-
-// Writes the task options that are of interest to a consumer.
-void to_delivery_options(const TaskOptions& options, v1::Delivery& out) {
-  TaskOptions shown;
-  shown.priority = options.priority;
-  shown.type = options.type;
-  shown.name = options.name;
-  shown.key = options.key;
-  shown.order_key = options.order_key;
-  shown.fair_key = options.fair_key;
-  shown.parent = options.parent;
-  shown.retry_of = options.retry_of;
-  if (shown != TaskOptions()) to_wire(shown, out.mutable_options());
-}
-
-}  // namespace
-
-std::size_t Courier::Parcel::bytes() const {
-  const TaskOptions& options = task.options;
-  return task.payload.size() + checkpoint.size() + options.type.size() + options.key.size() +
-         options.order_key.size() + options.fair_key.size() + options.name.size();
-}
 
 Courier::Courier(ServiceContext& context, Outbox& outbox, ShardLogs& logs, PeerLinks& peers,
                  RecordSource& records, SessionRelay& relay, std::size_t frame_bytes_max,
@@ -43,7 +18,8 @@ Courier::Courier(ServiceContext& context, Outbox& outbox, ShardLogs& logs, PeerL
       records_(records),
       relay_(relay),
       payload_bytes_per_frame_(frame_bytes_max - kFrameMetadataBytesMax),
-      relay_changed_(std::move(relay_changed)) {}
+      relay_changed_(std::move(relay_changed)),
+      frame_(outbox, payload_bytes_per_frame_) {}
 
 void Courier::lost(const std::set<Token>& tokens) {
   table_.mark_lost(tokens);
@@ -56,7 +32,7 @@ void Courier::lost(const std::set<Token>& tokens) {
 
 void Courier::pump() {
   // The grants of a closed connection proceed too, so that they are given back.
-  const auto may_deliver = [this](ConnectionId connection) {
+  const DeliveryTable::MayDeliver may_deliver = [this](ConnectionId connection) {
     if (!outbox_.is_open(connection)) return true;
     return !outbox_.is_behind(connection) && !unread_.contains(connection);
   };
@@ -65,8 +41,10 @@ void Courier::pump() {
 
 void Courier::go_on(ConnectionId connection) {
   if (const auto waiting = unread_.find(connection); waiting != unread_.end()) {
-    hand_over(connection, waiting->second);
-    if (waiting->second.empty()) unread_.erase(waiting);
+    std::vector<Parcel>& parcels = waiting->second;
+    const auto done = static_cast<std::ptrdiff_t>(hand_over(connection, parcels));
+    parcels.erase(parcels.begin(), parcels.begin() + done);
+    if (parcels.empty()) unread_.erase(waiting);
   }
   relay_changed_();
   pump();
@@ -90,46 +68,49 @@ void Courier::start(const DeliveryTable::Fetch& fetch) {
 }
 
 void Courier::on_tasks(std::uint64_t fetch, bool local, LogStore::Tasks tasks) {
-  std::vector<ErrorCode> codes;
-  codes.reserve(tasks.size());
+  codes_.clear();
   std::size_t bytes = 0;
   for (const Result<StoredTask>& task : tasks) {
-    codes.push_back(task.ok() ? ErrorCode::kOk : task.status().code());
-    if (task.ok()) bytes += task.value().payload.size();
+    codes_.push_back(task.ok() ? ErrorCode::kOk : task.status().code());
+    if (task.ok()) bytes += task.value().payload().size();
   }
-  std::vector<DeliveryTable::Item> items = table_.finish(fetch, codes, bytes);
+  std::vector<DeliveryTable::Item> items = table_.finish(fetch, codes_, bytes);
 
-  std::map<ConnectionId, std::deque<Parcel>> parcels;
-  for (std::size_t i = 0; i < items.size(); ++i) {
-    const Deliver& delivery = items[i].delivery;
-    // A lost claim's payload may be missing without damage: the task may have been collected.
-    if (items[i].fate != DeliveryTable::Fate::kAgain && drop_if_lost(delivery)) continue;
-    switch (items[i].fate) {
-      case DeliveryTable::Fate::kDeliver: {
-        if (!local) ++context_.metrics.claims_delivered_from_peers;
-        Parcel parcel{delivery, std::move(tasks[i]).value(), ""};
-        if (delivery.grant.checkpoint) {
-          fetch_checkpoint(std::move(parcel));
-        } else {
-          parcels[delivery.connection].push_back(std::move(parcel));
-        }
-        break;
-      }
-      case DeliveryTable::Fate::kDamaged:
-        context_.logger.error("payload damaged",
-                              {kv("task", delivery.grant.task), kv("status", tasks[i].status())});
-        give_back(delivery, GiveBackReason::kDamaged);
-        break;
-      case DeliveryTable::Fate::kUnreachable:
-        give_back(delivery, GiveBackReason::kUnreachable);
-        break;
-      case DeliveryTable::Fate::kAgain:
-        break;  // The table has queued it again.
-    }
+  by_connection_.clear();
+  for (std::size_t i = 0; i < items.size(); ++i)
+    by_connection_.emplace_back(items[i].delivery.connection, i);
+  if (!std::is_sorted(by_connection_.begin(), by_connection_.end()))
+    std::sort(by_connection_.begin(), by_connection_.end());
+  for (auto at = by_connection_.begin(); at != by_connection_.end();) {
+    const ConnectionId connection = at->first;
+    for (; at != by_connection_.end() && at->first == connection; ++at)
+      pack(items[at->second], tasks[at->second], local);
+    deliver(connection, parcels_);
+    parcels_.clear();
   }
-  for (auto& [connection, group] : parcels) deliver(connection, std::move(group));
-  relay_changed_();
+  if (relay_.has_effects()) relay_changed_();
   pump();
+}
+
+void Courier::pack(DeliveryTable::Item& item, Result<StoredTask>& task, bool local) {
+  Deliver& delivery = item.delivery;
+  // A lost claim's payload may be missing without damage: the task may have been collected.
+  if (item.fate != DeliveryTable::Fate::kAgain && drop_if_lost(delivery)) return;
+  switch (item.fate) {
+    case DeliveryTable::Fate::kDeliver:
+      if (!local) ++context_.metrics.claims_delivered_from_peers;
+      if (delivery.grant.checkpoint)
+        return fetch_checkpoint({std::move(delivery), task.value().detached()});
+      return parcels_.push_back({std::move(delivery), std::move(task.value())});
+    case DeliveryTable::Fate::kDamaged:
+      context_.logger.error("payload damaged",
+                            {kv("task", delivery.grant.task), kv("status", task.status())});
+      return give_back(delivery, GiveBackReason::kDamaged);
+    case DeliveryTable::Fate::kUnreachable:
+      return give_back(delivery, GiveBackReason::kUnreachable);
+    case DeliveryTable::Fate::kAgain:
+      return;  // The table has queued it again.
+  }
 }
 
 void Courier::fetch_checkpoint(Parcel parcel) {
@@ -155,63 +136,41 @@ void Courier::on_checkpoint(Parcel parcel, Result<ResultContent> found) {
     context_.logger.error("checkpoint lost",
                           {kv("task", parcel.delivery.grant.task), kv("status", found.status())});
   } else {
-    give_back(parcel.delivery, GiveBackReason::kUnreachable);
-    return relay_changed_();
+    return give_back(parcel.delivery, GiveBackReason::kUnreachable);
   }
-  std::deque<Parcel> parcels;
-  parcels.push_back(std::move(parcel));
-  deliver(connection, std::move(parcels));
+  deliver(connection, {&parcel, 1});
   relay_changed_();
 }
 
-void Courier::deliver(ConnectionId connection, std::deque<Parcel> parcels) {
-  if (const auto waiting = unread_.find(connection); waiting != unread_.end()) {
-    std::move(parcels.begin(), parcels.end(), std::back_inserter(waiting->second));
-    return;
+void Courier::deliver(ConnectionId connection, std::span<Parcel> parcels) {
+  if (!unread_.contains(connection)) parcels = parcels.subspan(hand_over(connection, parcels));
+  for (Parcel& parcel : parcels) {
+    parcel.task = parcel.task.detached();
+    unread_[connection].push_back(std::move(parcel));
   }
-  hand_over(connection, parcels);
-  if (!parcels.empty()) unread_[connection] = std::move(parcels);
 }
 
-void Courier::hand_over(ConnectionId connection, std::deque<Parcel>& parcels) {
+std::size_t Courier::hand_over(ConnectionId connection, std::span<const Parcel> parcels) {
   // The connection may have attached another session since the grant.
-  if (!outbox_.is_open(connection) ||
-      relay_.session_of(connection) != parcels.front().delivery.grant.session) {
-    for (const Parcel& parcel : parcels) give_back(parcel.delivery, GiveBackReason::kUndelivered);
-    return parcels.clear();
-  }
-  std::erase_if(parcels, [this](const Parcel& parcel) { return drop_if_lost(parcel.delivery); });
-  while (!parcels.empty() && outbox_.is_open(connection) && !outbox_.is_behind(connection)) {
-    std::vector<Parcel> frame;
-    std::size_t bytes = 0;
-    while (!parcels.empty() && frame.size() < kBatchItemsMax) {
-      bytes += parcels.front().bytes();
-      if (!frame.empty() && bytes > payload_bytes_per_frame_) break;
-      frame.push_back(std::move(parcels.front()));
-      parcels.pop_front();
+  const SessionId session =
+      outbox_.is_open(connection) ? relay_.session_of(connection) : SessionId();
+  for (std::size_t i = 0; i < parcels.size(); ++i) {
+    const Parcel& parcel = parcels[i];
+    if (parcel.delivery.grant.session != session) {
+      give_back(parcel.delivery, GiveBackReason::kUndelivered);
+      continue;
     }
-    send(connection, frame);
-  }
-}
-
-void Courier::send(ConnectionId connection, const std::vector<Parcel>& parcels) {
-  tasks_.Clear();
-  pieces_.clear();
-  tasks_.set_conn_epoch(parcels.front().delivery.grant.conn_epoch.value());
-  for (const Parcel& parcel : parcels) {
-    v1::Delivery& delivery = *tasks_.add_delivery();
-    to_wire(parcel.delivery.grant, &delivery);
-    delivery.set_length(static_cast<std::uint32_t>(parcel.task.payload.size()));
-    to_delivery_options(parcel.task.options, delivery);
-    delivery.set_checkpoint_length(static_cast<std::uint32_t>(parcel.checkpoint.size()));
-    pieces_.push_back(parcel.task.payload);
-    if (!parcel.checkpoint.empty()) pieces_.push_back(parcel.checkpoint);
-  }
-  outbox_.push(connection, tasks_, pieces_);
-  context_.metrics.claims_delivered += parcels.size();
-  for (const Parcel& parcel : parcels) {
+    if (drop_if_lost(parcel.delivery)) continue;
+    if (frame_.empty() || !frame_.add(parcel)) {
+      frame_.send();
+      if (!outbox_.is_open(connection) || outbox_.is_behind(connection)) return i;
+      frame_.add(parcel);
+    }
+    ++context_.metrics.claims_delivered;
     relay_.delivered(parcel.delivery.grant);
   }
+  frame_.send();
+  return parcels.size();
 }
 
 bool Courier::drop_if_lost(const Deliver& delivery) {
@@ -232,6 +191,7 @@ void Courier::give_back(const Deliver& delivery, GiveBackReason reason) {
       break;
   }
   relay_.undeliverable(delivery.grant, reason);
+  relay_changed_();
 }
 
 }  // namespace baton::manager

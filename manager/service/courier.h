@@ -6,15 +6,13 @@
 #pragma once
 
 #include <cstdint>
-#include <deque>
 #include <functional>
 #include <map>
 #include <memory>
 #include <set>
-#include <string>
+#include <span>
+#include <utility>
 #include <vector>
-
-#include "proto/broker.pb.h"
 
 #include "common/net/reply.h"
 #include "manager/core/delivery_table.h"
@@ -23,6 +21,7 @@
 #include "manager/service/record_source.h"
 #include "manager/service/service_context.h"
 #include "manager/service/shard_logs.h"
+#include "manager/service/tasks_frame.h"
 
 namespace baton::manager {
 
@@ -33,7 +32,7 @@ class Courier {
           RecordSource& records, SessionRelay& relay, std::size_t frame_bytes_max,
           std::function<void()> relay_changed);
 
-  void add(Deliver delivery) { table_.add(std::move(delivery)); }
+  void add(Deliver&& delivery) { table_.add(std::move(delivery)); }
   // Cancels the unsent deliveries of these claims.
   void lost(const std::set<Token>& tokens);
   // Starts as many fetches as possible; call it after adding deliveries. The grants of a slow
@@ -48,23 +47,16 @@ class Courier {
   }
 
  private:
-  struct Parcel {
-    Deliver delivery;
-    StoredTask task;
-    std::string checkpoint;
-
-    // Returns the size in a frame, without the fixed overhead of a delivery.
-    [[nodiscard]] std::size_t bytes() const;
-  };
-
   void start(const DeliveryTable::Fetch& fetch);
   void on_tasks(std::uint64_t fetch, bool local, LogStore::Tasks tasks);
+  // Adds the task to `parcels_` if it can be sent now, and deals with it otherwise.
+  void pack(DeliveryTable::Item& item, Result<StoredTask>& task, bool local);
   void fetch_checkpoint(Parcel parcel);
   void on_checkpoint(Parcel parcel, Result<ResultContent> found);
-  void deliver(ConnectionId connection, std::deque<Parcel> parcels);
-  // Sends parcels until the client falls behind, and leaves the rest in `parcels`.
-  void hand_over(ConnectionId connection, std::deque<Parcel>& parcels);
-  void send(ConnectionId connection, const std::vector<Parcel>& parcels);
+  // Sends the parcels, or keeps them until the client has caught up.
+  void deliver(ConnectionId connection, std::span<Parcel> parcels);
+  // Deals with parcels until the client falls behind, and returns with how many.
+  std::size_t hand_over(ConnectionId connection, std::span<const Parcel> parcels);
   // If the claim was lost, tells the client that the number died and returns true.
   bool drop_if_lost(const Deliver& delivery);
   void give_back(const Deliver& delivery, GiveBackReason reason);
@@ -79,9 +71,13 @@ class Courier {
   const std::function<void()> relay_changed_;
   DeliveryTable table_;
   std::set<std::shared_ptr<Parcel>> without_checkpoint_;  // Their checkpoints are being fetched.
-  std::map<ConnectionId, std::deque<Parcel>> unread_;     // Parcels that wait for slow readers.
-  v1::Tasks tasks_;                                       // Reused to avoid allocations.
-  std::vector<std::string_view> pieces_;
+  std::map<ConnectionId, std::vector<Parcel>> unread_;    // Parcels that wait for slow readers.
+
+  // Reused to avoid allocations.
+  TasksFrame frame_;
+  std::vector<ErrorCode> codes_;
+  std::vector<std::pair<ConnectionId, std::size_t>> by_connection_;  // Indexes into a fetch.
+  std::vector<Parcel> parcels_;
 };
 
 }  // namespace baton::manager

@@ -43,7 +43,8 @@ class OperationIntake {
                   std::function<void(Request)> on_ready);
 
   // Sorts the operations of `wire` into `request` and passes it to `on_ready`, possibly before
-  // returning. `payloads` has one piece for each operation.
+  // returning. `payloads` has one piece for each message.
+  // REQUIRES: count_operations() accepts them.
   void submit(Request request, const v1::Operations& wire,
               std::span<const std::string_view> payloads);
 

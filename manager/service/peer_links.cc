@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/base/features.h"
 #include "common/base/limits.h"
 #include "common/net/frame.h"
 #include "manager/service/wire.h"
@@ -32,21 +33,11 @@ PeerLinks::PeerLinks(ServiceContext& context, Transport& transport, ShardLogs& l
 void PeerLinks::fetch_tasks(ShardId shard, const std::vector<TaskId>& tasks,
                             std::function<void(LogStore::Tasks)> done) {
   v1::PeerFetch request;
-  for (const TaskId task : tasks) request.add_task(task.value());
-  const auto hand_on = [done = std::move(done)](std::vector<Result<Record>> records) {
-    LogStore::Tasks found;
-    found.reserve(records.size());
-    for (Result<Record>& record : records) {
-      if (!record.ok()) {
-        found.emplace_back(record.status());
-        continue;
-      }
-      found.emplace_back(
-          StoredTask{std::move(record.value().bytes), std::move(record.value().options)});
-    }
-    done(std::move(found));
+  ids_to_wire(tasks, request.mutable_task());
+  auto hand_on = [items = tasks.size(), done = std::move(done)](Result<FetchedReader*> answer) {
+    done(answer.ok() ? answer.value()->tasks() : LogStore::Tasks(items, answer.status()));
   };
-  fetch(shard, std::move(request), {tasks.size(), hand_on, 0});
+  fetch(shard, std::move(request), {tasks.size(), std::move(hand_on)});
 }
 
 void PeerLinks::fetch_result(ShardId shard, const ResultRecordId& id,
@@ -58,12 +49,10 @@ void PeerLinks::fetch_result(ShardId shard, const ResultRecordId& id,
   result.set_kind(to_wire(id.kind));
   result.set_shard(shard.value());
   result.set_lsn(id.lsn.value());
-  const auto hand_on = [done = std::move(done)](std::vector<Result<Record>> records) {
-    Result<Record>& record = records.front();
-    if (!record.ok()) return done(record.status());
-    done(ResultContent{std::move(record.value().bytes), std::move(record.value().content_type)});
+  auto hand_on = [done = std::move(done)](Result<FetchedReader*> answer) {
+    done(answer.ok() ? answer.value()->result() : answer.status());
   };
-  fetch(shard, std::move(request), {1, hand_on, 0});
+  fetch(shard, std::move(request), {1, std::move(hand_on)});
 }
 
 void PeerLinks::fetch(ShardId shard, v1::PeerFetch request, PendingFetch pending) {
@@ -91,8 +80,9 @@ void PeerLinks::ask_where(ShardId shard, v1::PeerFetch request, PendingFetch pen
     return post_failed(std::move(pending), "the manager that stores the record is not known");
   }
   const std::uint64_t id = ++last_unplaced_;
-  pending.timer = context_.call_after(kConnectPatience, [this, id] { give_up_unplaced(id); });
-  unplaced_.push_back({id, shard, std::move(request), std::move(pending)});
+  const Loop::TimerId timer =
+      context_.call_after(kConnectPatience, [this, id] { give_up_unplaced(id); });
+  unplaced_.push_back({id, shard, std::move(request), std::move(pending), timer});
   refresh_members_();
 }
 
@@ -102,7 +92,7 @@ void PeerLinks::place_waiting() {
       unplaced_.push_back(std::move(waiting));
       continue;
     }
-    context_.loop.cancel(std::exchange(waiting.pending.timer, 0));
+    context_.loop.cancel(waiting.timer);
     fetch(waiting.shard, std::move(waiting.request), std::move(waiting.pending));
   }
 }
@@ -113,12 +103,11 @@ void PeerLinks::give_up_unplaced(std::uint64_t id) {
   if (found == unplaced_.end()) return;
   const PendingFetch pending = std::move(found->pending);
   unplaced_.erase(found);
-  pending.done(failed(pending.items, "the manager that stores the record is not known"));
+  pending.fail("the manager that stores the record is not known");
 }
 
 void PeerLinks::post_failed(PendingFetch pending, const char* why) {
-  context_.post(
-      [items = pending.items, done = std::move(pending.done), why] { done(failed(items, why)); });
+  context_.post([pending = std::move(pending), why] { pending.fail(why); });
 }
 
 PeerLinks::Link& PeerLinks::open_link(const std::string& name, const Address& address) {
@@ -139,11 +128,12 @@ PeerLinks::Link& PeerLinks::open_link(const std::string& name, const Address& ad
     to_wire(identity.cluster, hello.mutable_cluster());
     to_wire(identity.store, hello.mutable_store());
     hello.set_name(identity.name);
+    hello.add_feature(std::string(kRuns));
   };
   events.on_open = [this, &link](const v1::HelloOk& hello) { return on_hello(link, hello); };
   events.on_failed = [this, &link](const Status& reason) { on_failed(link, reason); };
   events.on_frame = [this, &link](const Frame& frame) { on_frame(link, frame); };
-  events.on_closed = [this, &link](const Status&) { fail_all(link); };
+  events.on_closed = [&link](const Status&) { fail_all(link); };
   link.channel = Channel::create(context_.loop, transport_, context_.logger, context_.random.next(),
                                  std::move(options), std::move(events));
   link.channel->start();
@@ -189,78 +179,56 @@ void PeerLinks::on_open(Link& link) {
 
 void PeerLinks::send(Link& link, const v1::PeerFetch& request, PendingFetch pending) {
   const std::uint64_t id = link.channel->next_request_id();
-  pending.timer = context_.call_after(kFetchTimeout, [this, id,
-                                                      address = link.address.to_string()] {
-    const auto found = links_.find(address);
-    if (found == links_.end()) return;
-    const auto late = found->second->fetches.find(id);
-    if (late == found->second->fetches.end()) return;
-    finish(*found->second, id, failed(late->second.items, "the manager did not answer in time"));
-  });
+  pending.deadline = context_.loop.now() + kFetchTimeout;
   link.fetches.emplace(id, std::move(pending));
+  watch(link);
   link.channel->set_outstanding(true);
   link.channel->send(v1::PEER_FETCH, id, request);
 }
 
+// One timer serves all fetches of a link, so that a fetch neither sets nor cancels one.
+void PeerLinks::watch(Link& link) {
+  if (link.fetches.empty() || std::exchange(link.watched, true)) return;
+  const auto fail_late = [this, address = link.address.to_string()] {
+    const auto found = links_.find(address);
+    if (found == links_.end()) return;
+    Link& due = *found->second;
+    while (!due.fetches.empty() && due.fetches.begin()->second.deadline <= context_.loop.now())
+      take(due, due.fetches.begin()->first).fail("the manager did not answer in time");
+    due.watched = false;
+    watch(due);
+  };
+  context_.loop.call_at(link.fetches.begin()->second.deadline, context_.guarded(fail_late));
+}
+
 void PeerLinks::on_frame(Link& link, const Frame& frame) {
+  if (!link.fetches.contains(frame.request_id)) return;
   if (frame.type == v1::PEER_FETCHED) return on_fetched(link, frame);
-  const auto found = link.fetches.find(frame.request_id);
-  if (frame.type != v1::ERROR || found == link.fetches.end()) return;
-  finish(link, frame.request_id,
-         failed(found->second.items, "the manager refused to send the record"));
+  if (frame.type == v1::ERROR)
+    take(link, frame.request_id).fail("the manager refused to send the record");
 }
 
 void PeerLinks::on_fetched(Link& link, const Frame& frame) {
-  const auto found = link.fetches.find(frame.request_id);
-  if (found == link.fetches.end()) return;
-  v1::PeerFetched fetched;
-  Status status = parse_metadata(frame.metadata, fetched);
-  if (status.ok() && static_cast<std::size_t>(fetched.item_size()) != found->second.items) {
-    status = Status(ErrorCode::kInvalidArgument, "the answer has the wrong number of items");
-  }
-  std::vector<std::uint32_t> lengths;
-  for (const v1::FetchedItem& item : fetched.item()) {
-    lengths.push_back(item.code() == v1::OK ? item.length() : 0);
-  }
-  auto pieces = cut_payload(frame.payload, lengths);
-  if (status.ok()) status = pieces.status();
+  Status status = parse_metadata(frame.metadata, fetched_);
+  FetchedReader answer(fetched_, frame.payload);
+  if (status.ok()) status = answer.check(link.fetches.at(frame.request_id).items);
   if (!status.ok()) return link.channel->reconnect(status);
-
-  std::vector<Result<Record>> items;
-  items.reserve(lengths.size());
-  for (int i = 0; i < fetched.item_size(); ++i) {
-    const v1::FetchedItem& item = fetched.item(i);
-    if (item.code() == v1::OK) {
-      items.emplace_back(Record{std::string(pieces.value()[static_cast<std::size_t>(i)]),
-                                task_options_from_wire(item.options()), item.content_type()});
-    } else {
-      items.emplace_back(Status(from_wire(item.code()), "at the peer"));
-    }
-  }
-  finish(link, frame.request_id, std::move(items));
+  take(link, frame.request_id).done(&answer);
 }
 
-void PeerLinks::finish(Link& link, std::uint64_t request, std::vector<Result<Record>> items) {
-  const auto found = link.fetches.find(request);
-  PendingFetch pending = std::move(found->second);
-  link.fetches.erase(found);
-  context_.loop.cancel(pending.timer);
+PeerLinks::PendingFetch PeerLinks::take(Link& link, std::uint64_t request) {
+  PendingFetch pending = std::move(link.fetches.extract(request).mapped());
   link.channel->set_outstanding(!link.fetches.empty());
-  pending.done(std::move(items));
+  return pending;
 }
 
 void PeerLinks::fail_all(Link& link) {
   for (auto& [request, pending] : std::exchange(link.waiting, {})) {
-    pending.done(failed(pending.items, "the manager that stores the record does not answer"));
+    pending.fail("the manager that stores the record does not answer");
   }
   for (auto& [id, pending] : std::exchange(link.fetches, {})) {
-    context_.loop.cancel(pending.timer);
-    pending.done(failed(pending.items, "the manager that stores the record does not answer"));
+    pending.fail("the manager that stores the record does not answer");
   }
-}
-
-std::vector<Result<PeerLinks::Record>> PeerLinks::failed(std::size_t items, const char* why) {
-  return {items, Result<Record>(Status(ErrorCode::kUnavailable, why))};
 }
 
 void PeerLinks::update() {

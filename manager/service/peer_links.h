@@ -18,6 +18,7 @@
 
 #include "common/base/ids.h"
 #include "common/net/channel.h"
+#include "manager/service/fetched_frame.h"
 #include "manager/service/members.h"
 #include "manager/service/service_context.h"
 #include "manager/service/shard_logs.h"
@@ -32,6 +33,8 @@ class PeerLinks {
 
   // `done` receives one entry per task, in order. If the whole fetch fails, every entry is
   // unavailable. An unknown shard is first looked up at the center.
+  //
+  // The tasks point into the peer's frame. To keep one after `done` returns, use detached().
   void fetch_tasks(ShardId shard, const std::vector<TaskId>& tasks,
                    std::function<void(LogStore::Tasks)> done);
   void fetch_result(ShardId shard, const ResultRecordId& id,
@@ -45,17 +48,12 @@ class PeerLinks {
   void stop();
 
  private:
-  // A task or a result, whichever was asked for.
-  struct Record {
-    std::string bytes;
-    TaskOptions options;
-    std::string content_type;
-  };
-  using Fetched = std::function<void(std::vector<Result<Record>>)>;
   struct PendingFetch {
     std::size_t items = 0;
-    Fetched done;
-    Loop::TimerId timer = 0;
+    std::function<void(Result<FetchedReader*>)> done;
+    MonoTime deadline{};  // Set when it is sent.
+
+    void fail(const char* why) const { done(Status(ErrorCode::kUnavailable, why)); }
   };
   // A fetch from a shard that the center has not listed yet.
   struct UnplacedFetch {
@@ -63,6 +61,7 @@ class PeerLinks {
     ShardId shard;
     v1::PeerFetch request;
     PendingFetch pending;
+    Loop::TimerId timer = 0;
   };
   struct Link {
     std::string name;
@@ -70,7 +69,8 @@ class PeerLinks {
     std::optional<MonoTime> failing_since;
     MonoTime unreachable_told{};
     std::unique_ptr<Channel> channel;
-    std::map<std::uint64_t, PendingFetch> fetches;
+    std::map<std::uint64_t, PendingFetch> fetches;  // By request id, so the oldest is first.
+    bool watched = false;                           // A timer will look for late fetches.
     // Fetches requested while the channel was connecting.
     std::vector<std::pair<v1::PeerFetch, PendingFetch>> waiting;
     std::map<ShardId, Offset> told;
@@ -89,9 +89,9 @@ class PeerLinks {
   void on_open(Link& link);
   void on_frame(Link& link, const Frame& frame);
   void on_fetched(Link& link, const Frame& frame);
-  void finish(Link& link, std::uint64_t request, std::vector<Result<Record>> items);
-  void fail_all(Link& link);
-  static std::vector<Result<Record>> failed(std::size_t items, const char* why);
+  void watch(Link& link);
+  static PendingFetch take(Link& link, std::uint64_t request);
+  static void fail_all(Link& link);
 
   ServiceContext& context_;
   Transport& transport_;
@@ -102,6 +102,7 @@ class PeerLinks {
   std::uint64_t last_unplaced_ = 0;
   std::map<std::string, std::unique_ptr<Link>> links_;  // Keyed by address.
   bool stopped_ = false;
+  v1::PeerFetched fetched_;  // Reused to avoid allocations.
 };
 
 }  // namespace baton::manager

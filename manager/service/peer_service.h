@@ -34,15 +34,10 @@ class PeerService {
   [[nodiscard]] const std::map<ShardId, Offset>& durable_ends() const { return ends_; }
 
  private:
-  // A task or a result.
-  struct Record {
-    std::string bytes;
-    TaskOptions options;
-    std::string content_type;
-  };
   struct Fetch {
     Reply<v1::PeerFetched> reply;
-    std::vector<Result<Record>> items;
+    LogStore::Tasks tasks;
+    std::vector<Result<ResultContent>> results;
     std::size_t open = 0;  // The number of unfinished reads.
   };
 

@@ -17,6 +17,7 @@ Result<Record> without_retry_later(Result<Record> record) {
 
 void RecordSource::fetch_task(TaskId task, TaskDone done) {
   const auto hand_on = [done = std::move(done)](LogStore::Tasks tasks) {
+    if (tasks.front().ok()) return done(tasks.front().value().detached());
     done(without_retry_later(std::move(tasks.front())));
   };
   if (LogStore* log = logs_.find(task.shard()); log != nullptr) {

@@ -2,6 +2,7 @@
 
 #include <variant>
 
+#include "common/base/features.h"
 #include "common/base/limits.h"
 #include "manager/service/wire.h"
 
@@ -12,6 +13,8 @@ constexpr std::size_t kResyncSessionsMax = 1000;  // The limit for one query.
 constexpr Duration kResyncTimeout = std::chrono::seconds(2);
 // A frame must fit into one ledger entry, which may touch at most kEntryTasksMax tasks.
 constexpr std::size_t kFrameTasksMax = kEntryTasksMax;
+// Far more than one entry grants. It bounds the memory that the runs of a broken center can take.
+constexpr std::size_t kFrameGrantsMax = 16 * kEntryTasksMax;
 
 v1::Outcome::KindCase expected_outcome(const RelayCommand& command) {
   if (std::holds_alternative<AttachSession>(command)) return v1::Outcome::kAttach;
@@ -30,6 +33,12 @@ std::size_t tasks_of(const RelayCommand& command) {
   if (const auto* attach = std::get_if<AttachSession>(&command))
     return kSessionWindowMax + attach->held.size();
   return 1;
+}
+
+void write_command(const RelayCommand& command, bool runs, v1::Command* out) {
+  if (const auto* operations = std::get_if<SessionOperations>(&command))
+    return to_wire(*operations, out->mutable_operations(), runs);
+  std::visit([out](const auto& kind) { to_wire(kind, command_field(kind, out)); }, command);
 }
 
 ResyncResult resync_result_from_wire(const v1::ResyncState& state) {
@@ -56,10 +65,12 @@ void RelayChannel::down() {
 }
 
 void RelayChannel::on_grants(const v1::ChannelGrants& grants) {
-  std::vector<Grant> values;
-  values.reserve(static_cast<std::size_t>(grants.grant_size()));
-  for (const v1::Grant& grant : grants.grant()) values.push_back(grant_from_wire(grant));
-  relay_.granted(values);
+  if (const auto count = count_grants(grants.grant(), kFrameGrantsMax); !count.ok())
+    return link_.reconnect(count.status());
+  grants_.clear();
+  for (const v1::Grant& grant : grants.grant())
+    unfold_run(grant_from_wire(grant), run_size(grant), grants_);
+  relay_.granted(grants_);
   std::vector<LostClaim> lost;
   lost.reserve(static_cast<std::size_t>(grants.lost_size()));
   for (const v1::SessionLostClaim& claim : grants.lost())
@@ -104,14 +115,14 @@ void RelayChannel::send_commands() {
   std::size_t at = 0;
   while (at < ids.size()) {
     commands_.Clear();
+    const bool runs = link_.center_has(kRuns);
     std::vector<CommandId> sent;
     std::size_t tasks = 0;
     while (at < ids.size() && sent.size() < kBatchItemsMax) {
       const RelayCommand& command = relay_.command(ids[at]);
       tasks += tasks_of(command);
       if (!sent.empty() && tasks > kFrameTasksMax) break;
-      v1::Command* out = commands_.add_command();
-      std::visit([out](const auto& kind) { to_wire(kind, command_field(kind, out)); }, command);
+      write_command(command, runs, commands_.add_command());
       sent.push_back(ids[at++]);
     }
     link_.send(commands_, [this, sent = std::move(sent), channel = channel_](
@@ -137,6 +148,8 @@ void RelayChannel::on_outcomes(const std::vector<CommandId>& ids, const Status& 
       link_.reconnect(Status(ErrorCode::kInternal, "an outcome does not fit its command"));
       return;
     }
+    if (const auto count = count_outcomes(outcome.operations().outcome()); !count.ok())
+      return link_.reconnect(count.status());
     on_outcome(ids[i], outcome);
   }
   events_.on_outcomes();

@@ -52,6 +52,7 @@ class RelayChannel {
   const Events events_;
   std::uint64_t channel_ = 0;     // Incremented by up() and down(), to recognize stale answers.
   v1::ChannelCommands commands_;  // Reused to avoid allocations.
+  std::vector<Grant> grants_;     // Likewise.
 };
 
 }  // namespace baton::manager

@@ -79,6 +79,18 @@ TEST_CASE("the grants of a slow reader wait while others pass them") {
   CHECK(table.next_fetch(kAnyone)->tasks.size() == 1);
 }
 
+TEST_CASE("the grants of a slow reader keep their order, and can be lost while they wait") {
+  DeliveryTable table;
+  table.add(grant_of(1, 1));
+  REQUIRE_FALSE(table.next_fetch([](ConnectionId) { return false; }));
+  table.mark_lost({Token()});
+  table.add(grant_of(1, 2));
+  const auto items =
+      table.finish(table.next_fetch(kAnyone)->id, {ErrorCode::kOk, ErrorCode::kOk}, 2);
+  CHECK(items[0].delivery.lost);
+  CHECK_FALSE(items[1].delivery.lost);
+}
+
 TEST_CASE("large payloads are fetched few at a time") {
   DeliveryTable table;
   for (std::uint64_t offset = 1; offset <= 500; ++offset) table.add(grant_of(1, offset));

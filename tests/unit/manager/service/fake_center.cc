@@ -86,6 +86,7 @@ Result<v1::HelloOk> FakeCenter::on_hello(ServerConnection& connection, const v1:
     ok.add_feature(std::string(kAgents));
   }
   if (has_event_feed) ok.add_feature(std::string(kEventFeed));
+  if (takes_runs) ok.add_feature(std::string(kRuns));
   return ok;
 }
 
@@ -160,7 +161,9 @@ void FakeCenter::answer(const v1::Command& command, v1::Outcome& out) {
       return attach_script.pop_front();
     case v1::Command::kOperations:
       for (const v1::LedgerOperation& operation : command.operations().operation()) {
-        out.mutable_operations()->add_outcome()->set_seq(operation.seq());
+        v1::OperationOutcome& outcome = *out.mutable_operations()->add_outcome();
+        outcome.set_seq(operation.seq());
+        outcome.set_count(operation.count());
       }
       return;
     case v1::Command::kHeartbeat:

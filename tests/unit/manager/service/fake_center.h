@@ -56,6 +56,7 @@ class FakeCenter final : private ServerHandler {
   // must detect the mismatch itself.
   bool checks_hello = true;
   bool has_event_feed = false;  // Announces the feed. Every FOLLOW gets an empty page.
+  bool takes_runs = false;      // Announces runs.
   bool tells_lies = false;      // Tolerates invalid commands, which false answers may cause.
   Status refusal;               // If not ok, every HELLO gets this error.
   bool is_of_0_1_0 = false;     // Imitates the HELLO_OK and the refusals of version 0.1.0.
