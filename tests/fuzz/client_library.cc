@@ -14,10 +14,17 @@
 #include <vector>
 
 #include "client/embedded.h"
+#include "common/base/wire_runs.h"
 #include "tests/fuzz/raw_connection.h"
 
 namespace baton::fuzz {
 namespace {
+
+// Returns the size of a run, or 0 if no client may accept it.
+template <class Message>
+std::uint32_t items_of(const Message& run) {
+  return run.count() > kBatchItemsMax ? 0 : run_size(run);
+}
 
 using namespace std::chrono_literals;
 
@@ -187,7 +194,9 @@ class HostileManager {
     v1::Operations operations;
     if (frame.type != v1::OPERATIONS || !frame.parse(operations)) return;
     for (const v1::Operation& operation : operations.operation()) {
-      operations_[operation.seq()].emplace(operation.task(), operation.token(), operation.kind());
+      for (std::uint32_t i = 0; i < items_of(operation); ++i)
+        operations_[operation.seq() + i].emplace(operation.task() + i, operation.token() + i,
+                                                 operation.kind());
     }
   }
 
@@ -204,7 +213,10 @@ class HostileManager {
     for (const v1::OperationOutcome& outcome : done.outcome()) {
       if (outcome.code() != v1::OK) continue;
       // Two sessions may use the same number, so accept any operation with it.
-      for (const auto& operation : operations_[outcome.seq()]) said_.accepted.insert(operation);
+      for (std::uint32_t i = 0; i < items_of(outcome); ++i) {
+        for (const auto& operation : operations_[outcome.seq() + i])
+          said_.accepted.insert(operation);
+      }
     }
   }
 
@@ -228,11 +240,15 @@ class HostileManager {
     if (frame.type != v1::TASKS || !frame.parse(tasks)) return;
     std::size_t at = 0;
     for (const v1::Delivery& delivery : tasks.delivery()) {
-      const std::uint64_t bytes = std::uint64_t{delivery.length()} + delivery.checkpoint_length();
-      if (bytes > frame.payload.size() - at) return;
-      said_.delivered[{delivery.task(), delivery.token()}].insert(
-          frame.payload.substr(at, delivery.length()));
-      at += bytes;
+      if (delivery.count() > 1 && !has_valid_lengths(delivery)) return;
+      for (std::uint32_t i = 0; i < items_of(delivery); ++i) {
+        const std::uint64_t length = length_in_run(delivery, i);
+        const std::uint64_t bytes = length + delivery.checkpoint_length();
+        if (bytes > frame.payload.size() - at) return;
+        said_.delivered[{delivery.task() + i, delivery.token() + i}].insert(
+            frame.payload.substr(at, length));
+        at += bytes;
+      }
     }
   }
 

@@ -82,6 +82,21 @@ std::string agent_story() {
   return story.str();
 }
 
+// Runs of acks: a good one, one that overlaps it, and two that are too long.
+std::string runs_story() {
+  Bytes story;
+  story.u8(kSay).frame(v1::ATTACH, 1, attach(1)).u8(kWait).u8(2);
+  v1::Operations acks;
+  v1::Operation& run = *acks.add_operation() = operations(1).operation(0);
+  run.clear_length();
+  std::uint64_t request = 1;
+  for (const std::uint32_t count : {3U, 1024U, 1025U, UINT32_MAX}) {
+    run.set_count(count);
+    story.u8(kSay).frame(v1::OPERATIONS, ++request, acks).u8(kWait).u8(2);
+  }
+  return story.str();
+}
+
 }  // namespace
 
 void client_requests_corpus() {
@@ -104,6 +119,7 @@ void client_requests_corpus() {
   say(life, v1::PRODUCER_RESOLVED, 0, resolved), life.u8(11).u8(10);
   save("client_requests", "life", life.str());
   save("client_requests", "agent", agent_story());
+  save("client_requests", "runs", runs_story());
 
   Bytes moved;
   say(moved, v1::PRODUCE, 10, produce(1, 2, true), "onetwo.."), moved.u8(kWait).u8(9);
@@ -284,6 +300,22 @@ void client_library_corpus() {
   goodbye.set_reason("restart");
   pushed.u8(kAnswerAllWell).u8(kPushRaw).frame(v1::GOODBYE, 0, goodbye).u8(kPassTime).u8(20);
   save("client_library", "pushed", pushed.str());
+
+  Bytes runs;
+  runs.u8(kPassTime).u8(1).u8(kAnswerAllWell).u8(kPassTime).u8(1).u8(kAnswerAllWell);
+  v1::Tasks folded;
+  folded.set_conn_epoch(1);
+  *folded.add_delivery() = tasks.delivery(1);
+  for (const std::uint32_t length : {1U, 2U, 3U}) folded.mutable_delivery(0)->add_lengths(length);
+  done.mutable_outcome()->RemoveLast();
+  for (const std::uint32_t count : {3U, UINT32_MAX}) {
+    folded.mutable_delivery(0)->set_count(count);
+    done.mutable_outcome(0)->set_count(count);
+    runs.u8(kPushRaw).frame(v1::TASKS, 0, folded, "abbccc").u8(kPassTime).u8(1);
+    runs.u8(kEndClaim).u8(0).u8(kEndClaim).u8(0).u8(kPassTime).u8(1);
+    runs.u8(kAnswerRaw).u8(0).frame(v1::OPERATIONS_DONE, 0, done).u8(kPassTime).u8(10);
+  }
+  save("client_library", "runs", runs.str());
 
   Bytes lost;  // claims that end while they are worked on, saved, answered; acts and their answers
   lost.u8(kPassTime).u8(1).u8(kAnswerAllWell).u8(kPassTime).u8(1).u8(kAnswerAllWell);

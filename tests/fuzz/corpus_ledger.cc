@@ -271,6 +271,23 @@ void center_channel_corpus() {
   life.u8(14).u8(kPass).u8(200).u8(15).u8(kJoin);
   save("center_channel", "life", life.str());
 
+  Bytes runs;
+  runs.u8(kJoin);
+  for (const std::uint32_t count : {3U, 1024U, 1025U, UINT32_MAX}) {
+    commands.Clear();
+    *commands.add_command() = created(1, 3);
+    for (v1::Command& command : session_commands()) {
+      if (command.has_operations()) {
+        auto& all = *command.mutable_operations()->mutable_operation();
+        all[0].clear_result_lsn();
+        all[0].set_count(count);
+      }
+      *commands.add_command() = command;
+    }
+    runs.u8(kCommands).u8(1).sized(commands).u8(kPass).u8(2);
+  }
+  save("center_channel", "runs", runs.str());
+
   Bytes together;
   together.u8(kJoin).u8(11).u8(kJoin).u8(11).u8(11);
   commands.Clear();

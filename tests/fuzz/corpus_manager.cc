@@ -178,6 +178,27 @@ void manager_links_corpus() {
   silent.u8(kQuery).sized(place).u8(kAsk).sized(queries()[6]).u8(kPass).u8(80);
   silent.u8(kNumbers).u8(0).u8(230).u8(kWinner).u8(1).u8(9).u8(kMoved).u8(1).u8(kPass).u8(30);
   save("manager_links", "silent", silent.str());
+
+  Bytes runs;  // of local tasks, of a peer's, and far too long
+  runs.u8(kProduce).u8(3).u8(kPass).u8(1).u8(kDemand).u8(kPass).u8(1);
+  claim.set_attempt(1);
+  claim.set_count(2);
+  runs.u8(kGrant).sized(claim).u8(kPass).u8(1);
+  claim.set_number(5);
+  claim.set_task((std::uint64_t{9} << 44) + 1);
+  claim.set_token(1003);
+  fetched.Clear();
+  fetched.add_item()->set_count(2);
+  for (const std::uint32_t length : {1U, 3U}) fetched.mutable_item(0)->add_lengths(length);
+  runs.u8(kGrant)
+      .sized(claim)
+      .u8(kFetch)
+      .frame(v1::PEER_FETCHED, 0, fetched, "work")
+      .u8(kPass)
+      .u8(4);
+  claim.set_count(UINT32_MAX);
+  runs.u8(kGrant).sized(claim).u8(kPass).u8(30);
+  save("manager_links", "runs", runs.str());
 }
 
 }  // namespace baton::fuzz

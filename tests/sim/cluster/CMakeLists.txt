@@ -1,5 +1,6 @@
 # Whole clusters: the real nodes and the real client library in a simulated world.
 add_library(baton_sim_cluster STATIC
+  runs_transport.cc
   sim_agent.cc
   sim_agent_inspector.cc
   sim_agent_operator.cc

@@ -170,6 +170,11 @@ void SimConsumer::decide(std::uint64_t key) {
   const bool good = world_.healed || world_.plan.well_behaved;
   if (!good && world_.plan.life.on) use_life(key);
   const std::uint64_t dice = good ? 0 : random_.below(100);
+  if (dice < 75 && is_brisk()) {
+    return loop().post([this, key] {
+      if (held_.contains(key)) ack(key);
+    });
+  }
   if (dice < 40) return later(up_to(random_, 20ms), key, &SimConsumer::ack);
   if (!good && random_.below(60) < world_.plan.slow_tasks) {
     return later(up_to(random_, 2 * world_.plan.lease), key,
@@ -201,7 +206,7 @@ void SimConsumer::ack(std::uint64_t key) {
   const TaskId task = claim.delivery().task;
   const std::uint64_t operation = note_operation(world_, process_, check::Action::kAck, claim);
   std::string result;
-  if (random_.one_in(2)) {
+  if (!is_brisk() && random_.one_in(2)) {
     result = "done " + to_string(task) + " " + std::to_string(claim.delivery().token.value());
     if (world_.plan.large_results)
       result.resize(result.size() + random_.below(1 + world_.plan.payload_bytes_max), '.');
@@ -209,7 +214,8 @@ void SimConsumer::ack(std::uint64_t key) {
   client::AckOptions options;
   if (world_.plan.life.children > 0) {
     using enum FailurePolicy;
-    options.on_failed_child = one_of(random_, {kDefault, kDefault, kFail, kIgnore, kWait});
+    if (!is_brisk())
+      options.on_failed_child = one_of(random_, {kDefault, kDefault, kFail, kIgnore, kWait});
     world_.tasks.book.acked(operation, options.on_failed_child);
   }
   claim.ack(result, options,

@@ -52,6 +52,8 @@ class SimConsumer final : public SimClient {
   void release(std::uint64_t key);
   void extend_then_ack(std::uint64_t key);
   void forget(std::uint64_t key);
+  // A brisk consumer acks at once and without a result, so that its acks form runs.
+  [[nodiscard]] bool is_brisk() const { return process_ % 3 == 0; }
   // Exercises life cycle features on a claim before deciding how to end it.
   void use_life(std::uint64_t key);
   void save(std::uint64_t key);
