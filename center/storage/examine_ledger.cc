@@ -14,6 +14,7 @@
 #include "common/log/snapshot_file.h"
 #include "common/log/snapshot_place.h"
 #include "common/storage/batch_log_meta.h"
+#include "common/storage/examine_segments.h"
 #include "common/storage/stored_files.h"
 
 namespace baton::center {
@@ -61,6 +62,7 @@ class LedgerExamination {
     found.file = file;
     found.first = found.last = index;
     if (file.empty()) found.log = kLedgerLog;
+    if (dir_.store() != nullptr) locate_finding(*dir_.store(), found);
     found.what = status.message();
     found.advice = newer ? "use the Baton that wrote it" : advice;
     tell_(found);
@@ -253,6 +255,12 @@ class LedgerExamination {
 
   void check_replayed(const SegmentInfo& segment) {
     if (segment.last <= snapshot_head_.index) return;
+    // Only synced entries are archived.
+    if (report_.replayed && segment.last > report_.last_index) {
+      tell(Status(ErrorCode::kDataLoss, "has lost its end: " + segment.path + " goes on to " +
+                                            entry_number(segment.last)),
+           "", kAdviceRefused);
+    }
     for (const Archive::Position& position : hashes_) {
       if (position.index != segment.last || position.hash == segment.after) continue;
       tell(Status(ErrorCode::kDataLoss,

@@ -98,7 +98,7 @@ std::string place_of(const Finding& finding) {
   if (finding.log && *finding.log != 0) {
     place += std::string(place.empty() ? "" : ", ") + "shard " + text(*finding.log);
   } else if (finding.log) {
-    place += "the ledger's log";
+    place += std::string(place.empty() ? "" : ", ") + "the ledger's log";
   }
   place += range("batch", finding.first.value(), finding.last.value());
   if (finding.to > finding.from) {

@@ -3,6 +3,8 @@
 #include <utility>
 
 #include "common/base/bytes.h"
+#include "common/storage/examine_segments.h"
+#include "common/storage/log_segments.h"
 #include "common/storage/table_file.h"
 #include "common/storage/table_format.h"
 #include "common/storage/wal_check.h"
@@ -16,13 +18,23 @@ constexpr std::size_t kBatchKeyBytes = 1 + 4 + 8;
 constexpr std::size_t kCacheBytes = std::size_t{1} << 20;
 
 // The first bytes of all keys that Baton writes (docs/storage-format.md).
-constexpr std::string_view kKinds = "abhsdvrS";
+constexpr std::string_view kKinds = "abghsdvrS";
 
 Finding damage(const std::string& file, std::string what) {
   Finding finding;
   finding.file = file;
   finding.what = std::move(what);
   finding.advice = advice_for_refused();
+  return finding;
+}
+
+Finding torn_write(const std::string& file, std::uint64_t byte) {
+  Finding finding = damage(file, "ends in a write that was not finished");
+  finding.kind = Finding::Kind::kNote;
+  finding.byte = byte;
+  finding.advice =
+      "the write was never acknowledged, so the next start drops it. A file truncated later "
+      "looks the same; in that case the center knows of tasks that are missing here";
   return finding;
 }
 
@@ -120,24 +132,33 @@ std::string advice_for_refused() {
          "damaged'";
 }
 
-ExaminedStore::ExaminedStore(leveldb::Env& env, std::string directory, const OnFinding& tell,
+ExaminedStore::ExaminedStore(DurableEnv& env, std::string directory, const OnFinding& tell,
                              const OnProgress& progress)
-    : env_(env), directory_(std::move(directory)), overlay_(env), durable_(overlay_) {
+    : env_(env),
+      directory_(std::move(directory)),
+      segments_directory_(directory_.substr(0, directory_.rfind('/')) + "/segments"),
+      overlay_(env),
+      durable_(overlay_) {
+  examine_and_open(tell, progress);
+  if (store_ != nullptr) {
+    for (const LogSegments::Torn& torn : store_->segments().torn())
+      tell(torn_write(torn.file, torn.position));
+    examine_log_segments(env_, *store_, tell, progress);
+    return;
+  }
+  for (const StoredBatch& batch : newest_in_log_segments(env_, segments_directory_)) {
+    newest_[batch.header.log] = batch;
+  }
+}
+
+void ExaminedStore::examine_and_open(const OnFinding& tell, const OnProgress& progress) {
   const Result<WalCheck> check = check_wal(env_, directory_);
   if (!check.ok()) {
     tell(damage(directory_, check.status().message()));
     examine_remains(tell);
     return;
   }
-  for (const WalCheck::TornTail& torn : check.value().torn) {
-    Finding finding = damage(torn.file, "ends in a write that was not finished");
-    finding.kind = Finding::Kind::kNote;
-    finding.byte = torn.keep;
-    finding.advice =
-        "the write was never acknowledged, so the next start drops it. A file truncated later "
-        "looks the same; in that case the center knows of tasks that are missing here";
-    tell(finding);
-  }
+  for (const WalCheck::TornTail& torn : check.value().torn) tell(torn_write(torn.file, torn.keep));
   bool whole = true;
   for (const WalCheck::Table& table : check.value().tables) {
     examine_table(
@@ -152,7 +173,13 @@ ExaminedStore::ExaminedStore(leveldb::Env& env, std::string directory, const OnF
   const Status opened = open();
   if (opened.ok()) return;
   store_.reset();
-  if (whole) tell(damage(directory_, opened.message()));
+  const bool in_segments = opened.message().starts_with(segments_directory_);
+  Finding finding = damage(in_segments ? segments_directory_ : directory_, opened.message());
+  if (opened.code() == ErrorCode::kUnsupportedVersion) {
+    finding.kind = Finding::Kind::kNewer;
+    finding.advice = "use the Baton that wrote it";
+  }
+  if (whole || in_segments) tell(finding);
 }
 
 ExaminedStore::~ExaminedStore() = default;

@@ -1,5 +1,5 @@
 // Examines a stopped daemon's store without writing to disk. It checks each LevelDB file and then
-// opens the store as the daemon would.
+// opens the store as the daemon would, and checks the log segments that it names.
 #pragma once
 
 #include <cstdint>
@@ -23,7 +23,7 @@ class ExaminedStore {
  public:
   // Reads every table and log in `directory`, block by block, and reports problems to `tell`. `env`
   // is only read and must outlive this object.
-  ExaminedStore(leveldb::Env& env, std::string directory, const OnFinding& tell,
+  ExaminedStore(DurableEnv& env, std::string directory, const OnFinding& tell,
                 const OnProgress& progress);
   ~ExaminedStore();
   ExaminedStore(const ExaminedStore&) = delete;
@@ -31,11 +31,12 @@ class ExaminedStore {
 
   // Returns null if LevelDB cannot open the store. The findings explain why.
   [[nodiscard]] const KvStore* store() const { return store_.get(); }
-  // Returns each log's newest intact batch from any readable file, even if the store cannot be
-  // opened. It is a lower bound on the acknowledged data.
+  // Returns each log's newest intact batch in LevelDB's files and, if the store cannot be
+  // opened, in the log segments. It is a lower bound on the acknowledged data.
   [[nodiscard]] const std::map<std::uint32_t, StoredBatch>& newest() const { return newest_; }
 
  private:
+  void examine_and_open(const OnFinding& tell, const OnProgress& progress);
   void examine_remains(const OnFinding& tell);
   void examine_log(const std::string& path, const OnProgress& progress);
   void examine_table(const WalCheck::Table& table, const OnFinding& tell,
@@ -46,6 +47,7 @@ class ExaminedStore {
 
   leveldb::Env& env_;
   const std::string directory_;
+  const std::string segments_directory_;
   std::map<std::uint32_t, StoredBatch> newest_;
   OverlayEnv overlay_;
   DurableEnv durable_;

@@ -18,7 +18,7 @@ bool has(const std::vector<std::string>& names, const char* name) {
   return std::find(names.begin(), names.end(), name) != names.end();
 }
 
-std::uint64_t bytes_below(leveldb::Env& env, const std::string& path, int depth) {
+std::uint64_t bytes_below(DurableEnv& env, const std::string& path, int depth) {
   std::vector<std::string> names;
   if (depth == 0 || !env.GetChildren(path, &names).ok()) return 0;
   std::uint64_t bytes = 0;
@@ -34,7 +34,7 @@ std::uint64_t bytes_below(leveldb::Env& env, const std::string& path, int depth)
 
 }  // namespace
 
-Result<std::unique_ptr<ExaminedDir>> ExaminedDir::open(leveldb::Env& env, std::string path,
+Result<std::unique_ptr<ExaminedDir>> ExaminedDir::open(DurableEnv& env, std::string path,
                                                        const OnFinding& tell) {
   while (path.size() > 1 && path.back() == '/') path.pop_back();
   std::unique_ptr<ExaminedDir> dir(new ExaminedDir(env, std::move(path)));

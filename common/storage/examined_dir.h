@@ -23,13 +23,13 @@ class ExaminedDir {
   // - invalid_argument: it is not a Baton data directory
   // - unavailable: a daemon is using it
   // - unsupported_version: a newer Baton wrote it
-  static Result<std::unique_ptr<ExaminedDir>> open(leveldb::Env& env, std::string path,
+  static Result<std::unique_ptr<ExaminedDir>> open(DurableEnv& env, std::string path,
                                                    const OnFinding& tell);
   ~ExaminedDir();
   ExaminedDir(const ExaminedDir&) = delete;
   ExaminedDir& operator=(const ExaminedDir&) = delete;
 
-  [[nodiscard]] leveldb::Env& env() const { return env_; }
+  [[nodiscard]] DurableEnv& env() const { return env_; }
   [[nodiscard]] const std::string& path() const { return path_; }
   [[nodiscard]] const Identity& identity() const { return identity_; }
   // Returns false if the identity was unreadable and only its kind was inferred.
@@ -45,12 +45,12 @@ class ExaminedDir {
   }
 
  private:
-  ExaminedDir(leveldb::Env& env, std::string path) : env_(env), path_(std::move(path)) {}
+  ExaminedDir(DurableEnv& env, std::string path) : env_(env), path_(std::move(path)) {}
   Status lock(const std::vector<std::string>& names);
   Status read_identity(const std::vector<std::string>& names, const OnFinding& tell);
   void check_owner(const OnFinding& tell) const;
 
-  leveldb::Env& env_;
+  DurableEnv& env_;
   const std::string path_;
   leveldb::FileLock* lock_ = nullptr;
   Identity identity_;

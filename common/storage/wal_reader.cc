@@ -4,6 +4,7 @@
 
 #include "common/base/bytes.h"
 #include "common/base/crc32c.h"
+#include "common/storage/block_file.h"
 #include "common/storage/table_format.h"
 
 namespace baton {
@@ -11,7 +12,6 @@ namespace {
 
 constexpr std::size_t kBlockBytes = 32768;
 constexpr std::size_t kHeaderBytes = 7;
-constexpr std::size_t kSectorBytes = 512;
 
 std::size_t block_end(std::size_t at) { return (at / kBlockBytes + 1) * kBlockBytes; }
 

@@ -1,12 +1,15 @@
 #include "manager/storage/examine_shards.h"
 
 #include <algorithm>
+#include <functional>
 #include <memory>
 #include <set>
 #include <string>
 #include <utility>
 
 #include "common/storage/batch_log_meta.h"
+#include "common/storage/examine_segments.h"
+#include "common/storage/log_segments.h"
 #include "common/storage/small_record.h"
 #include "manager/storage/dedup_record.h"
 #include "manager/storage/payload_keys.h"
@@ -38,7 +41,7 @@ class ShardExamination {
                    const OnFinding& tell, const OnProgress& progress)
       : store_(store),
         shard_(shard.id),
-        newest_(newest),
+        newest_(std::max(newest, store.segments().last_lsn(shard.id.value()))),
         tell_(tell),
         progress_(progress),
         reader_(store, shard.id.value()),
@@ -77,7 +80,8 @@ class ShardExamination {
     return found;
   }
   void tell(const Status& status, const char* advice) { tell(finding(status, advice)); }
-  void tell(const Finding& found) {
+  void tell(Finding found) {
+    locate_finding(store_, found);
     ++told_;
     tell_(found);
   }
@@ -85,12 +89,10 @@ class ShardExamination {
   // Returns the first batch in the store, without relying on the bookkeeping records.
   Lsn first_stored() const {
     Lsn first(1);
-    const Status read =
-        store_.scan(batch_key(shard_.value(), Lsn(0)), batch_key(shard_.value() + 1, Lsn(0)),
-                    [&](std::string_view key, std::string_view) {
-                      first = Lsn(number_of_key(key));
-                      return false;
-                    });
+    const Status read = reader_.scan_raw(first, newest_, [&](Lsn lsn, std::string_view) {
+      first = lsn;
+      return false;
+    });
     return read.ok() ? first : Lsn(1);
   }
 
@@ -119,6 +121,9 @@ class ShardExamination {
   }
 
   void examine_stretch(const StretchRecord& stretch) {
+    const Status recorded =
+        store_.segments().check_recorded(shard_.value(), stretch.first, stretch.last);
+    if (!recorded.ok()) tell(recorded, kAdviceRefused);
     has_dedup_runs_ = false;
     walk(stretch.first, stretch.last, stretch.from, stretch.to);
     const std::string dedup = dedup_key(shard_, stretch.first);
@@ -144,7 +149,7 @@ class ShardExamination {
         const Offset offset(run.first.value() + i);
         const auto found = finder_.read({{offset, stretch.first, stretch.last, true}}, 1, batches);
         if (found.front().ok()) {
-          progress_(found.front().value().task.payload.size());
+          progress_(found.front().value().payload().size());
         } else {
           lost.push_back(offset);
         }
@@ -183,12 +188,26 @@ class ShardExamination {
     tell(found);
   }
 
-  // Checks the batches in [lsn, last]. They should hold the tasks [expected, end); 0 means unknown.
-  void walk(Lsn lsn, Lsn last, Offset expected, Offset end) {
+  // Visits each batch of [lsn, last], or the reason why it cannot be read.
+  void for_each_raw(Lsn lsn, Lsn last,
+                    const std::function<void(Lsn, Result<std::string>)>& visit) const {
+    for (; lsn <= last; lsn = lsn.next()) {
+      // The scan is the fast way. Where it stops, get_raw says why.
+      static_cast<void>(
+          store_.segments().scan(shard_.value(), lsn, last, [&](Lsn found, std::string_view bytes) {
+            if (found != lsn) return false;
+            visit(std::exchange(lsn, lsn.next()), std::string(bytes));
+            return true;
+          }));
+      if (lsn <= last) visit(lsn, reader_.get_raw(lsn));
+    }
+  }
+
+  // Checks the batches in [first, last]. They should hold the tasks [expected, end); 0 means unknown.
+  void walk(Lsn first, Lsn last, Offset expected, Offset end) {
     std::optional<std::uint32_t> chain;
     Bad bad;
-    for (; lsn <= last; lsn = lsn.next()) {
-      Result<std::string> raw = reader_.get_raw(lsn);
+    for_each_raw(first, last, [&](Lsn lsn, Result<std::string> raw) {
       if (raw.ok()) progress_(raw.value().size());
       Status why = raw.status();
       if (raw.ok()) {
@@ -204,14 +223,14 @@ class ShardExamination {
           report_.durable_end = std::max(report_.durable_end, batch.value()->end());
           expected = batch.value()->end();
           count_records(*batch.value());
-          continue;
+          return;
         }
       }
       chain.reset();
       if (!bad.first) bad.first = lsn, bad.why = why;
       bad.last = lsn;
       if (raw.ok()) bad.remains = TaskBatch::salvage(shard_, std::move(raw).value());
-    }
+    });
     end_of_bad(bad, expected, end);
     report_.durable_end = std::max(report_.durable_end, end);
   }

@@ -16,7 +16,8 @@ bool fsck_finds(const sim::SimDisk& damaged, const ExamineContents& contents) {
     if (finding.what.empty() || finding.advice.empty()) throw std::runtime_error("says nothing");
   };
   const OnProgress progress = [](std::uint64_t) {};
-  const auto dir = ExaminedDir::open(env, "/data", tell);
+  DurableEnv files(env);
+  const auto dir = ExaminedDir::open(files, "/data", tell);
   if (!dir.ok()) return true;  // an error in one sentence
   dir.value()->examine_store(tell, progress);
   contents(*dir.value(), tell, progress);

@@ -11,6 +11,8 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 from trio import BIN, Trio, await_condition, run_cases  # noqa: E402  (the path must be set first)
 
+FIRST_SEGMENT = "log-*-*001"
+
 
 def contents(folder):
     return {str(path.relative_to(folder)): path.read_bytes() for path in folder.rglob("*") if path.is_file()}
@@ -54,7 +56,7 @@ def one_damage(folder, text):
 
 
 class Fixture:
-    """Provides copies of a stopped cluster's directories. Its one manager has tasks in both tables and a log."""
+    """Provides copies of a stopped cluster's directories. Its one manager has tasks in a closed and an open segment."""
 
     def __enter__(self):
         self.trio = Trio(managers=1).__enter__()
@@ -112,7 +114,7 @@ def directories_that_were_killed_are_clean_and_tell_what_was_acknowledged():
 def a_flipped_bit_is_found_wherever_it_is():
     for source in (FIXTURE.manager, FIXTURE.center):
         for pattern, byte in (("*.ldb", 100), ("*.ldb", -60), ("MANIFEST-*", 20), ("*.log", 30), ("identity", 30),
-                              ("CURRENT", 3)):
+                              ("CURRENT", 3), (FIRST_SEGMENT, 20), (FIRST_SEGMENT, 515), (FIRST_SEGMENT, 600)):
             folder = FIXTURE.copy(source)
             path = only(folder, pattern)
             flip(path, byte)
@@ -121,11 +123,11 @@ def a_flipped_bit_is_found_wherever_it_is():
 
 def what_is_lost_is_named_and_the_rest_is_counted():
     folder = FIXTURE.copy(FIXTURE.manager)
-    flip(only(folder, "*.ldb"), 5000)
+    flip(only(folder, FIRST_SEGMENT), 5000)
     found = rows(folder, 1)
     damage = [row for row in of_kind(found, "damage") if row["first_batch"]]
     assert damage and all(row["log"] == of_kind(found, "shard")[0]["shard"] for row in damage), found
-    # Records after the damaged block still count as acknowledged.
+    # Records after the damaged batch still count as acknowledged.
     assert of_kind(found, "shard")[0]["durable_end"] == "251", found
 
 
@@ -136,22 +138,24 @@ def a_torn_end_is_a_note_and_a_cut_in_the_middle_is_damage():
     found = rows(folder, 0)
     note, = of_kind(found, "note")
     assert note["file"].endswith(log.name) and "not finished" in note["what"], note
-    assert int(of_kind(found, "shard")[0]["durable_end"]) < 251, found
-    table = only(folder, "*.ldb")
-    table.write_bytes(table.read_bytes()[:-3])
-    one_damage(folder, table.name)
+    # Only a record about the segments is gone, and a start makes it again.
+    assert of_kind(found, "shard")[0]["durable_end"] == "251", found
+    for file in (only(folder, FIRST_SEGMENT), only(folder, "*.ldb")):
+        file.write_bytes(file.read_bytes()[:-3])
+        one_damage(folder, file.name)
 
 
 def a_missing_file_is_named():
     for source in (FIXTURE.manager, FIXTURE.center):
-        for pattern in ("*.ldb", "*.log", "MANIFEST-*", "CURRENT", "identity"):
+        for pattern in ("*.ldb", "*.log", "MANIFEST-*", "CURRENT", "identity", FIRST_SEGMENT):
             folder = FIXTURE.copy(source)
             path = only(folder, pattern)
             path.unlink()
             one_damage(folder, str(int(path.stem)) if pattern == "*.log" else path.name)
-        folder = FIXTURE.copy(source)
-        shutil.rmtree(folder / "store")
-        one_damage(folder, "store")
+        for lost in ("store", "segments"):
+            folder = FIXTURE.copy(source)
+            shutil.rmtree(folder / lost)
+            one_damage(folder, lost)
 
 
 def a_running_daemon_makes_it_refuse():
@@ -192,11 +196,11 @@ def a_newer_format_is_not_judged():
     folder = FIXTURE.copy(FIXTURE.manager)
     file = folder / "identity"
     now = file.read_bytes()
-    newer = now[:8] + struct.pack("<I", 2) + now[12:-4]
+    newer = now[:8] + struct.pack("<I", 3) + now[12:-4]
     file.write_bytes(newer + struct.pack("<I", crc32c(newer)))
     code, out, err = fsck(folder)
     assert code == 1 and not out and err.startswith("error: unsupported_version: "), (code, out, err)
-    assert "format 2" in err, err
+    assert "format 3" in err, err
 
 
 def an_older_identity_is_named():
