@@ -3,12 +3,22 @@
 #include <algorithm>
 
 #include "common/base/content_hash.h"
+#include "common/base/crc32c.h"
+#include "common/base/limits.h"
 
 namespace baton::manager {
 namespace {
 
 Status malformed(const char* what) {
   return Status(ErrorCode::kDataLoss, std::string("a payload batch has ") + what);
+}
+
+// Damage that hides an option leaves a malformed block, or a queue name that has swallowed it.
+bool is_plain_beyond_doubt(std::string_view block) {
+  const Result<TaskAttributes> attributes = decode_attributes(block);
+  return attributes.ok() && attributes.value().options == TaskOptions() &&
+         validate_queue_name(attributes.value().queue).ok() &&
+         encode_attributes(attributes.value()) == block;
 }
 
 }  // namespace
@@ -35,7 +45,27 @@ std::shared_ptr<const TaskBatch> TaskBatch::salvage(ShardId shard, std::string b
   std::shared_ptr<TaskBatch> taken(new TaskBatch(shard, std::move(batch)));
   // Keep whatever was parsed before the first error.
   static_cast<void>(taken->take_apart());
+  taken->attributes_verified_ = taken->only_payloads_are_damaged();
   return taken;
+}
+
+// Computes the batch's checksum as if each payload were the one that its header names. A CRC is
+// linear: exchanging its last bytes for as many others changes it by the difference of their CRCs.
+bool TaskBatch::only_payloads_are_damaged() const {
+  const std::string_view bytes = batch_->bytes;
+  const std::size_t checked = bytes.size() - sizeof(std::uint32_t);
+  std::uint32_t crc = 0;
+  std::size_t at = 0;
+  for (Offset offset = first_; offset < end_; offset = offset.next()) {
+    const TaskRecord record = unverified_task(offset);
+    const std::size_t end =
+        static_cast<std::size_t>(record.payload.data() - bytes.data()) + record.payload.size();
+    crc = crc32c_extend(crc, bytes.substr(at, end - at)) ^ crc32c(record.payload) ^
+          record.header.payload_crc;
+    at = end;
+  }
+  return crc32c_extend(crc, bytes.substr(at, checked - at)) ==
+         ByteReader(bytes.substr(checked)).u32();
 }
 
 std::size_t TaskBatch::footprint() const {
@@ -131,6 +161,10 @@ Result<TaskBatch::TaskRecord> TaskBatch::task(Offset offset) const {
   const TaskId task(shard_, offset);
   if (!record.header.fits_task(task, record.payload)) {
     return Status(ErrorCode::kDataLoss, "the payload of task " + to_string(task) + " is damaged");
+  }
+  if (!attributes_verified_ && !is_plain_beyond_doubt(record.attributes)) {
+    return Status(ErrorCode::kDataLoss,
+                  "the options of task " + to_string(task) + " may be damaged");
   }
   return record;
 }

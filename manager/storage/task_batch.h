@@ -47,7 +47,8 @@ class TaskBatch {
   // Like decode(), but first verifies that `bytes` are an intact batch `lsn`.
   static Result<std::shared_ptr<const TaskBatch>> check(ShardId shard, Lsn lsn, std::string bytes);
   // Parses a batch with a bad checksum up to the first error. Each record is still verified against
-  // its own checksum on access.
+  // its own checksum on access. Options have none, so a task that may have had any counts as
+  // damaged unless all damage lies in payloads.
   static std::shared_ptr<const TaskBatch> salvage(ShardId shard, std::string bytes);
 
   [[nodiscard]] const StoredBatch& stored() const { return *batch_; }
@@ -83,11 +84,13 @@ class TaskBatch {
   Status take_apart();
   Status read_run(ByteReader& in);
   Status read_result(ByteReader& in, bool typed);
+  [[nodiscard]] bool only_payloads_are_damaged() const;
   [[nodiscard]] RecordHeader header_of(const Run& run, std::uint32_t place) const;
 
   const ShardId shard_;
   const std::shared_ptr<const StoredBatch> batch_;
   bool intact_ = false;
+  bool attributes_verified_ = true;
   Offset first_;
   Offset end_;
   WallTime stored_at_;
