@@ -42,7 +42,11 @@ Status SegmentKeeper::prepare_first() {
   Job job;
   job.prepare = std::min(options_.segment_bytes, kFirstFileBytes);
   job.needed = true;
-  while (!job.prepared) BATON_RETURN_IF_ERROR(run(job));
+  while (!job.prepared) {
+    const Status outcome = run(job);
+    if (!outcome.ok()) segments_.env().stop(outcome);
+    BATON_RETURN_IF_ERROR(outcome);
+  }
   ready_.push_back(*job.prepared);
   return {};
 }
