@@ -1,12 +1,13 @@
 #!/usr/bin/env bash
 # Checks that confirmed data survives a crash or an I/O error at every file operation.
 #
-#   scripts/every_step.sh [--stride N] [--seed N] [--jobs N] [--only payload|ledger|trio] [--scenario TEXT]
+#   scripts/every_step.sh [--stride N] [--seed N] [--jobs N] [--only payload|ledger|log|leveldb|trio] [--scenario TEXT]
 #
 # Repeats the scenarios of tests/recovery for both stores and a whole cluster. At each file operation it injects a kill,
 # a power cut, and each kind of I/O error, once or permanently. For the stores it also interrupts each step of the
 # recovery. --stride N visits each N-th operation only, from a start chosen by the seed; 1, the default, visits
 # all, which takes hours of processor time. --scenario selects the scenarios whose name contains TEXT.
+# `log` is a bare log in tiny segments; `leveldb` is both stores as they run below the feature level of log segments.
 #
 # Installs what is missing and builds release. Prints a table and the first violations of each process. Exit 1 when
 # a promise was broken, or when no scenario has such a name. BATON_BIN names a folder of binaries to use instead of
@@ -32,8 +33,8 @@ while (($# > 0)); do
   esac
   shift 2
 done
-if [[ ! "$only" =~ ^(payload|ledger|trio)?$ ]]; then
-  echo "what is --only $only? payload, ledger or trio" >&2
+if [[ ! "$only" =~ ^(payload|ledger|log|leveldb|trio)?$ ]]; then
+  echo "what is --only $only? payload, ledger, log, leveldb or trio" >&2
   exit 2
 fi
 if [[ ! "$jobs" =~ ^[1-9][0-9]*$ ]]; then
@@ -62,6 +63,8 @@ sweep() {
 }
 sweep payload store_recovery_test "a manager's store keeps*"
 sweep ledger store_recovery_test "a center's store keeps*"
+sweep log store_recovery_test "a log in segments keeps*"
+sweep leveldb store_recovery_test "stores that append to LevelDB*"
 sweep trio trio_recovery_test "the trio keeps*"
 
 if [[ $failed == 0 ]] && ! grep -qE '^figures: +[a-z]+ +[1-9]' "$said"/*; then

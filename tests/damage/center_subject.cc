@@ -65,6 +65,7 @@ class CenterSubject::Life {
     LocalLog::Options log_options;
     log_options.snapshot_directory = std::string(kData) + "/snapshots";
     log_options.replaced_directory = std::string(kData) + "/archive";
+    log_options.segment_bytes = 4000;
     BATON_ASSIGN_OR_RETURN(
         std::unique_ptr<LocalLog> log,
         LocalLog::open(world_.loop, world_.worker, *env_, *store_, random_, log_options));
@@ -94,6 +95,7 @@ class CenterSubject::Life {
     world_.forget();
     env_.reset();
   }
+  void take_over() { require(directory_->start_segments(*store_)); }
   void kill() {
     world_.env.stop();
     end();
@@ -158,6 +160,7 @@ class CenterSubject::Story {
     shard_ = life_.ask<EnrollOutcome>(Incarnation(), Enroll{kStore, "m1", "h:1", {}}).shard;
     join();
   }
+  void take_over() { life_.take_over(); }
   void remember() { subject_.disk_.earlier.push_back(life_.world().env.disk().copy()); }
   void restart() {
     life_.ask<SimpleOutcome>(Incarnation(), ShardOffline{shard_, Epoch(epoch_), life_of(epoch_)});
@@ -228,10 +231,11 @@ class CenterSubject::Story {
   std::uint64_t operations_ = 0;  // of the session since it attached
 };
 
-CenterSubject::CenterSubject() {
+CenterSubject::CenterSubject(Batches batches) {
   Story story(*this);
   story.begin();
   story.work(60);
+  if (batches == Batches::kInSegments) story.take_over();
   story.restart();
   story.work(60);
   story.remember();

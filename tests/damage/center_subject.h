@@ -11,7 +11,7 @@ namespace baton::damage {
 
 class CenterSubject final : public Subject {
  public:
-  CenterSubject();
+  explicit CenterSubject(Batches batches = Batches::kInSegments);
 
   [[nodiscard]] const DamagedDisk& disk() const override { return disk_; }
   Verdict judge(const sim::SimDisk& damaged) override;

@@ -35,6 +35,7 @@ std::string file_kind(const std::string& path) {
   const std::string name = path.substr(path.rfind('/') + 1);
   if (name.ends_with(".ldb")) return "table";
   if (name.ends_with(".log")) return "log";
+  if (name.starts_with("log-")) return "log segment";
   return name.substr(0, name.find('-'));
 }
 

@@ -25,7 +25,7 @@ inline constexpr std::array kAllDamage{DamageKind::kFlip,      DamageKind::kCut,
 std::string_view to_string(DamageKind kind);
 
 // What a file is for, by its path: "identity", "CURRENT", "MANIFEST", "log", "table", "snapshot",
-// "segment", "LOCK".
+// "segment" (of the archive), "log segment", "LOCK".
 std::string file_kind(const std::string& path);
 
 // A directory as it was left, and as it was at earlier moments.

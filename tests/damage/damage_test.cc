@@ -25,22 +25,26 @@ namespace baton::damage {
 namespace {
 
 // A hundred starts or so for each kind of file and damage would be too many for every build.
-constexpr std::uint64_t kStride = 6007;
+constexpr std::uint64_t kStride = 15013;
 
-SweepResult run(Subject& subject, const char* name) {
+SweepResult run(Subject& subject, const char* name, Batches batches) {
   const SweepOptions options = SweepOptions::of_environment(kStride);
   const SweepResult result = sweep(subject, options);
-  std::cout << name << ", seed " << options.seed << ", stride " << options.stride << "\n"
+  std::cout << name << (batches == Batches::kInLevelDb ? " in LevelDB" : "") << ", seed "
+            << options.seed << ", stride " << options.stride << "\n"
             << result.table() << std::flush;
+  if (batches == Batches::kInSegments)
+    CHECK(result.tallies.at({"log segment", DamageKind::kFlip}).detected > 0);
   return result;
 }
 
 TEST_CASE("no damage to a file of a manager goes unnoticed") {
-  ManagerSubject subject;
+  const Batches batches = GENERATE(Batches::kInSegments, Batches::kInLevelDb);
+  ManagerSubject subject(batches);
   REQUIRE(subject.judge(subject.disk().disk).kind == Verdict::Kind::kHarmless);
   REQUIRE_FALSE(subject.examine(subject.disk().disk));
 
-  const SweepResult result = run(subject, "manager");
+  const SweepResult result = run(subject, "manager", batches);
 
   CHECK(result.total().missed == 0);
   CHECK(result.total().overlooked == 0);
@@ -54,11 +58,12 @@ TEST_CASE("no damage to a file of a manager goes unnoticed") {
 }
 
 TEST_CASE("no damage to a file of a center goes unnoticed") {
-  CenterSubject subject;
+  const Batches batches = GENERATE(Batches::kInSegments, Batches::kInLevelDb);
+  CenterSubject subject(batches);
   REQUIRE(subject.judge(subject.disk().disk).kind == Verdict::Kind::kHarmless);
   REQUIRE_FALSE(subject.examine(subject.disk().disk));
 
-  const SweepResult result = run(subject, "center");
+  const SweepResult result = run(subject, "center", batches);
 
   CHECK(result.total().missed == 0);
   CHECK(result.total().overlooked == 0);

@@ -6,6 +6,7 @@
 #include <catch2/catch.hpp>
 
 #include "common/storage/examined_dir.h"
+#include "common/storage/segment_format.h"
 #include "manager/storage/examine_shards.h"
 #include "tests/damage/manager_subject.h"
 #include "tests/support/sim_env.h"
@@ -31,7 +32,8 @@ Said examine(const sim::SimDisk& disk) {
   Said said;
   const OnFinding tell = [&](const Finding& finding) { said.findings.push_back(finding); };
   const OnProgress progress = [](std::uint64_t) {};
-  const auto dir = ExaminedDir::open(env, "/data", tell);
+  DurableEnv files(env);
+  const auto dir = ExaminedDir::open(files, "/data", tell);
   REQUIRE(dir.ok());
   dir.value()->examine_store(tell, progress);
   said.shards = manager::examine_shards(*dir.value(), tell, progress);
@@ -53,7 +55,7 @@ std::pair<std::string, std::size_t> place_of(const sim::SimDisk& disk, const std
 }
 
 TEST_CASE("a clean directory tells how far it was acknowledged") {
-  ManagerSubject subject;
+  ManagerSubject subject(GENERATE(Batches::kInSegments, Batches::kInLevelDb));
 
   const Said said = examine(subject.disk().disk);
 
@@ -70,7 +72,7 @@ TEST_CASE("a clean directory tells how far it was acknowledged") {
 }
 
 TEST_CASE("a damaged payload in a table is named by file and byte, by batch, and by task") {
-  ManagerSubject subject;
+  ManagerSubject subject(Batches::kInLevelDb);
   sim::SimDisk damaged = subject.disk().disk.copy();
   constexpr std::uint64_t kOffset = 9;
   const auto [path, at] = place_of(damaged, text_of(1, kOffset));
@@ -93,7 +95,7 @@ TEST_CASE("a damaged payload in a table is named by file and byte, by batch, and
 }
 
 TEST_CASE("a log that ends early says up to where it can be read, as a note") {
-  ManagerSubject subject;
+  ManagerSubject subject(Batches::kInLevelDb);
   sim::SimDisk damaged = subject.disk().disk.copy();
   const std::uint64_t end = examine(damaged).shards.at(1).durable_end.value();
   const auto [path, at] = place_of(damaged, text_of(2, end - 2));
@@ -110,7 +112,7 @@ TEST_CASE("a log that ends early says up to where it can be read, as a note") {
 }
 
 TEST_CASE("a store that cannot be opened still shows how far its files reach") {
-  ManagerSubject subject;
+  ManagerSubject subject(GENERATE(Batches::kInSegments, Batches::kInLevelDb));
   sim::SimDisk damaged = subject.disk().disk.copy();
   for (const auto& [path, file] : subject.disk().disk.files()) {
     if (path.find("MANIFEST-") != std::string::npos) damaged.remove(path);
@@ -122,6 +124,60 @@ TEST_CASE("a store that cannot be opened still shows how far its files reach") {
   REQUIRE(said.findings.size() == 1);
   CHECK(said.findings[0].what.find("MANIFEST-") != std::string::npos);
   CHECK(said.shards.at(1).durable_end.value() == end);
+}
+
+TEST_CASE("a damaged payload in a log segment is named by file and byte, and costs one task") {
+  ManagerSubject subject;
+  sim::SimDisk damaged = subject.disk().disk.copy();
+  constexpr std::uint64_t kOffset = 50;
+  const auto [path, at] = place_of(damaged, text_of(2, kOffset));
+  REQUIRE(file_kind(path) == "log segment");
+  damaged.find(path)->data[at] ^= 1;
+
+  const Said said = examine(damaged);
+
+  const Finding* hit = said.hit(2, kOffset);
+  REQUIRE(hit != nullptr);
+  CHECK(hit->file == path);
+  CHECK(at - hit->byte.value() < 3000);
+  CHECK(said.shards.at(1).lost == 1);
+}
+
+TEST_CASE("a missing log segment is named, and the others show how far the log reaches") {
+  ManagerSubject subject;
+  sim::SimDisk damaged = subject.disk().disk.copy();
+  const Offset end = examine(damaged).shards.at(1).durable_end;
+  const std::string path = place_of(damaged, text_of(2, 50)).first;
+  damaged.remove(path);
+
+  const Said said = examine(damaged);
+
+  REQUIRE(said.findings.size() == 1);
+  CHECK(said.findings[0].what == path + " is missing");
+  CHECK(said.shards.at(1).durable_end == end);
+}
+
+TEST_CASE(
+    "a blank in the last commit of a log segment is a note, and damage once another follows") {
+  const std::uint64_t commits = GENERATE(1U, 2U);
+  ManagerLife life(sim::SimDisk(true));
+  require(life.open());
+  require(life.logs().start_segments());
+  require(life.logs().open_shard(ShardId(1)).status());
+  KnownShard known;
+  for (std::uint64_t i = 0; i < commits; ++i) life.append(known, 4, 0);
+  life.kill();
+  const sim::SimDisk& disk = life.world().env.disk();
+  const auto [path, at] = place_of(disk, text_of(1, 4));
+  const std::size_t second = disk.find(path)->data.find(kBatchMagic, at);
+  const std::size_t blank = commits == 1 ? 1000 : second - kSegmentFrameBytes - at;
+  disk.find(path)->data.replace(at, blank, blank, '\0');
+
+  const Said said = examine(disk);
+
+  REQUIRE(said.findings.size() == 1);
+  CHECK(said.findings[0].kind == (commits == 1 ? Finding::Kind::kNote : Finding::Kind::kDamage));
+  CHECK((said.findings[0].file + said.findings[0].what).find(path) != std::string::npos);
 }
 
 }  // namespace

@@ -49,6 +49,7 @@ class ManagerSubject::Story {
       life_.append_result(known(), known().end.value() - 1);
     }
   }
+  void take_over() { require(life_.logs().start_segments()); }
   void collect() { life_.collect(known()); }
   // Reports everything to the ledger.
   void report() {
@@ -81,10 +82,12 @@ class ManagerSubject::Story {
   std::uint64_t producer_seq_ = 1;
 };
 
-ManagerSubject::ManagerSubject() {
+ManagerSubject::ManagerSubject(Batches batches) {
   Story story(*this);
   story.begin();
-  story.fill(14);
+  story.fill(7);
+  if (batches == Batches::kInSegments) story.take_over();
+  story.fill(7);
   story.report();
   story.offline();
   story.seal();

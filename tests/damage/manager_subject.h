@@ -14,7 +14,7 @@ namespace baton::damage {
 
 class ManagerSubject final : public Subject {
  public:
-  ManagerSubject();
+  explicit ManagerSubject(Batches batches = Batches::kInSegments);
 
   [[nodiscard]] const DamagedDisk& disk() const override { return disk_; }
   Verdict judge(const sim::SimDisk& damaged) override;

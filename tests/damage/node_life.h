@@ -56,9 +56,10 @@ inline void require(const Status& status) {
   if (!status.ok()) throw std::runtime_error(status.to_string());
 }
 
-// Returns true if the message names a file or a position in a log.
+// Returns true if the message names a file, a task or a position in a log.
 inline bool names_a_place(const std::string& sentence) {
-  for (const char* place : {"/data", "shard ", "log ", "batch ", "entry ", "snapshot", "archive"}) {
+  for (const char* place :
+       {"/data", "shard ", "log ", "batch ", "entry ", "of task ", "snapshot", "archive"}) {
     if (sentence.find(place) != std::string::npos) return true;
   }
   return false;

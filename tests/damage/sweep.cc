@@ -86,9 +86,11 @@ SweepResult sweep(Subject& subject, const SweepOptions& options) {
       const FileDamage damage(subject.disk(), path, kind);
       if (damage.count() == 0) continue;
       Tally& tally = result.tallies[{file_kind(path), kind}];
-      // Kinds with few cases ignore the stride.
+      // Kinds with few cases ignore the stride. Log segments are many and alike.
+      const std::uint64_t fewest =
+          (kind == DamageKind::kFlip ? 8U : 3U) / (file_kind(path) == "log segment" ? 2U : 1U);
       const std::uint64_t stride =
-          std::min(options.stride, std::max<std::uint64_t>(1, damage.count() / 8));
+          std::min(options.stride, std::max<std::uint64_t>(1, damage.count() / fewest));
       for (std::uint64_t i = options.seed % stride; i < damage.count(); i += stride) {
         const bool with_fsck = options.fsck_every != 0 && tried++ % options.fsck_every == 0;
         judge_one(subject, damage, i, with_fsck, tally, result.missed);

@@ -31,6 +31,12 @@ struct Verdict {
   static Verdict missed(std::string how) { return {Kind::kMissed, false, std::move(how)}; }
 };
 
+// Where the batches of a directory lie.
+enum class Batches : std::uint8_t {
+  kInLevelDb,
+  kInSegments,  // but for the first few, from before the take-over
+};
+
 // A daemon's directory with what was acknowledged from it.
 class Subject {
  public:

@@ -45,6 +45,7 @@ baton_add_fuzz_target(client_library raw_connection.cc LIBRARIES baton::client b
 baton_add_fuzz_target(center_channel LIBRARIES baton_fuzz_nodes)                                    # T8
 baton_add_fuzz_target(manager_links LIBRARIES baton_fuzz_nodes)                                     # T8
 baton_add_fuzz_target(http_requests LIBRARIES baton_fuzz_nodes baton::http nlohmann_json::nlohmann_json)  # T9
+baton_add_fuzz_target(segment_scanner LIBRARIES baton::storage)                                     # T10
 
 # Writes the seeds of the corpora from real encodings: fuzz_make_corpus DIR.
 add_executable(fuzz_make_corpus EXCLUDE_FROM_ALL

@@ -67,6 +67,7 @@ void frame_decoder_corpus();
 void client_requests_corpus();
 void session_ledger_corpus();
 void recovery_readers_corpus();
+void segment_scanner_corpus();
 void ledger_bytes_corpus();
 void typed_texts_corpus();
 void client_library_corpus();

@@ -15,6 +15,7 @@ int main(int argc, char** argv) {
   client_requests_corpus();
   session_ledger_corpus();
   recovery_readers_corpus();
+  segment_scanner_corpus();
   ledger_bytes_corpus();
   typed_texts_corpus();
   client_library_corpus();

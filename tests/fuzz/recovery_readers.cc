@@ -258,7 +258,7 @@ std::string payload_of(std::uint64_t offset) {
 
 void configure(manager::testing::PayloadLogRig& rig) { rig.options().stretch_bytes = 3 << 10; }
 
-// Closed stretches, one of them collected, and an open one; a table file and a log file.
+// Closed stretches, one of them collected, and an open one; half in LevelDB, half in log segments.
 const sim::SimDisk& good_disk() {
   static const sim::SimDisk disk = [] {
     manager::testing::PayloadLogRig rig;
@@ -273,10 +273,14 @@ const sim::SimDisk& good_disk() {
       attributes.seq = ProducerSeq(offset);
       rig.append(attributes, payloads);
       rig.settle();
-      if (offset == kTasks / 2 + 1) rig.reopen();
+      if (offset == kTasks / 2 + 1) {
+        rig.reopen();
+        rig.store().use_segments();
+      }
     }
     const manager::Stretch stretch = rig.log().closed_stretches(1).at(0);
     FUZZ_CHECK(rig.collect(stretch, {Offset(stretch.from.value() + 1)}, {}).ok(), "not collected");
+    rig.advance(std::chrono::seconds(1));  // the last batch is named as synced
     rig.die(false);
     return rig.env().disk().copy();
   }();

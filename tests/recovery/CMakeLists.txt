@@ -18,6 +18,8 @@ baton_add_test(NAME store_recovery_test KIND recovery
   SOURCES store_recovery_test.cc
     ledger_machine.cc
     ledger_scenarios.cc
+    log_machine.cc
+    log_scenarios.cc
     payload_machine.cc
     payload_scenarios.cc
     ../model/payload_log/payload_oracle.cc

@@ -9,6 +9,7 @@
 #include "center/storage/archive_segment.h"
 #include "center/storage/command_codec.h"
 #include "center/storage/entry_codec.h"
+#include "center/storage/examine_ledger.h"
 
 namespace baton::recovery {
 namespace {
@@ -69,18 +70,20 @@ class LedgerMachine::RecordingLog final : public ReplicatedLog {
     };
     log_->start(std::move(events));
   }
-  void propose(std::string entry, std::function<void(ProposalFate, Lsn)> done) override {
+  void propose(std::string entry, std::uint32_t work,
+               std::function<void(ProposalFate, Lsn)> done) override {
     machine_.book_.entries.push_back(entry);
-    log_->propose(std::move(entry), [this, done = std::move(done), life = machine_.life_,
-                                     faults = machine_.faults_met()](ProposalFate fate, Lsn index) {
-      require(life == machine_.life_, "a callback of a dead process came");
-      if (fate == ProposalFate::kApplied) {
-        machine_.check_may_acknowledge(faults);
-        require(index == machine_.handed_, "a fate does not follow its entry");
-        machine_.book_.told = index;
-      }
-      done(fate, index);
-    });
+    log_->propose(std::move(entry), work,
+                  [this, done = std::move(done), life = machine_.life_,
+                   faults = machine_.write_faults_met()](ProposalFate fate, Lsn index) {
+                    require(life == machine_.life_, "a callback of a dead process came");
+                    if (fate == ProposalFate::kApplied) {
+                      machine_.check_may_acknowledge(faults);
+                      require(index == machine_.handed_, "a fate does not follow its entry");
+                      machine_.book_.told = index;
+                    }
+                    done(fate, index);
+                  });
   }
   void barrier(std::function<void(Status)> done) override { log_->barrier(std::move(done)); }
   [[nodiscard]] bool is_leader() const override { return log_->is_leader(); }
@@ -146,14 +149,12 @@ Status LedgerMachine::open_parts() {
     identity.cluster = ClusterId(random_.uuid());
     BATON_RETURN_IF_ERROR(data_dir_->save(identity));
   }
-  KvStore::Options store_options;
-  store_options.write_buffer_bytes = scenario_.write_buffer_bytes;
-  store_options.cache_bytes = std::size_t{1} << 20;
-  BATON_ASSIGN_OR_RETURN(store_, data_dir_->open_store(store_options));
+  BATON_RETURN_IF_ERROR(open_kv_store(scenario_.write_buffer_bytes, scenario_.appends));
   LocalLog::Options log_options;
   log_options.snapshot_directory = "/data/snapshots";
   log_options.replaced_directory = "/data/archive";
   log_options.sync_mode = scenario_.sync_mode;
+  log_options.segment_bytes = std::min<std::uint64_t>(scenario_.snapshot_log_bytes, 16 << 10);
   BATON_ASSIGN_OR_RETURN(
       std::unique_ptr<LocalLog> log,
       LocalLog::open(loop_, worker_, *durable_env_, *store_, random_, std::move(log_options)));
@@ -295,6 +296,11 @@ void LedgerMachine::expect_snapshot() {
 
 // ---- checks -------------------------------------------------------------------------------------
 
+void LedgerMachine::examine_contents(const ExaminedDir& dir, const OnFinding& tell,
+                                     const OnProgress& progress) const {
+  center::examine_ledger(dir, tell, progress);
+}
+
 std::string LedgerMachine::verify() {
   settle();
   require(book_.told == host_->ledger().index() && book_.told.value() == book_.entries.size(),
@@ -387,7 +393,7 @@ void LedgerMachine::check_refuses() {
   const std::size_t failures = this->failures().size();
   if (log_ != nullptr) {
     std::optional<ProposalFate> fate;
-    log_->propose("too late", [&](ProposalFate answer, Lsn) { fate = answer; });
+    log_->propose("too late", 1, [&](ProposalFate answer, Lsn) { fate = answer; });
     run_until_idle(loop_, worker_);
     require(fate == ProposalFate::kUnknown, "a proposal after the failure was not refused");
   }

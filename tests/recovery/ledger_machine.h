@@ -26,6 +26,7 @@ class LedgerMachine final : public StoreMachine {
     std::uint64_t segment_bytes = std::uint64_t{16} << 20;
     std::uint64_t archive_bytes_max = std::uint64_t{4} << 30;
     std::size_t write_buffer_bytes = std::size_t{16} << 20;
+    Appends appends = Appends::kToSegments;
   };
 
   LedgerMachine(const Scenario& scenario, std::uint64_t seed, Plant plant = Plant::kNone);
@@ -72,6 +73,8 @@ class LedgerMachine final : public StoreMachine {
   void run_script() override { scenario_.script(*this); }
   Status open_store() override;
   void close_store() override;
+  void examine_contents(const ExaminedDir& dir, const OnFinding& tell,
+                        const OnProgress& progress) const override;
   Status open_parts();
 
   void propose(center::Command command);
@@ -86,8 +89,6 @@ class LedgerMachine final : public StoreMachine {
   const Scenario& scenario_;
   Book book_;
   QuietLogger logger_;
-  std::unique_ptr<DataDir> data_dir_;
-  std::unique_ptr<KvStore> store_;
   std::unique_ptr<center::LedgerHost> host_;
   RecordingLog* log_ = nullptr;  // owned by the host
   bool serving_ = false;

@@ -238,6 +238,18 @@ void leveldb_compacts(Machine& m) {
   m.report(1);
 }
 
+// The snapshot cuts entries from both LevelDB and a log segment.
+void log_segments_take_over(Machine& m) {
+  begin(m);
+  m.report(1);
+  m.run_some(1);
+  m.take_over();
+  m.report(12);
+  m.expect_snapshot();
+  m.restart();
+  m.report(1);
+}
+
 }  // namespace
 
 std::span<const Scenario> ledger_scenarios() {
@@ -308,6 +320,11 @@ std::span<const Scenario> ledger_scenarios() {
        .script = the_memtable_is_full,
        .write_buffer_bytes = kSmallBuffer},
       {.name = "LevelDB compacts", .script = leveldb_compacts},
+      {.name = "log segments take over",
+       .script = log_segments_take_over,
+       .sync_mode = kWorker,
+       .snapshot_log_bytes = kSnapshotSoon,
+       .appends = Appends::kToLevelDb},
   };
   return kScenarios;
 }

@@ -4,6 +4,8 @@
 #include <string_view>
 #include <utility>
 
+#include "manager/storage/examine_shards.h"
+
 namespace baton::recovery {
 namespace {
 
@@ -48,10 +50,7 @@ Status PayloadMachine::open_store() {
   reports_.clear();
   BATON_ASSIGN_OR_RETURN(data_dir_,
                          DataDir::open(*durable_env_, "/data", StoreKind::kManager, random_));
-  KvStore::Options options;
-  options.write_buffer_bytes = scenario_.write_buffer_bytes;
-  options.cache_bytes = std::size_t{1} << 20;
-  BATON_ASSIGN_OR_RETURN(store_, data_dir_->open_store(options));
+  BATON_RETURN_IF_ERROR(open_kv_store(scenario_.write_buffer_bytes, scenario_.appends));
   for (const Identity::Shard& shard : data_dir_->identity().shards) {
     BATON_ASSIGN_OR_RETURN(logs_[shard.id], open_log(shard.id, shard.sealed));
     if (!shard.sealed) active_ = shard.id;
@@ -223,7 +222,7 @@ void PayloadMachine::put_result(std::size_t bytes, RecordKind kind) {
 
 void PayloadMachine::watch(ShardId id, Lsn lsn) {
   logs_.at(id)->when_durable(
-      lsn, [this, id, lsn, life = life_, faults = faults_met()](const Status& status) {
+      lsn, [this, id, lsn, life = life_, faults = write_faults_met()](const Status& status) {
         require(life == life_, "a callback of a dead process came");
         if (!status.ok()) return;
         check_may_acknowledge(faults);
@@ -343,6 +342,11 @@ std::string PayloadMachine::payload_answer(ShardId id, Offset offset, bool told,
           name_of(id, offset) + ": " + answer.status().to_string());
   require(!told || (task.finished && task.offered), name_of(id, offset) + " was told and is gone");
   return "-";
+}
+
+void PayloadMachine::examine_contents(const ExaminedDir& dir, const OnFinding& tell,
+                                      const OnProgress& progress) const {
+  manager::examine_shards(dir, tell, progress);
 }
 
 std::string PayloadMachine::verify() {

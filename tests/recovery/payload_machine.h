@@ -25,6 +25,7 @@ class PayloadMachine final : public StoreMachine {
     SyncMode sync_mode = SyncMode::kInline;
     std::size_t stretch_bytes = std::size_t{1} << 20;
     std::size_t write_buffer_bytes = std::size_t{16} << 20;
+    Appends appends = Appends::kToSegments;
   };
 
   PayloadMachine(const Scenario& scenario, std::uint64_t seed, Plant plant = Plant::kNone);
@@ -74,6 +75,8 @@ class PayloadMachine final : public StoreMachine {
   void run_script() override { scenario_.script(*this); }
   Status open_store() override;
   void close_store() override;
+  void examine_contents(const ExaminedDir& dir, const OnFinding& tell,
+                        const OnProgress& progress) const override;
 
   Result<std::unique_ptr<manager::PayloadLog>> open_log(ShardId id, bool sealed);
   // Returns an error if data that a manager needs at startup could not be read.
@@ -89,8 +92,6 @@ class PayloadMachine final : public StoreMachine {
 
   const Scenario& scenario_;
   Book book_;
-  std::unique_ptr<DataDir> data_dir_;
-  std::unique_ptr<KvStore> store_;
   std::map<ShardId, std::unique_ptr<manager::PayloadLog>> logs_;
   ShardId active_;
   std::map<ShardId, int> reports_;  // failure reports since the last open

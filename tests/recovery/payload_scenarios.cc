@@ -320,6 +320,37 @@ void verified_in_the_background(Machine& m) {
   m.put(1);
 }
 
+// One stretch lies in LevelDB, one in both, one in a segment, and a sealed shard stays behind.
+void segments_take_over(Machine& m) {
+  begin(m);
+  m.put(1);
+  m.settle();
+  m.add_shard();
+  m.fill_stretches(1);
+  m.put_from(1, 2);
+  m.put_result();
+  m.run_some(1);
+  m.take_over();
+  m.put_from(1, 2);
+  m.fill_stretches(2);
+  m.finish(3);
+  m.collect();
+  m.restart();
+  m.read_all();
+}
+
+void collected_files_are_used_again(Machine& m) {
+  begin(m);
+  for (int i = 0; i < 3; ++i) {
+    m.put_from(1, 2);
+    m.fill_stretches(2);
+    m.finish(7);
+    m.collect();
+    m.settle();
+  }
+  m.read_all();
+}
+
 }  // namespace
 
 std::span<const Scenario> payload_scenarios() {
@@ -391,6 +422,14 @@ std::span<const Scenario> payload_scenarios() {
       {.name = "the identity changes", .script = the_identity_changes},
       {.name = "verified in the background",
        .script = verified_in_the_background,
+       .stretch_bytes = kSmallStretch},
+      {.name = "log segments take over",
+       .script = segments_take_over,
+       .sync_mode = kWorker,
+       .stretch_bytes = kSmallStretch,
+       .appends = Appends::kToLevelDb},
+      {.name = "collected files are used again",
+       .script = collected_files_are_used_again,
        .stretch_bytes = kSmallStretch},
   };
   return kScenarios;

@@ -34,13 +34,13 @@ void StoreMachine::arm() {
 }
 
 void StoreMachine::close() {
-  const std::uint64_t faults = env_.faults_met();
+  const std::uint64_t faults = env_.write_faults_met();
   ++life_;
   close_store();
   loop_.drop_everything();
   worker_.drop_everything();
   durable_env_.reset();
-  if (env_.faults_met() != faults) fault_met_dying_ = true;
+  if (env_.write_faults_met() != faults) fault_met_dying_ = true;
 }
 
 void StoreMachine::die(Death death) {
@@ -55,7 +55,7 @@ void StoreMachine::die(Death death) {
 Status StoreMachine::recover(const Trap& trap) {
   trap_ = trap;
   arm();
-  faults_at_open_ = env_.faults_met();
+  faults_at_open_ = env_.write_faults_met();
   durable_env_ = std::make_unique<DurableEnv>(disk());
   Status opened = open_store();
   if (opened.ok() && env_.stopped()) opened = Status(ErrorCode::kUnavailable, "the machine stops");
@@ -70,6 +70,41 @@ void StoreMachine::open() {
   throw Ended();
 }
 
+Status StoreMachine::open_kv_store(std::size_t write_buffer_bytes, Appends appends) {
+  KvStore::Options options;
+  options.write_buffer_bytes = write_buffer_bytes;
+  options.cache_bytes = std::size_t{1} << 20;
+  BATON_ASSIGN_OR_RETURN(store_, data_dir_->open_store(options));
+  require(data_dir_->identity().has_segments || !env_.FileExists("/data/segments"),
+          "an older Baton would open a log that goes on in segments");
+  return appends == Appends::kToSegments ? data_dir_->start_segments(*store_) : Status();
+}
+
+void StoreMachine::take_over() { end_unless(data_dir_->start_segments(*store_)); }
+
+void StoreMachine::end_unless(const Status& status) {
+  if (!status.ok() && !env_.stopped()) on_failed(status);
+  end_if_over();
+}
+
+void StoreMachine::examine() const {
+  if (env_.disk().find("/data/identity") == nullptr) return;
+  sim::SimEnv copy;
+  copy.set_disk(env_.disk());
+  DurableEnv files(copy);
+  std::string damage;
+  const OnFinding tell = [&](const Finding& finding) {
+    if (finding.kind != Finding::Kind::kNote) damage = finding.file + ": " + finding.what;
+  };
+  const OnProgress progress = [](std::uint64_t) {};
+  const auto dir = ExaminedDir::open(files, "/data", tell);
+  require(dir.ok(), "fsck: " + dir.status().to_string());
+  dir.value()->examine_store(tell, progress);
+  examine_contents(*dir.value(), tell, progress);
+  require(damage.empty(), "fsck takes the crash for damage: " + damage);
+  require(copy.operations() == 0, "fsck writes");
+}
+
 void StoreMachine::restart() {
   settle();
   close();
@@ -80,7 +115,7 @@ void StoreMachine::restart_after(Death death) {
   end_if_over();
   const Trap trap = trap_;
   // The store is killed before it can report the fault.
-  if (env_.faults_met() != faults_at_open_) fault_met_dying_ = true;
+  if (env_.write_faults_met() != faults_at_open_) fault_met_dying_ = true;
   die(death);
   trap_ = trap;
   open();

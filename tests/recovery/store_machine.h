@@ -17,7 +17,9 @@
 
 #include "common/base/random.h"
 #include "common/base/status.h"
+#include "common/storage/data_dir.h"
 #include "common/storage/durable_env.h"
+#include "common/storage/examined_dir.h"
 #include "tests/recovery/planted_env.h"
 #include "tests/support/manual_loop.h"
 #include "tests/support/sim_env.h"
@@ -46,6 +48,9 @@ struct Trap {
 enum class Death : std::uint8_t { kKill, kPowerCut };
 const char* to_string(Death death);
 
+// Where batches go at first. LevelDB takes them below the feature level of log segments.
+enum class Appends : std::uint8_t { kToSegments, kToLevelDb };
+
 class StoreMachine {
  public:
   virtual ~StoreMachine() = default;
@@ -68,6 +73,8 @@ class StoreMachine {
   virtual std::string verify() = 0;
   // Writes new data and makes it durable. REQUIRES: open.
   virtual void go_on() = 0;
+  // Throws a Violation if `baton fsck` finds damage. REQUIRES: the store is closed.
+  void examine() const;
   // Returns a copy of this machine. REQUIRES: the store is closed.
   [[nodiscard]] virtual std::unique_ptr<StoreMachine> twin() const = 0;
 
@@ -83,6 +90,8 @@ class StoreMachine {
   // ---- steps of scripts ----
 
   void open();
+  // Lets the logs go on in segments.
+  void take_over();
   // Restarts cleanly, as on SIGTERM: pending work finishes first.
   void restart();
   // Restarts after a kill -9 or a power cut, abandoning pending work.
@@ -100,12 +109,18 @@ class StoreMachine {
   // Opens the store and, on success, compares it with the book.
   virtual Status open_store() = 0;
   virtual void close_store() = 0;
+  virtual void examine_contents(const ExaminedDir&, const OnFinding&, const OnProgress&) const {}
 
+  // Opens store_ in data_dir_.
+  Status open_kv_store(std::size_t write_buffer_bytes, Appends appends);
+  // Ends the script if a blocking step has failed.
+  void end_unless(const Status& status);
   // Ends the script if the process is dead or should have exited. Call it after every step.
   void end_if_over() const;
-  // Checks that a request may be acknowledged. `faults_then` is faults_met() when it was made.
+  // Checks that a request may be acknowledged. `faults_then` is write_faults_met() at its start.
   void check_may_acknowledge(std::uint64_t faults_then) const;
   [[nodiscard]] std::uint64_t faults_met() const { return env_.faults_met(); }
+  [[nodiscard]] std::uint64_t write_faults_met() const { return env_.write_faults_met(); }
   void on_failed(const Status& status);
   // Copies the disk of `other`, for twin().
   void copy_disk(const StoreMachine& other);
@@ -117,6 +132,8 @@ class StoreMachine {
   baton::testing::ManualWorker worker_;
   Random random_;
   std::unique_ptr<DurableEnv> durable_env_;
+  std::unique_ptr<DataDir> data_dir_;
+  std::unique_ptr<KvStore> store_;
   std::uint64_t life_ = 0;  // detects callbacks from before a restart
 
  private:

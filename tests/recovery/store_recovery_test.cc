@@ -8,6 +8,7 @@
 #include <catch2/catch.hpp>
 
 #include "tests/recovery/ledger_scenarios.h"
+#include "tests/recovery/log_machine.h"
 #include "tests/recovery/payload_scenarios.h"
 #include "tests/recovery/sweep.h"
 
@@ -21,7 +22,7 @@ Figures sweep_scenario(const typename Machine::Scenario& scenario, const PointOp
 }
 
 // The default strides take a few seconds, even with sanitizers.
-constexpr PointOptions kUsual{.stride = 59, .nested_stride = 41};
+constexpr PointOptions kUsual{.stride = 89, .nested_stride = 41};
 
 TEST_CASE("a manager's store keeps confirmed data after a crash or error at any operation") {
   const Figures figures =
@@ -33,6 +34,26 @@ TEST_CASE("a center's store keeps confirmed data after a crash or error at any o
   const Figures figures =
       sweep_all("ledger", ledger_scenarios(), kUsual, sweep_scenario<LedgerMachine>);
   CHECK(figures.violations.empty());
+}
+
+TEST_CASE("a log in segments keeps confirmed batches, and only them, through rolls and cuts") {
+  const Figures figures = sweep_all("log", log_scenarios(), {.stride = 17, .nested_stride = 23},
+                                    sweep_scenario<LogMachine>);
+  CHECK(figures.violations.empty());
+}
+
+template <class Machine>
+Figures sweep_in_leveldb(typename Machine::Scenario scenario, const PointOptions& options) {
+  scenario.appends = Appends::kToLevelDb;
+  return sweep_scenario<Machine>(scenario, options);
+}
+
+TEST_CASE("stores that append to LevelDB keep confirmed data too") {
+  constexpr PointOptions kSparse{.stride = 251, .nested_stride = 41};
+  CHECK(sweep_all("leveldb", payload_scenarios(), kSparse, sweep_in_leveldb<PayloadMachine>)
+            .violations.empty());
+  CHECK(sweep_all("leveldb", ledger_scenarios(), kSparse, sweep_in_leveldb<LedgerMachine>)
+            .violations.empty());
 }
 
 // ---- the sweeps can fail ----
@@ -63,6 +84,11 @@ TEST_CASE("a disk that does not sync is found by the sweep over power cuts") {
   CHECK(count_of(payloads, "power cut at operation") > 0);
   const auto ledger = found_with<LedgerMachine>(Plant::kNoSync, ledger_scenarios(), "one by one");
   CHECK(count_of(ledger, "power cut at operation") > 0);
+}
+
+TEST_CASE("a store that syncs all but its log segments is found by the sweep over power cuts") {
+  const auto found = found_with<LogMachine>(Plant::kNoSegmentSync, log_scenarios(), "it rolls");
+  CHECK(count_of(found, "power cut at operation") > 0);
 }
 
 TEST_CASE("a store that acknowledges before it syncs is found by the sweep over power cuts") {

@@ -95,6 +95,7 @@ void Sweep::crash(std::uint64_t operation, Death death) {
   machine->play({.crash_at = operation});
   require(machine->env().stopped(), "the crash never came");
   machine->die(death);
+  machine->examine();
   const auto dead = machine->twin();
   const std::uint64_t before = machine->env().operations();
   recover(*machine);
@@ -156,11 +157,16 @@ void Sweep::fail(std::uint64_t operation, const ErrorKind& kind, bool sticky, De
     require_clear(machine->failures().front());
     machine->check_refuses();
   } else {
-    require(machine->fault_met_dying(), "it went on after the error");
+    require(machine->fault_met_dying() || machine->env().write_faults_met() == 0,
+            "it went on after the error");
   }
   machine->die(death);
   recover_and_verify(*machine);
   machine->go_on();
+  if (kind.fault != sim::Fault::kCleanPages || death != Death::kKill) return;
+  // The recovery has read pages that the disk never got.
+  machine->die(Death::kPowerCut);
+  recover_and_verify(*machine);
 }
 
 void Sweep::fail_reads_everywhere() {

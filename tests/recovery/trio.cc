@@ -32,7 +32,7 @@ sim::SimPlan Trio::plan_of(const Scenario& scenario, std::uint64_t seed) {
 Trio::Trio(const Scenario& scenario, std::uint64_t seed)
     : scenario_(scenario), world_(seed, plan_of(scenario, seed)) {
   const sim::BootOptions boot{scenario.sync_mode, scenario.stretch_bytes,
-                              scenario.snapshot_log_bytes};
+                              scenario.snapshot_log_bytes, scenario.first_level};
   daemons_.push_back(std::make_unique<TrioDaemon>(world_, "center", sim::boot_center(boot)));
   std::vector<std::string> addresses;
   for (const std::string host : {"manager1", "manager2"}) {
@@ -42,6 +42,7 @@ Trio::Trio(const Scenario& scenario, std::uint64_t seed)
   producer_ = std::make_unique<TrioProducer>(world_, "producer", addresses);
   worker_ = std::make_unique<TrioWorker>(world_, "worker", addresses);
   inspector_ = std::make_unique<sim::SimInspector>(world_, "inspector", addresses);
+  upgrader_ = std::make_unique<sim::SimUpgrader>(world_, "upgrader", addresses);
 }
 
 Trio::~Trio() = default;
@@ -119,6 +120,11 @@ void Trio::cut_power(Who who, Duration back_after) {
 void Trio::restart(Who who) {
   daemons_.at(who)->restart();
   run_for(500ms);
+}
+
+void Trio::finalize() {
+  upgrader_->start();
+  require(run_until([this] { return upgrader_->finished(); }, kHealMax), "the level is not raised");
 }
 
 void Trio::block(const std::string& from, const std::string& to) { world_.network.block(from, to); }

@@ -13,6 +13,7 @@
 #include "tests/recovery/trio_clients.h"
 #include "tests/recovery/trio_daemon.h"
 #include "tests/sim/cluster/sim_inspector.h"
+#include "tests/sim/cluster/sim_upgrader.h"
 #include "tests/sim/cluster/sim_world.h"
 
 namespace baton::recovery {
@@ -26,6 +27,7 @@ class Trio {
     SyncMode sync_mode = SyncMode::kInline;
     std::size_t stretch_bytes = std::size_t{1} << 20;
     std::uint64_t snapshot_log_bytes = std::uint64_t{1} << 30;
+    FeatureLevel first_level = kFeatureLevelNewest;
   };
   static constexpr std::size_t kDaemons = 3;
   enum Who : std::size_t { kCenter, kFirst, kSecond };
@@ -59,6 +61,8 @@ class Trio {
   void kill(Who who, Duration back_after);
   void cut_power(Who who, Duration back_after);
   void restart(Who who);
+  // Raises the feature level to the newest.
+  void finalize();
   // Blocks traffic in one direction.
   void block(const std::string& from, const std::string& to);
   void unblock();
@@ -77,6 +81,7 @@ class Trio {
   std::unique_ptr<TrioProducer> producer_;
   std::unique_ptr<TrioWorker> worker_;
   std::unique_ptr<sim::SimInspector> inspector_;
+  std::unique_ptr<sim::SimUpgrader> upgrader_;
   std::array<std::uint64_t, kDaemons> up_at_{};
   std::array<std::uint64_t, kDaemons> done_at_{};
 };

@@ -23,7 +23,11 @@ TrioDaemon::TrioDaemon(SimWorld& world, std::string host, sim::Boot boot)
       boot_(std::move(boot)),
       random_(world.scheduler.random().fork()),
       clock_(world.plan.draw_clock(random_)),
-      env_(sim::SimEnv::Options{.seed = random_.next()}) {}
+      env_(sim::SimEnv::Options{.seed = random_.next()}) {
+  env_.set_on_operation([this](const char*) {
+    if (trap_.fail_at != Trap::kNever && env_.write_faults_met() > 0) wrote_on_ = true;
+  });
+}
 
 TrioDaemon::~TrioDaemon() {
   if (!up()) return;
@@ -107,7 +111,6 @@ void TrioDaemon::restart() {
 void TrioDaemon::look_after() {
   if (!up()) return;
   if (env_.stopped()) return die(death_, 1s);
-  if (trap_.fail_at != Trap::kNever && env_.operations() > trap_.fail_at) wrote_on_ = true;
   if (life_->ended) die(death_, 1s);
 }
 

@@ -94,7 +94,7 @@ class TrioSweep {
                                   cleaned ? Death::kPowerCut : Death::kKill);
                   trio.play();
                   require(daemon.env().faults_met() > 0, "the error never came");
-                  if (!daemon.died_before_saying()) {
+                  if (daemon.env().write_faults_met() > 0 && !daemon.died_before_saying()) {
                     require(daemon.said().size() == 1, "it did not stop for the error");
                     require_clear(daemon.said().front());
                   }

@@ -107,6 +107,17 @@ void everybody_is_restarted(Trio& t) {
   t.produce(1);
 }
 
+void the_upgrade_is_finalized(Trio& t) {
+  t.produce(3);
+  t.claim(3);
+  t.ack(1, 40);
+  t.begin_to_produce(2);
+  t.finalize();
+  t.run_for(1s);
+  t.produce(2);
+  t.ack(2, 40);
+}
+
 }  // namespace
 
 std::span<const Scenario> trio_scenarios() {
@@ -126,6 +137,9 @@ std::span<const Scenario> trio_scenarios() {
        .script = the_ledger_is_snapshotted,
        .snapshot_log_bytes = 1500},
       {.name = "everybody is restarted", .script = everybody_is_restarted},
+      {.name = "the upgrade is finalized",
+       .script = the_upgrade_is_finalized,
+       .first_level = FeatureLevel::k1},
   };
   return kScenarios;
 }

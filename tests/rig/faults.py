@@ -181,14 +181,14 @@ def slow_disk(rig, fault):
 
 
 def log_file(process):
-    """The newest .log file that a process has open for writing: what LevelDB appends to."""
+    """The open file that a process last wrote its log to: a log segment, or LevelDB's log."""
     found = []
     for link in Path(f"/proc/{process.pid}/fd").iterdir():
         try:
             path = os.readlink(link)
         except OSError:
             continue
-        if path.endswith(".log") and "/data/" in path:
+        if (path.endswith(".log") or "/segments/log-" in path) and "/data/" in path:
             found.append(path)
     return max(found, default=None, key=lambda path: os.path.getmtime(path) if os.path.exists(path) else 0)
 
@@ -204,7 +204,7 @@ def io_error(rig, fault):
         path = log_file(process) if fault.amount < 0.5 else None
     except OSError:
         return False
-    calls, code = ("write", ["EIO", "ENOSPC"][nth % 2]) if path else (SYNCS, "EIO")
+    calls, code = ("write,pwritev", ["EIO", "ENOSPC"][nth % 2]) if path else (SYNCS, "EIO")
     rig.keeper.excuse(fault.target, "io_error", TRACE_END_SECONDS + fault.lasts)
     tracer = Tracer(rig, fault.target, calls, f"error={code}:when={nth}{sticky}", path)
     if not tracer:

@@ -14,6 +14,7 @@ from trio import Trio, await_condition, run_cases  # noqa: E402  (the path must 
 
 # A sanitizer's search for leaks does not work under a tracer.
 os.environ["ASAN_OPTIONS"] = ":".join(filter(None, [os.environ.get("ASAN_OPTIONS"), "detect_leaks=0"]))
+SEGMENT_HEADER = 512
 
 
 @contextmanager
@@ -48,15 +49,16 @@ def strace_works():
 
 @contextmanager
 def full_at(daemon, size):
-    """Files of the running daemon may not grow beyond `size`: a write up to there is short, the next fails."""
+    """The running daemon may not write beyond `size` in a file: a write up to there is short, the next fails."""
     unlimited = resource.prlimit(daemon.process.pid, resource.RLIMIT_FSIZE)
     resource.prlimit(daemon.process.pid, resource.RLIMIT_FSIZE, (size, unlimited[1]))
     yield
 
 
-def newest_log(daemon):
-    """The store's log file that is being written."""
-    return max((daemon.data / "store").glob("*.log"), key=lambda path: path.name)
+def log_end(daemon):
+    """The position of the next batch in the log segment that is being written. Zeros follow it."""
+    ends = [len(path.read_bytes().rstrip(b"\0")) for path in sorted((daemon.data / "segments").glob("log-*"))]
+    return [end for end in ends if end > SEGMENT_HEADER][-1]
 
 
 def check_ended(daemon, error):
@@ -65,15 +67,15 @@ def check_ended(daemon, error):
     assert daemon.process.returncode == 1, f"exit code {daemon.process.returncode}:\n{daemon.said()[-1500:]}"
     reasons = [line for line in daemon.said().splitlines() if "the node cannot go on" in line]
     assert len(reasons) == 1, f"not one reason:\n{daemon.said()[-1500:]}"
-    # The fault may first hit a log of the store or, in a center, a segment of the archive.
-    file = re.escape(str(daemon.data)) + r"/(store/\d{6}\.log|archive/segment-\d+)"
+    # The fault may first hit a log segment, a log of the store or, in a center, a segment of the archive.
+    file = re.escape(str(daemon.data)) + r"/(segments/(log|scratch)-\d+|store/\d{6}\.log|archive/segment-\d+)"
     assert error in reasons[0] and re.search(file, reasons[0]), reasons[0]
 
 
 def prepare(trio):
     """Returns confirmed tasks by payload, and the done ones. The store's logs must outgrow the text
-    output."""
-    payloads = [f"{number:04}-{'x' * 300}" for number in range(400)]
+    output, but not their first segment."""
+    payloads = [f"{number:04}-{'x' * 300}" for number in range(150)]
     ids = dict(zip(payloads, trio.produce("q", payloads, managers=trio.managers[0].address)))
     done = {row["id"] for row in trio.consume("q", 40)}
     return ids, done
@@ -133,12 +135,16 @@ def a_center_whose_sync_fails_ends_and_has_lost_nothing():
     survives("center", lambda daemon: failing(daemon, "fdatasync", "EIO"), "Input/output error")
 
 
+def a_manager_whose_overwrite_finds_no_room_ends_and_has_lost_nothing():
+    survives("manager", lambda daemon: failing(daemon, "pwritev", "ENOSPC"), "No space left on device")
+
+
 def a_manager_whose_write_is_cut_short_ends_and_has_lost_nothing():
-    survives("manager", lambda daemon: full_at(daemon, newest_log(daemon).stat().st_size + 500), "File too large")
+    survives("manager", lambda daemon: full_at(daemon, log_end(daemon) + 500), "File too large")
 
 
 def a_center_whose_write_is_cut_short_ends_and_has_lost_nothing():
-    survives("center", lambda daemon: full_at(daemon, newest_log(daemon).stat().st_size + 20), "File too large")
+    survives("center", lambda daemon: full_at(daemon, log_end(daemon) + 20), "File too large")
 
 
 def main():
@@ -147,6 +153,7 @@ def main():
     why_not = strace_works()
     if why_not is None:
         cases += [a_manager_whose_sync_fails_ends_and_has_lost_nothing,
+                  a_manager_whose_overwrite_finds_no_room_ends_and_has_lost_nothing,
                   a_center_whose_sync_fails_ends_and_has_lost_nothing]
     else:
         print(f"without failed syncs: {why_not}")

@@ -58,7 +58,7 @@ class SimDaemon {
   void set_disk(const SimDisk& disk) { env_.set_disk(disk); }
   // Stops the machine and restarts it with `disk`.
   void put_back(const SimDisk& disk, Duration back_after);
-  // Kills the daemon and flips one payload bit in a table file, if there is such a payload.
+  // Kills the daemon and flips one payload bit in a table or a log segment, if there is one.
   void damage_payload(Duration back_after);
   // From here on, a refusal of this daemon is not a violation, and the daemon retries.
   void forgive_refusals() { may_be_refused_ = true; }
