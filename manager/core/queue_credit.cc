@@ -63,20 +63,38 @@ bool QueueCredit::covers(const Queue& queue, const CreditAmount& amount) const {
 }
 
 bool QueueCredit::take(std::string_view name, std::uint64_t payload_bytes, MonoTime now) {
+  Queue* queue = find_to_spend(name, now);
+  return queue == nullptr || spend(*queue, {1, payload_bytes});
+}
+
+std::size_t QueueCredit::take_first(std::string_view name,
+                                    std::span<const std::string_view> payloads, MonoTime now) {
+  Queue* queue = find_to_spend(name, now);
+  if (queue == nullptr) return payloads.size();
+  std::size_t taken = 0;
+  while (taken < payloads.size() && spend(*queue, {1, payloads[taken].size()})) ++taken;
+  return taken;
+}
+
+// Returns null if the queue needs no credit.
+QueueCredit::Queue* QueueCredit::find_to_spend(std::string_view name, MonoTime now) {
   Queue* queue = find(name);
-  if (queue == nullptr || !queue->rule.limited()) return true;
-  const CreditAmount amount{1, payload_bytes};
+  if (queue == nullptr || !queue->rule.limited()) return nullptr;
   queue->used_at = now;
   roll_window(*queue, now);
-  if (!covers(*queue, amount)) {
-    queue->hungry = true;
-    queue->needed.tasks = std::max(queue->needed.tasks, amount.tasks);
-    queue->needed.bytes = std::max(queue->needed.bytes, amount.bytes);
+  return queue;
+}
+
+bool QueueCredit::spend(Queue& queue, const CreditAmount& amount) {
+  if (!covers(queue, amount)) {
+    queue.hungry = true;
+    queue.needed.tasks = std::max(queue.needed.tasks, amount.tasks);
+    queue.needed.bytes = std::max(queue.needed.bytes, amount.bytes);
     return false;
   }
-  queue->credit -= amount;
-  queue->used += amount;
-  if (queue->asking) queue->counted += amount;
+  queue.credit -= amount;
+  queue.used += amount;
+  if (queue.asking) queue.counted += amount;
   return true;
 }
 

@@ -16,6 +16,7 @@
 #include <deque>
 #include <map>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -64,6 +65,9 @@ class QueueCredit {
   // Takes credit for one task. If there is too little, takes nothing, schedules a request and
   // returns false.
   bool take(std::string_view queue, std::uint64_t payload_bytes, MonoTime now);
+  // Takes credit for these tasks in order, as far as it goes, and returns for how many.
+  std::size_t take_first(std::string_view queue, std::span<const std::string_view> payloads,
+                         MonoTime now);
   // Records that tasks for which credit was taken are stored below `end`.
   void stored(std::string_view queue, Offset end, CreditAmount amount);
   // Records that the ledger knows all tasks below `created_hi`.
@@ -118,6 +122,8 @@ class QueueCredit {
   [[nodiscard]] CreditAmount target(const Queue& queue) const;
   [[nodiscard]] bool is_low(const Queue& queue) const;
   std::optional<Ask> ask(Queue& queue, MonoTime now);
+  Queue* find_to_spend(std::string_view name, MonoTime now);
+  bool spend(Queue& queue, const CreditAmount& amount);
   void roll_window(Queue& queue, MonoTime now) const;
   Queue* find(std::string_view queue);
   [[nodiscard]] const Queue* find(std::string_view queue) const;

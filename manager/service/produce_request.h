@@ -42,9 +42,9 @@ struct ProduceRequest {
   [[nodiscard]] bool has_copies() const;
   // Returns about how much of the log the items take.
   [[nodiscard]] std::uint64_t bytes() const;
-  // Returns true if all items are alike and only their size could keep them from being confirmed.
+  // Returns true if all items are alike and only their size or a full queue could refuse them.
   [[nodiscard]] bool is_plain() const {
-    return options.size() == 1 && refused.empty() && waited.empty() && !queue_limited && !waits(0);
+    return options.size() == 1 && refused.empty() && waited.empty() && !waits(0);
   }
   [[nodiscard]] const TaskOptions& options_of(std::size_t item) const {
     return options.size() == 1 ? options.front() : options[item];

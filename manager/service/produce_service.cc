@@ -187,7 +187,6 @@ void ProduceService::store(ProduceRequest& request) {
     if (again) close_gate(request);
     return request.caller.reply.fail(admitted.status(), Millis(again ? kProduceRetryAfterMs : 0));
   }
-  no_credit_.clear();
   attributes_.queue = request.queue;
   attributes_.producer = numbers.producer;
   attributes_.moved = numbers.moved;
@@ -219,13 +218,8 @@ void ProduceService::append(ProduceRequest& request, const AdmittedRun& run, Whe
     context_.metrics.tasks_repeated += run.count;
     return;
   }
-  const auto fits = [this](std::string_view payload) {
-    return payload.size() <= options_.payload_bytes_max;
-  };
-  if (request.is_plain() && std::ranges::all_of(request.payloads, fits)) {
-    order_.decided(request.connection(), attributes_.producer, request.seq_of(run.item), run.count);
-    return append_run(request, run.item, run.item + run.count, stored);
-  }
+  const std::size_t first =
+      run.item + (request.is_plain() ? append_plain(request, run, stored) : 0);
   // Items with equal options share a run in the log. A task with a key gets its own run.
   const auto goes_on = [&request](std::size_t item) {
     const TaskOptions& options = request.options_of(item);
@@ -233,8 +227,8 @@ void ProduceService::append(ProduceRequest& request, const AdmittedRun& run, Whe
            (request.options.size() == 1 || options == request.options_of(item - 1));
   };
   const std::size_t end = run.item + run.count;
-  std::size_t begin = run.item;
-  for (std::size_t item = run.item; item < end; ++item) {
+  std::size_t begin = first;
+  for (std::size_t item = first; item < end; ++item) {
     ProduceOutcome verdict = judge(request, item);
     const bool refused = verdict.code != ErrorCode::kOk;
     if (item > begin && (refused || !goes_on(item))) {
@@ -242,10 +236,33 @@ void ProduceService::append(ProduceRequest& request, const AdmittedRun& run, Whe
       begin = item;
     }
     if (!refused) continue;
+    const bool queue_is_full = request.is_plain() && verdict.code == ErrorCode::kRetryLater;
     refuse(request, item, std::move(verdict), stored);
+    // Refusing must be cheap in an overload. Further items of the same size fare the same.
+    const auto& payloads = request.payloads;
+    while (queue_is_full && item + 1 < end && payloads[item + 1].size() == payloads[item].size()) {
+      ++item;
+      ++stored.outcomes.back().count;
+    }
     begin = item + 1;
   }
   if (begin < end) append_run(request, begin, end, stored);
+}
+
+// Appends the first items of the run together, as far as none is refused. Returns their number.
+std::size_t ProduceService::append_plain(const ProduceRequest& request, const AdmittedRun& run,
+                                         WhenDurable& stored) {
+  const auto payloads = std::span(request.payloads).subspan(run.item, run.count);
+  const std::size_t largest =
+      std::ranges::max(payloads, {}, [](std::string_view one) { return one.size(); }).size();
+  if (largest > options_.payload_bytes_max) return 0;
+  if (request.queue_limited && !rules_.may_ever_take(request.queue, largest)) return 0;
+  const std::size_t count =
+      request.queue_limited ? rules_.take_first(request.queue, payloads) : run.count;
+  if (count == 0) return 0;
+  order_.decided(request.connection(), request.producer, request.seq_of(run.item), count);
+  append_run(request, run.item, run.item + count, stored);
+  return count;
 }
 
 // If this returns ok, the item must be appended, because queue credit was taken for it.
@@ -278,8 +295,7 @@ ProduceOutcome ProduceService::judge(const ProduceRequest& request, std::size_t 
     return {1, ErrorCode::kTooLarge, TaskId(), rules_.final_refusal(attributes_.queue)};
   }
   if (request.queue_limited && !rules_.take(attributes_.queue, bytes)) {
-    if (no_credit_.empty()) no_credit_ = rules_.refusal(attributes_.queue);
-    return {1, ErrorCode::kRetryLater, TaskId(), no_credit_,
+    return {1, ErrorCode::kRetryLater, TaskId(), rules_.refusal(attributes_.queue),
             rules_.retry_after_ms(attributes_.queue)};
   }
   order_.decided(request.connection(), attributes_.producer, request.seq_of(item), 1);

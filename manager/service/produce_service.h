@@ -91,6 +91,8 @@ class ProduceService {
   void close_gate(const ProduceRequest& request);
   void store(ProduceRequest& request);
   void append(ProduceRequest& request, const AdmittedRun& run, WhenDurable& stored);
+  std::size_t append_plain(const ProduceRequest& request, const AdmittedRun& run,
+                           WhenDurable& stored);
   ProduceOutcome judge(const ProduceRequest& request, std::size_t item);
   void refuse(const ProduceRequest& request, std::size_t item, ProduceOutcome verdict,
               WhenDurable& stored);
@@ -120,7 +122,6 @@ class ProduceService {
   // Reused to avoid allocations.
   ProduceRequest request_;
   TaskAttributes attributes_;
-  std::string no_credit_;  // Why a full queue refuses the items of this request.
 };
 
 }  // namespace baton::manager

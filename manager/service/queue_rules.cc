@@ -77,6 +77,11 @@ bool QueueRules::take(std::string_view queue, std::uint64_t payload_bytes) {
   return false;
 }
 
+std::size_t QueueRules::take_first(std::string_view queue,
+                                   std::span<const std::string_view> payloads) {
+  return credit_.take_first(queue, payloads, context_.loop.now());
+}
+
 bool QueueRules::may_ever_take(std::string_view queue, std::uint64_t payload_bytes) const {
   const QueueRule* rule = credit_.find_rule(queue);
   return rule == nullptr || !rule->limits_bytes() || payload_bytes <= rule->max_bytes;

@@ -6,6 +6,7 @@
 #pragma once
 
 #include <cstdint>
+#include <span>
 #include <string>
 
 #include "proto/center.pb.h"
@@ -35,6 +36,8 @@ class QueueRules {
   }
   // See QueueCredit::take() and stored(). If take() finds too little credit, it borrows more.
   bool take(std::string_view queue, std::uint64_t payload_bytes);
+  // Takes credit for these tasks in order, as far as it goes, and returns for how many.
+  std::size_t take_first(std::string_view queue, std::span<const std::string_view> payloads);
   void stored(std::string_view queue, Offset end, CreditAmount amount) {
     credit_.stored(queue, end, amount);
   }
