@@ -1,12 +1,15 @@
 #!/usr/bin/env bash
 # Checks that an overloaded cluster recovers by itself and that no consumer loses a claim.
 #
-#   scripts/overload.sh [--consumers N] [--seconds N] [herd] [surge]      default: both, 5000, 60
+#   scripts/overload.sh [--consumers N] [--seconds N] [herd] [surge] [limit]      default: all, 5000, 60
 #
 # herd:  N consumers hold a task each; the only manager is killed and started again, and all reconnect at once.
 #        Goal: 99 of 100 are back within 10 s, and no claim is lost.
-# surge: produces at twice the cluster's capacity for --seconds, then at 80 % of it into another queue.
-#        Goal: within 10 s, completions reach 95 % of that lower rate.
+# surge: offers twice the sustainable rate for --seconds, then 80 % of it. The queue stores the surplus.
+#        Goals: completions stay at 90 % of the sustainable rate; no ack is refused; within 10 s after the surge, 95 %
+#        of the lower rate is confirmed and completed.
+# limit: the same on a queue whose max_tasks is a second of work, so that the surplus is refused.
+#        Further goal: 99 of 100 refusals arrive within 20 ms.
 #
 # Real daemons on loopback; prints one JSON line each. Exit 1 when a goal is missed. BATON_BIN names a folder of
 # binaries to use instead of building.
@@ -18,7 +21,7 @@ fi
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 # shellcheck source=scripts/lib/release.sh
 source scripts/lib/release.sh
-use_release_binaries herd
+use_release_binaries herd surge
 # The client and the manager need thousands of file descriptors.
 ulimit -n "$(ulimit -Hn)"
 PYTHONPATH="$PWD/tests/integration" PYTHONDONTWRITEBYTECODE=1 exec scripts/lib/overload.py "$@"

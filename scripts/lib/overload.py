@@ -4,18 +4,22 @@ import argparse
 import json
 import subprocess
 import sys
-import time
+from statistics import mean
+from typing import Any, Callable
 
 from trio import BIN, Trio
 
 AWAY_SECONDS_MAX = 10     # of 99 in 100 consumers
 RECOVERY_SECONDS_MAX = 10
 GOOD_SHARE = 0.95         # completed of what comes
-WINDOW_SECONDS = 3        # completions are counted over so long
-BENCH = ("--producers", 4, "--consumers", 4, "--window", 1024)
+GOODPUT_SHARE = 0.9       # completed in a surge, of the sustainable rate
+REFUSAL_MS_MAX = 20       # of 99 in 100 refusals
+WINDOW_SECONDS = 3        # recovery must last so long
+
+Figures = dict[str, Any]
 
 
-def herd(options):
+def herd(options: argparse.Namespace) -> Figures:
     """Measures how long consumers take to reconnect after their manager is killed."""
     with Trio(managers=1) as trio:
         command = [str(BIN / "herd"), trio.addresses(), str(options.consumers), "120"]
@@ -33,57 +37,60 @@ def herd(options):
     return figures
 
 
-def paced(trio, queue, rate, seconds):
-    return subprocess.Popen(trio.command("bench", "paced", "-q", queue, "--rate", int(rate), "--duration", f"{seconds}s",
-                                         *BENCH), stdout=subprocess.DEVNULL)
+def offer(trio: Trio, queue: str, *phases: int) -> list[Figures]:
+    """Offers tasks at a rate for some seconds, then at the next. Returns the counts of each second."""
+    command = [str(BIN / "surge"), trio.addresses(), queue, *map(str, phases)]
+    return [json.loads(line) for line in subprocess.check_output(command, text=True).splitlines()]
 
 
-def completed(trio, queue):
-    row = trio.queue(queue)
-    return int(row["done"]) if row else 0
+def rate(seconds: list[Figures], what: str) -> int:
+    return round(mean(second[what] for second in seconds))
 
 
-def rates(trio, queue, seconds):
-    """(seconds since the beginning, completions a second over the window before), about twice a second."""
-    began = time.monotonic()
-    seen = [(0.0, completed(trio, queue))]
-    while seen[-1][0] < seconds:
-        time.sleep(0.5)
-        now, done = time.monotonic() - began, completed(trio, queue)
-        then, before = next((at, count) for at, count in seen if at >= now - WINDOW_SECONDS - 0.5)
-        seen.append((now, done))
-        if now >= WINDOW_SECONDS:
-            yield now, (done - before) / (now - then)
+def back_after(seconds: list[Figures], usual: int) -> int | None:
+    """Returns the first second from which the usual rate is confirmed and completed."""
+    for at in range(RECOVERY_SECONDS_MAX + 1):
+        window = seconds[at:at + WINDOW_SECONDS]
+        if min(rate(window, "confirmed"), rate(window, "completed")) >= GOOD_SHARE * usual:
+            return at
+    return None
 
 
-def surge(options):
-    """Goodput during an overload and after it."""
-    with Trio() as trio:
-        capacity = trio.rows("bench", "cycle", "--duration", "10s", *BENCH)[0]["tasks_per_second"]
-        usual = 0.8 * capacity
-        programs = []
-        try:
-            programs.append(paced(trio, "surge", 2 * capacity, options.seconds))
-            during = [rate for _, rate in rates(trio, "surge", options.seconds)]
-            programs.append(paced(trio, "usual", usual, 3 * RECOVERY_SECONDS_MAX))
-            later = list(rates(trio, "usual", 2 * RECOVERY_SECONDS_MAX))
-        finally:
-            for program in programs:
-                program.kill()
-                program.wait()
-    back = next((at for at, rate in later if rate >= GOOD_SHARE * usual), None)
-    return {"capacity_per_second": round(capacity), "seconds": options.seconds,
-            "completed_per_second_in_surge": round(sum(during) / len(during)), "usual_per_second": round(usual),
-            "back_after_seconds": back and round(back, 1), "ok": back is not None and back <= RECOVERY_SECONDS_MAX}
+def surge(options: argparse.Namespace, limited: bool = False) -> Figures:
+    """Measures goodput and refusals during an overload, and the recovery after it."""
+    with Trio(managers=1) as trio:
+        trio.produce("ready", ["the manager is registered"])
+        sustainable = rate(offer(trio, "steady", 0, 1 + min(options.seconds, 10))[1:], "completed")
+        usual = round(0.8 * sustainable)
+        if limited:
+            trio.baton("queue", "set", "surge", "--max-tasks", str(sustainable))
+        seconds = offer(trio, "surge", 2 * sustainable, options.seconds, usual, RECOVERY_SECONDS_MAX + WINDOW_SECONDS)
+    during = seconds[:options.seconds]
+    refusals = sorted(ms for second in during for ms in second["refusal_ms"])
+    figures: Figures = {"sustainable_per_second": sustainable, "seconds": options.seconds}
+    figures |= {f"{what}_per_second": rate(during, what) for what in ("held_back", "refused", "confirmed", "completed")}
+    figures["goodput_share"] = round(rate(during, "completed") / sustainable, 3)
+    for percent in (50, 99):
+        figures[f"refusal_p{percent}_ms"] = round(refusals[len(refusals) * percent // 100], 1) if refusals else None
+    figures["acks_refused"] = sum(second["acks_refused"] for second in seconds)
+    figures["back_after_seconds"] = back_after(seconds[options.seconds:], usual)
+    told_soon = figures["refusal_p99_ms"] <= REFUSAL_MS_MAX if refusals else not limited
+    figures["ok"] = (figures["goodput_share"] >= GOODPUT_SHARE and told_soon and figures["acks_refused"] == 0
+                     and figures["back_after_seconds"] is not None)
+    return figures
 
 
-def main():
+def limit(options: argparse.Namespace) -> Figures:
+    return surge(options, limited=True)
+
+
+def main() -> None:
     parser = argparse.ArgumentParser(prog="scripts/overload.sh")
     parser.add_argument("--consumers", type=int, default=5000)
     parser.add_argument("--seconds", type=int, default=60)
-    parser.add_argument("parts", nargs="*", metavar="PART", help="herd or surge; both when none is named")
+    parser.add_argument("parts", nargs="*", metavar="PART", help="herd, surge or limit; all when none is named")
     options = parser.parse_args()
-    parts = {"herd": herd, "surge": surge}
+    parts: dict[str, Callable[[argparse.Namespace], Figures]] = {"herd": herd, "surge": surge, "limit": limit}
     if unknown := [name for name in options.parts if name not in parts]:
         parser.error(f"no part is called {unknown[0]}")
     ok = True
