@@ -8,6 +8,7 @@ add_library(baton_net STATIC
   asio_lookup.cc
   asio_loop.cc
   asio_transport.cc
+  asio_turn_queue.cc
   channel.cc
   frame.cc
   local_transport.cc
@@ -15,8 +16,7 @@ add_library(baton_net STATIC
   reconnect_policy.cc
   reply.cc
   server.cc
-  server_connection.cc
-  turn_queue.cc)
+  server_connection.cc)
 add_library(baton::net ALIAS baton_net)
 target_link_libraries(baton_net PUBLIC baton::base baton::proto Boost::headers Threads::Threads PRIVATE baton::warnings)
 

@@ -20,7 +20,7 @@
 #include <time.h>
 
 #include "common/base/check.h"
-#include "common/net/turn_queue.h"
+#include "common/net/asio_turn_queue.h"
 
 namespace asio = boost::asio;
 

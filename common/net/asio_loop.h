@@ -14,7 +14,7 @@ class io_context;  // NOLINT(readability-identifier-naming)
 namespace baton {
 
 // Runs one io_context on the thread that calls run(). Each turn handles the ready sockets and
-// timers, and then the closures (see turn_queue.h).
+// timers, and then the closures (see asio_turn_queue.h).
 class AsioLoop : public Loop {
  public:
   AsioLoop();

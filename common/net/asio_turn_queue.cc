@@ -1,4 +1,4 @@
-#include "common/net/turn_queue.h"
+#include "common/net/asio_turn_queue.h"
 
 #include <chrono>
 
