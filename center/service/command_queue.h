@@ -54,6 +54,7 @@ struct MergedEntry {
   };
   v1::LedgerEntry entry;
   std::vector<Share> shares;
+  std::uint32_t work = 0;  // The weight of its commands.
 };
 
 class CommandQueue {

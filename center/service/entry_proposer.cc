@@ -49,11 +49,13 @@ void EntryProposer::pump() {
     MergedEntry merged = queue_.take();
     ++in_flight_;
     v1::LedgerEntry entry = std::exchange(merged.entry, {});
-    host_.propose(std::move(entry), [this, merged = std::move(merged), turn = turn_](
-                                        Lsn index, const Effects* effects) {
+    const std::uint32_t work = merged.work;
+    auto done = [this, merged = std::move(merged), turn = turn_](Lsn index,
+                                                                 const Effects* effects) {
       if (turn == turn_) --in_flight_;
       entry_done(merged, index, turn == turn_ ? effects : nullptr);
-    });
+    };
+    host_.propose(std::move(entry), std::move(done), work);
   }
 }
 
@@ -66,7 +68,7 @@ void EntryProposer::entry_done(const MergedEntry& merged, Lsn index, const Effec
   }
   if (effects == nullptr) return;
   applied_(merged, index, *effects);
-  schedule_pump();
+  if (!queue_.empty()) schedule_pump();
 }
 
 }  // namespace baton::center

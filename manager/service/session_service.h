@@ -79,6 +79,7 @@ class SessionService {
   Courier& courier_;
   OperationIntake intake_;
   RelayChannel channel_;
+  bool send_planned_ = false;
   bool flush_planned_ = false;
   // The intake's refusals by connection and request, to be sent along with the ledger's outcomes.
   std::map<std::pair<ConnectionId, std::uint64_t>, std::vector<OperationOutcome>> refused_;
