@@ -80,7 +80,7 @@ MergedEntry CommandQueue::take() {
     fill(bulk_, budget, merged);
     bulk_waited_ = before > 0 && bulk_.size() == before;
   }
-  merged.work = static_cast<std::uint32_t>(budget.weight);
+  merged.work = static_cast<std::uint32_t>(kEntryTasksMax - budget.weight);
   return merged;
 }
 

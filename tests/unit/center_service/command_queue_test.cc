@@ -59,6 +59,7 @@ TEST_CASE("frames that wait become one entry, a batch each, in order") {
   CHECK(merged.entry.batch(0).command_size() == 2);
   CHECK(merged.entry.batch(1).incarnation() == 9);
   CHECK(merged.shares[0].count == 2);
+  CHECK(merged.work == 6);  // three commands with one task each
   CHECK(queue.empty());
 }
 
