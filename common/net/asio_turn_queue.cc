@@ -43,7 +43,7 @@ bool TurnQueue::begin_posted_round() {
   return posted_.begin_round();
 }
 
-void TurnQueue::run_turn(const Loop& clock, const std::atomic<bool>& stopped) {
+void TurnQueue::run_and_send(const Loop& clock, const std::atomic<bool>& stopped) {
   const MonoTime until = clock.now() + kRoundsTimeMax;
   for (int round = 0; round < kRoundsPerTurn && begin_posted_round(); ++round) {
     while (!stopped && posted_.run_one()) continue;
@@ -51,8 +51,14 @@ void TurnQueue::run_turn(const Loop& clock, const std::atomic<bool>& stopped) {
   }
   sends_.begin_round();
   while (sends_.run_one()) continue;
-  last_.begin_round();
+}
+
+void TurnQueue::run_turn(const Loop& clock, const std::atomic<bool>& stopped) {
+  run_and_send(clock, stopped);
+  if (!last_.begin_round()) return;
   while (!stopped && last_.run_one()) continue;
+  // What a sync has made durable is answered before any more input is read.
+  run_and_send(clock, stopped);
 }
 
 }  // namespace baton

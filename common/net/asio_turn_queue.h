@@ -1,5 +1,5 @@
 // TurnQueue holds the closures of an AsioLoop and runs them in the order of a turn: the posted
-// ones, then the sends, then the last ones.
+// ones, then the sends, then the last ones and what they post and send.
 //
 // A chain of closures that post each other ends before the sends, so all it writes to a connection
 // leaves in one system call. A long chain is interrupted, so that it cannot starve the sockets.
@@ -44,6 +44,7 @@ class TurnQueue {
   };
 
   bool begin_posted_round();
+  void run_and_send(const Loop& clock, const std::atomic<bool>& stopped);
 
   const Closure wake_;
   std::mutex mutex_;  // guards posted_.waiting and sleeping_
