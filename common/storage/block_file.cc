@@ -107,10 +107,14 @@ Result<BlockFilePtr> open_block_file_of_system(const std::string& name, BlockMod
 }
 
 Status write_zeros(BlockFile& file, std::uint64_t offset, std::uint64_t bytes) {
-  static constexpr std::array<char, 16384> kZeros{};
-  std::vector<std::string_view> parts(bytes / kZeros.size(), {kZeros.data(), kZeros.size()});
-  parts.emplace_back(kZeros.data(), bytes % kZeros.size());
-  return file.write_at(offset, parts);
+  // Linux caches a file in units as large as the write that made them, and every later write and
+  // sync walks a whole unit. So these writes are small.
+  static constexpr std::array<char, 32768> kZeros{};
+  for (std::uint64_t at = 0; at < bytes; at += kZeros.size()) {
+    const std::string_view part(kZeros.data(), std::min<std::uint64_t>(kZeros.size(), bytes - at));
+    BATON_RETURN_IF_ERROR(file.write_at(offset + at, std::span(&part, 1)));
+  }
+  return {};
 }
 
 // By its words, because the errors of a leveldb::Env carry no number.
