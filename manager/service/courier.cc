@@ -103,8 +103,12 @@ void Courier::pack(DeliveryTable::Item& item, Result<StoredTask>& task, bool loc
         return fetch_checkpoint({std::move(delivery), task.value().detached()});
       return parcels_.push_back({std::move(delivery), std::move(task.value())});
     case DeliveryTable::Fate::kDamaged:
-      context_.logger.error("payload damaged",
-                            {kv("task", delivery.grant.task), kv("status", task.status())});
+      // The claim may be lost without our knowing. So a missing payload is an error only once the
+      // ledger has quarantined its task, and RelayChannel logs that.
+      if (task.status().code() != ErrorCode::kNotFound) {
+        context_.logger.error("payload damaged",
+                              {kv("task", delivery.grant.task), kv("status", task.status())});
+      }
       return give_back(delivery, GiveBackReason::kDamaged);
     case DeliveryTable::Fate::kUnreachable:
       return give_back(delivery, GiveBackReason::kUnreachable);
@@ -133,8 +137,12 @@ void Courier::on_checkpoint(Parcel parcel, Result<ResultContent> found) {
     parcel.checkpoint = std::move(found.value().bytes);
   } else if (code == ErrorCode::kNotFound || code == ErrorCode::kDataLoss) {
     // Deliver the task anyway. The consumer starts its work from the beginning.
-    context_.logger.error("checkpoint lost",
-                          {kv("task", parcel.delivery.grant.task), kv("status", found.status())});
+    // If the claim may be over, its checkpoint may have been collected, which is no damage.
+    const bool maybe_over = parcel.delivery.lost || !relay_.is_up() || !outbox_.is_open(connection);
+    if (code == ErrorCode::kDataLoss || !maybe_over) {
+      context_.logger.error("checkpoint lost",
+                            {kv("task", parcel.delivery.grant.task), kv("status", found.status())});
+    }
   } else {
     return give_back(parcel.delivery, GiveBackReason::kUnreachable);
   }

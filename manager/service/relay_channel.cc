@@ -168,6 +168,12 @@ void RelayChannel::on_outcome(CommandId id, const v1::Outcome& outcome) {
     case v1::Outcome::kHeartbeat:
       return relay_.heartbeat_answered(id, heartbeat_outcome_from_wire(outcome.heartbeat()));
     default:
+      if (const auto* back = std::get_if<GiveBack>(&relay_.command(id));
+          back != nullptr && back->reason == GiveBackReason::kDamaged &&
+          outcome.simple().code() == v1::OK) {
+        logger_.error("task quarantined",
+                      {kv("task", back->task), kv("reason", "its payload is damaged or missing")});
+      }
       return relay_.answered(id, status_from_wire(outcome.simple()));
   }
 }

@@ -154,9 +154,17 @@ TEST_CASE_METHOD(ConsumeWorld, "a damaged payload is quarantined and its number 
 
 TEST_CASE_METHOD(ConsumeWorld, "a missing local payload is quarantined, never delivered empty") {
   consume(*consumer);
+  center.silent = {v1::Command::kGiveBack};
   center.grant(grant(1, task(77)));
   CHECK(given_back() == v1::DAMAGED);
   CHECK(consumer->await_message<v1::Tasks>(v1::TASKS).delivery_size() == 0);
+  // Only the ledger knows whether the task has ended meanwhile, and was rightly collected.
+  CHECK_FALSE(logger.has("payload damaged"));
+  CHECK_FALSE(logger.has("task quarantined"));
+
+  center.silent.clear();
+  center.grant(grant(2, task(78)));
+  until([&] { return logger.has("task quarantined"); });
 }
 
 TEST_CASE_METHOD(ConsumeWorld, "a grant for a connection that is gone is given back undelivered") {
