@@ -69,6 +69,11 @@ SessionId SessionRelay::session_of(ConnectionId connection) const {
   return found == connections_.end() ? SessionId() : found->second;
 }
 
+std::size_t SessionRelay::operations_open(ConnectionId connection) const {
+  const auto found = sessions_.find(session_of(connection));
+  return found == sessions_.end() ? 0 : found->second.operations_open;
+}
+
 void SessionRelay::demand(ConnectionId connection, std::uint64_t request, SessionDemand demand) {
   Session* session = find(connection);
   if (session == nullptr) return tell(TellError{connection, request, not_attached()});

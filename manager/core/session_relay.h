@@ -36,6 +36,8 @@ class SessionRelay {
   void leave(ConnectionId connection, std::uint64_t request, AttachSession attach);
   // Returns the session that the connection has attached or is attaching, if any.
   [[nodiscard]] SessionId session_of(ConnectionId connection) const;
+  // Returns how many operations of that session are unanswered.
+  [[nodiscard]] std::size_t operations_open(ConnectionId connection) const;
   // Overwrites `demand.session` and `demand.conn_epoch` with the connection's.
   void demand(ConnectionId connection, std::uint64_t request, SessionDemand demand);
   void end_wait(ConnectionId connection, std::uint64_t request, LineId line);

@@ -89,6 +89,15 @@ Status OperationIntake::store_record(std::string_view bytes, const std::string& 
   return {};
 }
 
+std::size_t OperationIntake::waiting(ConnectionId connection) const {
+  const auto queue = waiting_.find(connection);
+  if (queue == waiting_.end()) return 0;
+  std::size_t operations = 0;
+  for (const auto& one : queue->second)
+    operations += one->request.accepted.size() + one->request.refused.size();
+  return operations;
+}
+
 void OperationIntake::enqueue(Request request, Lsn last_lsn) {
   const ConnectionId connection = request.connection;
   const auto waiting = std::make_shared<Waiting>(Waiting{std::move(request), !last_lsn});

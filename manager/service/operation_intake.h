@@ -49,6 +49,8 @@ class OperationIntake {
               std::span<const std::string_view> payloads);
 
   [[nodiscard]] bool idle() const { return unfinished_ == 0; }
+  // Returns how many operations of the connection wait for the disk.
+  [[nodiscard]] std::size_t waiting(ConnectionId connection) const;
 
  private:
   struct Waiting {

@@ -96,6 +96,14 @@ Status SessionService::on_operations(const v1::Operations& operations, std::stri
     reply.fail({ErrorCode::kInvalidArgument, "this connection has not attached a session"});
     return {};
   }
+  // A few bytes of runs unfold to much memory, so check the session's limit before that.
+  const bool has_runs = count > lengths.size();
+  const ConnectionId from = reply.connection();
+  if (has_runs &&
+      relay_.operations_open(from) + intake_.waiting(from) + count > kSessionOutcomesMax) {
+    reply.fail({ErrorCode::kRetryLater, "too many operations are unanswered"});
+    return {};
+  }
   context_.metrics.operations += count;
   intake_.submit(
       {reply.connection(), reply.request(), session, OpSeq(operations.answered_through())},

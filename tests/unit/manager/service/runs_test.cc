@@ -204,6 +204,23 @@ TEST_CASE_METHOD(NodeWorld, "a frame with a bad run of acks is refused as a whol
   CHECK(metrics().operations == 0);
 }
 
+TEST_CASE_METHOD(NodeWorld, "runs beyond a session's limit are not unfolded", "[runs]") {
+  center.start();
+  start_registered();
+  const auto consumer = client();
+  consume(*consumer);
+  center.silent = {v1::Command::kOperations};
+  // Behind a result, the runs wait for the disk instead of the center.
+  const std::string_view result = GENERATE(as<std::string_view>(), "", "r");
+  v1::Operations first = run_of_acks(1);
+  first.mutable_operation(0)->set_length(static_cast<std::uint32_t>(result.size()));
+  consumer->say(v1::OPERATIONS, 50, first, {&result, 1});
+  for (std::uint64_t request = 51; request <= 54; ++request)
+    consumer->say(v1::OPERATIONS, request, run_of_acks(1024));
+  CHECK(consumer->await_message<v1::Error>(v1::ERROR, 54).code() == v1::RETRY_LATER);
+  CHECK(metrics().operations == 1 + 3 * 1024);
+}
+
 TEST_CASE_METHOD(NodeWorld, "a run is resent as single acks to a center without runs", "[runs]") {
   center.takes_runs = true;
   center.start();
