@@ -102,7 +102,7 @@ struct CenterInfo {
   std::uint64_t tasks_held = 0;
   std::uint64_t tasks_blocked = 0;
   std::uint64_t tasks_dead = 0;
-  Millis clock_off{0};  // how far its wall clock is ahead of the cluster's median
+  Millis clock_off{0};                  // how far its wall clock is ahead of the cluster's median
   std::uint32_t feature_level = 0;      // 0 if the center is too old to say
   std::uint32_t feature_level_max = 0;  // the level that Admin::finalize leads to
 };
