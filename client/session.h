@@ -145,6 +145,7 @@ class Session : public std::enable_shared_from_this<Session> {
   // ---- keeping and ending claims (session_claims.cc) -------------------------------------------
   void advance_logs();
   void send_operations();
+  void send_operations_now(MonoTime now);
   Status on_operations_done(const Frame& frame);
   void operation_answered(OpSeq seq, const OperationResult& result);
   void send_heartbeat(MonoTime now);

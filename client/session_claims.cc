@@ -46,6 +46,10 @@ void Session::send_operations() {
   if (!operations_.has_to_send()) return;
   const MonoTime now = env_.loop.now();
   if (const MonoTime until = sender_.gathers_until(); now < until) return arm(until);
+  send_operations_now(now);
+}
+
+void Session::send_operations_now(MonoTime now) {
   sender_.flush(bytes_max_, takes_runs_, now,
                 [this, now](const v1::Operations& message, auto payload) {
                   const std::uint64_t request = channel_->next_request_id();

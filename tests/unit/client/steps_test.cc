@@ -64,6 +64,21 @@ TEST_CASE("tasks and acks leave at once, and gather only behind a row of recent 
   CHECK(world.manager().count(v1::OPERATIONS) == kRequestsBeforeGathering + 1);
 }
 
+TEST_CASE("a consumer that is destroyed sends the acks that were gathering") {
+  constexpr std::size_t kCount = kRequestsBeforeGathering + 1;
+  ConsumerWorld world;
+  world.start_attached(options_for(kCount));
+  for (std::uint64_t i = 1; i <= kCount; ++i) deliver(world.greeted, 1, {{i, i}});
+  world.run_for(1s);
+  for (std::size_t i = 0; i < kCount; ++i) {
+    world.claim(i).ack();
+    world.run_for(200us);
+  }
+  world.consumer.reset();
+  world.run_for(100ms);
+  CHECK(world.manager().count(v1::OPERATIONS) == kCount);
+}
+
 TEST_CASE("prefetch is what was finished in the last 100 ms, up to its limit") {
   const std::size_t limit = GENERATE(0U, 30U, 1000U);
   Prefetch prefetch(limit);
