@@ -24,7 +24,9 @@ std::optional<SpareFiles::Spare> SpareFiles::take() {
 Status SpareFiles::shrink(std::size_t kept) {
   while (count() > kept || (count() > 0 && room().is_short)) {
     const std::optional<Spare> spare = take();
-    if (spare) BATON_RETURN_IF_ERROR(from_leveldb(env_.RemoveFile(spare->path)));
+    if (!spare) break;
+    const leveldb::Status removed = env_.RemoveFile(spare->path);
+    if (!removed.IsNotFound()) BATON_RETURN_IF_ERROR(from_leveldb(removed));
   }
   return {};
 }

@@ -70,6 +70,20 @@ TEST_CASE("a steady cycle only recycles, and an idle log gives its spares back")
   CHECK(rig.loop.timers() == 0);
 }
 
+TEST_CASE("a spare that has vanished does not stop the log") {
+  SegmentRig rig;
+  rig.open_log();
+  rig.fill(4);
+  const std::string spare = rig.locate(Lsn(20)).file;
+  rig.free_closed();
+  REQUIRE(rig.env().RemoveFile(spare).ok());
+
+  rig.pass_seconds(20);
+
+  CHECK(rig.log->failure().to_string() == "ok");
+  CHECK(rig.files().spares().count() == 1);
+}
+
 TEST_CASE("a log with little to do takes little disk, however often it starts") {
   SegmentRig rig;
   rig.options = {};
