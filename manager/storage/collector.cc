@@ -126,22 +126,26 @@ Status Collector::finish(const Job& job, Outcome& outcome) {
   KvBatch changes;
   // Remove survivors of earlier collections, including interrupted ones, that are not live any
   // more.
-  BATON_RETURN_IF_ERROR(store_.scan(survivor_key(shard_, stretch.from),
-                                    survivor_key(shard_, stretch.to),
-                                    [&](std::string_view key, std::string_view) {
-                                      if (!contains(stretch.survivors, Offset(number_of_key(key))))
-                                        changes.remove(key);
-                                      return true;
-                                    }));
+  const auto sift_task = [&](std::string_view key, std::string_view value) {
+    if (contains(stretch.survivors, Offset(number_of_key(key)))) return true;
+    changes.remove(key);
+    outcome.task_bytes_deleted += value.size();
+    return true;
+  };
+  BATON_RETURN_IF_ERROR(
+      store_.scan(survivor_key(shard_, stretch.from), survivor_key(shard_, stretch.to), sift_task));
   std::set<std::string, std::less<>> live_keys;
   for (const ResultRecordId& id : stretch.results)
     live_keys.insert(result_survivor_key(shard_, id));
+  const auto sift_result = [&](std::string_view key, std::string_view value) {
+    if (live_keys.contains(key)) return true;
+    changes.remove(key);
+    outcome.result_bytes_deleted += value.size();
+    return true;
+  };
   BATON_RETURN_IF_ERROR(store_.scan(result_survivors_from(shard_, stretch.first),
                                     result_survivors_from(shard_, stretch.last.next()),
-                                    [&](std::string_view key, std::string_view) {
-                                      if (!live_keys.contains(key)) changes.remove(key);
-                                      return true;
-                                    }));
+                                    sift_result));
   for (const Lsn lsn : job.old_dedup) changes.remove(dedup_key(shard_, lsn));
 
   if (stretch.empty()) {

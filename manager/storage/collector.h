@@ -5,6 +5,7 @@
 // leaves extra survivors, which a later collection overwrites or removes.
 #pragma once
 
+#include <cstdint>
 #include <vector>
 
 #include "common/base/ids.h"
@@ -32,6 +33,9 @@ class Collector {
     StretchRecord stretch;        // the updated record
     std::vector<Offset> damaged;  // live but lost; listed in the record, never served
     std::vector<Lsn> old_dedup;   // dedup records that were deleted
+    // The size of the survivors that were deleted.
+    std::uint64_t task_bytes_deleted = 0;
+    std::uint64_t result_bytes_deleted = 0;
   };
   // Call it once per Collector. After a read error nothing has been dropped.
   Result<Outcome> collect(const Job& job);

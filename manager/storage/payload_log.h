@@ -138,7 +138,7 @@ class PayloadLog final : public LogStore {
   void note_dedup_record(Lsn first);
   void collect_next();
   Collector::Job collector_job(const StretchRecord& stretch, const Collection& collection) const;
-  void reclaim(const StretchRecord& stretch, std::uint64_t bytes);
+  void reclaim(const StretchRecord& stretch, const Collector::Outcome& outcome);
   void reclaim_rest(Lsn first, Lsn last);
   void finish_collection(const Collection& collection, const Result<Collector::Outcome>& outcome);
   void verify_later();

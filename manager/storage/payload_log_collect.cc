@@ -2,6 +2,7 @@
 #include <utility>
 
 #include "common/storage/log_segments.h"
+#include "manager/storage/payload_keys.h"
 #include "manager/storage/payload_log.h"
 
 namespace baton::manager {
@@ -10,6 +11,9 @@ namespace {
 // A producer that got no answer may resend a task that is already done and collected. These records
 // cover 1 GiB of log, which is seconds at peak rate and hours at a typical one.
 constexpr std::size_t kDedupRecordsKept = 256;
+
+// A compaction rewrites whole tables, so a stretch's survivors are left to LevelDB below this size.
+constexpr std::uint64_t kSurvivorBytesReclaimed = std::uint64_t{128} << 10;
 
 // Verify at 25 MiB/s, which barely loads the disk and the worker.
 constexpr std::size_t kVerifyBytes = std::size_t{512} << 10;
@@ -139,11 +143,24 @@ Collector::Job PayloadLog::collector_job(const StretchRecord& stretch,
   return job;
 }
 
-void PayloadLog::reclaim(const StretchRecord& stretch, std::uint64_t bytes) {
-  const std::uint32_t log = options_.shard.value();
-  const std::optional<Lsn> in_segments = store_.segments().first_lsn(log);
-  if (reclaimer_ && (!in_segments || stretch.first < *in_segments))
-    reclaimer_->add(batch_key(log, stretch.first), batch_key(log, stretch.last.next()), bytes);
+// Queues the keys that a collection has deleted. `stretch` is the record from before it.
+void PayloadLog::reclaim(const StretchRecord& stretch, const Collector::Outcome& outcome) {
+  if (!reclaimer_) return;
+  const ShardId shard = options_.shard;
+  const Lsn end = stretch.last.next();
+  const std::optional<Lsn> in_segments = store_.segments().first_lsn(shard.value());
+  if (!stretch.collected && (!in_segments || stretch.first < *in_segments)) {
+    reclaimer_->add(batch_key(shard.value(), stretch.first), batch_key(shard.value(), end),
+                    stretch.bytes);
+  }
+  if (outcome.task_bytes_deleted >= kSurvivorBytesReclaimed) {
+    reclaimer_->add(survivor_key(shard, stretch.from), survivor_key(shard, stretch.to),
+                    outcome.task_bytes_deleted);
+  }
+  if (outcome.result_bytes_deleted >= kSurvivorBytesReclaimed) {
+    reclaimer_->add(result_survivors_from(shard, stretch.first), result_survivors_from(shard, end),
+                    outcome.result_bytes_deleted);
+  }
 }
 
 // Reclaims batches [first, last], which an earlier process collected. The range may span many
@@ -165,9 +182,8 @@ void PayloadLog::reclaim_rest(Lsn first, Lsn last) {
 void PayloadLog::finish_collection(const Collection& collection,
                                    const Result<Collector::Outcome>& outcome) {
   if (outcome.ok()) {
-    if (const StretchRecord* before = table_.find(collection.first);
-        before != nullptr && !before->collected)
-      reclaim(*before, before->bytes);
+    if (const StretchRecord* before = table_.find(collection.first))
+      reclaim(*before, outcome.value());
     table_.replace(outcome.value().stretch);
     ++collected_so_far_;
     if (old_dedup_.erase(collection.first) > 0) obsolete_dedup_.insert(collection.first);

@@ -1,5 +1,6 @@
 #include "manager/storage/reclaimer.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace baton::manager {
@@ -12,11 +13,11 @@ constexpr std::uint64_t kRangeBytesMax = std::uint64_t{64} << 20;
 
 void Reclaimer::add(std::string from, std::string to, std::uint64_t bytes) {
   bytes_ += bytes;
-  const bool joins = !ranges_.empty() && ranges_.back().to == from &&
-                     ranges_.back().bytes + bytes <= kRangeBytesMax;
-  if (joins) {
-    ranges_.back().to = std::move(to);
-    ranges_.back().bytes += bytes;
+  const auto before = std::find_if(ranges_.rbegin(), ranges_.rend(),
+                                   [&](const Range& range) { return range.to == from; });
+  if (before != ranges_.rend() && before->bytes + bytes <= kRangeBytesMax) {
+    before->to = std::move(to);
+    before->bytes += bytes;
   } else {
     ranges_.push_back({std::move(from), std::move(to), bytes});
   }

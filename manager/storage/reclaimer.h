@@ -1,4 +1,4 @@
-// Reclaimer frees the disk space of collected stretches whose batches were in LevelDB.
+// Reclaimer frees the disk space of the batches and survivors that were deleted from LevelDB.
 //
 // Deleting a key only writes a tombstone. The space is freed by compaction, which LevelDB postpones
 // while few writes overlap the range. Reclaimer therefore compacts collected ranges itself, once

@@ -10,4 +10,4 @@ baton_add_test(NAME payload_log_test KIND unit
 
 baton_add_test(NAME real_disk_test KIND unit
   SOURCES real_disk_test.cc
-  LIBRARIES baton::manager_storage baton::net)
+  LIBRARIES baton::manager_storage baton::net baton::sim_env)

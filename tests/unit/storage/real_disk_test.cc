@@ -12,6 +12,7 @@
 #include "common/net/asio_loop.h"
 #include "common/storage/data_dir.h"
 #include "manager/storage/payload_log.h"
+#include "tests/support/manual_loop.h"
 #include "tests/support/temp_directory.h"
 
 namespace baton::manager {
@@ -83,6 +84,103 @@ TEST_CASE("a payload log on a real disk with a real storage thread keeps everyth
       CHECK((*dropped.begin() == ErrorCode::kOk || *dropped.begin() == ErrorCode::kNotFound));
     }
   }
+}
+
+TEST_CASE("commits, upkeep, reads and collection share log segments across threads and stops") {
+  TempDirectory directory;
+  AsioLoop loop;
+  AsioWorker worker(loop);
+  AsioWorker commits(loop);
+  AsioWorker upkeep(loop);
+  Random random(1);
+  TaskAttributes attributes;
+  attributes.queue = "mail";
+  const std::string payload(500, 'x');
+  const std::vector<std::string_view> payloads(5, payload);
+  std::vector<Offset> live;  // the first task of each confirmed batch
+  for (int life = 0; life < 4; ++life) {
+    DurableEnv env(*leveldb::Env::Default());
+    const auto store = KvStore::open(env, directory.path + "/store", {.segments = true}).value();
+    PayloadLog::Options options;
+    options.shard = ShardId(3);
+    options.stretch_bytes = 8 << 10;
+    options.cache_bytes = 0;
+    options.sync_mode = SyncMode::kAlternating;
+    options.workers = {&commits, &upkeep};
+    const auto log = PayloadLog::open(loop, worker, *store, random, options).value();
+    const auto append = [&] {
+      const LogStore::Appended batch = log->append_tasks(attributes, payloads);
+      log->when_durable(batch.lsn, [&live, first = batch.first](const Status& status) {
+        if (status.ok()) live.push_back(first);
+      });
+    };
+    for (int round = 0; round < 25; ++round) {
+      const std::size_t confirmed = live.size();
+      append();
+      for (const Stretch& stretch : log->closed_stretches(1)) {
+        if (stretch.bytes > 0)
+          log->collect(stretch, live, {}, [](const Status& status) { CHECK(status.ok()); });
+      }
+      bool read = false;
+      log->read(live, SIZE_MAX, [&](const LogStore::Payloads& found) {
+        for (const Result<std::string>& one : found) CHECK(code_of(one) == ErrorCode::kOk);
+        read = true;
+      });
+      REQUIRE(loop.run_until([&] { return read && live.size() > confirmed; }, kTimeout));
+    }
+    CHECK(log->take_damaged().empty());
+    // Stop while a commit is under way.
+    append();
+    bool begun = false;
+    loop.post_last([&] { begun = true; });
+    REQUIRE(loop.run_until([&] { return begun; }, kTimeout));
+  }
+}
+
+TEST_CASE("deleted survivors give their room back, though nothing else is written") {
+  TempDirectory directory;
+  testing::ManualLoop loop;
+  testing::ManualWorker worker(loop);
+  Random random(1);
+  DurableEnv env(*leveldb::Env::Default());
+  const auto store = KvStore::open(env, directory.path + "/store", {.segments = true}).value();
+  PayloadLog::Options options;
+  options.shard = ShardId(3);
+  options.stretch_bytes = 300'000;
+  options.background = &worker;
+  const auto log = PayloadLog::open(loop, worker, *store, random, options).value();
+  const std::string bytes(200'000, 'x');
+  TaskAttributes attributes;
+  attributes.queue = "mail";
+  for (int i = 0; i < 3; ++i) {
+    ResultRecord result;
+    result.task = TaskId(options.shard, log->next_offset());
+    result.token = Token(1);
+    result.bytes = bytes;
+    log->append_tasks(attributes, std::vector<std::string_view>{bytes});
+    log->append_result(result);
+    run_until_idle(loop, worker);
+  }
+  const auto expect_ok = [](const Status& status) { CHECK(status.ok()); };
+  for (const Stretch& stretch : log->closed_stretches(3))
+    log->collect(stretch, {stretch.from}, stretch.results, expect_ok);
+  run_until_idle(loop, worker);
+  store->compact("a", "z");
+  REQUIRE(store->table_bytes("a", "z") > 6 * bytes.size());
+
+  const bool results_stay = GENERATE(false, true);
+  for (const Stretch& stretch : log->closed_stretches(3)) {
+    if (results_stay) {
+      log->collect(stretch, {}, stretch.results, expect_ok);
+    } else {
+      log->collect(stretch, {stretch.from}, {}, expect_ok);
+    }
+  }
+  run_until_idle(loop, worker);
+  loop.advance(Reclaimer::kQuiet);
+  run_until_idle(loop, worker);
+
+  CHECK(store->table_bytes("a", "z") < 4 * bytes.size());
 }
 
 // Counts the jobs of another worker.
