@@ -129,10 +129,13 @@ def forge(path, at, change):
 
 
 def transitions_at(content):
-    """Place and cause of every transition in a record of version 2."""
+    """Place and cause of every run of transitions in a record of version 4."""
     entry_bytes, count, _ = struct.unpack_from("<III", content, 32)
-    first = 44 + entry_bytes
-    return [(first + 40 * i, content[first + 40 * i + 14]) for i in range(count)]
+    place = 44 + entry_bytes
+    while count > 0:
+        yield place, content[place + 14]
+        count -= 1 + content[place + 40]
+        place += 41
 
 
 def find(path, cause):
