@@ -69,14 +69,15 @@ def contents(folder):
 
 def a_newer_format_is_refused_and_left_alone():
     with Trio(managers=1) as trio:
+        trio.produce("enrolled", ["the manager knows the feature level"])
         for daemon in trio.daemons():
             daemon.kill()
             file, now = identity_of(daemon)
-            assert struct.unpack_from("<I", now, 8) == (1,) and struct.pack("<I", crc32c(now[:-4])) == now[-4:], now
-            newer = now[:8] + struct.pack("<I", 2) + now[12:-4]
+            assert struct.unpack_from("<I", now, 8) == (2,) and struct.pack("<I", crc32c(now[:-4])) == now[-4:], now
+            newer = now[:8] + struct.pack("<I", 3) + now[12:-4]
             file.write_bytes(newer + struct.pack("<I", crc32c(newer)))
             before = contents(daemon.data)
-            check_refused(daemon, r"it has format 2, this Baton knows only format 1")
+            check_refused(daemon, r"it has format 3, this Baton knows formats up to 2")
             assert contents(daemon.data) == before, "something was changed in a directory that was refused"
             file.write_bytes(now)
             daemon.start()
