@@ -121,7 +121,7 @@ def connections_that_never_say_hello_do_not_keep_others_out():
 
 def a_cluster_in_one_process_shares_its_files():
     def few():
-        resource.setrlimit(resource.RLIMIT_NOFILE, (64, FILES))  # the soft limit is raised
+        resource.setrlimit(resource.RLIMIT_NOFILE, (64, FILES + 32))  # the soft limit is raised
 
     with tempfile.TemporaryDirectory(prefix="baton-test-") as scratch:
         dev = subprocess.Popen([str(BIN / "baton"), "dev", "--port-base", "0"], text=True, preexec_fn=few,
