@@ -1,6 +1,8 @@
 // LeaseTable: the ends of all leases, by slot of the claim's row. It behaves like a DeadlineHeap.
 //
-// A new lease usually ends after all others, and is gone long before it ends. Such leases form a sorted list, where adding and removing take constant time. Those that are in the way of an earlier one move to a heap.
+// A new lease usually ends after all others, and is gone long before it ends. Such leases form a
+// sorted list, where adding and removing take constant time. Those that are in the way of an
+// earlier one move to a heap.
 #pragma once
 
 #include <cstddef>

@@ -54,7 +54,8 @@ std::uint32_t local_line(const Tables& tables, const Queue& queue, TaskId task) 
   return local;
 }
 
-// Counts the ready tasks that any plain consumer could take right after this one, including it. Returns 0 if a limit, a fairness key or the strategy has a say in each grant.
+// Counts the ready tasks that any plain consumer could take right after this one, including it.
+// Returns 0 if a limit, a fairness key or the strategy has a say in each grant.
 std::uint64_t count_alike(const Tables& tables, const Queue& queue, TaskId task) {
   const QueueSettings& settings = queue.settings;
   if (settings.strategy != Strategy::kRoundRobin || settings.max_in_flight > 0 ||

@@ -13,7 +13,8 @@ std::uint32_t choose_line(const Tables& tables, const Queue& queue, TaskId task)
 
 // Chooses the lines for one task after another.
 //
-// Where plain consumers would take many alike tasks in turn, each gets its share in one piece, so that tasks and tokens form runs.
+// Where plain consumers would take many alike tasks in turn, each gets its share in one piece, so
+// that tasks and tokens form runs.
 class RingLines {
  public:
   RingLines(const Tables& tables, QueueId queue) : tables_(tables), queue_(queue) {}

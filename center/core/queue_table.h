@@ -41,7 +41,8 @@ struct ReadyShard {
   RunSet offsets;
 };
 
-// What a lane owes to its older tasks. A local task that overtakes them adds one, and a grant of the oldest repays one.
+// What a lane owes to its older tasks. A local task that overtakes them adds one, and a grant of
+// the oldest repays one.
 struct Overtakings {
   std::uint32_t count = 0;
   bool repaying = false;  // the limit was reached, and nothing overtakes until all are repaid

@@ -1,6 +1,9 @@
-// EntryRecorder: applies entries to the ledger at once, and passes them to the archive, the feed and the auditor at the end of the turn, when their answers have left.
+// EntryRecorder: applies entries to the ledger at once, and passes them to the archive, the feed
+// and the auditor at the end of the turn, when their answers have left.
 //
-// The records are the same as if each had been made right after its entry. A crash loses nothing, since the log has the entries. Violations that the auditor finds are only logged: they need a person, and stopping the center would not help.
+// The records are the same as if each had been made right after its entry. A crash loses nothing,
+// since the log has the entries. Violations that the auditor finds are only logged: they need a
+// person, and stopping the center would not help.
 #pragma once
 
 #include <array>

@@ -3,7 +3,8 @@
 // It restores the snapshot, replays the log, begins each term with a TermStart, applies committed
 // entries and writes snapshots. It knows nothing of managers or connections.
 //
-// The archive, the feed and the auditor get each entry after its answers have left (entry_recorder.h). They catch up whenever one of them is asked for.
+// The archive, the feed and the auditor get each entry after its answers have left
+// (entry_recorder.h). They catch up whenever one of them is asked for.
 #pragma once
 
 #include <cstdint>

@@ -1,6 +1,7 @@
 // SnapshotSchedule: decides when the next snapshot is due, so that a restart replays little.
 //
-// The size of the log does not bound the replay, because a few bytes can grant or ack thousands of tasks. So the work of the replay is counted too, in steps: one is a grant or an ack.
+// The size of the log does not bound the replay, because a few bytes can grant or ack thousands of
+// tasks. So the work of the replay is counted too, in steps: one is a grant or an ack.
 #pragma once
 
 #include <algorithm>

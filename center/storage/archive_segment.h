@@ -19,7 +19,8 @@
 // The names belong to sessions in the transitions (see record_writer.h). Both times are the
 // ledger's after the entry.
 //
-// Version 3 has single transitions instead of runs. Version 2 also has no facts. Version 1, which is only read, also lacks times, names and the name count.
+// Version 3 has single transitions instead of runs. Version 2 also has no facts. Version 1, which
+// is only read, also lacks times, names and the name count.
 #pragma once
 
 #include <cstdint>

@@ -85,7 +85,8 @@ class Audit {
     });
   }
 
-  // Audits the finished segments and returns their number. If there is anything to report, returns 0 and changes nothing.
+  // Audits the finished segments and returns their number. If there is anything to report, returns
+  // 0 and changes nothing.
   std::size_t audit_side_by_side(const RunJobs& run_jobs) {
     Audit guarantees(env_, data_, progress_);
     guarantees.replays_ = false;

@@ -62,7 +62,9 @@ using RunJobs = std::function<void(const std::vector<std::function<void()>>&)>;
 // Fails with not_found if there is no archive. Needs memory for a ledger, an auditor and one
 // record.
 //
-// With `run_jobs`, one job checks the guarantees over the whole history while others replay from one kept snapshot to the next, each with a ledger of its own. They share `env`, and one of them calls `progress`. If any has something to report, the audit starts over and goes in order.
+// With `run_jobs`, one job checks the guarantees over the whole history while others replay from
+// one kept snapshot to the next, each with a ledger of its own. They share `env`, and one of them
+// calls `progress`. If any has something to report, the audit starts over and goes in order.
 Result<AuditReport> audit_archive(leveldb::Env& env, const std::string& data,
                                   const OnProgress& progress, const RunJobs& run_jobs = {});
 

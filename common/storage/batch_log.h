@@ -45,7 +45,8 @@ class BatchLog {
     std::uint32_t batch_records_max = 1024;
     // A record that exceeds this gets a batch of its own.
     std::size_t batch_bytes_max = std::size_t{1} << 20;
-    // Bytes between checkpoints, each of which ends a segment. This bounds how much the next open has to verify.
+    // Bytes between checkpoints, each of which ends a segment. This bounds how much the next open
+    // has to verify.
     std::size_t checkpoint_bytes = std::size_t{4} << 20;
     // Size of the cache of recent batches.
     std::size_t cache_bytes = std::size_t{8} << 20;

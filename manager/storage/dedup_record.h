@@ -1,4 +1,5 @@
-// A stretch's dedup record lists the tasks that its producers might send again, so that the dedup table can be
+// A stretch's dedup record lists the tasks that its producers might send again, so that the dedup
+// table can be
 // rebuilt at startup without reading payloads. It omits records that wait, which the ledger
 // deduplicates.
 //

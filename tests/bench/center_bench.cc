@@ -1,4 +1,5 @@
-// Figures of the center without network and log: entries are encoded, decoded, applied, archived in real files, indexed and audited, and snapshots are encoded when they are due.
+// Figures of the center without network and log: entries are encoded, decoded, applied, archived in
+// real files, indexed and audited, and snapshots are encoded when they are due.
 //
 // center_bench [TASKS [ROW]]   (default: 2,000,000 tasks, all rows; build with the release preset)
 //
