@@ -4,6 +4,8 @@
 #include <string_view>
 #include <utility>
 
+#include "common/base/bytes.h"
+#include "common/storage/segment_format.h"
 #include "tests/support/draw.h"
 #include "tests/support/sim_payload.h"
 
@@ -15,6 +17,19 @@ constexpr std::uint64_t kRoom = std::uint64_t{1} << 50;    // bytes of a disk th
 constexpr std::uint64_t kPlenty = std::uint64_t{1} << 40;  // Free bytes on such a disk.
 constexpr std::string_view kCalendarAlarm = "calendar jumped";
 constexpr std::string_view kDirectory = "/data";  // Errors must name a path in here.
+
+// Damage to the last commit of a recycled log segment can pass for a torn write, which
+// docs/guarantees.md excepts. Returns where that commit starts, or the size of any other file.
+std::size_t end_of_detectable_damage(std::string_view file) {
+  const Result<LogSegmentHeader> header = decode_log_segment_header(file, "segment");
+  if (!header.ok() || !header.value().recycled) return file.size();
+  const std::vector<std::string_view> batches = scan_log_segment(header.value(), file).batches;
+  if (batches.empty()) return 0;
+  ByteReader frame(
+      std::string_view(batches.back().data() - kSegmentFrameBytes, kSegmentFrameBytes));
+  const SegmentFrame last{frame.u32(), frame.u32(), frame.u32(), frame.u32()};
+  return static_cast<std::size_t>(batches.at(last.synced).data() - file.data());
+}
 
 }  // namespace
 
@@ -235,7 +250,10 @@ void SimDaemon::damage_payload(Duration back_after) {
   std::vector<Place> places;
   for (const auto& [path, file] : env_.disk().files()) {
     if (!path.ends_with(".ldb") && !path.starts_with("/data/segments/")) continue;
-    for (const std::size_t at : payload_places(file->data)) places.push_back({file, at});
+    const std::size_t end = end_of_detectable_damage(file->data);
+    for (const std::size_t at : payload_places(file->data)) {
+      if (at < end) places.push_back({file, at});
+    }
   }
   if (places.empty()) return;
   world_.trace(host_ + " is killed, and a payload on its disk is damaged");
