@@ -144,7 +144,7 @@ void BatchLog::schedule_commit() {
 
 CommitLoad BatchLog::waiting() const {
   return {pending_->records + open_.records, pending_->bytes + open_.bytes.size(),
-          loop_.has_unread_input(), loop_.now()};
+          loop_.has_unread_input()};
 }
 
 void BatchLog::commit_when_due() {
@@ -222,7 +222,7 @@ void BatchLog::start_commit() {
 void BatchLog::finish_commit(const Commit& commit, Duration took) {
   commit_in_flight_ = false;
   store_.count_sync(took);
-  pacer_.finished(loop_.now(), took);
+  pacer_.finished(took);
   if (!commit.outcome.ok()) return stop(commit.outcome);
   if (!failure_.ok()) return;  // the waiters have already received the failure
   note_durable(commit);

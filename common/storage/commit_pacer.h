@@ -19,7 +19,6 @@ struct CommitLoad {
   std::uint32_t records = 0;  // tasks and results, or the work in the ledger's commands
   std::size_t bytes = 0;
   bool unread_input = false;
-  MonoTime now{};
 };
 
 class CommitPacer {
@@ -27,12 +26,11 @@ class CommitPacer {
   explicit CommitPacer(SyncMode mode) : mode_(mode) {}
 
   [[nodiscard]] bool runs_on_worker(const CommitLoad& load) const;
-  void finished(MonoTime now, Duration took);
+  void finished(Duration took);
 
  private:
   const SyncMode mode_;
   Duration last_took_{0};
-  MonoTime last_finished_{};
   bool worker_turn_ = true;
 };
 

@@ -100,17 +100,14 @@ TEST_CASE("while a sync runs on the worker the next batches gather for one sync"
 
 TEST_CASE("only a light commit of an idle loop on a fast disk blocks the loop") {
   CommitPacer pacer(SyncMode::kAdaptive);
-  const CommitLoad light{.records = 1, .bytes = 300, .now = MonoTime(std::chrono::seconds(5))};
+  const CommitLoad light{.records = 1, .bytes = 300};
   CHECK_FALSE(pacer.runs_on_worker(light));
   CHECK(pacer.runs_on_worker({.records = 5000, .bytes = 300}));
   CHECK(pacer.runs_on_worker({.records = 1, .bytes = 1 << 20}));
   CHECK(pacer.runs_on_worker({.records = 1, .bytes = 300, .unread_input = true}));
-  const Duration fast = std::chrono::microseconds(200);
-  pacer.finished(light.now - fast / 2, fast);
-  CHECK(pacer.runs_on_worker(light));
-  pacer.finished(light.now - 3 * fast, fast);
+  pacer.finished(std::chrono::microseconds(900));
   CHECK_FALSE(pacer.runs_on_worker(light));
-  pacer.finished(MonoTime(), std::chrono::milliseconds(1));
+  pacer.finished(std::chrono::milliseconds(1));
   CHECK(pacer.runs_on_worker(light));
 }
 
