@@ -15,8 +15,8 @@ using boost::system::error_code;
 namespace baton {
 namespace {
 
-// Send buffers up to this size are kept for the next write.
-constexpr std::size_t kKeptBufferBytes = std::size_t{256} << 10;
+// Send buffers are kept for the next write, since a large new one costs a page fault every 4 KiB.
+constexpr std::size_t kKeptBytes = std::size_t{8} << 20;
 constexpr std::size_t kKeptBuffers = 32;
 // Limits unsent bytes in the kernel, where bytes_queued() cannot see them and they delay pings.
 constexpr int kUnsentBytesMax = 256 << 10;
@@ -94,7 +94,7 @@ void AsioStream::wait_readable() {
 
 void AsioStream::on_readable() {
   if (state_ == State::kClosed || (paused_ && state_ == State::kOpen)) return;
-  const std::string_view bytes = reader_.take();
+  const std::string_view bytes = reader_.take(decoder_.room());
   if (bytes.empty()) {
     if (reader_.error() == asio::error::eof) return on_end_of_input();
     return fail(Status(ErrorCode::kUnavailable, "connection lost: " + reader_.error().message()));
@@ -187,9 +187,10 @@ void AsioStream::send(v1::FrameType type, std::uint64_t request_id,
                       const google::protobuf::MessageLite& metadata,
                       std::span<const std::string_view> payload) {
   if (state_ != State::kOpen) return;
-  if (pending_.empty() && !shared_->send_buffers.empty()) {
-    pending_ = std::move(shared_->send_buffers.back());
+  if (pending_.empty() && !waiting_writable_ && !shared_->send_buffers.empty()) {
+    pending_.swap(shared_->send_buffers.back());
     shared_->send_buffers.pop_back();
+    shared_->send_buffer_bytes -= pending_.capacity();
   }
   append_frame(pending_, type, request_id, metadata, payload);
   schedule_flush();
@@ -228,6 +229,8 @@ void AsioStream::flush() {
 
 void AsioStream::wait_writable() {
   waiting_writable_ = true;
+  // The wait may be long, and nothing counts the unused room of a kept buffer.
+  if (writing_.capacity() / 4 > writing_.size()) writing_.shrink_to_fit();
   socket_.async_wait(asio::ip::tcp::socket::wait_write,
                      [self = shared_from_this()](const error_code& error) {
                        self->waiting_writable_ = false;
@@ -246,8 +249,10 @@ void AsioStream::give_back(std::string& buffer) {
   if (buffer.empty()) return;
   std::string sent;
   sent.swap(buffer);
-  if (sent.capacity() > kKeptBufferBytes || shared_->send_buffers.size() == kKeptBuffers) return;
+  const std::size_t bytes = shared_->send_buffer_bytes + sent.capacity();
+  if (bytes > kKeptBytes || shared_->send_buffers.size() == kKeptBuffers) return;
   sent.clear();
+  shared_->send_buffer_bytes = bytes;
   shared_->send_buffers.push_back(std::move(sent));
 }
 

@@ -41,6 +41,7 @@ struct AsioShared {
   const std::shared_ptr<AsioLookup> lookup;
   std::vector<char> read_buffer;          // valid inside one read callback
   std::vector<std::string> send_buffers;  // empty, and not in use by a stream
+  std::size_t send_buffer_bytes = 0;      // their capacity
   std::size_t receive_bytes = 0;          // buffered bytes of unfinished frames
   std::size_t sockets = 0;                // open sockets, including those that are closing
   std::size_t sockets_max = std::numeric_limits<std::size_t>::max();

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <array>
 #include <cstddef>
+#include <span>
 #include <string_view>
 #include <utility>
 #include <vector>
@@ -44,20 +45,26 @@ class AsioReader {
   }
 
   // For `ready`: returns the input, which is valid until `ready` returns. If it is empty, error()
-  // says why.
-  std::string_view take() {
+  // says why. Long input goes to `room` instead of the shared buffer, if there is enough of it.
+  std::string_view take(std::span<char> room = {}) {
     const std::size_t head = std::exchange(head_bytes_, 0);
     if (head < head_.size() || error_) return {head_.data(), head};
-    std::ranges::copy(head_, buffer_.begin());
-    const std::size_t rest = socket_.read_some(boost::asio::buffer(buffer_) + head, error_);
+    const std::span<char> into =
+        room.size() < kRoomMin ? buffer_ : room.first(std::min(room.size(), buffer_.size()));
+    std::ranges::copy(head_, into.begin());
+    const std::size_t rest =
+        socket_.read_some(boost::asio::buffer(into.data(), into.size()) + head, error_);
     if (error_ == boost::asio::error::would_block || error_ == boost::asio::error::interrupted)
       error_.clear();
-    if (head + rest == buffer_.size()) loop_.note_unread_input();
-    return {buffer_.data(), head + rest};
+    if (head + rest == into.size()) loop_.note_unread_input();
+    return {into.data(), head + rest};
   }
   [[nodiscard]] const boost::system::error_code& error() const { return error_; }
 
  private:
+  // Copying less is cheaper than a read that stops at the end of the room.
+  static constexpr std::size_t kRoomMin = std::size_t{32} << 10;
+
   AsioLoop& loop_;
   boost::asio::ip::tcp::socket& socket_;
   std::vector<char>& buffer_;

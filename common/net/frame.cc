@@ -20,6 +20,8 @@ constexpr std::size_t kCrcAt = 24;
 
 // Our messages nest at most 6 deep, so protobuf's default limit of 100 is needlessly high.
 constexpr int kNestingMax = 16;
+// An unfinished frame gets at most this much room for each byte that has arrived.
+constexpr std::size_t kRoomPerByte = 64;
 
 // Identifies a foreign protocol from its first bytes, for the log.
 FrameFault name_stranger(std::string_view bytes) {
@@ -75,6 +77,7 @@ void append_frame(std::string& out, v1::FrameType type, std::uint64_t request_id
   std::size_t payload_bytes = 0;
   for (const std::string_view piece : payload) payload_bytes += piece.size();
 
+  out.reserve(begin + kFrameHeaderBytes + metadata_bytes + payload_bytes);
   ByteWriter writer(out);
   writer.bytes(kMagic);
   writer.u8(kFrameVersion);
@@ -161,7 +164,7 @@ bool is_foreign_protocol(const Status& status) {
 Status FrameDecoder::fail(FrameFault fault, ErrorCode code, std::string message) {
   fault_ = fault;
   failure_ = Status(code, std::move(message));
-  buffer_ = std::string();
+  buffer_ = {};
   return failure_;
 }
 
@@ -221,8 +224,17 @@ Result<std::size_t> FrameDecoder::bytes_wanted(std::string_view bytes) {
 }
 
 void FrameDecoder::buffer_up_to(std::size_t size, std::string_view& bytes) {
-  const std::size_t taken = std::min(size - buffer_.size(), bytes.size());
-  buffer_.append(bytes.substr(0, taken));
+  const std::size_t taken = std::min(size - buffer_.size, bytes.size());
+  if (buffer_.size + taken > buffer_.capacity) {
+    const Buffer old = std::move(buffer_);
+    buffer_.capacity = std::min(size, kRoomPerByte * (old.size + taken));
+    // NOLINTNEXTLINE(*-avoid-c-arrays)
+    buffer_.bytes = std::make_unique_for_overwrite<char[]>(buffer_.capacity);
+    buffer_.size = old.size;
+    std::ranges::copy(old.view(), buffer_.bytes.get());
+  }
+  if (bytes.data() != room().data()) std::ranges::copy(bytes.substr(0, taken), room().begin());
+  buffer_.size += taken;
   bytes.remove_prefix(taken);
 }
 
@@ -230,10 +242,10 @@ Status FrameDecoder::feed(std::string_view bytes, const Sink& sink) {
   if (!failure_.ok()) return failure_;
   bool go_on = true;
   while (go_on && !bytes.empty()) {
-    if (buffer_.empty()) {
+    if (buffer_.size == 0) {
       BATON_ASSIGN_OR_RETURN(const std::size_t size, bytes_wanted(bytes));
       if (bytes.size() < size) {
-        buffer_.assign(bytes);
+        buffer_up_to(size, bytes);
         break;
       }
       // Decode a complete frame in place, without copying.
@@ -241,13 +253,13 @@ Status FrameDecoder::feed(std::string_view bytes, const Sink& sink) {
       bytes.remove_prefix(size);
       continue;
     }
-    BATON_ASSIGN_OR_RETURN(const std::size_t header, bytes_wanted(buffer_));
+    BATON_ASSIGN_OR_RETURN(const std::size_t header, bytes_wanted(buffer_.view()));
     buffer_up_to(header, bytes);
-    BATON_ASSIGN_OR_RETURN(const std::size_t size, bytes_wanted(buffer_));
+    BATON_ASSIGN_OR_RETURN(const std::size_t size, bytes_wanted(buffer_.view()));
     buffer_up_to(size, bytes);
-    if (buffer_.size() < size) break;
-    const std::string frame_bytes = std::exchange(buffer_, std::string());
-    BATON_RETURN_IF_ERROR(decode(frame_bytes, sink, go_on));
+    if (buffer_.size < size) break;
+    const Buffer frame = std::exchange(buffer_, {});
+    BATON_RETURN_IF_ERROR(decode(frame.view(), sink, go_on));
   }
   return {};
 }

@@ -13,6 +13,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <span>
 #include <string>
 #include <string_view>
@@ -68,8 +69,8 @@ std::string_view to_string(FrameFault fault);
 bool is_foreign_protocol(const Status& status);
 
 // Splits a byte stream into frames, regardless of how the input is chunked. It checks the size
-// limit as soon as the header is complete, and never buffers more than it has received. A fault is
-// permanent: the decoder does not resynchronise.
+// limit as soon as the header is complete, and touches no more memory than it has received. A fault
+// is permanent: the decoder does not resynchronise.
 class FrameDecoder {
  public:
   // Return false to stop and drop the remaining bytes. The frame is valid only during the call.
@@ -85,12 +86,26 @@ class FrameDecoder {
   // Delivers every frame that `bytes` completes. Fails with bad_frame, too_large or
   // unsupported_version, and then always returns that error. fault() has the details.
   Status feed(std::string_view bytes, const Sink& sink);
+  // Returns the place for the next bytes of an unfinished frame, which may be empty. Bytes that are
+  // read into its front and then fed are not copied.
+  [[nodiscard]] std::span<char> room() {
+    return {buffer_.bytes.get() + buffer_.size, buffer_.capacity - buffer_.size};
+  }
 
   [[nodiscard]] FrameFault fault() const { return fault_; }
   // Returns the number of buffered bytes of an incomplete frame.
-  [[nodiscard]] std::size_t bytes_buffered() const { return buffer_.size(); }
+  [[nodiscard]] std::size_t bytes_buffered() const { return buffer_.size; }
 
  private:
+  // The beginning of an unfinished frame. It has no room beyond the frame's end.
+  struct Buffer {
+    std::unique_ptr<char[]> bytes;  // NOLINT(*-avoid-c-arrays): left uninitialised
+    std::size_t size = 0;
+    std::size_t capacity = 0;
+
+    [[nodiscard]] std::string_view view() const { return {bytes.get(), size}; }
+  };
+
   Status check_start(std::string_view bytes);
   Result<std::size_t> frame_size(std::string_view bytes);
   Result<std::size_t> bytes_wanted(std::string_view bytes);
@@ -99,7 +114,7 @@ class FrameDecoder {
   Status fail(FrameFault fault, ErrorCode code, std::string message);
 
   std::size_t frame_bytes_max_;
-  std::string buffer_;  // the beginning of an unfinished frame
+  Buffer buffer_;
   FrameFault fault_ = FrameFault::kNone;
   Status failure_;
 };

@@ -102,6 +102,32 @@ TEST_CASE("a frame that was encoded is decoded as it was") {
   CHECK(decoded.frames[3].request_id == std::uint64_t{1} << 63);
 }
 
+TEST_CASE("a large frame is decoded where it was read") {
+  const std::string big(1 << 19, 'x');
+  const std::string_view payload[] = {big};
+  std::string bytes;
+  append_frame(bytes, v1::PRODUCE, 1, goodbye(""), payload);
+  FrameDecoder decoder(1 << 20);
+  const char* decoded_end = nullptr;
+  const auto sink = [&](const Frame& frame) {
+    CHECK(frame.payload == big);
+    decoded_end = frame.payload.data() + frame.payload.size();
+    return true;
+  };
+
+  const std::size_t first = 16 << 10;
+  REQUIRE(decoder.feed(bytes.substr(0, kFrameHeaderBytes), sink).ok());
+  CHECK(decoder.room().size() < 4096);
+  REQUIRE(decoder.feed(bytes.substr(kFrameHeaderBytes, first - kFrameHeaderBytes), sink).ok());
+  const std::span<char> room = decoder.room();
+  REQUIRE(room.size() == bytes.size() - first);
+  bytes.copy(room.data(), room.size(), first);
+  REQUIRE(decoder.feed({room.data(), room.size()}, sink).ok());
+
+  CHECK(static_cast<const void*>(decoded_end) == room.data() + room.size());
+  CHECK(decoder.room().empty());
+}
+
 TEST_CASE("every split of a stream in two gives the same frames") {
   const std::string bytes = sample_stream();
   const Decoded whole = decode_at_once(bytes);
