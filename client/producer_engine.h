@@ -108,7 +108,7 @@ class ProducerEngine : public std::enable_shared_from_this<ProducerEngine> {
   // Settles the item as failed, or as unknown if it may have been stored.
   void give_up(Item& item, Status status, bool in_flight = false);
   [[nodiscard]] static bool decided_by_ledger(const Item& item, ErrorCode code);
-  void refused(const Status& status, std::uint32_t retry_after_ms);
+  void refused(const Request& request, const Status& status, std::uint32_t retry_after_ms);
   void deliver();  // runs the callbacks of the settled items
 
   // ---- time -----------------------------------------------------------------------------------
@@ -139,12 +139,13 @@ class ProducerEngine : public std::enable_shared_from_this<ProducerEngine> {
   std::map<std::uint64_t, Request> in_flight_;  // by request id, oldest first
   std::size_t in_flight_bytes_ = 0;
 
-  ShardId shard_;                      // the shard of the connected manager
-  std::size_t payload_bytes_max_ = 0;  // that manager's limit
-  bool searches_ = false;              // that manager has the feature "task_search"
-  bool routes_ = false;                // that manager has the feature "agents"
-  bool going_ = false;                 // that manager sent GOODBYE: send nothing more
-  int refusals_ = 0;                   // consecutive temporary errors
+  ShardId shard_;                          // the shard of the connected manager
+  std::size_t payload_bytes_max_ = 0;      // that manager's limit
+  bool searches_ = false;                  // that manager has the feature "task_search"
+  bool routes_ = false;                    // that manager has the feature "agents"
+  bool going_ = false;                     // that manager sent GOODBYE: send nothing more
+  int refusals_ = 0;                       // consecutive tries that met a temporary error
+  MonoTime refused_at_ = MonoTime::min();  // when the last of them was counted
   MonoTime pause_until_{};
   Status pause_reason_;
   MonoTime send_gathered_at_ = MonoTime::max();

@@ -60,7 +60,7 @@ void ProducerEngine::on_produced(const Frame& frame) {
     const ErrorCode code = error_code_from_wire(run.code());
     if (code == ErrorCode::kOk) refusals_ = 0;
     if (code != ErrorCode::kOk && !is_refusal(code)) {
-      refused(Status(code, run.message()), run.retry_after_ms());
+      refused(request, Status(code, run.message()), run.retry_after_ms());
     }
   }
 }
@@ -83,7 +83,7 @@ void ProducerEngine::on_error(const Frame& frame) {
     if (Item* item = window_.find(seq)) answered(*item, run, 0, false);
   }
   const ErrorCode code = error_code_from_wire(run.code());
-  if (!is_refusal(code)) refused(Status(code, run.message()), run.retry_after_ms());
+  if (!is_refusal(code)) refused(request, Status(code, run.message()), run.retry_after_ms());
 }
 
 // For a task that waits for the ledger, these errors prove that no try created it: its key belongs
@@ -119,8 +119,14 @@ void ProducerEngine::answered(Item& item, const v1::ProducedRun& run, std::uint3
   window_.mark_for_resend(item.seq);
 }
 
-void ProducerEngine::refused(const Status& status, std::uint32_t retry_after_ms) {
-  ++refusals_;
+void ProducerEngine::refused(const Request& request, const Status& status,
+                             std::uint32_t retry_after_ms) {
+  // Requests that were in flight together are one try. Counting each would turn one moment of
+  // overload into seconds of pause.
+  if (refusals_ == 0 || request.sent_at > refused_at_) {
+    ++refusals_;
+    refused_at_ = env_.loop.now();
+  }
   const bool elsewhere =
       env_.managers.size() > 1 && channel_->is_open() &&
       (status.code() != ErrorCode::kRetryLater || refusals_ >= kRefusalsBeforeMove);

@@ -225,6 +225,22 @@ TEST_CASE("repeated retry_later causes a fail-over, without moved") {
   CHECK_FALSE(world.manager(2).expect(v1::PRODUCE).as<v1::Produce>().moved());
 }
 
+TEST_CASE("requests that are refused together count as one try") {
+  ClientWorld world(2);
+  const auto producer = world.client().make_producer({.batch_items_max = 1});
+  Outcomes outcomes(*producer);
+  for (const char* payload : {"a", "b", "c", "d", "e", "f", "g", "h"})
+    outcomes.produce("mail", payload);
+  std::vector<Received> requests;
+  while (requests.size() < 8) requests.push_back(world.manager(1).expect(v1::PRODUCE));
+  const MonoTime asked = world.now();
+  for (const Received& request : requests)
+    request.answer(v1::PRODUCED, refused(request, v1::RETRY_LATER));
+
+  CHECK(world.manager(1).expect(v1::PRODUCE).as<v1::Produce>().seq() == 1);
+  CHECK(world.now() - asked < 100ms);
+}
+
 TEST_CASE("a request that is answered with ERROR may have been stored") {
   ClientWorld world(2);
   const auto producer = world.client().make_producer();
