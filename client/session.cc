@@ -63,8 +63,7 @@ void Session::start() {
 void Session::shutdown() {
   if (stopped_) return;
   // Acks that were only waiting for company must not be lost.
-  if (const MonoTime now = env_.loop.now(); attached_ && now < sender_.gathers_until())
-    send_operations_now(now);
+  if (attached_ && operations_.has_to_send()) send_operations_now(env_.loop.now());
   for (const Token token : operations_.unstarted()) disown(token);
   if (attached_ && (unseen_ || options_.agent)) take_leave();
   stopped_ = true;

@@ -70,11 +70,13 @@ TEST_CASE("a consumer that is destroyed sends the acks that were gathering") {
   world.start_attached(options_for(kCount));
   for (std::uint64_t i = 1; i <= kCount; ++i) deliver(world.greeted, 1, {{i, i}});
   world.run_for(1s);
+  // The later one comes just before the timer that would send them.
+  const Duration lifetime = GENERATE(Duration(3ms), kGatheringMax);
+  world.context().loop.call_after(lifetime, [&world] { world.consumer.reset(); });
   for (std::size_t i = 0; i < kCount; ++i) {
     world.claim(i).ack();
     world.run_for(200us);
   }
-  world.consumer.reset();
   world.run_for(100ms);
   CHECK(world.manager().count(v1::OPERATIONS) == kCount);
 }
