@@ -9,6 +9,7 @@
 #include "center/core/ledger.h"
 #include "center/core/transition_rules.h"
 #include "center/storage/archive_segment.h"
+#include "center/storage/chain_hash.h"
 #include "center/storage/entry_codec.h"
 #include "center/storage/snapshot_pages.h"
 #include "common/log/snapshot_file.h"
@@ -43,12 +44,13 @@ std::string difference(const std::vector<Transition>& archived,
 
 constexpr std::array kSnapshotFolders{"/archive", "/snapshots"};
 
-// What must be equal where one replay ends and the next begins.
-using LedgerDigest = std::array<std::uint64_t, 6>;
-LedgerDigest digest_of(const Ledger& ledger) {
-  const LedgerTotals totals = ledger.totals();
-  return {ledger.state_hash(), totals.waiting, totals.claimed,
-          totals.sessions,     totals.grants,  totals.completions};
+// Where one replay ends and the next begins, the whole ledger must be equal. Its state_hash() would
+// not do: that is only stored in a snapshot, and says nothing about the other contents.
+ChainHash digest_of(const Ledger& ledger) {
+  ChainHash digest{};
+  const auto snapshot = ledger.snapshot();
+  while (const auto page = snapshot->next_page()) digest = chain_hash(digest, *page);
+  return digest;
 }
 
 class Audit {
@@ -103,8 +105,9 @@ class Audit {
     for (Audit& part : replays) {
       jobs.emplace_back([&part, is_last = &part == &replays.back()] {
         part.audit_from(0);
+        if (is_last) return;
         if (part.ledger_) part.ended_as_ = digest_of(*part.ledger_);
-        if (!is_last) part.ledger_.reset();
+        part.ledger_.reset();
       });
     }
     run_jobs(jobs);
@@ -230,7 +233,7 @@ class Audit {
     }
     if (!ledger_) {
       if (oldest && checks_guarantees_) auditor_.begin_at(center->ledger);
-      began_as_ = digest_of(center->ledger);
+      if (!checks_guarantees_) began_as_ = digest_of(center->ledger);
       if (replays_) ledger_ = std::move(center->ledger);
       report_.replayed_from = before;
     } else if (center->ledger.state_hash() != ledger_->state_hash()) {
@@ -330,8 +333,8 @@ class Audit {
   // A job of audit_side_by_side() does only one of the two.
   bool replays_ = true;
   bool checks_guarantees_ = true;
-  LedgerDigest began_as_{};
-  LedgerDigest ended_as_{};
+  ChainHash began_as_{};
+  ChainHash ended_as_{};
   Auditor auditor_;
   bool trusting_ = false;  // The auditor does not know the state before the first segment.
   AuditReport report_;

@@ -6,7 +6,11 @@
 
 #include <catch2/catch.hpp>
 
+#include "center/storage/archive.h"
 #include "center/storage/archive_segment.h"
+#include "common/base/bytes.h"
+#include "common/base/crc32c.h"
+#include "common/log/snapshot_file.h"
 #include "common/log/snapshot_place.h"
 #include "tests/unit/center_service/center_fixture.h"
 
@@ -359,6 +363,34 @@ TEST_CASE("a time or a name that was edited is found by the replay") {
     });
     CHECK(says(bench.problem(), "another name"));
   }
+}
+
+TEST_CASE("a history that goes on from an edited snapshot is found out, also side by side") {
+  Finished bench;
+  const std::string folder = bench.world.options.data + "/snapshots";
+  const Lsn index = snapshot_index(bench.world.env.disk().children(folder).at(0));
+  std::vector<std::string> pages =
+      read_snapshot_file(bench.world.env, snapshot_path(folder, index), index).value();
+  for (std::string& page : pages) {
+    const std::size_t consumer = page.find("test");
+    if (consumer == std::string::npos) continue;
+    page[consumer] = 'b';
+    page.resize(page.size() - sizeof(std::uint32_t));
+    ByteWriter(page).u32(crc32c(page));
+  }
+  const auto write_to = [&](const std::string& to) {
+    DurableEnv env(bench.world.env);
+    const auto file = SnapshotFileWriter::create(env, snapshot_path(to, index), index, Term(1));
+    REQUIRE(file.value()->write_pages(pages).ok());
+    REQUIRE(file.value()->finish().ok());
+  };
+  write_to(folder);
+  REQUIRE(bench.world.start_center().ok());
+  bench.world.run(60s);  // The last claims expire, and snapshots finish more segments.
+  bench.world.kill_center();
+  write_to(bench.folder());
+
+  CHECK(says(bench.problem(), "another name"));
 }
 
 TEST_CASE("a directory without an archive is reported as not a center's") {
