@@ -152,6 +152,10 @@ void SegmentKeeper::finish_job() {
   const JobGate::Watch watch(gate_);
   const bool fed = job.outcome.ok() && job.prepared && std::exchange(starved_, false);
   no_room_ = job.no_room || !job.outcome.ok();
+  if (job.mark && job.no_room) {  // it may have been left out
+    unmarked_ = true;
+    tick_later();
+  }
   if (job.outcome.ok()) {
     if (job.prepared) ready_.push_back(*job.prepared);
   } else {

@@ -59,16 +59,23 @@ TEST_CASE("a payload that is a copy of a segment does not make a torn write look
 TEST_CASE("a flipped bit in a batch that is known as written is refused") {
   SegmentRig rig;
   rig.open_log();
-  const std::string proof = GENERATE("zeros", "a later commit", "a second", "a clean stop");
+  const std::string proof =
+      GENERATE("zeros", "a later commit", "a second", "a second with room", "a clean stop");
   CAPTURE(proof);
   if (proof != "zeros") rig.reach_recycled_file();
+  rig.add_batches({"a file's first batch is named when the next file is prepared"});
   rig.add_batches({std::string(1500, 'x')});
   const Lsn lsn = rig.log->last_lsn();
   const LogSegments::Location where = rig.locate(lsn);
   CHECK(decode_log_segment_header(rig.bytes_of(where.file), "").value().recycled ==
         (proof != "zeros"));
   if (proof == "a later commit") rig.add_batches({"later"});
-  if (proof == "a second") rig.pass_seconds(1);
+  if (proof == "a second with room") {
+    rig.env().set_capacity(0);
+    rig.pass_seconds(3);
+    rig.env().set_capacity(std::uint64_t{1} << 40);
+  }
+  if (proof.starts_with("a second")) rig.pass_seconds(1);
   if (proof == "a clean stop") rig.log.reset();
   rig.end(true);
 
