@@ -280,8 +280,8 @@ Result<BlockFilePtr> DurableEnv::open_block_file(const std::string& name, BlockM
   return file;
 }
 
-Result<BlockFilePtr> DurableEnv::begin_preparing(const std::string& name) {
-  return open_blocks(name, BlockMode::kCreate, /*preparing=*/true);
+Result<BlockFilePtr> DurableEnv::begin_preparing(const std::string& name, BlockMode mode) {
+  return open_blocks(name, mode, /*preparing=*/true);
 }
 
 Result<BlockFilePtr> DurableEnv::open_blocks(const std::string& name, BlockMode mode,

@@ -67,10 +67,11 @@ class DurableEnv final : public leveldb::EnvWrapper {
   // Opens a file that is overwritten in place. A created file's name is durable. Neither a failed
   // read nor a failure to open an existing file stops the store. A missing file is not_found.
   Result<BlockFilePtr> open_block_file(const std::string& name, BlockMode mode);
-  // Creates a file to be filled ahead of its use. Lack of room (is_lack_of_room), here or in any call
+  // Opens a file to be prepared ahead of its use. Lack of room (is_lack_of_room), here or in any call
   // of the result, does not stop the store: remove the file then. Once it is synced, make its name
   // durable, and open it again for data.
-  Result<BlockFilePtr> begin_preparing(const std::string& name);
+  Result<BlockFilePtr> begin_preparing(const std::string& name,
+                                       BlockMode mode = BlockMode::kCreate);
 
   leveldb::Status NewSequentialFile(const std::string& name,
                                     leveldb::SequentialFile** result) override;

@@ -35,10 +35,12 @@ Status SegmentPreparer::abandon() {
 
 SegmentPreparer::Step SegmentPreparer::recycle(const SpareFiles::Spare& spare,
                                                std::uint64_t bytes) {
-  const Result<BlockFilePtr> file = env_.open_block_file(spare.path, BlockMode::kWrite);
+  const Result<BlockFilePtr> file = env_.begin_preparing(spare.path, BlockMode::kWrite);
   if (file.status().code() == ErrorCode::kNotFound) return std::optional<Prepared>();
   if (file.ok() && spare.bytes >= bytes && spare.bytes <= bytes + kSpareExcessMax) {
-    return finish(*file.value(), spare.path, spare.bytes, /*recycled=*/true);
+    Step done = finish(*file.value(), spare.path, spare.bytes, /*recycled=*/true);
+    // On a copy-on-write file system even the header may find no room.
+    if (done.ok() || !env_.failure().ok()) return done;
   }
   BATON_RETURN_IF_ERROR(from_leveldb(env_.RemoveFile(spare.path)));
   return std::optional<Prepared>();

@@ -15,6 +15,8 @@ class SimEnv::Blocks final : public BlockFile {
     BATON_RETURN_IF_ERROR(check_writable());
     std::string bytes;
     for (const std::string_view part : parts) bytes += part;
+    const bool header = offset == 0 && bytes.size() == kSectorBytes;
+    if (header && path_.find("/segments/log-") != std::string::npos) env_.recycling_ = path_;
     const Outcome outcome = env_.operation("write", path_, bytes.size());
     bytes.resize(static_cast<std::size_t>(static_cast<double>(bytes.size()) * outcome.part));
     const std::uint64_t room = room_for(offset, bytes.size());

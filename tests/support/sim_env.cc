@@ -13,9 +13,9 @@ leveldb::Status io_error(const std::string& path, const char* what) {
   return leveldb::Status::IOError(path, what);
 }
 
-bool is_preparing(std::string_view kind, const std::string& path) {
-  return path.find("/segments/scratch-") != std::string::npos && kind != "rename" &&
-         kind != "remove";
+bool is_preparing(std::string_view kind, const std::string& path, const std::string& recycling) {
+  const bool unused = path == recycling || path.find("/segments/scratch-") != std::string::npos;
+  return unused && kind != "rename" && kind != "remove";
 }
 
 class NoLogger final : public leveldb::Logger {
@@ -130,6 +130,7 @@ void SimEnv::restart() {
   fail_read_at_ = kNever;
   sticky_ = false;
   locks_.clear();
+  recycling_.clear();
   ++life_;
 }
 
@@ -184,8 +185,10 @@ SimEnv::Outcome SimEnv::operation(const char* kind, const std::string& path, std
     return {io_error(path, "the machine stops"), 0.5, false, random_.one_in(2)};
   }
   const bool fails = operations_ == fail_at_ || (sticky_ && operations_ > fail_at_);
+  const bool preparing = is_preparing(kind, path, recycling_);
+  if (path == recycling_ && std::string_view(kind) != "write") recycling_.clear();
   if (!fails) return {leveldb::Status::OK()};
-  ++(fault_ == Fault::kNoSpace && is_preparing(kind, path) ? mild_faults_met_ : faults_met_);
+  ++(fault_ == Fault::kNoSpace && preparing ? mild_faults_met_ : faults_met_);
   switch (fault_) {
     case Fault::kError:
       return {io_error(path, "Input/output error"), 0};

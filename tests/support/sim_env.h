@@ -151,6 +151,7 @@ class SimEnv final : public leveldb::Env, public EnvExtras {
   std::uint64_t capacity_;
   bool copy_on_write_;
   std::string_view operation_path_;
+  std::string recycling_;  // the spare that gets a new header, until that is synced
   std::function<void(const char*)> hook_;
 
   std::uint64_t operations_ = 0;

@@ -7,6 +7,7 @@
 
 #include <catch2/catch.hpp>
 
+#include "common/storage/segment_preparer.h"
 #include "tests/unit/storage/segment_rig.h"
 
 namespace baton {
@@ -137,6 +138,23 @@ TEST_CASE("running out of room for zeros does not stop the log") {
   CHECK(rig.env().faults_met() == 1);
   rig.fill(3);
   CHECK(rig.read(Lsn(10)).ok());
+}
+
+TEST_CASE("running out of room for the header of a spare does not stop the log") {
+  SegmentRig rig;
+  rig.open_log();
+  rig.fill(4);
+  rig.free_closed();
+  SegmentPreparer preparer(rig.files(), 0, Random(1));
+  const std::size_t spares = rig.files().spares().count();
+
+  // The header or its sync.
+  rig.env().fail_at(rig.env().operations() + GENERATE(1U, 2U), sim::Fault::kNoSpace);
+  CHECK(preparer.step(SegmentRig::kSegmentBytes).ok());
+
+  CHECK(rig.env().faults_met() == 1);
+  CHECK(rig.files().spares().count() == spares - 1);
+  rig.fill(3);
 }
 
 TEST_CASE("tiny batches share their reads and their index entries") {
