@@ -74,7 +74,6 @@ class TableWalk {
     }
     BATON_RETURN_IF_ERROR(opened);
     file_.reset(file);
-    if (bytes < kTableFooterBytes) return Status(ErrorCode::kDataLoss, "is too short for a table");
     BATON_ASSIGN_OR_RETURN(const std::string footer,
                            read_bytes(bytes - kTableFooterBytes, kTableFooterBytes));
     BATON_ASSIGN_OR_RETURN(index_, index_of_table(footer, bytes));

@@ -24,6 +24,7 @@
 #include <vector>
 
 #include "common/base/ids.h"
+#include "common/base/logger.h"
 #include "common/base/status.h"
 #include "common/storage/block_file.h"
 #include "common/storage/durable_env.h"
@@ -50,6 +51,8 @@ class LogSegments {
   };
   // The unfinished writes that recover() dropped.
   [[nodiscard]] const std::vector<Torn>& torn() const { return torn_; }
+  // Logs them, because damage to the last commits before a crash looks the same.
+  void warn_of_torn(Logger& logger) const;
 
   // Reading (log_segments_read.cc).
 
@@ -101,7 +104,6 @@ class LogSegments {
 
   [[nodiscard]] DurableEnv& env() { return env_; }
   [[nodiscard]] SpareFiles& spares() { return spares_; }
-  [[nodiscard]] std::uint64_t spare_bytes() const { return spares_.bytes(); }
   // Sets the free space that neither spares nor prepared files may take. See disk_room.h.
   void set_floor(std::uint64_t bytes) { spares_.set_floor(bytes); }
 

@@ -67,6 +67,11 @@ Status LogSegments::recover() {
   return {};
 }
 
+void LogSegments::warn_of_torn(Logger& logger) const {
+  for (const Torn& write : torn_)
+    logger.warn("unfinished write dropped", {kv("file", write.file), kv("byte", write.position)});
+}
+
 // Files of other names are left alone.
 Status LogSegments::list_files(std::map<std::uint32_t, Numbers>& files) const {
   if (!env_.FileExists(directory_)) return {};

@@ -36,13 +36,6 @@ std::size_t SpareFiles::count() const {
   return spares_.size();
 }
 
-std::uint64_t SpareFiles::bytes() const {
-  const std::lock_guard lock(mutex_);
-  std::uint64_t sum = 0;
-  for (const Spare& spare : spares_) sum += spare.bytes;
-  return sum;
-}
-
 void SpareFiles::set_floor(std::uint64_t bytes) {
   const std::lock_guard lock(mutex_);
   floor_ = bytes;

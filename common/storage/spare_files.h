@@ -42,7 +42,6 @@ class SpareFiles {
   // Removes all but `kept`, or all if room is short. Blocks.
   Status shrink(std::size_t kept);
   [[nodiscard]] std::size_t count() const;
-  [[nodiscard]] std::uint64_t bytes() const;
 
   void set_floor(std::uint64_t bytes);
   [[nodiscard]] Room room() const;

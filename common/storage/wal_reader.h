@@ -34,7 +34,7 @@ class WalReader {
   Result<std::uint64_t> read_all(const Visit& visit, const Plausible& plausible);
 
  private:
-  enum Type : std::uint8_t { kZero = 0, kFull = 1, kFirst = 2, kMiddle = 3, kLast = 4 };
+  enum Type : std::uint8_t { kFull = 1, kFirst = 2, kMiddle = 3, kLast = 4 };
   struct Fragment {
     Type type;
     std::string_view data;
