@@ -63,6 +63,7 @@ CenterLink::CenterLink(ServiceContext& context, Transport& transport, ShardLogs&
 void CenterLink::start() { channel_->start(); }
 
 void CenterLink::stop() {
+  stopped_ = true;
   channel_->stop(Status(ErrorCode::kUnavailable, "the manager is stopping"));
 }
 
@@ -189,7 +190,7 @@ void CenterLink::on_error(const Frame& frame) {
 }
 
 void CenterLink::on_channel_closed(const Status& reason) {
-  context_.logger.warn("center lost", {kv("reason", reason)});
+  if (!stopped_) context_.logger.warn("center lost", {kv("reason", reason)});
   const auto commands = std::exchange(commands_, {});
   const v1::ChannelOutcomes nothing;
   for (const auto& [request, done] : commands) done(closed_status(), nothing);

@@ -125,6 +125,7 @@ class CenterLink {
   Incarnation incarnation_;
   Generation generation_;
   Lsn index_;
+  bool stopped_ = false;
   bool unreachable_ = false;  // Whether the current outage has been logged.
   MonoTime unreachable_told_{};
   std::map<std::uint64_t, OutcomesDone> commands_;

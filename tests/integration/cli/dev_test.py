@@ -48,7 +48,8 @@ def a_cluster_in_one_process_works_and_leaves_nothing():
     expect(len(dev.left_over()), 1)
     dev.baton("produce", "-q", "demo", stdin="a\nb\n")
     expect(dev.baton("consume", "-q", "demo", "-n", "2", "--wait", "30s"), "a\nb\n")
-    dev.stop()
+    said = dev.stop()
+    assert "center lost" not in said, said
     expect(dev.left_over(), [])
 
 
