@@ -38,6 +38,9 @@ void add_manager_metrics(MetricList& list, const manager::ManagerNode& node) {
   list.counter("baton_produce_refused_total",
                "Tasks that this manager refused, temporarily or permanently.",
                counts.tasks_refused);
+  list.counter("baton_produce_paced_total",
+               "Tasks that this manager confirmed late, to leave time for its consumers.",
+               counts.tasks_paced);
   list.histogram("baton_produce_confirm_seconds", "Time from a task's arrival to its confirmation.",
                  counts.confirm);
   list.counter("baton_deliveries_total", "Claims that this manager delivered to workers.",

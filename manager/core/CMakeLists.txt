@@ -10,6 +10,7 @@ add_library(baton_manager_core STATIC
   registration.cc
   result_watch.cc
   session_relay.cc
+  surplus_pacer.cc
   unanswered_commands.cc)
 add_library(baton::manager_core ALIAS baton_manager_core)
 target_link_libraries(baton_manager_core PUBLIC baton::base PRIVATE baton::warnings)

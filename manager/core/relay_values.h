@@ -2,6 +2,7 @@
 // common/base/ledger_values.h.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <variant>
 #include <vector>
@@ -13,6 +14,13 @@
 namespace baton::manager {
 
 using CommandId = std::uint64_t;  // Numbers the forwarded commands, starting at 1.
+
+struct ClaimCounts {
+  std::size_t at_work = 0;  // Delivered, and not yet ended by the consumer.
+  std::size_t ending = 0;   // Ended, and not yet answered by the ledger.
+
+  friend bool operator==(const ClaimCounts&, const ClaimCounts&) = default;
+};
 
 // ---- towards the ledger -------------------------------------------------------------------------
 

@@ -15,6 +15,10 @@ Status not_attached() {
   return Status(ErrorCode::kInvalidArgument, "this connection has not attached a session");
 }
 
+std::size_t count_ends(const std::vector<Operation>& operations) {
+  return static_cast<std::size_t>(std::ranges::count_if(operations, &Operation::ends_claim));
+}
+
 }  // namespace
 
 // ---- clients ------------------------------------------------------------------------------------
@@ -43,6 +47,7 @@ void SessionRelay::attach(ConnectionId connection, std::uint64_t request, Attach
   session.conn_epoch = attach.conn_epoch;
   session.bearer = attach.bearer;
   session.agent = attach.agent.has_value();
+  count_claims(session, {.at_work = attach.held.size()});
   connections_[connection] = attach.session;
   commands_.add({std::move(attach), connection, request});
 }
@@ -146,6 +151,9 @@ void SessionRelay::operations(ConnectionId connection, std::uint64_t request,
     return tell(Forgotten{std::move(operations)});
   }
   session->operations_open += operations.size();
+  const auto [at_work, ending] = session->claims;
+  const std::size_t ends = count_ends(operations);  // Some may be repeated.
+  count_claims(*session, {at_work - std::min(ends, at_work), ending + ends});
   // Keep the client's order. These operations add to the total stated before them. If the total
   // came after them, the ledger would take the maximum and credit would be lost.
   if (up_ && session->lines_dirty) flush_lines();
@@ -385,6 +393,8 @@ void SessionRelay::operations_answered(CommandId id, std::vector<OperationOutcom
     const auto& command = std::get<SessionOperations>(pending->command);
     if (Session* session = find(pending->connection); session != nullptr) {
       session->operations_open -= command.operations.size();
+      const auto [at_work, ending] = session->claims;
+      count_claims(*session, {at_work, ending - count_ends(command.operations)});
       const bool raised = note_anticipated(*session, command.operations, outcomes);
       // The operations may have been applied on an earlier channel, whose credit is void.
       if (raised && commands_.predates_channel(id) && !session->lines.empty()) {
@@ -453,7 +463,9 @@ void SessionRelay::demand_refused(const SessionDemand& demand, ConnectionId conn
 
 void SessionRelay::delivered(const Grant& grant) {
   Session* session = find(grant.session, grant.conn_epoch);
-  if (session != nullptr) delivery_over(*session, grant.line);
+  if (session == nullptr) return;
+  count_claims(*session, {session->claims.at_work + 1, session->claims.ending});
+  delivery_over(*session, grant.line);
 }
 
 void SessionRelay::undeliverable(const Grant& grant, GiveBackReason reason) {
@@ -503,6 +515,13 @@ SessionRelay::Session* SessionRelay::find(SessionId session, ConnEpoch conn_epoc
   return same ? &found->second : nullptr;
 }
 
+void SessionRelay::count_claims(Session& session, ClaimCounts counts) {
+  if (session.bearer) return;
+  claims_.at_work += counts.at_work - session.claims.at_work;
+  claims_.ending += counts.ending - session.claims.ending;
+  session.claims = counts;
+}
+
 void SessionRelay::give_back(const Grant& grant, GiveBackReason reason) {
   commands_.add({GiveBack{grant.task, grant.token, reason}});
 }
@@ -528,6 +547,7 @@ void SessionRelay::end_session(SessionId session) {
   const std::vector<Grant> held_back = found->second.grants.end_resync();
   const ConnectionId connection = found->second.connection;
   connections_.erase(connection);
+  count_claims(found->second, {});
   sessions_.erase(found);
   if (connection != 0) forget_requests(connection);
   for (const Grant& grant : held_back) {

@@ -89,6 +89,8 @@ class SessionRelay {
 
   [[nodiscard]] std::size_t sessions() const { return sessions_.size(); }
   [[nodiscard]] std::size_t unanswered() const { return commands_.size(); }
+  // Leaves out bearer sessions, whose claims are ended by other sessions.
+  [[nodiscard]] const ClaimCounts& claims() const { return claims_; }
 
  private:
   struct Line {
@@ -122,10 +124,12 @@ class SessionRelay {
     GrantSequence grants;
     bool lines_dirty = false;  // The session is in dirty_.
     std::size_t operations_open = 0;
+    ClaimCounts claims;
   };
 
   Session* find(ConnectionId connection);
   Session* find(SessionId session, ConnEpoch conn_epoch);
+  void count_claims(Session& session, ClaimCounts counts);
   void give_back(const Grant& grant, GiveBackReason reason);
   void forget_requests(ConnectionId connection);
   void demand_refused(const SessionDemand& demand, ConnectionId connection, std::uint64_t request,
@@ -150,6 +154,7 @@ class SessionRelay {
   bool draining_ = false;
   std::map<SessionId, Session> sessions_;
   std::unordered_map<ConnectionId, SessionId> connections_;  // It is never iterated.
+  ClaimCounts claims_;                                       // The sum over all sessions.
 
   UnansweredCommands commands_;
   std::vector<SessionId> dirty_;  // Sessions with demand or line ends to forward.

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "common/base/limits.h"
+#include "manager/core/surplus_pacer.h"
 
 namespace baton::manager {
 
@@ -175,6 +176,7 @@ std::size_t Courier::hand_over(ConnectionId connection, std::span<const Parcel> 
       frame_.add(parcel);
     }
     ++context_.metrics.claims_delivered;
+    context_.metrics.weight_handed_out += task_weight(1, parcel.task.payload().size());
     relay_.delivered(parcel.delivery.grant);
   }
   frame_.send();

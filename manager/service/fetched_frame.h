@@ -26,6 +26,7 @@ class FetchedWriter {
   void send(const Reply<v1::PeerFetched>& reply) const { reply(message_, pieces_); }
   // Returns the number of records whose bytes are in the frame.
   [[nodiscard]] std::size_t records() const { return pieces_.size(); }
+  [[nodiscard]] std::size_t room() const { return room_; }
 
  private:
   // Completes the item. Returns false if it does not fit.

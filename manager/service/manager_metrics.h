@@ -16,6 +16,7 @@ struct ManagerMetrics {
   std::uint64_t tasks_refused = 0;
   std::uint64_t tasks_repeated = 0;  // Produced again and found already stored.
   std::uint64_t tasks_reported = 0;  // Acknowledged by the ledger.
+  std::uint64_t tasks_paced = 0;     // Confirmed late on purpose; see surplus_pacer.h.
   Histogram confirm;                 // Time from PRODUCE to PRODUCED, per confirmed task.
   // Consuming.
   std::uint64_t claims_delivered = 0;
@@ -25,6 +26,7 @@ struct ManagerMetrics {
   std::uint64_t given_back_damaged = 0;
   std::uint64_t operations = 0;
   std::uint64_t heartbeats = 0;
+  std::uint64_t weight_handed_out = 0;  // To consumers and to peers; see task_weight().
   // Serving other managers.
   std::uint64_t payloads_served = 0;
   // Garbage collection.
@@ -50,7 +52,9 @@ inline std::vector<LogField> log_fields(const ManagerMetrics& metrics) {
           kv("payloads_served", metrics.payloads_served),
           kv("stretches_collected", metrics.stretches_collected),
           kv("results_settled", metrics.results_settled),
-          kv("center_connections", metrics.center_connections)};
+          kv("center_connections", metrics.center_connections),
+          kv("tasks_paced", metrics.tasks_paced),
+          kv("weight_handed_out", metrics.weight_handed_out)};
 }
 
 }  // namespace baton::manager

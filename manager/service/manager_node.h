@@ -15,6 +15,7 @@
 #include "common/base/status.h"
 #include "common/net/node_context.h"
 #include "common/storage/commit_pacer.h"
+#include "manager/core/surplus_pacer.h"
 #include "manager/service/manager_metrics.h"
 #include "manager/service/service_context.h"
 
@@ -33,6 +34,7 @@ struct ManagerOptions {
   // New tasks are refused below this many free bytes. If unset, it depends on the disk size
   // (disk_room.h).
   std::optional<std::uint64_t> disk_free_min;
+  SurplusPacer::Options surplus{};
   // The simulator overrides these two, to cover every sync mode and to fill stretches in short
   // runs.
   SyncMode sync_mode = SyncMode::kAdaptive;

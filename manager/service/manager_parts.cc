@@ -19,10 +19,15 @@ ServerOptions server_options(const ManagerOptions& manager) {
   return options;
 }
 
-ProduceService::Options produce_options(const ManagerOptions& manager) {
+ProduceService::Options produce_options(const ManagerOptions& manager,
+                                        const ManagerMetrics& metrics, const SessionRelay& relay) {
   ProduceService::Options options;
   options.payload_bytes_max = manager.payload_bytes_max;
   options.dedup.producers_max = manager.producers_max;
+  options.surplus = manager.surplus;
+  options.consumer_load = [&metrics, &relay] {
+    return ConsumerLoad{metrics.weight_handed_out, relay.claims(), relay.is_up()};
+  };
   return options;
 }
 
@@ -49,7 +54,8 @@ ManagerParts::ManagerParts(ServiceContext& shared, Transport& transport, ShardLo
       disk(context, logs, options.data, options.disk_free_min),
       produce(
           context, sender, rules, std::bind_front(&TaskCopies::fetch, &copies), disk,
-          [this] { return registrar.may_append(); }, produce_options(options)),
+          [this] { return registrar.may_append(); },
+          produce_options(options, context.metrics, relay)),
       peers(context, logs, frame_bytes_max_of(options.payload_bytes_max)),
       courier(context, dispatcher.server(), logs, peer_links, records, relay,
               frame_bytes_max_of(options.payload_bytes_max), [this] { sessions.changed(); }),

@@ -5,6 +5,7 @@
 
 #include "common/base/limits.h"
 #include "common/net/frame.h"
+#include "manager/core/surplus_pacer.h"
 #include "manager/service/fetched_frame.h"
 #include "manager/service/wire.h"
 
@@ -90,10 +91,12 @@ void PeerService::finish(const std::shared_ptr<Fetch>& fetch) {
 
 void PeerService::answer(const Fetch& fetch) {
   if (!fetch.reply.is_open()) return;
-  FetchedWriter frame(frame_bytes_max_ - kFrameMetadataBytesMax, fetch.reply.takes_runs());
+  const std::size_t room = frame_bytes_max_ - kFrameMetadataBytesMax;
+  FetchedWriter frame(room, fetch.reply.takes_runs());
   frame.add(fetch.tasks);
   for (const Result<ResultContent>& result : fetch.results) frame.add(result);
   context_.metrics.payloads_served += frame.records();
+  context_.metrics.weight_handed_out += task_weight(frame.records(), room - frame.room());
   frame.send(fetch.reply);
 }
 

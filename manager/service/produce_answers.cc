@@ -1,11 +1,41 @@
 #include "manager/service/produce_answers.h"
 
+#include <chrono>
+
 #include "manager/service/wire.h"
 
 namespace baton::manager {
+namespace {
+
+// Held answers that fall due within this time leave in one turn.
+constexpr Duration kHeldTogether = std::chrono::milliseconds(2);
+
+}  // namespace
 
 void ProduceAnswers::send(const ProduceCaller& caller, std::span<const ProduceOutcome> runs,
                           ShardId shard) {
+  std::size_t confirmed = 0;
+  for (const ProduceOutcome& run : runs) confirmed += run.code == ErrorCode::kOk ? run.count : 0;
+  if (confirmed == 0 || caller.confirm_from <= context_.loop.now())
+    return send_now(caller, runs, shard);
+  context_.metrics.tasks_paced += confirmed;
+  held_.push_back({caller, {runs.begin(), runs.end()}, shard});
+  if (held_.size() == 1) send_due_later();
+}
+
+void ProduceAnswers::send_due_later() {
+  context_.loop.call_at(held_.front().caller.confirm_from + kHeldTogether,
+                        context_.guarded([this] { send_due(context_.loop.now()); }));
+}
+
+void ProduceAnswers::send_due(MonoTime now) {
+  for (; !held_.empty() && held_.front().caller.confirm_from <= now; held_.pop_front())
+    send_now(held_.front().caller, held_.front().runs, held_.front().shard);
+  if (!held_.empty()) send_due_later();
+}
+
+void ProduceAnswers::send_now(const ProduceCaller& caller, std::span<const ProduceOutcome> runs,
+                              ShardId shard) {
   if (!caller.reply.is_open()) return;
   const Duration took = context_.loop.now() - caller.arrived;
   answer_.Clear();

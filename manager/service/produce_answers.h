@@ -3,8 +3,10 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <span>
 #include <string>
+#include <vector>
 
 #include "proto/broker.pb.h"
 
@@ -33,18 +35,33 @@ struct ProduceOutcome {
 struct ProduceCaller {
   Reply<v1::Produced> reply{};
   MonoTime arrived{};
+  MonoTime confirm_from{};  // See SurplusPacer.
 };
 
 class ProduceAnswers {
  public:
   explicit ProduceAnswers(ServiceContext& context) : context_(context) {}
 
-  // Sends the answer and counts its items in the metrics, unless the connection is closed.
+  // Sends the answer and counts its items in the metrics, unless the connection is closed. An answer
+  // that confirms a task is held until `caller.confirm_from`.
   void send(const ProduceCaller& caller, std::span<const ProduceOutcome> runs, ShardId shard);
+  void send_held() { send_due(MonoTime::max()); }
+  [[nodiscard]] bool idle() const { return held_.empty(); }
 
  private:
+  struct Held {
+    ProduceCaller caller;
+    std::vector<ProduceOutcome> runs;
+    ShardId shard;
+  };
+
+  void send_now(const ProduceCaller& caller, std::span<const ProduceOutcome> runs, ShardId shard);
+  void send_due_later();
+  void send_due(MonoTime now);
+
   ServiceContext& context_;
-  v1::Produced answer_;  // Reused to avoid allocations.
+  std::deque<Held> held_;  // A timer is set while it has any.
+  v1::Produced answer_;    // Reused to avoid allocations.
 };
 
 }  // namespace baton::manager

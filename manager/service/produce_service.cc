@@ -16,13 +16,12 @@ ProduceService::ProduceService(ServiceContext& context, CreatedSender& sender, Q
     : context_(context),
       sender_(sender),
       rules_(rules),
-
       disk_(disk),
       may_append_(std::move(may_append)),
-      options_(options),
+      options_(std::move(options)),
       copies_(
           std::move(fetch_original), [this](ProduceRequest& request) { handle(request); },
-          options.copies) {}
+          options_.copies) {}
 
 Status ProduceService::open(LogStore& log) {
   log_ = &log;
@@ -41,6 +40,8 @@ Status ProduceService::open(LogStore& log) {
   // their producers must not overtake them.
   waits_.close_gates(order_);
   waits_.abandon_all("the shard was sealed");
+  // A producer takes the shard of the last answer for the current one.
+  answers_.send_held();
   return {};
 }
 
@@ -88,6 +89,7 @@ void ProduceService::resolve(ConnectionId connection, ProducerId producer, Produ
 
 void ProduceService::drain() {
   draining_ = true;
+  answers_.send_held();
   waits_.abandon_all("the manager is stopping");
 }
 
@@ -114,6 +116,8 @@ void ProduceService::handle(ProduceRequest& request) {
   read_rule(request);
   note_waited(request);
   order_.begin(request.connection(), request.producer, request.resolved_below);
+  request.caller.confirm_from =
+      request.caller.arrived + pacer_.delay(context_.loop.now(), options_.consumer_load());
   if (ProduceOutcome refused = refusal(request); refused.code != ErrorCode::kOk) {
     return refuse_all(request, std::move(refused));
   }
@@ -145,6 +149,11 @@ ProduceOutcome ProduceService::refusal(const ProduceRequest& request) {
   if (is_overloaded(request.caller.arrived)) {
     return {.code = ErrorCode::kRetryLater,
             .message = "this manager is overloaded: tasks arrive faster than its disk takes them",
+            .retry_after_ms = kProduceRetryAfterMs / 10};
+  }
+  if (request.caller.confirm_from - request.caller.arrived > SurplusPacer::kDelayMax) {
+    return {.code = ErrorCode::kRetryLater,
+            .message = "this manager is overloaded: more tasks would only slow its consumers",
             .retry_after_ms = kProduceRetryAfterMs / 10};
   }
   if (const Status room = disk_.admit(request.bytes()); !room.ok()) {
@@ -334,11 +343,11 @@ void ProduceService::append_run(const ProduceRequest& request, std::size_t begin
     dedup_->record(attributes_.producer, attributes_.seq, appended.first, appended.content_hash,
                    appended.lsn);
   }
-  if (request.queue_limited) {
-    CreditAmount amount{payloads.size(), 0};
-    for (const std::string_view payload : payloads) amount.bytes += payload.size();
+  CreditAmount amount{payloads.size(), 0};
+  for (const std::string_view payload : payloads) amount.bytes += payload.size();
+  pacer_.stored(task_weight(payloads.size(), amount.bytes));
+  if (request.queue_limited)
     rules_.stored(attributes_.queue, Offset(appended.first.value() + payloads.size()), amount);
-  }
 
   ReportRun& report = stored.reports.emplace_back(report_run(attributes_, appended.content_hash));
   report.first = appended.first;

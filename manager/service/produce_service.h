@@ -6,7 +6,7 @@
 // answered together.
 //
 // Nothing is appended before the shard is registered, below the disk floor, or beyond the credit that
-// the ledger has lent for a limited queue.
+// the ledger has lent for a limited queue. In an overload SurplusPacer delays confirmations.
 #pragma once
 
 #include <cstddef>
@@ -23,6 +23,7 @@
 #include "manager/core/dedup_table.h"
 #include "manager/core/order_gate.h"
 #include "manager/core/produce_admission.h"
+#include "manager/core/surplus_pacer.h"
 #include "manager/service/created_sender.h"
 #include "manager/service/disk_watch.h"
 #include "manager/service/ledger_waits.h"
@@ -46,6 +47,8 @@ class ProduceService {
     // long. A longer line would only cost memory and make every confirmation late.
     std::uint64_t overload_bytes = std::uint64_t{8} << 20;
     Duration overload_wait = std::chrono::milliseconds(500);
+    SurplusPacer::Options surplus{};
+    std::function<ConsumerLoad()> consumer_load = [] { return ConsumerLoad(); };
   };
 
   // For `may_append`, see Registrar.
@@ -67,7 +70,7 @@ class ProduceService {
 
   // Refuses new requests, and answers items that wait for the ledger with unavailable.
   void drain();
-  [[nodiscard]] bool idle() const { return durable_queue_.empty(); }
+  [[nodiscard]] bool idle() const { return durable_queue_.empty() && answers_.idle(); }
 
  private:
   // What remains to be done for a request once batch `lsn` is durable.
@@ -113,6 +116,7 @@ class ProduceService {
   LogStore* log_ = nullptr;
   std::unique_ptr<DedupTable> dedup_ = std::make_unique<DedupTable>();
   OrderGate order_;
+  SurplusPacer pacer_{options_.surplus};
   bool draining_ = false;
 
   std::deque<WhenDurable> durable_queue_;  // Ordered by lsn.

@@ -79,6 +79,46 @@ std::vector<Operation> one_ack(std::uint64_t seq) {
   return {operation};
 }
 
+TEST_CASE_METHOD(RelayTest, "claims count as at work, and then as ending") {
+  attach();
+  demand(1, 2);
+  for (const std::uint64_t number : {1U, 2U}) {
+    give(number);
+    relay.delivered(grant(number));
+  }
+  CHECK(relay.claims() == ClaimCounts{2, 0});
+  relay.operations(kConnection, 3, OpSeq(), one_ack(1));
+  CHECK(relay.claims() == ClaimCounts{1, 1});
+  const CommandId unanswered = sent<SessionOperations>().at(0).first;
+
+  SECTION("until they are answered") {
+    relay.operations_answered(unanswered, {{OpSeq(1)}});
+    CHECK(relay.claims() == ClaimCounts{1, 0});
+  }
+  SECTION("until their session ends") {
+    relay.closed(kConnection);
+    relay.operations_answered(unanswered, {{OpSeq(1)}});
+    CHECK(relay.claims() == ClaimCounts{0, 0});
+  }
+  SECTION("whatever else their consumer says") {
+    std::vector<Operation> save = one_ack(2);
+    save[0].kind = OperationKind::kSave;
+    relay.operations(kConnection, 4, OpSeq(), save);
+    CHECK(relay.claims() == ClaimCounts{1, 1});
+  }
+  SECTION("also after another attach") {
+    relay.attach(71, 1, AttachSession{kSession, ConnEpoch(2), {Token(101), Token(102)}, "test"});
+    CHECK(relay.claims() == ClaimCounts{2, 0});
+  }
+  SECTION("but not those of a bearer session") {
+    AttachSession bearer{SessionId(Uuid{6, 6}), ConnEpoch(1), {}, "door"};
+    bearer.bearer = true;
+    relay.attach(71, 1, bearer);
+    relay.operations(71, 2, OpSeq(), one_ack(1));
+    CHECK(relay.claims() == ClaimCounts{1, 1});
+  }
+}
+
 TEST_CASE_METHOD(RelayTest, "attach is forwarded and answered once") {
   relay.attach(kConnection, 11, AttachSession{kSession, ConnEpoch(3), {Token(9)}, "worker"});
   const auto commands = sent<AttachSession>();

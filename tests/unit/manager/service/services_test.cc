@@ -81,6 +81,41 @@ TEST_CASE_METHOD(ServiceBench, "the produce service") {
     settle();
     CHECK(outbox.messages<v1::Produced>().at(2).run(0).first_task() == NodeWorld::task(3).value());
   }
+  SECTION("confirms a surplus late while consumers are crowded, and refuses a larger one") {
+    ConsumerLoad load{.claims = {.ending = 1}};
+    ProduceService paced(context, sender, rules, {}, disk, [] { return true; },
+                         {.surplus = {.allowance = 1}, .consumer_load = [&load] { return load; }});
+    REQUIRE(paced.open(log).ok());
+    std::uint64_t seq = 1;
+    const auto offer = [&](std::size_t tasks) {
+      const auto request = NodeWorld::produce_request(seq, std::vector<std::string>(tasks, "a"));
+      REQUIRE(paced.on_produce(request, std::string(tasks, 'a'), {outbox, 3, seq}).ok());
+      seq += tasks;
+    };
+    const auto codes = [this] {
+      std::vector<v1::ErrorCode> all;
+      for (const auto& answer : outbox.messages<v1::Produced>())
+        all.push_back(answer.run(0).code());
+      return all;
+    };
+    offer(1);
+    settle();
+    load.handed_out = 300;  // 1,000 a second
+    offer(190);             // 100 were saved, so the next has to wait for 90
+    offer(100);
+    offer(1);
+    CHECK(codes() == std::vector{v1::OK, v1::RETRY_LATER});
+    scheduler.run_for(Millis(80));
+    CHECK(log.durable_end() == Offset(292));
+    CHECK(codes().size() == 3);
+    CHECK_FALSE(paced.idle());
+    SECTION("until its time has come") { scheduler.run_for(Millis(20)); }
+    SECTION("until the shard changes") { REQUIRE(paced.open(log).ok()); }
+    SECTION("until the manager stops") { paced.drain(); }
+    CHECK(codes() == std::vector{v1::OK, v1::RETRY_LATER, v1::OK, v1::OK});
+    CHECK(metrics.tasks_paced == 100);
+    CHECK(paced.idle());
+  }
   SECTION("leaves a malformed request to the server") {
     CHECK_FALSE(service.on_produce(produce, "too long", {outbox, 3, 50}).ok());
     CHECK(outbox.sent.empty());
