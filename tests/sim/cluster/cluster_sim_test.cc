@@ -60,6 +60,21 @@ TEST_CASE("clusters keep every promise while an upgrade is finalized under fault
   CHECK(sometimes.count("upgrade finalized under faults") > 0);
 }
 
+TEST_CASE("clusters keep every promise while managers pace their producers under faults") {
+  Sometimes sometimes;
+  for (auto seed = kFirstPacingSeed; seed < kFirstPacingSeed + 48; seed++) {
+    const SimPlan plan = SimPlan::draw(seed);
+    if (!plan.paces || plan.agents.on() || plan.night > Duration(0)) continue;
+    CAPTURE(seed);
+    const SimVerdict verdict = run_seed(seed);
+    CAPTURE(verdict.stories);
+    CHECK(verdict.violations == std::vector<std::string>{});
+    sometimes.add(verdict.sometimes);
+  }
+
+  CHECK(sometimes.count("manager tasks_paced") > 0);
+}
+
 TEST_CASE("one seed gives one run of a whole cluster, to the last line of its trace") {
   for (const std::uint64_t seed : {11U, 12U, 13U, 3003U}) {
     CAPTURE(seed);

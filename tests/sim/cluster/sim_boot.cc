@@ -42,6 +42,7 @@ Boot boot_manager(const std::string& host, const BootOptions& boot) {
   options.data = "/data";
   options.sync_mode = boot.sync_mode;
   options.stretch_bytes = boot.stretch_bytes;
+  if (boot.paces) options.surplus = {.allowance = 1, .saved_max = Duration(0)};
   options.disk_free_min = kDiskFloor;
   return [options](NodeContext context, OnFailed on_failed) -> Result<RunningNode> {
     BATON_ASSIGN_OR_RETURN(auto opened,

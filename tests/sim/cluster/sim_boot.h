@@ -33,6 +33,7 @@ struct BootOptions {
   std::size_t stretch_bytes = 0;         // of managers
   std::uint64_t snapshot_log_bytes = 0;  // of the center
   FeatureLevel first_level = kFeatureLevelNewest;
+  bool paces = false;  // managers allow hardly any surplus
 };
 // The center runs on the host "center", and managers run on the others.
 Boot boot_center(const BootOptions& options);

@@ -15,7 +15,7 @@ constexpr std::uint64_t kMorningTasks = 20;  // of each producer
 std::string manager_host(std::size_t i) { return "manager" + std::to_string(i + 1); }
 
 BootOptions boot_options(const SimPlan& plan) {
-  return {plan.sync, plan.stretch_bytes, plan.snapshot_log_bytes, plan.first_level};
+  return {plan.sync, plan.stretch_bytes, plan.snapshot_log_bytes, plan.first_level, plan.paces};
 }
 
 }  // namespace

@@ -196,6 +196,7 @@ SimPlan SimPlan::draw(std::uint64_t seed) {
     plan.produce_timeout = std::min<Duration>(plan.produce_timeout, 15s);
   draw_agents(seed, plan);
   draw_upgrade(seed, plan);
+  plan.paces = seed >= kFirstPacingSeed && seed % 4 == 2;
   return plan;
 }
 

@@ -115,6 +115,7 @@ struct LifePlan {
 
 // Lower seeds have no agents or upgrades, because tests/planted relies on the course of their runs.
 inline constexpr std::uint64_t kFirstAgentSeed = 3000;
+inline constexpr std::uint64_t kFirstPacingSeed = 10'000;
 
 // The agents of a run and what is done to them.
 struct AgentPlan {
@@ -159,6 +160,7 @@ struct SimPlan {
   AgentPlan agents;
   FeatureLevel first_level = kFeatureLevelNewest;
   Duration finalize_after{};  // if the first level is lower
+  bool paces = false;         // managers allow hardly any surplus
 
   std::uint64_t items_max = 0;  // tasks that all producers together may produce
   Duration produce_interval{};  // between two bursts of one producer, on average

@@ -59,6 +59,7 @@ constexpr struct {
     {"one-manager", [](SimPlan& plan) { plan.managers = 1; }},
     {"one-at-a-time", [](SimPlan& plan) { plan.concurrency = 1, plan.prefetch = 0; }},
     {"no-upgrade", [](SimPlan& plan) { plan.first_level = kFeatureLevelNewest; }},
+    {"no-pacing", [](SimPlan& plan) { plan.paces = false; }},
     {"no-night", [](SimPlan& plan) { plan.night = Duration(0); }},
     {"small-payloads", [](SimPlan& plan) { plan.payload_bytes_max = 0; }},
     {"small-results", [](SimPlan& plan) { plan.large_results = false; }},
