@@ -13,7 +13,7 @@ baton_add_test(NAME ledger_test KIND unit ALONE
     titles_test.cc
     lists_test.cc
     members_test.cc
-    migrations_test.cc
+    memory_test.cc migrations_test.cc
     newest_test.cc
     order_test.cc
     produce_test.cc

@@ -82,6 +82,12 @@ TEST_CASE_METHOD(TwoManagers, "waiting consumers get equal shares, each in one p
     create(a, 40);
     CHECK(runs_granted(*this) == "1:1*1 2:1*1 1:1*1");
   }
+  SECTION("or a rate") {
+    REQUIRE(set({.max_rate = 30}).ok());
+    tick(Millis(1000));
+    create(a, 40);
+    CHECK(runs_granted(*this) == "1:1*1 2:1*1 1:1*1");
+  }
 }
 
 TEST_CASE("older rules alternate between shards and between consumers") {
