@@ -15,6 +15,8 @@ GOOD_SHARE = 0.95         # completed of what comes
 GOODPUT_SHARE = 0.9       # completed in a surge, of the sustainable rate
 REFUSAL_MS_MAX = 20       # of 99 in 100 refusals
 WINDOW_SECONDS = 3        # recovery must last so long
+PATIENT = 4 * 1024        # tasks in flight: the most that four producers of the library have
+RECKLESS = 256 * 1024
 
 Figures = dict[str, Any]
 
@@ -37,9 +39,9 @@ def herd(options: argparse.Namespace) -> Figures:
     return figures
 
 
-def offer(trio: Trio, queue: str, *phases: int) -> list[Figures]:
+def offer(trio: Trio, queue: str, in_flight: int, *phases: int) -> list[Figures]:
     """Offers tasks at a rate for some seconds, then at the next. Returns the counts of each second."""
-    command = [str(BIN / "surge"), trio.addresses(), queue, *map(str, phases)]
+    command = [str(BIN / "surge"), trio.addresses(), queue, str(in_flight), *map(str, phases)]
     return [json.loads(line) for line in subprocess.check_output(command, text=True).splitlines()]
 
 
@@ -56,15 +58,15 @@ def back_after(seconds: list[Figures], usual: int) -> int | None:
     return None
 
 
-def surge(options: argparse.Namespace, limited: bool = False) -> Figures:
+def surge(options: argparse.Namespace, in_flight: int = PATIENT, limited: bool = False) -> Figures:
     """Measures goodput and refusals during an overload, and the recovery after it."""
     with Trio(managers=1) as trio:
         trio.produce("ready", ["the manager is registered"])
-        sustainable = rate(offer(trio, "steady", 0, 1 + min(options.seconds, 10))[1:], "completed")
+        sustainable = rate(offer(trio, "steady", PATIENT, 0, 1 + min(options.seconds, 20))[1:], "completed")
         usual = round(0.8 * sustainable)
         if limited:
             trio.baton("queue", "set", "surge", "--max-tasks", str(sustainable))
-        seconds = offer(trio, "surge", 2 * sustainable, options.seconds, usual, RECOVERY_SECONDS_MAX + WINDOW_SECONDS)
+        seconds = offer(trio, "surge", in_flight, 2 * sustainable, options.seconds, usual, RECOVERY_SECONDS_MAX + WINDOW_SECONDS)
     during = seconds[:options.seconds]
     refusals = sorted(ms for second in during for ms in second["refusal_ms"])
     figures: Figures = {"sustainable_per_second": sustainable, "seconds": options.seconds}
@@ -80,6 +82,10 @@ def surge(options: argparse.Namespace, limited: bool = False) -> Figures:
     return figures
 
 
+def flood(options: argparse.Namespace) -> Figures:
+    return surge(options, in_flight=RECKLESS)
+
+
 def limit(options: argparse.Namespace) -> Figures:
     return surge(options, limited=True)
 
@@ -88,9 +94,9 @@ def main() -> None:
     parser = argparse.ArgumentParser(prog="scripts/overload.sh")
     parser.add_argument("--consumers", type=int, default=5000)
     parser.add_argument("--seconds", type=int, default=60)
-    parser.add_argument("parts", nargs="*", metavar="PART", help="herd, surge or limit; all when none is named")
+    parser.add_argument("parts", nargs="*", metavar="PART", help="herd, surge, flood or limit; all when none is named")
     options = parser.parse_args()
-    parts: dict[str, Callable[[argparse.Namespace], Figures]] = {"herd": herd, "surge": surge, "limit": limit}
+    parts: dict[str, Callable[[argparse.Namespace], Figures]] = {"herd": herd, "surge": surge, "flood": flood, "limit": limit}
     if unknown := [name for name in options.parts if name not in parts]:
         parser.error(f"no part is called {unknown[0]}")
     ok = True

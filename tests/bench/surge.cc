@@ -1,10 +1,10 @@
 // Offers tasks at given rates, whether the cluster keeps up or not, and completes what it stores.
 //
-//   surge HOST:PORT QUEUE RATE SECONDS [RATE SECONDS ...]
+//   surge HOST:PORT QUEUE WINDOW RATE SECONDS [RATE SECONDS ...]
 //
 // RATE 0 offers tasks as fast as they are completed. A refused task is not offered again, and one
-// that finds the windows of all producers full is counted as held back. Prints a line of JSON each
-// second. Run by scripts/overload.sh.
+// that finds WINDOW tasks unanswered is counted as held back. Prints a line of JSON each second. Run
+// by scripts/overload.sh.
 #include <algorithm>
 #include <cstdlib>
 #include <iostream>
@@ -45,6 +45,8 @@ NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(Counts, offered, held_back, confirmed, refuse
 
 class Surge {
  public:
+  explicit Surge(std::uint64_t window) : window_(window) {}
+
   Status start(const std::string& manager, const std::string& queue) {
     BATON_ASSIGN_OR_RETURN(const Address address, parse_address(manager));
     BATON_ASSIGN_OR_RETURN(
@@ -89,7 +91,7 @@ class Surge {
   void offer(std::uint64_t rate, MonoTime began, bool& over) {
     const double passed = std::chrono::duration<double>(loop_.now() - began).count();
     const auto due = static_cast<std::uint64_t>(static_cast<double>(rate) * std::min(passed, 1.0));
-    while (sent_at_.size() * kTasksPerRequest < kClients * kProducerWindow &&
+    while (sent_at_.size() * kTasksPerRequest < window_ &&
            (rate == 0 ? unfinished_ < kUnfinishedMax : counts_.offered < due)) {
       sent_at_[++requests_] = loop_.now();
       const std::string_view payload = payloads_;
@@ -120,6 +122,7 @@ class Surge {
     }
   }
 
+  const std::uint64_t window_;
   AsioLoop loop_;
   StderrLogger logger_{{.level = LogLevel::kWarn, .component = "surge"}};
   AsioTransport transport_{loop_, logger_};
@@ -138,16 +141,16 @@ class Surge {
 }  // namespace baton
 
 int main(int argc, char** argv) {
-  if (argc < 5 || argc % 2 == 0) {
-    std::cerr << "usage: surge HOST:PORT QUEUE RATE SECONDS [RATE SECONDS ...]\n";
+  if (argc < 6 || argc % 2 == 1) {
+    std::cerr << "usage: surge HOST:PORT QUEUE WINDOW RATE SECONDS [RATE SECONDS ...]\n";
     return 2;
   }
-  baton::Surge surge;
+  baton::Surge surge(std::strtoull(argv[3], nullptr, 10));
   if (const baton::Status status = surge.start(argv[1], argv[2]); !status.ok()) {
     std::cerr << status.to_string() << "\n";
     return 1;
   }
-  for (int i = 3; i < argc; i += 2) {
+  for (int i = 4; i < argc; i += 2) {
     const std::uint64_t rate = std::strtoull(argv[i], nullptr, 10);
     for (long left = std::strtol(argv[i + 1], nullptr, 10); left > 0; --left) {
       std::cout << nlohmann::json(surge.run_for_a_second(rate)) << std::endl;
