@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Counts the instructions per task on the hot paths with callgrind, and compares them with
+# Counts the instructions and allocations on the hot paths with callgrind, and compares them with
 # docs/benchmarks/instructions.json. Unlike times, the counts hardly depend on what else the machine does.
 #
 #   scripts/instructions.sh [--update] [--profiles DIR]

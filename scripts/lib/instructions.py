@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Counts the instructions of the hot paths and compares them with the kept counts. See scripts/instructions.sh."""
+"""Counts the instructions and allocations of the hot paths and compares them with the kept counts. See scripts/instructions.sh."""
 import argparse
 import json
 import platform
@@ -25,6 +25,7 @@ PATHS: dict[str, tuple[str, dict[str, Any]]] = {
     "claim and ack": ("drain", {"tasks": 128_000, "queue": "backlog", "consumers": 1}),
 }
 LIBRARY_TASKS = 200_000
+ALLOCATIONS = ": allocations per 1,000"
 Counts = dict[str, int]
 
 
@@ -44,15 +45,19 @@ def call(*command: object) -> None:
         raise BenchError(f"{command[0]} failed: {done.stderr.strip()}")
 
 
-def instructions_in(profile: Path) -> int:
-    found = re.search(r"^totals: (\d+)", profile.read_text(errors="replace"), re.M)
-    if not found:
+def counts_in(profile: Path, name: str, tasks: int) -> Counts:
+    """Returns the instructions for one task, and the allocations for 1,000."""
+    text = profile.read_text(errors="replace")
+    total = re.search(r"^totals: (\d+)", text, re.M)
+    malloc = re.search(r"^c?fn=\((\d+)\) malloc$", text, re.M)  # later lines have only the number
+    if not total or not malloc:
         raise BenchError(f"{profile} is no complete profile")
-    return int(found.group(1))
+    calls = re.findall(rf"^cfn=\({malloc[1]}\).*\ncalls=(\d+)", text, re.M)
+    return {name: int(total[1]) // tasks, name + ALLOCATIONS: 1000 * sum(map(int, calls)) // tasks}
 
 
 def count_daemons(profiles: Path) -> Counts:
-    counts = {}
+    counts: Counts = {}
     with (server := CountedBaton(PROGRAMS)):
         with connected_load(server, "single", queue="warm-up", tasks=100):
             pass
@@ -64,7 +69,7 @@ def count_daemons(profiles: Path) -> Counts:
                 raise BenchError(f"{path}: tasks were lost, doubled or corrupted")
             for daemon, process in zip(("center", "manager"), server.processes):
                 profile = shutil.copyfile(server.folder / f"profile.{process.pid}.{dump}", profiles / f"{daemon}-{kind}")
-                counts[f"{path}, {daemon}"] = instructions_in(profile) // figures["tasks"]
+                counts |= counts_in(profile, f"{path}, {daemon}", figures["tasks"])
     return counts
 
 
@@ -72,15 +77,15 @@ def count_library(profiles: Path) -> Counts:
     profile = profiles / "library-cycle"
     with Baton(PROGRAMS) as server:
         call(*CALLGRIND, f"--callgrind-out-file={profile}", PROGRAMS / "baton_library_bench", server.address, LIBRARY_TASKS, "callbacks")
-    return {"cycle, library": instructions_in(profile) // LIBRARY_TASKS}
+    return counts_in(profile, "cycle, library", LIBRARY_TASKS)
 
 
 def compare(kept: Counts, now: Counts) -> tuple[str, bool]:
     """Returns a table, and whether every path was counted both times and is within the tolerance."""
-    lines = [f"{'instructions per task':<26}{'kept':>9}{'now':>9}{'change':>9}"]
+    lines = [f"{'instructions per task':<46}{'kept':>9}{'now':>9}{'change':>9}"]
     passed = kept.keys() == now.keys()
     for path in now | kept:
-        line = f"{path:<26}{kept.get(path, '-'):>9}{now.get(path, '-'):>9}"
+        line = f"{path:<46}{kept.get(path, '-'):>9}{now.get(path, '-'):>9}"
         if path in kept and path in now:
             change = now[path] / kept[path] - 1
             passed &= change <= TOLERANCE

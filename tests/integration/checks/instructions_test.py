@@ -2,11 +2,12 @@
 """The gate of scripts/instructions.sh sees a slow-down, and its kept counts cover every path."""
 import json
 import sys
+import tempfile
 import unittest
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[3] / "scripts/lib"))
-from instructions import KEPT, PATHS, compare  # noqa: E402
+from instructions import ALLOCATIONS, KEPT, PATHS, compare, counts_in  # noqa: E402
 
 
 class Gate(unittest.TestCase):
@@ -24,7 +25,13 @@ class Gate(unittest.TestCase):
 
     def test_every_path_has_a_kept_count(self) -> None:
         paths = {f"{path}, {daemon}" for path in PATHS for daemon in ("center", "manager")} | {"cycle, library"}
-        self.assertEqual(set(json.loads(KEPT.read_text())["x86_64"]), paths)
+        self.assertEqual(set(json.loads(KEPT.read_text())["x86_64"]), paths | {path + ALLOCATIONS for path in paths})
+
+    def test_the_allocations_of_all_callers_are_summed(self) -> None:
+        with tempfile.NamedTemporaryFile("w") as profile:
+            print("fn=(1) a", "cfn=(7) malloc", "calls=30 1", "cfn=(70) free", "calls=500 1",
+                  "fn=(2) b", "cfn=(7)", "calls=10 1", "totals: 9000", sep="\n", file=profile, flush=True)
+            self.assertEqual(counts_in(Path(profile.name), "a", 100), {"a": 90, "a" + ALLOCATIONS: 400})
 
 
 if __name__ == "__main__":
