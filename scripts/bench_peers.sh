@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Compares Baton with the queues that Debian has, on the same workloads and in turns. Takes about a quarter of an hour.
+# Compares Baton with the queues that Debian has, on the same workloads and in turns. Takes about half an hour.
 #
 #   scripts/bench_peers.sh [FLAGS]
 #
@@ -11,7 +11,7 @@
 #   --seconds S         how long a run produces. Default: 2 where Baton has a goal, 0.5 for sizes, otherwise 1
 #   --tasks N           produce this many instead
 #   --backlog N         default: 1000000
-#   --fill-seconds S    end a fill after this long. Default: 60 for Baton and Redis, otherwise 3
+#   --fill-seconds S    end a fill after this long. Default: 180
 #   --baton NAME=DIR    adds the programs in DIR as the systems NAME, NAME-2 and NAME-3; may be repeated
 #   --out DIR           where peers.md, peers.json and peers.svg are written after every run. Default: docs/benchmarks
 #   --update            keep the results that are there, except those that are measured again

@@ -14,7 +14,7 @@ from peers.chart import chart
 from peers.command_line import chosen, count, run, seconds
 from peers.results import Results, hardware, number_text
 from peers.server import BenchError, Server
-from peers.systems import Baton, Redis, all_systems
+from peers.systems import all_systems
 from peers.tables import figure_tables, page
 from peers.workloads import COLUMNS, WORKLOADS, has_goal
 
@@ -38,7 +38,7 @@ def parse() -> argparse.Namespace:
     length.add_argument("--seconds", type=seconds)
     length.add_argument("--tasks", type=count)
     parser.add_argument("--backlog", type=count, default=1_000_000)
-    parser.add_argument("--fill-seconds", type=seconds)
+    parser.add_argument("--fill-seconds", type=seconds, default=180)
     parser.add_argument("--baton", type=build, action="append", default=[])
     parser.add_argument("--out", type=Path, default=Path(__file__).resolve().parents[2] / "docs/benchmarks")
     parser.add_argument("--update", action="store_true")
@@ -96,8 +96,7 @@ class Comparison:
         _, kind, flags = WORKLOADS[workload]
         if kind == "backlog":
             with self.systems[system] as server:
-                limit = self.flags.fill_seconds or (60 if isinstance(server, (Baton, Redis)) else 3)
-                return measure.backlog(server, self.flags.backlog, limit, restart=True)
+                return measure.backlog(server, self.flags.backlog, self.flags.fill_seconds, restart=True)
         usual = 2 if has_goal(workload, system) else 0.5 if "bytes" in flags else 1
         length = {"tasks": self.flags.tasks} if self.flags.tasks else {"seconds": self.flags.seconds or usual}
         server = self.warm(system)

@@ -21,9 +21,9 @@ METHOD = """## Method
 - With **one in flight**, one producer sends a task when the one before is confirmed and acked.
 - At a **fixed rate** tasks are evenly spaced, and times count from when a task was due. A system that reaches less than 90 % of the
   rate is *saturated*, and its times only show how long the run was. **End to end** lasts until a consumer has the task.
-- A **backlog** is filled on a new server, which is then killed, started and drained. A system that runs out of time has fewer
-  tasks, which favours its restart. **Restart** lasts from the start to the first delivery, with a warm page cache.
-- **Memory** and **disk** are slopes over the last 60 % of the fill, and rough for a short one. They leave out the page cache,
+- A **backlog** is filled on a new server, which is then killed, started and drained. **Restart** lasts from the
+  start to the first delivery, with a warm page cache.
+- **Memory** and **disk** are slopes over the last 60 % of the fill. They leave out the page cache,
   PostgreSQL's shared buffers and WAL, and an unfinished rewrite of Redis.
 - **Server CPU** is user and system time of all its processes, until they are idle again. Work that a timer starts later is not
   counted; `others_cpu_percent` in the JSON is what the waiting servers used of one core during a run."""

@@ -26,6 +26,8 @@ using namespace std::chrono_literals;
 constexpr Duration kPauseAfterRefusal = 5ms;
 // A paced run may catch up for this long after its end. What is still unsent then stays unsent.
 constexpr Duration kCatchUp = 250ms;
+// After the last ack, consumers look out for duplicates for this long. It is not part of the time.
+constexpr Duration kLookOut = 50ms;
 
 Duration read_clock(clockid_t clock = CLOCK_MONOTONIC) {
   timespec time{};
@@ -56,10 +58,11 @@ class Driver {
     start_ = now_ = last_progress_ = read_clock();
     while (producing() || !settled()) {
       produce();
-      wait_and_read();
+      wait_and_read(now_ + std::min<Duration>(work_.patience, 1s));
       if (!settled() && now_ - last_progress_ > work_.patience) break;
     }
     figures_.cpu = read_clock(CLOCK_PROCESS_CPUTIME_ID) - cpu_before;
+    if (settled()) look_out();
     finish();
   }
 
@@ -182,8 +185,13 @@ class Driver {
     }
   }
 
-  void wait_and_read() {
-    Duration wake = now_ + std::min<Duration>(work_.patience, 1s);
+  void look_out() {
+    const Duration until = now_ + kLookOut;
+    while (now_ < until) wait_and_read(until);
+    while (!settled() && now_ < until + work_.patience) wait_and_read(now_ + kLookOut);
+  }
+
+  void wait_and_read(Duration wake) {
     if (producing() && next_due() > now_) wake = next_due();
     if (paused_until_ > now_) wake = paused_until_;
     const Duration wait = std::max(wake - read_clock(), Duration(0));
