@@ -45,11 +45,9 @@ int main(int argc, char** argv) {
                               "Refuse new tasks when free disk space falls below this; by default "
                               "1GiB, or an eighth of a smaller disk")
             ->default_str("");
-    app.add_option("--surplus-max", options.surplus.allowance,
-                   "How many more tasks per second this manager stores than it hands out, while "
-                   "fast consumers wait for it; beyond that, producers are slowed")
-        ->type_name("N")
-        ->check(CLI::Range(1, 1'000'000'000));
+    baton::add_count_flag(app, "--surplus-max", options.surplus.allowance,
+                          "While fast consumers wait for the cluster, store at most this many more "
+                          "tasks per second than they take");
   };
   spec.open = [&](baton::NodeContext context, const baton::DaemonFlags& flags,
                   std::function<void(const baton::Status&)> on_failed)

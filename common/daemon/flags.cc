@@ -1,5 +1,7 @@
 #include "common/daemon/flags.h"
 
+#include <charconv>
+
 #include "common/base/duration_text.h"
 #include "version.h"
 
@@ -64,6 +66,19 @@ CLI::Option* add_bytes_flag(CLI::App& app, const std::string& names, std::uint64
                             const std::string& help) {
   return add_parsed(app, names, value, help, "SIZE", bytes_text(value),
                     [](const std::string& text) { return parse_bytes(text); });
+}
+
+CLI::Option* add_count_flag(CLI::App& app, const std::string& names, std::uint64_t& value,
+                            const std::string& help) {
+  const auto parse = [](const std::string& text) -> Result<std::uint64_t> {
+    std::uint32_t count = 0;
+    const char* end = text.data() + text.size();
+    const auto [stopped, error] = std::from_chars(text.data(), end, count);
+    if (error == std::errc() && stopped == end && count > 0) return std::uint64_t{count};
+    return Status(ErrorCode::kInvalidArgument,
+                  "'" + text + "' is not a whole number from 1 to 4294967295 in plain digits");
+  };
+  return add_parsed(app, names, value, help, "N", std::to_string(value), parse);
 }
 
 void add_log_flags(CLI::App& app, LogOptions& options) {

@@ -27,6 +27,9 @@ CLI::Option* add_duration_flag(CLI::App& app, const std::string& names, Millis& 
                                const std::string& help);
 CLI::Option* add_bytes_flag(CLI::App& app, const std::string& names, std::uint64_t& value,
                             const std::string& help);
+// Takes a decimal number above 0.
+CLI::Option* add_count_flag(CLI::App& app, const std::string& names, std::uint64_t& value,
+                            const std::string& help);
 // Adds --log-level and --log-format.
 void add_log_flags(CLI::App& app, LogOptions& options);
 // Adds --version, which prints version_text().

@@ -13,6 +13,7 @@ struct Flags {
   std::vector<Address> centers;
   Millis wait = 5s;
   std::uint64_t size = 1024;
+  std::uint64_t count = 1;
   LogOptions log;
 
   Flags() {
@@ -20,6 +21,7 @@ struct Flags {
     add_addresses_flag(app, "--center", centers, "who");
     add_duration_flag(app, "--wait", wait, "how long");
     add_bytes_flag(app, "--size", size, "how much");
+    add_count_flag(app, "--count", count, "how many");
     add_log_flags(app, log);
   }
   // Returns the error message, or an empty string on success.
@@ -45,6 +47,14 @@ TEST_CASE("flags fill their variables") {
   CHECK(flags.size == std::uint64_t{64} << 20);
   CHECK(flags.log.level == LogLevel::kDebug);
   CHECK(flags.log.format == LogFormat::kJson);
+}
+
+TEST_CASE("a count is decimal, and other ways to write it are refused with the cause") {
+  Flags flags;
+  CHECK(flags.parse("--count 0200").empty());
+  CHECK(flags.count == 200);
+  const std::string text = GENERATE("0", "-1", "10,000", "1e4", "10k", "0x10", "99999999999");
+  CHECK_THAT(Flags().parse("--count=" + text), Catch::Contains("in plain digits"));
 }
 
 TEST_CASE("a bad value is refused with the flag's name and the reason") {
