@@ -9,6 +9,7 @@ namespace {
 
 // Held answers that fall due within this time leave in one turn.
 constexpr Duration kHeldTogether = std::chrono::milliseconds(2);
+constexpr Duration kWarnOfPacingEvery = std::chrono::minutes(1);
 
 }  // namespace
 
@@ -19,6 +20,10 @@ void ProduceAnswers::send(const ProduceCaller& caller, std::span<const ProduceOu
   if (confirmed == 0 || caller.confirm_from <= context_.loop.now())
     return send_now(caller, runs, shard);
   context_.metrics.tasks_paced += confirmed;
+  if (caller.arrived >= warn_from_) {
+    warn_from_ = caller.arrived + kWarnOfPacingEvery;
+    context_.logger.warn("overloaded, producers are paced", {kv("hint", "see --surplus-max")});
+  }
   held_.push_back({caller, {runs.begin(), runs.end()}, shard});
   if (held_.size() == 1) send_due_later();
 }

@@ -61,7 +61,8 @@ class ProduceAnswers {
 
   ServiceContext& context_;
   std::deque<Held> held_;  // A timer is set while it has any.
-  v1::Produced answer_;    // Reused to avoid allocations.
+  MonoTime warn_from_{};
+  v1::Produced answer_;  // Reused to avoid allocations.
 };
 
 }  // namespace baton::manager

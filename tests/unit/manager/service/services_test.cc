@@ -114,6 +114,7 @@ TEST_CASE_METHOD(ServiceBench, "the produce service") {
     SECTION("until the manager stops") { paced.drain(); }
     CHECK(codes() == std::vector{v1::OK, v1::RETRY_LATER, v1::OK, v1::OK});
     CHECK(metrics.tasks_paced == 100);
+    CHECK(logger.count("overloaded, producers are paced") == 1);
     CHECK(paced.idle());
   }
   SECTION("leaves a malformed request to the server") {
