@@ -5,7 +5,8 @@
 #
 #   drain    fills and drains backlogs: rates, and memory and disk per waiting task
 #            --backlogs 100000,1000000,10000000  --runs 3
-#   steady   an even load that passes snapshots and collection: p99.9, maximum, and every stall over 50 ms
+#   steady   an even load that passes snapshots and collection: p99.9, maximum, and every stall over 50 ms,
+#            with the share of processor time that the host of a virtual machine withheld in that second
 #            --seconds 600  --rate 50000
 #   crowd    consumers wait, each on its own connection, and get four tasks each at 5,000 a second: latency, memory and
 #            idle CPU. Unlike the library, they send no pings

@@ -28,15 +28,34 @@ def drain(flags: argparse.Namespace) -> Iterator[Figures]:
                          **{fault: sum(figures[fault] for figures in done) for fault in FAULTS}}
 
 
+def processor_ticks() -> tuple[int, int]:
+    """Returns the ticks that the host of a virtual machine has withheld from it, and all ticks."""
+    with open("/proc/stat") as stat:
+        ticks = list(map(int, stat.readline().split()[1:9]))
+    return ticks[7], sum(ticks)
+
+
+def stolen_percent(ticks: list[tuple[int, int]]) -> float:
+    return 100 * (ticks[-1][0] - ticks[0][0]) / max(ticks[-1][1] - ticks[0][1], 1)
+
+
 def steady(flags: argparse.Namespace) -> Iterator[Figures]:
     with Baton(PROGRAMS, flags.managers) as server:
         disk: list[int] = []
-        figures = load(server, "paced", rate=flags.rate, seconds=flags.seconds, window=256, progress=flags.rate,
-                       watch=lambda _: disk.append(server.disk_bytes()))
+        ticks: list[tuple[int, int]] = []
+
+        def each_second(_: int) -> None:
+            disk.append(server.disk_bytes())
+            ticks.append(processor_ticks())
+
+        figures = load(server, "paced", rate=flags.rate, seconds=flags.seconds, window=256, progress=flags.rate, watch=each_second)
+        ticks.append(processor_ticks())
+        for stall in figures["stalls"]:
+            stall["stolen_percent"] = stolen_percent(ticks[min(int(stall["at_second"]), len(ticks) - 2):][:2])
         # Collection shows as a disk that stays far smaller than the payloads.
         yield figures | {"stall_count": len(figures["stalls"]), "snapshots": server.output().count("snapshot saved"),
                          "payloads_mb": figures["tasks"] * 256 / 1e6, "disk_peak_mb": max(disk) / 1e6,
-                         "memory_mb": server.memory_bytes() / 1e6}
+                         "memory_mb": server.memory_bytes() / 1e6, "stolen_percent": stolen_percent(ticks)}
 
 
 def crowd(flags: argparse.Namespace) -> Iterator[Figures]:
