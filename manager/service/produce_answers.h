@@ -1,4 +1,4 @@
-// The outcomes of produced items, and how they become a PRODUCED answer.
+// ProduceAnswers: sends the outcomes of produced items as PRODUCED, late if producers are paced.
 #pragma once
 
 #include <cstddef>
