@@ -2,19 +2,18 @@
 from __future__ import annotations
 
 import os
-import subprocess
 
-from trio import START_SECONDS, Trio, await_condition
+from trio import Trio, await_condition
+from watched import START_SECONDS, Watched
 
 
-class AgentProcess:
+class AgentProcess(Watched):
     """A context manager that runs an agent in the trio's folder and waits until it is ready."""
 
     def __init__(self, trio: Trio, name: str, *flags: object, managers: str | None = None,
                  variables: dict[str, str] | None = None) -> None:
-        self.name = name
+        super().__init__(name, trio.folder / f"{name}.log")
         self.work = trio.folder / f"{name}.work"
-        self.log = trio.folder / f"{name}.log"
         self.command = trio.command("agent", "--name", name, "--work-dir", self.work, *flags, managers=managers)
         self._variables = {**os.environ, **(variables or {})}
 
@@ -33,18 +32,9 @@ class AgentProcess:
             print(f"---- last words of {self.name}\n{self.said()[-3000:]}")
 
     def launch(self) -> None:
-        with open(self.log, "wb") as log:
-            self.process = subprocess.Popen(self.command, stdin=subprocess.DEVNULL, stdout=log, stderr=log,
-                                            cwd=self.log.parent, env=self._variables)
-
-    def said(self) -> str:
-        return self.log.read_text(errors="replace")
+        self.spawn(self.command, cwd=self.log.parent, env=self._variables)
 
     def await_said(self, words: str) -> None:
         await_condition(lambda: words in self.said() or self.process.poll() is not None, START_SECONDS,
                         f"{self.name} says {words!r}")
         assert words in self.said(), self.said()
-
-    def kill(self) -> None:
-        self.process.kill()
-        self.process.wait()

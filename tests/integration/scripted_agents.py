@@ -3,7 +3,7 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 
 from agent_process import AgentProcess
-from trio import STOP_SECONDS, Trio, await_condition
+from trio import Trio, await_condition
 
 # Never ends. Once it is asked for a checkpoint, it saves one as soon as {file} exists.
 SAVES_WHEN_ALLOWED = """
@@ -22,5 +22,4 @@ def running_agent(trio: Trio, name: str, queue: str, *flags: str) -> Iterator[Ag
     with AgentProcess(trio, name, "-q", queue, "--slots", 2, "--allow", "shell", *flags) as agent:
         await_condition(lambda: any(row["name"] == name and row["queues"] for row in trio.rows("agent", "ls")), 60, name)
         yield agent
-        agent.process.terminate()
-        agent.process.wait(STOP_SECONDS)
+        agent.terminate()

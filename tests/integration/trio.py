@@ -2,7 +2,7 @@
 
 Every port is given by the system at the first start and kept over restarts. Everything lives in one
 temporary directory. Only processes that were started here are ever signalled, by pid; leaving the
-`with` block ends them all.
+`with` block ends them all, and fails if one had ended unasked or has logged a report (watched.py).
 """
 import json
 import os
@@ -15,12 +15,12 @@ import tempfile
 import time
 from pathlib import Path
 
+from cases import SKIPPED, run_cases  # noqa: F401  (the tests take run_cases from here)
+from watched import START_SECONDS, Watched, check_log, fail_with, problems_in, watched_in
+
 BIN = Path(os.environ.get("BATON_BIN", Path(__file__).resolve().parents[2] / "build/release/bin"))
 LISTENING = re.compile(r"\blistening\b.*\baddress=\"?([^\s\"]+)")
 HTTP = re.compile(r"\bhttp address=\"?([^\s\"]+)")
-# Generous, since a sanitized build on a busy machine is slow; nothing waits that long when all is well.
-START_SECONDS = 60
-STOP_SECONDS = 15
 
 
 class StartError(Exception):
@@ -39,20 +39,18 @@ def await_condition(condition, seconds, what):
         time.sleep(0.05)
 
 
-class Daemon:
+class Daemon(Watched):
     """One daemon and its data directory, across restarts."""
 
     def __init__(self, folder, program, name, arguments=(), variables=None, http=False):
         self.folder = Path(folder)
+        super().__init__(name, self.folder / f"{name}.log")
         self.variables = variables or {}  # added to its environment
         self.program = program
-        self.name = name
         self.arguments = list(arguments)
         self.data = self.folder / name
-        self.log = self.folder / f"{name}.log"
         self.address = None
         self.http = "127.0.0.1:0" if http else None  # with its port from the first start on
-        self.process = None
         self.paused = False
 
     def command(self):
@@ -62,11 +60,7 @@ class Daemon:
 
     def launch(self):
         """Starts the process and does not wait for it."""
-        assert not self.alive(), f"{self.name} runs already"
-        with open(self.log, "ab") as log:
-            self._log_start = log.tell()
-            self.process = subprocess.Popen(self.command(), stdin=subprocess.DEVNULL, stdout=log, stderr=log,
-                                            env={**os.environ, **self.variables})
+        self.spawn(self.command(), env={**os.environ, **self.variables})
         self.paused = False
 
     def await_listening(self):
@@ -80,6 +74,8 @@ class Daemon:
                     self.http = HTTP.search(self.said()).group(1)
                 return self
             if self.process.poll() is not None:
+                if self.process.returncode > 0:
+                    self.expect_exit(self.process.returncode)  # a refusal fails the test unless it is caught
                 raise StartError(self.said())
             if time.monotonic() > deadline:
                 raise AssertionError(f"{self.name} does not listen after {START_SECONDS} s:\n{self.said()}")
@@ -89,21 +85,6 @@ class Daemon:
         self.launch()
         return self.await_listening()
 
-    def said(self):
-        """Returns the log output since the last start."""
-        with open(self.log, "rb") as log:
-            log.seek(self._log_start)
-            return log.read().decode(errors="replace")
-
-    def alive(self):
-        return self.process is not None and self.process.poll() is None
-
-    def kill(self):
-        """kill -9, and waits until it is gone."""
-        if self.alive():
-            self.process.kill()
-            self.process.wait()
-
     def pause(self):
         self.process.send_signal(signal.SIGSTOP)
         self.paused = True
@@ -111,12 +92,6 @@ class Daemon:
     def resume(self):
         self.process.send_signal(signal.SIGCONT)
         self.paused = False
-
-    def terminate(self):
-        """Sends SIGTERM and returns the exit code. Fails if the promised 10 s, plus a margin,
-        pass."""
-        self.process.send_signal(signal.SIGTERM)
-        return self.process.wait(STOP_SECONDS)
 
     def restart(self):
         self.kill()
@@ -155,12 +130,14 @@ class Trio:
         return self
 
     def __exit__(self, kind, error, *_):
-        for daemon in self.daemons():
-            if daemon.alive() and daemon.paused:
-                daemon.resume()
-            daemon.kill()
-        passed = kind is None or (kind is SystemExit and not error.code)
-        if not passed:
+        started = watched_in(self.folder)
+        for process in started:
+            process.kill(wait=False)
+        for process in started:
+            process.kill()
+        problems = problems_in(self.folder)
+        passed = kind is None or (issubclass(kind, SystemExit) and error.code in (None, 0, SKIPPED))
+        if problems or not passed:
             for daemon in self.daemons():
                 if daemon.log.exists():
                     print(f"---- last words of {daemon.name}", daemon.log.read_text(errors="replace")[-3000:], sep="\n",
@@ -169,6 +146,7 @@ class Trio:
             print(f"kept: {self.folder}", file=sys.stderr)
         else:
             shutil.rmtree(self.folder, ignore_errors=True)
+        fail_with(problems if passed or not problems else [f"{kind.__name__}: {error}", *problems])
 
     def add_manager(self, name):
         manager = Daemon(self.folder, "baton-manager", name,
@@ -196,6 +174,7 @@ class Trio:
         any)."""
         done = subprocess.run(self.command(*arguments, managers=managers), input=stdin, capture_output=True, text=True,
                               timeout=timeout, check=False)
+        check_log("baton", done.stderr)
         if code is not None and done.returncode != code:
             raise AssertionError(f"baton {' '.join(map(str, arguments))}: exit {done.returncode} instead of {code}\n"
                                  f"stdout: {done.stdout[-1000:]}\nstderr: {done.stderr[-1000:]}")
@@ -216,21 +195,3 @@ class Trio:
     def queue(self, name):
         """The row of `queue ls` for one queue, or None."""
         return next((row for row in self.rows("queue", "ls") if row["name"] == name), None)
-
-
-def run_cases(cases):
-    """Runs test functions by name ('all' or the names given on the command line); exits 1 if any failed."""
-    wanted = sys.argv[1:] or [case.__name__ for case in cases]
-    failed = 0
-    for case in cases:
-        if case.__name__ not in wanted:
-            continue
-        began = time.monotonic()
-        try:
-            case()
-            verdict = "ok"
-        except (AssertionError, StartError, subprocess.SubprocessError, OSError, KeyError, ValueError) as error:
-            failed += 1
-            verdict = f"FAILED: {type(error).__name__}: {error}"
-        print(f"{case.__name__.replace('_', ' ')}: {verdict} ({time.monotonic() - began:.1f} s)", flush=True)
-    sys.exit(1 if failed else 0)

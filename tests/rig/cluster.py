@@ -59,8 +59,7 @@ class Cluster:
 
     def kill(self):
         for daemon in self.daemons():
-            if daemon.alive():
-                daemon.process.kill()
+            daemon.kill(wait=False)
         for daemon in self.daemons():
             daemon.kill()
 

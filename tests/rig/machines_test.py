@@ -13,6 +13,7 @@ from pathlib import Path
 from rig.disk import run
 from rig.netns import Network
 from trio import BIN, Daemon, StartError, await_condition, run_cases
+from watched import fail_with, problems_in
 
 FOLDER = Path(os.environ["RIG_FOLDER"])
 CENTER_PORT, PORT = 10000, 7101
@@ -34,7 +35,7 @@ class Placed(Daemon):
 
 @contextmanager
 def placed(*daemons):
-    """Starts the daemons in order and always stops them. Shows their logs on failure."""
+    """Starts the daemons in order and always stops and judges them. Shows their logs on failure."""
     try:
         for daemon in daemons:
             daemon.start()
@@ -47,6 +48,7 @@ def placed(*daemons):
     finally:
         for daemon in daemons:
             daemon.kill()
+        fail_with(problems_in(FOLDER))  # before a small disk goes, with the logs on it
 
 
 def baton(*arguments, stdin="", code=0, timeout=90):
@@ -116,7 +118,7 @@ def an_address_that_nobody_can_know_is_asked_for():
             a = manager(place, "a", machine, f"0.0.0.0:{PORT}", "127.0.0.1")
             a.launch()
             try:
-                assert a.process.wait(30) == 1, a.said()
+                a.await_exit(1, 30)
                 assert "--advertise" in a.said() and "10.78.0.9" in a.said(), a.said()
             finally:
                 a.kill()

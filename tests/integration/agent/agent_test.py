@@ -142,12 +142,12 @@ def a_signal_drains_and_a_second_one_ends() -> None:
             first.process.terminate()
             await_condition(lambda: all(show(task).get("consumer") == "drain-2" for task in movable), 60, "they move")
             assert finish(stays)["attempt"] == 1
-            assert first.process.wait(60) == 0
+            first.await_exit(0)
             await_condition(lambda: "continuing from" in TRIO.baton("task", "logs", movable[1], "-o", "jsonl"), 60, "resumed")
             second.process.terminate()
             second.await_said("draining")
             second.process.terminate()
-            assert second.process.wait(60) == 143
+            second.await_exit(143)
             assert all((row["state"], row["failures"]) == ("ready", 0) for row in map(show, movable))
 
 
@@ -187,7 +187,7 @@ def an_agent_that_lost_its_name_ends_at_the_first_signal() -> None:
             first.process.send_signal(signal.SIGCONT)
             first.await_said("task ended")
             first.process.terminate()
-            assert first.process.wait(60) == 0
+            first.await_exit(0)
 
 
 def mistakes_are_refused_with_their_cause() -> None:

@@ -215,7 +215,7 @@ def an_older_identity_is_named():
         (manager.data / "identity").write_bytes(fixed + struct.pack("<I", crc32c(fixed)))
         one_damage(manager.data, "older than the store")
         manager.launch()
-        await_condition(lambda: not manager.alive(), 30, "it refuses")
+        manager.await_exit(1)
         assert "does not list shard" in manager.said(), manager.said()
 
 

@@ -10,7 +10,7 @@ from contextlib import contextmanager
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
-from trio import Trio, await_condition, run_cases  # noqa: E402  (the path must be set first)
+from trio import Trio, run_cases  # noqa: E402  (the path must be set first)
 
 # A sanitizer's search for leaks does not work under a tracer.
 os.environ["ASAN_OPTIONS"] = ":".join(filter(None, [os.environ.get("ASAN_OPTIONS"), "detect_leaks=0"]))
@@ -63,8 +63,7 @@ def log_end(daemon):
 
 def check_ended(daemon, error):
     """Checks that the daemon exited with code 1 and one line naming the file and the error."""
-    await_condition(lambda: not daemon.alive(), 30, f"{daemon.name} ends; it said:\n{daemon.said()[-1500:]}")
-    assert daemon.process.returncode == 1, f"exit code {daemon.process.returncode}:\n{daemon.said()[-1500:]}"
+    daemon.await_exit(1, 30)
     reasons = [line for line in daemon.said().splitlines() if "the node cannot go on" in line]
     assert len(reasons) == 1, f"not one reason:\n{daemon.said()[-1500:]}"
     # The fault may first hit a log segment, a log of the store or, in a center, a segment of the archive.

@@ -74,7 +74,7 @@ def agents_are_counted_by_state_and_their_history_replays() -> None:
     with Trio(managers=1, http=True) as trio, AgentProcess(trio, "w1") as agent:
         post(trio.managers[0].http, "/workers/w1/drain", {})
         await_metrics(trio.center, {'baton_agents{state="draining"}': 1, 'baton_agents{state="offline"}': 0})
-        agent.process.terminate()
+        agent.terminate()
         await_metrics(trio.center, {'baton_agents{state="draining"}': 0, 'baton_agents{state="offline"}': 1})
         assert "agent down" in trio.baton("events")  # Reading the archive also writes out its buffer.
         subprocess.run([BIN / "baton", "audit", "verify", "--data", trio.center.data], timeout=PATIENCE, check=True)

@@ -7,14 +7,13 @@ import sys
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
-from trio import Daemon, StartError, Trio, await_condition, run_cases  # noqa: E402  (the path must be set first)
+from trio import Daemon, Trio, await_condition, run_cases  # noqa: E402  (the path must be set first)
 
 
-def check_refused(daemon, pattern, seconds=30):
-    """Checks that the daemon exits with an error and logs a line matching `pattern`."""
+def check_refused(daemon, pattern, code=1):
+    """Checks that the daemon exits with `code` and logs a line matching `pattern`."""
     daemon.launch()
-    await_condition(lambda: not daemon.alive(), seconds, f"{daemon.name} gives up: {daemon.said()[-800:]}")
-    assert daemon.process.returncode not in (0, None) and daemon.process.returncode > 0, daemon.process.returncode
+    daemon.await_exit(code, 30)
     assert re.search(pattern, daemon.said()), f"nothing like '{pattern}' in:\n{daemon.said()[-1500:]}"
 
 
@@ -179,8 +178,7 @@ def a_running_copy_of_a_manager_is_refused_while_the_original_lives():
 def check_managers_leave(trio, pattern):
     """Checks that every manager exits with a matching error and that the center logs it too."""
     for manager in trio.managers:
-        await_condition(lambda: not manager.alive(), 30, f"{manager.name} gives up: {manager.said()[-800:]}")
-        assert manager.process.returncode == 1, manager.process.returncode
+        manager.await_exit(1, 30)
         assert re.search(rf"the node cannot go on.*{pattern}", manager.said()), manager.said()[-1500:]
         refused = rf"manager refused manager={manager.name} .*{pattern}"
         await_condition(said(trio.center, refused), 10, f"the center says that it refused {manager.name}")
@@ -242,27 +240,22 @@ def wrong_flags_and_taken_ports_are_one_clear_line():
         other.address = taken
         check_refused(other, r"(?i)taken|in use|already")
         other.address = "0.0.0.0:0"
-        check_refused(other, r"--insecure")
-        assert other.process.returncode == 2
+        check_refused(other, r"--insecure", code=2)
         other.address = None
         other.arguments = ["--no-such-flag"]
-        check_refused(other, r"no-such-flag")
-        assert other.process.returncode == 2
+        check_refused(other, r"no-such-flag", code=2)
         blocked = trio.folder / "a-file"
         blocked.write_text("not a directory")
         other.arguments = []
         other.data = blocked
-        check_refused(other, r"(?i)directory")
+        check_refused(other, r"(?i)directory", code=2)
 
 
 if __name__ == "__main__":
-    try:
-        run_cases([a_directory_serves_one_process, a_center_does_not_start_on_a_managers_directory_nor_the_reverse,
-                   a_newer_format_is_refused_and_left_alone, a_damaged_identity_is_refused, a_lost_store_is_not_taken_for_an_empty_one,
-                   a_removed_managers_directory_needs_manager_remove, swapped_manager_directories_are_refused_by_name,
-                   an_older_copy_of_a_manager_is_sealed_and_goes_on_with_a_new_shard,
-                   a_running_copy_of_a_manager_is_refused_while_the_original_lives,
-                   a_removed_center_directory_is_refused_by_the_managers, an_older_copy_of_the_center_is_refused,
-                   wrong_flags_and_taken_ports_are_one_clear_line])
-    except StartError as error:
-        sys.exit(f"a daemon did not start: {error}")
+    run_cases([a_directory_serves_one_process, a_center_does_not_start_on_a_managers_directory_nor_the_reverse,
+               a_newer_format_is_refused_and_left_alone, a_damaged_identity_is_refused, a_lost_store_is_not_taken_for_an_empty_one,
+               a_removed_managers_directory_needs_manager_remove, swapped_manager_directories_are_refused_by_name,
+               an_older_copy_of_a_manager_is_sealed_and_goes_on_with_a_new_shard,
+               a_running_copy_of_a_manager_is_refused_while_the_original_lives,
+               a_removed_center_directory_is_refused_by_the_managers, an_older_copy_of_the_center_is_refused,
+               wrong_flags_and_taken_ports_are_one_clear_line])
