@@ -113,6 +113,18 @@ TEST_CASE("the entries of 0.1.0 do what they did, also after its snapshots") {
   }
 }
 
+TEST_CASE("the entries of 0.2.0 do what they did, also in a cluster that it finalized") {
+  REQUIRE(recordings_of("0.2.0").size() == 15);
+  std::set<std::pair<int, int>> first_and_last_versions;
+  for (const NamedRecording& recording : recordings_of("0.2.0")) {
+    INFO(recording.name);
+    first_and_last_versions.emplace(recording.entries.front().bytes.front(),
+                                    recording.entries.back().bytes.front());
+    CHECK(replay(recording.entries) == "");
+  }
+  CHECK(first_and_last_versions == std::set<std::pair<int, int>>{{1, 5}, {5, 5}});
+}
+
 TEST_CASE("the entries of later versions do what they did, also after their snapshots") {
   const auto [version, count] =
       GENERATE(table<int, std::size_t>({{2, 4}, {3, 26}, {4, 10}, {5, 8}}));
@@ -125,9 +137,10 @@ TEST_CASE("the entries of later versions do what they did, also after their snap
   }
 }
 
-TEST_CASE("the recordings of 0.1.0 have all of its commands and causes") {
+TEST_CASE("the recordings of a release have all of its commands and causes") {
+  const std::string release = GENERATE("0.1.0", "0.2.0");
   std::set<std::string> used;
-  for (const NamedRecording& recording : recordings_of("0.1.0")) {
+  for (const NamedRecording& recording : recordings_of(release)) {
     Ledger ledger;
     for (std::size_t i = 0; i < recording.entries.size(); ++i) {
       const std::string& bytes = recording.entries[i].bytes;
@@ -135,7 +148,8 @@ TEST_CASE("the recordings of 0.1.0 have all of its commands and causes") {
       add_used(ledger.apply(decode_entry(Lsn(i + 1), bytes).value()), used);
     }
   }
-  const std::set<std::string> uses = uses_of("0.1.0");
+  const std::set<std::string> uses = uses_of(release);
+  REQUIRE(uses.size() > 300);
   std::vector<std::string> missing;
   std::set_difference(uses.begin(), uses.end(), used.begin(), used.end(),
                       std::back_inserter(missing));
