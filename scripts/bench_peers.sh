@@ -7,8 +7,8 @@
 #                       nats. Default: all, but sizes and backlog with one manager only
 #   --workloads A,B     cycle-64, cycle-256, single, paced-2000, paced-10000, size-64b, size-4kib, size-64kib, size-1mib,
 #                       backlog; or cycle, paced, size for all of a kind. Default: all
-#   --runs N            default: 5 where Baton has a goal, otherwise 3
-#   --seconds S         how long a run produces. Default: 2 where Baton has a goal, 0.5 for sizes, otherwise 1
+#   --runs N            default: 5 for Baton and Redis in the chart's workloads, otherwise 3
+#   --seconds S         how long a run produces. Default: 2 for those of 5 runs, 0.5 for sizes, otherwise 1
 #   --tasks N           produce this many instead
 #   --backlog N         default: 1000000
 #   --fill-seconds S    end a fill after this long. Default: 180

@@ -16,7 +16,7 @@ from peers.results import Results, hardware, number_text
 from peers.server import BenchError, Server
 from peers.systems import all_systems
 from peers.tables import figure_tables, page
-from peers.workloads import COLUMNS, WORKLOADS, has_goal
+from peers.workloads import COLUMNS, WORKLOADS, is_headline
 
 
 def build(text: str) -> tuple[str, Path]:
@@ -76,7 +76,7 @@ class Comparison:
     def runs_of(self, workload: str, system: str) -> int:
         if self.flags.systems is None and system.endswith(("-2", "-3")) and workload.startswith(("size", "backlog")):
             return 0
-        return self.flags.runs or (5 if has_goal(workload, system) else 3)
+        return self.flags.runs or (5 if is_headline(workload, system) else 3)
 
     def stop(self, *systems: str) -> None:
         with uninterrupted():
@@ -97,7 +97,7 @@ class Comparison:
         if kind == "backlog":
             with self.systems[system] as server:
                 return measure.backlog(server, self.flags.backlog, self.flags.fill_seconds, restart=True)
-        usual = 2 if has_goal(workload, system) else 0.5 if "bytes" in flags else 1
+        usual = 2 if is_headline(workload, system) else 0.5 if "bytes" in flags else 1
         length = {"tasks": self.flags.tasks} if self.flags.tasks else {"seconds": self.flags.seconds or usual}
         server = self.warm(system)
         began, cpu = time.monotonic(), self.cpu_of_others(system)

@@ -3,10 +3,8 @@ from collections.abc import Iterator
 from html import escape
 
 from peers.results import Results, number_text
-from peers.workloads import METRICS, WORKLOADS
+from peers.workloads import CHARTED, METRICS, WORKLOADS
 
-PANELS = (("cycle-64", "rate"), ("cycle-256", "rate"), ("backlog", "fill_rate"), ("backlog", "drain_rate"),
-          ("single", "end_to_end_p50_ms"), ("paced-10000", "end_to_end_p50_ms"))
 MARGIN, PANEL_WIDTH, LABEL_WIDTH, BAR_WIDTH, HEAD, ROW = 20, 440, 170, 190, 48, 21
 STYLE = """<style>
 text{font:12px system-ui,sans-serif;fill:#1f2328}.head{font-size:14px;font-weight:600}.note{fill:#59636e}
@@ -39,7 +37,7 @@ def panel(results: Results, workload: str, metric: str) -> Iterator[str]:
 
 
 def chart(results: Results) -> str:
-    panels = [(workload, metric) for workload, metric in PANELS if results.systems_in(workload)]
+    panels = [(workload, metric) for workload, metric in CHARTED if results.systems_in(workload)]
     panels = panels or [(workload, "rate") for workload in results.runs]
     parts, y = [], MARGIN
     for pair in (panels[at:at + 2] for at in range(0, len(panels), 2)):

@@ -4,7 +4,7 @@ from collections.abc import Iterable, Iterator
 
 from peers.measure import FAULTS
 from peers.results import Results, number_text
-from peers.workloads import COLUMNS, GOALS, METRICS, WORKLOADS
+from peers.workloads import COLUMNS, METRICS, WORKLOADS
 
 INTRODUCTION = """# Baton and its peers
 
@@ -49,22 +49,9 @@ def cell(results: Results, workload: str, system: str, metric: str) -> str:
     return number_text(results.median(workload, system, metric)) + (f" ({low}–{high})" if low != high else "")
 
 
-def goal_rows(results: Results) -> Iterator[list[str]]:
-    for workload, metric, sign, bound, system, against in GOALS:
-        value = results.median(workload, system, metric)
-        base = results.median(workload, against, metric) if against else 1
-        if not results.values(workload, system, metric) or not base:
-            continue
-        met = value / base >= bound if sign == "≥" else value / base <= bound
-        yield [f"{WORKLOADS[workload].title}: {METRICS[metric]}" + ("" if system == "baton" else ", 3 managers"), number_text(value),
-               f"{results.systems[against]['title']}: {number_text(base)}" if against else "", f"{value / base:.2f} ×" if against else "",
-               f"{sign} {bound}" + (" ×" if against else ""), "met" if met else "**missed**"]
-
-
 def figure_tables(results: Results) -> Iterator[str]:
     titles = {system: about["title"] for system, about in results.systems.items()}
     sizes = [name for name, workload in WORKLOADS.items() if "bytes" in workload.flags]
-    yield from table("Goals", ["work", "Baton", "against", "ratio", "goal", ""], goal_rows(results))
     for name, (title, kind, _) in WORKLOADS.items():
         yield from table(title, ["system", "runs", *(METRICS[metric] for metric in COLUMNS[kind])], (
             [titles[system] + (" (*saturated*)" if results.saturated(name, system) else ""),

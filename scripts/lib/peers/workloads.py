@@ -1,4 +1,4 @@
-"""The workloads of the comparison, and Baton's goals in them."""
+"""The workloads of the comparison, and what is shown of them."""
 from typing import NamedTuple
 
 
@@ -6,15 +6,6 @@ class Workload(NamedTuple):
     title: str
     kind: str
     flags: dict[str, int]
-
-
-class Goal(NamedTuple):
-    workload: str
-    metric: str
-    sign: str
-    bound: float
-    system: str = "baton"
-    against: str | None = "redis"  # None: the bound is no ratio
 
 
 WORKLOADS = {
@@ -45,26 +36,10 @@ COLUMNS = {
     "paced": LATENCIES,
     "backlog": ("tasks", "fill_rate", "drain_rate", "restart_seconds", "memory_bytes", "disk_bytes"),
 }
-
-GOALS = (
-    Goal("cycle-64", "rate", "≥", 1.5),
-    Goal("cycle-256", "rate", "≥", 1.2),
-    Goal("cycle-64", "rate", "≥", 0.75, "baton-3", "baton"),
-    Goal("cycle-256", "rate", "≥", 0.95, "baton-3", "baton"),
-    Goal("single", "confirm_p50_ms", "≤", 0.8),
-    Goal("single", "end_to_end_p50_ms", "≤", 1.3),
-    Goal("paced-10000", "confirm_p50_ms", "≤", 1),
-    Goal("paced-10000", "end_to_end_p50_ms", "≤", 2),
-    Goal("cycle-64", "server_cpu_us", "≤", 9.5, against=None),
-    Goal("cycle-256", "server_cpu_us", "≤", 6, against=None),
-    Goal("paced-10000", "server_cpu_us", "≤", 65, against=None),
-    Goal("backlog", "fill_rate", "≥", 1.5),
-    Goal("backlog", "drain_rate", "≥", 1.5),
-    Goal("backlog", "memory_bytes", "≤", 40, against=None),
-    Goal("backlog", "disk_bytes", "≤", 320, against=None),
-    Goal("backlog", "restart_seconds", "≤", 0.3, against=None),
-)
+CHARTED = (("cycle-64", "rate"), ("cycle-256", "rate"), ("backlog", "fill_rate"), ("backlog", "drain_rate"),
+           ("single", "end_to_end_p50_ms"), ("paced-10000", "end_to_end_p50_ms"))
 
 
-def has_goal(workload: str, system: str) -> bool:
-    return any(goal.workload == workload and system in (goal.system, goal.against) for goal in GOALS)
+def is_headline(workload: str, system: str) -> bool:
+    """These figures are quoted most, so they get more and longer runs."""
+    return system in ("baton", "redis") and workload in dict(CHARTED)

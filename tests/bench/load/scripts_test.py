@@ -17,7 +17,7 @@ from demo_cluster import birth_of
 from peers.measure import slope
 from peers.results import Results
 from peers.server import family_of
-from peers.tables import cell, goal_rows
+from peers.tables import cell
 
 
 class Scripts(unittest.TestCase):
@@ -87,12 +87,9 @@ class Arithmetic(unittest.TestCase):
     def test_a_slope_leaves_out_a_cache_that_fills_first(self) -> None:
         self.assertAlmostEqual(slope([(tasks, 20 * tasks + 256 * min(tasks, 30)) for tasks in range(100)]), 20)
 
-    def test_goals_compare_medians(self) -> None:
+    def test_a_cell_has_the_median_and_the_range(self) -> None:
         results = Results()
-        results.systems = {"redis": {"title": "Redis"}}
-        results.runs = {"cycle-64": {"baton": {"rate": [100, 2000, 90049]}, "redis": {"rate": [1000]}},
-                        "single": {"baton": {"confirm_p50_ms": [0.2]}, "redis": {"confirm_p50_ms": [0.1]}}}
-        self.assertEqual([row[3:] for row in goal_rows(results)], [["2.00 ×", "≥ 1.5 ×", "met"], ["2.00 ×", "≤ 0.8 ×", "**missed**"]])
+        results.runs = {"cycle-64": {"baton": {"rate": [100, 2000, 90049]}}}
         self.assertEqual(cell(results, "cycle-64", "baton", "rate"), "2,000 (100–90,000)")
 
 
