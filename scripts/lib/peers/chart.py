@@ -17,17 +17,19 @@ def panel(results: Results, workload: str, metric: str) -> Iterator[str]:
     """The best system comes first. Bars start at 0."""
     more_is_better = metric.endswith("rate")
     runs = {system: values for system in results.systems if (values := results.values(workload, system, metric))}
-    medians = {system: results.median(workload, system, metric) for system in runs if not results.saturated(workload, system)}
+    notes = {system: "cannot keep up" for system in runs if results.saturated(workload, system)}
+    notes |= {system: "not compared: a smaller backlog" for system in runs if results.fell_short(workload, system)}
+    medians = {system: results.median(workload, system, metric) for system in runs if system not in notes}
     # One wild run must not flatten the bars, so its line is cut off.
     top = max((min(max(runs[system]), 1.3 * max(medians.values())) for system in medians), default=0) or 1
     yield f'<text class="head" y="14">{WORKLOADS[workload].title}</text>'
     yield f'<text class="note" y="32">{METRICS[metric]}; {"more" if more_is_better else "less"} is better</text>'
     ranked = sorted(medians, key=medians.__getitem__, reverse=more_is_better)
-    for row, system in enumerate(ranked + [system for system in runs if system not in medians]):
+    for row, system in enumerate([*ranked, *notes]):
         y, title = HEAD + row * ROW + 4, results.systems[system]["title"]
         yield f'<text x="{LABEL_WIDTH - 8}" y="{y + 4}" text-anchor="end">{escape(title)}</text>'
-        if system not in medians:
-            yield f'<text class="note" x="{LABEL_WIDTH}" y="{y + 4}">cannot keep up</text>'
+        if system in notes:
+            yield f'<text class="note" x="{LABEL_WIDTH}" y="{y + 4}">{notes[system]}</text>'
             continue
         low, middle, high = (round(min(value / top, 1) * BAR_WIDTH) for value in (min(runs[system]), medians[system], max(runs[system])))
         colour = "baton" if title.startswith("Baton") else "peer"

@@ -83,6 +83,11 @@ class Results:
     def saturated(self, workload: str, system: str) -> bool:
         return 0 < self.median(workload, system, "rate") < 0.9 * WORKLOADS[workload].flags.get("rate", 0)
 
+    def fell_short(self, workload: str, system: str) -> bool:
+        """Whether a fill ran out of time, so that its figures are for less work than those of another system."""
+        tasks = {other: self.median(workload, other, "tasks") for other in self.systems}
+        return WORKLOADS[workload].kind == "backlog" and 0 < tasks[system] < max(tasks.values())
+
     def faulty(self) -> bool:
         return any(any(self.values(workload, system, metric))
                    for workload in self.runs for system in self.systems for metric in (*FAULTS, "error"))

@@ -21,8 +21,9 @@ METHOD = """## Method
 - With **one in flight**, one producer sends a task when the one before is confirmed and acked.
 - At a **fixed rate** tasks are evenly spaced, and times count from when a task was due. A system that reaches less than 90 % of the
   rate is *saturated*, and its times only show how long the run was. **End to end** lasts until a consumer has the task.
-- A **backlog** is filled on a new server, which is then killed, started and drained. **Restart** lasts from the
-  start to the first delivery, with a warm page cache.
+- A **backlog** is filled on a new server, which is then killed, started and drained. A fill that runs out of time is *short*: its
+  figures are for fewer tasks and do not compare with the others. **Restart** lasts from the start to the first delivery, with a
+  warm page cache.
 - **Memory** and **disk** are slopes over the last 60 % of the fill. They leave out the page cache,
   PostgreSQL's shared buffers and WAL, and an unfinished rewrite of Redis.
 - **Server CPU** is user and system time of all its processes, until they are idle again. Work that a timer starts later is not
@@ -49,12 +50,16 @@ def cell(results: Results, workload: str, system: str, metric: str) -> str:
     return number_text(results.median(workload, system, metric)) + (f" ({low}–{high})" if low != high else "")
 
 
+def remark(results: Results, workload: str, system: str) -> str:
+    return " (*saturated*)" if results.saturated(workload, system) else " (*short*)" if results.fell_short(workload, system) else ""
+
+
 def figure_tables(results: Results) -> Iterator[str]:
     titles = {system: about["title"] for system, about in results.systems.items()}
     sizes = [name for name, workload in WORKLOADS.items() if "bytes" in workload.flags]
     for name, (title, kind, _) in WORKLOADS.items():
         yield from table(title, ["system", "runs", *(METRICS[metric] for metric in COLUMNS[kind])], (
-            [titles[system] + (" (*saturated*)" if results.saturated(name, system) else ""),
+            [titles[system] + remark(results, name, system),
              f"{len(results.values(name, system, 'tasks'))}" + (
                  f" × {results.median(name, system, 'seconds'):.1f} s" if results.values(name, system, "seconds") else ""),
              *(cell(results, name, system, metric) for metric in COLUMNS[kind])]

@@ -14,10 +14,11 @@ SCRIPTS = Path(__file__).resolve().parents[3] / "scripts"
 sys.path.insert(0, str(SCRIPTS / "lib"))
 
 from demo_cluster import birth_of
+from peers.chart import chart
 from peers.measure import slope
 from peers.results import Results
 from peers.server import family_of
-from peers.tables import cell
+from peers.tables import cell, figure_tables
 
 
 class Scripts(unittest.TestCase):
@@ -91,6 +92,17 @@ class Arithmetic(unittest.TestCase):
         results = Results()
         results.runs = {"cycle-64": {"baton": {"rate": [100, 2000, 90049]}}}
         self.assertEqual(cell(results, "cycle-64", "baton", "rate"), "2,000 (100–90,000)")
+
+    def test_a_smaller_backlog_is_marked_and_gets_no_bar(self) -> None:
+        results = Results()
+        results.systems = {name: {"title": name} for name in ("whole", "part")}
+        results.runs = {"backlog": {"whole": {"tasks": [1000], "fill_rate": [111]}, "part": {"tasks": [50], "fill_rate": [222]}}}
+        drawn = ElementTree.fromstring(chart(results))
+        self.assertEqual(len(drawn.findall(".//*[@class='peer']")), 1)
+        self.assertEqual([text for text in drawn.itertext() if text in ("111", "222")], ["111"])
+        backlog = next(figure_tables(results))
+        self.assertIn("| whole | 1 |", backlog)
+        self.assertIn("| part (*short*) | 1 |", backlog)
 
 
 if __name__ == "__main__":
