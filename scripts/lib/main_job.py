@@ -3,9 +3,10 @@
 
 Starts a center and managers A, B and C on loopback; pushes the path of every header under /usr/include
 to A; consumers at B and C compute their SHA-256 with `baton consume --exec`; compares every result with
-hashlib. Prints a table; exit 1 if a task is missing, came twice or has a wrong result.
+hashlib. Prints a table; exit 1 if a task is missing, came twice or has a wrong result, or if a daemon fails.
 """
 import argparse
+import contextlib
 import hashlib
 import json
 import os
@@ -24,6 +25,7 @@ from pathlib import Path
 BIN = Path(os.environ.get("BATON_BIN") or Path(shutil.which("baton") or "/usr/bin/baton").parent)
 WAIT_SECONDS = 5  # consumers exit after this long without a task
 LISTENING = re.compile(r"\blistening\b.*\baddress=\"?([^\s\"]+)")
+REPORT = re.compile(r"(?:ERROR|WARNING|FATAL): \w+Sanitizer|: runtime error: |: check failed: |\baudit violation\b")
 KEPT_PORTS = {"center": 10000, "A": 7101, "B": 7102, "C": 7103}
 HTTP = re.compile(r"\bhttp address=\"?([^\s\"]+)")
 HTTP_PORTS = {"center": 8180, "A": 8080, "B": 8081, "C": 8082}  # or the next free ones
@@ -77,8 +79,17 @@ class Cluster:
         return self
 
     def __exit__(self, kind, *_):
-        if kind is not None or not self.keep:
-            self.stop()
+        ended = [name for name in KEPT_PORTS if self.processes[name].poll() is not None]
+        with contextlib.ExitStack() as stack:
+            logs = {name: stack.enter_context(open(self.log(name), errors="replace")) for name in KEPT_PORTS}  # stop deletes them
+            if kind is not None or not self.keep:
+                self.stop()
+            for name, log in logs.items():
+                said = log.read()
+                report = REPORT.search(said)
+                if report or name in ended:
+                    words = said[said.rfind("\n", 0, report.start()) + 1:][:2000] if report else said[-2000:]
+                    sys.exit(f"error: {name} has failed:\n{words.rstrip()}")
 
     def spawn(self, name, command, **streams):
         """Starts a process that stop() will end. Returns None if already stopping."""

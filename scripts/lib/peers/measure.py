@@ -36,6 +36,7 @@ def connected_load(server: Server, kind: str, watch: Callable[[int], None] = lam
             else:
                 raise BenchError(f"{process.stderr.read().strip().removeprefix('error: ')}\n{server.output()[-1000:]}")
             server.settle()
+            server.check()
             yield figures | {"server_cpu_us": (server.cpu_seconds() - cpu_before) * 1e6 / figures["tasks"]}
         finally:
             process.kill()

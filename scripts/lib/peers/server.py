@@ -83,6 +83,9 @@ class Server:
         """Starts the processes. It need not wait, because baton_load does."""
         raise NotImplementedError
 
+    def check(self) -> None:
+        """Raises BenchError if the server has failed in a way that its clients need not notice."""
+
     def forget(self, queue: str) -> None:
         """Removes a drained queue that would cause work later."""
 

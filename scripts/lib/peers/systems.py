@@ -9,6 +9,7 @@ from pathlib import Path
 from typing import Any
 
 from demo_cluster import wait_until
+from main_job import REPORT
 from peers.server import HOST, BenchError, Server
 
 
@@ -41,6 +42,11 @@ class Baton(Server):
         for number in range(self.managers):
             self.start_daemon("baton-manager", "--name", f"m{number}", "--center", self.listening[0], *self.flags)
         self.address = ",".join(self.listening[1:])
+
+    def check(self) -> None:
+        report = REPORT.search(self.output())
+        if report or any(process.poll() is not None for process in self.processes):
+            raise BenchError(f"a daemon has failed\n{self.output()[report.start() if report else -1000:][:2000]}")
 
     def start_daemon(self, program: str, *flags: str) -> None:
         """Waits only at the first start, for the address."""

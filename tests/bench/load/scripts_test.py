@@ -15,7 +15,7 @@ sys.path.insert(0, str(SCRIPTS / "lib"))
 
 from demo_cluster import birth_of
 from peers.chart import chart
-from peers.measure import slope
+from peers.measure import PROGRAMS, slope
 from peers.results import Results
 from peers.server import family_of
 from peers.tables import cell, figure_tables
@@ -58,6 +58,12 @@ class Scripts(unittest.TestCase):
             (self.folder / name).chmod(0o700)
         self.assertIn("out of order", self.call("peers --baton broken=. --systems broken --workloads single", code=1))
         self.assertIn("baton-center did not start", (self.folder / "out/peers.md").read_text())
+
+    def test_a_daemon_that_logs_a_report_is_a_failed_run(self) -> None:
+        for name in ("baton-center", "baton-manager"):
+            (self.folder / name).write_text(f'#!/bin/sh\necho ERROR audit violation >&2\nexec "{PROGRAMS / name}" "$@"\n')
+            (self.folder / name).chmod(0o700)
+        self.assertIn("audit violation", self.call("peers --baton loud=. --systems loud --workloads single --tasks 5", code=1))
 
     def test_a_signal_ends_the_servers_and_keeps_the_results(self) -> None:
         process = self.start("peers --workloads single --tasks 5 --runs 100000")

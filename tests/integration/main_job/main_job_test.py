@@ -2,6 +2,7 @@
 """The main job of scripts/run.sh succeeds, can be interrupted, cleans up, and supports --keep."""
 import os
 import re
+import select
 import signal
 import socket
 import subprocess
@@ -12,6 +13,7 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 from trio import BIN, await_condition, run_cases  # noqa: E402  (the path must be set first)
+from watched import fail_with, reports_in
 
 SCRIPTS = Path(__file__).resolve().parents[3] / "scripts"
 # With --keep, but on free ports, since the default ones may be somebody else's.
@@ -39,7 +41,8 @@ class Job:
         for pid in self.daemons():
             os.kill(pid, signal.SIGKILL)
         await_condition(lambda: not self.daemons(), 30, "the daemons are gone")
-        self.scratch.cleanup()
+        with self.scratch:
+            fail_with([report for log in Path(self.scratch.name).glob("state/baton/*.log") for report in reports_in(log, log.read_text())])
 
     def start(self):
         environment = {**os.environ, "BATON_BIN": str(BIN), "TMPDIR": self.scratch.name, "PYTHONDONTWRITEBYTECODE": "1",
@@ -123,6 +126,23 @@ def ctrl_c_in_a_shell_ends_run_sh_and_leaves_nothing():
         job.await_nothing_left()
 
 
+def a_daemon_that_ends_or_logs_a_report_fails_the_job():
+    with Job(SCRIPTS / "lib/main_job.py") as job:
+        job.start().await_consumers()
+        log, = Path(job.scratch.name).glob("*/center.log")
+        with open(log, "a") as file:
+            print("\n" * 100_000 + "ERROR audit violation index=7", file=file)  # beyond where the center goes on writing
+        job.process.send_signal(signal.SIGINT)
+        assert "center has failed:\nERROR audit violation" in job.finish(1)[1]
+    with Job(SCRIPTS / "lib/main_job.py") as job:
+        job.start().await_consumers()
+        manager = os.pidfd_open(int(next(Path(job.scratch.name).glob("*/A.pid")).read_text()))
+        signal.pidfd_send_signal(manager, signal.SIGKILL)
+        assert select.select([manager], [], [], 30)[0], "A still runs"
+        job.process.send_signal(signal.SIGINT)
+        assert "A has failed" in job.finish(1)[1]
+
+
 def what_a_broken_off_kept_run_left_does_not_disturb_the_next():
     other = socket.create_server(("127.0.0.1", 0))  # has the port of the page
     with other, Job(sys.executable, "-c", KEPT.format(0, other.getsockname()[1]), "--keep", "--limit", 300) as job:
@@ -154,5 +174,5 @@ if __name__ == "__main__":
     # Where SIGINT is ignored (a job in the background of a script) our children would ignore it, too.
     signal.signal(signal.SIGINT, signal.default_int_handler)
     run_cases([forty_headers_are_all_there_and_none_twice, broken_off_at_work_it_leaves_nothing,
-               ctrl_c_in_a_shell_ends_run_sh_and_leaves_nothing,
+               ctrl_c_in_a_shell_ends_run_sh_and_leaves_nothing, a_daemon_that_ends_or_logs_a_report_fails_the_job,
                what_a_broken_off_kept_run_left_does_not_disturb_the_next, taken_ports_are_named_in_one_sentence])
