@@ -7,6 +7,7 @@ import tempfile
 from pathlib import Path
 
 from trio import await_condition
+from watched import check_log
 
 
 class Worker:
@@ -52,6 +53,7 @@ class Worker:
         err = self.said()
         atexit.unregister(self._abandon)
         self._temporary.cleanup()
+        check_log("baton consume", err)
         assert self.process.returncode == code, f"exit {self.process.returncode} instead of {code}: {out}{err}"
         return [json.loads(line) for line in out.splitlines()], err
 

@@ -14,6 +14,7 @@ from rig import histories
 from rig.cluster import NoAnswer, all_reported
 from rig.record import Recorder, Tail
 from rig.told import Told
+from watched import reports_in
 
 FINDINGS_MAX = 100       # of the judge
 EVIDENCE_MAX = 64 << 20  # larger files are not kept
@@ -59,8 +60,10 @@ def look_at_tasks(folder, told, asker):
 
 
 def judge(folder, asker, queue, drained):
-    """Checks the run with baton_judge and against the ledger's count of completions."""
+    """Checks the run with baton_judge and against the ledger's count of completions, and reads the logs."""
     verdict = Verdict()
+    for log in [*folder.parent.glob("*/*.log"), *folder.glob("*.err")]:
+        verdict.findings += reports_in(log, log.read_text(errors="replace"))
     if not drained:
         verdict.findings.append("C8 not everything confirmed was finished")
     told = Told(folder)

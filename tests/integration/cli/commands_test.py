@@ -13,6 +13,7 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 from terminal import Terminal  # noqa: E402  (the path must be set first)
 from trio import BIN, Trio, await_condition, run_cases  # noqa: E402
+from watched import check_log
 from worker import Worker, alive  # noqa: E402
 
 UNTIL_ENDED = "while ! test -e {ended}; do sleep 0.05; done; echo finished"
@@ -172,9 +173,10 @@ def as_process_1_nobody_keeps_the_zombies_of_those_who_come_in() -> None:
             time.sleep(0.3)  # outlast that process
             left = [pid for pid in Path(f"/proc/{first}/task/{first}/children").read_text().split() if not alive(int(pid))]
             expect((ignored, words[1], left), (True, words[1], []))
+            assert process.poll() is None, f"{words[:2]} has ended unasked"
         finally:
             process.kill()  # and its container with it
-            process.communicate()
+            check_log(words[:2], process.communicate()[0].decode(errors="replace"))
 
 
 def ignores(pid: int, number: signal.Signals) -> bool:

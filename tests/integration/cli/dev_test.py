@@ -10,6 +10,7 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 from trio import BIN, run_cases  # noqa: E402  (the path must be set first)
+from watched import check_log
 
 
 class Dev:
@@ -29,9 +30,11 @@ class Dev:
         return done.stdout
 
     def stop(self, number=signal.SIGINT):
+        assert self.process.poll() is None, f"it has ended unasked: {self.process.communicate()}"
         self.process.send_signal(number)
         out, err = self.process.communicate(timeout=20)
         assert self.process.returncode == 0, out + err
+        check_log("baton dev", err)
         return err
 
     def left_over(self):
@@ -78,6 +81,7 @@ def a_bench_of_its_own_leaves_nothing():
         done = subprocess.run([str(BIN / "baton"), "bench", "backlog", "--self", "--tasks", "2000", "-o", "json"], text=True,
                               capture_output=True, timeout=120, check=False, env={**os.environ, "TMPDIR": scratch})
         expect((done.returncode, os.listdir(scratch)), (0, []))
+        check_log("baton bench", done.stderr)
         report = json.loads(done.stdout)
         expect((report["confirmed"], report["completed"], report["lost"], report["managers"]), (2000, 2000, 0, 3))
         assert report["ledger_bytes"] > 0 and report["resident_bytes"] > 0 and report["disk_bytes"] > 0, report

@@ -8,7 +8,7 @@ import socket
 import subprocess
 from typing import Any
 
-from own_demo import DEMO, demo, own_demo, processes_in
+from own_demo import ALL, DEMO, demo, own_demo, processes_in, step
 from trio import BIN, await_condition, run_cases
 
 
@@ -29,7 +29,7 @@ def fifteen_tasks_outlive_all_three_workers() -> None:
         tasks = demo("create-task", "--count", 15).split()
         assert [row["priority"] for row in rows("task", "ls", "-q", "default")] == [*range(1, 11), *range(1, 6)]
         for worker in (1, "worker-2", "Worker3"):
-            assert "Killed" in demo("fail-worker", worker)
+            assert "Killed" in demo("fail-worker", worker, ends=1)
         assert "already down" in demo("fail-worker", 1)
         assert "recover-worker 1" in demo("overload-worker", 1, code=1)
         for worker in (1, 2, 3):
@@ -37,7 +37,7 @@ def fifteen_tasks_outlive_all_three_workers() -> None:
         assert results_of(tasks) == ["150"] * 15
         causes = [event["cause"] for event in rows("events", "--from", "1")]
         assert causes.count("ack") == 15 and "expired" in causes, causes
-        demo("stop")
+        demo("stop", ends=ALL)
         await_condition(lambda: not processes_in(folder), 20, "nothing is left running")
 
 
@@ -58,12 +58,13 @@ def ctrl_c_leaves_no_half_cluster_and_no_dead_worker() -> None:
             start.send_signal(signal.SIGINT)
         if "already running" not in (printed := demo("start")):  # a fast start may have beaten the signal
             assert start.returncode == 130 and "Started center, A, B, C, worker-1" in printed, printed
-        with subprocess.Popen([DEMO, "demo-scenario"], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True) as scenario:
+        with step(ends=1), subprocess.Popen([DEMO, "demo-scenario"], stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
+                                            text=True) as scenario:
             assert any("kill -9" in line for line in scenario.stdout)
             scenario.send_signal(signal.SIGINT)
             assert "Interrupted" in scenario.stdout.read()
         assert scenario.returncode == 130 and " down " not in demo("status")
-        demo("stop")
+        demo("stop", ends=ALL)
         await_condition(lambda: not processes_in(folder), 20, "nothing is left running")
 
 

@@ -1,17 +1,52 @@
 """A demonstration in a temporary folder, on free ports, with short tasks."""
 import os
 import subprocess
+import sys
 import tempfile
 from collections.abc import Iterator
-from contextlib import contextmanager, suppress
+from contextlib import ExitStack, contextmanager, suppress
 from pathlib import Path
+
+from trio import await_condition
+from watched import check_log
 
 ROOT = Path(__file__).resolve().parents[3]
 DEMO = ROOT / "scripts/demo.sh"
+sys.path.insert(0, str(ROOT / "scripts/lib"))
+
+from demo_cluster import PROCESSES, Cluster
+
+ALL = len(PROCESSES)
+_running: set[tuple[str, int | None]] = set()  # at the last look
 
 
-def demo(*arguments: object, code: int = 0) -> str:
-    done = subprocess.run([DEMO, *map(str, arguments)], capture_output=True, text=True, timeout=120)
+def ended_since_last_look() -> list[str]:
+    cluster, before = Cluster(), set(_running)
+    _running.clear()
+    _running.update((name, cluster.pid(name)) for name in cluster.running())
+    return sorted(name for name, _ in before - _running)
+
+
+@contextmanager
+def step(ends: int = 0) -> Iterator[None]:
+    """What happens inside ends `ends` processes of the demonstration. No other has ended, and none has logged a report."""
+    with ExitStack() as stack:
+        logs = [stack.enter_context(open(log, errors="replace")) for log in Cluster().folder.glob("*.log")]  # stop deletes them
+        unasked = ended_since_last_look()
+        try:
+            yield
+        finally:
+            for log in logs:
+                check_log(log.name, log.read())
+    assert not unasked, f"{unasked} ended unasked"
+    ended: list[str] = []
+    await_condition(lambda: ended.extend(ended_since_last_look()) or len(ended) >= ends, 20, f"{ends} processes end")
+    assert len(ended) == ends, f"{ended} ended instead of {ends} processes"
+
+
+def demo(*arguments: object, code: int = 0, ends: int = 0) -> str:
+    with step(ends):
+        done = subprocess.run([DEMO, *map(str, arguments)], capture_output=True, text=True, timeout=120)
     assert done.returncode == code and "Traceback" not in done.stderr, (arguments, done)
     return done.stdout + done.stderr
 
@@ -29,6 +64,7 @@ def processes_in(folder: Path) -> list[str]:
 def own_demo(seconds: int) -> Iterator[Path]:
     with tempfile.TemporaryDirectory(prefix="baton demo ") as folder:
         os.environ.update(BATON_DEMO_DIR=folder, BATON_DEMO_PORT="0", BATON_DEMO_SECONDS=str(seconds), no_proxy="*")
+        _running.clear()
         try:
             yield Path(folder)
         except BaseException:
@@ -36,4 +72,4 @@ def own_demo(seconds: int) -> Iterator[Path]:
                 print(f"---- {log.name}\n{log.read_text()[-2000:]}")
             raise
         finally:
-            demo("stop")
+            demo("stop", ends=len(Cluster().running()))

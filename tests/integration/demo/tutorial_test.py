@@ -4,11 +4,13 @@ import re
 import subprocess
 import time
 
-from own_demo import ROOT, own_demo
+from own_demo import ALL, ROOT, own_demo, step
 from trio import run_cases
 
 # The tutorial tells its reader to repeat these until the output appears.
 ONLY_LOOKS = re.compile(r"scripts/demo.sh status|baton (task (history|logs|ls|explain)|events)|curl")
+# How many processes a command ends.
+ENDS = {"fail-worker $WORKER": 1, "fail-worker $n": 3, "demo-scenario": 1, "kill -9": 1, "demo.sh stop": ALL}
 
 
 def steps_of(page: str) -> list[tuple[str, str]]:
@@ -43,7 +45,8 @@ def the_commands_print_what_the_tutorial_shows() -> None:
             pattern = re.compile(".*".join(map(re.escape, (shown.strip() or "…").split("…"))), re.S)
             deadline = time.monotonic() + 60
             while True:
-                code, printed = type_into(shell, command)
+                with step(ends=sum(count for words, count in ENDS.items() if words in command)):
+                    code, printed = type_into(shell, command)
                 if code == 0 and pattern.fullmatch(printed):
                     break
                 assert ONLY_LOOKS.match(command) and time.monotonic() < deadline, f"{command}\nexit {code}: {printed}\nshown: {shown}"

@@ -34,5 +34,5 @@ class Agents(Consumers):
 
     def _drain_by_signal(self, _: threading.Event) -> None:
         if process := self._choose():
-            process.send_signal(signal.SIGTERM)
+            self._end(process, signal.SIGTERM)
             self.drains += 1

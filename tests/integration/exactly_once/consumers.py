@@ -8,6 +8,8 @@ import subprocess
 import threading
 from pathlib import Path
 
+from watched import reports_in
+
 QUEUE = "exactly-once"
 LEASE_SECONDS = 3
 CONSUMERS_FROM = 100  # process numbers in the history
@@ -32,6 +34,8 @@ class Consumers:
         self.pauses = 0
         self.drains = 0
         self.migrations = 0
+        self.problems = []
+        self._signalled = {}  # process: the signals that may end it
         self.deliveries = Path(trio.folder) / "deliveries"
         self._lives = itertools.count(CONSUMERS_FROM)
         self._lock = threading.Lock()
@@ -52,7 +56,7 @@ class Consumers:
         for thread in self._threads:
             while thread.is_alive():  # it may just be starting another process
                 for process in set(self._processes.values()) - told:
-                    process.send_signal(signal.SIGTERM)
+                    self._end(process, signal.SIGTERM)
                     told.add(process)
                 thread.join(0.1)
         if self.deliveries.exists():
@@ -64,7 +68,7 @@ class Consumers:
         """Kills one consumer. Its commands have their own process groups and keep running."""
         process = self._choose()
         if process is not None:
-            process.kill()
+            self._end(process, signal.SIGKILL)
             self.kills += 1
 
     def pause_one(self, stop, seconds=LEASE_SECONDS * 2):
@@ -75,6 +79,10 @@ class Consumers:
             self.pauses += 1
             stop.wait(seconds)
             process.send_signal(signal.SIGCONT)
+
+    def _end(self, process, number):
+        self._signalled.setdefault(process, set()).add(number)
+        process.send_signal(number)
 
     def _choose(self):
         running = [process for process in self._processes.values() if process.poll() is None]
@@ -91,15 +99,20 @@ class Consumers:
                                        start_new_session=True,
                                        env={**os.environ, "LIFE": str(life), "DELIVERIES": str(self.deliveries)})
             self._processes[number] = process
-            errors = threading.Thread(target=self._read_errors, args=(process.stderr,))
+            said = []
+            errors = threading.Thread(target=self._read_errors, args=(process.stderr, said))
             errors.start()
             for line in process.stdout:
                 self._account(life, line)
             errors.join()
-            process.wait()
+            code = process.wait()
+            if not any(code in (0, -sent, 128 + sent) for sent in self._signalled.get(process, ())):
+                self.problems.append(f"consumer {life} ended unasked, with code {code}: {''.join(said[-20:])}")
+            self.problems += reports_in(f"consumer {life}", "".join(said))
 
-    def _read_errors(self, stream):
+    def _read_errors(self, stream, said):
         for line in stream:
+            said.append(line)
             with self._lock:
                 self.superseded += "superseded" in line
 

@@ -27,6 +27,7 @@ from consumers import LEASE_SECONDS, QUEUE, Consumers  # noqa: E402
 from history import History  # noqa: E402
 from judgement import judge  # noqa: E402
 from trio import Trio, await_condition  # noqa: E402
+from watched import fail_with, reports_in
 
 # The judge asks for results, and the ledger keeps those of the last 100,000 tasks of a queue.
 TASKS_MAX = 90_000
@@ -47,6 +48,7 @@ class Producers:
         self.pause = self.batch * count / rate
         self.stop = threading.Event()
         self.failed = 0
+        self.problems = []
         self._lock = threading.Lock()
         self._threads = [threading.Thread(target=self._run, args=(n, random.Random(f"{seed}-p{n}"))) for n in range(count)]
 
@@ -72,6 +74,7 @@ class Producers:
                                     managers=self.trio.addresses(first))
         operations = self.history.produce(payloads)
         done = subprocess.run(command, input="\n".join(payloads) + "\n", capture_output=True, text=True, check=False)
+        self.problems += reports_in("baton produce", done.stderr)
         rows = [json.loads(line) for line in done.stdout.splitlines()]
         for payload, operation, row in zip(payloads, operations, rows):
             if row.get("id"):
@@ -239,6 +242,7 @@ def main():
         if chaos.failure is not None:
             raise chaos.failure
         verdict = judge_run(trio, history)
+        fail_with(producers.problems + consumers.problems)
 
     result = {
         "produced": len(history.confirmed), "completed": verdict.completed, "lost": verdict.count("C1", "C8"),

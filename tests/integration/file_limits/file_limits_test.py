@@ -23,6 +23,7 @@ except ImportError:
 from baton_client import BatonError, Connection, ConnectionLost
 from proto import error_pb2 as error
 from trio import BIN, Daemon, Trio, await_condition, run_cases
+from watched import check_log
 
 FILES = 256
 CLIENTS = 400  # more than that
@@ -141,6 +142,7 @@ def a_cluster_in_one_process_shares_its_files():
             dev.send_signal(signal.SIGINT)
             _, err = dev.communicate(timeout=30)
         assert dev.returncode == 0, err
+        check_log("baton dev", err)
 
 
 if __name__ == "__main__":

@@ -64,7 +64,7 @@ def a_manager_drains_and_comes_back_without_a_failed_request() -> None:
         first = trio.managers[0]
         command = trio.command("produce", "-q", "frames", managers=proxy.frames)
         with running(command, trio.folder / "produce.log", stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as native:
-            print("before", file=native.stdin, flush=True)
+            print("before", file=native.process.stdin, flush=True)
             await_condition(lambda: metrics(first.http)["baton_produce_confirmed_total"] == 1, PATIENCE,
                             "the first connection for frames leads to the first manager")
             with load_on(proxy.http) as load:
@@ -72,8 +72,9 @@ def a_manager_drains_and_comes_back_without_a_failed_request() -> None:
                                 PATIENCE, "all managers get work")
                 expect(first.terminate(), 0)
                 proxy.await_in_use("b", "c")
-                ids = native.communicate("after\n", PATIENCE)[0].split()
-                expect((native.returncode, len(ids)), (0, 2))
+                ids = native.process.communicate("after\n", PATIENCE)[0].split()
+                native.await_exit(0)
+                expect(len(ids), 2)
                 load.await_more()
                 first.start()
                 proxy.await_in_use("a", "b", "c")

@@ -123,9 +123,8 @@ def dev_addresses(*arguments: str) -> Iterator[list[str]]:
         with running([*command, "--data", str(scratch.folder)], log, stdout=subprocess.PIPE, text=True) as dev:
             await_condition(lambda: "In another terminal" in log.read_text(), PATIENCE, "baton dev runs")
             yield re.findall(r"http://(127\.0\.0\.1:\d+)/", log.read_text())
-            dev.terminate()
-            assert re.fullmatch(r"BATON_MANAGER=\S+\n", dev.communicate(timeout=PATIENCE)[0])
-            expect(dev.returncode, 0)
+            expect(dev.terminate(), 0)
+            assert re.fullmatch(r"BATON_MANAGER=\S+\n", dev.process.communicate()[0])
 
 
 def baton_dev_serves_on_the_next_free_port_or_not_at_all() -> None:

@@ -5,13 +5,13 @@ import json
 import os
 import re
 import shutil
-import subprocess
 import sys
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
 from trio import Daemon, await_condition
+from watched import Watched
 
 DEPLOY = Path(__file__).resolve().parents[3] / "deploy"
 PATIENCE = 60  # seconds; nothing waits that long when all is well
@@ -92,15 +92,14 @@ def with_addresses(file: Path, ours: dict[int, str]) -> str:
 
 
 @contextlib.contextmanager
-def running(command: list[str], log: Path, **options: Any) -> Iterator[subprocess.Popen]:
-    """Runs a process during the block. Its output goes to `log`, and is shown if the block fails."""
-    with open(log, "wb") as output:
-        process = subprocess.Popen(command, **{"stdout": output, "stderr": output, **options})
+def running(command: list[str], log: Path, **options: Any) -> Iterator[Watched]:
+    """Runs a watched process during the block. Its output goes to `log`, and is shown if the block fails."""
+    watched = Watched(command[0], log)
+    watched.spawn(command, **options)
     try:
-        yield process
+        yield watched
     except BaseException:
         print(f"---- last words of {command[0]}", log.read_text()[-3000:], sep="\n", file=sys.stderr)
         raise
     finally:
-        process.kill()
-        process.wait()
+        watched.kill()

@@ -70,9 +70,10 @@ def units_work() -> None:
     done = run("sh", "-c", "echo hello | baton produce -q mail && baton consume -q mail -n 1")
     assert "hello" in done, done
     for daemon in (manager, center):
+        assert daemon.poll() is None, daemon.communicate()
         daemon.send_signal(signal.SIGTERM)
         said = daemon.communicate(timeout=30)[1]
-        assert daemon.returncode == 0, said
+        assert daemon.returncode == 0 and "audit violation" not in said, said
 
 
 def main() -> None:

@@ -11,15 +11,17 @@ import subprocess
 import sys
 
 from trio import Trio, await_condition
+from watched import Watched
 
 
-def serve(trio: Trio, programs: dict[str, subprocess.Popen]) -> None:
+def serve(trio: Trio) -> None:
     daemons = {daemon.name: daemon for daemon in trio.daemons()}
+    programs: dict[str, Watched] = {}
 
     def launch(name: str, manager: str, *arguments: str) -> None:
-        programs[name] = subprocess.Popen(
-            trio.command(*arguments, managers=daemons[manager].address), stdin=subprocess.DEVNULL,
-            stdout=subprocess.DEVNULL, env={**os.environ, "TMPDIR": str(trio.folder)})
+        programs[name] = Watched(name, trio.folder / f"{name}.log")
+        programs[name].spawn(trio.command(*arguments, managers=daemons[manager].address), stdout=subprocess.DEVNULL,
+                             env={**os.environ, "TMPDIR": str(trio.folder)})
 
     await_condition(lambda: len(trio.rows("manager", "ls", code=None)) == 3, 60, "all managers have registered")
     print(f"http://{daemons['m1'].http}", flush=True)
@@ -31,6 +33,7 @@ def serve(trio: Trio, programs: dict[str, subprocess.Popen]) -> None:
                 daemons[name].start()
             case ["baton", name, manager, *arguments]:
                 launch(name, manager, *arguments)
+                programs[name].expect_exit(0)
             case ["agent", name, manager, *flags]:
                 launch(name, manager, "agent", "--name", name, "--work-dir", str(trio.folder / name),
                        "--log-level", "error", *flags)
@@ -41,16 +44,6 @@ def serve(trio: Trio, programs: dict[str, subprocess.Popen]) -> None:
         assert daemon.alive(), f"{daemon.name} has ended"
 
 
-def main() -> None:
-    programs: dict[str, subprocess.Popen] = {}
-    with Trio(http=True) as trio:
-        try:
-            serve(trio, programs)
-        finally:
-            for program in programs.values():
-                program.kill()
-                program.wait()
-
-
 if __name__ == "__main__":
-    main()
+    with Trio(http=True) as TRIO:
+        serve(TRIO)

@@ -8,11 +8,14 @@ import subprocess
 from collections.abc import Iterator
 from pathlib import Path
 
+from agent_process import AgentProcess
 from postgres_server import PostgresServer
 from trio import BIN, Trio, await_condition, run_cases
+from watched import Watched
 
 MANUAL = (Path(__file__).resolve().parents[3] / "docs/postgres.md").read_text(encoding="utf-8")
 SERVER = PostgresServer()
+NOTES_READ: dict[Trio, int] = {}
 
 
 @contextlib.contextmanager
@@ -23,18 +26,20 @@ def fresh(managers: int = 1, *center_arguments: str) -> Iterator[Trio]:
 
 
 @contextlib.contextmanager
-def running(trio: Trio, *words: object) -> Iterator[subprocess.Popen[bytes]]:
-    with open(trio.folder / "notes", "a") as notes, subprocess.Popen(
-            trio.command(*words), stdout=subprocess.DEVNULL, stderr=notes) as process:
-        try:
-            yield process
-        finally:
-            process.kill()
+def running(trio: Trio, *words: object) -> Iterator[Watched]:
+    archiver = Watched("baton archive", trio.folder / "notes")
+    archiver.spawn(trio.command(*words), stdout=subprocess.DEVNULL)
+    try:
+        yield archiver
+    finally:
+        archiver.kill()
 
 
 def await_note(trio: Trio, words: str) -> None:
-    await_condition(lambda: words in (trio.folder / "notes").read_text(), 60, f"the note '{words}'")
-    (trio.folder / "notes").write_text("")
+    """Waits for a note that is newer than the last one that was waited for."""
+    notes = trio.folder / "notes"
+    await_condition(lambda: words.encode() in notes.read_bytes()[NOTES_READ.get(trio, 0):], 60, f"the note '{words}'")
+    NOTES_READ[trio] = notes.stat().st_size
 
 
 def once(trio: Trio, *words: str, code: int = 0, **variables: str) -> str:
@@ -136,8 +141,8 @@ def nothing_is_missed_or_doubled_whatever_is_killed() -> None:
                 rounds.append(work(trio, "q", 5))
             await_rows("SELECT count(*) FROM baton.results", (15,))
             for archiver in (one, two):
-                archiver.terminate()
-                assert archiver.wait(60) == 143
+                archiver.process.terminate()
+                archiver.await_exit(143)
         results = [(task, None) for task in plain] + [(task, str(n)) for tasks in rounds for n, task in enumerate(tasks)]
         expect("SELECT task::text, text FROM baton.tasks LEFT JOIN baton.results USING (task) "
                "WHERE state = 'done' AND created_at IS NOT NULL ORDER BY 1", *sorted(results))
@@ -198,8 +203,7 @@ def dropped_events_are_recorded_as_a_gap() -> None:
 
 
 def agents_are_recorded() -> None:
-    with fresh() as trio, running(trio, "agent", "--name", "w1", "--slots", 2, "--label", "zone=eu", "--allow", "shell",
-                                  "--work-dir", trio.folder / "work") as agent:
+    with fresh() as trio, AgentProcess(trio, "w1", "--slots", 2, "--label", "zone=eu", "--allow", "shell") as agent:
         trio.baton("produce", "-q", "default", "--type", "SHELL", "--wait", "60s", stdin="true\n")
         trio.baton("agent", "overload", "w1")
         once(trio)
@@ -207,7 +211,6 @@ def agents_are_recorded() -> None:
         expect("SELECT consumer, cause FROM baton.attempts", ("w1", "ack"))
         trio.baton("agent", "recover", "w1")
         agent.terminate()
-        agent.wait(60)
         with running(trio, "archive"):
             await_rows("SELECT state FROM baton.agents", ("down",))
         expect("SELECT cause FROM baton.agent_events WHERE cause <> 'draining' ORDER BY entry, n",
