@@ -3,6 +3,8 @@ import subprocess
 import sys
 from pathlib import Path
 
+from cases import skip_part
+
 GCC = Path("/usr/bin/g++")
 
 
@@ -20,6 +22,8 @@ def install(build: str, prefix: Path) -> None:
 
 def compilers(compiler: str, sanitizers: str) -> list[str]:
     """Returns the compilers to test, including Debian's g++ unless the library is sanitized."""
+    if not sanitizers and not GCC.exists():
+        skip_part(f"no {GCC}")
     return [compiler] + ([str(GCC)] if not sanitizers and GCC.exists() else [])
 
 

@@ -223,7 +223,7 @@ def main():
     kinds = [kind for kind in wanted if not faults.why_not(kind)]
     for kind in wanted:
         if faults.why_not(kind):
-            print(f"without {kind}: {faults.why_not(kind)}")
+            print(f"skipped: the fault {kind}: {faults.why_not(kind)}")
     if not (BIN / "baton_judge").exists():
         sys.exit(f"error: no baton_judge in {BIN}")
     print(f"seed {options.seed}", flush=True)

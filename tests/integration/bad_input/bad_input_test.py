@@ -11,6 +11,7 @@ import socket
 import struct
 import time
 
+from cases import skip
 from trio import Trio, await_condition, run_cases
 
 # A sanitizer keeps freed memory for a while, so the bounds are generous; a leak per connection or per byte
@@ -118,18 +119,16 @@ def a_frame_too_large_is_refused_while_it_is_being_sent():
 
 
 class ManyFiles:
-    """A context manager that raises the open-file limit for IDLE_CONNECTIONS. Yields False if that is not allowed."""
+    """A context manager that raises the open-file limit for IDLE_CONNECTIONS. Skips the case if that is not allowed."""
 
     def __enter__(self):
         self.before = resource.getrlimit(resource.RLIMIT_NOFILE)
         soft, hard = self.before
         wanted = IDLE_CONNECTIONS + FILES_BESIDE
         if hard != resource.RLIM_INFINITY and hard < wanted:
-            print(f"skipped: the hard file limit of {hard} is below {wanted}")
-            return False
+            skip(f"the hard file limit of {hard} is below {wanted}")
         # Processes started from here on inherit a low limit and must raise it themselves.
         resource.setrlimit(resource.RLIMIT_NOFILE, (256, hard))
-        return True
 
     @staticmethod
     def raise_own():
@@ -141,43 +140,37 @@ class ManyFiles:
 
 
 def five_thousand_unfinished_handshakes():
-    with ManyFiles() as possible:
-        if not possible:
-            return
-        with Trio(managers=1) as trio:
-            ManyFiles.raise_own()
-            for daemon in trio.daemons():
-                before = resident_kib(daemon)
-                # 1,024 may wait at a time, each for 5 s; the oldest go first.
-                silent = [connect(daemon) for _ in range(IDLE_CONNECTIONS)]
-                still_work(trio)
-                assert resident_kib(daemon) - before < GROWTH_KIB_MAX
-                for connection in (silent[0], silent[IDLE_CONNECTIONS // 2], silent[-1]):
-                    assert closed(connection)[:3] == b"BTN", "it is told why"
-                for connection in silent:
-                    connection.close()
+    with ManyFiles(), Trio(managers=1) as trio:
+        ManyFiles.raise_own()
+        for daemon in trio.daemons():
+            before = resident_kib(daemon)
+            # 1,024 may wait at a time, each for 5 s; the oldest go first.
+            silent = [connect(daemon) for _ in range(IDLE_CONNECTIONS)]
             still_work(trio)
+            assert resident_kib(daemon) - before < GROWTH_KIB_MAX
+            for connection in (silent[0], silent[IDLE_CONNECTIONS // 2], silent[-1]):
+                assert closed(connection)[:3] == b"BTN", "it is told why"
+            for connection in silent:
+                connection.close()
+        still_work(trio)
 
 
 def five_thousand_idle_clients():
-    with ManyFiles() as possible:
-        if not possible:
-            return
-        with Trio(managers=1) as trio:
-            ManyFiles.raise_own()
-            manager = trio.managers[0]
-            before = resident_kib(manager)
-            clients = []
-            for _ in range(IDLE_CONNECTIONS):
-                clients.append(connect(manager))
-                clients[-1].sendall(HELLO)
-            for client in clients:
-                assert client.recv(28, socket.MSG_WAITALL)[4] == HELLO_OK
-            still_work(trio)
-            assert resident_kib(manager) - before < GROWTH_KIB_MAX
-            for client in clients:
-                client.close()
-            still_work(trio)
+    with ManyFiles(), Trio(managers=1) as trio:
+        ManyFiles.raise_own()
+        manager = trio.managers[0]
+        before = resident_kib(manager)
+        clients = []
+        for _ in range(IDLE_CONNECTIONS):
+            clients.append(connect(manager))
+            clients[-1].sendall(HELLO)
+        for client in clients:
+            assert client.recv(28, socket.MSG_WAITALL)[4] == HELLO_OK
+        still_work(trio)
+        assert resident_kib(manager) - before < GROWTH_KIB_MAX
+        for client in clients:
+            client.close()
+        still_work(trio)
 
 
 if __name__ == "__main__":

@@ -12,6 +12,7 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 from terminal import Terminal  # noqa: E402  (the path must be set first)
+from cases import skip
 from trio import BIN, Trio, await_condition, run_cases  # noqa: E402
 from watched import check_log
 from worker import Worker, alive  # noqa: E402
@@ -136,12 +137,12 @@ def a_command_in_the_background_of_a_terminal_is_not_stopped_by_reading_from_it(
     expect(TRIO.baton("task", "result", task), "no terminal\n")
 
 
-def contained(command: list[str]) -> list[str] | None:
-    """Wraps `command` to run as process 1 of a container. Returns None if that is not permitted."""
+def contained(command: list[str]) -> list[str]:
+    """Wraps `command` to run as process 1 of a container. Skips the case if that is not permitted."""
     namespace = ["unshare", "--pid", "--fork", "--mount-proc", "--kill-child"]
     if os.getuid() == 0 and shutil.which("unshare") and subprocess.run([*namespace, "true"], check=False).returncode == 0:
         return [*namespace, *command]
-    return print("skipped: needs root and namespaces")
+    skip("needs root and namespaces")
 
 
 def as_process_1_a_consumer_leaves_no_zombies() -> None:
@@ -149,10 +150,9 @@ def as_process_1_a_consumer_leaves_no_zombies() -> None:
     command = contained(TRIO.command("consume", "-q", "first", "-n", 3, "--exec",
                                      "(sleep 0.1 & echo) >/dev/null; sleep 0.3; read n; test $n = 3 || exit 0; "
                                      "ps -eo stat= | grep -c ^Z; ps -o args= 1 | cut -d' ' -f2"))
-    if command:
-        TRIO.produce("first", ["1", "2", "3"])
-        done = subprocess.run(command, capture_output=True, text=True, timeout=60, check=True)
-        expect(done.stdout.splitlines()[-1].split("\t")[1:], ["done", "0\\nconsume"])
+    TRIO.produce("first", ["1", "2", "3"])
+    done = subprocess.run(command, capture_output=True, text=True, timeout=60, check=True)
+    expect(done.stdout.splitlines()[-1].split("\t")[1:], ["done", "0\\nconsume"])
 
 
 def as_process_1_nobody_keeps_the_zombies_of_those_who_come_in() -> None:
@@ -160,8 +160,6 @@ def as_process_1_nobody_keeps_the_zombies_of_those_who_come_in() -> None:
                   [str(BIN / "baton-center"), "--listen", "127.0.0.1:0", "--data", str(TRIO.folder / "contained")],
                   [str(BIN / "baton"), "dev", "--port-base", "0"]):
         command = contained(words)
-        if not command:
-            return
         process = subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
                                    env={**os.environ, "TMPDIR": str(TRIO.folder)})
         try:

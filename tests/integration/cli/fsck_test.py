@@ -9,6 +9,7 @@ import sys
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
+from cases import skip
 from trio import BIN, Trio, await_condition, run_cases  # noqa: E402  (the path must be set first)
 
 FIRST_SEGMENT = "log-*-*001"
@@ -18,10 +19,10 @@ def contents(folder):
     return {str(path.relative_to(folder)): path.read_bytes() for path in folder.rglob("*") if path.is_file()}
 
 
-def run(*arguments):
+def run(*arguments, **options):
     """(exit code, stdout, stderr) of baton fsck."""
     done = subprocess.run([str(BIN / "baton"), "fsck", *map(str, arguments)], capture_output=True, text=True, timeout=120,
-                          check=False)
+                          check=False, **options)
     return done.returncode, done.stdout, done.stderr
 
 
@@ -220,12 +221,16 @@ def an_older_identity_is_named():
 
 
 def nobody_may_read_it():
-    if os.geteuid() == 0:
-        return  # everything may be read
     folder = FIXTURE.copy(FIXTURE.manager)
+    folder.parent.chmod(0o755)
     folder.chmod(0)
-    code, _, err = fsck(folder)
-    folder.chmod(0o700)
+    nobody = {"user": 65534, "group": 65534, "extra_groups": []} if os.geteuid() == 0 else {}  # root may read everything
+    try:
+        code, _, err = run("--data", folder, **nobody)
+    except PermissionError:
+        skip("the user nobody may not run this build")
+    finally:
+        folder.chmod(0o700)
     assert code == 2 and "cannot be read" in err, err
 
 

@@ -1,5 +1,6 @@
 #!/usr/bin/python3
 """When its disk fails, a real daemon exits, names the file and the error, and loses nothing."""
+import functools
 import os
 import re
 import resource
@@ -10,6 +11,7 @@ from contextlib import contextmanager
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
+from cases import skip
 from trio import Trio, run_cases  # noqa: E402  (the path must be set first)
 
 # A sanitizer's search for leaks does not work under a tracer.
@@ -33,18 +35,17 @@ def failing(daemon, call, error):
         tracer.stderr.close()
 
 
-def strace_works():
+@functools.cache
+def why_no_strace():
     """Returns None if strace works, and the reason otherwise."""
     if shutil.which("strace") is None:
         return "strace is not installed"
-    victim = subprocess.Popen(["sleep", "60"])
-    try:
-        tried = subprocess.run(["timeout", "1", "strace", "-o", "/dev/null", "-e", "inject=fsync:error=EIO", "-p",
-                                str(victim.pid)], stderr=subprocess.PIPE, text=True, check=False)
-    finally:
+    with subprocess.Popen(["cat"], stdin=subprocess.PIPE) as victim, \
+            subprocess.Popen(["strace", "-o", "/dev/null", "-e", "inject=fsync:error=EIO", "-p", str(victim.pid)],
+                             stderr=subprocess.PIPE, text=True) as tracer:
+        said = tracer.stderr.readline()
         victim.kill()
-        victim.wait()
-    return None if "attached" in tried.stderr else f"strace may not trace here: {tried.stderr.strip()}"
+    return None if "attached" in said else f"strace may not trace here: {said.strip()}"
 
 
 @contextmanager
@@ -126,16 +127,22 @@ def survives(which, broken, error):
         check_nothing_lost(trio, ids, done, tried, confirmed)
 
 
+def survives_failing(which, call, error, text):
+    if why_no_strace():
+        skip(why_no_strace())
+    survives(which, lambda daemon: failing(daemon, call, error), text)
+
+
 def a_manager_whose_sync_fails_ends_and_has_lost_nothing():
-    survives("manager", lambda daemon: failing(daemon, "fdatasync", "EIO"), "Input/output error")
+    survives_failing("manager", "fdatasync", "EIO", "Input/output error")
 
 
 def a_center_whose_sync_fails_ends_and_has_lost_nothing():
-    survives("center", lambda daemon: failing(daemon, "fdatasync", "EIO"), "Input/output error")
+    survives_failing("center", "fdatasync", "EIO", "Input/output error")
 
 
 def a_manager_whose_overwrite_finds_no_room_ends_and_has_lost_nothing():
-    survives("manager", lambda daemon: failing(daemon, "pwritev", "ENOSPC"), "No space left on device")
+    survives_failing("manager", "pwritev", "ENOSPC", "No space left on device")
 
 
 def a_manager_whose_write_is_cut_short_ends_and_has_lost_nothing():
@@ -146,18 +153,9 @@ def a_center_whose_write_is_cut_short_ends_and_has_lost_nothing():
     survives("center", lambda daemon: full_at(daemon, log_end(daemon) + 20), "File too large")
 
 
-def main():
-    cases = [a_manager_whose_write_is_cut_short_ends_and_has_lost_nothing,
-             a_center_whose_write_is_cut_short_ends_and_has_lost_nothing]
-    why_not = strace_works()
-    if why_not is None:
-        cases += [a_manager_whose_sync_fails_ends_and_has_lost_nothing,
-                  a_manager_whose_overwrite_finds_no_room_ends_and_has_lost_nothing,
-                  a_center_whose_sync_fails_ends_and_has_lost_nothing]
-    else:
-        print(f"without failed syncs: {why_not}")
-    run_cases(cases)
-
-
 if __name__ == "__main__":
-    main()
+    run_cases([a_manager_whose_write_is_cut_short_ends_and_has_lost_nothing,
+               a_center_whose_write_is_cut_short_ends_and_has_lost_nothing,
+               a_manager_whose_sync_fails_ends_and_has_lost_nothing,
+               a_manager_whose_overwrite_finds_no_room_ends_and_has_lost_nothing,
+               a_center_whose_sync_fails_ends_and_has_lost_nothing])

@@ -15,6 +15,7 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 from terminal import PROMPT, Terminal  # noqa: E402  (the path must be set first)
+from cases import skip
 from trio import BIN, await_condition, run_cases  # noqa: E402
 
 # A sanitizer's search for leaks does not work under a tracer.
@@ -138,7 +139,7 @@ def without_permission_nothing_happens():
     try:
         subprocess.run([BIN / "baton", "--version"], preexec_fn=as_nobody, capture_output=True, check=True, timeout=60)
     except (OSError, subprocess.SubprocessError):
-        return print("skipped: nobody may not run this build")
+        skip("nobody may not run this build")
     with Fence() as fence:
         assert fence.passes(5)
         os.chmod(fence.folder, 0o555)
@@ -147,7 +148,6 @@ def without_permission_nothing_happens():
         os.chmod(fence.file, 0)
         fence.refused(7, ["denied", "cannot open"], 6, preexec_fn=as_nobody)
         os.chmod(fence.folder, 0o755)
-    return None
 
 
 def a_full_disk_keeps_the_old_token():
@@ -176,7 +176,7 @@ CALLS = ["openat", "flock", "read", "pread64", "write", "fsync", "rename", "unli
 
 def a_crash_at_any_call_keeps_the_larger_token():
     if not strace():
-        return print("skipped: strace does not work here")
+        skip("strace does not work here")
     died = 0
     for made, call in itertools.product((False, True), CALLS):
         for number in range(1, 200):
@@ -196,12 +196,11 @@ def a_crash_at_any_call_keeps_the_larger_token():
                 assert fence.passes(7), f"{call} {number}: the crash left something in the way"
                 expect(sorted(path.name for path in fence.folder.iterdir()), ["fence"])
     assert died >= 12, f"only {died} crashes"
-    return None
 
 
 def an_error_of_any_call_keeps_the_command_from_running():
     if not strace():
-        return print("skipped: strace does not work here")
+        skip("strace does not work here")
     for call, error in (("fsync", "EIO"), ("rename", "EIO"), ("write", "ENOSPC"), ("write", "EIO"), ("flock", "ENOLCK")):
         for number in (1, 2):
             with Fence() as fence:
@@ -213,7 +212,6 @@ def an_error_of_any_call_keeps_the_command_from_running():
                     continue  # there is no second one
                 expect((call, done.returncode, (fence.folder / "ran").exists()), (call, 5, False))
                 assert not fence.passes(4) and fence.passes(6)
-    return None
 
 
 def the_command_is_what_ends_and_what_gets_signals():
@@ -274,7 +272,7 @@ def a_command_that_closes_what_it_inherits_holds_the_fence_until_it_ends():
 def what_waits_in_another_container_waits_no_longer_than_it_may():
     other = ["unshare", "--user", "--map-root-user", "--pid", "--fork", "--mount-proc"]
     if not shutil.which("unshare") or subprocess.run([*other, "true"], capture_output=True, check=False).returncode != 0:
-        return print("skipped: namespaces do not work here")
+        skip("namespaces do not work here")
     with Fence() as fence:
         holder = subprocess.Popen(fence.command(fence.file, 6, "--", "sh", "-c", "echo up; read line"),
                                   stdin=subprocess.PIPE, stdout=subprocess.PIPE)
@@ -289,7 +287,6 @@ def what_waits_in_another_container_waits_no_longer_than_it_may():
         assert min(times) < 1.5, times
         holder.communicate(b"\n", timeout=60)
         expect(fence.run(7, "--wait", "30s", before=other).returncode, 0)
-    return None
 
 
 def keeper_of(pid):

@@ -140,7 +140,7 @@ def main():
     missing = [] if shutil.which("spin") else ["spin"]
     missing += [] if compiler() else ["gcc"]
     if missing:
-        print(f"models are not checked: {' and '.join(missing)} not installed (Debian: {' '.join(missing)})")
+        print(f"skipped: {' and '.join(missing)} not installed (Debian: {' '.join(missing)})")
         return 77
 
     checks = chosen(arguments)

@@ -10,6 +10,7 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
+from cases import skip
 from trio import Daemon, await_condition
 from watched import Watched
 
@@ -81,8 +82,7 @@ def program(name: str) -> str:
     """Returns the program's path, or skips the test if it is missing."""
     path = shutil.which(name, path=os.environ["PATH"] + ":/usr/sbin")
     if path is None:
-        print(f"skipped: needs {name}")
-        sys.exit(77)
+        skip(f"needs {name}")
     return path
 
 

@@ -45,6 +45,8 @@ def units_are_valid() -> None:
         said = run("systemd-analyze", "verify", UNITS / "baton-center.service", UNITS / "baton-manager@one.service",
                    UNITS / "baton-agent@one.service")
         assert "baton" not in said, said
+    else:
+        print("skipped: no systemd-analyze to verify the units")
 
 
 def start(unit: str, instance: str = "") -> subprocess.Popen:

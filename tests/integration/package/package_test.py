@@ -60,7 +60,7 @@ def main() -> int:
         run("dpkg-deb", "--extract", package, f"{temporary}/root")
         environment = {**os.environ, "BATON_BIN": f"{temporary}/root/usr/bin"}
         job = f"{temporary}/root/usr/share/doc/baton/examples/main_job.py"
-        return subprocess.run([job, "--limit", "40"], env=environment, cwd=temporary, check=False).returncode
+        return subprocess.run([job, "--limit", "40"], env=environment, cwd=temporary, check=False).returncode or 77
 
 
 if __name__ == "__main__":

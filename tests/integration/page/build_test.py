@@ -11,6 +11,8 @@ import tempfile
 import unittest
 from pathlib import Path
 
+from cases import skip_part
+
 ROOT = Path(__file__).resolve().parents[3]
 CMAKE, COMPILER = sys.argv[1:3]
 
@@ -60,6 +62,7 @@ class BuildTest(unittest.TestCase):
         self.assertIn("npm was not found", self.output("build/show"))
         self.assertIn("no work to do", self.build())
         if not shutil.which("npm"):
+            skip_part("no npm, so the page itself is not built")
             return
 
         self.configure()

@@ -70,6 +70,8 @@ def main() -> None:
     parser.add_argument("name")
     parser.add_argument("arguments", nargs="*")
     wanted = parser.parse_args()
+    if wanted.name in WITHOUT_BROWSER and wanted.arguments:
+        parser.error(f"{wanted.name} has no cases to choose from")
     if wanted.name not in WITHOUT_BROWSER:
         os.environ["BATON_CHROMIUM"] = need(os.environ.get("BATON_CHROMIUM", "chromium"))
     with tempfile.TemporaryDirectory(prefix="baton-test-") as folder:

@@ -12,12 +12,17 @@ export const cluster = new Cluster();
 await cluster.ready();
 export const browser = await launch(NO_INTERNET);
 
+/** An argument of the program picks tests by a part of their name. */
+const WANTED = process.argv[2] ?? "";
+let picked = 0;
+
 export function suite(name: string, tests: () => void): void {
   describe(name, () => {
     tests();
     it("the daemons have lived through it", async () => {
       await browser.close();
       await cluster.stop();
+      assert.ok(picked > 0, `no test has "${WANTED}" in its name`);
     });
   });
 }
@@ -41,9 +46,10 @@ async function watch(page: Page): Promise<string[]> {
   return faults;
 }
 
-/** An argument of the program picks tests by a part of their name. */
 export function test(name: string, body: (page: Page) => Promise<void>): void {
-  it(name, { skip: !name.includes(process.argv[2] ?? "") }, () => withPage({}, body));
+  if (!name.includes(WANTED)) return;
+  picked += 1;
+  it(name, () => withPage({}, body));
 }
 
 export async function withPage(options: BrowserContextOptions, body: (page: Page) => Promise<void>): Promise<void> {

@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """Completion and manual pages as a user gets them: installed, complete, valid, and run by real shells.
 
-Usage: shell_test.py BUILD [CASE...]. Needs bash. Other missing shells and roff programs are skipped with a note.
+Usage: shell_test.py BUILD [CASE...]. Needs bash. Other missing shells and roff programs are named as skipped.
 """
 import functools
 import os
@@ -13,6 +13,7 @@ import tempfile
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
+from cases import skip, skip_part
 from trio import BIN, run_cases  # noqa: E402  (the path must be set first)
 from command_tree import Command  # noqa: E402
 
@@ -181,7 +182,7 @@ def other_shells_accept_their_scripts():
     for shell, pattern in (("bash", "bash-completion/completions/*"), ("zsh", "zsh/site-functions/*"),
                            ("fish", "fish/vendor_completions.d/*")):
         if not shutil.which(shell):
-            print(f"skipped: {shell} is not installed")
+            skip_part(f"{shell} is not installed")
             continue
         for script in sorted((PREFIX / "share").glob(pattern)):
             done = run(shell, "-n", script)
@@ -190,7 +191,7 @@ def other_shells_accept_their_scripts():
 
 def fish_completes_verbs_flags_and_values():
     if not shutil.which("fish"):
-        return print("skipped: fish is not installed")
+        skip("fish is not installed")
     script = PREFIX / "share/fish/vendor_completions.d/baton.fish"
 
     def fish(line):
@@ -206,12 +207,11 @@ def fish_completes_verbs_flags_and_values():
     expect(fish("baton task ls --state cl"), ["claimed"])
     expect(fish("baton completion z"), ["zsh"])
     expect(fish("baton task show x"), [])
-    return None
 
 
 def zsh_completes_verbs_flags_and_values():
     if not shutil.which("zsh"):
-        return print("skipped: zsh is not installed")
+        skip("zsh is not installed")
     script = PREFIX / "share/zsh/site-functions/_baton"
 
     def zsh(*words):
@@ -232,7 +232,6 @@ def zsh_completes_verbs_flags_and_values():
     assert "claimed" in zsh("baton", "task", "ls", "--state", "")
     expect(zsh("baton", "produce", ""), ["FILES"])
     expect(zsh("baton", "task", "show", ""), [])
-    return None
 
 
 def pages_are_valid_roff_with_every_section():
@@ -240,7 +239,7 @@ def pages_are_valid_roff_with_every_section():
     found = [checker for checker in checkers if shutil.which(checker[0])]
     for checker in checkers:
         if checker not in found:
-            print(f"skipped: {checker[0]} is not installed")
+            skip_part(f"{checker[0]} is not installed")
     for page in pages():
         text = page.read_text()
         assert text.isascii(), page
