@@ -78,12 +78,18 @@ def a_consumer_of_several_queues_goes_on_when_its_manager_dies():
 
 def a_failed_command_says_why_and_when_its_task_runs_again():
     TRIO.baton("queue", "set", "why", "--backoff", "1h..1h")
-    task, = TRIO.produce("why", ["x"])
+
+    def failed(delay):
+        task, = TRIO.produce("why", [delay])
+        row, = TRIO.consume("why", 1, "--exec", "printf 'reason the server is away\ndelay %s\n' $(cat) > $BATON_NACK_FILE; exit 3")
+        expect((row["id"], row["outcome"]), (task, "nacked"))
+        return task
+
+    page = show(failed("30m"))  # outlasts the slowest machine
+    expect((page["state"], page["reason"], page["failures"]), ("delayed", "the server is away", 1))
+    assert 20 * 60_000 < page["ready_in_ms"] <= 30 * 60_000, page
     began = time.monotonic()
-    row, = TRIO.consume("why", 1, "--exec", "printf 'reason the server is away\ndelay 2s\n' > $BATON_NACK_FILE; exit 3")
-    expect((row["id"], row["outcome"]), (task, "nacked"))
-    page = show(task)
-    expect((page["reason"], page["failures"]), ("the server is away", 1))
+    task = failed("2s")
     again, = TRIO.consume("why", 1)
     expect((again["id"], again["attempt"]), (task, 2))
     assert 2 <= time.monotonic() - began < 60, "neither before its delay nor after the queue's backoff"
