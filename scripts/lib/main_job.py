@@ -109,15 +109,17 @@ class Cluster:
         signal.signal(signal.SIGINT, signal.SIG_IGN)  # a second Ctrl-C must not leave half of them running
         with self._lock:
             self._stopping = True
-            processes = list(self.processes.values())
-        for process in reversed(processes):
-            process.terminate()
-        for process in processes:
-            try:
-                process.wait(15)
-            except subprocess.TimeoutExpired:
-                process.kill()
-                process.wait()
+            consumers = [process for name, process in self.processes.items() if name not in KEPT_PORTS]
+            daemons = [process for name, process in self.processes.items() if name in KEPT_PORTS]
+        for processes in (consumers, daemons):  # consumers need the daemons to give their tasks back
+            for process in reversed(processes):
+                process.terminate()
+            for process in processes:
+                try:
+                    process.wait(15)
+                except subprocess.TimeoutExpired:
+                    process.kill()
+                    process.wait()
         if not self.keep:
             shutil.rmtree(self.folder, ignore_errors=True)
         for name in KEPT_PORTS:
