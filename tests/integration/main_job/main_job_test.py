@@ -72,9 +72,9 @@ class Job:
     def left_over(self):
         return os.listdir(self.scratch.name)
 
-    def await_nothing_left(self):
+    def await_nothing_left(self, but=()):
         """A consumer that had to be killed leaves its files to its guardian, which needs a moment."""
-        await_condition(lambda: not self.daemons() and not self.left_over(), 30, "neither processes nor files are left")
+        await_condition(lambda: not self.daemons() and self.left_over() == list(but), 30, "neither processes nor files are left")
 
 
 def processes():
@@ -148,7 +148,7 @@ def what_a_broken_off_kept_run_left_does_not_disturb_the_next():
     with other, Job(sys.executable, "-c", KEPT.format(0, other.getsockname()[1]), "--keep", "--limit", 300) as job:
         job.start().await_consumers().process.send_signal(signal.SIGINT)
         job.finish(130)
-        expect((job.daemons(), job.left_over()), ([], ["state"]))
+        job.await_nothing_left(but=["state"])
         out, err = job.start().finish(0)
         assert "All there, none twice." in out and "http://" not in out, out
         page, metrics = re.findall(r"http://127\.0\.0\.1:\d+/\S*", err)
