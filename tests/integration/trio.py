@@ -29,14 +29,17 @@ class StartError(Exception):
 
 def await_condition(condition, seconds, what):
     """Returns the first true value of condition(); fails with `what` when there was none in time."""
-    deadline = time.monotonic() + seconds
+    began = time.monotonic()
     while True:
+        asked = time.monotonic()
         value = condition()
         if value:
             return value
-        if time.monotonic() > deadline:
+        now = time.monotonic()
+        if now > began + seconds:
             raise AssertionError(f"not within {seconds} s: {what}")
-        time.sleep(0.05)
+        # Many conditions start a sanitized program. Asked without pause, they would take a core from what they wait for.
+        time.sleep(max(0.03, min(5 * (now - asked), (now - began) / 2, 0.5)))
 
 
 class Daemon(Watched):
