@@ -1,12 +1,18 @@
 #!/usr/bin/python3
 """Makes the data directories of a small cluster in which there is a bit of everything, for later releases to open.
 
-    BATON_BIN=<folder of a release's programs> make_directories.py 0.1.0
+    BATON_BIN=<folder of a release's programs> make_directories.py 0.2.0 [--from 0.1.0 [--finalize]]
 
-writes <release>/directories.tar.xz (center, m1, m2, m3) and <release>/told.json: what the cluster said of it all, before
-it ended. The center and m2 are killed, m1 is stopped, and m3, which has confirmed tasks that no center has heard of, is
-killed last. Run once for a release, with its own programs; tests/integration/releases opens the directories.
+writes a folder with directories.tar.xz (center, m1, m2, m3) and told.json: what the cluster said of it all, before it
+ended. Run once for a release, with its own programs; tests/integration/releases opens the directories.
+
+0.2.0                        A new cluster with open claims. The center and m2 are killed, m1 is stopped, and m3, which has
+                             confirmed tasks that no center has heard of, is killed last. tables.sql has what
+                             `baton archive` had written of it some time before.
+0.2.0-from-0.1.0             The directories of 0.1.0 after more work, all stopped.
+0.2.0-from-0.1.0-finalized   The same after `baton center finalize` and yet more work. m2 is killed, the others are stopped.
 """
+import argparse
 import io
 import json
 import lzma
@@ -18,32 +24,43 @@ import subprocess
 import sys
 import tarfile
 from collections.abc import Sequence
+from contextlib import closing
 from pathlib import Path
 from typing import Any
 
 HERE = Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE.parents[1] / "integration"))
-from trio import BIN, Daemon, Trio, await_condition  # noqa: E402  (the path must be set first)
+sys.path[:0] = [str(HERE.parents[1] / "integration" / folder) for folder in ("", "operations", "postgres", "releases")]
+from agent_process import AgentProcess  # noqa: E402  (the paths must be set first)
+from directories import identity_version, opened  # noqa: E402
+from operator_tools import post  # noqa: E402
+from postgres_server import PROGRAMS, PostgresServer  # noqa: E402
+from trio import BIN, Daemon, Trio, await_condition  # noqa: E402
 from worker import Worker  # noqa: E402
 
 # Nothing that is to be found again may be over by then.
 FOREVER = "3600d"
 # So small that the archive has a finished segment and a snapshot that was replaced.
-CENTER = ["--snapshot-log-bytes", "16KiB", "--archive-max", "80KiB"]
+CENTER = ["--snapshot-log-bytes", "16KiB", "--archive-max", "256KiB"]
+KEPT = ("--keep", "all", "--keep-age", FOREVER, "--key-window", FOREVER)
+# For an agent. It saves at the start and when it is asked to, and only ends in an attempt that finds a checkpoint.
+ENDS_NEXT_TIME = """[ -s "$BATON_CHECKPOINT_FILE" ] && exec cat "$BATON_CHECKPOINT_FILE"
+save() { printf "$1" > next && mv next "$BATON_CHECKPOINT_FILE"; }
+echo begun; save half
+until [ -e "$BATON_CHECKPOINT_REQUEST_FILE" ]; do sleep 0.1; done
+save asked; exec sleep 600"""
 # Of programs that look at the clock: another time each run, and none that a later release must repeat.
-TIMES = re.compile(r"_ms$|_seconds$|^(created|time|since)$")
+TIMES = re.compile(r"_ms$|_seconds$|^(created|time|since|not_before)$")
 Row = dict[str, Any]
 
 
 def set_queues(trio: Trio) -> None:
-    kept = ("--keep", "all", "--keep-age", FOREVER, "--key-window", FOREVER)
-    trio.baton("queue", "set", "mail", *kept, "--weight", "3", "--ageing", "7")
-    trio.baton("queue", "set", "careful", *kept, "--on-uncertain", "hold", "--lease", "3s")
-    trio.baton("queue", "set", "stubborn", *kept, "--max-attempts", "2", "--backoff", "1ms..2ms", "--on-dead", "hold")
-    trio.baton("queue", "set", "limited", *kept, "--max-in-flight", "2", "--max-tasks", "50", "--max-bytes", "1MiB",
+    trio.baton("queue", "set", "mail", *KEPT, "--weight", "3", "--ageing", "7")
+    trio.baton("queue", "set", "careful", *KEPT, "--on-uncertain", "hold", "--lease", "3s")
+    trio.baton("queue", "set", "stubborn", *KEPT, "--max-attempts", "2", "--backoff", "1ms..2ms", "--on-dead", "hold")
+    trio.baton("queue", "set", "limited", *KEPT, "--max-in-flight", "2", "--max-tasks", "50", "--max-bytes", "1MiB",
                "--max-per-fair-key", "1", "--max-rate", "100")
-    trio.baton("queue", "set", "line", *kept, "--ordered", "true")
-    trio.baton("queue", "set", "asleep", *kept, "--total-timeout", FOREVER)
+    trio.baton("queue", "set", "line", *KEPT, "--ordered", "true")
+    trio.baton("queue", "set", "asleep", *KEPT, "--total-timeout", FOREVER)
     trio.baton("queue", "pause", "asleep")
 
 
@@ -118,29 +135,105 @@ def hold_one(trio: Trio) -> None:
 
 
 def lose_a_manager(trio: Trio) -> None:
-    """A manager is removed with a task on it, which is quarantined."""
+    """A manager is removed with two tasks on it, which are quarantined. One of them is discarded."""
     lost = trio.add_manager("m4")
-    produce(trio, "mail", "its disk is gone", manager=3, flags=("--delay", "1h"))
+    tasks = produce(trio, "mail", "its disk is gone", "and given up", manager=3, flags=("--delay", "1h"))
     await_condition(lambda: manager_row(trio, "m4")["lag"] == 0, 30, "the task is in the ledger")
     lost.kill()
     trio.managers.remove(lost)
     await_condition(lambda: manager_row(trio, "m4")["state"] == "down", 30, "m4 is down")
     trio.baton("manager", "remove", "m4")
+    await_condition(lambda: trio.queue("mail")["quarantined"] == 2, 30, "its tasks are quarantined")
+    trio.baton("task", "discard", tasks[1])
+
+
+def name_some(trio: Trio) -> None:
+    """Names, bounds of attempts, a key that its dead task has freed, a timed pause, and a queue that is removed."""
+    trio.baton("queue", "set", "printer", *KEPT, "--cut-off", "finish", "--failed-keys", "free", "--output-bytes", "1KiB",
+               "--strategy", "random")
+    report = {"payload": '{"pages": 3}', "name": "Zoë's report", "type": "pdf", "key": "report", "max_total_attempts": 1}
+    produce(trio, "printer", report)
+    run(trio, "printer", 'echo reason no paper > "$BATON_NACK_FILE"; exit 1', 1)
+    produce(trio, "printer", {**report, "max_expiries": 2, "priority": 7}, manager=1)
+    run(trio, "printer", "cat", 1, "--result-type", "application/json", manager=2)
+    produce(trio, "printer", {"payload_base64": "//4="})
+    run(trio, "printer", "cat", 1, "-o", "jsonl")
+    trio.baton("queue", "pause", "asleep", "--until", f"+{FOREVER}")
+    trio.baton("queue", "set", "gone", "--weight", "2")
+    trio.baton("queue", "remove", "gone", "--yes")
+
+
+def shown(trio: Trio, task: str) -> Row:
+    return json.loads(trio.baton("task", "show", task, "-o", "json"))
+
+
+def agent(trio: Trio, name: str, label: str, manager: int) -> AgentProcess:
+    return AgentProcess(trio, name, "-q", "scripts", "--slots", 2, "--label", label, "--allow", "shell",
+                        managers=trio.managers[manager].address)
+
+
+def begin_script(trio: Trio, name: str, label: str) -> str:
+    [task] = produce(trio, "scripts", {"payload": ENDS_NEXT_TIME, "type": "SHELL", "name": name, "labels": [label]})
+    await_condition(lambda: shown(trio, task).get("checkpoint_bytes") and trio.rows("task", "logs", task), 60, name)
+    return task
+
+
+def employ_agents(trio: Trio) -> None:
+    """A log without its middle, a task that has migrated, an agent that has left, and one that was lost with its task."""
+    trio.baton("queue", "set", "scripts", *KEPT, "--strategy", "least-load", "--log-bytes", "64")
+    with agent(trio, "ada", "gpu", 0):
+        produce(trio, "scripts", "seq 100; echo warned >&2", flags=("--type", "SHELL", "--wait", "60s"))
+        moved = begin_script(trio, "moved", "gpu")
+        with agent(trio, "bob", "gpu", 1) as bob:
+            await_condition(lambda: all(row["queues"] for row in trio.rows("agent", "ls")), 60, "both ask for tasks")
+            trio.baton("task", "migrate", moved, "--to", "bob", "--wait", "60s")
+            trio.baton("task", "wait", moved, "--timeout", "60s")
+            for verb in ("overload", "recover", "drain"):
+                trio.baton("agent", verb, "bob")
+            assert bob.terminate() == 0
+        lost = begin_script(trio, "lost", "gpu")
+    await_condition(lambda: shown(trio, lost)["state"] == "ready", 60, "the task is back")
+
+
+def claim_over_http(trio: Trio) -> list[str]:
+    """A claim that anybody with its URL can complete."""
+    trio.baton("queue", "set", "web", *KEPT, "--attempt-timeout", "12h")
+    door = trio.managers[0].http
+    post(door, "/tasks", {"queue": "web", "payload": "by HTTP", "taskName": "borne", "retryCount": 3})
+    [claim] = post(door, "/queues/web/claims?wait=60&lease=12h&worker=browser", {})["claims"]
+    path = f"/tasks/{claim['taskId']}/claims/{claim['token']}"
+    post(door, path + "/progress", {"percent": 40, "text": "page 4"})
+    return [path]
+
+
+def dump_tables(trio: Trio) -> str:
+    """The schema that `baton archive` makes, with an index and a view of its user."""
+    with closing(PostgresServer()) as server:
+        server.create()
+        server.start()
+        trio.baton("archive", "--once", "--postgres", server.url())
+        server.run("CREATE INDEX by_queue ON baton.tasks (queue, state);"
+                   "CREATE VIEW baton.answers AS SELECT * FROM baton.tasks JOIN baton.results USING (task)")
+        dump = subprocess.check_output([PROGRAMS / "pg_dump", "--schema=baton", "--no-owner", "--rows-per-insert=1000",
+                                        server.url()], encoding="utf-8")
+    statements = re.sub(r"^(--|SET |SELECT pg_catalog|\\(un)?restrict).*", "", dump, flags=re.MULTILINE)
+    return re.sub(r";\n{3,}", ";\n\n", statements).strip() + "\n"
 
 
 def manager_row(trio: Trio, name: str) -> Row:
     return next(row for row in trio.rows("manager", "ls") if row["name"] == name)
 
 
-def await_collection(trio: Trio) -> None:
-    """Until m2 has collected its large stretch, and the center's archive keeps a snapshot that was replaced."""
-    await_condition(lambda: has_collected(trio, trio.managers[1]), 120, "a collected stretch")
+def await_snapshot(trio: Trio) -> None:
+    """Until all that was done so far is in a snapshot, and the center's archive keeps one that was replaced."""
+    [before] = trio.rows("center", "status")
 
-    def is_kept() -> bool:
+    def is_saved() -> bool:
         trio.baton("produce", "-q", "bulk", stdin="more\n" * 20)
         trio.baton("consume", "-q", "bulk", "-n", "20", "--wait", "20s")
-        return any(trio.center.data.glob("archive/snapshot-*"))
-    await_condition(is_kept, 60, "a snapshot in the archive")
+        [now] = trio.rows("center", "status")
+        return now["snapshot_index"] > before["index"] and any(trio.center.data.glob("archive/snapshot-*"))
+    await_condition(is_saved, 300, "a snapshot in the archive")
 
 
 def has_collected(trio: Trio, manager: Daemon) -> bool:
@@ -162,15 +255,24 @@ def what_is_told(trio: Trio) -> Row:
     queues = [row["name"] for row in trio.rows("queue", "ls", "--all")]
     tasks = [row for queue in queues for row in trio.rows("task", "ls", "-q", queue, "--all")]
     settings = [json.loads(trio.baton("queue", "show", queue, "-o", "json")) for queue in queues]
+    for row in settings:
+        del row["settings"]["paused_until"]
     told: Row = {"queues": [untimed(row) for row in settings], "tasks": []}
     for row in sorted(tasks, key=lambda row: int(row["id"])):
         task = row["id"]
-        said = {"show": untimed(json.loads(trio.baton("task", "show", task, "-o", "json"))),
+        said = {"show": untimed(shown(trio, task)),
                 "history": [untimed(event) for event in trio.rows("task", "history", task)]}
         payload = trio.baton("task", "payload", task, "-o", "json", code=None)
         if payload:
             said["payload"] = payload
+        if row["queue"] == "scripts":
+            said["log"] = trio.rows("task", "logs", task)
         told["tasks"].append(said)
+    told["center"] = [{"feature_level": row["feature_level"]} for row in trio.rows("center", "status")]
+    if "scripts" in queues:
+        told["agents"] = [untimed(row) for row in trio.rows("agent", "ls")]
+    told["events"] = [row for row in trio.rows("events")
+                      if row["kind"] not in ("task", "consumer") or row.get("queue") in ("scripts", "printer", "web")]
     return told
 
 
@@ -208,31 +310,83 @@ def in_lines(told: Row) -> str:
     return "{\n" + ",\n".join(lists) + "\n}\n"
 
 
-def main(release: str) -> None:
-    folder = HERE / release
-    folder.mkdir(exist_ok=True)
-    os.environ["PATH"] = f"{BIN}:{os.environ['PATH']}"  # for the commands of consumers
-    with Trio(center_arguments=CENTER) as trio:
+def save(trio: Trio, told: Row, name: str) -> None:
+    (HERE / name).mkdir()
+    pack(trio, HERE / name / "directories.tar.xz")
+    (HERE / name / "told.json").write_text(in_lines(told))
+
+
+def record_new(release: str) -> None:
+    with Trio(center_arguments=CENTER, http=True) as trio:
         stopped, killed, alone = trio.managers
         set_queues(trio)
         fill_a_stretch(trio)
         finish_some(trio)
         fail_some(trio)
         relate_some(trio)
+        name_some(trio)
+        employ_agents(trio)
+        bearer_claims = claim_over_http(trio)
+        tables = dump_tables(trio)
         hold_one(trio)
         lose_a_manager(trio)
-        await_collection(trio)
+        await_condition(lambda: has_collected(trio, killed), 120, "a collected stretch")
+        await_snapshot(trio)
         worker = claim_some(trio)
-        told = what_is_told(trio)
-        leave(worker)
-        assert stopped.terminate() == 0
-        killed.kill()
-        trio.center.kill()
+        told = what_is_told(trio) | {"bearer_claims": bearer_claims}
+        with agent(trio, "cleo", "arm", 1):
+            told["running"] = [begin_script(trio, "running", "arm")]
+            leave(worker)
+            assert stopped.terminate() == 0
+            killed.kill()
+            trio.center.kill()
         told["unreported"] = produce(trio, "mail", "nobody has heard", "of these", manager=2)
         alone.kill()
-        pack(trio, folder / "directories.tar.xz")
-        (folder / "told.json").write_text(in_lines(told))
+        save(trio, told, release)
+        (HERE / release / "tables.sql").write_text(tables, encoding="utf-8")
+
+
+def work_after_upgrade(trio: Trio, queue: str) -> None:
+    """On each manager a task that is done, one that is ready, and one that is delayed."""
+    trio.baton("queue", "set", queue, *KEPT)
+    for manager in range(3):
+        produce(trio, queue, {"payload": "done", "type": "letter", "key": f"m{manager + 1}", "priority": 9}, {"payload": "ready"},
+                {"payload": "delayed", "delay": FOREVER}, manager=manager)
+        run(trio, queue, "tr a-z A-Z", 1, manager=manager)
+
+
+def record_upgraded(release: str, earlier: str, finalize: bool) -> None:
+    with opened(HERE / earlier, CENTER) as (trio, _):
+        await_condition(lambda: trio.queue("families")["claimed"] == 0, 120, "the old claims have expired")
+        work_after_upgrade(trio, "upgraded")
+        await_snapshot(trio)
+        if finalize:
+            trio.baton("center", "finalize", "--yes")
+            await_condition(lambda: 1 not in map(identity_version, trio.daemons()), 60, "all daemons are finalized")
+            name_some(trio)
+            employ_agents(trio)
+            await_snapshot(trio)
+        work_after_upgrade(trio, "lately")
+        told = what_is_told(trio)
+        if finalize:
+            trio.managers[1].kill()
+        for daemon in reversed(trio.daemons()):
+            assert not daemon.alive() or daemon.terminate() == 0
+        save(trio, told, f"{release}-from-{earlier}" + ("-finalized" if finalize else ""))
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("release")
+    parser.add_argument("--from", dest="earlier")
+    parser.add_argument("--finalize", action="store_true")
+    arguments = parser.parse_args()
+    os.environ["PATH"] = f"{BIN}:{os.environ['PATH']}"  # for the commands of consumers
+    if arguments.earlier:
+        record_upgraded(arguments.release, arguments.earlier, arguments.finalize)
+    else:
+        record_new(arguments.release)
 
 
 if __name__ == "__main__":
-    main(sys.argv[1])
+    main()

@@ -1,81 +1,21 @@
 #!/usr/bin/python3
-"""Today's programs open each release's data directories, find the recorded state and finish the work.
+"""Today's programs open a release's data directories, find the recorded state and finish the work.
 
-tests/formats/directories has them, and the program that made them, which says what is in them.
+Usage: old_directories_test.py RECORDING [case ...], where RECORDING is a folder in tests/formats/directories.
 """
 import json
-import subprocess
 import sys
-import tarfile
-from collections.abc import Iterator
-from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
 
 HERE = Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE.parent))
-from trio import BIN, Trio, await_condition, run_cases  # noqa: E402  (the path must be set first)
+sys.path[:0] = [str(HERE.parent), str(HERE.parent / "operations")]
+from agent_process import AgentProcess  # noqa: E402  (the paths must be set first)
+from directories import DIRECTORIES, Told, answer, check_same, check_tasks, opened, stop_and_check  # noqa: E402
+from operator_tools import post  # noqa: E402
+from trio import Trio, await_condition, run_cases  # noqa: E402
 
-DIRECTORIES = HERE.parents[1] / "formats/directories"
-Told = dict[str, Any]
-
-
-def releases() -> list[Path]:
-    found = sorted(path.parent for path in DIRECTORIES.glob("*/told.json"))
-    assert found, f"nothing in {DIRECTORIES}"
-    return found
-
-
-def unpack(release: Path, folder: Path) -> Told:
-    """Unpacks a release's directories and returns the state that its cluster last reported."""
-    with tarfile.open(release / "directories.tar.xz") as tar:
-        tar.extractall(folder)
-    return json.loads((release / "told.json").read_text())
-
-
-@contextmanager
-def opened(release: Path) -> Iterator[tuple[Trio, Told]]:
-    """Today's center and managers on the directories."""
-    with Trio(managers=0, start=False) as trio:
-        told = unpack(release, trio.folder)
-        check_on_disk(trio.folder)
-        trio.center.start()
-        for name in ("m1", "m2", "m3"):
-            trio.add_manager(name).start()
-        await_condition(lambda: up(trio) == {"m1", "m2", "m3"}, 30, "all managers are up, and have told all they have")
-        yield trio, told
-
-
-def up(trio: Trio) -> set[str]:
-    return {row["name"] for row in trio.rows("manager", "ls") if row["state"] == "up" and row["lag"] == 0}
-
-
-def check_on_disk(folder: Path) -> None:
-    for name in ("center", "m1", "m2", "m3"):
-        looked = subprocess.run([BIN / "baton", "fsck", "--data", folder / name], capture_output=True, text=True,
-                                check=False)
-        assert looked.returncode == 0, f"fsck of {name}: {looked.stdout}{looked.stderr}"
-    proved = subprocess.run([BIN / "baton", "audit", "verify", "--data", folder / "center"], capture_output=True, text=True,
-                            check=False)
-    assert proved.returncode == 0, f"audit verify: {proved.stdout}{proved.stderr}"
-
-
-def check_same(was: Any, now: Any, what: str) -> None:
-    """Checks that `now` contains everything in `was`."""
-    if isinstance(was, dict):
-        for key, value in was.items():
-            assert key in now, f"{what}: {key} is missing in {now}"
-            check_same(value, now[key], f"{what}, {key}")
-    elif isinstance(was, list):
-        assert len(was) <= len(now), f"{what}: {now} instead of {was}"
-        for i, value in enumerate(was):
-            check_same(value, now[i], f"{what}, {i}")
-    else:
-        assert was == now, f"{what}: {now!r} instead of {was!r}"
-
-
-def answer(trio: Trio, *arguments: str) -> Any:
-    return json.loads(trio.baton(*arguments, "-o", "json"))
+RECORDING = DIRECTORIES / sys.argv.pop(1)
 
 
 def in_state(told: Told, *states: str) -> list[str]:
@@ -87,33 +27,28 @@ def of_queue(told: Told, queue: str) -> list[str]:
 
 
 def all_is_as_it_was_told() -> None:
-    for release in releases():
-        with opened(release) as (trio, told):
-            # Their leases go on.
-            for task in sorted(told["tasks"], key=lambda task: task["show"]["state"] not in ("claimed", "pending")):
-                name = task["show"]["id"]
-                check_same(task["show"], answer(trio, "task", "show", name), f"task {name}")
-            for task in told["tasks"]:
-                name = task["show"]["id"]
-                check_same(task["history"], trio.rows("task", "history", name), f"history of {name}")
-                if "payload" in task:
-                    assert trio.baton("task", "payload", name, "-o", "json") == task["payload"], f"payload of {name}"
-            for queue in told["queues"]:
-                check_same(queue["settings"], answer(trio, "queue", "show", queue["name"])["settings"], queue["name"])
+    with opened(RECORDING) as (trio, told):
+        check_tasks(trio, told["tasks"])
+        for queue in told["queues"]:
+            check_same(queue["settings"], answer(trio, "queue", "show", queue["name"])["settings"], queue["name"])
+        for kind, verb in (("center", "center status"), ("agents", "agent ls")):
+            if kind in told:
+                check_same(told[kind], trio.rows(*verb.split()), verb)
+        events = {event["cursor"]: event for event in trio.rows("events")}
+        check_same({event["cursor"]: event for event in told.get("events", [])}, events, "events")
 
 
 def work_goes_on() -> None:
-    for release in releases():
-        with opened(release) as (trio, told):
-            newest = max(int(event["token"] or 0) for task in told["tasks"] for event in task["history"])
-            check_keys(trio, told)
-            decide(trio, told)
-            done = work_off(trio)
-            assert all(int(row["token"]) > newest for row in done.values()), "tokens grow"
-            check_what_was_left(trio, told, done)
-            for daemon in trio.daemons():
-                assert daemon.terminate() == 0, daemon.said()
-            check_on_disk(trio.folder)
+    with opened(RECORDING) as (trio, told):
+        newest = max(int(event["token"] or 0) for task in told["tasks"] for event in task["history"])
+        check_keys(trio, told)
+        decide(trio, told)
+        elsewhere = complete_bearer_claims(trio, told) + finish_scripts(trio, told)
+        told["tasks"] = [task for task in told["tasks"] if task["show"]["id"] not in elsewhere]
+        done = work_off(trio)
+        assert all(int(row["token"]) > newest for row in done.values()), "tokens grow"
+        check_what_was_left(trio, told, done)
+        stop_and_check(trio)
 
 
 def check_keys(trio: Trio, told: Told) -> None:
@@ -132,6 +67,23 @@ def decide(trio: Trio, told: Told) -> None:
     trio.baton("queue", "resume", "asleep")
 
 
+def complete_bearer_claims(trio: Trio, told: Told) -> list[str]:
+    return [post(trio.managers[1].http, path + "/complete", {})["taskId"] for path in told.get("bearer_claims", [])]
+
+
+def finish_scripts(trio: Trio, told: Told) -> list[str]:
+    """An agent continues the tasks of lost agents from their checkpoints, and their logs get a second attempt."""
+    tasks = sorted(set(of_queue(told, "scripts")) & set(in_state(told, "ready"))) + told.get("running", [])
+    if tasks:
+        with AgentProcess(trio, "ada", "-q", "scripts", "--label", "gpu", "--label", "arm", "--allow", "shell"):
+            ends = trio.rows("task", "wait", *tasks, "--timeout", "100s")
+        assert [end["result"] for end in ends] == ["half"] * len(tasks), ends
+    for task in tasks:
+        log = [(piece["attempt"], piece["text"]) for piece in trio.rows("task", "logs", task)]
+        assert log == [(1, "begun\n"), (2, "half")], log
+    return tasks
+
+
 def work_off(trio: Trio) -> dict[str, dict[str, Any]]:
     """Consumes all tasks, including those whose leases must first expire. Returns them by id."""
     done: dict[str, dict[str, Any]] = {}
@@ -147,7 +99,7 @@ def work_off(trio: Trio) -> dict[str, dict[str, Any]]:
 
 
 def check_what_was_left(trio: Trio, told: Told, done: dict[str, dict[str, Any]]) -> None:
-    waited = in_state(told, "ready", "claimed", "dead", "held") + told["unreported"]
+    waited = in_state(told, "ready", "claimed", "dead", "held") + told.get("unreported", [])
     assert set(waited) <= set(done), f"never came: {set(waited) - set(done)}"
     assert not set(in_state(told, "done", "cancelled", "quarantined")) & set(done), "what had ended ran again"
     for task in in_state(told, "claimed"):
