@@ -1,0 +1,40 @@
+# shellcheck shell=bash
+# The real programs of earlier releases. The current folder is the root of the tree.
+
+# Oldest first, each with its commit.
+RELEASES=(0.1.0 0.2.0)
+declare -A RELEASE_COMMITS=([0.1.0]=66dd3f7 [0.2.0]=1e82517)
+
+# programs_of VERSION: prints the folder of that release's programs, which build_programs_of fills.
+programs_of() {
+  echo "${XDG_CACHE_HOME:-$HOME/.cache}/baton/releases/$1/bin"
+}
+
+# build_programs_of VERSION: builds them from git history, unless they are there. The folder appears whole or not at all.
+build_programs_of() (
+  local commit="${RELEASE_COMMITS[$1]:-}" programs tree
+  programs="$(programs_of "$1")"
+  if [[ -z "$commit" ]]; then
+    echo "There is no release '$1'. There are: ${RELEASES[*]}" >&2
+    exit 1
+  fi
+  mkdir -p "${programs%/*}"
+  exec 8> "${programs%/*}/lock"
+  flock 8
+  [[ ! -d "$programs" ]] || exit 0
+  if ! git cat-file -e "$commit^{commit}" 2> /dev/null; then
+    echo "Building $1 needs commit $commit. In a shallow clone, run: git fetch --unshallow" >&2
+    exit 1
+  fi
+  # shellcheck source=scripts/lib/packages.sh
+  source scripts/lib/packages.sh
+  install_packages build run
+  echo "Building Baton $1 once, into $programs" >&2
+  tree="$(mktemp -d "${programs%/*}/build.XXXXXX")"
+  trap 'rm -rf "$tree"' EXIT
+  git archive "$commit" | tar -x -C "$tree"
+  # Not optimised, which takes a fraction of the time: the programs only have to be right.
+  cmake -S "$tree" --preset release -DBUILD_TESTING=OFF -DCMAKE_BUILD_TYPE=None -DCMAKE_UNITY_BUILD=ON > /dev/null
+  scripts/lib/build.py "$tree/build/release" baton baton_center baton_manager
+  mv "$tree/build/release/bin" "$programs"
+)

@@ -1,0 +1,92 @@
+#!/usr/bin/python3
+"""The real programs of a release take their data back from today's, until the upgrade is final.
+
+BATON_OLD_BIN names their folder. scripts/go_back.sh builds them and runs this for each release.
+"""
+import os
+import re
+import subprocess
+import sys
+from collections.abc import Sequence
+from pathlib import Path
+
+HERE = Path(__file__).resolve().parent
+sys.path.insert(0, str(HERE.parent))
+from cases import skip  # noqa: E402  (the path must be set first)
+from directories import (DIRECTORIES, SNAPSHOTS, answer, check_tasks, identity_version, opened,  # noqa: E402
+                         stop_and_check, up, work)
+from trio import BIN, Daemon, StartError, Trio, await_condition, run_cases  # noqa: E402
+
+if not os.environ.get("BATON_OLD_BIN"):
+    skip("needs the programs of a release, which scripts/go_back.sh builds")
+OLD = Path(os.environ["BATON_OLD_BIN"])
+VERSION = re.search(r"\d+\.\d+\.\d+", subprocess.check_output([OLD / "baton", "--version"], text=True))[0]
+
+
+def switch(daemons: Sequence[Daemon], programs: Path) -> None:
+    for daemon in daemons:
+        daemon.program = str(programs.resolve() / Path(daemon.program).name)
+        daemon.restart()
+
+
+def check_refusal(daemon: Daemon) -> None:
+    try:
+        switch([daemon], OLD)
+    except StartError as refusal:
+        assert "unsupported_version" in str(refusal), refusal
+    assert not daemon.alive(), f"{VERSION} runs on the finalized {daemon.name}"
+
+
+def older_programs_take_the_data_back_until_finalize() -> None:
+    with Trio(managers=0, start=False, center_arguments=SNAPSHOTS) as trio:
+        switch([trio.center], OLD)
+        switch([trio.add_manager("m1"), trio.add_manager("m2")], OLD)
+        work(trio, "old")
+        identities = [identity_version(daemon) for daemon in trio.daemons()]
+        switch([trio.managers[0], trio.center], BIN)
+        work(trio, "mixed")
+        same_level = answer(trio, "center", "status")["final"]
+        trio.baton("center", "finalize", "--yes", managers=trio.managers[0].address, code=0 if same_level else 4)
+        switch([trio.managers[1], trio.add_manager("m3")], BIN)
+        left = trio.produce("left", range(50)) + trio.baton("produce", "-q", "left", "--delay", "1s", stdin="x").split()
+        work(trio, "new", 100_000)  # Enough to collect stretches.
+        work(trio, "newer")
+        assert "snapshot saved" in trio.center.said()
+        trio.center.kill()
+        stop_and_check(trio, OLD)
+
+        switch(trio.daemons(), OLD)
+        assert sorted(row["id"] for row in trio.consume("left", len(left))) == sorted(left)
+        work(trio, "back")
+        stop_and_check(trio, OLD)
+
+        switch(trio.daemons()[:-1], BIN)
+        trio.baton("center", "finalize", "--yes")
+        trio.managers[-1].start()
+        work(trio, "final")
+        stop_and_check(trio)
+        for daemon, identity in zip(trio.daemons(), identities):
+            if identity_version(daemon) > identity or (daemon is trio.center and not same_level):
+                check_refusal(daemon)
+
+
+def older_programs_take_their_recorded_directories_back() -> None:
+    """Those that the release has left, and those that a later one has used without finalizing them."""
+    recordings = [*DIRECTORIES.glob(f"{VERSION}*"), *DIRECTORIES.glob(f"*-from-{VERSION}")]
+    assert recordings, f"nothing is recorded of {VERSION}"
+    for recording in sorted(recordings):
+        print(f"  {recording.name}", flush=True)
+        with opened(recording, SNAPSHOTS, http=False) as (trio, told):
+            work(trio, "today")
+            left = trio.produce("left", range(50))
+            trio.center.kill()
+            trio.managers[0].kill()
+            stop_and_check(trio, OLD)
+            switch(trio.daemons(), OLD)
+            await_condition(lambda: len(up(trio)) == 3, 60, "all managers are up")
+            check_tasks(trio, [task for task in told["tasks"] if task["show"]["state"] not in ("claimed", "pending")])
+            assert sorted(row["id"] for row in trio.consume("left", len(left))) == sorted(left)
+            stop_and_check(trio, OLD)
+
+
+run_cases([older_programs_take_the_data_back_until_finalize, older_programs_take_their_recorded_directories_back])
