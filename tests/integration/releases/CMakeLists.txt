@@ -5,7 +5,9 @@ foreach(recording ${releases} 0.2.0-from-0.1.0 0.2.0-from-0.1.0-finalized)
 endforeach()
 baton_add_script_test(NAME upgrade SCRIPT upgrade_test.py TIMEOUT 300)
 baton_add_script_test(NAME go_back SCRIPT go_back_test.py TIMEOUT 600)
-baton_add_script_test(NAME old_library_user SCRIPT library_test.py TIMEOUT 300
-  ARGUMENTS "${CMAKE_BINARY_DIR}" "${CMAKE_CXX_COMPILER}" "${BATON_SANITIZE}")
+foreach(release ${releases})
+  baton_add_script_test(NAME old_library_user_${release} SCRIPT library_test.py TIMEOUT 300
+    ARGUMENTS ${release} "${CMAKE_BINARY_DIR}" "${CMAKE_CXX_COMPILER}" "${BATON_SANITIZE}")
+endforeach()
 baton_add_script_test(NAME old_protocol SCRIPT protocol_test.py ARGUMENTS "$<TARGET_FILE:protobuf::protoc>" "${PROJECT_SOURCE_DIR}")
 baton_add_script_test(NAME old_command_lines SCRIPT command_line_test.py TIMEOUT 300)

@@ -1,7 +1,7 @@
 #!/usr/bin/python3
-"""A program that was written against the library of 0.1.0 is built against today's, and does the same.
+"""A program that was written against the library of a release is built against today's, and does the same.
 
-Usage: library_test.py BUILD COMPILER SANITIZERS.
+Usage: library_test.py VERSION BUILD COMPILER SANITIZERS.
 """
 import re
 import sys
@@ -13,11 +13,12 @@ sys.path.insert(0, str(HERE.parent))
 from installed import build_program, install, run  # noqa: E402  (the path must be set first)
 from trio import Trio  # noqa: E402
 
-BUILD, COMPILER, SANITIZERS = sys.argv[1:4]
+VERSION, BUILD, COMPILER, SANITIZERS = sys.argv[1:5]
+RELEASE = VERSION.replace(".", "_")
 
 
 def call_it_later(prefix: Path) -> None:
-    """Gives the package the number of a later release: programs that ask for 0.1 must find that, too."""
+    """Gives the package the number of a later release: programs that ask for theirs must find that, too."""
     [file] = prefix.rglob("baton-config-version.cmake")
     text = file.read_text()
     [version] = re.findall(r'^set\(PACKAGE_VERSION "([^"]+)"\)', text, re.MULTILINE)
@@ -29,8 +30,8 @@ def main() -> None:
         prefix = Path(temporary) / "prefix"
         install(BUILD, prefix)
         call_it_later(prefix)
-        build_program(HERE / "library_0_1_0", Path(temporary) / "build", prefix, COMPILER, SANITIZERS)
-        run(Path(temporary) / "build/user_of_0_1_0", trio.addresses(), timeout=120)
+        build_program(HERE / f"library_{RELEASE}", Path(temporary) / "build", prefix, COMPILER, SANITIZERS)
+        run(Path(temporary) / f"build/user_of_{RELEASE}", trio.addresses(), timeout=120)
     print("it does what it did")
 
 
