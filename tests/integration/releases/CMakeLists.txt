@@ -8,6 +8,7 @@ baton_add_script_test(NAME go_back SCRIPT go_back_test.py TIMEOUT 600)
 foreach(release ${releases})
   baton_add_script_test(NAME old_library_user_${release} SCRIPT library_test.py TIMEOUT 300
     ARGUMENTS ${release} "${CMAKE_BINARY_DIR}" "${CMAKE_CXX_COMPILER}" "${BATON_SANITIZE}")
+  baton_add_script_test(NAME old_protocol_${release} SCRIPT protocol_test.py
+    ARGUMENTS ${release} "$<TARGET_FILE:protobuf::protoc>" "${PROJECT_SOURCE_DIR}")
 endforeach()
-baton_add_script_test(NAME old_protocol SCRIPT protocol_test.py ARGUMENTS "$<TARGET_FILE:protobuf::protoc>" "${PROJECT_SOURCE_DIR}")
 baton_add_script_test(NAME old_command_lines SCRIPT command_line_test.py TIMEOUT 300)

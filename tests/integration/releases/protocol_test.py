@@ -1,9 +1,12 @@
 #!/usr/bin/python3
-"""A client that uses the whole protocol of 0.1.0 works with today's managers.
+"""A client that uses the whole protocol of a release works with today's managers.
 
-Usage: protocol_test.py PROTOC ROOT [case ...]. protocol_0_1_0 is what an author of another client had in 0.1.0: its
-.proto files, and the client that was written from its page. PROTOC compiles them, and today's in ROOT.
+Usage: protocol_test.py VERSION PROTOC ROOT [case ...]. protocol_0_1_0 is what an author of another client had in 0.1.0: its
+.proto files, and the client that was written from its page. A later release has its .proto files, and says in
+additions.py what is new in them. PROTOC compiles them, and today's in ROOT.
 """
+import importlib
+import runpy
 import subprocess
 import sys
 import tempfile
@@ -11,10 +14,10 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
-PROTOC, ROOT = sys.argv.pop(1), Path(sys.argv.pop(1))
+VERSION, PROTOC, ROOT = sys.argv.pop(1), sys.argv.pop(1), Path(sys.argv.pop(1))
 HERE = Path(__file__).resolve().parent
-RELEASE = HERE / "protocol_0_1_0"
-FILES = ["proto/error.proto", "proto/broker.proto"]
+RELEASE = HERE / f"protocol_{VERSION.replace('.', '_')}"
+FILES = [f"proto/{file.name}" for file in RELEASE.glob("proto/*.proto")]
 try:
     from google.protobuf import descriptor_pb2
 except ImportError:
@@ -23,7 +26,7 @@ except ImportError:
 
 generated = tempfile.TemporaryDirectory(prefix="baton-protocol-")
 subprocess.run([PROTOC, "--python_out", generated.name, "-I", RELEASE, *FILES], check=True)
-sys.path[:0] = [generated.name, str(RELEASE), str(HERE.parent)]
+sys.path[:0] = [generated.name, str(HERE / "protocol_0_1_0"), str(HERE.parent)]
 import baton_client as client  # noqa: E402  (the paths must be set first)
 from baton_client import Claim, Connection, Consumer, Producer  # noqa: E402
 from proto import broker_pb2 as broker  # noqa: E402
@@ -32,6 +35,8 @@ from trio import Trio, await_condition, run_cases  # noqa: E402
 
 REQUESTS = [broker.Hello, broker.Ping, broker.Produce, broker.ProducerResolved, broker.Attach, broker.Demand,
             broker.EndWait, broker.Operations, broker.Heartbeat, broker.Act, broker.Query]
+if "proto/events.proto" in FILES:
+    REQUESTS.append(importlib.import_module("proto.events_pb2").Follow)
 # Fields that only managers send, or that are unused.
 NOT_A_CLIENTS = {f"Hello.{name}" for name in ("feature", "credentials_kind", "credentials", "cluster", "cluster.hi",
                                               "cluster.lo", "name", "store", "store.hi", "store.lo", "generation_seen",
@@ -192,7 +197,7 @@ def set_queue(connection: Connection) -> None:
     assert connection.query(queue_show=broker.QueueShow(queue="all"))[0].queue.settings == settings
 
 
-def everything_that_a_client_of_0_1_0_can_say_is_understood() -> None:
+def everything_that_a_client_can_say_is_understood() -> None:
     used = Used()
     client.encode = used.encode
     with Trio(managers=2) as trio:
@@ -201,6 +206,9 @@ def everything_that_a_client_of_0_1_0_can_say_is_understood() -> None:
         tasks = produce(a, b)
         work(a, b, tasks)
         look(b, tasks)
+        for additions in sorted(HERE.glob("protocol_*/additions.py")):
+            if additions.parent.name <= RELEASE.name:
+                runpy.run_path(str(additions))["say_all"](*(manager.address for manager in trio.managers))
     wanted = {field for request in REQUESTS for field in all_fields(request.DESCRIPTOR, request.DESCRIPTOR.name)}
     missing = wanted - NOT_A_CLIENTS - used.fields
     assert not missing, f"never sent: {sorted(missing)}"
@@ -228,4 +236,4 @@ def no_field_and_no_number_has_changed() -> None:
     assert not changed, f"was, and is: {changed}"
 
 
-run_cases([no_field_and_no_number_has_changed, everything_that_a_client_of_0_1_0_can_say_is_understood])
+run_cases([no_field_and_no_number_has_changed, everything_that_a_client_can_say_is_understood])
