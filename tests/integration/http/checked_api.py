@@ -12,22 +12,27 @@ ROOT = Path(__file__).resolve().parents[3]
 DOCUMENT = json.loads((ROOT / "gateway/http/openapi.json").read_text())
 
 
-def resolved(node: Any) -> Any:
-    """Returns the schema with references resolved and additional fields forbidden."""
+def resolved(node: Any, document: Any, closed: bool) -> Any:
+    """Returns the schema with references resolved and, if `closed`, additional fields forbidden."""
     if isinstance(node, list):
-        return [resolved(item) for item in node]
+        return [resolved(item, document, closed) for item in node]
     if not isinstance(node, dict):
         return node
     if "$ref" in node:
         *_, kind, name = node["$ref"].split("/")
-        return {**resolved(DOCUMENT["components"][kind][name]), "$comment": name}
-    closed = {"additionalProperties": False} if "properties" in node else {}
-    return {key: resolved(value) for key, value in node.items()} | closed
+        return {**resolved(document["components"][kind][name], document, closed), "$comment": name}
+    if not closed and "oneOf" in node:  # Only closed choices exclude each other.
+        node = {"anyOf" if key == "oneOf" else key: value for key, value in node.items()}
+    no_more = {"additionalProperties": False} if closed and "properties" in node else {}
+    return {key: resolved(value, document, closed) for key, value in node.items()} | no_more
 
 
-OPERATIONS = {f"{method.upper()} {path}": operation
-              for path, methods in resolved(DOCUMENT["paths"]).items() for method, operation in methods.items()}
-EVENTS = OPERATIONS["GET /events"]["responses"]["200"]["content"]["text/event-stream"]["x-events"]
+def operations_of(document: Any, closed: bool) -> dict[str, Any]:
+    return {f"{method.upper()} {path}": operation for path, methods in resolved(document["paths"], document, closed).items()
+            for method, operation in methods.items()}
+
+
+OPERATIONS = operations_of(DOCUMENT, closed=True)
 SEEN: set[str] = set()  # "GET /tasks 200", "Task.queue"
 
 
@@ -60,8 +65,9 @@ def expect(found: Any, wanted: Any) -> None:
 
 
 class Api:
-    def __init__(self, address: str) -> None:
+    def __init__(self, address: str, operations: dict[str, Any] = OPERATIONS) -> None:
         self.address = address
+        self.operations = operations
         self.headers = http.client.HTTPMessage()  # of the last answer
 
     def send(self, request: str, body: Any = None, **headers: str) -> http.client.HTTPConnection:
@@ -79,8 +85,8 @@ class Api:
         assert response.status == status, f"{request}: {response.status} instead of {status}: {data[:500]!r}"
         self.headers = response.headers
         plain = re.sub(r"/api(/v1)?|\?.*", "", request)
-        name, = [name for name in OPERATIONS if re.fullmatch(re.sub(r"{\w+}", "[^/]+", name), plain)]
-        responses = OPERATIONS[name]["responses"]
+        name, = [name for name in self.operations if re.fullmatch(re.sub(r"{\w+}", "[^/]+", name), plain)]
+        responses = self.operations[name]["responses"]
         assert str(status) in responses or str(status) in responses["default"]["description"], (name, status)
         described = responses.get(str(status), responses["default"])
         SEEN.add(f"{name} {status}")
@@ -107,6 +113,7 @@ class Events:
     """An open event stream. `last_id` is the Last-Event-ID for resuming it."""
 
     def __init__(self, api: Api, query: str = "", **headers: str) -> None:
+        self._schemas = api.operations["GET /events"]["responses"]["200"]["content"]["text/event-stream"]["x-events"]
         self._connection = api.send(f"GET /events?{query}", **headers)
         self._response = self._connection.getresponse()
         expect(self._response.status, 200)
@@ -126,7 +133,7 @@ class Events:
             lines[key] = value
         self.last_id = lines.get("id", self.last_id)
         data = json.loads(lines["data"])
-        check(EVENTS[lines["event"]], lines["event"], data)
+        check(self._schemas[lines["event"]], lines["event"], data)
         return {"event": lines["event"], **data}
 
     def until(self, **wanted: str) -> list[Any]:

@@ -1,0 +1,98 @@
+#!/usr/bin/python3
+"""Programs that were written for a release's REST API, and dashboards for its metrics, work with today's daemons.
+
+rest_* has a release's openapi.json, and requests for all of its operations. metrics_* has its series by daemon.
+"""
+import json
+import re
+import runpy
+import sys
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Any
+
+HERE = Path(__file__).resolve().parent
+sys.path[:0] = [str(HERE.parent / folder) for folder in ("", "http", "operations")]
+from agent_process import AgentProcess  # noqa: E402  (the paths must be set first)
+from checked_api import SEEN, Api, Events, operations_of  # noqa: E402
+from operator_tools import ask, await_ready  # noqa: E402
+from trio import Trio, await_condition, run_cases  # noqa: E402
+
+# Labels whose values are the cluster's own.
+OWN_VALUES = re.compile(r'\b(queue|manager|version|commit)="[^"]*"')
+PROSE = {"description", "summary", "title", "$comment"}
+
+
+def recorded(kind: str) -> list[Path]:
+    folders = sorted(HERE.glob(f"{kind}_[0-9]*"))
+    assert folders, f"nothing is recorded of {kind}"
+    return folders
+
+
+def breaks(was: Any, now: Any, path: str, in_request: bool = False) -> Iterator[str]:
+    """What a client of the description `was` would miss in `now`, where a server may take more, and answer more."""
+    if isinstance(was, list) and was and isinstance(was[0], dict):  # parameters, or the choices of a schema
+        was, now = ({f"{one.get('name', i)}": one for i, one in enumerate(side)} for side in (was, now))
+        yield from (f"{path}: {name} is required" for name, one in now.items() if name not in was and one.get("required") is True)
+    if not isinstance(was, dict) or not isinstance(now, dict):
+        yield from [] if was == now else [f"{path}: {now} instead of {was}"]
+        return
+    if in_request and not path.endswith(" properties"):
+        yield from (f"{path}: {key} is new" for key in now.keys() - was.keys() if re.fullmatch(r"required|pattern|enum", key))
+    for key, value in was.items():
+        here = f"{path} {key}"
+        if key in PROSE and isinstance(value, str):
+            continue
+        if key not in now:
+            yield f"{here} is gone"
+        elif key in ("enum", "required") and isinstance(value, list):
+            fewer, more = (now[key], value) if in_request and key == "required" else (value, now[key])
+            yield from (f"{here}: {name}" for name in set(fewer) - set(more))
+        elif key.startswith("max") and isinstance(value, int):
+            yield from [] if now[key] >= value else [f"{here} is lower"]
+        else:
+            yield from breaks(value, now[key], here, in_request or key in ("parameters", "requestBody"))
+
+
+def all_that_was_described_still_is() -> None:
+    with Trio(managers=1, http=True) as trio:
+        today = operations_of(json.loads(ask(trio.managers[0].http, "/api/v1/openapi.json")[1]), closed=False)
+    for release in recorded("rest"):
+        found = list(breaks(operations_of(json.loads((release / "openapi.json").read_text()), closed=False), today, release.name))
+        assert not found, "\n".join(found)
+
+
+def every_request_is_answered_as_it_was() -> None:
+    for release in recorded("rest"):
+        operations = operations_of(json.loads((release / "openapi.json").read_text()), closed=False)
+        SEEN.clear()
+        flags = ("--label", "gpu", "--allow", "shell")
+        with Trio(managers=2, http=True) as trio, AgentProcess(trio, "ada", *flags), AgentProcess(trio, "bob", *flags):
+            await_ready(*trio.daemons())
+            a, b = (Api(manager.http, operations) for manager in trio.managers)
+            use_all = runpy.run_path(str(release / "usage.py"))["use_all"]
+            use_all(a, b, Events, lambda condition: await_condition(condition, 60, release.name))
+        unused = operations.keys() - {seen.rpartition(" ")[0] for seen in SEEN}
+        assert not unused, f"never asked: {unused}"
+
+
+def series_by_daemon() -> dict[str, list[str]]:
+    """The types and series, without values, of a cluster that has completed a task."""
+    with Trio(managers=1, http=True) as trio:
+        await_ready(*trio.daemons())
+        trio.consume("mail", len(trio.produce("mail", ["x"])))
+        assert [ask(daemon.http, "/livez")[0] for daemon in trio.daemons()] == [200, 200]
+        texts = {name: ask(daemon.http, "/metrics")[1] for name, daemon in zip(("center", "manager"), trio.daemons())}
+    return {name: re.findall(r"^(# TYPE .*|\w+(?:{.*})?(?= ))", OWN_VALUES.sub(r"\1", text), re.MULTILINE)
+            for name, text in texts.items()}
+
+
+def every_series_is_there_with_its_type_and_labels() -> None:
+    for name, today in series_by_daemon().items():
+        for release in recorded("metrics"):
+            missing = [line for line in (release / f"{name}.txt").read_text().splitlines() if line not in today]
+            assert not missing, f"the {name} has no {missing}"
+
+
+if __name__ == "__main__":
+    run_cases([all_that_was_described_still_is, every_request_is_answered_as_it_was, every_series_is_there_with_its_type_and_labels])
