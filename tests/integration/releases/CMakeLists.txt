@@ -10,6 +10,6 @@ foreach(release ${releases})
     ARGUMENTS ${release} "${CMAKE_BINARY_DIR}" "${CMAKE_CXX_COMPILER}" "${BATON_SANITIZE}")
   baton_add_script_test(NAME old_protocol_${release} SCRIPT protocol_test.py
     ARGUMENTS ${release} "$<TARGET_FILE:protobuf::protoc>" "${PROJECT_SOURCE_DIR}")
+  baton_add_script_test(NAME old_command_lines_${release} SCRIPT command_line_test.py TIMEOUT 300 ARGUMENTS ${release})
 endforeach()
-baton_add_script_test(NAME old_command_lines SCRIPT command_line_test.py TIMEOUT 300)
 baton_add_script_test(NAME old_rest_and_metrics SCRIPT rest_and_metrics_test.py TIMEOUT 300)

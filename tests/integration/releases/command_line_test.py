@@ -1,22 +1,29 @@
 #!/usr/bin/python3
-"""Command lines of 0.1.0 are still accepted and give the same exit codes.
+"""The command lines of a release are still accepted, give the same exit codes, and print the same keys and columns.
 
-command_line_0_1_0/flags.txt has the commands and their flags, session.txt lines of a shell that use all of them. They run
-one after the other in a folder of a cluster of two managers, which BATON_MANAGER names.
+Usage: command_line_test.py VERSION [case ...]. In that release's folder, flags.txt has the commands and their flags, and
+session.txt lines of a shell that use those that were new. They run one after the other in a folder of a cluster of two
+managers, which BATON_MANAGER names.
 """
+import json
 import os
 import re
+import signal
 import socket
 import subprocess
 import sys
+from collections.abc import Iterator
+from contextlib import ExitStack, suppress
 from pathlib import Path
+from typing import Any
 
 HERE = Path(__file__).resolve().parent
 sys.path[:0] = [str(HERE.parent), str(HERE.parent / "shell")]
 from command_tree import Command  # noqa: E402  (the paths must be set first)
 from trio import BIN, Trio, run_cases  # noqa: E402
+from watched import check_log  # noqa: E402
 
-RELEASE = HERE / "command_line_0_1_0"
+RELEASE = HERE / f"command_line_{sys.argv.pop(1).replace('.', '_')}"
 PROGRAMS = ("baton", "baton-center", "baton-manager")
 # Abbreviations used in the command lines.
 GENERAL = {"G": "--manager $BATON_MANAGER --timeout 20s -v", "G2": "--manager $BATON_MANAGER -v"}
@@ -28,10 +35,55 @@ def flags() -> dict[str, list[list[str]]]:
     return {command: [names.split(",") for names in options.split()] for command, options in lines}
 
 
-def session() -> list[tuple[int, str]]:
-    lines = [line for line in (RELEASE / "session.txt").read_text().splitlines() if not line.startswith("#")]
-    written_out = (re.sub(r"\$(G2?)\b", lambda short: GENERAL[short.group(1)], line) for line in lines)
-    return [(int(code), command) for code, command in (line.split(" ", 1) for line in written_out)]
+def session(release: Path = RELEASE) -> list[tuple[int, str, str]]:
+    """The exit code, the command and what it printed, of each line."""
+    text = re.sub(r"\$(G2?)\b", lambda short: GENERAL[short.group(1)], (release / "session.txt").read_text())
+    return [(int(code), command, said) for code, command, said in re.findall(r"^(\d+) (.*)(?:\n> (.*))?", text, re.MULTILINE)]
+
+
+def keys_of(value: Any, path: str) -> Iterator[str]:
+    """Every key, and unless its value is null or an empty list, also with its type."""
+    if isinstance(value, dict):
+        for key, inner in value.items():
+            yield f"{path}.{key}".lstrip(".")
+            yield from keys_of(inner, f"{path}.{key}".lstrip("."))
+    elif isinstance(value, list):
+        for inner in value:
+            yield from keys_of(inner, path + "[]")
+    elif value is not None:
+        yield f"{path}:" + {str: "text", bool: "bool"}.get(type(value), "number")
+
+
+def printed(output: str) -> list[str]:
+    """The columns of a table with their places, or the keys of a document or of lines of JSON. Nothing of other text."""
+    if header := re.match(r"[A-Z][A-Z_%]*(  +[A-Z_%]+)+\n", output):
+        return [f"{place}={column}" for place, column in enumerate(header[0].split(), 1)]
+    for documents in ([output], output.splitlines()):
+        with suppress(json.JSONDecodeError):
+            return list(dict.fromkeys(key for document in documents for key in keys_of(json.loads(document), "")))
+    return []
+
+
+def end_group(leader: int) -> None:
+    with suppress(ProcessLookupError):
+        os.killpg(leader, signal.SIGKILL)
+
+
+def run_session() -> Iterator[subprocess.CompletedProcess[str]]:
+    """Runs the lines. What they leave in the background ends after the last one."""
+    with Trio(managers=2) as trio, socket.socket() as nobody, ExitStack() as background:
+        nobody.bind(("127.0.0.1", 0))  # and does not listen: refused
+        environment = {**os.environ, "PATH": f"{BIN}:{os.environ['PATH']}", "BATON_MANAGER": trio.addresses(),
+                       "CENTER": trio.center.address, "NOBODY": f"127.0.0.1:{nobody.getsockname()[1]}"}
+        for _, line, _ in session():
+            shell = subprocess.Popen(["bash", "-c", line], cwd=trio.folder, env=environment, text=True, process_group=0,
+                                     stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE)
+            background.callback(end_group, shell.pid)
+            out, err = shell.communicate(timeout=100)
+            check_log(line, err)
+            yield subprocess.CompletedProcess(line, shell.returncode, out, err)
+        for log in trio.folder.glob("*.err"):
+            check_log(log.name, log.read_text())
 
 
 def every_command_and_flag_is_there() -> None:
@@ -43,21 +95,17 @@ def every_command_and_flag_is_there() -> None:
 
 
 def every_line_ends_as_it_did() -> None:
-    with Trio(managers=2) as trio, socket.socket() as nobody:
-        nobody.bind(("127.0.0.1", 0))  # and does not listen: refused
-        environment = {**os.environ, "PATH": f"{BIN}:{os.environ['PATH']}", "BATON_MANAGER": trio.addresses(),
-                       "NOBODY": f"127.0.0.1:{nobody.getsockname()[1]}"}
-        wrong = []
-        for code, line in session():
-            done = subprocess.run(["bash", "-c", line], cwd=trio.folder, env=environment, capture_output=True, text=True,
-                                  stdin=subprocess.DEVNULL, timeout=100, check=False)
-            if done.returncode != code:
-                wrong.append(f"{done.returncode} instead of {code}: {line}\n{done.stdout[-500:]}{done.stderr[-500:]}")
-        assert not wrong, "\n".join(wrong)
+    wrong = []
+    for (code, line, said), done in zip(session(), run_session(), strict=True):
+        if done.returncode != code:
+            wrong.append(f"{done.returncode} instead of {code}: {line}\n{done.stdout[-500:]}{done.stderr[-500:]}")
+        elif missing := set(said.split()) - set(printed(done.stdout)):
+            wrong.append(f"no {missing}: {line}\n{done.stdout[-500:]}")
+    assert not wrong, "\n".join(wrong)
 
 
 def the_lines_use_every_flag() -> None:
-    lines = [line for _, line in session()]
+    lines = [line for release in HERE.glob("command_line_[0-9]*") if release <= RELEASE for _, line, _ in session(release)]
     for command, options in flags().items():
         if command in PROGRAMS:
             continue  # the daemons' are those of tests/integration/trio.py, and of the configuration that it tries
@@ -66,4 +114,5 @@ def the_lines_use_every_flag() -> None:
         assert not missing, f"{command}: no line has {missing}"
 
 
-run_cases([every_command_and_flag_is_there, the_lines_use_every_flag, every_line_ends_as_it_did])
+if __name__ == "__main__":
+    run_cases([every_command_and_flag_is_there, the_lines_use_every_flag, every_line_ends_as_it_did])

@@ -1,0 +1,43 @@
+#!/usr/bin/python3
+"""Records the flags, the output and the metrics of a release, once, with its own programs.
+
+    BATON_BIN=<folder of the release's programs> record.py 0.2.0
+
+Write the lines of its session.txt first. This adds what they print.
+"""
+import re
+
+from command_line_test import PROGRAMS, RELEASE, printed, run_session, session
+from command_tree import FLAG_LINE, Command
+from rest_and_metrics_test import series_by_daemon
+from trio import BIN
+
+
+def flags() -> str:
+    lines = []
+    for command in (command for program in PROGRAMS for command in Command(BIN / program, [program]).all()):
+        names = [found[1] for found in map(FLAG_LINE.match, command.help.splitlines()) if found]
+        lines.append(" ".join([f"{command}:", *(name for name in names if name != "-h,--help" and name.split(",")[0] in command.flags)]))
+    return "\n".join(lines) + "\n"
+
+
+def session_with_output() -> str:
+    outputs = []
+    for (code, _, _), done in zip(session(), run_session(), strict=True):
+        assert done.returncode == code, done
+        keys = printed(done.stdout)
+        outputs.append(" ".join(key for key in keys if not any(re.match(re.escape(key) + r"[:.\[]", other) for other in keys)))
+    return re.sub(r"^\d+ .*", lambda line: f"{line[0]}\n> {outputs.pop(0)}".removesuffix("\n> "),
+                  (RELEASE / "session.txt").read_text(), flags=re.MULTILINE)
+
+
+def main() -> None:
+    metrics = RELEASE.with_name(RELEASE.name.replace("command_line", "metrics"))
+    files = {RELEASE / "session.txt": session_with_output(), RELEASE / "flags.txt": flags()}
+    files |= {metrics / f"{name}.txt": "\n".join(dict.fromkeys(lines)) + "\n" for name, lines in series_by_daemon().items()}
+    metrics.mkdir()  # Fails for a release that is recorded already.
+    for file, text in files.items():
+        file.write_text(text)
+
+
+main()
