@@ -1,0 +1,33 @@
+#!/usr/bin/python3
+"""What is recorded from a release is never edited: recorded.sha256 has every such file, as it was.
+
+These are the files that have a release's number in their path, and the golden bytes of its formats.
+"""
+import re
+import subprocess
+import sys
+from pathlib import Path
+
+HERE = Path(__file__).resolve().parent
+sys.path.insert(0, str(HERE.parent))
+from cases import run_cases  # noqa: E402  (the path must be set first)
+
+ROOT = HERE.parents[2]
+CHECKSUMS = HERE / "recorded.sha256"
+
+
+def no_recorded_file_has_changed() -> None:
+    done = subprocess.run(["sha256sum", "--check", "--strict", "--quiet", CHECKSUMS], cwd=ROOT, capture_output=True, text=True,
+                          check=False)
+    assert done.returncode == 0, done.stdout + done.stderr
+
+
+def every_recorded_file_is_listed() -> None:
+    listed = {line.split(maxsplit=1)[1] for line in CHECKSUMS.read_text().splitlines()}
+    files = {str(file.relative_to(ROOT)) for folder in (HERE, ROOT / "tests/formats") for file in folder.rglob("*")
+             if file.is_file() and file.suffix != ".pyc"}
+    missing = sorted(name for name in files - listed if re.search(r"\d+([._])\d+\1\d+", name))
+    assert not missing, f"add them: sha256sum {' '.join(missing)} >> {CHECKSUMS.relative_to(ROOT)}"
+
+
+run_cases([no_recorded_file_has_changed, every_recorded_file_is_listed])
