@@ -1,19 +1,46 @@
-// The ledger stays within the memory that docs/rules.md allows for a task.
+// The ledger stays within the memory that docs/rules.md allows for a task, and counts it truly.
 #include <catch2/catch.hpp>
+#include <malloc.h>
 
 #include "tests/unit/center/ledger_driver.h"
+
+// Only a sanitizer's allocator has it.
+extern "C" [[gnu::weak]] std::size_t __sanitizer_get_current_allocated_bytes();  // NOLINT: its name
 
 namespace baton::center::test {
 namespace {
 
+std::size_t allocated_bytes() {
+  if (&__sanitizer_get_current_allocated_bytes != nullptr)
+    return __sanitizer_get_current_allocated_bytes();
+  const auto heap = ::mallinfo2();
+  return heap.uordblks + heap.hblkhd;
+}
+
 struct MemoryTest : LedgerDriver {
-  // Returns the bytes that each task of `add_1000` takes, once the tables have their first pages.
+  // Checks the bytes that each task of `add_1000` takes, once the tables have their first pages:
+  // as the ledger counts them, and as the allocator does.
   template <class Add>
-  std::size_t bytes_per_task(Add add_1000) {
+  void check_bytes_per_task(std::size_t least, std::size_t most, Add add_1000) {
     for (int i = 0; i < 8; ++i) add_1000();
-    const std::size_t before = ledger().totals().memory_bytes;
+    const std::size_t early = log().size();
     for (int i = 0; i < 56; ++i) add_1000();
-    return (ledger().totals().memory_bytes - before) / 56'000;
+
+    // The driver's log and auditor grow too, so a second ledger is measured.
+    Ledger alone;
+    for (std::size_t i = 0; i < early; ++i) (void)alone.apply(log()[i]);
+    const std::size_t counted_before = alone.totals().memory_bytes;
+    const std::size_t allocated_before = allocated_bytes();
+    for (std::size_t i = early; i < log().size(); ++i) (void)alone.apply(log()[i]);
+    const std::size_t allocated = (allocated_bytes() - allocated_before) / 56'000;
+    const std::size_t counted = (alone.totals().memory_bytes - counted_before) / 56'000;
+
+    REQUIRE(alone.state_hash() == ledger().state_hash());
+    CHECK(counted >= least);
+    CHECK(counted <= most);
+    CHECK(allocated >= least);
+    CHECK(allocated <= most);
+    CHECK(allocated <= counted + counted / 8 + 1);  // the allocator has some overhead
   }
 
   TestManager home = manager(1);
@@ -25,7 +52,7 @@ TEST_CASE_METHOD(MemoryTest, "a plain waiting task takes at most 16 bytes, also 
     runs[i].count = 1;
     runs[i].queue = i % 2 == 0 ? "a" : "b";
   }
-  CHECK(bytes_per_task([&] { create(home, runs); }) <= 16);
+  check_bytes_per_task(12, 16, [&] { create(home, runs); });  // a run, and a queue's number
 }
 
 TEST_CASE_METHOD(MemoryTest, "a task with a delay or a time to live takes at most 32 bytes") {
@@ -33,18 +60,17 @@ TEST_CASE_METHOD(MemoryTest, "a task with a delay or a time to live takes at mos
   run.count = 1000;
   run.queue = "q";
   (GENERATE(false, true) ? run.options.delay : run.options.time_to_live) = Millis(3'600'000);
-  CHECK(bytes_per_task([&] { create(home, {run}); }) <= 32);
+  check_bytes_per_task(16, 32, [&] { create(home, {run}); });  // a time and an id
 }
 
 TEST_CASE_METHOD(MemoryTest, "a claimed task takes at most 200 bytes") {
   std::uint64_t sessions = 0;
-  const std::size_t bytes = bytes_per_task([&] {
+  check_bytes_per_task(100, 200, [&] {
     create(home, 1000);
     attach(home, ++sessions);
     demand(home, sessions, 1000);
   });
   REQUIRE(ledger().totals().claimed == 64'000);
-  CHECK(bytes <= 200);
 }
 
 }  // namespace
