@@ -6,6 +6,7 @@ Each case writes a small test script, runs it with the real programs, and looks 
 import os
 import subprocess
 import sys
+import tempfile
 import textwrap
 from pathlib import Path
 
@@ -128,6 +129,14 @@ def a_skip_is_named_and_hides_neither_a_failure_nor_a_later_case() -> None:
     expect(1, ["fails: FAILED", "broken", "passes: ok"], CASES)
 
 
+def what_ctest_hides_of_a_skip_is_listed_afterwards() -> None:
+    with tempfile.TemporaryDirectory(prefix="baton-test-") as build:
+        Path(build, "CTestTestfile.cmake").write_text('add_test(whole true)\nadd_test(partly echo "skipped: cannot run: no fish")\n')
+        subprocess.run(["ctest", "--parallel", "2"], cwd=build, capture_output=True, check=True)
+        listed = subprocess.check_output([Path(__file__).resolve().parents[3] / "scripts/lib/skipped.py", build], text=True)
+    assert listed == "partly skipped: cannot run: no fish\n", listed
+
+
 def an_unknown_name_is_an_error() -> None:
     assert ": ok" not in expect(1, ["no case is called pases", "runs_in_part"], CASES, "passes", "pases")
 
@@ -136,4 +145,4 @@ run_cases([a_manager_that_ends_unasked_fails_a_test_that_got_all_its_answers, a_
            ends_that_the_test_asked_for_pass_but_only_for_that_life, a_stop_that_does_not_end_well_fails,
            every_kind_of_report_fails_its_case_and_no_other_even_from_an_earlier_life,
            a_report_after_the_last_case_fails_the_script, a_skip_is_named_and_hides_neither_a_failure_nor_a_later_case,
-           an_unknown_name_is_an_error])
+           what_ctest_hides_of_a_skip_is_listed_afterwards, an_unknown_name_is_an_error])

@@ -1,6 +1,7 @@
 #include "common/net/asio_transport.h"
 
 #include <cerrno>
+#include <cstdio>
 
 #include <boost/system/error_code.hpp>
 #include <catch2/catch.hpp>
@@ -365,7 +366,7 @@ TEST_CASE("IPv6 works where the machine has it") {
   auto listener = world.transport.listen(
       Address{"::1", 0}, [&](ConnectionPtr connection) { accepted.start(std::move(connection)); });
   if (!listener.ok()) {
-    WARN("no IPv6 on this machine");
+    std::puts("skipped: IPv6 works where the machine has it: this one has none");
     return;
   }
   End client;

@@ -1,5 +1,6 @@
 #include "common/storage/fence_file.h"
 
+#include <cstdio>
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
@@ -121,7 +122,8 @@ TEST_CASE("a holder whose pid is gone has ended, unless it is in another namespa
     CHECK(fence_holder_has_ended(file));
   }
   const Marker marker(folder.path(), nobody, true);
-  if (!marker.has_marked()) WARN("skipped: no namespaces here");
+  if (!marker.has_marked())
+    std::puts("skipped: a fence's holder in a container: no namespaces here");
   CHECK_FALSE(fence_holder_has_ended(file));
   ::close(file);
 }
