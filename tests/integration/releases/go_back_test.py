@@ -33,7 +33,7 @@ def check_refusal(daemon: Daemon) -> None:
     try:
         switch([daemon], OLD)
     except StartError as refusal:
-        assert "unsupported_version" in str(refusal), refusal
+        assert f"it has format {identity_version(daemon)}" in str(refusal), refusal
     assert not daemon.alive(), f"{VERSION} runs on the finalized {daemon.name}"
 
 
@@ -42,7 +42,6 @@ def older_programs_take_the_data_back_until_finalize() -> None:
         switch([trio.center], OLD)
         switch([trio.add_manager("m1"), trio.add_manager("m2")], OLD)
         work(trio, "old")
-        identities = [identity_version(daemon) for daemon in trio.daemons()]
         switch([trio.managers[0], trio.center], BIN)
         work(trio, "mixed")
         same_level = answer(trio, "center", "status")["final"]
@@ -65,8 +64,8 @@ def older_programs_take_the_data_back_until_finalize() -> None:
         trio.managers[-1].start()
         work(trio, "final")
         stop_and_check(trio)
-        for daemon, identity in zip(trio.daemons(), identities):
-            if identity_version(daemon) > identity or (daemon is trio.center and not same_level):
+        if not same_level:
+            for daemon in trio.daemons()[:-1]:
                 check_refusal(daemon)
 
 
