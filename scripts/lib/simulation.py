@@ -6,8 +6,10 @@ JSON; the pieces are small, so that an interrupt loses little.
 """
 import argparse
 import collections
+import contextlib
 import json
 import os
+import resource
 import signal
 import subprocess
 import sys
@@ -15,6 +17,7 @@ import threading
 import time
 
 PIECE_SECONDS = 5        # about how long a process should work at one piece
+PIECE_SECONDS_MAX = 120  # of processor time; then a seed is in an endless loop
 PIECE_FIRST = 4          # seeds of the first pieces, before it is known how long one takes
 EXPECTED_FROM_RUNS = 1000  # fewer runs may miss a rare event by chance
 EXPECTED_FROM_AGENT_RUNS = 300
@@ -61,7 +64,8 @@ class Sum:
         for name in self.never_happened():
             print(f"never happened: {name}")
         print(json.dumps({**self.numbers, "wall_seconds": round(seconds, 3), "jobs": jobs,
-                          "sometimes": dict(sorted(self.sometimes.items())), "never": self.never_happened()}))
+                          "sometimes": dict(sorted(self.sometimes.items())), "never": self.never_happened(),
+                          "never_with_agents": sorted(name for name in self.never_with_agents if not self.sometimes[name])}))
 
 
 class Seeds:
@@ -134,14 +138,16 @@ class Campaign:
             child = subprocess.Popen([self.program, "--seeds", f"{first}..{last}", "--json"], stdout=subprocess.PIPE,
                                      stderr=subprocess.PIPE, text=True)
             self.children.add(child)
+        with contextlib.suppress(ProcessLookupError):
+            resource.prlimit(child.pid, resource.RLIMIT_CPU, (PIECE_SECONDS_MAX, PIECE_SECONDS_MAX + 1))
         out, err = child.communicate()
         with self.lock:
             self.children.discard(child)
             lines = out.splitlines()
             if lines and lines[-1].startswith("{"):
                 self.sum.add(json.loads(lines.pop()))
-            elif self.interrupted.is_set():
-                return True  # killed by us
+            elif self.interrupted.is_set() or child.returncode in (-signal.SIGINT, -signal.SIGTERM) and self.interrupted.wait(5):
+                return True  # killed by us, or together with us
             elif first != last:
                 return False
             else:
