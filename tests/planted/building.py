@@ -1,4 +1,5 @@
 """Builds a program with a bug in it. Reuses the commands and libraries of an existing build, and changes neither it nor the tree."""
+import os
 import re
 import shlex
 import shutil
@@ -32,14 +33,15 @@ def commands_of(build: Path, target: str) -> list[str]:
 def includers_of(build: Path, header: Path) -> set[str]:
     """The object files that depend on a header."""
     records = run(build, ["ninja", "-t", "deps"], "cannot list the dependencies").split("\n\n")
-    return {record.partition(":")[0] for record in records if f" {header}\n" in record + "\n"}
+    names = (header, os.path.relpath(header, build))  # ccache writes the second
+    return {record.partition(":")[0] for record in records if any(f" {name}\n" in record + "\n" for name in names)}
 
 
 class Unit:
     """One compile command, for a single source or for the sources of a unity build."""
 
     def __init__(self, command: str) -> None:
-        words = [word for word in shlex.split(command) if word != "-MD" and not word.endswith("ccache")]
+        words = [word for word in shlex.split(re.sub(r"^.*?/ccache ", "", command)) if word != "-MD"]
         paths = {}
         for option in {"-c", "-o", "-MT", "-MF"}.intersection(words):
             paths[option] = words.pop(words.index(option) + 1)
