@@ -4,6 +4,7 @@
 #   scripts/fuzz.sh TARGET SECONDS      one of the targets of tests/fuzz
 #   scripts/fuzz.sh all SECONDS         each target for SECONDS
 #   scripts/fuzz.sh --list              their names
+#   scripts/fuzz.sh --build-only TARGET|all, and then --no-build TARGET|all SECONDS: the same in two steps
 #
 # Installs what is missing, builds the preset fuzz, begins with the seeds in tests/fuzz/corpus/TARGET and with
 # what earlier runs have found (kept in build/fuzz/corpus/TARGET), and ends with one line of figures per target.
@@ -23,7 +24,12 @@ if [[ "${1:-}" == --list ]]; then
   printf '%s\n' "${targets[@]}"
   exit 0
 fi
-if [[ $# -ne 2 || ! "$2" =~ ^[0-9]+$ ]]; then
+step=both
+case "${1:-}" in
+  --build-only) step=build && set -- "${@:2}" 1 ;;
+  --no-build) step=run && shift ;;
+esac
+if [[ $# -ne 2 || ! "$2" =~ ^[1-9][0-9]*$ ]]; then
   echo "usage: scripts/fuzz.sh TARGET|all SECONDS   (--help for more)" >&2
   exit 2
 fi
@@ -36,11 +42,14 @@ if [[ "$1" != all ]]; then
 fi
 seconds="$2"
 
-# shellcheck source=scripts/lib/packages.sh
-source scripts/lib/packages.sh
-install_packages build
-[[ -f build/fuzz/build.ninja ]] || cmake --preset fuzz
-cmake --build --preset fuzz --target "${targets[@]/#/fuzz_}"
+if [[ $step != run ]]; then
+  # shellcheck source=scripts/lib/packages.sh
+  source scripts/lib/packages.sh
+  install_packages build run
+  cmake --preset fuzz --log-level=WARNING
+  scripts/lib/build.py build/fuzz "${targets[@]/#/fuzz_}"
+fi
+[[ $step != build ]] || exit 0
 
 # Targets with whole nodes use only short inputs, while format readers take any length.
 longest_input() {
@@ -56,7 +65,7 @@ mkdir -p "$finds"
 failed=0
 
 run_target() {
-  local name="$1" kept="build/fuzz/corpus/$1" log="build/fuzz/$1.log" dictionary="tests/fuzz/$1.dict"
+  local name="$1" kept="build/fuzz/corpus/$1" log="build/fuzz/$1.$$.log" dictionary="tests/fuzz/$1.dict"
   mkdir -p "$kept"
   local flags=(-max_total_time="$seconds" -max_len="$(longest_input "$name")" -rss_limit_mb=512 -timeout=5
     -print_final_stats=1 -artifact_prefix="$finds/$name-")
@@ -65,7 +74,10 @@ run_target() {
   local code=0
   "build/fuzz/bin/fuzz_$name" "${flags[@]}" "${more[@]}" "$kept" "tests/fuzz/corpus/$name" >"$log" 2>&1 || code=$?
   figures "$name" "$log"
-  [[ $code -eq 0 ]] && return
+  if [[ $code -eq 0 ]]; then
+    mv "$log" "build/fuzz/$name.log"
+    return
+  fi
   failed=1
   local find
   find="$(sed -n 's/.*Test unit written to //p' "$log" | tail -1)"
