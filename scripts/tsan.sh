@@ -2,6 +2,7 @@
 # Builds preset `tsan` (ThreadSanitizer) and runs the tests with it: a data race fails the test that met it.
 #
 #   scripts/tsan.sh [CTEST ARGUMENTS]     for example: scripts/tsan.sh -R integration
+#   scripts/tsan.sh --build-only [CTEST ARGUMENTS], and then --no-build [CTEST ARGUMENTS]: the same in two steps
 #
 # Ends with ctest's summary and its exit code. The preset leaves out three labels: `models` and `checks`, which run no
 # threads of ours (spin; the tree itself and helpers in Python), and `slow`, which injects faults for minutes;
@@ -14,14 +15,25 @@ if [[ "${1:-}" == -h || "${1:-}" == --help ]]; then
   exit 0
 fi
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
-# shellcheck source=scripts/lib/packages.sh
-source scripts/lib/packages.sh
+step=both
+case "${1:-}" in
+  --build-only) step=build && shift ;;
+  --no-build) step=run && shift ;;
+esac
+ctest=(ctest --preset tsan --exclude-regex '^(unit/nobody passes while a fence is held|integration/fence$)')
 
-install_packages build test
-cores="$(nproc)"
-cmake --preset tsan
-cmake --build --preset tsan --parallel "$cores"
+if [[ $step != run ]]; then
+  # shellcheck source=scripts/lib/packages.sh
+  source scripts/lib/packages.sh
+  install_packages build test
+  cmake --preset tsan --log-level=WARNING
+  # Tests name the targets that they need as fixtures.
+  needed="$("${ctest[@]}" "$@" --show-only=json-v1 |
+    jq -r '[.tests[].properties[]? | select(.name == "FIXTURES_REQUIRED") | .value[]] | unique | join(" ")')"
+  read -ra targets <<<"${needed:-all}"
+  scripts/lib/build.py build/tsan "${targets[@]}"
+fi
+[[ $step != build ]] || exit 0
 # Report both stacks, and keep a longer history per thread than the default.
 export TSAN_OPTIONS="second_deadlock_stack=1:history_size=4:${TSAN_OPTIONS:-}"
-exec ctest --preset tsan --parallel "$cores" \
-  --exclude-regex '^(unit/nobody passes while a fence is held|integration/fence$)' "$@"
+exec "${ctest[@]}" --parallel "$(nproc)" --fixture-exclude-any '.*' "$@"
