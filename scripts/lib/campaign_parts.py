@@ -1,0 +1,262 @@
+"""The parts of a campaign. Each cuts the work of one script into jobs for one core, and reads what they print."""
+import itertools
+import json
+import os
+import random
+import re
+import shlex
+import subprocess
+from collections import Counter
+from collections.abc import Iterator
+from dataclasses import dataclass
+from pathlib import Path
+
+from campaign_runner import Failure, Job, Part
+from simulation import EXPECTED_FROM_RUNS, Sum
+
+
+@dataclass
+class Plan:
+    seed: int
+    seconds: float
+    cores: int
+    shares: float  # of all chosen parts that compute
+
+
+class Seeded(Part):
+    def __init__(self, plan: Plan) -> None:
+        super().__init__()
+        self.plan = plan
+        self.random = random.Random(f"{plan.seed} {self.name}")
+        self.counts: Counter[str] = Counter()
+        self.bin = Path(os.environ.get("BATON_BIN") or "build/release/bin").absolute()
+
+    def fresh_seed(self) -> int:
+        return self.random.randrange(1, 1 << 31)
+
+    def own_seconds(self) -> float:
+        """Its share, summed over the cores."""
+        return self.plan.seconds * self.plan.cores * self.share / self.plan.shares
+
+    def release(self, *targets: str) -> list[str]:
+        command = f"cmake --preset release && scripts/lib/build.py build/release {' '.join(targets)}"
+        return [] if os.environ.get("BATON_BIN") else [command]
+
+    def with_release(self, command: str) -> Job:
+        return Job(f"BATON_BIN={shlex.quote(str(self.bin))} {command}", command)
+
+    def count(self, what: str, amount: int, job: Job, code: int | None) -> list[Failure]:
+        """A job that passes without having done anything has failed."""
+        self.counts[what] += amount
+        return [Failure(f"it passed with no {what}", job.repeat or job.command)] if code == 0 and not amount else []
+
+
+def first_line(pattern: str, job: Job, output: str, code: int | None) -> list[Failure]:
+    found = re.search(f"^(?:{pattern}).*", output, re.MULTILINE)
+    return [Failure(found[0], job.repeat or job.command)] if found and code != 0 else []
+
+
+class Simulation(Seeded):
+    name, share = "simulation", 40
+    SEEDS_PER_JOB = 50
+
+    def __init__(self, plan: Plan) -> None:
+        super().__init__(plan)
+        self.sum = Sum()
+        self.next_seed = plan.seed
+
+    def builds(self) -> list[str]:
+        return self.release("baton_sim")
+
+    def jobs(self) -> Iterator[Job]:
+        while True:
+            self.next_seed += self.SEEDS_PER_JOB
+            yield self.with_release(f"scripts/sim.sh --jobs 1 --seeds {self.next_seed - self.SEEDS_PER_JOB}..{self.next_seed - 1}")
+
+    def read(self, job: Job, output: str, code: int | None) -> list[Failure]:
+        summary = re.search(r"^\{.*\}$", output, re.MULTILINE)
+        piece = json.loads(summary[0]) if summary else {}
+        if piece.get("runs"):
+            self.sum.add(piece)
+        firsts = {seed: line for line, seed in reversed(re.findall(r"^(seed (\d+): .*)", output, re.MULTILINE))}
+        return (self.count("runs", piece.get("runs", 0), job, code)
+                + [Failure(line, f"scripts/sim.sh --seed {seed}") for seed, line in sorted(firsts.items())])
+
+    def conclude(self) -> str:
+        done = f"{self.counts['runs']:,} runs from seed {self.plan.seed}"
+        if self.counts["runs"] < EXPECTED_FROM_RUNS:
+            return f"{done}, too few to require the seldom events"
+        if never := self.sum.never_happened():
+            self.failures.append(Failure(f"never happened: {', '.join(never)}",
+                                         f"scripts/sim.sh --seeds {self.plan.seed}..{self.next_seed - 1}"))
+        return f"{done}, seldom events required"
+
+
+class EveryStep(Seeded):
+    """The seed chooses where a stride begins, so fresh seeds reach every operation."""
+    name, share = "every-step", 15
+    STRIDES = {"payload": 23, "ledger": 23, "log": 7, "leveldb": 47, "trio": 47}
+    required = len(STRIDES)
+
+    def builds(self) -> list[str]:
+        return self.release("store_recovery_test", "trio_recovery_test")
+
+    def jobs(self) -> Iterator[Job]:
+        for sweep, stride in itertools.cycle(self.STRIDES.items()):
+            yield self.with_release(f"scripts/every_step.sh --jobs 1 --only {sweep} --stride {stride} --seed {self.fresh_seed()}")
+
+    def read(self, job: Job, output: str, code: int | None) -> list[Failure]:
+        rows = re.findall(r"^[a-z]+(?: +\d+){3}((?: +\d+){4}) +\d+ +[\d.]+$", output, re.MULTILINE)
+        return self.count("faults", sum(map(int, "".join(rows).split())), job, code) + first_line('"', job, output, code)
+
+    def conclude(self) -> str:
+        return f"{self.counts['faults']:,} crashes and I/O errors in {self.ended} sweeps"
+
+
+class Damage(Seeded):
+    """The seed chooses where the stride begins, so fresh seeds reach every case."""
+    name, share = "damage", 10
+    STRIDE = 3001
+
+    def builds(self) -> list[str]:
+        return self.release("damage_test")
+
+    def jobs(self) -> Iterator[Job]:
+        while True:
+            yield self.with_release(f"scripts/damage.sh --stride {self.STRIDE} --fsck 1 --seed {self.fresh_seed()}")
+
+    def read(self, job: Job, output: str, code: int | None) -> list[Failure]:
+        tried = re.findall(r"^\D+ (\d+)(?: +\d+){6}$", output, re.MULTILINE)
+        return self.count("cases", sum(map(int, tried)), job, code) + first_line("MISSED ", job, output, code)
+
+    def conclude(self) -> str:
+        return f"{self.counts['cases']:,} damaged directories in {self.ended} sweeps"
+
+
+class Fuzz(Seeded):
+    name, share = "fuzz", 20
+
+    def __init__(self, plan: Plan) -> None:
+        super().__init__(plan)
+        self.targets = subprocess.run(["scripts/fuzz.sh", "--list"], stdout=subprocess.PIPE, text=True, check=True).stdout.split()
+        self.required = len(self.targets)
+
+    def builds(self) -> list[str]:
+        return ["scripts/fuzz.sh --build-only all"]
+
+    def jobs(self) -> Iterator[Job]:
+        # The share is enough for two rounds, so the first has time to spare.
+        seconds = max(1, int(min(self.own_seconds() / len(self.targets), self.plan.seconds) / 2))
+        for target in itertools.cycle(self.targets):
+            flags = f"BATON_FUZZ_FLAGS=-seed={self.fresh_seed()}"
+            yield Job(f"{flags} scripts/fuzz.sh --no-build {target} {seconds}", f"{flags} scripts/fuzz.sh {target} {seconds}",
+                      seconds + 300)
+
+    def read(self, job: Job, output: str, code: int | None) -> list[Failure]:
+        failures = first_line(r"\w+ FAILED: ", job, output, code)
+        if failures and (repeat := re.search("repeat it with: (.*)", output)):
+            failures[0].repeat = repeat[1]
+        return failures + self.count("inputs", sum(map(int, re.findall(r"(\d+) executions", output))), job, code)
+
+    def conclude(self) -> str:
+        return f"{self.counts['inputs']:,} inputs to {min(self.ended, self.required)} of {self.required} targets"
+
+
+class Planted(Seeded):
+    """Draws from the bugs that the simulation finds and from those of one other program, which is all that it has to build."""
+    name, share = "planted", 15
+
+    def __init__(self, plan: Plan) -> None:
+        super().__init__(plan)
+        self.programs = {patch.stem: (re.findall(r"^Program: (\S+)", patch.read_text(), re.MULTILINE) or ["baton_sim"])[0]
+                         for patch in sorted(Path("tests/planted").glob("*.patch"))}
+        self.chosen = ("baton_sim", self.random.choice(sorted(set(self.programs.values()) - {"baton_sim"})))
+
+    def builds(self) -> list[str]:
+        return self.release(*self.chosen)
+
+    def jobs(self) -> Iterator[Job]:
+        bugs = [name for name, program in self.programs.items() if program in self.chosen]
+        for bug in self.random.sample(bugs, len(bugs)):
+            seeds = f"--seeds {self.fresh_seed()}..{1 << 32}"
+            yield Job(f"tests/planted/plant.py --build {shlex.quote(str(self.bin.parent))} --kept {seeds} {bug}",
+                      f"scripts/planted.sh {seeds} {bug}", 1500)
+
+    def read(self, job: Job, output: str, code: int | None) -> list[Failure]:
+        found = len(re.findall(r"^\w+: found by ", output, re.MULTILINE))
+        return self.count("bug found", found, job, code) + first_line(r"\w+: (MISSED|BROKEN)", job, output, code)
+
+    def conclude(self) -> str:
+        return f"{self.counts['bug found']} found of {self.ended} planted, a sample of {len(self.programs)}"
+
+
+class ThreadSanitizer(Seeded):
+    name, waits = "tsan", True
+    WITH_THREADS = shlex.quote("^(integration/|unit/(client|exec|net|storage)_test$)")
+    # These build or inspect, and run nothing that was built with TSan.
+    WITHOUT = re.compile("integration/(clone|public_headers|page_(build|filter|log|sources))")
+
+    def __init__(self, plan: Plan) -> None:
+        super().__init__(plan)
+        self.tests: list[str] = []
+
+    def builds(self) -> list[str]:
+        return [f"scripts/tsan.sh --build-only -R {self.WITH_THREADS}"]
+
+    def jobs(self) -> Iterator[Job]:
+        listed = subprocess.run(f"scripts/tsan.sh --no-build -N -R {self.WITH_THREADS}", shell=True, stdout=subprocess.PIPE, text=True)
+        self.tests = [test for test in re.findall(r"Test +#\d+: (\S+)", listed.stdout) if not self.WITHOUT.fullmatch(test)]
+        for test in self.random.sample(self.tests, len(self.tests)):
+            yield Job(f"scripts/tsan.sh --no-build -R '^{test}$'", f"scripts/tsan.sh -R '^{test}$'", 1500)
+
+    def read(self, job: Job, output: str, code: int | None) -> list[Failure]:
+        passed, skipped = (len(re.findall(rf"Test +#\d+: .*{verdict} ", output)) for verdict in ("Passed", "Skipped"))
+        self.counts.update(passed=passed, skipped=skipped)
+        failed = re.search(r"^\s*\d+ - (.*)", output.partition("The following tests FAILED:")[2], re.MULTILINE)
+        return [Failure(failed[1], job.repeat)] if failed else self.count("test", passed + skipped, job, code)
+
+    def conclude(self) -> str:
+        return f"{self.counts['passed']} passed and {self.counts['skipped']} skipped of {len(self.tests)} tests with threads"
+
+    @property
+    def result(self) -> str:
+        return super().result if self.failures or self.counts["passed"] else "NOT RUN"
+
+
+class GoBack(Seeded):
+    name, waits = "go-back", True
+
+    def __init__(self, plan: Plan) -> None:
+        super().__init__(plan)
+        self.releases: list[str] = []
+
+    def builds(self) -> list[str]:
+        return [*self.release("baton_product"), "scripts/go_back.sh --build-only"]
+
+    def jobs(self) -> Iterator[Job]:
+        job = self.with_release("scripts/go_back.sh")
+        job.seconds_max = 1500
+        yield job
+
+    def read(self, job: Job, output: str, code: int | None) -> list[Failure]:
+        self.releases = re.findall(r"^Going back to (\S+)", output, re.MULTILINE)
+        return self.count("release", len(self.releases), job, code) + first_line(".*: FAILED", job, output, code)
+
+    def conclude(self) -> str:
+        return f"the real programs of {', '.join(self.releases) or 'no release'}"
+
+
+class Gcc(Seeded):
+    name, share = "gcc", 0.1
+
+    def builds(self) -> list[str]:
+        return [f"CXX=g++-12 cmake -B build/gcc && cmake --build build/gcc --parallel {self.plan.cores}"]
+
+    def jobs(self) -> Iterator[Job]:
+        yield Job(" && ".join(f"build/gcc/bin/{program} --version" for program in ("baton", "baton-center", "baton-manager")))
+
+    def conclude(self) -> str:
+        return "the product from cmake without a preset, with g++ 12"
+
+
+PARTS: list[type[Seeded]] = [Simulation, EveryStep, Damage, Fuzz, Planted, GoBack, ThreadSanitizer, Gcc]
