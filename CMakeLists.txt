@@ -1,6 +1,6 @@
 cmake_minimum_required(VERSION 3.25)
 # The next release's version, so that a build between releases is newer than the last one.
-project(baton VERSION 0.2.0 DESCRIPTION "A distributed task broker" LANGUAGES CXX)
+project(baton VERSION 0.3.0 DESCRIPTION "A distributed task broker" LANGUAGES CXX)
 
 # g++ 12 miscompiles coroutines; docs/decisions.md has the details.
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 13)
