@@ -21,6 +21,7 @@ add_subdirectory(client)
 add_subdirectory(agent)
 add_subdirectory(web)
 add_subdirectory(gateway)
+add_subdirectory(programs)
 include(BatonHeaders)
 
 # Builds everything that `cmake --install` copies.

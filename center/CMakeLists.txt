@@ -1,12 +1,3 @@
 add_subdirectory(core)
 add_subdirectory(storage)
 add_subdirectory(service)
-
-if(TARGET baton::center_service AND TARGET baton::daemon)
-  add_executable(baton_center main.cc)
-  set_target_properties(baton_center PROPERTIES OUTPUT_NAME baton-center)
-  target_link_libraries(baton_center PRIVATE baton::node baton::daemon baton::warnings)
-  baton_leave_unoptimised(baton_center)
-  install(TARGETS baton_center)
-  baton_shell_files(baton_center)
-endif()

@@ -49,7 +49,5 @@ if(NOT PROJECT_IS_TOP_LEVEL)
 endif()
 
 include(install.cmake)
-add_subdirectory(archive)
 add_subdirectory(exec)
-add_subdirectory(commands)
 baton_compile_alone(session.cc query_engine.cc)

@@ -39,5 +39,3 @@ file(READ http/openapi.json openapi)
 file(CONFIGURE OUTPUT "${PROJECT_BINARY_DIR}/generated/openapi.h" @ONLY
   CONTENT "#pragma once\ninline constexpr char kOpenApi[] = R\"json(@openapi@)json\";\n")
 target_include_directories(baton_http SYSTEM PRIVATE "${PROJECT_BINARY_DIR}/generated")
-
-add_subdirectory(node)

@@ -1,12 +1,3 @@
 add_subdirectory(core)
 add_subdirectory(storage)
 add_subdirectory(service)
-
-if(TARGET baton::manager_service AND TARGET baton::daemon)
-  add_executable(baton_manager main.cc)
-  set_target_properties(baton_manager PROPERTIES OUTPUT_NAME baton-manager)
-  target_link_libraries(baton_manager PRIVATE baton::node baton::daemon baton::warnings)
-  baton_leave_unoptimised(baton_manager)
-  install(TARGETS baton_manager)
-  baton_shell_files(baton_manager)
-endif()

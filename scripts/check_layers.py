@@ -33,30 +33,29 @@ LAYERS = {
                         LEVELDB + OPENSSL + PROTOBUF),
     "center/service":  (("center/core", "center/storage", "common/base", "common/storage", "common/net", "common/log",
                          "proto"), ()),
-    "center":          (("center/service", "gateway/node", "common/daemon"), ()),
     "manager/core":    (("common/base",), ()),
     "manager/storage": (("common/base", "common/storage"), ()),
     "manager/service": (("manager/core", "manager/storage", "common/base", "common/storage", "common/net", "proto"), ()),
-    "manager":         (("manager/service", "gateway/node", "common/daemon"), ()),
     "client":          (("common/base", "common/net", "proto"), ()),
-    "client/archive":  (("client", "common/base"), JSON),
     "client/exec":     (("client", "common/base", "common/net"), ASIO + OS),
     "agent":           (("client", "client/exec", "common/base"), ()),
     "agent/executors": (("common/base", "common/net"), ASIO + JSON + OS),
     "agent/host":      (("agent", "agent/executors", "client", "client/exec", "common/base", "common/net"), ASIO + OS),
-    "client/commands": (("client", "client/exec", "center/service", "center/storage", "manager/service", "manager/storage",
-                         "common/base", "common/storage", "common/history", "common/net", "common/daemon", "gateway/node",
-                         "client/archive", "agent", "agent/executors", "agent/host"),
-                        ASIO + LEVELDB + CLI + JSON + OS),
     "gateway":         (("common/base", "common/net"), ASIO),
     "gateway/http":    (("gateway", "client", "common/base", "common/net"), BEAST + JSON + OS),
-    "gateway/node":    (("gateway", "gateway/http", "center/core", "center/service", "manager/service", "common/base",
+    "programs/node":   (("gateway", "gateway/http", "center/core", "center/service", "manager/service", "common/base",
                          "common/net", "common/daemon"), PROMETHEUS + OS),
+    "programs/center": (("center/service", "programs/node", "common/daemon"), ()),
+    "programs/manager": (("manager/service", "programs/node", "common/daemon"), ()),
+    "programs/baton":  (("client", "client/exec", "center/service", "center/storage", "manager/service", "manager/storage",
+                         "common/base", "common/storage", "common/history", "common/net", "common/daemon", "programs/node",
+                         "agent", "agent/executors", "agent/host"),
+                        ASIO + LEVELDB + CLI + JSON + OS),
 }
 NO_LAYER = ("tests/", "examples/", "build/")  # may include everything
-PRODUCT = ("common/", "center/", "manager/", "client/", "agent/", "gateway/")
+PRODUCT = ("common/", "center/", "manager/", "client/", "agent/", "gateway/", "programs/")
 # Only these may use Asio, so that everything else also runs in the simulator.
-ASIO_HOMES = re.compile(r"(common/net|gateway)/asio_|common/daemon/|[a-z]+/main\.cc$|client/(commands|exec)/"
+ASIO_HOMES = re.compile(r"(common/net|gateway)/asio_|common/daemon/|programs/baton/|client/exec/"
                         r"|agent/(executors|host)/")
 INCLUDE = re.compile(r'^\s*#\s*include\s+([<"])([^>"]+)[>"]')
 GENERATED = ("version.h", "openapi.h")
@@ -79,7 +78,7 @@ def problem_of(file, layer, quote, target):
             return f'include "{target}" by its path from the root'
         return f"{layer} may not include {owner} ({target})"
     if target.startswith("boost/asio") and not ASIO_HOMES.match(file):
-        return f"only common/net/asio_*, common/daemon, main.cc, the commands and what runs programs know Asio (<{target}>)"
+        return f"only common/net/asio_*, common/daemon, the commands and what runs programs know Asio (<{target}>)"
     if "/" in target and not target.startswith(libraries):
         return f"{layer} may not include <{target}>"
     return None

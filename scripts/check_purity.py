@@ -32,7 +32,7 @@ IMPURE = (r"\bco_await\b|\bco_return\b|\bgetenv\b|\bLogger\b|\bLoop\b|std::unord
           r"|\bfopen\b|\bprintf\b")
 # A loop over an unordered container would make two replicas differ; lookups alone are harmless.
 UNORDERED_ALLOWED = re.compile(r"//.*never iterated")
-PRODUCT = ("common", "center", "manager", "client", "agent", "gateway")
+PRODUCT = ("common", "center", "manager", "client", "agent", "gateway", "programs")
 QUICK_TESTS = ("tests/unit", "tests/scenarios", "tests/model", "tests/sim", "tests/formats", "tests/support")
 
 

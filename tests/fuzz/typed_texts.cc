@@ -12,11 +12,6 @@
 #include <CLI/CLI.hpp>
 
 #include "client/admin.h"
-#include "client/commands/input_reader.h"
-#include "client/commands/output.h"
-#include "client/commands/payload_json.h"
-#include "client/commands/setting_flags.h"
-#include "client/commands/task_flags.h"
 #include "common/base/base64.h"
 #include "common/base/duration_text.h"
 #include "common/base/ids.h"
@@ -30,6 +25,11 @@
 #include "common/daemon/stderr_logger.h"
 #include "common/net/transport.h"
 #include "common/storage/identity.h"
+#include "programs/baton/kit/input_reader.h"
+#include "programs/baton/kit/output.h"
+#include "programs/baton/kit/payload_json.h"
+#include "programs/baton/produce/task_flags.h"
+#include "programs/baton/setting_flags.h"
 #include "tests/fuzz/fuzz_input.h"
 
 namespace baton::fuzz {

@@ -8,8 +8,8 @@
 #include <string>
 #include <vector>
 
-#include "client/commands/latency_histogram.h"
 #include "common/base/time.h"
+#include "programs/baton/bench/latency_histogram.h"
 #include "tests/bench/load/client.h"
 
 namespace baton::load {

@@ -1,4 +1,4 @@
-#include "client/commands/async_output.h"
+#include "programs/baton/kit/async_output.h"
 
 #include <array>
 #include <csignal>

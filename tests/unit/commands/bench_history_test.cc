@@ -1,4 +1,4 @@
-#include "client/commands/bench_history.h"
+#include "programs/baton/bench/bench_history.h"
 
 #include <catch2/catch.hpp>
 

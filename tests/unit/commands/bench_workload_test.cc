@@ -1,4 +1,4 @@
-#include "client/commands/bench_workload.h"
+#include "programs/baton/bench/bench_workload.h"
 
 #include <catch2/catch.hpp>
 

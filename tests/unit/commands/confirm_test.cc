@@ -1,4 +1,4 @@
-#include "client/commands/confirm.h"
+#include "programs/baton/kit/confirm.h"
 
 #include <memory>
 

@@ -4,11 +4,11 @@
 
 #include <catch2/catch.hpp>
 
-#include "client/commands/output.h"
 #include "client/exec/temporary_folder.h"
 #include "common/base/features.h"
 #include "common/base/limits.h"
 #include "common/base/wire_options.h"
+#include "programs/baton/kit/output.h"
 #include "tests/unit/commands/fake_cluster.h"
 #include "tests/unit/commands/printed_text.h"
 

@@ -6,7 +6,7 @@
 #include <catch2/catch.hpp>
 #include <unistd.h>
 
-#include "client/commands/program.h"
+#include "programs/baton/kit/program.h"
 
 namespace baton::commands {
 namespace {

@@ -1,4 +1,4 @@
-#include "client/commands/input_reader.h"
+#include "programs/baton/kit/input_reader.h"
 
 #include <filesystem>
 #include <fstream>

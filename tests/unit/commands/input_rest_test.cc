@@ -1,4 +1,4 @@
-#include "client/commands/input_rest.h"
+#include "programs/baton/produce/input_rest.h"
 
 #include <optional>
 #include <string>

@@ -1,4 +1,4 @@
-#include "client/commands/latency_histogram.h"
+#include "programs/baton/bench/latency_histogram.h"
 
 #include <algorithm>
 #include <vector>

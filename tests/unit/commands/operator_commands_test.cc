@@ -2,9 +2,9 @@
 #include <catch2/catch.hpp>
 
 #include "client/client.h"
-#include "client/commands/dead_show.h"
-#include "client/commands/output.h"
 #include "common/base/wire_options.h"
+#include "programs/baton/kit/output.h"
+#include "programs/baton/task/dead_show.h"
 #include "tests/unit/commands/fake_answers.h"
 #include "tests/unit/commands/fake_cluster.h"
 #include "tests/unit/commands/printed_text.h"

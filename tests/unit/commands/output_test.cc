@@ -1,4 +1,4 @@
-#include "client/commands/output.h"
+#include "programs/baton/kit/output.h"
 
 #include <algorithm>
 #include <cstdio>

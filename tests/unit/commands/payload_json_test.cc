@@ -1,4 +1,4 @@
-#include "client/commands/payload_json.h"
+#include "programs/baton/kit/payload_json.h"
 
 #include <catch2/catch.hpp>
 

@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "client/commands/output.h"
+#include "programs/baton/kit/output.h"
 
 namespace baton::commands {
 

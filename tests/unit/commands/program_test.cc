@@ -1,4 +1,4 @@
-#include "client/commands/program.h"
+#include "programs/baton/kit/program.h"
 
 #include <cstdlib>
 #include <fstream>

@@ -2,8 +2,8 @@
 
 #include <catch2/catch.hpp>
 
-#include "client/commands/output.h"
 #include "common/base/wire_options.h"
+#include "programs/baton/kit/output.h"
 #include "tests/unit/commands/fake_cluster.h"
 #include "tests/unit/commands/printed_text.h"
 

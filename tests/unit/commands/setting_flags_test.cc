@@ -1,8 +1,8 @@
-#include "client/commands/setting_flags.h"
+#include "programs/baton/setting_flags.h"
 
 #include <catch2/catch.hpp>
 
-#include "client/commands/output.h"
+#include "programs/baton/kit/output.h"
 
 using namespace baton;
 using namespace baton::commands;

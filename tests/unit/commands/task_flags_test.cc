@@ -1,4 +1,4 @@
-#include "client/commands/task_flags.h"
+#include "programs/baton/produce/task_flags.h"
 
 #include <set>
 

@@ -1,4 +1,4 @@
-#include "client/commands/task_source.h"
+#include "programs/baton/produce/task_source.h"
 
 #include <fstream>
 #include <optional>

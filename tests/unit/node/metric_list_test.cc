@@ -1,4 +1,4 @@
-#include "gateway/node/metric_list.h"
+#include "programs/node/metric_list.h"
 
 #include <catch2/catch.hpp>
 

@@ -1,4 +1,4 @@
-#include "gateway/node/top_queues.h"
+#include "programs/node/top_queues.h"
 
 #include <catch2/catch.hpp>
 

@@ -1,0 +1,67 @@
+# The `baton` program. Everything except `dev`, `fsck` and `audit` is a library that tests can link without the daemons.
+add_subdirectory(archive)
+add_library(baton_commands STATIC
+  agent/agent.cc
+  agent/agent_command.cc
+  archive/archive.cc
+  agent/agent_operator.cc
+  kit/async_output.cc
+  bench/bench.cc
+  bench/bench_history.cc
+  bench/bench_run.cc
+  bench/bench_workload.cc
+  task/bulk.cc
+  center.cc
+  completion.cc
+  kit/confirm.cc
+  consume/consume.cc
+  consume/consume_command.cc
+  task/dead.cc
+  task/dead_show.cc
+  events.cc
+  fence/fence.cc
+  fence/fence_keeper.cc
+  kit/info_json.cc
+  kit/input_reader.cc
+  produce/input_rest.cc
+  produce/known_key.cc
+  kit/list_flags.cc
+  task/listed_actions.cc
+  kit/log_format.cc
+  manager.cc
+  kit/output.cc
+  bench/own_trio.cc
+  kit/payload_json.cc
+  produce/produce.cc
+  produce/produce_run.cc
+  kit/program.cc
+  kit/progress.cc
+  queue.cc
+  produce/result_waiter.cc
+  kit/runtime.cc
+  setting_flags.cc
+  task/task.cc
+  task/task_actions.cc
+  produce/task_flags.cc
+  task/task_history.cc
+  kit/task_ids.cc
+  task/task_logs.cc
+  task/task_migrate.cc
+  task/task_retry.cc
+  produce/task_source.cc)
+add_library(baton::commands ALIAS baton_commands)
+target_link_libraries(baton_commands
+  PUBLIC baton::agent_host baton::client baton::daemon baton::exec baton::history CLI11::CLI11 nlohmann_json::nlohmann_json
+  PRIVATE baton::archive baton::warnings)
+baton_leave_unoptimised(baton_commands)
+
+if(TARGET baton::center_service AND TARGET baton::manager_service)
+  add_executable(baton audit.cc dev.cc dev_cluster.cc fsck.cc main.cc)
+  target_link_libraries(baton PRIVATE
+    baton::commands baton::center_service baton::center_storage baton::manager_service baton::manager_storage
+    baton::node baton::warnings)
+  baton_leave_unoptimised(baton)
+  install(TARGETS baton RUNTIME)
+  baton_shell_files(baton)
+endif()
+baton_compile_alone(task/dead.cc fence/fence_keeper.cc fsck.cc queue.cc produce/task_flags.cc)

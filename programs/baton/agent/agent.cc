@@ -1,0 +1,166 @@
+// The flags and help of `baton agent`. agent_command.h does the work.
+
+#include <cstdlib>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include <unistd.h>
+
+#include "common/base/agent_rules.h"
+#include "common/base/status_macros.h"
+#include "common/daemon/flags.h"
+#include "programs/baton/agent/agent_command.h"
+#include "programs/baton/agent/agent_operator.h"
+#include "programs/baton/consume/exec_flags.h"
+#include "programs/baton/kit/program.h"
+
+namespace baton::commands {
+namespace {
+
+struct AgentFlags : AgentSetup {
+  AgentFlags() {
+    log.component = "baton-agent";
+    host.slots = 4;
+    host.limits.processes = 1024;
+    agent.output_limit = std::uint64_t{1} << 30;
+  }
+
+  std::vector<std::string> queues;
+  std::vector<std::string> allowed;
+  std::vector<std::string> variables;
+  std::string command;
+  Millis drain_value{0};
+  const CLI::App* verb = nullptr;
+};
+
+Status of_flag(const std::string& flag, const Status& status) {
+  return {status.code(), flag + ": " + status.message()};
+}
+
+// The same in every run, so that the agent finds what it left behind.
+std::string default_work_directory(const std::string& name) {
+  const char* set = std::getenv("TMPDIR");
+  const std::string parent = set != nullptr && *set != 0 ? set : "/tmp";
+  return parent + "/baton-agent-" + std::to_string(::geteuid()) + "-" + name;
+}
+
+// Fills in what the parser cannot.
+Status complete_setup(AgentFlags& flags) {
+  if (flags.name.empty())
+    return {ErrorCode::kInvalidArgument, "give --name to run an agent, or a verb such as `ls`"};
+  if (!flags.queues.empty()) flags.agent.queues = flags.queues;
+  if (flags.verb->count("--drain") > 0) flags.drain = flags.drain_value;
+  agent::HostOptions& host = flags.host;
+  if (flags.verb->count("--memory-limit") == 0)
+    host.limits.memory_bytes = agent::LoadMeter().memory_bytes() / 2 >> 20 << 20;  // Whole MiB.
+  if (host.limits.memory_bytes > 0 && host.limits.memory_bytes < (1U << 20))
+    return {ErrorCode::kInvalidArgument, "--memory-limit: at least 1MiB; is the unit missing?"};
+  if (host.work_directory.empty()) host.work_directory = default_work_directory(flags.name);
+  host.cgroup = agent::delegated_cgroup();
+
+  const auto environment = agent::task_environment(flags.variables);
+  if (!environment.ok()) return of_flag("--env", environment.status());
+  host.environment = environment.value();
+  if (flags.verb->count("--allow") > 0 && flags.allowed.empty())
+    return {ErrorCode::kInvalidArgument, "--allow: the list is empty"};
+  const auto executors =
+      agent::ExecutorTable::make(flags.allowed, {host.environment.at("PATH"), flags.command});
+  if (!executors.ok()) return of_flag("--allow", executors.status());
+  host.executors = executors.value();
+  flags.agent.profile.slots = host.slots;
+  flags.agent.profile.types = host.executors.types();
+  return validate_agent_profile(flags.agent.profile);
+}
+
+void add_profile_flags(CLI::App& verb, AgentFlags& flags) {
+  verb.add_option("--name", flags.name,
+                  "the agent's name, unique in the cluster; needed to run one")
+      ->check([](const std::string& name) { return validate_agent_name(name).message(); });
+  verb.add_option("-q,--queue", flags.queues,
+                  "a queue to serve; may be repeated (default: default)")
+      ->check([](const std::string& name) { return validate_queue_name(name).message(); });
+  verb.add_option("--slots", flags.host.slots, "number of tasks to run at once")
+      ->check(CLI::Range(1, 256))
+      ->capture_default_str();
+  add_list_flag(verb, "--label", flags.agent.profile.labels,
+                "a label that tasks can ask for, such as gpu or zone=eu; may be repeated")
+      ->type_name("LABEL");
+  add_list_flag(verb, "--allow", flags.allowed,
+                "the executors to use, of " + agent::ExecutorTable::names() +
+                    "\n(default: all that work here)")
+      ->type_name("NAME[,NAME...]");
+  verb.add_option("--exec", flags.command,
+                  "run `sh -c CMD` on tasks of type EXEC or without a type")
+      ->type_name("CMD");
+  add_result_type_flag(verb, flags.agent.result_type);
+  add_dead_on_flag(verb, flags.host.dead_on);
+  verb.add_option("--env", flags.variables, "pass a variable to the tasks; may be repeated")
+      ->allow_extra_args(false)
+      ->type_name("NAME[=VALUE]");
+  verb.add_option(
+          "--work-dir", flags.host.work_directory,
+          "this agent's own folder for the tasks' files\n(default: $TMPDIR/baton-agent-UID-NAME)")
+      ->type_name("DIR");
+}
+
+void add_limit_flags(CLI::App& verb, AgentFlags& flags) {
+  add_duration_flag(verb, "--time-limit", flags.agent.time_limit,
+                    "time for one attempt (default: only the attempt timeout of task or queue)")
+      ->default_str("");
+  add_bytes_flag(verb, "--memory-limit", flags.host.limits.memory_bytes,
+                 "memory for one task; 0: no limit (default: half of the machine's)")
+      ->default_str("");
+  verb.add_option("--process-limit", flags.host.limits.processes,
+                  "processes and threads of one task; 0: no limit")
+      ->check(CLI::Range(0, 4'000'000))
+      ->capture_default_str();
+  add_bytes_flag(verb, "--output-limit", flags.agent.output_limit,
+                 "how much one attempt may print before it fails; 0: no limit");
+  verb.add_option("--overload-cpu", flags.agent.overload_at.cpu_percent,
+                  "be overloaded from this percentage of the machine's CPU (default: 0, never)")
+      ->check(CLI::Range(0, 100));
+  verb.add_option("--overload-memory", flags.agent.overload_at.memory_percent,
+                  "be overloaded from this percentage of its memory (default: 0, never)")
+      ->check(CLI::Range(0, 100));
+  add_duration_flag(verb, "--drain", flags.drain_value,
+                    "on Ctrl-C or SIGTERM, stop and release the tasks that still run after this "
+                    "long\n(default: wait for them)")
+      ->default_str("");
+}
+
+}  // namespace
+
+void add_agent(Program& program) {
+  auto flags = std::make_shared<AgentFlags>();
+  CLI::App& verb = program.add_command(
+      program.app(),
+      {.name = "agent",
+       .summary =
+           "Run tasks on this machine, or manage the agents that do. Whoever can produce to an\n"
+           "agent's queues can run any code as its user.",
+       .examples =
+           "  baton agent --name worker-1                  serve the queue `default`\n"
+           "  baton agent --name gpu-1 -q render --slots 2 --label gpu --allow python\n"
+           "  baton agent --name mailer -q mail --allow exec --exec ./send.sh\n"
+           "\n"
+           "A task's type chooses its executor: SHELL, PYTHON_SCRIPT, COMPUTE or EXEC. Programs "
+           "get\n"
+           "the files and variables of `consume --exec`, and their standard output is the result.\n"
+           "Ctrl-C or SIGTERM lets tasks finish or migrate; a second one stops and releases them.",
+       .formats = {"table", "jsonl"},
+       .has_timeout = false},
+      [flags](CommonOptions common) {
+        const Status completed = complete_setup(*flags);
+        return completed.ok() ? run_agent(*flags, std::move(common))
+                              : usage_error("agent", completed.message());
+      });
+  flags->verb = &verb;
+  add_profile_flags(verb, *flags);
+  add_limit_flags(verb, *flags);
+  add_log_flags(verb, flags->log);
+  add_agent_operator_commands(program, verb);
+}
+
+}  // namespace baton::commands

@@ -1,0 +1,147 @@
+#include "programs/baton/agent/agent_command.h"
+
+#include <cstdlib>
+#include <memory>
+#include <utility>
+#include <vector>
+
+#include "agent/agent.h"
+#include "client/exec/claim_words.h"
+#include "programs/baton/consume/consume_command.h"
+
+namespace baton::commands {
+namespace {
+
+// How long to wait for a stuck reader of our output at the end.
+constexpr Duration kLastRowsPatience = std::chrono::seconds(1);
+// With a stuck reader, rows beyond this are dropped.
+constexpr std::size_t kUnprintedBytesMax = std::size_t{64} << 20;
+
+std::string outcome_word(const client::Claim& claim, agent::Ending ending, const Status& answer) {
+  if (answer.code() == ErrorCode::kClaimSuperseded) return exec::lost_word(claim);
+  if (!answer.ok()) return "unknown";
+  if (ending == agent::Ending::kAck) return "done";
+  if (ending == agent::Ending::kNack) return "nacked";
+  return ending == agent::Ending::kHandOver ? "migrated" : "released";
+}
+
+std::string with_commas(const std::vector<std::string>& words) {
+  std::string all;
+  for (const std::string& word : words) all += (all.empty() ? "" : ",") + word;
+  return all;
+}
+
+class AgentCommand {
+ public:
+  AgentCommand(Runtime& runtime, const AgentSetup& setup, Logger& logger,
+               std::unique_ptr<agent::Host> host)
+      : runtime_(runtime), setup_(setup), logger_(logger), host_(std::move(host)) {}
+
+  void start() {
+    client_ = runtime_.make_client(runtime_.options().managers, setup_.name);
+    if (!client_) return;
+    agent::AgentEvents events;
+    events.on_ready = [this] { on_ready(); };
+    events.on_ending = [this](const client::Claim& claim, agent::Ending ending,
+                              const std::string& text) {
+      return [=, this](const client::OperationResult& answer) {
+        report(claim, ending, text, answer.status);
+      };
+    };
+    events.on_end = [this](const Status& status) { on_end(status); };
+    agent_ = std::make_unique<agent::Agent>(
+        agent::AgentContext{runtime_.loop(), *client_, *host_, logger_}, setup_.agent,
+        std::move(events));
+    if (const Status started = agent_->start(); !started.ok()) return runtime_.fail(started);
+    host_->attach(runtime_.loop(), [this] { on_broken(); });
+    runtime_.set_on_interrupt([this](int) { drain(); });
+    runtime_.set_on_second_interrupt([this](int signal) {
+      if (std::exchange(exit_code_, 128 + signal) != 0) std::_Exit(exit_code_);
+      end();
+    });
+  }
+
+ private:
+  void on_ready() {
+    const AgentProfile& profile = setup_.agent.profile;
+    logger_.info("ready", {kv("name", setup_.name), kv("queues", with_commas(setup_.agent.queues)),
+                           kv("slots", profile.slots), kv("types", with_commas(profile.types)),
+                           kv("labels", with_commas(profile.labels)),
+                           kv("work_dir", setup_.host.work_directory)});
+  }
+
+  void report(const client::Claim& claim, agent::Ending ending, const std::string& text,
+              const Status& answer) {
+    const std::string outcome = outcome_word(claim, ending, answer);
+    std::vector<LogField> fields{kv("task", claim.delivery().task), kv("outcome", outcome)};
+    if (ending == agent::Ending::kNack) fields.push_back(kv("reason", text));
+    if (!answer.ok()) fields.push_back(kv("error", answer));
+    logger_.write(answer.ok() ? LogLevel::kInfo : LogLevel::kWarn, "task ended", fields);
+    if (runtime_.options().format == OutputFormat::kTable) return;
+    if (unprinted_bytes_ > kUnprintedBytesMax)
+      return logger_.warn("row dropped, since nobody reads standard output");
+    std::string row =
+        json_text(outcome_json(claim.delivery(), outcome, outcome == "done" ? text : "")) + "\n";
+    const std::size_t bytes = row.size();
+    unprinted_bytes_ += bytes;
+    runtime_.async_out().write(std::move(row), [this, bytes](bool) {
+      unprinted_bytes_ -= bytes;
+      if (ended_ && unprinted_bytes_ == 0) runtime_.finish(exit_code_);
+    });
+  }
+
+  void drain() {
+    logger_.info("draining, a second signal stops the tasks", {kv("running", agent_->running())});
+    agent_->drain();
+    if (setup_.drain) runtime_.loop().call_after(*setup_.drain, [this] { end(); });
+  }
+
+  void end() {
+    logger_.info("stopping the tasks", {kv("running", agent_->running())});
+    agent_->end();
+  }
+
+  void on_broken() {
+    if (std::exchange(exit_code_, kFailed) == kFailed) return;
+    logger_.error("a task-guardian was killed, and so were all tasks");
+    agent_->drain();
+    runtime_.loop().call_after(kLastRowsPatience, [this] { end(); });
+  }
+
+  void on_end(const Status& status) {
+    if (!status.ok()) return runtime_.fail(status, true);
+    logger_.info("stopped");
+    ended_ = true;
+    if (unprinted_bytes_ == 0) return runtime_.finish(exit_code_);
+    runtime_.loop().call_after(kLastRowsPatience, [this] { runtime_.finish(exit_code_); });
+  }
+
+  Runtime& runtime_;
+  const AgentSetup& setup_;
+  Logger& logger_;
+  std::unique_ptr<agent::Host> host_;
+  std::unique_ptr<client::Client> client_;
+  std::unique_ptr<agent::Agent> agent_;
+  std::size_t unprinted_bytes_ = 0;
+  int exit_code_ = 0;
+  bool ended_ = false;
+};
+
+}  // namespace
+
+int run_agent(const AgentSetup& setup, CommonOptions common) {
+  StderrLogger logger(setup.log);
+  agent::HostOptions options = setup.host;
+  options.managers = with_commas(common.managers);
+  auto host = agent::Host::open(std::move(options), logger);
+  if (!host.ok()) {
+    print_error(host.status().message());
+    return exit_code(host.status().code());
+  }
+  leave_no_zombies();
+  Runtime runtime(std::move(common));
+  AgentCommand command(runtime, setup, logger, std::move(host).value());
+  return runtime.run([&] { command.start(); });
+}
+
+}  // namespace baton::commands

@@ -1,0 +1,118 @@
+#include "programs/baton/archive/database.h"
+
+#include <string>
+#include <utility>
+
+#include "programs/baton/archive/rows.h"
+
+namespace baton::archive {
+namespace {
+
+constexpr const char* kTablesVersion = "1";
+
+// Checks before it creates, since even CREATE ... IF NOT EXISTS needs the right to create.
+constexpr const char* kCreateTables = R"(DO $$ BEGIN
+  IF getdatabaseencoding() NOT IN ('UTF8', 'SQL_ASCII') THEN
+    RAISE 'the database has the encoding %, but UTF8 is needed', getdatabaseencoding();
+  END IF;
+  PERFORM pg_advisory_xact_lock(hashtext('baton archive'));
+  IF EXISTS (SELECT FROM pg_tables WHERE schemaname = 'baton' AND tablename = 'feed') THEN
+    RETURN;
+  END IF;
+  IF to_regnamespace('baton') IS NULL THEN CREATE SCHEMA baton; END IF;
+
+  CREATE TABLE baton.feed (
+    version integer NOT NULL, cluster text NOT NULL, cursor text NOT NULL, written_at timestamptz);
+  CREATE UNIQUE INDEX feed_has_one_row ON baton.feed ((true));
+  CREATE TABLE baton.gaps (
+    after_cursor text PRIMARY KEY, before_entry bigint NOT NULL, noticed_at timestamptz NOT NULL);
+  CREATE TABLE baton.tasks (
+    task bigint PRIMARY KEY, queue text, type text, name text, priority integer,
+    state text NOT NULL, cause text NOT NULL, reason text,
+    created_at timestamptz, ended_at timestamptz);
+  CREATE INDEX ON baton.tasks (ended_at);
+  CREATE TABLE baton.attempts (
+    task bigint, token bigint, consumer text, manager text,
+    started_at timestamptz, ended_at timestamptz, cause text, reason text,
+    PRIMARY KEY (task, token));
+  CREATE TABLE baton.results (
+    task bigint PRIMARY KEY, content_type text, text text, bytes bytea, missing text);
+  CREATE TABLE baton.agents (
+    agent text PRIMARY KEY, state text NOT NULL, since timestamptz,
+    slots integer, types text[], labels text[]);
+  CREATE TABLE baton.agent_events (
+    entry bigint, n bigint, agent text NOT NULL, cause text NOT NULL, time timestamptz,
+    PRIMARY KEY (entry, n));
+END $$)";
+
+// One statement, so that an archiver that stalls holds no lock. Every insert joins `advanced`, which
+// is empty if the cursor has moved.
+constexpr const char* kWriteBatch = R"(WITH advanced AS (
+  UPDATE baton.feed SET cursor = $3, written_at = now()
+  WHERE cluster = $1 AND cursor = $2 RETURNING 1
+), gaps AS (
+  INSERT INTO baton.gaps SELECT $2, $4::bigint, now() FROM advanced WHERE $4::bigint > 0
+), tasks AS (
+  INSERT INTO baton.tasks AS stored
+  SELECT r.* FROM advanced, json_populate_recordset(NULL::baton.tasks, $5) r
+  ON CONFLICT (task) DO UPDATE SET
+    state = excluded.state, cause = excluded.cause, reason = excluded.reason,
+    ended_at = excluded.ended_at, name = coalesce(excluded.name, stored.name),
+    priority = coalesce(excluded.priority, stored.priority)
+), attempts AS (
+  INSERT INTO baton.attempts
+  SELECT r.* FROM advanced, json_populate_recordset(NULL::baton.attempts, $6) r
+  ON CONFLICT (task, token) DO UPDATE SET
+    ended_at = excluded.ended_at, cause = excluded.cause, reason = excluded.reason
+), results AS (
+  INSERT INTO baton.results
+  SELECT r.* FROM advanced, json_populate_recordset(NULL::baton.results, $7) r
+), agents AS (
+  INSERT INTO baton.agents AS stored
+  SELECT r.* FROM advanced, json_populate_recordset(NULL::baton.agents, $8) r
+  ON CONFLICT (agent) DO UPDATE SET
+    state = excluded.state, since = excluded.since, slots = coalesce(excluded.slots, stored.slots),
+    types = coalesce(excluded.types, stored.types), labels = coalesce(excluded.labels, stored.labels)
+), agent_events AS (
+  INSERT INTO baton.agent_events
+  SELECT r.* FROM advanced, json_populate_recordset(NULL::baton.agent_events, $9) r
+) SELECT * FROM advanced)";
+
+}  // namespace
+
+Result<client::EventCursor> open_database(Postgres& postgres, const ClusterId& cluster) {
+  const std::string ours = to_string(cluster);
+  BATON_RETURN_IF_ERROR(postgres.run(kCreateTables).status());
+  BATON_RETURN_IF_ERROR(
+      postgres
+          .run("INSERT INTO baton.feed VALUES ($1, $2, '0.0') ON CONFLICT DO NOTHING",
+               {kTablesVersion, ours})
+          .status());
+  BATON_ASSIGN_OR_RETURN(const Postgres::Row feed,
+                         postgres.run("SELECT version, cluster, cursor FROM baton.feed"));
+  if (feed.empty() || feed[0] != kTablesVersion)
+    return Status(ErrorCode::kConflict, "the tables were made by another version of Baton");
+  if (feed[1] != ours) {
+    return Status(ErrorCode::kConflict, "the database belongs to cluster " + feed[1] +
+                                            ", but this is cluster " + ours +
+                                            ": use another database, or rename the schema baton");
+  }
+  return client::parse_event_cursor(feed[2]);
+}
+
+Status write_batch(Postgres& postgres, const ClusterId& cluster, const Batch& batch) {
+  Rows rows = rows_of(batch.events);
+  const Result<Postgres::Row> advanced = postgres.run(
+      kWriteBatch,
+      {to_string(cluster), to_string(batch.after), to_string(batch.cursor),
+       std::to_string(batch.kept_from), std::move(rows.tasks), std::move(rows.attempts),
+       std::move(rows.results), std::move(rows.agents), std::move(rows.agent_events)});
+  if (!advanced.ok() || !advanced.value().empty()) return advanced.status();
+  return overtaken();
+}
+
+Status overtaken() {
+  return Status(ErrorCode::kRetryLater, "another archiver writes to this database");
+}
+
+}  // namespace baton::archive

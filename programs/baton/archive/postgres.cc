@@ -1,0 +1,144 @@
+#include "programs/baton/archive/postgres.h"
+
+#include <algorithm>
+#include <cerrno>
+#include <chrono>
+#include <climits>
+#include <memory>
+#include <string_view>
+
+#include <poll.h>
+
+#include "programs/baton/archive/libpq.h"
+
+namespace baton::archive {
+namespace {
+
+const Libpq& libpq() { return load_libpq().value(); }
+
+int int_ms(Millis time) {
+  return static_cast<int>(std::clamp<Millis::rep>(time.count(), 1, INT_MAX));
+}
+
+// libpq would take the part of a password after @ or / for the host or the database, and print it.
+bool has_stray_at_sign(std::string_view url) {
+  if (!url.starts_with("postgres")) return false;
+  const std::size_t end_of_user = url.find_first_of("@/", url.find("//") + 2);
+  return end_of_user != std::string_view::npos &&
+         url.find('@', end_of_user + 1) != std::string_view::npos;
+}
+
+bool is_well_formed(const std::string& url) {
+  PQconninfoOption* const options = libpq().conninfo_parse(url.c_str(), nullptr);
+  bool good = options != nullptr && !has_stray_at_sign(url);
+  for (const PQconninfoOption* option = options; good && option->keyword != nullptr; ++option) {
+    if (option->val == nullptr) continue;
+    const std::string_view key = option->keyword;
+    const std::string_view value = option->val;
+    // The password ends up in another value if the host is missing, or if pairs are joined by ';'.
+    if (key == "port") good = value.find_first_not_of("0123456789,") == std::string_view::npos;
+    if (key == "host" || key == "user" || key == "dbname")
+      good = value.find('=') == std::string_view::npos;
+  }
+  libpq().conninfo_free(options);
+  return good;
+}
+
+Status postgres_error(ErrorCode code, std::string_view message) {
+  return Status(code, "PostgreSQL: " + std::string(message.substr(0, message.find('\n'))));
+}
+
+ErrorCode code_of_sqlstate(std::string_view state) {
+  // Lost connection, read-only standby, deadlock, full disk, lock timeout, shutdown or timeout, I/O.
+  for (const char* passing : {"08", "25006", "40", "53", "55P03", "57", "58"}) {
+    if (state.starts_with(passing)) return ErrorCode::kUnavailable;
+  }
+  return state == "42501" ? ErrorCode::kDenied : ErrorCode::kInternal;
+}
+
+}  // namespace
+
+Status check_postgres_url(const std::string& url) {
+  BATON_RETURN_IF_ERROR(load_libpq().status());
+  if (is_well_formed(url)) return Status();
+  // libpq's own explanation would quote the URL.
+  return Status(ErrorCode::kInvalidArgument,
+                "the URL is malformed or has an unknown parameter. Write "
+                "postgresql://USER:PASSWORD@HOST:PORT/DATABASE, with %40 for @, %2F for / and %25 "
+                "for % inside a part");
+}
+
+Result<Postgres::Row> Postgres::run(const char* statement,
+                                    const std::vector<std::string>& parameters) {
+  const Status connected = connection_ == nullptr ? connect() : Status();
+  Result<Row> row = connected.ok() ? exchange(statement, parameters) : connected;
+  if (!row.ok()) close();
+  return row;
+}
+
+Status Postgres::connect() {
+  const std::string seconds =
+      std::to_string(std::chrono::ceil<std::chrono::seconds>(Millis(int_ms(timeout_))).count());
+  // The URL overrides what comes before it.
+  const char* const keys[] = {"connect_timeout", "fallback_application_name", "dbname",
+                              "client_encoding", nullptr};
+  const char* const values[] = {seconds.c_str(), "baton archive", url_.c_str(), "UTF8", nullptr};
+  connection_ = libpq().connect(keys, values, 1);
+  if (libpq().status(connection_) != CONNECTION_OK || libpq().set_nonblocking(connection_, 1) != 0)
+    return connection_error();
+  // Otherwise the statements that we have given up would pile up behind a lock.
+  return exchange("SELECT set_config('statement_timeout', $1, false)",
+                  {std::to_string(int_ms(timeout_))})
+      .status();
+}
+
+void Postgres::close() {
+  if (connection_ != nullptr) libpq().finish(std::exchange(connection_, nullptr));
+}
+
+Result<Postgres::Row> Postgres::exchange(const char* statement,
+                                         const std::vector<std::string>& parameters) {
+  const Libpq& pq = libpq();
+  std::vector<const char*> values;
+  values.reserve(parameters.size());
+  for (const std::string& parameter : parameters) values.push_back(parameter.c_str());
+  if (pq.send_query(connection_, statement, static_cast<int>(values.size()), nullptr, values.data(),
+                    nullptr, nullptr, 0) == 0)
+    return connection_error();
+  // Read to the end: the commit can still fail after the rows have arrived.
+  for (Row row;;) {
+    BATON_RETURN_IF_ERROR(await_result());
+    const std::unique_ptr<PGresult, decltype(pq.clear)> result(pq.get_result(connection_),
+                                                               pq.clear);
+    if (!result) return row;
+    const ExecStatusType status = pq.result_status(result.get());
+    if (status != PGRES_TUPLES_OK && status != PGRES_COMMAND_OK) {
+      const char* const state = pq.error_field(result.get(), PG_DIAG_SQLSTATE);
+      const char* const message = pq.error_field(result.get(), PG_DIAG_MESSAGE_PRIMARY);
+      if (state == nullptr || message == nullptr) return connection_error();
+      return postgres_error(code_of_sqlstate(state), message);
+    }
+    for (int i = 0; pq.rows(result.get()) > 0 && i < pq.columns(result.get()); ++i)
+      row.emplace_back(pq.value(result.get(), 0, i));
+  }
+}
+
+Status Postgres::await_result() {
+  while (true) {
+    const int unsent = libpq().flush(connection_);
+    if (unsent < 0) return connection_error();
+    if (libpq().is_busy(connection_) == 0) return Status();
+    pollfd socket{libpq().socket(connection_), POLLIN, 0};
+    if (unsent > 0) socket.events |= POLLOUT;
+    const int ready = ::poll(&socket, 1, int_ms(timeout_));
+    if (ready < 0 && errno == EINTR) continue;
+    if (ready <= 0) return postgres_error(ErrorCode::kUnavailable, "no answer within the timeout");
+    if (libpq().consume_input(connection_) == 0) return connection_error();
+  }
+}
+
+Status Postgres::connection_error() const {
+  return postgres_error(ErrorCode::kUnavailable, libpq().error_message(connection_));
+}
+
+}  // namespace baton::archive

@@ -1,0 +1,149 @@
+// The flags and help of `baton consume`. ConsumeCommand does the work.
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "common/base/duration_text.h"
+#include "common/daemon/flags.h"
+#include "common/daemon/process.h"
+#include "programs/baton/consume/consume_command.h"
+#include "programs/baton/consume/exec_flags.h"
+#include "programs/baton/kit/count_check.h"
+#include "programs/baton/kit/program.h"
+
+namespace baton::commands {
+namespace {
+
+struct ConsumeFlags : ConsumeOptions {
+  Millis wait_value{0};
+  const CLI::Option* wait_flag = nullptr;  // If the flag is not given, wait forever.
+};
+
+int consume(ConsumeFlags& options, CommonOptions common) {
+  if (options.wait_flag->count() > 0) options.wait = options.wait_value;
+  std::optional<exec::CommandSupport> support;
+  if (!options.exec.empty()) {
+    auto made = exec::CommandSupport::make(options.exec);
+    if (!made.ok()) {
+      print_error(made.status().to_string());
+      return exit_code(made.status().code());
+    }
+    support = std::move(made).value();
+  }
+  leave_no_zombies();
+  Runtime runtime(std::move(common));
+  ConsumeCommand command(runtime, options, std::move(support));
+  return runtime.run([&] { command.start(); });
+}
+
+// Adds the flags that choose which tasks to claim, and how.
+void add_claim_flags(CLI::App& command, const std::shared_ptr<ConsumeFlags>& options) {
+  command
+      .add_option("-q,--queue", options->queues,
+                  "the queue, which need not exist yet; may be given up to 64 times")
+      ->required()
+      ->allow_extra_args(false)
+      ->check([](const std::string& name) { return validate_queue_name(name).message(); });
+  command
+      .add_option("-n", options->tasks_max,
+                  "exit after receiving this many tasks, whatever their outcome")
+      ->check(at_least_one());
+  options->wait_flag =
+      add_duration_flag(
+          command, "--wait", options->wait_value,
+          "exit when no task has arrived for this long; 0s: take only what is ready now\n"
+          "(default: wait forever)")
+          ->default_str("");
+  add_duration_flag(command, "--lease", options->lease,
+                    "how long a claim lasts without a heartbeat: 3s to 12h\n"
+                    "(default: the queue's)")
+      ->default_str("")
+      ->check([](const std::string& text) {
+        const auto lease = parse_duration(text);
+        return lease.ok() ? validate_lease(lease.value()).message() : lease.status().message();
+      });
+  command.add_option("-j", options->concurrency, "number of tasks to work on at once")
+      ->check(CLI::Range(1, 256))
+      ->capture_default_str();
+  command
+      .add_option_function<std::string>(
+          "--pick",
+          [options](const std::string& text) {
+            options->pick = text == "random" ? client::Pick::kRandom : client::Pick::kRoundRobin;
+          },
+          "claim each task through the next manager or a random one (default: stay with one)")
+      ->check(CLI::IsMember({"round-robin", "random"}));
+  command.add_option("--task", options->task, "claim only the task with this id");
+}
+
+// Adds --exec and the flags that require it.
+void add_exec_flags(CLI::App& command, const std::shared_ptr<ConsumeFlags>& options) {
+  CLI::Option* exec =
+      command.add_option("--exec", options->exec, "run `sh -c CMD` on each task")->type_name("CMD");
+  add_result_type_flag(command, options->result_type)->needs(exec);
+  add_dead_on_flag(command, options->dead_on)->needs(exec);
+  command
+      .add_option_function<std::string>(
+          "--cut-off",
+          [options](const std::string& text) {
+            options->cut_off = text == "finish" ? CutOff::kFinish : CutOff::kStop;
+          },
+          "if the cluster is unreachable for longer than the lease: stop the command, or let it\n"
+          "finish unless another consumer gets its task (default: the queue's)")
+      ->check(CLI::IsMember({"stop", "finish"}))
+      ->needs(exec);
+  add_duration_flag(
+      command, "--drain", options->drain,
+      "on Ctrl-C or SIGTERM, stop claiming and give running commands this long to finish\n"
+      "(default: terminate them at once)")
+      ->default_str("")
+      ->needs(exec);
+}
+
+}  // namespace
+
+void add_consume(Program& program) {
+  auto options = std::make_shared<ConsumeFlags>();
+  CLI::App& command = program.add_command(
+      program.app(),
+      {.name = "consume",
+       .summary = "Claim tasks from one or more queues and print them, or run a command on each. A "
+                  "task is acked\n"
+                  "once it is printed, or when its command exits with 0.",
+       .examples =
+           "  baton consume -q mail                        print and ack forever\n"
+           "  baton consume -q mail -n 10 --wait 5s        ten tasks; exit 6 if they do not arrive "
+           "in time\n"
+           "  baton consume -q urgent -q bulk              both; `queue set --weight` sets their "
+           "shares\n"
+           "  baton consume -q images -j 4 --exec 'convert - /tmp/$BATON_TASK_ID.png'\n"
+           "  baton consume -q mail -o jsonl | jq .payload\n"
+           "\n"
+           "With --exec, the command reads the payload on standard input, and its standard output "
+           "becomes the\n"
+           "result. Its environment has BATON_TASK_ID, BATON_TOKEN, BATON_ATTEMPT, BATON_QUEUE,\n"
+           "BATON_TASK_TYPE, BATON_TASK_NAME and BATON_MANAGER. A non-zero exit code nacks the "
+           "task, which\n"
+           "is retried after a backoff until it is dead. A consumer that was cut off may still be "
+           "running,\n"
+           "so pass BATON_TOKEN to stores that can reject smaller tokens.\n"
+           "\n"
+           "Data written to BATON_CHECKPOINT_FILE is kept for the next attempt. So is a line\n"
+           "\"PERCENT TEXT\" in BATON_PROGRESS_FILE, which appears in `task show`. A failing "
+           "command can\n"
+           "write these lines to BATON_NACK_FILE: \"reason TEXT\", \"delay DURATION\" (replaces "
+           "the\n"
+           "backoff) and \"dead\" (do not retry).\n"
+           "\n"
+           "Ctrl-C releases unfinished tasks; --drain 5m lets them finish first. Commands have no\n"
+           "terminal and are terminated when `consume` exits, even if it is killed.",
+       .formats = {"table", "jsonl"},
+       .has_timeout = false},
+      [options](CommonOptions common) { return consume(*options, std::move(common)); });
+  add_claim_flags(command, options);
+  add_exec_flags(command, options);
+}
+
+}  // namespace baton::commands

@@ -1,0 +1,264 @@
+#include "programs/baton/consume/consume_command.h"
+
+#include <algorithm>
+#include <cstdio>
+#include <utility>
+
+#include "client/exec/claim_words.h"
+#include "common/base/duration_text.h"
+
+namespace baton::commands {
+namespace {
+
+constexpr int kSuperseded = 4;
+constexpr int kUnavailable = 5;
+constexpr int kTimedOutOrEmpty = 6;
+// How long to wait for a stuck reader of our output after Ctrl-C.
+constexpr Duration kPrintPatience = std::chrono::seconds(1);
+constexpr std::size_t kPrefetchMax = 256;
+// How long to wait for answers to acks, nacks and releases when stopping.
+constexpr Duration kStopPatience = std::chrono::seconds(5);
+
+// Omits fields with default values.
+void put_options(Json& object, const client::Delivery& task) {
+  const TaskOptions& options = task.options;
+  if (options.priority != kPriorityDefault) object["priority"] = options.priority;
+  if (!options.type.empty()) object["type"] = options.type;
+  if (!options.name.empty()) object["name"] = options.name;
+  if (!options.key.empty()) put_bytes(object, "key", options.key);
+  if (!options.order_key.empty()) object["order_key"] = options.order_key;
+  if (!options.fair_key.empty()) object["fair_key"] = options.fair_key;
+  if (options.parent) object["parent"] = to_string(options.parent);
+  if (options.retry_of) object["retry_of"] = to_string(options.retry_of);
+  if (task.expiries > 0) object["expiries"] = task.expiries;
+}
+
+Json task_json(const client::Delivery& task) {
+  Json object{{"id", to_string(task.task)},
+              {"queue", task.queue},
+              {"attempt", task.attempt},
+              {"token", std::to_string(task.token.value())}};
+  put_bytes(object, "payload", task.payload);
+  object["manager"] = task.manager;
+  put_options(object, task);
+  return object;
+}
+
+}  // namespace
+
+Json outcome_json(const client::Delivery& task, const std::string& outcome,
+                  const std::string& result) {
+  Json object = task_json(task);
+  object["outcome"] = outcome;
+  put_bytes(object, "result", result);
+  return object;
+}
+
+ConsumeCommand::ConsumeCommand(Runtime& runtime, const ConsumeOptions& options,
+                               std::optional<exec::CommandSupport> support)
+    : runtime_(runtime), options_(options), support_(std::move(support)) {}
+
+void ConsumeCommand::start() {
+  client::ConsumerOptions consumer;
+  consumer.queues = options_.queues;
+  consumer.lease = options_.lease;
+  consumer.concurrency = options_.concurrency;
+  // Commands can take long, so do not prefetch tasks that other consumers could start sooner.
+  consumer.prefetch_max = support_ ? 0 : kPrefetchMax;
+  consumer.tasks_max = options_.tasks_max;
+  if (options_.wait) consumer.wait_max = *options_.wait;
+  consumer.pick = options_.pick;
+  // Only a command runs long enough for the cut-off policy to matter.
+  consumer.cut_off = support_ ? options_.cut_off : CutOff::kStop;
+  if (!options_.task.empty()) {
+    auto task = parse_task_id(options_.task);
+    if (!task.ok()) return runtime_.fail(task.status());
+    consumer.task = task.value();
+    consumer.tasks_max = 1;
+  }
+  client_ = runtime_.make_client();
+  if (!client_) return;
+  if (support_) start_runner();
+  auto made = client_->make_consumer(
+      consumer, {[this](client::Claim claim) { on_task(std::move(claim)); },
+                 [this](const client::Claim& claim) { on_superseded(claim); },
+                 [this](const client::ConsumerSummary& summary) { on_end(summary); },
+                 [this](const Status& why) {
+                   // An unreachable cluster must not look like an empty queue.
+                   std::fprintf(stderr, "no manager can be reached, still trying: %s (%s)\n",
+                                managers(" ").c_str(),
+                                why.ok() ? "no answer" : why.to_string().c_str());
+                 },
+                 [](const client::Claim& claim) {
+                   exec::say(claim,
+                             "the cluster is not answering and the lease may have expired; the "
+                             "command keeps running");
+                 }});
+  if (!made.ok()) return runtime_.fail(made.status());
+  consumer_ = std::move(made).value();
+  runtime_.set_on_interrupt([this](int signal) { interrupt(signal); });
+}
+
+void ConsumeCommand::start_runner() {
+  runner_ = std::make_unique<exec::CommandRunner>(
+      runtime_.loop(), client_->admin(), *std::exchange(support_, std::nullopt),
+      exec::CommandRunner::Options{managers(","), options_.result_type, options_.dead_on},
+      exec::CommandRunner::Events{
+          [this](const auto& claim, const auto& answer) { return check_answer(claim, answer); },
+          [this](const auto& claim, const auto& outcome, const auto& result) {
+            report(claim, outcome, result);
+          },
+          [this] { on_runner_broken(); }, [](const Status& why) { print_error(why.to_string()); }});
+}
+
+std::string ConsumeCommand::managers(const char* separator) const {
+  std::string all;
+  for (const std::string& address : runtime_.options().managers)
+    all += (all.empty() ? "" : separator) + address;
+  return all;
+}
+
+void ConsumeCommand::on_task(client::Claim claim) {
+  if (runner_) {
+    runner_->run(std::move(claim));
+  } else {
+    print_then_ack(claim);
+  }
+}
+
+// ---- printing ----------------------------------------------------------------------------------
+
+void ConsumeCommand::print_then_ack(const client::Claim& claim) {
+  std::string text =
+      jsonl() ? json_text(task_json(claim.delivery())) + "\n" : claim.delivery().payload + "\n";
+  // Ack only after the flush: a task that nobody could read was not consumed.
+  print(std::move(text), [this, claim](bool ok) {
+    if (!ok) {
+      claim.release(false);
+      return;
+    }
+    claim.ack(
+        {}, [this, claim](const client::OperationResult& result) { check_answer(claim, result); });
+  });
+}
+
+void ConsumeCommand::print(std::string text, std::function<void(bool)> done) {
+  ++prints_;
+  runtime_.async_out().write(std::move(text), [this, done = std::move(done)](bool ok) {
+    --prints_;
+    if (done) done(ok);
+    if (!ok && !output_closed_) {
+      output_closed_ = true;
+      print_error("standard output was closed: unprinted tasks are released");
+      stop(client::Consumer::StopMode::kFinish);
+    }
+    finish_if_over();
+  });
+}
+
+void ConsumeCommand::report(const client::Claim& claim, const std::string& outcome,
+                            const exec::KeptOutput::Cut& result) {
+  const client::Delivery& task = claim.delivery();
+  if (!jsonl()) {
+    print(to_string(task.task) + "\t" + outcome + "\t" + one_line(result.bytes) + "\n", {});
+    return;
+  }
+  Json object = outcome_json(task, outcome, result.bytes);
+  if (result.left_out > 0) object["result_left_out"] = result.left_out;
+  print(json_text(object) + "\n", {});
+}
+
+// ---- losing a claim ----------------------------------------------------------------------------
+
+void ConsumeCommand::on_superseded(const client::Claim& claim) {
+  note_lost(claim, exec::cause_of(claim));
+  if (runner_) runner_->lose(claim);
+}
+
+// Returns true if the operation was accepted. Otherwise prints why, once per task.
+bool ConsumeCommand::check_answer(const client::Claim& claim,
+                                  const client::OperationResult& result) {
+  if (result.status.ok()) return true;
+  if (result.status.code() == ErrorCode::kClaimSuperseded) {
+    note_lost(claim, claim.lost_cause() ? exec::cause_of(claim) : result.status.message());
+  } else {
+    exec::say(claim, result.status.to_string());
+    unanswered_ = result.status;
+  }
+  return false;
+}
+
+void ConsumeCommand::note_lost(const client::Claim& claim, const std::string& why) {
+  auto& told = exec::cancelled(claim) ? cancelled_ : superseded_;
+  if (told.insert(claim.delivery().token).second)
+    exec::say(claim, exec::lost_word(claim) + ": " + why);
+}
+
+void ConsumeCommand::on_runner_broken() {
+  broken_ = true;
+  print_error("the process that runs the commands was killed, and so were the commands");
+  stop(client::Consumer::StopMode::kFinish);
+}
+
+// ---- the end -----------------------------------------------------------------------------------
+
+void ConsumeCommand::interrupt(int signal) {
+  interrupted_ = signal;
+  const bool draining = runner_ && options_.drain > Millis(0) && runner_->running() > 0;
+  // Keep trying to report finished tasks for the whole drain period.
+  if (!ended_) {
+    consumer_->stop(client::Consumer::StopMode::kFinish,
+                    std::max<Duration>(kStopPatience, draining ? options_.drain : Millis(0)));
+  }
+  if (!runner_) {
+    runtime_.loop().call_after(kPrintPatience,
+                               [this] { stop(client::Consumer::StopMode::kRelease); });
+  } else if (draining) {
+    std::fprintf(stderr,
+                 "claiming no more tasks; %zu running may take up to %s; a second signal ends them "
+                 "at once\n",
+                 runner_->running(), to_text(options_.drain).c_str());
+    runtime_.loop().call_after(options_.drain, [this] {
+      runner_->end_all();
+      stop(client::Consumer::StopMode::kFinish);
+    });
+  } else {
+    runner_->end_all();
+  }
+}
+
+void ConsumeCommand::stop(client::Consumer::StopMode mode) {
+  if (!ended_) consumer_->stop(mode, kStopPatience);
+}
+
+void ConsumeCommand::on_end(const client::ConsumerSummary& summary) {
+  ended_ = true;
+  summary_ = summary;
+  finish_if_over();
+}
+
+void ConsumeCommand::finish_if_over() {
+  if (!ended_) return;
+  if (prints_ == 0) return runtime_.finish(code_of_end());
+  if (interrupted_ == 0 || std::exchange(hurrying_, true)) return;
+  runtime_.loop().call_after(kPrintPatience, [this] { runtime_.finish(code_of_end()); });
+}
+
+int ConsumeCommand::code_of_end() {
+  if (interrupted_ != 0) return 128 + interrupted_;
+  if (!superseded_.empty()) return kSuperseded;
+  if (output_closed_ || broken_) return kFailed;
+  if (summary_.end == client::ConsumerEnd::kRefused) {
+    print_error(summary_.status);
+    return exit_code(summary_.status.code());
+  }
+  if (!unanswered_.ok()) return exit_code_of_request(unanswered_);
+  const bool enough = options_.tasks_max > 0 ? summary_.end == client::ConsumerEnd::kTasksMax
+                                             : summary_.handled > 0;
+  if (enough || summary_.end == client::ConsumerEnd::kTasksMax) return 0;
+  if (summary_.status.ok()) return kTimedOutOrEmpty;
+  print_error(summary_.status);
+  return kUnavailable;
+}
+
+}  // namespace baton::commands

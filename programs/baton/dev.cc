@@ -1,0 +1,157 @@
+// baton dev: runs a center and managers in this process, for local development.
+
+#include <cstdio>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "client/exec/temporary_folder.h"
+#include "common/daemon/flags.h"
+#include "programs/baton/dev_cluster.h"
+#include "programs/baton/kit/program.h"
+
+namespace baton::commands {
+namespace {
+
+struct DevFlags {
+  DevOptions cluster;
+  int port_base = -1;  // -1 if the flag is not given.
+  bool verbose = false;
+  bool insecure = false;
+};
+
+std::string joined(const std::vector<Address>& addresses) {
+  std::string text;
+  for (const Address& address : addresses) text += (text.empty() ? "" : ",") + address.to_string();
+  return text;
+}
+
+// Returns the URL for a browser on this machine.
+std::string url_of(Address address) {
+  if (address.is_any()) address.host = "127.0.0.1";
+  return "http://" + address.to_string() + "/";
+}
+
+void add_http_flags(CLI::App& command, DevFlags& flags) {
+  const auto take = [&flags](const std::string& text) {
+    flags.cluster.serves_http = text != "off";
+    if (!flags.cluster.serves_http) return;
+    const Result<Address> address = parse_address(text);
+    if (!address.ok()) throw CLI::ValidationError("--http", address.status().message());
+    flags.cluster.http = address.value();
+  };
+  command
+      .add_option_function<std::string>("--http", take,
+                                        "where to serve the page and the REST API, or off "
+                                        "(default: 127.0.0.1:8080, or the next free port)")
+      ->type_name("HOST:PORT");
+  command.add_flag("--insecure", flags.insecure, "allow an --http address that is not loopback");
+}
+
+class DevCommand {
+ public:
+  DevCommand(Runtime& runtime, DevFlags flags) : runtime_(runtime), flags_(std::move(flags)) {}
+
+  void start() {
+    if (flags_.cluster.http) {
+      const Status allowed = check_listen_address(*flags_.cluster.http, flags_.insecure, "--http");
+      if (!allowed.ok()) {
+        print_error(allowed.message());
+        return runtime_.finish(2);
+      }
+    }
+    if (flags_.cluster.data.empty()) {
+      auto made = exec::TemporaryFolder::make("baton-dev-");
+      if (!made.ok()) return runtime_.fail(made.status());
+      temporary_ = std::move(made).value();
+      flags_.cluster.data = temporary_->path();
+    }
+    auto opened = DevCluster::open(runtime_.loop(), flags_.cluster, [this](const Status& status) {
+      print_error(status);
+      runtime_.finish(1);
+    });
+    if (!opened.ok()) {
+      print_error(opened.status().message());
+      return runtime_.finish(1);
+    }
+    cluster_ = std::move(opened).value();
+    runtime_.set_on_interrupt([this](int) { stop(); });
+    say_how_to_talk();
+  }
+
+ private:
+  void say_how_to_talk() {
+    const std::string managers = joined(cluster_->managers());
+    runtime_.out().write("BATON_MANAGER=" + managers + "\n");
+    runtime_.out().flush();
+    std::fprintf(stderr, "Baton runs: center %s, managers %s\n",
+                 cluster_->center().to_string().c_str(), managers.c_str());
+    if (cluster_->http()) {
+      std::fprintf(stderr, "Page and REST API: %s\nMetrics of the cluster: %smetrics\n",
+                   url_of(*cluster_->http()).c_str(), url_of(*cluster_->center_http()).c_str());
+    }
+    std::fprintf(stderr, "Data: %s%s. Ctrl-C stops it.\n", flags_.cluster.data.c_str(),
+                 temporary_ ? " (removed at the end)" : "");
+    const bool usual = cluster_->managers().front().port == kManagerPortDefault;
+    const std::string prefix = usual ? "" : "BATON_MANAGER=" + managers + " ";
+    std::fprintf(stderr,
+                 "In another terminal:\n  seq 10 | %sbaton produce -q demo\n  %sbaton consume -q "
+                 "demo --wait 2s\n",
+                 prefix.c_str(), prefix.c_str());
+  }
+
+  void stop() {
+    std::fprintf(stderr, "stopping\n");
+    cluster_->drain([this] { runtime_.finish(0); });
+  }
+
+  Runtime& runtime_;
+  DevFlags flags_;
+  std::unique_ptr<exec::TemporaryFolder> temporary_;
+  std::unique_ptr<DevCluster> cluster_;
+};
+
+}  // namespace
+
+void add_dev(Program& program) {
+  auto flags = std::make_shared<DevFlags>();
+  CLI::App& command = program.add_command(
+      program.app(),
+      {.name = "dev",
+       .summary = "Run a center and managers in this process, on loopback, for local development.",
+       .examples = "  baton dev                              center 10000, managers 7101 to 7103, "
+                   "data thrown away\n"
+                   "  baton dev --data ~/baton --managers 1  keeps its data\n"
+                   "  baton dev --port-base 0                any free ports; prints "
+                   "BATON_MANAGER=... on stdout",
+       .formats = {},
+       .talks_to_cluster = false},
+      [flags](CommonOptions common) {
+        flags->cluster.log_level =
+            flags->verbose || common.verbose ? LogLevel::kInfo : LogLevel::kWarn;
+        if (flags->port_base >= 0) {
+          flags->cluster.center_port = static_cast<std::uint16_t>(flags->port_base);
+          flags->cluster.manager_port =
+              static_cast<std::uint16_t>(flags->port_base == 0 ? 0 : flags->port_base + 1);
+        }
+        leave_no_zombies();
+        Runtime runtime(std::move(common));
+        DevCommand dev(runtime, *flags);
+        return runtime.run([&] { dev.start(); });
+      });
+  command.add_option("--managers", flags->cluster.managers, "number of managers")
+      ->check(CLI::Range(1, 16))
+      ->capture_default_str();
+  command
+      .add_option("--data", flags->cluster.data,
+                  "folder to keep data in (default: a temporary one)")
+      ->type_name("DIR");
+  command
+      .add_option("--port-base", flags->port_base,
+                  "port of the center; the managers use the following ports. 0: any free ports")
+      ->check(CLI::Range(0, 65000));
+  add_http_flags(command, *flags);
+  command.add_flag("-v,--verbose", flags->verbose, "log what the nodes do, on stderr");
+}
+
+}  // namespace baton::commands

@@ -1,0 +1,32 @@
+#include "programs/baton/kit/confirm.h"
+
+#include <array>
+#include <string_view>
+
+#include <unistd.h>
+
+namespace baton::commands {
+
+std::optional<int> refuse_unconfirmed(bool yes, const std::string& question, DryRun dry_run) {
+  const bool terminal = ::isatty(STDIN_FILENO) == 1 && ::isatty(STDERR_FILENO) == 1;
+  return refuse_unconfirmed(yes, question, stdin, terminal, dry_run);
+}
+
+std::optional<int> refuse_unconfirmed(bool yes, const std::string& question, std::FILE* input,
+                                      bool terminal, DryRun dry_run) {
+  if (yes) return std::nullopt;
+  if (!terminal) {
+    std::fprintf(stderr, "error: %s Cannot ask without a terminal: use --yes to confirm%s\n",
+                 question.c_str(), dry_run == DryRun::kOffered ? " or --dry-run to preview" : "");
+    return 2;
+  }
+  std::fprintf(stderr, "%s [y/N] ", question.c_str());
+  std::array<char, 16> answer{};
+  const char* line = std::fgets(answer.data(), static_cast<int>(answer.size()), input);
+  const std::string_view said = line == nullptr ? "" : line;
+  if (said == "y\n" || said == "Y\n" || said == "yes\n") return std::nullopt;
+  std::fprintf(stderr, "nothing was done\n");
+  return 1;
+}
+
+}  // namespace baton::commands

@@ -1,0 +1,42 @@
+// Flags that select tasks of a queue, shared by `baton task ls` and the verbs of `baton dead`.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "programs/baton/kit/program.h"
+#include "programs/baton/kit/query.h"
+#include "programs/baton/kit/task_ids.h"
+
+namespace baton::commands {
+
+struct ListFlags {
+  std::string queue;
+  std::string reason;
+  Millis older_than{0};
+  std::uint32_t min_attempts = 0;
+  std::string order_key;
+  std::string fair_key;
+
+  // Adds -q and the filters.
+  void add_to(CLI::App& command, bool queue_required);
+  // Returns true if any of these flags was given.
+  [[nodiscard]] bool given() const;
+  [[nodiscard]] TaskListing listing(client::TaskState state, WallTime now) const;
+};
+
+// The --limit and --all flags of list commands.
+struct PageFlags {
+  std::uint64_t limit = 1000;
+  bool all = false;
+  void add_to(CLI::App& command);
+  [[nodiscard]] std::uint64_t rows_max() const;
+};
+
+// Prints the matching tasks and finishes the query. Fails with not_found if the queue does not
+// exist.
+void list_tasks(Query& query, const TaskListing& listing, const PageFlags& pages);
+// Prints one task with its result, and finishes the query.
+void show_task(Query& query, TaskId task);
+
+}  // namespace baton::commands

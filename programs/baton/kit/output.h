@@ -1,0 +1,75 @@
+// Prints a command's data to stdout, in the format chosen with -o. Everything else belongs on
+// stderr.
+#pragma once
+
+#include <cstdio>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "programs/baton/kit/payload_json.h"
+
+namespace baton::commands {
+
+enum class OutputFormat { kTable, kJson, kJsonLines };
+
+// An output stream that notices when its reader is gone.
+class Output {
+ public:
+  explicit Output(std::FILE* file) : file_(file) {}
+
+  // Both return false once any write has failed. Nothing is written after that.
+  bool write(std::string_view bytes);
+  bool flush();
+  [[nodiscard]] bool ok() const { return ok_; }
+
+ private:
+  std::FILE* file_;
+  bool ok_ = true;
+};
+
+// A column of a table; `key` names the field of the JSON row that fills it.
+struct Column {
+  std::string key;
+  std::string title;
+  bool optional = false;  // A last column that is left out if the first 10,000 rows leave it empty.
+};
+
+// Prints rows as an aligned table, a JSON array or JSON lines. A table is buffered 10,000 rows at a
+// time to compute its column widths; JSON is written row by row.
+class RowWriter {
+ public:
+  RowWriter(Output& output, OutputFormat format, std::vector<Column> columns);
+
+  bool add(const Json& row);
+  bool finish();
+
+ private:
+  bool print_table();
+
+  Output& output_;
+  OutputFormat format_;
+  std::vector<Column> columns_;
+  std::vector<std::vector<std::string>> cells_;
+  std::vector<std::size_t> widths_;
+  bool first_ = true;
+};
+
+// Prints one object as "key  value" lines or as JSON.
+bool print_object(Output& output, OutputFormat format, const Json& object);
+
+// Formats a value for people: unquoted text, yes or no, comma-separated lists, and "-" if empty.
+std::string plain_text(const Json& value);
+
+// Blanks control characters, so that a name or reason cannot move the terminal's cursor.
+std::string visible(std::string text);
+
+// Formats bytes as one field of a line: drops a trailing newline and escapes newlines, tabs and
+// backslashes.
+std::string one_line(std::string_view bytes);
+
+// Serializes `value`. Replaces invalid UTF-8 instead of throwing.
+std::string json_text(const Json& value, int indent = -1);
+
+}  // namespace baton::commands

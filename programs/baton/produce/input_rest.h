@@ -1,0 +1,59 @@
+// InputRest: tracks which input of `baton produce` did not become tasks, and suggests commands that
+// produce the rest without duplicates or gaps.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include <CLI/CLI.hpp>
+
+#include "programs/baton/produce/task_source.h"
+
+namespace baton::commands {
+
+class InputRest {
+ public:
+  enum class Why : std::uint8_t {
+    kRefused,  // Retrying the same input would be refused again.
+    kFailed,   // The task was not created.
+    kUnknown,  // The task may have been created.
+  };
+
+  // `command` is the parsed command line. Both arguments must outlive this object.
+  InputRest(const CLI::App& command, const TaskInput& input) : command_(command), input_(input) {}
+
+  // Call one of these for each task, in input order: made() if it was confirmed, otherwise
+  // missed().
+  void made();
+  void missed(const InputPlace& place, Why why);
+
+  // Returns instructions for the user, or an empty string if nothing is missing. `next` is where
+  // reading stopped, if it stopped early.
+  [[nodiscard]] std::string advice(const std::optional<InputPlace>& next) const;
+
+ private:
+  // Consecutive tasks that were missed for the same reason.
+  struct Stretch {
+    InputPlace first;
+    InputPlace last;
+    Why why = Why::kRefused;
+  };
+
+  [[nodiscard]] bool from_one_place_on() const;
+  [[nodiscard]] std::string advice_on(const Stretch& stretch) const;
+  [[nodiscard]] std::string command(const InputPlace& from, std::optional<std::uint64_t> to) const;
+  [[nodiscard]] std::string lines_of(const Stretch& stretch) const;
+
+  const CLI::App& command_;
+  const TaskInput& input_;
+  std::vector<Stretch> stretches_;  // Only the first few are kept.
+  std::uint64_t left_out_ = 0;      // Missed tasks that are not in stretches_.
+  std::uint64_t made_ = 0;
+  bool open_ = false;         // The previous task was missed.
+  bool made_behind_ = false;  // A task was created after a missed one.
+};
+
+}  // namespace baton::commands

@@ -1,0 +1,78 @@
+// ResultWaiter: waits for tasks to finish and fetches their results, with bounded concurrency.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <string>
+
+#include "client/admin.h"
+#include "common/base/loop.h"
+#include "programs/baton/kit/payload_json.h"
+
+namespace baton::commands {
+
+// How a task ended, as far as we know.
+struct TaskEnd {
+  TaskId task;
+  // The task's final state, "unfinished" after a timeout, or "unknown" after an error.
+  std::string outcome;
+  Status status;  // Why the outcome is unknown or the result could not be fetched.
+  std::string result;
+  std::string content_type;
+  std::string reason;  // Set only if the task is not done.
+
+  [[nodiscard]] bool done() const { return outcome == "done"; }
+};
+
+class ResultWaiter {
+ public:
+  // `loop` and `admin` must outlive this object. Destroying it does not cancel pending callbacks;
+  // destroying `admin` does.
+  ResultWaiter(Loop& loop, client::Admin& admin, Duration patience)
+      : loop_(loop), admin_(admin), patience_(patience) {}
+
+  // Calls `done` when the task has finished, or after `patience`.
+  using Done = std::function<void(TaskEnd)>;
+  void wait(TaskId task, Done done);
+
+ private:
+  struct Wanted {
+    TaskId task;
+    MonoTime deadline;
+    Done done;
+  };
+  void fill();
+  void ask(Wanted wanted);
+  void on_finished(const Result<client::TaskInfo>& info, TaskId task, const Done& done);
+  void fetch(TaskEnd end, const Done& done);
+  void end(const Done& done, TaskEnd how);
+
+  Loop& loop_;
+  client::Admin& admin_;
+  const Duration patience_;
+  std::deque<Wanted> wanted_;  // Waits that have not been sent yet.
+  std::size_t asked_ = 0;
+};
+
+// Returns "ID<TAB>OUTCOME<TAB>RESULT". If the task is not done, the reason replaces the result.
+std::string end_line(const TaskEnd& end);
+// Adds `outcome`, `result`, `content_type`, `reason` and `error`.
+void put_end(Json& object, const TaskEnd& end);
+
+// Combines outcomes into an exit code. In order of precedence: the code of any error, 6 if a task
+// is unfinished, 0 if all are done, 8 if some are, and 1 if none is.
+class EndCount {
+ public:
+  void add(const TaskEnd& end);
+  [[nodiscard]] int exit_code() const;
+
+ private:
+  std::uint64_t done_ = 0;
+  std::uint64_t failed_ = 0;
+  std::uint64_t unfinished_ = 0;
+  Status unknown_;
+};
+
+}  // namespace baton::commands

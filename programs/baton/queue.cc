@@ -1,0 +1,370 @@
+// baton queue ls | show | set | pause | resume | purge | remove
+
+#include <algorithm>
+#include <cstdint>
+#include <cstdio>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "client/foresight.h"
+#include "common/base/time_text.h"
+#include "common/daemon/arguments.h"
+#include "programs/baton/kit/confirm.h"
+#include "programs/baton/kit/info_json.h"
+#include "programs/baton/kit/list_flags.h"
+#include "programs/baton/kit/program.h"
+#include "programs/baton/kit/query.h"
+#include "programs/baton/setting_flags.h"
+
+namespace baton::commands {
+namespace {
+
+constexpr std::uint32_t kPageQueues = 1000;
+
+class QueueLister {
+ public:
+  QueueLister(Query& query, std::string prefix, std::uint64_t rows_max)
+      : query_(query),
+        prefix_(std::move(prefix)),
+        rows_max_(rows_max),
+        rows_(query.out(), query.format(),
+              {{"name", "QUEUE"},
+               {"ready", "READY"},
+               {"delayed", "DELAYED"},
+               {"claimed", "CLAIMED"},
+               {"held", "HELD"},
+               {"blocked", "BLOCKED"},
+               {"dead", "DEAD"},
+               {"quarantined", "QUARANTINED"},
+               {"done", "DONE"},
+               {"waiting", "WAITING"},
+               {"paused", "PAUSED"}}) {}
+
+  void next_page(const std::string& cursor) {
+    const auto limit =
+        static_cast<std::uint32_t>(std::min<std::uint64_t>(rows_max_ - listed_, kPageQueues));
+    query_.admin().list_queues(prefix_, limit, cursor, query_.timeout(),
+                               [this](Result<client::QueuePage> page) { on_page(page); });
+  }
+
+ private:
+  void on_page(const Result<client::QueuePage>& page) {
+    if (!page.ok()) return query_.fail(page.status());
+    for (const client::QueueInfo& queue : page.value().queues) rows_.add(to_json(queue));
+    listed_ += page.value().queues.size();
+    const bool more = !page.value().next.empty();
+    if (more && listed_ < rows_max_ && query_.out().ok()) return next_page(page.value().next);
+    rows_.finish();
+    if (more && query_.out().ok()) {
+      std::fprintf(stderr, "there are more: --limit N or --all shows them\n");
+    }
+    query_.finish();
+  }
+
+  Query& query_;
+  const std::string prefix_;
+  const std::uint64_t rows_max_;
+  RowWriter rows_;
+  std::uint64_t listed_ = 0;
+};
+
+void add_list(Program& program, CLI::App& noun) {
+  struct Options {
+    std::string prefix;
+    PageFlags pages;
+  };
+  auto options = std::make_shared<Options>();
+  CLI::App& command = program.add_command(
+      noun,
+      {.name = "ls",
+       .summary = "List the queues with their task counts by state. DONE counts all tasks ever "
+                  "completed;\n"
+                  "WAITING counts consumers that wait for a task. `queue show` has more detail.",
+       .examples = "  baton queue ls\n"
+                   "  baton queue ls mail/ -o json"},
+      [options](CommonOptions common) {
+        return run_query(std::move(common), [&](Query& query) {
+          query
+              .own(std::make_unique<QueueLister>(query, options->prefix, options->pages.rows_max()))
+              .next_page("");
+        });
+      });
+  may_be_empty(
+      command.add_option("PREFIX", options->prefix, "only queues whose name starts with this"));
+  options->pages.add_to(command);
+}
+
+void add_name(CLI::App& command, std::string& name) {
+  command.add_option("QUEUE", name, "the queue")->required()->check([](const std::string& text) {
+    return validate_queue_name(text).message();
+  });
+}
+
+void print_detail(Query& query, const client::QueueDetail& queue) {
+  Json json = to_json(queue);
+  const QueueChange all = change_to(queue.settings);
+  if (query.format() == OutputFormat::kTable) {
+    json.update(settings_text(all));
+  } else {
+    json["settings"] = settings_json(all);
+  }
+  query.print_and_finish(json);
+}
+
+void add_show(Program& program, CLI::App& noun) {
+  auto name = std::make_shared<std::string>();
+  add_name(program.add_command(noun,
+                               {.name = "show",
+                                .summary = "Show a queue's counters and settings.",
+                                .examples = "  baton queue show mail\n"
+                                            "  baton queue show mail -o json | jq .settings"},
+                               [name](CommonOptions common) {
+                                 return run_query(std::move(common), [&](Query& query) {
+                                   query.admin().show_queue(
+                                       *name, query.timeout(),
+                                       [&query](Result<client::QueueDetail> queue) {
+                                         if (!queue.ok()) return query.fail(queue.status());
+                                         print_detail(query, queue.value());
+                                       });
+                                 });
+                               }),
+           *name);
+}
+
+// ---- changing -------------------------------------------------------------------------------------
+
+WallTime clock_now() { return AsioLoop().wall_now(); }
+
+// Applies the change and reports it on stderr, or on stdout if the format is JSON.
+void change_queue(Query& query, const std::string& name, const QueueChange& change) {
+  query.admin().set_queue(name, change, query.timeout(), [&query, name, change](const Status& set) {
+    if (!set.ok()) return query.fail(set);
+    if (query.format() != OutputFormat::kTable) {
+      return query.print_and_finish(Json{{"name", name}, {"settings", settings_json(change)}});
+    }
+    const Json texts = settings_text(change);
+    for (const auto& [setting, text] : texts.items()) {
+      std::fprintf(stderr, "queue %s: %s is %s\n", name.c_str(), setting.c_str(),
+                   text.get<std::string>().c_str());
+    }
+    query.finish();
+  });
+}
+
+// Like change_queue(), but fails if the queue does not exist, so that a typo does not create one.
+void change_known_queue(Query& query, const std::string& name, const QueueChange& change,
+                        const std::string& otherwise) {
+  query.admin().show_queue(
+      name, query.timeout(),
+      [&query, name, change, otherwise](const Result<client::QueueDetail>& queue) {
+        if (queue.ok()) return change_queue(query, name, change);
+        const bool none = queue.status().code() == ErrorCode::kNotFound;
+        query.fail({queue.status().code(), queue.status().message() + (none ? otherwise : "")});
+      });
+}
+
+void add_set(Program& program, CLI::App& noun) {
+  struct Options {
+    std::string name;
+    QueueChange change;
+  };
+  auto options = std::make_shared<Options>();
+  CLI::App& command = program.add_command(
+      noun,
+      {.name = "set",
+       .summary = "Change the settings of a queue, creating it if necessary. Changes apply at "
+                  "once, even to\n"
+                  "waiting tasks. The value `default` resets a setting.",
+       .examples = "  baton queue set mail --max-attempts 3 --backoff 10s..1h\n"
+                   "  baton queue set pay --on-uncertain hold         at most once: for money\n"
+                   "  baton queue set api --max-rate 50 --max-in-flight 8 --max-per-fair-key 2\n"
+                   "  baton queue set api --max-rate default"},
+      [options](CommonOptions common) {
+        if (options->change == QueueChange())
+          return usage_error("queue set", "no setting was given");
+        const Status valid = settle_change(options->change, clock_now());
+        if (!valid.ok()) return usage_error("queue set", valid.message());
+        return run_query(std::move(common), [&](Query& query) {
+          change_queue(query, options->name, options->change);
+        });
+      });
+  add_name(command, options->name);
+  add_setting_flags(command, options->change, clock_now);
+}
+
+void add_pause(Program& program, CLI::App& noun) {
+  struct Options {
+    std::string name;
+    std::string until;
+    bool create = false;
+  };
+  auto options = std::make_shared<Options>();
+  CLI::App& command = program.add_command(
+      noun,
+      {.name = "pause",
+       .summary =
+           "Stop handing out a queue's tasks. Producers and existing claims are not affected.",
+       .examples = "  baton queue pause mail\n"
+                   "  baton queue pause mail --until +30m\n"
+                   "  baton queue pause mail --until 2026-12-24T18:00:00Z\n"
+                   "  baton queue pause next-week --create            before the first task comes"},
+      [options](CommonOptions common) {
+        return run_query(std::move(common), [&](Query& query) {
+          QueueChange change;
+          change.paused = true;
+          change.paused_until = WallTime();
+          if (!options->until.empty()) {
+            const WallTime now = query.loop().wall_now();
+            change.paused_until = parse_when(options->until, now).value();
+            change.paused_for = parse_from_now(options->until);
+            if (change.paused_until <= now)
+              return query.fail({ErrorCode::kInvalidArgument, options->until + " is in the past"});
+          }
+          if (options->create) return change_queue(query, options->name, change);
+          change_known_queue(query, options->name, change, "; --create creates it paused");
+        });
+      });
+  add_name(command, options->name);
+  command.add_flag("--create", options->create, "create the queue if it does not exist");
+  command
+      .add_option("--until", options->until,
+                  "resume automatically at this time or after this duration\n"
+                  "(default: stay paused until `baton queue resume`)")
+      ->type_name("TIME|+DURATION")
+      ->check([](const std::string& text) {
+        const auto when = parse_when(text, WallTime());
+        if (!when.ok()) return when.status().message();
+        const bool fits = when.value().ms > 0 && when.value() <= kNotBeforeMax;
+        return std::string(fits ? "" : "the year is outside 1970 to 2200");
+      });
+}
+
+void add_resume(Program& program, CLI::App& noun) {
+  auto name = std::make_shared<std::string>();
+  add_name(program.add_command(noun,
+                               {.name = "resume",
+                                .summary = "Hand out tasks of a paused queue again.",
+                                .examples = "  baton queue resume mail"},
+                               [name](CommonOptions common) {
+                                 return run_query(std::move(common), [&](Query& query) {
+                                   QueueChange change;
+                                   change.paused = false;
+                                   change.paused_until = WallTime();
+                                   change_known_queue(query, *name, change, "");
+                                 });
+                               }),
+           *name);
+}
+
+// ---- purging ----------------------------------------------------------------------------------------
+
+struct PurgeOptions {
+  std::string name;
+  bool dry_run = false;
+  bool yes = false;
+};
+
+void print_purge(Query& query, const std::string& name, std::uint64_t tasks, bool done) {
+  query.print_and_finish(Json{{"name", name}, {done ? "cancelled" : "would_be_cancelled", tasks}});
+}
+
+void count_purge(Query& query, const std::string& name) {
+  query.admin().show_queue(
+      name, query.timeout(), [&query, name](Result<client::QueueDetail> queue) {
+        if (!queue.ok()) return query.fail(queue.status());
+        print_purge(query, name, client::foresee_purge(queue.value().info), false);
+      });
+}
+
+int purge(CommonOptions common, const PurgeOptions& options) {
+  const std::string question = "cancel every task that waits in queue '" + options.name + "'?";
+  if (const auto code = refuse_unconfirmed(options.yes || options.dry_run, question)) return *code;
+  return run_query(std::move(common), [&](Query& query) {
+    if (options.dry_run) return count_purge(query, options.name);
+    query.admin().purge_queue(options.name, query.timeout(),
+                              [&query, &options](Result<std::uint64_t> tasks) {
+                                if (!tasks.ok()) return query.fail(tasks.status());
+                                print_purge(query, options.name, tasks.value(), true);
+                              });
+  });
+}
+
+void add_purge(Program& program, CLI::App& noun) {
+  auto options = std::make_shared<PurgeOptions>();
+  CLI::App& command = program.add_command(
+      noun,
+      {.name = "purge",
+       .summary =
+           "Cancel a queue's ready, delayed and blocked tasks. Claimed, held and dead tasks stay.",
+       .examples = "  baton queue purge mail --dry-run\n"
+                   "  baton queue purge mail --yes"},
+      [options](CommonOptions common) { return purge(std::move(common), *options); });
+  add_name(command, options->name);
+  CLI::Option* dry = command.add_flag("--dry-run", options->dry_run, "only count the tasks");
+  command
+      .add_flag("-y,--yes", options->yes,
+                "do not ask for confirmation; required without a terminal")
+      ->excludes(dry);
+}
+
+// ---- removing ---------------------------------------------------------------------------------------
+
+struct RemoveOptions {
+  std::string name;
+  bool if_exists = false;
+  bool yes = false;
+};
+
+void print_removal(Query& query, const std::string& name, bool removed) {
+  if (query.format() != OutputFormat::kTable)
+    return query.print_and_finish(Json{{"name", name}, {"removed", removed}});
+  std::fprintf(stderr, "queue %s: %s\n", name.c_str(), removed ? "removed" : "does not exist");
+  query.finish();
+}
+
+int remove(CommonOptions common, const RemoveOptions& options) {
+  const std::string question =
+      "remove queue '" + options.name + "' with its settings and finished tasks?";
+  if (const auto code = refuse_unconfirmed(options.yes, question, DryRun::kAbsent)) return *code;
+  return run_query(std::move(common), [&](Query& query) {
+    query.admin().remove_queue(
+        options.name, query.timeout(), [&query, &options](const Status& status) {
+          const bool none = status.code() == ErrorCode::kNotFound && options.if_exists;
+          if (!status.ok() && !none) return query.fail(status);
+          print_removal(query, options.name, status.ok());
+        });
+  });
+}
+
+void add_remove(Program& program, CLI::App& noun) {
+  auto options = std::make_shared<RemoveOptions>();
+  CLI::App& command = program.add_command(
+      noun,
+      {.name = "remove",
+       .summary = "Remove an empty queue with its settings, idempotency keys and finished tasks. "
+                  "No consumer\n"
+                  "may be waiting on it. Using the name again creates a new queue.",
+       .examples = "  baton queue remove test --yes\n"
+                   "  baton queue remove job-17 --if-exists --yes"},
+      [options](CommonOptions common) { return remove(std::move(common), *options); });
+  add_name(command, options->name);
+  command.add_flag("--if-exists", options->if_exists, "succeed even if the queue does not exist");
+  command.add_flag("-y,--yes", options->yes,
+                   "do not ask for confirmation; required without a terminal");
+}
+
+}  // namespace
+
+void add_queue(Program& program) {
+  CLI::App& noun = program.add_noun("queue", "Inspect, configure and pause queues");
+  add_list(program, noun);
+  add_show(program, noun);
+  add_set(program, noun);
+  add_pause(program, noun);
+  add_resume(program, noun);
+  add_purge(program, noun);
+  add_remove(program, noun);
+}
+
+}  // namespace baton::commands

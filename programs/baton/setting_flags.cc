@@ -1,0 +1,140 @@
+#include "programs/baton/setting_flags.h"
+
+#include <algorithm>
+#include <array>
+#include <cstdint>
+#include <type_traits>
+#include <utility>
+
+#include "common/base/time_text.h"
+
+namespace baton::commands {
+namespace {
+
+constexpr std::array<std::pair<std::string_view, std::string_view>, 34> kHelp = {{
+    {"lease", "how long a claim lasts without a heartbeat, unless the consumer sets its own lease"},
+    {"max_attempts", "a task is dead after this many failures"},
+    {"max_expiries", "a task is dead after this many attempts were cut off"},
+    {"backoff_min", "delay before the second attempt"},
+    {"backoff_max", "longest delay between attempts"},
+    {"backoff_factor_percent", "growth of the delay per attempt; 200 doubles it"},
+    {"backoff_jitter_percent", "percentage of the delay that is random"},
+    {"keep", "which finished tasks to keep: none, those with results, or all with their payload"},
+    {"keep_age", "keep finished tasks for at most this long"},
+    {"keep_count", "keep at most this many finished tasks"},
+    {"keep_bytes", "keep at most this many bytes of finished tasks; 0: no limit"},
+    {"max_tasks", "maximum number of unfinished tasks; 0: no limit"},
+    {"max_bytes", "maximum total payload size of unfinished tasks; 0: no limit"},
+    {"max_in_flight", "maximum concurrent claims; 0: no limit"},
+    {"max_per_fair_key", "maximum concurrent claims per fairness key; 0: no limit"},
+    {"max_rate", "maximum new claims per second; 0: no limit"},
+    {"ordered", "run one task at a time, in order"},
+    {"paused", "hand out no tasks"},
+    {"paused_until", "pause until this time or for this duration; 0: a pause has no end"},
+    {"weight", "share relative to a consumer's other queues"},
+    {"ageing", "a priority gets a turn after this many grants of each higher one; 0: never"},
+    {"key_window", "how long an idempotency key is remembered"},
+    {"key_count", "maximum number of idempotency keys remembered"},
+    {"on_uncertain", "after an attempt is cut off: retry the task, or hold it for an operator"},
+    {"on_dead", "when a task with an ordering key dies: run the next one, or wait for an operator"},
+    {"time_to_live",
+     "cancel a task not claimed within this time, unless it sets its own; 0: never"},
+    {"wait_timeout",
+     "a task is dead after being ready this long, unless it sets its own; 0: never"},
+    {"attempt_timeout", "time limit of one attempt, unless the task sets its own"},
+    {"total_timeout",
+     "a task is dead if unfinished after this long, unless it sets its own; 0: never"},
+    {"output_bytes", "how much of a command's output to keep as its result"},
+    {"cut_off", "whether a consumer that is cut off from the cluster stops or finishes its work"},
+    {"failed_keys", "free: a new task may reuse the idempotency key of one that did not succeed"},
+    {"strategy", "which of several waiting agents or consumers gets a task"},
+    {"log_bytes", "how much of an attempt's log to keep; beyond that, the middle is left out"},
+}};
+
+template <class T>
+void put_json(Json& object, const std::string& name, const T& value) {
+  object[name] = value;
+}
+void put_json(Json& object, const std::string& name, Millis value) {
+  object[name + "_ms"] = value.count();
+}
+void put_json(Json& object, const std::string& name, WallTime value) {
+  object[name] = value.ms == 0 ? Json() : Json(rfc3339(value.ms));
+}
+
+// ---- flags ------------------------------------------------------------------------------------
+
+std::string flag_of(std::string_view name) {
+  std::string flag = "--" + std::string(name);
+  std::ranges::replace(flag, '_', '-');
+  return flag == "--time-to-live" ? flag + ",--ttl" : flag;
+}
+
+// Parses a range such as "1s..5m".
+Status set_backoff(QueueChange& change, std::string_view text) {
+  const std::size_t dots = text.find("..");
+  if (dots == std::string_view::npos)
+    return {ErrorCode::kInvalidArgument, "expected MIN..MAX, such as 1s..5m"};
+  BATON_RETURN_IF_ERROR(set_setting(change, "backoff_min", text.substr(0, dots), WallTime()));
+  return set_setting(change, "backoff_max", text.substr(dots + 2), WallTime());
+}
+
+void throw_unless_ok(const std::string& flag, const Status& status) {
+  if (!status.ok()) throw CLI::ValidationError(flag, status.message());
+}
+
+}  // namespace
+
+std::string_view setting_help(std::string_view name) {
+  const auto* found =
+      std::ranges::find(kHelp, name, &std::pair<std::string_view, std::string_view>::first);
+  return found == kHelp.end() ? std::string_view() : found->second;
+}
+
+void add_setting_flags(CLI::App& command, QueueChange& change, std::function<WallTime()> clock) {
+  const QueueChange usual = change_to(QueueSettings());
+  for_each_setting([&](const char* name, auto, auto) {
+    const std::string flag = flag_of(name);
+    command
+        .add_option_function<std::string>(
+            flag,
+            [&change, name, flag, clock](const std::string& text) {
+              throw_unless_ok(flag, set_setting(change, name, text, clock()));
+            },
+            std::string(setting_help(name)) + " (default " + setting_text(usual, name) + ")")
+        ->type_name(setting_form(name));
+  });
+  command
+      .add_option_function<std::string>(
+          "--backoff",
+          [&change](const std::string& text) {
+            throw_unless_ok("--backoff", set_backoff(change, text));
+          },
+          "--backoff-min and --backoff-max together")
+      ->type_name("MIN..MAX")
+      ->excludes(command.get_option("--backoff-min"))
+      ->excludes(command.get_option("--backoff-max"));
+}
+
+Json settings_text(const QueueChange& change) {
+  Json object = Json::object();
+  for_each_setting([&](const char* name, auto, auto wanted) {
+    if (change.*wanted) object[name] = setting_text(change, name);
+  });
+  return object;
+}
+
+Json settings_json(const QueueChange& change) {
+  Json object = Json::object();
+  for_each_setting([&](const char* name, auto, auto wanted) {
+    if (!(change.*wanted)) return;
+    if constexpr (std::is_enum_v<std::remove_cvref_t<decltype(*(change.*wanted))>>) {
+      object[name] = setting_text(change, name);
+    } else {
+      put_json(object, name, *(change.*wanted));
+    }
+  });
+  return object;
+}
+
+}  // namespace baton::commands

@@ -1,0 +1,98 @@
+#include "programs/baton/task/task_actions.h"
+
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "common/daemon/arguments.h"
+#include "programs/baton/kit/confirm.h"
+#include "programs/baton/task/bulk.h"
+#include "programs/baton/task/listed_actions.h"
+
+namespace baton::commands {
+namespace {
+
+struct ActionSpec {
+  TaskAction action;
+  std::string verb;
+  std::string done;
+  std::string summary;
+  std::string examples;
+};
+
+struct ActionOptions {
+  std::vector<std::string> ids;
+  std::string reason;
+  BulkFlags flags;
+};
+
+int act(CommonOptions common, const ActionSpec& spec, const ActionOptions& options) {
+  const bool ask = names_many(options.ids) && !options.flags.dry_run;
+  const std::string question = spec.verb + " all of these tasks?";
+  if (const auto code = refuse_unconfirmed(options.flags.yes || !ask, question)) return *code;
+  return run_query(std::move(common), [&](Query& query) {
+    BulkPlan plan;
+    plan.action = spec.action;
+    plan.done = spec.done;
+    plan.reason = options.reason;
+    plan.dry_run = options.flags.dry_run;
+    query.own(std::make_unique<BulkAction>(query, plan, make_named_ids(query.loop(), options.ids)))
+        .start();
+  });
+}
+
+void add_action(Program& program, CLI::App& noun, const ActionSpec& spec) {
+  auto options = std::make_shared<ActionOptions>();
+  CLI::App& command = program.add_command(
+      noun,
+      {.name = spec.verb,
+       .summary = spec.summary,
+       .examples = spec.examples + "\nPrints a row for each task. Exits with 8 if only some "
+                                   "succeeded. Acting on several tasks\n"
+                                   "requires confirmation at the terminal, or --yes."},
+      [options, spec](CommonOptions common) { return act(std::move(common), spec, *options); });
+  command.add_option("ID", options->ids, "the tasks; - reads ids from standard input")
+      ->required()
+      ->check(check_id_word);
+  may_be_empty(command.add_option("--reason", options->reason, "the reason, shown by `task show`"))
+      ->check([](const std::string& text) {
+        return text.size() <= kReasonBytesMax ? "" : "at most 1,024 bytes";
+      });
+  options->flags.add_to(command);
+}
+
+}  // namespace
+
+void add_task_actions(Program& program, CLI::App& noun) {
+  add_action(program, noun,
+             {TaskAction::kCancel, "cancel", "cancelled",
+              "Cancel waiting or running tasks. The consumer of a running task is told to stop.",
+              "  baton task cancel 17592186044417\n"
+              "  baton task ls -q mail -o jsonl | jq -r .id | baton task cancel - --yes\n"});
+  add_action(
+      program, noun,
+      {TaskAction::kResume, "resume", "resumed",
+       "Run held tasks again, or unblock tasks that wait for a failed task as if it had succeeded.",
+       "  baton task resume 17592186044417\n"});
+  add_action(program, noun,
+             {TaskAction::kComplete, "complete", "completed",
+              "Mark tasks as done if they are held or wait only for their children.",
+              "  baton task complete 17592186044417 --reason 'paid by hand'\n"});
+  add_action(program, noun,
+             {TaskAction::kKill, "kill", "killed",
+              "Mark held, blocked or waiting tasks as dead. `baton dead redrive` brings them back.",
+              "  baton task kill 17592186044417\n"});
+  add_listed_action(
+      program, noun,
+      {.name = "discard",
+       .summary = "Permanently drop quarantined tasks, whose payload is damaged or was lost with "
+                  "its manager.\n"
+                  "Also accepts the ids of dead tasks.",
+       .examples = "  baton task discard 17592186044417\n"
+                   "  baton task discard -q mail --dry-run\n"
+                   "  baton task discard -q mail --reason 'manager was removed' --yes"},
+      {client::TaskState::kQuarantined, TaskAction::kDiscard, "discard", "dropped"});
+}
+
+}  // namespace baton::commands

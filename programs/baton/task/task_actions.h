@@ -1,0 +1,11 @@
+// The verbs of `baton task` that change tasks: cancel, resume, complete, kill, discard and retry.
+#pragma once
+
+#include "programs/baton/kit/program.h"
+
+namespace baton::commands {
+
+void add_task_actions(Program& program, CLI::App& noun);
+void add_task_retry(Program& program, CLI::App& noun);
+
+}  // namespace baton::commands

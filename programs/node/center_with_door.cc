@@ -1,0 +1,65 @@
+#include "programs/node/center_with_door.h"
+
+#include <memory>
+#include <utility>
+
+#include "programs/node/ledger_metrics.h"
+#include "programs/node/node_door.h"
+
+namespace baton::node {
+namespace {
+
+// Each part uses those above it.
+struct CenterParts {
+  std::unique_ptr<center::CenterNode> node;
+  LedgerMetrics ledger_metrics;
+  std::unique_ptr<NodeDoor> door;
+};
+
+std::vector<http::ReadyCheck> checks_of(const center::CenterState& state) {
+  return {{"ledger", state.serving ? "" : "the ledger has not caught up with its log"},
+          {"disk", state.disk_low ? kDiskIsLow : ""}};
+}
+
+void add_center_metrics(MetricList& list, CenterParts& parts, MonoTime now) {
+  const center::CenterState state = parts.node->state();
+  const center::CenterMetrics counts = parts.node->metrics();
+  // During replay the counts are old, and Prometheus would treat the drop as a counter reset.
+  if (state.serving) parts.ledger_metrics.add(list, state.ledger, state.since_entry, now);
+  list.counter("baton_audit_violations_total", "Violations of guarantees found by the auditor.",
+               counts.audit_violations);
+  list.counter("baton_ledger_entries_total", "Entries applied, replay included.", counts.entries);
+  list.counter("baton_ledger_snapshots_total", "Snapshots written.", counts.snapshots);
+  list.histogram("baton_task_wait_seconds", "Time from storing a task to its first claim.",
+                 state.times.wait);
+  list.histogram("baton_task_run_seconds", "Duration of attempts.", state.times.run);
+  list.histogram("baton_sync_seconds", "Time to write and sync one batch.", state.syncs);
+}
+
+}  // namespace
+
+Result<RunningNode> open_center(NodeContext context, const center::CenterOptions& options,
+                                const std::optional<DoorFlags>& door,
+                                std::function<void(const Status&)> on_failed) {
+  const auto owner = std::make_shared<CenterParts>();
+  CenterParts& parts = *owner;
+  BATON_ASSIGN_OR_RETURN(parts.node,
+                         center::CenterNode::open(context, options, std::move(on_failed)));
+  RunningNode running{.node = owner,
+                      .address = parts.node->address(),
+                      .drain = [&parts](Closure done) { parts.node->drain(std::move(done)); },
+                      .counts = [&parts] { return log_fields(parts.node->metrics()); }};
+  if (!door) return running;
+  NodeBehind behind{.role = "center",
+                    .data = options.data,
+                    .checks = [&parts] { return checks_of(parts.node->state()); },
+                    .add_metrics =
+                        [&parts, context](MetricList& list) {
+                          add_center_metrics(list, parts, context.loop.now());
+                        }};
+  BATON_ASSIGN_OR_RETURN(parts.door,
+                         NodeDoor::open(context.logger, *door, std::move(behind), running));
+  return running;
+}
+
+}  // namespace baton::node

@@ -1,0 +1,95 @@
+#include "programs/node/ledger_metrics.h"
+
+#include <cstdint>
+#include <initializer_list>
+#include <limits>
+#include <string>
+#include <utility>
+
+#include "common/base/agent_rules.h"
+
+namespace baton::node {
+namespace {
+
+using ByWord = std::initializer_list<std::pair<const char*, std::uint64_t>>;
+
+void add_totals(MetricList& list, const center::Ledger& ledger) {
+  const center::OutcomeTotals outcomes = ledger.outcome_totals();
+  const center::LedgerTotals totals = ledger.totals();
+  list.counter("baton_tasks_created_total", "Tasks recorded in the ledger.", outcomes.created);
+  for (const auto& [outcome, tasks] : ByWord{{"done", outcomes.done},
+                                             {"dead", outcomes.dead},
+                                             {"cancelled", outcomes.cancelled},
+                                             {"quarantined", outcomes.quarantined}}) {
+    list.counter("baton_tasks_finished_total",
+                 "Tasks that ended, by outcome. A redriven task is counted each time.", tasks,
+                 {{"outcome", outcome}});
+  }
+  list.counter("baton_claims_granted_total", "Claims given to workers.", totals.grants);
+  list.counter("baton_claims_superseded_total", "Operations refused because their claim had ended.",
+               totals.superseded);
+  list.counter("baton_claims_uncertain_total", "Attempts that were cut off.", outcomes.uncertain);
+  list.gauge("baton_ledger_memory_bytes", "Memory used by the ledger's tables.",
+             totals.memory_bytes);
+  list.gauge("baton_feature_level", "The cluster's feature level.", level_number(ledger.rules()));
+  list.gauge("baton_upgrade_final", "0 after an upgrade, until it is finalized.",
+             ledger.rules() == kFeatureLevelNewest);
+}
+
+void add_members(MetricList& list, const center::Ledger& ledger) {
+  const center::ConsumerTotals workers = ledger.consumer_totals();
+  for (const auto& [state, count] :
+       ByWord{{"busy", workers.busy}, {"idle", workers.idle}, {"away", workers.away}}) {
+    list.gauge("baton_workers", "Workers, by state.", count, {{"state", state}});
+  }
+  for (const AgentState state : {AgentState::kIdle, AgentState::kBusy, AgentState::kOverloaded,
+                                 AgentState::kDraining, AgentState::kOffline}) {
+    list.gauge("baton_agents", "Agents, by state.", ledger.count_agents(state),
+               {{"state", std::string(to_string(state))}});
+  }
+  for (const center::ManagerView& manager : ledger.managers()) {
+    list.gauge("baton_manager_up", "1 while the center hears from the manager.", manager.online,
+               {{"manager", manager.name}});
+  }
+}
+
+void add_queue(MetricList& list, const center::QueueView& queue, Millis since_entry) {
+  const MetricList::Labels::value_type name{"queue", queue.name};
+  for (const auto& [state, tasks] : ByWord{{"ready", queue.ready},
+                                           {"claimed", queue.claimed},
+                                           {"delayed", queue.delayed},
+                                           {"blocked", queue.blocked},
+                                           {"held", queue.held},
+                                           {"dead", queue.dead},
+                                           {"quarantined", queue.quarantined}}) {
+    list.gauge("baton_tasks", "Current number of tasks, by queue and state.", tasks,
+               {name, {"state", state}});
+  }
+  list.counter("baton_queue_created_total", "Tasks created in the queue.", queue.created, {name});
+  for (const auto& [outcome, tasks] :
+       ByWord{{"done", queue.done}, {"dead", queue.died}, {"cancelled", queue.cancelled}}) {
+    list.counter("baton_queue_finished_total", "Tasks of the queue that ended.", tasks,
+                 {name, {"outcome", outcome}});
+  }
+  list.gauge("baton_queue_oldest_ready_age_seconds", "Age of the queue's oldest ready task.",
+             std::chrono::duration<double>(queue.oldest_ready_after(since_entry)).count(), {name});
+  list.gauge("baton_queue_payload_bytes", "Total payload size of the queue's unfinished tasks.",
+             queue.bytes, {name});
+  list.gauge("baton_queue_paused", "1 while the queue is paused.", queue.paused, {name});
+}
+
+}  // namespace
+
+void LedgerMetrics::add(MetricList& list, const center::Ledger& ledger, Millis since_entry,
+                        MonoTime now) {
+  add_totals(list, ledger);
+  add_members(list, ledger);
+  center::QueuePage all = ledger.list_queues("", "", std::numeric_limits<std::size_t>::max());
+  list.gauge("baton_queues", "Number of queues, including those without metrics of their own.",
+             all.queues.size());
+  for (const center::QueueView& queue : top_.choose(std::move(all.queues), now)) {
+    add_queue(list, queue, since_entry);
+  }
+}
+
+}  // namespace baton::node

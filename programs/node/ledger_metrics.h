@@ -1,0 +1,22 @@
+// LedgerMetrics: the figures of queues and of the whole cluster. Only the center has them, so that a
+// sum over all nodes counts nothing twice.
+#pragma once
+
+#include "center/core/ledger.h"
+#include "programs/node/metric_list.h"
+#include "programs/node/top_queues.h"
+
+namespace baton::node {
+
+class LedgerMetrics {
+ public:
+  // Looks at every queue and every session.
+  void add(MetricList& list, const center::Ledger& ledger, Millis since_entry, MonoTime now);
+
+ private:
+  static constexpr std::size_t kNamedQueues = 100;
+
+  TopQueues top_{kNamedQueues};
+};
+
+}  // namespace baton::node

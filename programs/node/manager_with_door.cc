@@ -1,0 +1,88 @@
+#include "programs/node/manager_with_door.h"
+
+#include <memory>
+#include <utility>
+
+#include "common/net/asio_loop.h"
+#include "common/net/local_transport.h"
+#include "programs/node/node_door.h"
+
+namespace baton::node {
+namespace {
+
+// Each part uses those above it.
+struct ManagerParts {
+  explicit ManagerParts(NodeContext context) : transport(context.loop, context.transport) {}
+
+  LocalTransport transport;
+  std::unique_ptr<manager::ManagerNode> node;
+  std::unique_ptr<NodeDoor> door;
+};
+
+NodeContext with_transport(NodeContext context, Transport& transport) {
+  return {context.loop, context.worker,     transport,    context.env,        context.logger,
+          context.seed, context.background, context.boot, context.log_workers};
+}
+
+std::vector<http::ReadyCheck> checks_of(const manager::ManagerState& state) {
+  return {{"center", state.has_center ? "" : "no center can be reached"},
+          {"registered", state.registered ? "" : "this manager is not registered with the center"},
+          {"disk", state.disk_low ? kDiskIsLow : ""}};
+}
+
+void add_manager_metrics(MetricList& list, const manager::ManagerNode& node) {
+  const manager::ManagerMetrics& counts = node.metrics();
+  list.counter("baton_produce_confirmed_total",
+               "Tasks that this manager confirmed, including repeated ones.",
+               counts.tasks_confirmed);
+  list.counter("baton_produce_refused_total",
+               "Tasks that this manager refused, temporarily or permanently.",
+               counts.tasks_refused);
+  list.counter("baton_produce_paced_total",
+               "Tasks that this manager confirmed late, to leave time for its consumers.",
+               counts.tasks_paced);
+  list.histogram("baton_produce_confirm_seconds", "Time from a task's arrival to its confirmation.",
+                 counts.confirm);
+  list.counter("baton_deliveries_total", "Claims that this manager delivered to workers.",
+               counts.claims_delivered);
+  for (const auto& [reason, claims] : {std::pair("undelivered", counts.given_back_undelivered),
+                                       std::pair("unreachable", counts.given_back_unreachable),
+                                       std::pair("damaged", counts.given_back_damaged)}) {
+    list.counter("baton_deliveries_failed_total", "Claims that this manager could not deliver.",
+                 claims, {{"reason", reason}});
+  }
+  list.counter("baton_center_connections_total", "Connections opened to the center.",
+               counts.center_connections);
+  list.histogram("baton_sync_seconds", "Time to write and sync one batch.", node.state().syncs);
+}
+
+}  // namespace
+
+Result<RunningNode> open_manager(NodeContext context, const manager::ManagerOptions& options,
+                                 const std::optional<DoorFlags>& door,
+                                 std::function<void(const Status&)> on_failed) {
+  const auto owner = std::make_shared<ManagerParts>(context);
+  ManagerParts& parts = *owner;
+  const NodeContext own = door ? with_transport(context, parts.transport) : context;
+  BATON_ASSIGN_OR_RETURN(parts.node,
+                         manager::ManagerNode::open(own, options, std::move(on_failed)));
+  RunningNode running{.node = owner,
+                      .address = parts.node->address(),
+                      .drain = [&parts](Closure done) { parts.node->drain(std::move(done)); },
+                      .counts = [&parts] { return log_fields(parts.node->metrics()); }};
+  if (!door) return running;
+  NodeBehind behind{
+      .role = "manager",
+      .data = options.data,
+      .checks = [&parts] { return checks_of(parts.node->state()); },
+      .add_metrics = [&parts](MetricList& list) { add_manager_metrics(list, *parts.node); },
+      .manager = http::OwnManager{.transport = parts.transport,
+                                  .address = running.address,
+                                  .seed = system_seed() | 1,
+                                  .payload_bytes_max = options.payload_bytes_max}};
+  BATON_ASSIGN_OR_RETURN(parts.door,
+                         NodeDoor::open(context.logger, *door, std::move(behind), running));
+  return running;
+}
+
+}  // namespace baton::node

@@ -1,0 +1,109 @@
+#include "programs/node/node_door.h"
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+
+#include "gateway/asio_port.h"
+#include "programs/node/process_metrics.h"
+#include "version.h"
+
+namespace baton::node {
+namespace {
+
+constexpr int kNextPortsTried = 100;  // then any free one
+// A scrape runs on the node's loop and is slow with very many queues or files. The response of a
+// slow scrape is cached for a multiple of the time that it took.
+constexpr Duration kSlowScrape = std::chrono::milliseconds(20);
+constexpr int kRestAfterSlowScrape = 20;
+constexpr Duration kRestMax = std::chrono::seconds(10);
+
+}  // namespace
+
+NodeDoor::NodeDoor(Loop& loop, NodeBehind node)
+    : loop_(loop), node_(std::move(node)), started_(loop.wall_now()) {}
+
+Result<std::unique_ptr<NodeDoor>> NodeDoor::open(Logger& logger, const DoorFlags& flags,
+                                                 NodeBehind node, RunningNode& running) {
+  std::unique_ptr<NodeDoor> door(new NodeDoor(*flags.loop, std::move(node)));
+  BATON_RETURN_IF_ERROR(door->open_door(logger, flags));
+  BATON_RETURN_IF_ERROR(door->listen(logger, flags));
+  door->join(running);
+  return door;
+}
+
+Status NodeDoor::open_door(Logger& logger, const DoorFlags& flags) {
+  http::DoorOptions options{.names = flags.names,
+                            .origins = flags.origins,
+                            .connections_max = flags.connections_max,
+                            .checks = node_.checks,
+                            .metrics = [this] { return scrape(); },
+                            .manager = node_.manager};
+  BATON_ASSIGN_OR_RETURN(door_, http::Door::open(loop_, logger, std::move(options)));
+  return {};
+}
+
+Status NodeDoor::listen(Logger& logger, const DoorFlags& flags) {
+  const auto accept = [this](std::shared_ptr<ByteStream> stream) {
+    door_->accept(std::move(stream));
+  };
+  Address address = flags.listen;
+  for (int tried = 1;; ++tried) {
+    auto port = open_port(*flags.loop, logger, address, flags.sockets_max, accept);
+    if (port.ok()) {
+      port_ = std::move(port).value();
+      return {};
+    }
+    if (!flags.or_next_port || address.port == 0) {
+      return {port.status().code(), "--http: " + port.status().message()};
+    }
+    address.port = static_cast<std::uint16_t>(tried < kNextPortsTried ? address.port + 1 : 0);
+  }
+}
+
+void NodeDoor::join(RunningNode& running) {
+  running.http = port_->address();
+  running.announce_drain = [this] {
+    draining_ = true;
+    door_->announce_drain();
+  };
+  // The door is a client of its node, and needs it for its last answers.
+  running.drain = [this, drain_node = std::move(running.drain)](const Closure& done) {
+    port_.reset();
+    door_->close([drain_node, done] { drain_node(done); });
+  };
+}
+
+std::string NodeDoor::scrape() {
+  const MonoTime began = loop_.now();
+  if (began < scrape_again_at_) return scraped_;
+  MetricList list;
+  node_.add_metrics(list);
+  add_own_metrics(list);
+  add_store_metrics(list, node_.data);
+  add_process_metrics(list, started_);
+  scraped_ = list.text();
+  const Duration took = loop_.now() - began;
+  if (took > kSlowScrape) {
+    scrape_again_at_ = loop_.now() + std::min(took * kRestAfterSlowScrape, kRestMax);
+  }
+  return scraped_;
+}
+
+void NodeDoor::add_own_metrics(MetricList& list) const {
+  list.gauge("baton_build_info", "Always 1. The labels give role, version and commit.", 1,
+             {{"role", node_.role}, {"version", kVersion}, {"commit", kCommit}});
+  const auto add_check = [&list](const std::string& name, bool passes) {
+    list.gauge("baton_ready", "1 while this check of /readyz passes.", passes, {{"check", name}});
+  };
+  add_check("draining", !draining_);
+  for (const http::ReadyCheck& check : node_.checks()) add_check(check.name, check.problem.empty());
+  const http::DoorCounts counts = door_->counts();
+  list.gauge("baton_http_connections", "Open HTTP connections.", counts.connections);
+  for (std::size_t i = 0; i < std::size(counts.responses); ++i) {
+    list.counter("baton_http_responses_total", "HTTP responses, by the class of their status.",
+                 counts.responses[i], {{"code", std::to_string(i + 1) + "xx"}});
+  }
+}
+
+}  // namespace baton::node

@@ -1,0 +1,16 @@
+// Metrics from the operating system. Those that cannot be read are omitted.
+#pragma once
+
+#include <string>
+
+#include "common/base/time.h"
+#include "programs/node/metric_list.h"
+
+namespace baton::node {
+
+// process_*, under the names that all exporters use.
+void add_process_metrics(MetricList& list, WallTime started);
+// The size of a data directory and of its disk. Looks at every file.
+void add_store_metrics(MetricList& list, const std::string& data);
+
+}  // namespace baton::node
