@@ -1,3 +1,5 @@
+add_subdirectory(exec)
+
 # The agent's decisions, which also run in the simulation. Start at agent.h.
 add_library(baton_agent STATIC agent.cc attempt.cc)
 add_library(baton::agent ALIAS baton_agent)

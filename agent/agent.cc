@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "agent/attempt.h"
-#include "client/exec/claim_words.h"
+#include "agent/exec/claim_words.h"
 #include "common/base/status_macros.h"
 
 namespace baton::agent {

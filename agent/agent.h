@@ -10,10 +10,10 @@
 #include <memory>
 
 #include "agent/agent_options.h"
+#include "agent/exec/output_limits.h"
 #include "agent/machine.h"
 #include "agent/overload_rule.h"
 #include "client/client.h"
-#include "client/exec/output_limits.h"
 #include "common/base/logger.h"
 #include "common/base/loop.h"
 

@@ -3,7 +3,7 @@
 #include <chrono>
 #include <utility>
 
-#include "client/exec/command_times.h"
+#include "agent/exec/command_times.h"
 #include "common/base/duration_text.h"
 
 namespace baton::agent {

@@ -11,9 +11,9 @@
 #include <string_view>
 
 #include "agent/agent_options.h"
+#include "agent/exec/kept_output.h"
+#include "agent/exec/output_limits.h"
 #include "agent/machine.h"
-#include "client/exec/kept_output.h"
-#include "client/exec/output_limits.h"
 #include "common/base/logger.h"
 #include "common/base/loop.h"
 

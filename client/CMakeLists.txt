@@ -49,5 +49,4 @@ if(NOT PROJECT_IS_TOP_LEVEL)
 endif()
 
 include(install.cmake)
-add_subdirectory(exec)
 baton_compile_alone(session.cc query_engine.cc)

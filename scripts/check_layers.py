@@ -37,17 +37,17 @@ LAYERS = {
     "manager/storage": (("common/base", "common/storage"), ()),
     "manager/service": (("manager/core", "manager/storage", "common/base", "common/storage", "common/net", "proto"), ()),
     "client":          (("common/base", "common/net", "proto"), ()),
-    "client/exec":     (("client", "common/base", "common/net"), ASIO + OS),
-    "agent":           (("client", "client/exec", "common/base"), ()),
+    "agent/exec":      (("client", "common/base", "common/net"), ASIO + OS),
+    "agent":           (("client", "agent/exec", "common/base"), ()),
     "agent/executors": (("common/base", "common/net"), ASIO + JSON + OS),
-    "agent/host":      (("agent", "agent/executors", "client", "client/exec", "common/base", "common/net"), ASIO + OS),
+    "agent/host":      (("agent", "agent/executors", "client", "agent/exec", "common/base", "common/net"), ASIO + OS),
     "gateway":         (("common/base", "common/net"), ASIO),
     "gateway/http":    (("gateway", "client", "common/base", "common/net"), BEAST + JSON + OS),
     "programs/node":   (("gateway", "gateway/http", "center/core", "center/service", "manager/service", "common/base",
                          "common/net", "common/daemon"), PROMETHEUS + OS),
     "programs/center": (("center/service", "programs/node", "common/daemon"), ()),
     "programs/manager": (("manager/service", "programs/node", "common/daemon"), ()),
-    "programs/baton":  (("client", "client/exec", "center/service", "center/storage", "manager/service", "manager/storage",
+    "programs/baton":  (("client", "agent/exec", "center/service", "center/storage", "manager/service", "manager/storage",
                          "common/base", "common/storage", "common/history", "common/net", "common/daemon", "programs/node",
                          "agent", "agent/executors", "agent/host"),
                         ASIO + LEVELDB + CLI + JSON + OS),
@@ -55,7 +55,7 @@ LAYERS = {
 NO_LAYER = ("tests/", "examples/", "build/")  # may include everything
 PRODUCT = ("common/", "center/", "manager/", "client/", "agent/", "gateway/", "programs/")
 # Only these may use Asio, so that everything else also runs in the simulator.
-ASIO_HOMES = re.compile(r"(common/net|gateway)/asio_|common/daemon/|programs/baton/|client/exec/"
+ASIO_HOMES = re.compile(r"(common/net|gateway)/asio_|common/daemon/|programs/baton/|agent/exec/"
                         r"|agent/(executors|host)/")
 INCLUDE = re.compile(r'^\s*#\s*include\s+([<"])([^>"]+)[>"]')
 GENERATED = ("version.h", "openapi.h")

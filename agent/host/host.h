@@ -7,13 +7,13 @@
 #include <string>
 #include <vector>
 
+#include "agent/exec/nack_wish.h"
 #include "agent/executors/table.h"
 #include "agent/host/limiter.h"
 #include "agent/host/load_meter.h"
 #include "agent/host/task_environment.h"
 #include "agent/host/work_directory.h"
 #include "agent/machine.h"
-#include "client/exec/nack_wish.h"
 #include "common/base/logger.h"
 #include "common/net/asio_loop.h"
 

@@ -9,13 +9,13 @@
 #include <string>
 #include <vector>
 
+#include "agent/exec/child_files.h"
+#include "agent/exec/child_process.h"
 #include "agent/executors/executor.h"
 #include "agent/host/limiter.h"
 #include "agent/host/work_directory.h"
 #include "agent/host/write_watch.h"
 #include "agent/machine.h"
-#include "client/exec/child_files.h"
-#include "client/exec/child_process.h"
 
 namespace baton::agent {
 

@@ -8,7 +8,7 @@
 #include <cstdint>
 #include <string>
 
-#include "client/exec/process_table.h"
+#include "agent/exec/process_table.h"
 #include "common/base/status.h"
 
 namespace baton::agent {

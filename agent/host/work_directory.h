@@ -11,7 +11,7 @@
 #include <string>
 #include <utility>
 
-#include "client/exec/process_table.h"
+#include "agent/exec/process_table.h"
 #include "common/base/status.h"
 
 namespace baton::agent {

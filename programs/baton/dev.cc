@@ -5,7 +5,7 @@
 #include <string>
 #include <utility>
 
-#include "client/exec/temporary_folder.h"
+#include "agent/exec/temporary_folder.h"
 #include "common/daemon/flags.h"
 #include "programs/baton/dev_cluster.h"
 #include "programs/baton/kit/program.h"

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "agent/agent.h"
-#include "client/exec/claim_words.h"
+#include "agent/exec/claim_words.h"
 #include "programs/baton/consume/consume_command.h"
 
 namespace baton::commands {

@@ -9,7 +9,7 @@
 
 #include <sys/types.h>
 
-#include "client/exec/temporary_folder.h"
+#include "agent/exec/temporary_folder.h"
 #include "common/base/status.h"
 #include "common/net/asio_loop.h"
 

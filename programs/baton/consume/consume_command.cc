@@ -4,7 +4,7 @@
 #include <cstdio>
 #include <utility>
 
-#include "client/exec/claim_words.h"
+#include "agent/exec/claim_words.h"
 #include "common/base/duration_text.h"
 
 namespace baton::commands {

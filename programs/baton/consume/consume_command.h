@@ -11,10 +11,10 @@
 #include <string>
 #include <vector>
 
+#include "agent/exec/command_runner.h"
+#include "agent/exec/nack_wish.h"
 #include "client/client.h"
 #include "client/consumer.h"
-#include "client/exec/command_runner.h"
-#include "client/exec/nack_wish.h"
 #include "programs/baton/kit/runtime.h"
 
 namespace baton::commands {

@@ -5,7 +5,7 @@
 
 #include <CLI/CLI.hpp>
 
-#include "client/exec/nack_wish.h"
+#include "agent/exec/nack_wish.h"
 #include "common/base/limits.h"
 #include "common/base/utf8.h"
 

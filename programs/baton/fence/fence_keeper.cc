@@ -10,7 +10,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "client/exec/step_aside.h"
+#include "agent/exec/step_aside.h"
 #include "common/storage/fence_holder.h"
 
 namespace baton::commands {

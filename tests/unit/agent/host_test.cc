@@ -7,11 +7,11 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "agent/exec/temporary_folder.h"
 #include "agent/host/limiter.h"
 #include "agent/host/load_meter.h"
 #include "agent/host/small_files.h"
 #include "agent/host/work_directory.h"
-#include "client/exec/temporary_folder.h"
 #include "common/net/asio_loop.h"
 
 namespace baton::agent {

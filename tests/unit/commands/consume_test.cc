@@ -4,7 +4,7 @@
 
 #include <catch2/catch.hpp>
 
-#include "client/exec/temporary_folder.h"
+#include "agent/exec/temporary_folder.h"
 #include "common/base/features.h"
 #include "common/base/limits.h"
 #include "common/base/wire_options.h"

@@ -5,7 +5,7 @@
 
 #include <catch2/catch.hpp>
 
-#include "client/exec/temporary_folder.h"
+#include "agent/exec/temporary_folder.h"
 #include "tests/unit/commands/fake_cluster.h"
 #include "tests/unit/commands/printed_text.h"
 

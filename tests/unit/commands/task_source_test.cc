@@ -6,7 +6,7 @@
 
 #include <catch2/catch.hpp>
 
-#include "client/exec/temporary_folder.h"
+#include "agent/exec/temporary_folder.h"
 
 using namespace baton;
 using namespace baton::commands;

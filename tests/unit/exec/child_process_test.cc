@@ -1,4 +1,4 @@
-#include "client/exec/child_process.h"
+#include "agent/exec/child_process.h"
 
 #include <algorithm>
 #include <csignal>
@@ -15,8 +15,8 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
-#include "client/exec/process_table.h"
-#include "client/exec/temporary_folder.h"
+#include "agent/exec/process_table.h"
+#include "agent/exec/temporary_folder.h"
 
 using namespace baton;
 using namespace baton::exec;

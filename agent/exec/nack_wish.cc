@@ -1,4 +1,4 @@
-#include "client/exec/nack_wish.h"
+#include "agent/exec/nack_wish.h"
 
 #include <algorithm>
 #include <charconv>

@@ -1,4 +1,4 @@
-#include "client/exec/claim_words.h"
+#include "agent/exec/claim_words.h"
 
 #include <cstdio>
 

@@ -11,14 +11,14 @@
 #include <string>
 #include <vector>
 
+#include "agent/exec/child_files.h"
+#include "agent/exec/child_process.h"
+#include "agent/exec/guardian.h"
+#include "agent/exec/kept_output.h"
+#include "agent/exec/nack_wish.h"
+#include "agent/exec/output_limits.h"
 #include "client/client.h"
 #include "client/consumer.h"
-#include "client/exec/child_files.h"
-#include "client/exec/child_process.h"
-#include "client/exec/guardian.h"
-#include "client/exec/kept_output.h"
-#include "client/exec/nack_wish.h"
-#include "client/exec/output_limits.h"
 #include "common/net/asio_loop.h"
 
 namespace baton::exec {

@@ -19,7 +19,7 @@
 #include <boost/asio/posix/stream_descriptor.hpp>
 #include <sys/types.h>
 
-#include "client/exec/guardian_process.h"
+#include "agent/exec/guardian_process.h"
 #include "common/base/status.h"
 #include "common/net/asio_loop.h"
 

@@ -17,9 +17,9 @@
 #include <string>
 #include <vector>
 
+#include "agent/exec/nack_wish.h"
+#include "agent/exec/temporary_folder.h"
 #include "client/consumer.h"
-#include "client/exec/nack_wish.h"
-#include "client/exec/temporary_folder.h"
 
 namespace baton::exec {
 

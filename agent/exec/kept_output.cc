@@ -1,4 +1,4 @@
-#include "client/exec/kept_output.h"
+#include "agent/exec/kept_output.h"
 
 #include <algorithm>
 

@@ -1,4 +1,4 @@
-#include "client/exec/process_table.h"
+#include "agent/exec/process_table.h"
 
 #include <charconv>
 #include <cstdlib>

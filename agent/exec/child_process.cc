@@ -1,4 +1,4 @@
-#include "client/exec/child_process.h"
+#include "agent/exec/child_process.h"
 
 #include <array>
 #include <cerrno>
@@ -10,7 +10,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "client/exec/command_times.h"
+#include "agent/exec/command_times.h"
 
 namespace baton::exec {
 namespace {

@@ -1,4 +1,4 @@
-#include "client/exec/temporary_folder.h"
+#include "agent/exec/temporary_folder.h"
 
 #include <cerrno>
 #include <cstdlib>

@@ -1,4 +1,4 @@
-#include "client/exec/output_limits.h"
+#include "agent/exec/output_limits.h"
 
 #include <algorithm>
 #include <utility>

@@ -1,4 +1,4 @@
-#include "client/exec/step_aside.h"
+#include "agent/exec/step_aside.h"
 
 #include <algorithm>
 #include <cstdint>

@@ -11,8 +11,8 @@
 
 #include <boost/asio/posix/stream_descriptor.hpp>
 
-#include "client/exec/guardian.h"
-#include "client/exec/kept_output.h"
+#include "agent/exec/guardian.h"
+#include "agent/exec/kept_output.h"
 #include "common/base/log_values.h"
 #include "common/base/status.h"
 #include "common/net/asio_loop.h"

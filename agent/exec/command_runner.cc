@@ -1,11 +1,11 @@
-#include "client/exec/command_runner.h"
+#include "agent/exec/command_runner.h"
 
 #include <algorithm>
 #include <cstdio>
 #include <utility>
 
-#include "client/exec/claim_words.h"
-#include "client/exec/command_times.h"
+#include "agent/exec/claim_words.h"
+#include "agent/exec/command_times.h"
 #include "common/base/duration_text.h"
 
 namespace baton::exec {

@@ -1,4 +1,4 @@
-#include "client/exec/guardian.h"
+#include "agent/exec/guardian.h"
 
 #include <array>
 #include <cerrno>
@@ -13,7 +13,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "client/exec/process_table.h"
+#include "agent/exec/process_table.h"
 
 namespace baton::exec {
 namespace {

@@ -1,4 +1,4 @@
-#include "client/exec/guardian_process.h"
+#include "agent/exec/guardian_process.h"
 
 #include <algorithm>
 #include <array>
@@ -23,9 +23,9 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "client/exec/command_times.h"
-#include "client/exec/process_table.h"
-#include "client/exec/step_aside.h"
+#include "agent/exec/command_times.h"
+#include "agent/exec/process_table.h"
+#include "agent/exec/step_aside.h"
 #include "common/net/asio_loop.h"
 
 namespace baton::exec {

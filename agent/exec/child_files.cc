@@ -1,4 +1,4 @@
-#include "client/exec/child_files.h"
+#include "agent/exec/child_files.h"
 
 #include <algorithm>
 #include <array>
