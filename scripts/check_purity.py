@@ -18,10 +18,10 @@ RULES = {
         r"common/net/asio_|common/daemon/"),
     "fsync": (
         r"\bf(?:data)?sync\(|\bsync_file_range\b|\bmsync\(|\bO_D?SYNC\b|\bsyncfs\b",
-        r"common/storage/|common/daemon/"),
+        r"common/storage/|common/daemon/|programs/baton/fence/fence_file\."),
     "threads": (
         r"std::(?:j?thread|async|mutex|shared_mutex|condition_variable|atomic)\b|\bpthread_create\b|\bstd::call_once\b",
-        r"common/net/asio_|common/daemon/|common/storage/|client/threads\."),
+        r"common/net/asio_|common/daemon/|common/storage/|common/base/job_gate\.|client/threads\."),
     "sleeping": (
         r"\bsleep_(?:for|until)\b|\bu?sleep\(|\bnanosleep\b",
         r"common/daemon/"),

@@ -12,12 +12,12 @@
 #include "center/service/center_metrics.h"
 #include "common/base/feature_level.h"
 #include "common/base/histogram.h"
+#include "common/base/job_gate.h"
 #include "common/base/limits.h"
 #include "common/base/random.h"
 #include "common/base/status.h"
 #include "common/net/node_context.h"
 #include "common/storage/commit_pacer.h"
-#include "common/storage/job_gate.h"
 
 namespace baton {
 class DataDir;

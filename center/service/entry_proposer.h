@@ -10,8 +10,8 @@
 
 #include "center/service/command_queue.h"
 #include "center/service/ledger_host.h"
+#include "common/base/job_gate.h"
 #include "common/base/loop.h"
-#include "common/storage/job_gate.h"
 
 namespace baton::center {
 

@@ -15,9 +15,9 @@
 #include "center/core/ledger.h"
 #include "center/service/event_feed.h"
 #include "center/storage/archive.h"
+#include "common/base/job_gate.h"
 #include "common/base/logger.h"
 #include "common/base/loop.h"
-#include "common/storage/job_gate.h"
 
 namespace baton::center {
 

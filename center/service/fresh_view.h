@@ -18,8 +18,8 @@
 #include <vector>
 
 #include "center/service/ledger_host.h"
+#include "common/base/job_gate.h"
 #include "common/base/loop.h"
-#include "common/storage/job_gate.h"
 
 namespace baton::center {
 

@@ -12,8 +12,8 @@
 #include "center/service/ledger_host.h"
 #include "center/service/log_queries.h"
 #include "center/service/task_waits.h"
+#include "common/base/job_gate.h"
 #include "common/base/loop.h"
-#include "common/storage/job_gate.h"
 
 namespace baton::center {
 

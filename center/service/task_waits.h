@@ -15,9 +15,9 @@
 
 #include "center/service/query_reply.h"
 #include "common/base/ids.h"
+#include "common/base/job_gate.h"
 #include "common/base/loop.h"
 #include "common/base/time.h"
-#include "common/storage/job_gate.h"
 
 namespace baton::center {
 

@@ -17,8 +17,8 @@
 #include "center/service/manager_connections.h"
 #include "center/service/manager_liveness.h"
 #include "center/service/tick_proposer.h"
+#include "common/base/job_gate.h"
 #include "common/base/loop.h"
-#include "common/storage/job_gate.h"
 
 namespace baton::center {
 

@@ -27,9 +27,9 @@
 #include "center/storage/archive_segment.h"
 #include "center/storage/index_keeper.h"
 #include "center/storage/record_writer.h"
+#include "common/base/job_gate.h"
 #include "common/base/loop.h"
 #include "common/storage/durable_env.h"
-#include "common/storage/job_gate.h"
 
 namespace baton::center {
 

@@ -13,9 +13,9 @@
 #include <vector>
 
 #include "center/storage/segment_index.h"
+#include "common/base/job_gate.h"
 #include "common/base/loop.h"
 #include "common/storage/durable_env.h"
-#include "common/storage/job_gate.h"
 
 namespace baton::center {
 

@@ -15,6 +15,7 @@
 #include <string>
 #include <vector>
 
+#include "common/base/job_gate.h"
 #include "common/base/loop.h"
 #include "common/base/random.h"
 #include "common/log/replicated_log.h"
@@ -22,7 +23,6 @@
 #include "common/log/snapshot_place.h"
 #include "common/storage/batch_log.h"
 #include "common/storage/durable_env.h"
-#include "common/storage/job_gate.h"
 #include "common/storage/kv_store.h"
 
 namespace baton {

@@ -13,8 +13,6 @@ add_library(baton_storage STATIC
   examine_segments.cc
   examine_store.cc
   examined_dir.cc
-  fence_file.cc
-  fence_holder.cc
   identity.cc
   kv_store.cc
   log_segments.cc

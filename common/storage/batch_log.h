@@ -22,6 +22,7 @@
 #include <string_view>
 
 #include "common/base/ids.h"
+#include "common/base/job_gate.h"
 #include "common/base/log_workers.h"
 #include "common/base/loop.h"
 #include "common/base/random.h"
@@ -29,7 +30,6 @@
 #include "common/storage/batch_log_meta.h"
 #include "common/storage/batch_reader.h"
 #include "common/storage/commit_pacer.h"
-#include "common/storage/job_gate.h"
 #include "common/storage/kv_store.h"
 
 namespace baton {

@@ -14,10 +14,10 @@
 #include <span>
 #include <vector>
 
+#include "common/base/job_gate.h"
 #include "common/base/loop.h"
 #include "common/base/random.h"
 #include "common/base/status.h"
-#include "common/storage/job_gate.h"
 #include "common/storage/log_segments.h"
 #include "common/storage/segment_appender.h"
 #include "common/storage/segment_preparer.h"

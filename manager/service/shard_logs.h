@@ -11,13 +11,13 @@
 #include <string>
 
 #include "common/base/ids.h"
+#include "common/base/job_gate.h"
 #include "common/base/random.h"
 #include "common/base/status.h"
 #include "common/net/node_context.h"
 #include "common/storage/data_dir.h"
 #include "common/storage/durable_env.h"
 #include "common/storage/identity.h"
-#include "common/storage/job_gate.h"
 #include "common/storage/kv_store.h"
 #include "manager/storage/log_store.h"
 #include "manager/storage/payload_log.h"

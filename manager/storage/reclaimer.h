@@ -10,8 +10,8 @@
 #include <functional>
 #include <string>
 
+#include "common/base/job_gate.h"
 #include "common/base/loop.h"
-#include "common/storage/job_gate.h"
 
 namespace baton::manager {
 

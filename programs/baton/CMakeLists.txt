@@ -1,5 +1,6 @@
 # The `baton` program. Everything except `dev`, `fsck` and `audit` is a library that tests can link without the daemons.
 add_subdirectory(archive)
+add_subdirectory(fence)
 add_library(baton_commands STATIC
   agent/agent.cc
   agent/agent_command.cc
@@ -51,7 +52,8 @@ add_library(baton_commands STATIC
   produce/task_source.cc)
 add_library(baton::commands ALIAS baton_commands)
 target_link_libraries(baton_commands
-  PUBLIC baton::agent_host baton::client baton::daemon baton::exec baton::history CLI11::CLI11 nlohmann_json::nlohmann_json
+  PUBLIC baton::agent_host baton::client baton::daemon baton::exec baton::fence baton::history
+         CLI11::CLI11 nlohmann_json::nlohmann_json
   PRIVATE baton::archive baton::warnings)
 baton_leave_unoptimised(baton_commands)
 

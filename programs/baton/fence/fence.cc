@@ -13,7 +13,7 @@
 #include <unistd.h>
 
 #include "common/daemon/flags.h"
-#include "common/storage/fence_file.h"
+#include "programs/baton/fence/fence_file.h"
 #include "programs/baton/fence/fence_keeper.h"
 #include "programs/baton/kit/program.h"
 

@@ -11,7 +11,7 @@
 #include <unistd.h>
 
 #include "agent/exec/step_aside.h"
-#include "common/storage/fence_holder.h"
+#include "programs/baton/fence/fence_holder.h"
 
 namespace baton::commands {
 namespace {

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "common/base/status.h"
-#include "common/storage/fence_file.h"
+#include "programs/baton/fence/fence_file.h"
 
 namespace baton::commands {
 

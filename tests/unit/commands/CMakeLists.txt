@@ -6,6 +6,7 @@ baton_add_test(NAME commands_test KIND unit LIBRARIES baton::commands
     confirm_test.cc
     consume_test.cc
     fake_cluster.cc
+    fence_file_test.cc
     input_reader_test.cc
     input_rest_test.cc
     latency_histogram_test.cc

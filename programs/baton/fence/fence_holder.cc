@@ -1,4 +1,4 @@
-#include "common/storage/fence_holder.h"
+#include "programs/baton/fence/fence_holder.h"
 
 #include <cerrno>
 #include <cstdint>

@@ -1,4 +1,4 @@
-#include "common/storage/fence_file.h"
+#include "programs/baton/fence/fence_file.h"
 
 #include <array>
 #include <cerrno>
@@ -20,7 +20,7 @@
 #include <unistd.h>
 
 #include "common/base/crc32c.h"
-#include "common/storage/fence_holder.h"
+#include "programs/baton/fence/fence_holder.h"
 
 namespace baton {
 namespace {

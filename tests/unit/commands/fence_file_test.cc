@@ -1,4 +1,4 @@
-#include "common/storage/fence_file.h"
+#include "programs/baton/fence/fence_file.h"
 
 #include <cstdio>
 #include <cstdlib>
@@ -13,7 +13,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "common/storage/fence_holder.h"
+#include "programs/baton/fence/fence_holder.h"
 
 using namespace baton;
 using namespace std::chrono_literals;
