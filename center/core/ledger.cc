@@ -2,20 +2,20 @@
 
 #include <utility>
 
-#include "center/core/agents.h"
-#include "center/core/apply_act.h"
-#include "center/core/apply_created.h"
-#include "center/core/apply_members.h"
-#include "center/core/apply_operations.h"
-#include "center/core/apply_queues.h"
-#include "center/core/apply_sessions.h"
-#include "center/core/apply_time.h"
-#include "center/core/family.h"
-#include "center/core/grant_matching.h"
-#include "center/core/presence.h"
-#include "center/core/queue_removal.h"
-#include "center/core/snapshot.h"
-#include "center/core/tables.h"
+#include "center/core/commands/agents.h"
+#include "center/core/commands/apply_act.h"
+#include "center/core/commands/apply_created.h"
+#include "center/core/commands/apply_members.h"
+#include "center/core/commands/apply_operations.h"
+#include "center/core/commands/apply_queues.h"
+#include "center/core/commands/apply_sessions.h"
+#include "center/core/commands/apply_time.h"
+#include "center/core/commands/presence.h"
+#include "center/core/commands/queue_removal.h"
+#include "center/core/decisions/family.h"
+#include "center/core/decisions/grant_matching.h"
+#include "center/core/snapshot/snapshot.h"
+#include "center/core/tables/tables.h"
 
 namespace baton::center {
 namespace {

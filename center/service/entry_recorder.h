@@ -11,7 +11,7 @@
 #include <string>
 #include <string_view>
 
-#include "center/core/auditor.h"
+#include "center/core/audit/auditor.h"
 #include "center/core/ledger.h"
 #include "center/service/event_feed.h"
 #include "center/storage/archive.h"

@@ -5,7 +5,7 @@
 #include <tuple>
 #include <utility>
 
-#include "center/core/transition_rules.h"
+#include "center/core/audit/transition_rules.h"
 #include "center/storage/wire_values.h"
 #include "common/base/wire_agent.h"
 

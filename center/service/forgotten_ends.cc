@@ -3,7 +3,7 @@
 #include <memory>
 #include <utility>
 
-#include "center/core/transition_rules.h"
+#include "center/core/audit/transition_rules.h"
 
 namespace baton::center {
 namespace {

@@ -14,7 +14,7 @@
 
 #include "proto/storage.pb.h"
 
-#include "center/core/auditor.h"
+#include "center/core/audit/auditor.h"
 #include "center/core/ledger.h"
 #include "center/service/entry_recorder.h"
 #include "center/service/event_feed.h"

@@ -5,9 +5,9 @@
 #include <deque>
 #include <utility>
 
-#include "center/core/auditor.h"
+#include "center/core/audit/auditor.h"
+#include "center/core/audit/transition_rules.h"
 #include "center/core/ledger.h"
-#include "center/core/transition_rules.h"
 #include "center/storage/archive_segment.h"
 #include "center/storage/chain_hash.h"
 #include "center/storage/entry_codec.h"

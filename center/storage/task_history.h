@@ -9,7 +9,7 @@
 #include <string_view>
 #include <vector>
 
-#include "center/core/transition_rules.h"
+#include "center/core/audit/transition_rules.h"
 #include "center/storage/archive_segment.h"
 
 namespace baton::center {

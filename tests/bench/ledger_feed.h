@@ -11,7 +11,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "center/core/auditor.h"
+#include "center/core/audit/auditor.h"
 #include "center/core/ledger.h"
 
 namespace baton::center::bench {

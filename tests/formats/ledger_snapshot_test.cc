@@ -6,7 +6,7 @@
 
 #include <catch2/catch.hpp>
 
-#include "center/core/auditor.h"
+#include "center/core/audit/auditor.h"
 #include "center/core/ledger.h"
 #include "tests/formats/hex_lines.h"
 #include "tests/unit/center/agent_world.h"

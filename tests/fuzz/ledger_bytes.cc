@@ -17,7 +17,7 @@
 
 #include "proto/storage.pb.h"
 
-#include "center/core/snapshot.h"
+#include "center/core/snapshot/snapshot.h"
 #include "center/storage/archive_segment.h"
 #include "center/storage/command_codec.h"
 #include "center/storage/entry_codec.h"

@@ -6,7 +6,7 @@
 
 #include <catch2/catch.hpp>
 
-#include "center/core/auditor.h"
+#include "center/core/audit/auditor.h"
 #include "tests/model/ledger/checks.h"
 #include "tests/model/ledger/generator.h"
 #include "tests/support/environment.h"

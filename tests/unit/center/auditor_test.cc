@@ -1,9 +1,9 @@
 // The auditor detects every kind of broken history, and accepts a correct one.
-#include "center/core/auditor.h"
+#include "center/core/audit/auditor.h"
 
 #include <catch2/catch.hpp>
 
-#include "center/core/transition_rules.h"
+#include "center/core/audit/transition_rules.h"
 #include "tests/unit/center/ledger_driver.h"
 
 using namespace baton;

@@ -1,7 +1,7 @@
 // Bearer sessions, presence, and the counting and timing of attempts.
 #include <catch2/catch.hpp>
 
-#include "center/core/transition_rules.h"
+#include "center/core/audit/transition_rules.h"
 #include "tests/unit/center/ledger_driver.h"
 
 using namespace baton;

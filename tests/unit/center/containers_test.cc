@@ -6,8 +6,8 @@
 
 #include <catch2/catch.hpp>
 
-#include "center/core/lease_table.h"
-#include "center/core/slot_index.h"
+#include "center/core/tables/lease_table.h"
+#include "center/core/tables/slot_index.h"
 #include "common/base/deadline_heap.h"
 #include "common/base/hash64.h"
 #include "common/base/paged_map.h"

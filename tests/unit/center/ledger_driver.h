@@ -7,7 +7,7 @@
 
 #include <catch2/catch.hpp>
 
-#include "center/core/auditor.h"
+#include "center/core/audit/auditor.h"
 #include "center/core/ledger.h"
 #include "common/base/hash64.h"
 

@@ -1,5 +1,5 @@
 // The ledger's part of logs: which chunks it keeps, and what it tells readers and collectors.
-#include "center/core/task_logs.h"
+#include "center/core/tasks/task_logs.h"
 #include "tests/unit/center/ledger_driver.h"
 
 namespace baton::center::test {

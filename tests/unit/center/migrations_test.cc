@@ -1,5 +1,5 @@
 // Tests how a running task goes from one agent to another.
-#include "center/core/transition_rules.h"
+#include "center/core/audit/transition_rules.h"
 #include "tests/unit/center/agent_world.h"
 
 namespace baton::center::test {

@@ -1,5 +1,5 @@
 // TaskValue and TaskPages: the compact storage of tasks.
-#include "center/core/task_pages.h"
+#include "center/core/tables/task_pages.h"
 
 #include <catch2/catch.hpp>
 

@@ -1,0 +1,187 @@
+#include "center/core/commands/apply_act.h"
+
+#include <string>
+#include <utility>
+
+#include "center/core/decisions/family.h"
+#include "center/core/decisions/migrations.h"
+#include "center/core/decisions/task_claims.h"
+#include "center/core/decisions/task_moves.h"
+#include "center/core/tasks/series.h"
+#include "center/core/tasks/task_records.h"
+#include "center/core/tasks/task_view.h"
+#include "center/core/tasks/transition.h"
+
+namespace baton::center {
+namespace {
+
+Status conflict(const TaskFacts& facts, const char* needed) {
+  return {ErrorCode::kConflict,
+          "the task is " + std::string(to_string(facts.state)) + ", " + needed};
+}
+
+// Returns true if the task is blocked by a failed child or dependency.
+bool is_stuck(const Tables& tables, TaskId task, const TaskFacts& facts) {
+  if (facts.state != TaskState::kBlocked) return false;
+  if (is_acked(tables, facts)) {
+    const Family* family = tables.families.families.find(task);
+    return family != nullptr && family->failed > 0;
+  }
+  const OptionsRow* options = options_of(tables, facts);
+  return options != nullptr && options->after_failed > 0;
+}
+
+Status act_cancel(Work& work, TaskId task, const TaskFacts& facts, const std::string& reason) {
+  if (facts.state == TaskState::kCancelled) return {};
+  const bool may =
+      facts.waits() || facts.state == TaskState::kHeld || facts.state == TaskState::kClaimed;
+  if (!may) return conflict(facts, "so it cannot be cancelled");
+  if (facts.state == TaskState::kClaimed) {
+    cancel_claim(work, facts.row, reason);
+  } else {
+    cancel(work, task, Cause::kCancelled, reason);
+  }
+  return {};
+}
+
+// Restarts a dead task with no attempts counted, at the end of its series unless it still holds the
+// key. A parent that was already acked goes back to waiting for its children.
+void redrive(Work& work, TaskId task, const TaskFacts& facts) {
+  Tables& tables = work.tables;
+  TaskRow& row = tables.rows.edit(facts.row);
+  row.attempt = row.failures = row.expiries = 0;
+  forget_reason(tables, task);
+  if (facts.options != kNoSlot) {
+    // The original deadlines do not apply after a redrive.
+    OptionsRow& options = tables.task_options.edit(facts.options);
+    options.time_to_live_at_ms = options.total_at_ms = options.wait_until_ms = 0;
+    options.ready_at_ms = 0;
+  }
+  const bool acked = row.acked;
+  const bool ready =
+      !acked && (facts.order_key == kNoSlot || join_series(work, facts.order_key, task));
+  transition(work, task, ready ? TaskState::kReady : TaskState::kBlocked, Cause::kRedriven,
+             {.token = row.token});
+  if (acked) judge_parent(work, task);
+}
+
+Status act_redrive(Work& work, TaskId task, const TaskFacts& facts) {
+  if (facts.state != TaskState::kDead) return conflict(facts, "not dead");
+  const Shard& shard = work.tables.members.shard(task.shard());
+  if (shard.removed || shard.is_missing(task.offset()))
+    return {ErrorCode::kDataLoss, "its payload is gone"};
+  const OptionsRow* options = options_of(work.tables, facts);
+  if (options != nullptr && options->unborn)
+    return {ErrorCode::kConflict, "it waits for the ack of its parent, which is still running"};
+  const Family* family = work.tables.families.families.find(task);
+  if (is_acked(work.tables, facts) && family != nullptr && family->failed > 0 &&
+      policy_of_parent(work.tables, task, facts) == FailurePolicy::kFail) {
+    return {ErrorCode::kConflict,
+            "it is dead because of its children: redrive those first, or copy it"};
+  }
+  redrive(work, task, facts);
+  return {};
+}
+
+Status act_discard(Work& work, TaskId task, const TaskFacts& facts) {
+  const bool both = work.since(Rules::k2);
+  const bool may =
+      facts.state == TaskState::kDead || (facts.state == TaskState::kQuarantined && both);
+  if (!may) return conflict(facts, both ? "neither dead nor quarantined" : "not dead");
+  transition(work, task, TaskState::kCancelled, Cause::kDiscarded);
+  return {};
+}
+
+Status act_resume(Work& work, TaskId task, const TaskFacts& facts, const std::string& reason) {
+  if (facts.state == TaskState::kHeld) {
+    replace_reason(work, task, reason);
+    requeue(work, facts.row, Cause::kResumed);
+    return {};
+  }
+  if (!is_stuck(work.tables, task, facts))
+    return conflict(facts, "neither held nor blocked by a task that failed");
+  set_reason(work, task, reason);
+  ignore_failed(work, task, facts);
+  return {};
+}
+
+Status act_complete(Work& work, TaskId task, const TaskFacts& facts, const std::string& reason) {
+  const bool may = facts.state == TaskState::kHeld ||
+                   (facts.state == TaskState::kBlocked && is_acked(work.tables, facts));
+  if (!may) return conflict(facts, "neither held nor waiting for its children");
+  replace_reason(work, task, reason);
+  finish(work, facts.row, Cause::kCompleted);
+  return {};
+}
+
+Status act_kill(Work& work, TaskId task, const TaskFacts& facts, const std::string& reason) {
+  if (facts.state == TaskState::kDead) return {};
+  const bool may =
+      facts.state == TaskState::kHeld || (facts.waits() && facts.state != TaskState::kPending);
+  if (!may) return conflict(facts, "and only a waiting task can be killed");
+  kill(work, task, Cause::kKilled, reason.empty() ? "killed by an operator" : reason);
+  return {};
+}
+
+Status act(Work& work, TaskId task, const TaskFacts& facts, const ActOn& command) {
+  switch (command.action) {
+    case TaskAction::kCancel:
+      return act_cancel(work, task, facts, command.reason);
+    case TaskAction::kRedrive:
+      return act_redrive(work, task, facts);
+    case TaskAction::kDiscard:
+      return act_discard(work, task, facts);
+    case TaskAction::kResume:
+      return act_resume(work, task, facts, command.reason);
+    case TaskAction::kComplete:
+      return act_complete(work, task, facts, command.reason);
+    case TaskAction::kKill:
+      return act_kill(work, task, facts, command.reason);
+    case TaskAction::kMigrate:
+    case TaskAction::kMigrateNow:
+      return act_migrate(work, facts, command);
+  }
+  return {ErrorCode::kInvalidArgument, "no such action"};
+}
+
+ActedItem act_on(Work& work, TaskId task, const ActOn& command) {
+  Tables& tables = work.tables;
+  const Shard* shard = task.valid() ? tables.members.find_shard(task.shard()) : nullptr;
+  if (shard == nullptr) return {{ErrorCode::kNotFound, "no task has this id"}, TaskState::kNone};
+  if (task.offset() >= shard->created_hi()) {
+    return {{ErrorCode::kUnavailable, "the ledger does not know the task yet"}, TaskState::kNone};
+  }
+  TaskFacts facts = facts_of(tables, task);
+  if (is_lost(tables, task, facts)) {
+    const bool may = command.action == TaskAction::kDiscard && work.since(Rules::k2);
+    if (!may) return {{ErrorCode::kConflict, "its manager was removed"}, TaskState::kQuarantined};
+    quarantine(work, task, Cause::kRemoved, "");
+    facts = facts_of(tables, task);
+  }
+  // The task is forgotten, so the ledger cannot tell how it ended.
+  if (facts.state == TaskState::kDone && !facts.queue)
+    return {{ErrorCode::kConflict, "the task has ended, and nothing of it is kept"},
+            TaskState::kNone};
+  Status status = act(work, task, facts, command);
+  // A cancelled or discarded task may be forgotten at once, and state_of() would then return done.
+  const bool ends = command.action == TaskAction::kDiscard || command.action == TaskAction::kCancel;
+  const TaskState state = ends && status.ok() ? TaskState::kCancelled : state_of(tables, task);
+  return {std::move(status), state};
+}
+
+}  // namespace
+
+ActOutcome apply_act(Work& work, const ActOn& command) {
+  ActOutcome outcome;
+  outcome.items.reserve(command.tasks.size());
+  for (const TaskId task : command.tasks) {
+    if (outcome.items.size() >= kEntryTasksMax) {
+      outcome.items.push_back({{ErrorCode::kTooLarge, "too many tasks"}, TaskState::kNone});
+    } else {
+      outcome.items.push_back(act_on(work, task, command));
+    }
+  }
+  return outcome;
+}
+
+}  // namespace baton::center

@@ -1,0 +1,13 @@
+// Applies an operator's actions on tasks: cancel, redrive, discard, resume, complete and kill.
+#pragma once
+
+#include "center/core/tables/work.h"
+
+namespace baton::center {
+
+// Returns one outcome per task: ok, not_found, unavailable (its manager has not reported it yet) or
+// conflict (its state does not allow the action). Cancelling a cancelled task that is still kept,
+// or killing a dead one, is ok.
+ActOutcome apply_act(Work& work, const ActOn& command);
+
+}  // namespace baton::center

@@ -1,0 +1,23 @@
+// Applies the commands about managers and their shards.
+#pragma once
+
+#include "center/core/tables/work.h"
+
+namespace baton::center {
+
+EnrollOutcome apply_enroll(Work& work, const Enroll& command);
+RegisterOutcome apply_register(Work& work, const Register& command);
+SimpleOutcome apply_report(Work& work, const Report& command);
+SimpleOutcome apply_shard_offline(Work& work, const ShardOffline& command);
+SimpleOutcome apply_seal(Work& work, const Seal& command);
+SimpleOutcome apply_remove(Work& work, const Remove& command);
+SimpleOutcome apply_quarantine(Work& work, Sender sender, const Quarantine& command);
+
+// Continues to quarantine the missing tasks of sealed and removed shards, within the budget.
+void continue_seals(Work& work);
+
+// Checks whether the shard has reported everything it had when it last registered. If so, forgets
+// the moved producer numbers that no shard can report again.
+void note_caught_up(Tables& tables, Shard& shard);
+
+}  // namespace baton::center

@@ -1,0 +1,253 @@
+#include "center/core/commands/apply_time.h"
+
+#include <algorithm>
+#include <limits>
+#include <optional>
+
+#include "center/core/commands/agents.h"
+#include "center/core/commands/apply_members.h"
+#include "center/core/commands/apply_queues.h"
+#include "center/core/commands/apply_sessions.h"
+#include "center/core/commands/presence.h"
+#include "center/core/commands/queue_removal.h"
+#include "center/core/decisions/family.h"
+#include "center/core/decisions/grant_matching.h"
+#include "center/core/decisions/series_jobs.h"
+#include "center/core/decisions/task_claims.h"
+#include "center/core/decisions/task_moves.h"
+#include "center/core/tasks/finished_rows.h"
+#include "center/core/tasks/task_logs.h"
+#include "center/core/tasks/transition.h"
+
+namespace baton::center {
+namespace {
+
+constexpr std::int64_t kCalendarJumpMs = 60'000;
+
+bool lease_is_due(const Tables& tables) {
+  const Counters& counters = tables.counters;
+  return counters.lease_ms >= counters.grace_until_ms && !tables.lease_ends.empty() &&
+         tables.lease_ends.top().deadline <= counters.lease_ms;
+}
+
+bool backoff_is_due(const Tables& tables) {
+  return !tables.backoff_ends.empty() &&
+         tables.backoff_ends.top().deadline <= tables.counters.real_ms;
+}
+
+bool is_due(const Tables::Deadlines& deadlines, std::int64_t now_ms) {
+  return !deadlines.empty() && deadlines.begin()->first.first <= now_ms;
+}
+
+bool not_before_is_due(const Tables& tables) {
+  return is_due(tables.not_before, tables.counters.calendar.ms);
+}
+
+bool delay_is_due(const Tables& tables) { return is_due(tables.delays, tables.counters.real_ms); }
+
+bool waiting_is_over(const Tables& tables) {
+  return is_due(tables.waiting_ends, tables.counters.lease_ms);
+}
+
+void end_delay(Work& work, TaskId task) {
+  const TaskFacts facts = facts_of(work.tables, task);
+  if (is_lost(work.tables, task, facts)) return quarantine(work, task, Cause::kRemoved, "");
+  unblock(work, task, Cause::kDelayOver);
+}
+
+// Ends the first task that has waited too long. Its new state depends on which deadline has passed.
+void end_waiting(Work& work) {
+  Tables& tables = work.tables;
+  const TaskId task = tables.waiting_ends.begin()->first.second;
+  const TaskFacts facts = facts_of(tables, task);
+  if (is_lost(tables, task, facts)) return quarantine(work, task, Cause::kRemoved, "");
+  const OptionsRow* options = options_of(tables, facts);
+  const std::int64_t now = work.now_ms();
+  if (total_is_over(tables, facts))
+    return kill(work, task, Cause::kTotalTimeout, kTotalTimeoutReason);
+  const bool mortal = options == nullptr ||
+                      (options->time_to_live_at_ms != 0 && options->time_to_live_at_ms <= now);
+  if (mortal) return cancel(work, task, Cause::kTimeToLive, kTimeToLiveReason);
+  kill(work, task, Cause::kWaitTimeout, "wait timeout: it waited too long for a consumer");
+}
+
+// Runs all due deadlines and unfinished jobs, within the budget.
+void do_due(Work& work) {
+  Tables& tables = work.tables;
+  expire_agents(work);
+  while (lease_is_due(tables) && work.spend()) expire_claim(work, tables.lease_ends.top().id);
+  while (backoff_is_due(tables) && work.spend())
+    requeue(work, tables.backoff_ends.top().id, Cause::kBackoffOver);
+  while (not_before_is_due(tables) && work.spend())
+    end_delay(work, tables.not_before.begin()->first.second);
+  while (delay_is_due(tables) && work.spend()) end_delay(work, tables.delays.begin()->first.second);
+  while (waiting_is_over(tables) && work.spend()) end_waiting(work);
+  forget_aged(work);
+  continue_forgetting(work);
+  trim_logs(work);
+  while (work.budget > 0 && drop_idle_session(work)) work.spend();
+  const auto shards = static_cast<std::uint32_t>(tables.members.shards().size());
+  while (work.budget > 0 && tables.producers.drop_idle(work.now_ms(), work.index(), shards))
+    work.spend();
+  for (const ShardId shard : tables.bars.expire(work.now_ms())) offer_shard(work, shard);
+  continue_seals(work);
+  continue_purges(work);
+  continue_fair_limits(work);
+  continue_removals(work);
+  continue_series_jobs(work);
+  continue_telling(work);
+  continue_matches(work);
+}
+
+void set_calendar(Work& work, const Tick& command) {
+  Counters& counters = work.tables.counters;
+  if (counters.last_wall.ms != 0) {
+    const std::int64_t moved = command.wall.ms - counters.last_wall.ms;
+    // A capped tick, or the first tick of a term, may follow a gap of any length. In that case only
+    // a backward jump can be detected.
+    const bool measured = command.elapsed > Millis(0) && command.elapsed < kTickCap;
+    const bool forward = measured && moved - command.elapsed.count() > kCalendarJumpMs;
+    work.effects.calendar_jumped |= forward || moved < -kCalendarJumpMs;
+  }
+  counters.last_wall = command.wall;
+  counters.own_wall = WallTime{command.wall.ms + command.own_off.count()};
+  counters.wall_at_ms = counters.real_ms;
+  counters.calendar = std::max(counters.calendar, command.wall);
+}
+
+// Returns how long no center was leading. Uses the monotonic clock unless the machine has rebooted.
+// Otherwise compares the machine's wall clock with its own earlier reading, so that a constant
+// error cancels out.
+std::int64_t away_ms(const Counters& counters, const TermStart& command) {
+  if (command.boot && command.boot == counters.boot)
+    return command.clock.count() - counters.clock_ms;
+  if (counters.own_wall.ms == 0) return 0;
+  return command.wall.ms - counters.own_wall.ms - (counters.real_ms - counters.wall_at_ms);
+}
+
+}  // namespace
+
+void read_clock(Work& work, Millis clock) {
+  Counters& counters = work.tables.counters;
+  work.is_timed = true;
+  if (counters.clock_ms != 0)
+    counters.real_ms += std::max<std::int64_t>(0, clock.count() - counters.clock_ms);
+  counters.clock_ms = std::max(counters.clock_ms, clock.count());
+}
+
+SimpleOutcome apply_term_start(Work& work, const TermStart& command) {
+  Counters& counters = work.tables.counters;
+  if (command.term > counters.term) tell_center_came(work);
+  if (!counters.cluster) counters.cluster = command.cluster;
+  counters.term = std::max(counters.term, command.term);
+  counters.grace_until_ms = counters.lease_ms + kGraceAfterTermStart.count();
+  if (command.clock == Millis(0)) return {};  // entries of 0.1.0 have no clock reading
+  const std::int64_t away = std::max<std::int64_t>(0, away_ms(counters, command));
+  counters.real_ms += away;
+  counters.away_ms += away;
+  counters.boot = command.boot;
+  counters.clock_ms = command.clock.count();
+  return {};
+}
+
+SimpleOutcome apply_tick(Work& work, const Tick& command) {
+  const std::int64_t elapsed = std::clamp(command.elapsed, Millis(0), kTickCap).count();
+  work.tables.counters.lease_ms += elapsed;
+  if (!work.is_timed) work.tables.counters.real_ms += elapsed;
+  set_calendar(work, command);
+  open_queues(work, elapsed);
+  do_due(work);
+  return {};
+}
+
+SimpleOutcome apply_continue(Work& work) {
+  do_due(work);
+  return {};
+}
+
+bool has_work_left(const Tables& tables) {
+  const std::int64_t now = tables.counters.lease_ms;
+  const DeadlineHeap& idle = tables.sessions.idle();
+  const std::int64_t producers = tables.producers.next_idle_ms();
+  const std::optional<std::int64_t> agents = next_agent_deadline(tables);
+  return !tables.jobs.empty() || lease_is_due(tables) || backoff_is_due(tables) ||
+         finished_row_is_due(tables) || log_trim_is_due(tables) || not_before_is_due(tables) ||
+         delay_is_due(tables) || waiting_is_over(tables) ||
+         (!idle.empty() && idle.top().deadline <= now) || (producers != 0 && producers <= now) ||
+         (agents && *agents <= now);
+}
+
+namespace {
+
+constexpr std::int64_t kNever = std::numeric_limits<std::int64_t>::max();
+
+// An outage is measured from the last entry, so idle time before a restart counts as outage.
+// Ticking at least this often while real time matters bounds that error.
+constexpr std::int64_t kClockGapMaxMs = 600'000;
+
+// Returns the next deadline in lease time.
+std::int64_t next_lease_ms(const Tables& tables) {
+  std::int64_t next = kNever;
+  const auto wait_for = [&](std::int64_t at) { next = std::min(next, at); };
+  if (!tables.lease_ends.empty())
+    wait_for(std::max(tables.lease_ends.top().deadline, tables.counters.grace_until_ms));
+  // Under Rules::k1 real time is lease time, and passes only in ticks.
+  if (tables.counters.rules == Rules::k1 && !tables.backoff_ends.empty())
+    wait_for(tables.backoff_ends.top().deadline);
+  if (!tables.sessions.idle().empty()) wait_for(tables.sessions.idle().top().deadline);
+  if (const std::int64_t at = tables.producers.next_idle_ms(); at != 0) wait_for(at);
+  if (const auto at = tables.bars.next_ms()) wait_for(*at);
+  if (const auto at = next_agent_deadline(tables)) wait_for(*at);
+  if (!tables.waiting_ends.empty()) wait_for(tables.waiting_ends.begin()->first.first);
+  if (const auto trim = tables.logs.next_trim()) wait_for(trim->first);
+  if (!tables.kept_ends.empty()) wait_for(tables.kept_ends.begin()->first);
+  if (!tables.lease_ends.empty()) return next;  // ticks are frequent enough for any rate
+  const bool rated = std::any_of(tables.rated_queues.begin(), tables.rated_queues.end(),
+                                 [&](QueueId id) { return waits_for_rate(tables, id); });
+  if (rated) wait_for(tables.counters.lease_ms + kTickWhileClaimed.count());
+  return next;
+}
+
+// Returns the next deadline in calendar time.
+std::int64_t next_calendar_ms(const Tables& tables) {
+  std::int64_t next = kNever;
+  if (!tables.not_before.empty()) next = tables.not_before.begin()->first.first;
+  if (!tables.pause_ends.empty()) next = std::min(next, tables.pause_ends.begin()->first);
+  return next;
+}
+
+// Returns the next deadline in real time, at most kClockGapMaxMs away.
+std::int64_t next_real_ms(const Tables& tables) {
+  std::int64_t next = kNever;
+  if (!tables.backoff_ends.empty()) next = tables.backoff_ends.top().deadline;
+  if (!tables.delays.empty()) next = std::min(next, tables.delays.begin()->first.first);
+  if (!tables.pause_real_ends.empty()) next = std::min(next, tables.pause_real_ends.begin()->first);
+  if (next != kNever || tables.keys.size() > 0)
+    next = std::min(next, tables.counters.real_ms + kClockGapMaxMs);
+  return next;
+}
+
+Millis left_until(std::int64_t at, std::int64_t now) {
+  return Millis(std::max<std::int64_t>(0, at - now));
+}
+
+}  // namespace
+
+TickPlan plan_ticks(const Tables& tables) {
+  const Counters& counters = tables.counters;
+  const std::int64_t lease = next_lease_ms(tables);
+  const std::int64_t calendar = next_calendar_ms(tables);
+  TickPlan plan;
+  plan.needed = lease != kNever;
+  if (plan.needed) {
+    plan.max_gap = tables.lease_ends.empty() ? kTickCap : kTickWhileClaimed;
+    plan.next_deadline = left_until(lease, counters.lease_ms);
+  }
+  if (calendar != kNever) plan.calendar_deadline = WallTime{calendar};
+  if (counters.rules == Rules::k1) return plan;
+  if (const std::int64_t real = next_real_ms(tables); real != kNever)
+    plan.clock_deadline = Millis(counters.clock_ms) + left_until(real, counters.real_ms);
+  return plan;
+}
+
+}  // namespace baton::center

@@ -1,0 +1,31 @@
+#include "center/core/commands/queue_creation.h"
+
+#include "common/base/check.h"
+#include "common/base/limits.h"
+
+namespace baton::center {
+
+QueueSettings first_settings(const Work& work, std::string_view name) {
+  QueueSettings settings;
+  if (work.since(Rules::k3) && name == kKeepingQueue) settings.keep = KeepFinished::kAll;
+  return settings;
+}
+
+QueueId find_or_make_queue(Work& work, const std::string& name) {
+  QueueTable& queues = work.tables.queues;
+  if (const QueueId known = queues.find(name)) return known;
+  const bool is_kept =
+      work.since(Rules::k2) && queues.ids_left() == 1 && name != kLostAndFoundQueue;
+  const QueueId id = is_kept ? QueueId() : queues.intern(name);
+  if (id) queues.edit(id).settings = first_settings(work, name);
+  return id;
+}
+
+QueueId queue_of_confirmed(Work& work, const std::string& name) {
+  if (const QueueId id = find_or_make_queue(work, name)) return id;
+  const QueueId id = work.tables.queues.intern(kLostAndFoundQueue);
+  BATON_CHECK(id);  // Rules::k1 reserves no id, but memory runs out long before the ids do
+  return id;
+}
+
+}  // namespace baton::center

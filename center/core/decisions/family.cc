@@ -1,0 +1,293 @@
+#include "center/core/decisions/family.h"
+
+#include <string>
+
+#include "center/core/decisions/task_moves.h"
+#include "center/core/tasks/series.h"
+#include "center/core/tasks/task_keys.h"
+#include "center/core/tasks/task_view.h"
+#include "center/core/tasks/transition.h"
+
+namespace baton::center {
+namespace {
+
+FailurePolicy policy_of(FailurePolicy stated) {
+  return stated == FailurePolicy::kDefault ? FailurePolicy::kFail : stated;
+}
+
+bool is_known(const Tables& tables, TaskId task) {
+  const Shard* shard = tables.members.find_shard(task.shard());
+  return shard != nullptr && task.offset() < shard->created_hi();
+}
+
+std::string name_of(TaskId task) { return "task " + to_string(task); }
+
+// ---- tasks that run after others ----
+
+// Counts the dependency `ended` as failed. The task waits for a redrive or an operator.
+void count_failed(Work& work, TaskId task, TaskId ended, const TaskFacts& facts) {
+  FamilyTable::Told* told = work.tables.families.dependents.edit({ended, task});
+  if (told->failed) return;
+  told->failed = true;
+  ++work.tables.task_options.edit(facts.options).after_failed;
+}
+
+// Removes the dependency on `ended`, and unblocks the task if it was the last one.
+void count_finished(Work& work, TaskId task, TaskId ended, const TaskFacts& facts) {
+  Tables& tables = work.tables;
+  OptionsRow& options = tables.task_options.edit(facts.options);
+  if (tables.families.dependents.find({ended, task})->failed) --options.after_failed;
+  tables.families.undepend(task, ended);
+  --options.after_open;
+  // A pending child also has to wait for its parent's ack.
+  if (options.after_open == 0 && facts.state != TaskState::kPending)
+    unblock(work, task, Cause::kUnblocked);
+}
+
+void count_revived(Work& work, TaskId task, TaskId revived, const TaskFacts& facts) {
+  FamilyTable::Told* told = work.tables.families.dependents.edit({revived, task});
+  if (!told->failed) return;
+  told->failed = false;
+  --work.tables.task_options.edit(facts.options).after_failed;
+}
+
+// REQUIRES: the task depends on `ended`, which implies that it still waits.
+void tell_dependent(Work& work, TaskId task, TaskId ended, Ending ending) {
+  const TaskFacts facts = facts_of(work.tables, task);
+  if (ending == Ending::kRevived) return count_revived(work, task, ended, facts);
+  if (ending == Ending::kDone) return count_finished(work, task, ended, facts);
+  switch (policy_of(options_of(work.tables, facts)->on_failed)) {
+    case FailurePolicy::kIgnore:
+      return count_finished(work, task, ended, facts);
+    case FailurePolicy::kWait:
+      return count_failed(work, task, ended, facts);
+    default:
+      return kill(work, task, Cause::kDependencyFailed,
+                  "it was to run after " + name_of(ended) + ", which failed");
+  }
+}
+
+// ---- parents ----
+
+// REQUIRES: telling.parent is set.
+void tell_parent(Work& work, const JobTable::Telling& telling) {
+  Tables& tables = work.tables;
+  Family* family = tables.families.families.edit(telling.parent);
+  if (family == nullptr) return;
+  if (telling.ending == Ending::kDied) {
+    // Remember that the death was counted, so that a redrive can undo it.
+    const TaskFacts facts = facts_of(tables, telling.task);
+    OptionsRow& options = tables.task_options.edit(facts.options);
+    if (options.failed_in != 0) return;
+    options.failed_in = family->decision;
+  }
+  --family->open;
+  if (telling.ending != Ending::kDone) ++family->failed;
+  judge_parent(work, telling.parent);
+}
+
+// ---- notices ----
+
+// The notice of a death is obsolete if the task was redriven or discarded in the meantime.
+bool is_overtaken(const Tables& tables, const JobTable::Telling& telling) {
+  return telling.ending == Ending::kDied &&
+         facts_of(tables, telling.task).state != TaskState::kDead;
+}
+
+// Delivers the first queued notice to its next recipient. Returns false if none is left.
+bool tell_one(Work& work) {
+  Tables& tables = work.tables;
+  JobTable::Telling& front = tables.jobs.tellings.front();
+  const JobTable::Telling telling = front;
+  if (is_overtaken(tables, telling)) return false;
+  if (telling.parent) {
+    front.parent = TaskId();
+    tell_parent(work, telling);
+    return true;
+  }
+  const TaskId dependent =
+      FamilyTable::next(tables.families.dependents, telling.task, telling.next);
+  if (!dependent) return false;
+  front.next = TaskId(dependent.value() + 1);
+  tell_dependent(work, dependent, telling.task, telling.ending);
+  return true;
+}
+
+// ---- pending children ----
+
+// Gives the child its idempotency key, if it has one. Returns false if another task owns the key.
+bool take_own_key(Work& work, TaskId child, const TaskFacts& facts, const Unborn& unborn) {
+  if (!unborn.has_key) return true;
+  if (find_key(work, facts.queue, unborn.key).task) return false;
+  name_task(work, facts.queue, unborn.key, {child, unborn.content_hash});
+  return true;
+}
+
+// Starts the child. If another task owns its key, makes it void and returns false.
+bool begin_life(Work& work, TaskId child, const TaskFacts& facts, const Unborn& unborn) {
+  if (!take_own_key(work, child, facts, unborn)) {
+    transition(work, child, TaskState::kVoid, Cause::kDuplicate);
+    return false;
+  }
+  if (facts.order_key != kNoSlot) join_series(work, facts.order_key, child);
+  unblock(work, child, Cause::kParentAcked);
+  return true;
+}
+
+// After this call, the parent is notified when the child ends.
+void set_born(Tables& tables, const TaskFacts& facts) {
+  if (facts.options != kNoSlot) tables.task_options.edit(facts.options).unborn = false;
+}
+
+// Counts a child that failed before its parent was acked.
+void count_stillborn(Work& work, Family& family, const TaskFacts& facts) {
+  ++family.failed;
+  if (facts.state == TaskState::kDead)
+    work.tables.task_options.edit(facts.options).failed_in = family.decision;
+}
+
+void bear(Work& work, const JobTable::Birth& birth, TaskId child) {
+  Tables& tables = work.tables;
+  const Unborn unborn = *tables.families.pending.find({birth.parent, child});
+  if (unborn.token > birth.token) return;  // spawned by a later claim, whose end decides
+  tables.families.pending.erase({birth.parent, child});
+  Family* family = tables.families.families.edit(birth.parent);
+  if (family != nullptr) --family->pending;
+  const TaskFacts facts = facts_of(tables, child);
+  const bool waits = facts.state == TaskState::kPending;
+  if (!birth.acked) {
+    if (waits || facts.state == TaskState::kDead)
+      transition(work, child, TaskState::kVoid, Cause::kParentGone);
+    // If a later claim has acked the parent, keep the family for judge_parent().
+    const bool none = family != nullptr && family->open + family->pending + family->failed == 0;
+    if (none && !is_acked(tables, facts_of(tables, birth.parent)))
+      tables.families.families.erase(birth.parent);
+  } else if (waits && !is_lost(tables, child, facts)) {
+    set_born(tables, facts);
+    if (begin_life(work, child, facts, unborn) && family != nullptr) ++family->open;
+  } else {
+    // The child died, was cancelled or lost its payload while pending. A dead child can be
+    // redriven, so it needs its key.
+    if (facts.state == TaskState::kDead && !take_own_key(work, child, facts, unborn))
+      return transition(work, child, TaskState::kVoid, Cause::kDuplicate);
+    set_born(tables, facts);
+    if (family != nullptr) count_stillborn(work, *family, facts);
+    if (waits) quarantine(work, child, Cause::kRemoved, "");
+  }
+}
+
+bool bear_one(Work& work) {
+  Tables& tables = work.tables;
+  JobTable::Birth& front = tables.jobs.births.front();
+  const JobTable::Birth birth = front;
+  const TaskId child = FamilyTable::next(tables.families.pending, birth.parent, birth.next);
+  if (!child) return false;
+  front.next = TaskId(child.value() + 1);
+  bear(work, birth, child);
+  return true;
+}
+
+}  // namespace
+
+void continue_telling(Work& work) {
+  JobTable& jobs = work.tables.jobs;
+  while (!jobs.births.empty() && work.spend()) {
+    if (bear_one(work)) continue;
+    const TaskId parent = jobs.births.front().parent;
+    jobs.births.pop_front();
+    judge_parent(work, parent);
+  }
+  while (!jobs.tellings.empty() && work.spend()) {
+    if (!tell_one(work)) jobs.tellings.pop_front();
+  }
+}
+
+// ---- new tasks ----
+
+void join_family(Work& work, TaskId task, const TaskOptions& options, OptionsRow& row) {
+  Tables& tables = work.tables;
+  for (const TaskId other : options.after) {
+    if (is_known(tables, other) && state_of(tables, other) == TaskState::kDone) continue;
+    ++row.after_open;
+    tables.families.depend(task, other);
+  }
+  if (!options.parent) return;
+  Family& family = tables.families.families[options.parent];
+  if (options.with_completion) {
+    ++family.pending;
+    tables.families.pending.insert({options.parent, task}, {options.parent_token, {}, 0, false});
+  } else {
+    ++family.open;
+  }
+}
+
+void tell_failed(Work& work, TaskId task, const TaskOptions& options) {
+  for (const TaskId other : options.after) {
+    const bool waits = work.tables.families.dependents.find({other, task}) != nullptr;
+    if (!waits || !is_known(work.tables, other)) continue;
+    const TaskState state = state_of(work.tables, other);
+    const bool failed = state == TaskState::kDead || state == TaskState::kCancelled ||
+                        state == TaskState::kQuarantined;
+    if (failed) tell_dependent(work, task, other, Ending::kFailed);
+  }
+}
+
+void keep_key(Work& work, TaskId child, TaskId parent, const Uuid& key,
+              std::uint64_t content_hash) {
+  Unborn* unborn = work.tables.families.pending.edit({parent, child});
+  unborn->key = key;
+  unborn->content_hash = content_hash;
+  unborn->has_key = true;
+}
+
+// ---- operators ----
+
+void ignore_failed(Work& work, TaskId task, const TaskFacts& facts) {
+  Tables& tables = work.tables;
+  if (Family* family = tables.families.families.edit(task); family != nullptr) {
+    family->failed = 0;
+    ++family->decision;
+    transition(work, task, TaskState::kBlocked, Cause::kResumed);
+    judge_parent(work, task);
+    return;
+  }
+  FamilyTable& families = tables.families;
+  OptionsRow& options = tables.task_options.edit(facts.options);
+  TaskId other = FamilyTable::next(families.dependencies, task, TaskId(1));
+  for (; other; other = FamilyTable::next(families.dependencies, task, TaskId(other.value() + 1))) {
+    if (!families.dependents.find({other, task})->failed) continue;
+    families.undepend(task, other);
+    --options.after_open;
+  }
+  options.after_failed = 0;
+  if (options.after_open == 0) unblock(work, task, Cause::kResumed);
+  if (state_of(tables, task) == TaskState::kBlocked)
+    transition(work, task, TaskState::kBlocked, Cause::kResumed);
+}
+
+// ---- parents and children ----
+
+FailurePolicy policy_of_parent(const Tables& tables, TaskId parent, const TaskFacts& facts) {
+  const OptionsRow* options = options_of(tables, facts);
+  FailurePolicy stated = tables.families.families.find(parent)->policy;
+  if (stated == FailurePolicy::kDefault && options != nullptr) stated = options->on_failed;
+  return policy_of(stated);
+}
+
+void judge_parent(Work& work, TaskId parent) {
+  Tables& tables = work.tables;
+  const Family* family = tables.families.families.find(parent);
+  const TaskFacts facts = facts_of(tables, parent);
+  const bool waits = family != nullptr && facts.row != kNoSlot && tables.rows[facts.row].acked &&
+                     facts.state == TaskState::kBlocked;
+  if (!waits) return;
+  const FailurePolicy policy = policy_of_parent(tables, parent, facts);
+  const bool failed = family->failed > 0;
+  if (failed && policy == FailurePolicy::kFail) {
+    kill(work, parent, Cause::kChildFailed, "one of its children failed");
+  } else if (family->open + family->pending == 0 && (!failed || policy == FailurePolicy::kIgnore)) {
+    finish(work, facts.row, Cause::kChildrenDone);
+  }
+}
+
+}  // namespace baton::center

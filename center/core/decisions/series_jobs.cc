@@ -1,0 +1,58 @@
+#include "center/core/decisions/series_jobs.h"
+
+#include <cstdint>
+#include <string>
+
+#include "center/core/tasks/series.h"
+#include "center/core/tasks/task_facts.h"
+#include "center/core/tasks/transition.h"
+
+namespace baton::center {
+namespace {
+
+// Releases the keys that dead tasks hold, starting at `name`. Returns false if the budget ran out.
+bool release_from(Work& work, QueueId queue, std::string& name) {
+  Tables& tables = work.tables;
+  while (tables.queues[queue].settings.on_dead != OnDead::kHoldKey) {
+    const auto at = tables.order_keys.names().lower_bound({queue, name});
+    if (at.done() || at->first.first != queue) return true;
+    if (!work.spend()) return false;
+    name = at->first.second + '\0';
+    const std::uint32_t slot = at->second;
+    const TaskId holder = tables.order_keys[slot].holder;
+    if (!holder || facts_of(tables, holder).state != TaskState::kDead) continue;
+    if (const TaskId next = pass_key(work, slot, holder)) unblock(work, next, Cause::kUnblocked);
+  }
+  return true;
+}
+
+}  // namespace
+
+void release_dead(Work& work, QueueId queue) { work.tables.jobs.dead_keys[queue].clear(); }
+
+void continue_series_jobs(Work& work) {
+  Tables& tables = work.tables;
+  JobTable& jobs = tables.jobs;
+  while (!jobs.free_keys.empty() && work.budget > 0) {
+    const std::uint32_t slot = jobs.free_keys.front();
+    // The slot may have been freed, or reused for another key, since the job was queued.
+    if (tables.order_keys.in_use(slot) && !tables.order_keys[slot].holder) {
+      if (!choose_holder(work, slot)) return;
+      if (const TaskId next = tables.order_keys[slot].holder)
+        unblock(work, next, Cause::kUnblocked);
+    }
+    jobs.free_keys.pop_front();
+  }
+  while (!jobs.dead_keys.empty() && work.budget > 0) {
+    const auto at = jobs.dead_keys.begin();
+    if (!release_from(work, at->first, at->second)) return;
+    jobs.dead_keys.erase(at);
+  }
+  while (!jobs.sweep_series.empty() && work.budget > 0) {
+    const auto at = jobs.sweep_series.begin();
+    const bool gone = !tables.order_keys.in_use(at->first);
+    if (gone || sweep_series(work, at->first, at->second)) jobs.sweep_series.erase(at);
+  }
+}
+
+}  // namespace baton::center

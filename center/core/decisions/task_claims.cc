@@ -1,0 +1,140 @@
+#include "center/core/decisions/task_claims.h"
+
+#include "center/core/decisions/family.h"
+#include "center/core/decisions/task_moves.h"
+#include "center/core/tasks/leases.h"
+#include "center/core/tasks/task_facts.h"
+#include "center/core/tasks/task_records.h"
+#include "center/core/tasks/transition.h"
+
+namespace baton::center {
+namespace {
+
+constexpr Millis kCheckpointRetryAfter{5000};
+
+void tell_lost(Work& work, std::uint32_t slot, LostCause cause) {
+  const TaskRow& row = work.tables.rows[slot];
+  const Session& session = work.tables.sessions[row.session];
+  work.effects.lost.push_back(
+      {session.id, session.incarnation, session.conn_epoch, row.task, row.token, cause});
+}
+
+// Compares `count` failures or expiries with the task's own limits, or else with its queue's.
+bool is_spent(const Tables& tables, const TaskRow& row, std::uint32_t count,
+              std::uint32_t OptionsRow::* limit, std::uint32_t of_queue) {
+  if (row.options == kNoSlot) return count >= of_queue;
+  const std::uint32_t own = tables.task_options[row.options].*limit;
+  const std::uint32_t total = tables.task_options[row.options].max_total_attempts;
+  if (own == 0 && total == 0) return count >= of_queue;
+  return (own != 0 && count >= own) || (total != 0 && row.failures + row.expiries >= total);
+}
+
+// Counts an attempt that may or may not have done its work.
+void count_cut_off(Work& work, TaskRow& row) {
+  ++row.expiries;
+  if (work.since(Rules::k3)) ++work.tables.counters.outcomes.uncertain;
+}
+
+// Holds a task whose attempt was cut off, if its queue wants that. Returns true if it did.
+bool hold_if_wanted(Work& work, const TaskRow& row, Cause cause) {
+  const QueueSettings& settings = work.tables.queues[row.queue].settings;
+  // A task without a payload cannot run again, so there is nothing for a person to decide.
+  if (settings.on_uncertain != OnUncertain::kHold || is_gone(work.tables, row)) return false;
+  set_reason(work, row.task, "an attempt was cut off: nobody knows what it did");
+  transition(work, row.task, TaskState::kHeld, cause);
+  return true;
+}
+
+}  // namespace
+
+void start_claim(Work& work, std::uint32_t slot) {
+  if (!work.since(Rules::k3) || work.tables.rows[slot].started) return;
+  TaskRow& row = work.tables.rows.edit(slot);
+  row.started = true;
+  transition(work, row.task, TaskState::kClaimed, Cause::kStarted);
+}
+
+void complete(Work& work, std::uint32_t slot, const ResultPlace& result, FailurePolicy policy) {
+  Tables& tables = work.tables;
+  TaskRow& row = tables.rows.edit(slot);
+  const TaskId task = row.task;
+  ++tables.counters.completions;
+  tables.completions.add(task, row.token);
+  Family* family = tables.families.families.edit(task);
+  if (family == nullptr)
+    return transition(work, task, TaskState::kDone, Cause::kAck, {.result = result});
+
+  if (policy != FailurePolicy::kDefault) family->policy = policy;
+  row.acked = true;
+  row.set_result(result);
+  // The task was claimed in time, so its time to live does not limit the wait for its children.
+  if (row.options != kNoSlot) tables.task_options.edit(row.options).time_to_live_at_ms = 0;
+  transition(work, task, TaskState::kBlocked, Cause::kAck);
+  judge_parent(work, task);
+}
+
+bool failures_are_spent(const Tables& tables, const TaskRow& row) {
+  return is_spent(tables, row, row.failures, &OptionsRow::max_attempts,
+                  tables.queues[row.queue].settings.max_attempts);
+}
+
+void delay_claim(Work& work, std::uint32_t slot, std::int64_t ready_at_ms) {
+  const TaskRow& row = work.tables.rows[slot];
+  if (is_gone(work.tables, row)) return requeue(work, slot, Cause::kNack);
+  transition(work, row.task, TaskState::kDelayed, Cause::kNack, {.ready_at_ms = ready_at_ms});
+}
+
+void expire_claim(Work& work, std::uint32_t slot) {
+  Tables& tables = work.tables;
+  TaskRow& row = tables.rows.edit(slot);
+  const QueueSettings& settings = tables.queues[row.queue].settings;
+  count_cut_off(work, row);
+  const bool total_over = total_is_over(tables, facts_of(tables, row.task));
+  tell_lost(work, slot, total_over ? LostCause::kTimeout : LostCause::kLease);
+  if (total_over) return kill(work, row.task, Cause::kTotalTimeout, kTotalTimeoutReason);
+  if (hold_if_wanted(work, row, Cause::kUncertain)) return;
+  if (is_spent(tables, row, row.expiries, &OptionsRow::max_expiries, settings.max_expiries))
+    return kill(work, row.task, Cause::kExpiriesSpent, "too many attempts were cut off");
+  const bool timed_out = row.deadline_ms >= attempt_end_ms(tables, row) + kTickCap.count();
+  requeue(work, slot, timed_out ? Cause::kAttemptTimeout : Cause::kExpired);
+}
+
+void requeue_migrating(Work& work, std::uint32_t slot, Cause cause) {
+  // The task was claimed in time and may finish, so its time to live must not cancel it on the way.
+  const std::uint32_t options = work.tables.rows[slot].options;
+  if (options != kNoSlot) work.tables.task_options.edit(options).time_to_live_at_ms = 0;
+  requeue(work, slot, cause);
+}
+
+void take_claim_away(Work& work, std::uint32_t slot) {
+  tell_lost(work, slot, LostCause::kMigrated);
+  ++work.tables.counters.outcomes.uncertain;
+  if (!hold_if_wanted(work, work.tables.rows[slot], Cause::kMigrationForced))
+    requeue_migrating(work, slot, Cause::kMigrationForced);
+}
+
+void take_back_unreachable(Work& work, std::uint32_t slot, std::uint32_t manager) {
+  Tables& tables = work.tables;
+  const TaskId task = tables.rows[slot].task;
+  const Shard* absent = work.since(Rules::k4) ? absent_checkpoint_shard(tables, task) : nullptr;
+  if (absent == nullptr) {
+    tables.bars.unreachable(manager, task.shard(), work.now_ms());
+  } else if (absent->removed) {
+    tables.checkpoints.erase(task);  // it never comes back, so the work starts over
+  } else if (!is_gone(tables, tables.rows[slot])) {
+    // Only this task has to wait. A bar would hold up all others of its shard.
+    TransitionDetails details{.attempt = Attempt::kTakenBack};
+    details.ready_at_ms = work.real_ms() + kCheckpointRetryAfter.count();
+    return transition(work, task, TaskState::kDelayed, Cause::kUnreachable, details);
+  }
+  requeue(work, slot, Cause::kUnreachable, Attempt::kTakenBack);
+}
+
+void cancel_claim(Work& work, std::uint32_t slot, std::string_view reason) {
+  tell_lost(work, slot, LostCause::kCancelled);
+  TaskRow& row = work.tables.rows.edit(slot);
+  count_cut_off(work, row);
+  cancel(work, row.task, Cause::kCancelled, reason);
+}
+
+}  // namespace baton::center

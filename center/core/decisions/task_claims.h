@@ -1,0 +1,40 @@
+// Task claims: decides what becomes of a claimed task when its claim ends. `slot` is the task's row.
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+
+#include "center/core/tables/work.h"
+
+namespace baton::center {
+
+// Records that the holder has started the work. Only the first call for a claim has an effect.
+void start_claim(Work& work, std::uint32_t slot);
+
+// Acks the task. It becomes done, or blocked until its children have ended.
+void complete(Work& work, std::uint32_t slot, const ResultPlace& result, FailurePolicy policy);
+
+// Returns true if the task has used up its failures, including the one just counted.
+bool failures_are_spent(const Tables& tables, const TaskRow& row);
+
+// Delays the task until real time `ready_at_ms`, or quarantines it if its payload is gone.
+void delay_claim(Work& work, std::uint32_t slot, std::int64_t ready_at_ms);
+
+// Ends a claim whose time has run out, and notifies its session. The task is requeued, held or dead,
+// depending on its limits and its queue's settings.
+void expire_claim(Work& work, std::uint32_t slot);
+
+// Ends the claim of a task that is to go on at another agent.
+void requeue_migrating(Work& work, std::uint32_t slot, Cause cause);
+
+// Ends the claim for a migration that does not wait, and notifies its session. That is no expiry, but
+// just as uncertain, so the task is requeued or held.
+void take_claim_away(Work& work, std::uint32_t slot);
+
+// Ends a claim whose payload or checkpoint `manager` could not fetch. The attempt does not count.
+void take_back_unreachable(Work& work, std::uint32_t slot, std::uint32_t manager);
+
+// Cancels the task and notifies its session.
+void cancel_claim(Work& work, std::uint32_t slot, std::string_view reason);
+
+}  // namespace baton::center

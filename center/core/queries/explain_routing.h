@@ -1,0 +1,14 @@
+// The part of Ledger::explain that is about types, labels and agents.
+#pragma once
+
+#include <optional>
+
+#include "center/core/tables/tables.h"
+
+namespace baton::center {
+
+// Says why nobody who can serve a ready task is waiting for it. Returns nothing if somebody is, or
+// if the reason lies with plain consumers.
+std::optional<Explanation> explain_routing(const Tables& tables, const Queue& queue, TaskId task);
+
+}  // namespace baton::center

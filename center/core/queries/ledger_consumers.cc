@@ -1,0 +1,132 @@
+// Lists and counts consumers and agents. The cursor is the next session id or agent name.
+#include <algorithm>
+
+#include "center/core/ledger.h"
+#include "center/core/tables/tables.h"
+#include "center/core/tasks/task_view.h"
+
+namespace baton::center {
+namespace {
+
+constexpr std::size_t kHeldShownMax = 16;
+// A page ends early at either limit, so that it is quick to build and fits in a frame.
+constexpr std::size_t kSessionsLookedAtMax = 32'768;
+constexpr std::size_t kPageTextsMax = 2048;  // each has at most 200 bytes
+
+bool is_listed(const Tables& tables, const Session& session) {
+  if (session.of_agent) return session.agent != kNoSlot;  // each name once
+  return session.present || !session.claims.empty() ||
+         session.listed_until_ms > tables.counters.lease_ms;
+}
+
+AgentState shown_state(const Tables& tables, const Agent& agent) {
+  const bool busy = agent.takes_tasks() && !tables.sessions[agent.session].claims.empty();
+  return busy ? AgentState::kBusy : agent.standing();
+}
+
+AgentInfo agent_info(const Tables& tables, const Agent& agent) {
+  return {shown_state(tables, agent), agent.profile, agent.online ? agent.load : AgentLoad()};
+}
+
+ConsumerInfo consumer_view(const Tables& tables, const Session& session) {
+  const Counters& now = tables.counters;
+  ConsumerInfo view;
+  view.session = session.id;
+  view.name = session.consumer;
+  view.manager = tables.members.manager(session.manager).name;
+  view.connected = session.present;
+  view.bearer = session.bearer;
+  view.silent = Millis(now.lease_ms - session.seen_ms);
+  for (const std::uint32_t line : session.lines) {
+    const std::string& queue = tables.queues.name(tables.lines[line].queue);
+    if (std::ranges::count(view.queues, queue) == 0) view.queues.push_back(queue);
+  }
+  view.claims = static_cast<std::uint32_t>(session.claims.size());
+  session.claims.for_each([&](Token, std::uint32_t slot) {
+    if (view.held.size() == kHeldShownMax) return;
+    const TaskRow& row = tables.rows[slot];
+    const TaskView task = task_view(tables, row.task);
+    view.held.push_back({row.task, task.queue, Millis(now.real_ms - row.claimed_real_ms),
+                         task.lease_left, task.name, task.type, task.priority, task.percent,
+                         task.progress, task.migrating, task.migrating_to});
+  });
+  if (const Agent* agent = tables.agents.of(session)) view.agent = agent_info(tables, *agent);
+  return view;
+}
+
+std::size_t texts_in(const ConsumerInfo& view) {
+  std::size_t texts = view.queues.size();
+  for (const client::HeldTask& held : view.held) {
+    const std::size_t more =
+        held.name.size() + held.type.size() + held.progress.size() + held.migrating_to.size();
+    texts += 1 + (more + kTaskTextBytesMax - 1) / kTaskTextBytesMax;
+  }
+  if (view.agent) texts += view.agent->profile.types.size() + view.agent->profile.labels.size();
+  return texts;
+}
+
+}  // namespace
+
+Result<ConsumerPage> Ledger::list_consumers(std::string_view cursor, std::size_t limit) const {
+  const Tables& tables = *tables_;
+  const Result<Uuid> from = cursor.empty() ? Result<Uuid>(Uuid()) : parse_uuid(cursor);
+  if (!from.ok())
+    return Status(ErrorCode::kInvalidArgument, "the cursor is not valid for this list");
+  ConsumerPage page;
+  std::size_t looked_at = 0;
+  std::size_t texts = 0;
+  for (auto at = tables.sessions.by_id().lower_bound(SessionId(from.value())); !at.done(); ++at) {
+    const Session& session = tables.sessions[at->second];
+    const bool listed = is_listed(tables, session);
+    const bool full = page.consumers.size() >= limit || texts >= kPageTextsMax;
+    if ((listed && full) || ++looked_at > kSessionsLookedAtMax) {
+      page.next = to_string(session.id);
+      break;
+    }
+    if (!listed) continue;
+    texts += texts_in(page.consumers.emplace_back(consumer_view(tables, session)));
+  }
+  return page;
+}
+
+ConsumerPage Ledger::list_agents(std::string_view name, std::string_view cursor,
+                                 std::size_t limit) const {
+  const AgentTable& agents = tables_->agents;
+  ConsumerPage page;
+  std::size_t texts = 0;
+  auto at = agents.by_name().lower_bound(std::string(std::max(name, cursor)));
+  for (; !at.done() && (name.empty() || at->first == name); ++at) {
+    if (page.consumers.size() >= limit || texts >= kPageTextsMax) {
+      page.next = at->first;
+      break;
+    }
+    texts += texts_in(page.consumers.emplace_back(
+        consumer_view(*tables_, tables_->sessions[agents[at->second].session])));
+  }
+  return page;
+}
+
+std::uint64_t Ledger::count_agents(AgentState state) const {
+  std::uint64_t count = 0;
+  for (auto at = tables_->agents.by_name().begin(); !at.done(); ++at)
+    count += shown_state(*tables_, tables_->agents[at->second]) == state ? 1 : 0;
+  return count;
+}
+
+ConsumerTotals Ledger::consumer_totals() const {
+  const Tables& tables = *tables_;
+  ConsumerTotals totals;
+  for (auto at = tables.sessions.by_id().begin(); !at.done(); ++at) {
+    const Session& session = tables.sessions[at->second];
+    if (!session.claims.empty() && (session.present || session.bearer)) {
+      ++totals.busy;
+    } else if (session.present) {
+      ++totals.idle;
+    } else if (is_listed(tables, session)) {
+      ++totals.away;
+    }
+  }
+  return totals;
+}
+
+}  // namespace baton::center

@@ -1,0 +1,185 @@
+// Lists tasks by queue and state, and queues by name, one page at a time.
+#include <algorithm>
+#include <charconv>
+#include <optional>
+
+#include "center/core/commands/apply_queues.h"
+#include "center/core/ledger.h"
+#include "center/core/tables/tables.h"
+#include "center/core/tasks/task_sieve.h"
+#include "center/core/tasks/task_view.h"
+
+namespace baton::center {
+namespace {
+
+// A page ends early after this many offsets, so that a query cannot stall the event loop.
+constexpr std::uint64_t kOffsetsLookedAtMax = std::uint64_t{1} << 20;
+
+// The cursor of a task list is the id of the next task to examine.
+std::optional<TaskId> parse_cursor(std::string_view cursor) {
+  if (cursor.empty()) return TaskId(ShardId(1), Offset(1));
+  std::uint64_t value = 0;
+  const auto [end, error] = std::from_chars(cursor.data(), cursor.data() + cursor.size(), value);
+  if (error != std::errc{} || end != cursor.data() + cursor.size()) return std::nullopt;
+  return TaskId(value);
+}
+
+class TaskLister {
+ public:
+  TaskLister(const Tables& tables, QueueId queue, TaskState state, const TaskFilter& filter,
+             std::size_t limit)
+      : tables_(tables), sieve_(tables, queue, state, filter), limit_(limit) {}
+
+  TaskPage list(TaskId from) {
+    for (ShardId id = from.shard(); tables_.members.find_shard(id) != nullptr; id = id.next()) {
+      const Shard& shard = tables_.members.shard(id);
+      const Offset stopped = list_shard(shard, id == from.shard() ? from.offset() : Offset(1));
+      if (stopped >= shard.created_hi()) continue;
+      page_.next = to_string(TaskId(id, stopped));
+      break;
+    }
+    return std::move(page_);
+  }
+
+ private:
+  // Returns the next offset to examine.
+  Offset list_shard(const Shard& shard, Offset from) {
+    Offset at = shard.tasks.next_live(from);
+    while (at < shard.created_hi()) {
+      if (page_.tasks.size() >= limit_ || looked_at_ >= kOffsetsLookedAtMax) return at;
+      ++looked_at_;
+      const TaskId task(shard.id, at);
+      const TaskSieve::Fit fit = sieve_.fit(task);
+      if (fit == TaskSieve::Fit::kYes) page_.tasks.push_back(task_view(tables_, task));
+      // Skip a uniform page in one step.
+      const Offset next =
+          fit == TaskSieve::Fit::kNoneAlike ? shard.tasks.same_until(at) : at.next();
+      at = shard.tasks.next_live(next);
+    }
+    return at;
+  }
+
+  const Tables& tables_;
+  const TaskSieve sieve_;
+  const std::size_t limit_;
+  std::uint64_t looked_at_ = 0;
+  TaskPage page_;
+};
+
+// If a level has more lanes than this, only those with the next turns are examined.
+constexpr std::size_t kLanesLookedAtMax = 256;
+
+// Within a lane the first task of each shard is its oldest.
+Millis oldest_ready(const Tables& tables, const Queue& queue) {
+  if (queue.ready == 0) return Millis(0);
+  Millis oldest(1);
+  const auto look_at = [&](const Lane& lane) {
+    for (const ReadyShard& ready : lane.shards) {
+      if (ready.offsets.empty()) continue;
+      oldest = std::max(oldest, age_of(tables, TaskId(ready.shard, Offset(ready.offsets.front()))));
+    }
+  };
+  for (const Level& level : queue.levels) {
+    look_at(level.plain);
+    if (level.fair.size() <= kLanesLookedAtMax) {
+      for (auto at = level.fair.begin(); !at.done(); ++at) look_at(at->second);
+      continue;
+    }
+    for (const Shelf& shelf : level.shelves) {
+      std::size_t left = kLanesLookedAtMax;
+      for (auto at = shelf.turns.begin(); !at.done() && left > 0; ++at, --left)
+        look_at(level.lane(at->second));
+    }
+  }
+  return oldest;
+}
+
+QueueView view_of(const Tables& tables, const Queue& queue) {
+  QueueView view;
+  view.name = queue.name;
+  view.id = queue.id;
+  view.ready = queue.ready;
+  view.delayed = queue.delayed;
+  view.claimed = queue.claimed;
+  view.dead = queue.dead;
+  view.quarantined = queue.quarantined;
+  view.done = queue.done;
+  view.created = queue.created;
+  view.waiting = queue.waiting;
+  view.held = queue.held;
+  view.blocked = queue.blocked + queue.pending;
+  view.cancelled = queue.cancelled;
+  view.bytes = queue.bytes;
+  view.paused = queue.settings.paused;
+  view.acked = queue.acked;
+  view.died = queue.died;
+  view.oldest_ready = oldest_ready(tables, queue);
+  const QueueSettings& settings = queue.settings;
+  view.key_window = Millis(tables.keys.effective_window_ms(
+      queue.id, tables.counters.led_ms(), {settings.key_window.count(), settings.key_count}));
+  return view;
+}
+
+}  // namespace
+
+TaskPage Ledger::list_tasks(std::string_view queue, TaskState state, const TaskFilter& filter,
+                            std::string_view cursor, std::size_t limit) const {
+  const QueueId id = tables_->queues.find(queue);
+  const std::optional<TaskId> from = parse_cursor(cursor);
+  if (!id || !from || limit == 0) return {};
+  return TaskLister(*tables_, id, state, filter, limit).list(*from);
+}
+
+QueuePage Ledger::list_queues(std::string_view prefix, std::string_view cursor,
+                              std::size_t limit) const {
+  const QueueTable& queues = tables_->queues;
+  QueuePage page;
+  if (limit == 0) return page;
+  const std::string from(cursor.empty() ? prefix : cursor);
+  for (auto at = queues.by_name().lower_bound(from); !at.done() && at->first.starts_with(prefix);
+       ++at) {
+    const Queue& queue = queues[at->second];
+    if (!queue.is_shown()) continue;
+    if (page.queues.size() == limit) {
+      page.next = queue.name;
+      break;
+    }
+    page.queues.push_back(view_of(*tables_, queue));
+  }
+  return page;
+}
+
+Result<QueueDetailView> Ledger::find_queue(std::string_view name) const {
+  const Tables& tables = *tables_;
+  const QueueId id = tables.queues.find(name);
+  if (!id || !tables.queues[id].is_shown())
+    return Status(ErrorCode::kNotFound, "no queue '" + std::string(name) + "'");
+  const Queue& queue = tables.queues[id];
+  QueueDetailView view;
+  view.queue = view_of(tables, queue);
+  view.settings = queue.settings;
+  view.settings.paused_until = paused_until(tables, queue);
+  view.keys = tables.keys.list(id).size;
+  view.order_keys = tables.order_keys.count(id);
+  view.fair_keys = tables.fair_keys.count(id);
+  view.finished_kept = queue.done_rows;
+  view.finished_kept_bytes = queue.done_bytes;
+  return view;
+}
+
+RulePage Ledger::list_rules(std::string_view cursor, std::size_t limit) const {
+  const QueueTable& queues = tables_->queues;
+  RulePage page;
+  for (auto at = queues.by_name().lower_bound(std::string(cursor)); !at.done(); ++at) {
+    const QueueRule rule = rule_of(queues[at->second]);
+    if (!rule.ordered && !rule.limits_tasks && rule.max_bytes == 0) continue;
+    if (page.rules.size() == limit) {
+      page.next = rule.queue;
+      break;
+    }
+    page.rules.push_back(rule);
+  }
+  return page;
+}
+
+}  // namespace baton::center

@@ -1,0 +1,68 @@
+// Queries for the history and the auditor: clocks, names, and the tasks that are not plain.
+#include "center/core/ledger.h"
+#include "center/core/tables/tables.h"
+#include "center/core/tasks/task_facts.h"
+
+namespace baton::center {
+namespace {
+
+// Visits the delayed, blocked and pending tasks that have no row.
+void visit_unclaimed(const Tables& tables, const Ledger::VisitRow& visit) {
+  for (const Shard& shard : tables.members.shards()) {
+    const TaskPages& pages = shard.tasks;
+    for (Offset at = pages.next_live(Offset(1)); at < pages.end();) {
+      if (pages.get(at).kind() == TaskValue::Kind::kReady) {
+        at = pages.next_live(pages.same_until(at));
+        continue;
+      }
+      const TaskId task(shard.id, at);
+      const TaskFacts facts = facts_of(tables, task);
+      if (facts.row == kNoSlot && facts.waits() && facts.state != TaskState::kReady)
+        visit(task, facts.state, Token(), false);
+      at = pages.next_live(at.next());
+    }
+  }
+}
+
+}  // namespace
+
+LedgerTimes Ledger::times() const {
+  const Counters& counters = tables_->counters;
+  return {Millis(counters.lease_ms), counters.calendar};
+}
+
+WallTime Ledger::entry_time() const {
+  const Counters& now = tables_->counters;
+  if (now.last_wall.ms == 0) return {};
+  return {now.last_wall.ms + now.real_ms - now.wall_at_ms};
+}
+
+std::string_view Ledger::queue_name(QueueId queue) const {
+  const QueueTable& queues = tables_->queues;
+  return queues.exists(queue) ? queues.name(queue) : std::string_view();
+}
+
+SessionName Ledger::session_name(const SessionId& id) const {
+  const Tables& tables = *tables_;
+  const std::uint32_t slot = tables.sessions.find(id);
+  if (slot == kNoSlot) return {id, {}, {}};
+  const Session& session = tables.sessions[slot];
+  return {id, session.consumer, tables.members.manager(session.manager).name};
+}
+
+std::string Ledger::manager_of(ShardId id) const {
+  const MemberTable& members = tables_->members;
+  const Shard* shard = members.find_shard(id);
+  return shard == nullptr ? std::string() : members.manager(shard->manager).name;
+}
+
+void Ledger::visit_rows(const VisitRow& visit) const {
+  const RowTable& rows = tables_->rows;
+  for (std::uint32_t slot = 0; slot < rows.slots(); ++slot) {
+    const TaskRow& row = rows[slot];
+    if (row.task) visit(row.task, row.state, row.token, row.acked);
+  }
+  visit_unclaimed(*tables_, visit);
+}
+
+}  // namespace baton::center

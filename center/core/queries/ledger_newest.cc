@@ -1,0 +1,142 @@
+// Lists tasks newest first, by reading every shard backwards and merging by timestamp.
+//
+// The cursor contains the next task id of each unfinished shard, joined by "-". It stays valid when
+// tasks are created or end, and when clocks change.
+#include <algorithm>
+#include <charconv>
+#include <limits>
+#include <queue>
+#include <tuple>
+
+#include "center/core/ledger.h"
+#include "center/core/tables/tables.h"
+#include "center/core/tasks/task_sieve.h"
+#include "center/core/tasks/task_view.h"
+
+namespace baton::center {
+namespace {
+
+// One step examines a task, a freed or uniform page, or a few forgotten tasks.
+constexpr std::uint64_t kStepsOfPageMax = std::uint64_t{1} << 18;  // a few milliseconds
+constexpr std::uint64_t kStepsOfTurnMax = 1024;  // then check whether another shard is newer
+constexpr std::uint64_t kForgottenPerStep = 32;
+
+Result<std::vector<TaskId>> places_of(const Tables& tables, std::string_view cursor) {
+  std::vector<TaskId> places;
+  if (cursor.empty()) {
+    for (const Shard& shard : tables.members.shards()) {
+      const Offset last(shard.created_hi().value() - 1);
+      if (last) places.emplace_back(shard.id, last);
+    }
+    return places;
+  }
+  const char* const end = cursor.data() + cursor.size();
+  for (const char* at = cursor.data();;) {
+    std::uint64_t number = 0;
+    const auto [next, error] = std::from_chars(at, end, number);
+    const TaskId task(number);
+    const Shard* shard = task.valid() ? tables.members.find_shard(task.shard()) : nullptr;
+    const bool sound = error == std::errc() && (next == end || *next == '-') && shard != nullptr &&
+                       task.offset() < shard->created_hi() &&
+                       (places.empty() || places.back().shard() < task.shard());
+    if (!sound) return Status(ErrorCode::kInvalidArgument, "the cursor is not valid for this list");
+    places.push_back(task);
+    if (next == end) return places;
+    at = next + 1;
+  }
+}
+
+class NewestLister {
+ public:
+  NewestLister(const Tables& tables, const TaskSieve& sieve) : tables_(tables), sieve_(sieve) {}
+
+  TaskPage list(const std::vector<TaskId>& places, std::size_t limit) {
+    constexpr WallTime kUnknown{std::numeric_limits<std::int64_t>::max()};
+    for (const TaskId task : places) heads_.push({kUnknown, task.shard(), task.offset()});
+    TaskPage page;
+    while (!heads_.empty()) {
+      Head head = heads_.top();
+      if (head.fits ? page.tasks.size() >= limit : steps_ >= kStepsOfPageMax) break;
+      heads_.pop();
+      if (head.fits) {
+        page.tasks.push_back(task_view(tables_, TaskId(head.shard, head.at)));
+        head = {head.stored, head.shard, Offset(head.at.value() - 1)};
+      }
+      search(head);
+      if (head.at) heads_.push(head);
+    }
+    page.next = take_cursor();
+    return page;
+  }
+
+ private:
+  // The read position in a shard. The remaining tasks were stored no later than `stored`.
+  struct Head {
+    WallTime stored;
+    ShardId shard;
+    Offset at;
+    bool fits = false;  // false if the task at `at` has not been examined yet
+
+    friend bool operator<(const Head& a, const Head& b) {
+      return std::tie(a.stored, a.shard) < std::tie(b.stored, b.shard);
+    }
+  };
+
+  // Moves back to the next matching task, for at most kStepsOfTurnMax steps.
+  void search(Head& head) {
+    const TaskPages& tasks = tables_.members.shard(head.shard).tasks;
+    const std::uint64_t until = steps_ + kStepsOfTurnMax;
+    Offset seen;
+    for (; head.at && !head.fits && steps_ < until; ++steps_) {
+      if (tasks.get(head.at).finished()) {
+        head.at = pass_forgotten(tasks, head.at);
+        continue;
+      }
+      seen = head.at;
+      const TaskSieve::Fit fit = sieve_.fit(TaskId(head.shard, seen));
+      head.fits = fit == TaskSieve::Fit::kYes;
+      if (fit == TaskSieve::Fit::kNo) head.at = Offset(seen.value() - 1);
+      if (fit == TaskSieve::Fit::kNoneAlike) head.at = tasks.before_same(seen);
+    }
+    if (seen) head.stored = tasks.created(seen);
+  }
+
+  Offset pass_forgotten(const TaskPages& tasks, Offset from) {
+    const std::uint64_t number = from.value() / TaskPages::kPageTasks;
+    if (tasks.page_count() == 0 || number < tasks.first_page()) return {};
+    const Offset next = tasks.last_live_in_page(from);
+    const std::uint64_t i = number - tasks.first_page();
+    if (i < tasks.page_count() && tasks.page(i) != nullptr)
+      steps_ += (from.value() - next.value()) / kForgottenPerStep;
+    return next;
+  }
+
+  std::string take_cursor() {
+    std::vector<TaskId> places;
+    for (; !heads_.empty(); heads_.pop()) places.emplace_back(heads_.top().shard, heads_.top().at);
+    std::sort(places.begin(), places.end());
+    std::string cursor;
+    for (const TaskId task : places) cursor += (cursor.empty() ? "" : "-") + to_string(task);
+    return cursor;
+  }
+
+  const Tables& tables_;
+  const TaskSieve& sieve_;
+  std::priority_queue<Head> heads_;
+  std::uint64_t steps_ = 0;
+};
+
+}  // namespace
+
+Result<TaskPage> Ledger::list_newest(std::string_view queue, TaskState state,
+                                     const TaskFilter& filter, std::string_view cursor,
+                                     std::size_t limit) const {
+  const Tables& tables = *tables_;
+  BATON_ASSIGN_OR_RETURN(const std::vector<TaskId> places, places_of(tables, cursor));
+  const QueueId id = tables.queues.find(queue);
+  if ((!id && !queue.empty()) || limit == 0) return TaskPage();
+  const TaskSieve sieve(tables, id, state, filter);
+  return NewestLister(tables, sieve).list(places, limit);
+}
+
+}  // namespace baton::center

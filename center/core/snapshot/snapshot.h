@@ -1,0 +1,69 @@
+// Snapshots: the ledger's tables as pages of bytes, each with its own checksum.
+//
+// Page layout, little-endian: magic "BLSN" · version u16 · section u16 · number u32 (from 0) ·
+// items u32 · bytes u32 · items · CRC32C u32 of everything before it. The last page has section
+// kEnd. Numbers inside items are varints; snapshot_fields.h lists the fields. Derived state (ready
+// sets, rings, heaps) is rebuilt on restore and checked against the stored counts.
+//
+// To change an item, raise kSnapshotVersion, keep reading and writing the previous version, and add
+// golden bytes to the tests. The version that is written depends on the rules of the latest entry,
+// so a ledger with only entries of 0.1.0 is written exactly as 0.1.0 wrote it.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "center/core/ledger_snapshot.h"
+#include "center/core/tables/tables.h"
+
+namespace baton::center {
+
+inline constexpr std::uint32_t kSnapshotMagic = 0x4e534c42;  // "BLSN"
+inline constexpr std::uint16_t kSnapshotVersion = 6;
+inline constexpr std::uint16_t kSnapshotVersionMin = 1;
+
+enum class SnapshotSection : std::uint16_t {
+  kCounters = 1,
+  kManagers = 2,
+  kShards = 3,
+  kTaskPages = 4,
+  kQueues = 5,
+  kRows = 6,
+  kSessions = 7,
+  kLines = 8,
+  kProducers = 9,
+  kMovedNumbers = 10,
+  kCompletions = 11,
+  kBars = 12,
+  kJobs = 13,
+  kReasons = 14,
+  kEnd = 15,
+  kTaskOptions = 16,
+  kOrderKeys = 17,
+  kFairKeys = 18,
+  kKeys = 19,
+  kFamilies = 20,
+  kPendingChildren = 21,
+  kDependents = 22,
+  kLent = 23,
+  kCheckpoints = 24,
+  kProgress = 25,
+  kTitles = 26,
+  kTitleRuns = 27,
+  kOrigins = 28,
+  kAgents = 29,
+  kMigrations = 30,
+  kLogs = 36,
+  kCompletionRuns = 37,  // replaces kCompletions since version 6
+};
+
+constexpr std::uint16_t snapshot_version_of(Rules rules) {
+  return static_cast<std::uint16_t>(static_cast<int>(rules) + 1);
+}
+static_assert(snapshot_version_of(kRulesNewest) == kSnapshotVersion);
+
+// Fails with data_loss, naming the first damaged page or the inconsistency.
+Result<Tables> read_snapshot(const std::vector<std::string>& pages);
+
+}  // namespace baton::center

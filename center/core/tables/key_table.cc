@@ -1,0 +1,155 @@
+#include "center/core/tables/key_table.h"
+
+#include <algorithm>
+
+#include "common/base/hash64.h"
+#include "common/base/limits.h"
+
+namespace baton::center {
+namespace {
+
+// How many keys one new key may evict. It is more than one so that a surplus shrinks.
+constexpr int kPushedOut = 4;
+
+std::uint32_t seconds_up(std::int64_t ms) { return static_cast<std::uint32_t>((ms + 999) / 1000); }
+
+bool is_over(std::uint32_t at_s, std::int64_t now_ms, const KeyTable::Limits& limits) {
+  return std::int64_t{at_s} * 1000 + limits.window_ms <= now_ms;
+}
+
+}  // namespace
+
+std::uint64_t KeyTable::place_of(QueueId queue, const Uuid& hash) {
+  return mix64(hash.lo ^ queue.value(), hash.hi | 1);
+}
+
+auto KeyTable::place_of_hash() const {
+  return [this](std::uint32_t slot) {
+    const Entry& entry = entries_[slot];
+    return place_of(QueueId(entry.queue), Uuid{join(entry.hash), join(entry.hash + 2)});
+  };
+}
+
+auto KeyTable::place_of_task() const {
+  return [this](std::uint32_t slot) { return hash64(join(entries_[slot].task)); };
+}
+
+std::uint32_t KeyTable::find_slot(QueueId queue, const Uuid& hash) const {
+  return by_hash_.find(place_of(queue, hash), [&](std::uint32_t slot) {
+    const Entry& entry = entries_[slot];
+    return entry.queue == queue.value() && join(entry.hash) == hash.hi &&
+           join(entry.hash + 2) == hash.lo;
+  });
+}
+
+KeyTable::Known KeyTable::find(QueueId queue, const Uuid& hash, std::int64_t now_ms,
+                               const Limits& limits) const {
+  const std::uint32_t slot = find_slot(queue, hash);
+  if (slot == kNoSlot) return {};
+  const Entry& entry = entries_[slot];
+  if (is_over(entry.at_s, now_ms, limits)) return {};
+  return {TaskId(join(entry.task)), join(entry.content), entry.cancelled != 0};
+}
+
+void KeyTable::add(QueueId queue, const Uuid& hash, const Known& known, std::int64_t now_ms,
+                   const Limits& limits) {
+  // The key's old entry stays in the list until it is evicted.
+  if (const std::uint32_t slot = find_slot(queue, hash); slot != kNoSlot) unindex(slot);
+  const std::uint64_t count = std::min<std::uint64_t>(limits.count, kKeysPerQueueMax);
+  for (int i = 0; i < kPushedOut; ++i) {
+    const List list = this->list(queue);
+    if (list.size == 0) break;
+    const bool too_many = list.size >= count || size_ >= kKeysMax;
+    if (!too_many && !is_over(entries_[list.first].at_s, now_ms, limits)) break;
+    forget_oldest(queue);
+  }
+  if (size_ >= kKeysMax) return;  // other queues use all the space, so the key is not remembered
+  append({queue, hash, known.task, known.content_hash, seconds_up(now_ms), known.cancelled});
+}
+
+void KeyTable::forget_cancelled(TaskId task) {
+  if (size_ == 0) return;
+  const std::uint32_t slot = by_task_.find(hash64(task.value()), [&](std::uint32_t at) {
+    return join(entries_[at].task) == task.value();
+  });
+  if (slot != kNoSlot) entries_.edit(slot).cancelled = 1;
+}
+
+void KeyTable::append(const Item& item) {
+  Entry entry;
+  cut(item.hash.hi, entry.hash);
+  cut(item.hash.lo, entry.hash + 2);
+  cut(item.content_hash, entry.content);
+  cut(item.task.value(), entry.task);
+  entry.at_s = item.at_s;
+  entry.queue = item.queue.value() & TaskValue::kQueueIdMax;
+  entry.cancelled = item.cancelled ? 1 : 0;
+  std::uint32_t slot = 0;
+  if (free_.empty()) {
+    slot = static_cast<std::uint32_t>(entries_.size());
+    entries_.push_back(entry);
+  } else {
+    slot = free_.back();
+    free_.pop_back();
+    entries_.edit(slot) = entry;
+  }
+  if (item.queue.value() >= lists_.size()) lists_.resize(item.queue.value() + 1);
+  List& list = lists_[item.queue.value()];
+  if (list.last == kNoSlot) {
+    list.first = slot;
+  } else {
+    entries_.edit(list.last).newer = slot;
+  }
+  list.last = slot;
+  ++list.size;
+  ++size_;
+  if (!item.task) return;
+  by_hash_.add(slot, place_of_hash());
+  by_task_.add(slot, place_of_task());
+}
+
+void KeyTable::unindex(std::uint32_t slot) {
+  if (join(entries_[slot].task) == 0) return;
+  by_hash_.remove(slot, place_of_hash());
+  by_task_.remove(slot, place_of_task());
+  cut(0, entries_.edit(slot).task);
+}
+
+void KeyTable::forget_oldest(QueueId queue) {
+  List& list = lists_[queue.value()];
+  const std::uint32_t slot = list.first;
+  unindex(slot);
+  list.first = entries_[slot].newer;
+  if (list.first == kNoSlot) list.last = kNoSlot;
+  --list.size;
+  --size_;
+  entries_.edit(slot) = Entry{};
+  free_.push_back(slot);
+}
+
+KeyTable::List KeyTable::list(QueueId queue) const {
+  return queue.value() < lists_.size() ? lists_[queue.value()] : List{};
+}
+
+std::int64_t KeyTable::effective_window_ms(QueueId queue, std::int64_t now_ms,
+                                           const Limits& limits) const {
+  const List list = this->list(queue);
+  const bool full = list.size > 0 && (list.size >= limits.count || size_ >= kKeysMax);
+  if (!full) return limits.window_ms;
+  const std::int64_t reach = now_ms - std::int64_t{entries_[list.first].at_s} * 1000;
+  return std::clamp<std::int64_t>(reach, 0, limits.window_ms);
+}
+
+KeyTable::Item KeyTable::item(std::uint32_t slot) const {
+  const Entry& entry = entries_[slot];
+  return {QueueId(entry.queue),
+          Uuid{join(entry.hash), join(entry.hash + 2)},
+          TaskId(join(entry.task)),
+          join(entry.content),
+          entry.at_s,
+          entry.cancelled != 0};
+}
+
+void KeyTable::restore(const Item& item) { append(item); }
+
+}  // namespace baton::center

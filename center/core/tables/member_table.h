@@ -1,0 +1,113 @@
+// MemberTable: the managers and shards of the cluster, with the tasks of each shard.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "center/core/command.h"
+#include "center/core/tables/task_pages.h"
+#include "common/base/paged_map.h"
+
+namespace baton::center {
+
+struct Shard {
+  ShardId id;
+  std::uint32_t manager = 0;  // slot
+  StoreId store;
+  Epoch epoch;  // 0 before the first register
+  Life life;
+  bool online = false;
+  bool sealed = false;         // read-only; records already in its store may still be reported
+  bool sealing = false;        // its missing tasks are still being quarantined
+  bool removed = false;        // its manager was removed; unfinished tasks count as quarantined
+  Offset missing_from;         // if sealed, tasks at or above this offset have no payload
+  Offset durable_end{1};       // the highest value ever reported
+  std::uint32_t crc_last = 0;  // of record created_hi - 1; 0 when that was reported as unreadable
+  // The entry and next offset of the last registration, and the entry of the last registration
+  // whose records have all been reported. ProducerTable uses them to forget moved numbers.
+  Lsn registered_at;
+  Offset registered_next;
+  Lsn caught_up_at;
+  std::uint64_t waiting = 0;  // ready or delayed
+  TaskPages tasks;
+
+  [[nodiscard]] Offset created_hi() const { return tasks.end(); }
+  // Returns true if the shard is sealed and has nothing left to report.
+  [[nodiscard]] bool all_reported() const { return sealed && created_hi() >= missing_from; }
+  // Returns true if the shard was sealed without this payload.
+  [[nodiscard]] bool is_missing(Offset offset) const { return sealed && offset >= missing_from; }
+};
+
+struct Manager {
+  std::string name;  // kept after removal, because sessions and shards still refer to it
+  std::string address;
+  StoreId store;
+  Incarnation incarnation;      // 0 before the first register
+  std::vector<ShardId> shards;  // the last one is appended to
+  bool online = false;
+  bool removed = false;
+  WallTime since;  // when the manager last went up or down
+  std::uint64_t sessions = 0;
+};
+
+class MemberTable {
+ public:
+  static constexpr std::uint32_t kManagersMax = 1U << 16;
+
+  // Returns null if there is no such shard.
+  [[nodiscard]] const Shard* find_shard(ShardId id) const {
+    return id && id.value() <= shards_.size() ? &shards_[id.value() - 1] : nullptr;
+  }
+  [[nodiscard]] Shard* find_shard(ShardId id) {
+    return id && id.value() <= shards_.size() ? &shards_[id.value() - 1] : nullptr;
+  }
+  // REQUIRES: the shard exists.
+  [[nodiscard]] const Shard& shard(ShardId id) const { return shards_[id.value() - 1]; }
+  [[nodiscard]] Shard& shard(ShardId id) { return shards_[id.value() - 1]; }
+  [[nodiscard]] const std::vector<Shard>& shards() const { return shards_; }
+
+  [[nodiscard]] const std::vector<Manager>& managers() const { return managers_; }
+  [[nodiscard]] const Manager& manager(std::uint32_t slot) const { return managers_[slot]; }
+  [[nodiscard]] Manager& manager(std::uint32_t slot) { return managers_[slot]; }
+  // The lookups return kNoManager if nothing matches.
+  static constexpr std::uint32_t kNoManager = 0xffffffffU;
+  [[nodiscard]] std::uint32_t find_by_name(std::string_view name) const;
+  [[nodiscard]] std::uint32_t find_by_store(StoreId store) const;  // includes removed managers
+  [[nodiscard]] std::uint32_t find_by_incarnation(Incarnation incarnation) const;
+
+  std::uint32_t add_manager(Manager manager);
+  // Adds a shard and makes it the manager's current one.
+  Shard& add_shard(std::uint32_t manager);
+  [[nodiscard]] bool full() const {
+    return managers_.size() >= kManagersMax || shards_.size() >= kShardIdMax;
+  }
+  // Gives the manager a new incarnation and invalidates the previous one.
+  Incarnation begin_life(std::uint32_t manager);
+  [[nodiscard]] Incarnation last_incarnation() const { return last_incarnation_; }
+
+  // Returns the shard that the manager appends to.
+  [[nodiscard]] Shard& current_shard(const Manager& manager) {
+    return shard(manager.shards.back());
+  }
+  // Returns true if the shard's payloads can be served, so that its tasks may be granted.
+  [[nodiscard]] bool is_available(const Shard& shard) const {
+    if (shard.removed || shard.sealing) return false;
+    return shard.sealed ? managers_[shard.manager].online : shard.online;
+  }
+
+  // ---- snapshots ----
+  void restore_manager(Manager manager) { managers_.push_back(std::move(manager)); }
+  void restore_shard(Shard shard) { shards_.push_back(std::move(shard)); }
+  void finish_restore(Incarnation last);
+
+  [[nodiscard]] std::size_t memory_bytes() const;
+
+ private:
+  std::vector<Manager> managers_;                        // indexed by slot
+  std::vector<Shard> shards_;                            // indexed by id - 1
+  PagedMap<Incarnation, std::uint32_t> by_incarnation_;  // current incarnations only
+  Incarnation last_incarnation_;
+};
+
+}  // namespace baton::center

@@ -1,0 +1,47 @@
+// OrderTable: the ordering keys in use.
+//
+// The tasks of one key form a series. Only its holder may be granted; the others wait in the order
+// they were reported. A key is deleted when no task refers to it. Dead tasks keep their reference,
+// because they can be redriven.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <utility>
+
+#include "center/core/tables/named_table.h"
+#include "center/core/tables/task_series.h"
+
+namespace baton::center {
+
+struct OrderKey {
+  QueueId queue;     // unset in a free slot
+  std::string name;  // empty for the implicit key of an ordered queue
+  TaskId holder;
+  TaskSeries series;        // the tasks behind the holder; may contain stale entries
+  std::uint64_t tasks = 0;  // reference count
+
+  [[nodiscard]] bool in_use() const { return static_cast<bool>(queue); }
+};
+
+class OrderTable : public NamedTable<OrderKey> {
+ public:
+  // Returns the key's slot, adding the key if it is new.
+  std::uint32_t intern(QueueId queue, const std::string& name) {
+    const std::uint32_t known = find(queue, name);
+    if (known != kNoSlot) return known;
+    OrderKey key;
+    key.queue = queue;
+    key.name = name;
+    return add(std::move(key));
+  }
+
+  [[nodiscard]] std::size_t memory_bytes() const {
+    std::size_t bytes = NamedTable::memory_bytes();
+    for (std::uint32_t slot = 0; slot < slots(); ++slot)
+      bytes += (*this)[slot].series.memory_bytes();
+    return bytes;
+  }
+};
+
+}  // namespace baton::center

@@ -1,0 +1,151 @@
+// Tables: the whole state of the ledger. Copies share pages until they are edited, which makes
+// starting a snapshot cheap.
+#pragma once
+
+#include <cstdint>
+#include <set>
+#include <string>
+#include <utility>
+
+#include "center/core/tables/agent_table.h"
+#include "center/core/tables/bar_table.h"
+#include "center/core/tables/completion_ring.h"
+#include "center/core/tables/family_table.h"
+#include "center/core/tables/finished_table.h"
+#include "center/core/tables/job_table.h"
+#include "center/core/tables/key_table.h"
+#include "center/core/tables/lease_table.h"
+#include "center/core/tables/lent_table.h"
+#include "center/core/tables/line_table.h"
+#include "center/core/tables/log_table.h"
+#include "center/core/tables/member_table.h"
+#include "center/core/tables/options_table.h"
+#include "center/core/tables/order_table.h"
+#include "center/core/tables/producer_table.h"
+#include "center/core/tables/queue_table.h"
+#include "center/core/tables/row_table.h"
+#include "center/core/tables/session_table.h"
+#include "center/core/tables/title_table.h"
+#include "center/core/views.h"
+#include "common/base/deadline_heap.h"
+#include "common/base/hash64.h"
+#include "common/base/limits.h"
+#include "common/base/paged_map.h"
+
+namespace baton::center {
+
+// All scalar state, kept together so that a snapshot cannot miss a field.
+struct Counters {
+  Lsn index;
+  ClusterId cluster;
+  Generation generation{1};
+  Term term;
+  std::uint64_t grants = 0;  // total; also the counter part of tokens
+  std::uint64_t completions = 0;
+  std::uint64_t superseded = 0;
+  std::uint64_t created = 0;   // total, including void tasks; orders tasks across shards
+  std::uint64_t sessions = 0;  // total
+  std::uint64_t claimed = 0;
+  std::uint64_t waiting = 0;  // ready or delayed
+  std::int64_t lease_ms = 0;  // lease time since the first entry
+  // Real time since the first entry. Equals lease time while all entries use Rules::k1.
+  std::int64_t real_ms = 0;
+  std::int64_t away_ms = 0;  // the part of real_ms in which no center was leading
+  std::int64_t grace_until_ms = 0;
+  WallTime calendar;
+  WallTime last_wall;  // as proposed by the last tick; 0 before the first
+  // The center's own wall clock at the last tick, and the real time of that tick.
+  WallTime own_wall;
+  std::int64_t wall_at_ms = 0;
+  // The boot id of the machine that measures real time, and its last monotonic reading (0 if none).
+  Uuid boot;
+  std::int64_t clock_ms = 0;
+  std::uint64_t state_hash = 0;
+  Rules rules = Rules::k1;  // the rules of the latest entry
+  OutcomeTotals outcomes;
+
+  // Returns the token of the last grant: 12 bits of generation, then 52 bits of grant counter.
+  [[nodiscard]] Token newest_token() const {
+    return Token((std::uint64_t{generation.value()} << 52) | grants);
+  }
+  // Returns real time without the outages of the center.
+  [[nodiscard]] std::int64_t led_ms() const { return real_ms - away_ms; }
+  // Converts real time to calendar time, assuming that the wall clocks are not adjusted.
+  [[nodiscard]] WallTime calendar_at(std::int64_t at_ms) const {
+    return {calendar.ms + at_ms - wall_at_ms};
+  }
+};
+
+// The location of the data that a claim saved for the task's next attempt.
+struct Checkpoint {
+  ResultPlace place;
+  Token token;
+};
+struct Progress {
+  std::uint32_t percent = 0;
+  std::string text;
+};
+
+// A task's parent, and the task it is a copy of. Outlives the task's options.
+struct Origin {
+  TaskId parent;
+  TaskId retry_of;
+};
+
+struct Tables {
+  // Deadlines is a sorted set of (time, task).
+  struct Nothing {};
+  using Deadlines = PagedMap<std::pair<std::int64_t, TaskId>, Nothing>;
+
+  Counters counters;
+  MemberTable members;
+  QueueTable queues;
+  RowTable rows;
+  SessionTable sessions;
+  AgentTable agents;
+  LineTable lines;
+  ProducerTable producers;
+  CompletionRing completions;
+  FinishedTable finished;
+  BarTable bars;
+  JobTable jobs;
+  PagedMap<TaskId, std::string> reasons;  // why a task is in its state, for people
+  LeaseTable lease_ends;                  // claimed rows
+  DeadlineHeap backoff_ends;              // delayed rows, in real time
+
+  OptionsTable task_options;
+  OrderTable order_keys;
+  FairTable fair_keys;
+  KeyTable keys;
+  FamilyTable families;
+  LentTable lent;
+  PagedMap<TaskId, Checkpoint> checkpoints;
+  PagedMap<TaskId, Progress> progress;
+  LogTable logs;
+  PagedMap<TaskId, Migration> migrations;
+  Deadlines reservation_ends;  // lease time; see Migration::reserved_until_ms
+  TitleTable titles;
+  PagedMap<TaskId, Origin> origins;  // for finished rows that have an origin
+  // Delayed tasks without a row. `not_before` is in calendar time and `delays` in real time.
+  Deadlines not_before;
+  Deadlines delays;
+  Deadlines waiting_ends;  // lease time at which waiting tasks time out
+  std::set<std::pair<std::int64_t, QueueId>> pause_ends;       // calendar time
+  std::set<std::pair<std::int64_t, QueueId>> pause_real_ends;  // real time
+  std::set<std::pair<std::int64_t, QueueId>> kept_ends;        // lease time; oldest finished row
+  std::set<QueueId> rated_queues;                              // queues with a rate limit
+
+  [[nodiscard]] std::size_t memory_bytes() const {
+    return members.memory_bytes() + queues.memory_bytes() + rows.memory_bytes() +
+           sessions.memory_bytes() + lines.memory_bytes() + producers.memory_bytes() +
+           completions.memory_bytes() + reasons.memory_bytes() + lease_ends.memory_bytes() +
+           backoff_ends.memory_bytes() + task_options.memory_bytes() + order_keys.memory_bytes() +
+           fair_keys.memory_bytes() + keys.memory_bytes() + families.memory_bytes() +
+           checkpoints.memory_bytes() + progress.memory_bytes() + not_before.memory_bytes() +
+           delays.memory_bytes() + waiting_ends.memory_bytes() + titles.memory_bytes() +
+           origins.memory_bytes() + logs.memory_bytes() + agents.memory_bytes() +
+           migrations.memory_bytes();
+  }
+};
+
+}  // namespace baton::center

@@ -1,0 +1,55 @@
+// Work: the context in which one entry is applied: the tables, the effects so far and the budget.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "center/core/effects.h"
+#include "center/core/tables/tables.h"
+#include "common/base/limits.h"
+
+namespace baton::center {
+
+struct Work {
+  Work(Tables& t, Effects& e) : tables(t), effects(e) {}
+
+  Tables& tables;
+  Effects& effects;
+
+  // How many more tasks the grants and jobs of this entry may touch. This keeps entries short; a
+  // Continue entry does the rest.
+  std::uint32_t budget = kEntryTasksMax;
+  // True if the entry has a clock reading. Otherwise ticks advance real time along with lease time.
+  bool is_timed = false;
+
+  // Candidates for grants, collected for the next settle_matches().
+  std::vector<TaskId> wanted_tasks;           // ready, and a line waits for just this one
+  std::vector<QueueId> ready_queues;          // got ready tasks while lines wait
+  std::vector<std::uint32_t> eager_sessions;  // got credit or a line
+
+  std::map<std::string, std::uint32_t> type_numbers;  // maps a type to its number in effects.types
+
+  // now_ms() is lease time, real_ms() is real time.
+  [[nodiscard]] std::int64_t now_ms() const { return tables.counters.lease_ms; }
+  [[nodiscard]] std::int64_t real_ms() const { return tables.counters.real_ms; }
+  [[nodiscard]] Lsn index() const { return tables.counters.index; }
+  // Returns true if the entry uses these rules or newer ones.
+  [[nodiscard]] bool since(Rules rules) const { return tables.counters.rules >= rules; }
+
+  // Takes one task from the budget. Returns false if the budget is used up.
+  bool spend() {
+    if (budget == 0) return false;
+    --budget;
+    return true;
+  }
+};
+
+// The manager that sent a batch, or kNoManager for the center itself.
+struct Sender {
+  std::uint32_t manager = MemberTable::kNoManager;
+  [[nodiscard]] bool is_manager() const { return manager != MemberTable::kNoManager; }
+};
+
+}  // namespace baton::center

@@ -1,0 +1,37 @@
+// Finished rows: decides which finished tasks are remembered, and for how long. The settings of
+// each queue apply, and an overall limit of a million rows.
+#pragma once
+
+#include <cstdint>
+
+#include "center/core/tables/work.h"
+
+namespace baton::center {
+
+// Returns true if a task that finished for this cause keeps its row. A log counts as a result.
+bool keeps_row(const QueueSettings& settings, Cause cause, bool has_result);
+
+// Returns the bytes that the row keeps alive on managers: the result, the log, and the payload if it is
+// kept.
+std::uint64_t finished_bytes(const Tables& tables, std::uint32_t row);
+
+// Adds a row that has just become done or cancelled.
+void add_finished(Tables& tables, std::uint32_t row);
+
+// Deletes rows that are older than their queue's keep_age, within the budget.
+void forget_aged(Work& work);
+// Returns true if forget_aged() has work to do.
+bool finished_row_is_due(const Tables& tables);
+
+// Deletes the row of a finished task. The task stays finished.
+void forget_done(Work& work, std::uint32_t row);
+// Deletes the oldest rows while a limit is exceeded. If the budget runs out, the rest becomes a
+// job.
+void forget_surplus(Work& work, QueueId queue);
+// Continues those jobs, within the budget.
+void continue_forgetting(Work& work);
+
+// Schedules the expiry of the queue's oldest row. Call it when that row or keep_age changes.
+void update_kept_end(Tables& tables, QueueId queue);
+
+}  // namespace baton::center

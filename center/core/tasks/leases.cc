@@ -1,0 +1,65 @@
+#include "center/core/tasks/leases.h"
+
+#include <algorithm>
+#include <limits>
+
+namespace baton::center {
+namespace {
+
+constexpr std::int64_t kNoEnd = std::numeric_limits<std::int64_t>::max();
+
+// Never shortens the lease.
+void set_lease_end(Work& work, std::uint32_t slot, std::int64_t deadline_ms) {
+  TaskRow& row = work.tables.rows.edit(slot);
+  if (deadline_ms <= row.deadline_ms) return;
+  row.deadline_ms = deadline_ms;
+  work.tables.lease_ends.set(slot, deadline_ms, row.token.value());
+}
+
+// Returns the lease time at which the task's own timeouts end the claim, or kNoEnd.
+std::int64_t own_end_ms(const Tables& tables, const TaskRow& row) {
+  if (row.options == kNoSlot) return kNoEnd;
+  const OptionsRow& options = tables.task_options[row.options];
+  const std::int64_t attempt =
+      options.attempt_timeout_ms == 0 ? kNoEnd : row.claimed_at_ms + options.attempt_timeout_ms;
+  const std::int64_t total = options.total_at_ms == 0 ? kNoEnd : options.total_at_ms;
+  return std::min(attempt, total);
+}
+
+// Cuts a bearer's lease to the task's attempt timeout. Other sessions time the lease they asked for
+// on their own clocks, so they must not get less.
+Millis cut_for_bearer(const Tables& tables, const TaskRow& row, Millis lease) {
+  if (row.options == kNoSlot || !tables.sessions[row.session].bearer) return lease;
+  const std::int64_t timeout = tables.task_options[row.options].attempt_timeout_ms;
+  if (timeout == 0) return lease;
+  return std::min(lease, Millis(row.claimed_at_ms + timeout - tables.counters.lease_ms));
+}
+
+}  // namespace
+
+Millis lease_of(const Tables& tables, const TaskRow& row, Millis asked) {
+  const std::int64_t left = own_end_ms(tables, row) - row.claimed_at_ms;
+  return cut_for_bearer(tables, row, std::min(asked, std::max(kLeaseMin, Millis(left))));
+}
+
+std::int64_t attempt_end_ms(const Tables& tables, const TaskRow& row) {
+  const bool has_own =
+      row.options != kNoSlot && tables.task_options[row.options].attempt_timeout_ms != 0;
+  const std::int64_t of_queue =
+      row.claimed_at_ms + tables.queues[row.queue].settings.attempt_timeout.count();
+  return std::min(has_own ? kNoEnd : of_queue, own_end_ms(tables, row));
+}
+
+void extend_claim(Work& work, std::uint32_t slot, Millis asked) {
+  const Millis lease = cut_for_bearer(work.tables, work.tables.rows[slot], asked);
+  set_lease_end(work, slot, work.now_ms() + lease.count() + kTickCap.count());
+}
+
+void renew_claim(Work& work, std::uint32_t slot) {
+  const TaskRow& row = work.tables.rows[slot];
+  const std::int64_t wanted = work.now_ms() + row.lease_ms;
+  const std::int64_t latest = attempt_end_ms(work.tables, row);
+  set_lease_end(work, slot, std::min(wanted, latest) + kTickCap.count());
+}
+
+}  // namespace baton::center

@@ -1,0 +1,85 @@
+#include "center/core/tasks/series.h"
+
+#include <cstddef>
+
+#include "center/core/tasks/task_facts.h"
+
+namespace baton::center {
+namespace {
+
+// A series is swept when its stale entries exceed its tasks by more than this.
+constexpr std::size_t kGoneMax = 16;
+
+// Returns false for a stale entry: the task has ended, or was redriven to a later place.
+bool waits_for_key(const Tables& tables, std::uint32_t order_key, TaskId task,
+                   TaskSeries::Place place) {
+  const TaskFacts facts = facts_of(tables, task);
+  if (facts.state != TaskState::kBlocked || facts.order_key != order_key) return false;
+  if (is_lost(tables, task, facts)) return false;
+  return facts.row == kNoSlot || tables.rows[facts.row].place == place;
+}
+
+}  // namespace
+
+bool join_series(Work& work, std::uint32_t order_key, TaskId task) {
+  OrderKey& key = work.tables.order_keys.edit(order_key);
+  const bool free = !key.holder && key.series.empty();
+  if (free || key.holder == task) {
+    key.holder = task;
+    return true;
+  }
+  const TaskSeries::Place place = key.series.push(task);
+  const TaskFacts facts = facts_of(work.tables, task);
+  if (facts.row != kNoSlot) work.tables.rows.edit(facts.row).place = place;
+  return false;
+}
+
+TaskId pass_key(Work& work, std::uint32_t order_key, TaskId holder) {
+  Tables& tables = work.tables;
+  if (tables.order_keys[order_key].holder != holder) return {};
+  tables.order_keys.edit(order_key).holder = TaskId();
+  // The job is needed even if only stale entries are left, because new tasks queue up behind them.
+  if (!choose_holder(work, order_key)) tables.jobs.free_keys.push_back(order_key);
+  return tables.order_keys[order_key].holder;
+}
+
+void leave_series(Work& work, std::uint32_t order_key) {
+  Tables& tables = work.tables;
+  OrderKey& key = tables.order_keys.edit(order_key);
+  if (--key.tasks == 0) {
+    tables.jobs.sweep_series.erase(order_key);
+    return tables.order_keys.remove(order_key);
+  }
+  if (key.series.size() > 2 * key.tasks + kGoneMax)
+    tables.jobs.sweep_series.try_emplace(order_key, key.series.first_place());
+}
+
+bool choose_holder(Work& work, std::uint32_t order_key) {
+  Tables& tables = work.tables;
+  while (!tables.order_keys[order_key].series.empty()) {
+    if (!work.spend()) return false;
+    OrderKey& key = tables.order_keys.edit(order_key);
+    const TaskId next = key.series.first();
+    const TaskSeries::Place place = key.series.first_place();
+    key.series.pop();
+    if (!waits_for_key(tables, order_key, next, place)) continue;
+    key.holder = next;
+    return true;
+  }
+  return true;
+}
+
+bool sweep_series(Work& work, std::uint32_t order_key, TaskSeries::Place& from) {
+  TaskSeries& series = work.tables.order_keys.edit(order_key).series;
+  while (work.budget > 0) {
+    const std::size_t looked =
+        series.sweep(from, work.budget, [&](TaskId task, TaskSeries::Place place) {
+          return waits_for_key(work.tables, order_key, task, place);
+        });
+    if (looked == 0) return true;
+    work.budget -= static_cast<std::uint32_t>(looked);
+  }
+  return false;
+}
+
+}  // namespace baton::center

@@ -1,0 +1,32 @@
+// Series: the tasks of one ordering key. The holder of the key may run; the others wait behind it.
+// Nothing here changes the state of a task: the caller unblocks a new holder.
+//
+// A task that stops waiting leaves a stale entry behind. Stale entries are skipped at the front, and
+// swept out when they outnumber the live ones. Both count against the budget of the entry.
+#pragma once
+
+#include <cstdint>
+
+#include "center/core/tables/work.h"
+
+namespace baton::center {
+
+// Gives the task the key if it is free, or appends the task to the series. Returns true if the task
+// holds the key.
+bool join_series(Work& work, std::uint32_t order_key, TaskId task);
+
+// If `holder` holds the key, passes it to the next task that waits and returns that task; otherwise
+// returns no task. If the budget runs out first, a job finds the next holder (series_jobs.h).
+[[nodiscard]] TaskId pass_key(Work& work, std::uint32_t order_key, TaskId holder);
+
+// Drops one task's reference to the key. The last one deletes the key.
+// REQUIRES: the task neither holds the key nor waits for it.
+void leave_series(Work& work, std::uint32_t order_key);
+
+// Gives a free key to the first task that still waits, if any. Returns false if the budget ran out.
+bool choose_holder(Work& work, std::uint32_t order_key);
+
+// Removes the stale entries starting at `from`, and advances it. Returns false if the budget ran out.
+bool sweep_series(Work& work, std::uint32_t order_key, TaskSeries::Place& from);
+
+}  // namespace baton::center

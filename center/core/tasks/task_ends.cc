@@ -1,0 +1,85 @@
+#include "center/core/tasks/task_ends.h"
+
+#include <cstdint>
+
+#include "center/core/tasks/finished_rows.h"
+#include "center/core/tasks/series.h"
+#include "center/core/tasks/task_records.h"
+
+namespace baton::center {
+namespace {
+
+// Deletes what only a task that may run again needs.
+void forget_life(Tables& tables, TaskId task) {
+  if (!tables.checkpoints.empty()) tables.checkpoints.erase(task);
+  if (!tables.progress.empty()) tables.progress.erase(task);
+  if (!tables.families.families.empty()) tables.families.families.erase(task);
+}
+
+// Deletes the task's options row and its references to its fairness key and ordering key.
+void forget_options(Work& work, const TaskFacts& facts) {
+  Tables& tables = work.tables;
+  if (facts.options != kNoSlot) tables.task_options.remove(facts.options);
+  if (facts.fair_key != kNoSlot && --tables.fair_keys.edit(facts.fair_key).tasks == 0)
+    tables.fair_keys.remove(facts.fair_key);
+  if (facts.order_key != kNoSlot) leave_series(work, facts.order_key);
+}
+
+// A finished row has no options, but lists must still find the children of a parent.
+void keep_origin(Work& work, TaskId task, const TaskFacts& facts) {
+  const OptionsRow* options = options_of(work.tables, facts);
+  if (work.since(Rules::k3) && options != nullptr && (options->parent || options->retry_of))
+    work.tables.origins.insert(task, {options->parent, options->retry_of});
+}
+
+void keep_finished_row(Work& work, std::uint32_t slot, TaskState state, const ResultPlace& result) {
+  Tables& tables = work.tables;
+  TaskRow& row = tables.rows.edit(slot);
+  const TaskFacts facts = facts_of(tables, row.task);
+  row.state = state;
+  row.deadline_ms = work.now_ms();
+  row.set_result(result);
+  row.keeps_payload = tables.queues[facts.queue].settings.keep == KeepFinished::kAll;
+  keep_origin(work, row.task, facts);
+  forget_options(work, facts);
+  row.options = row.order_key = row.fair_key = kNoSlot;
+  add_finished(tables, slot);
+  forget_surplus(work, facts.queue);
+}
+
+}  // namespace
+
+void end_for_good(Work& work, TaskId task, const TaskFacts& facts, TaskState state, Cause cause,
+                  const ResultPlace& result) {
+  forget_life(work.tables, task);
+  const bool has_result = result || work.tables.logs.kept_bytes(task) > 0;
+  if (keeps_row(work.tables.queues[facts.queue].settings, cause, has_result))
+    return keep_finished_row(work, make_row(work, task, facts), state, result);
+  forget_task(work, task, facts.row, state);
+  forget_options(work, facts);
+}
+
+void end_as_dead(Work& work, TaskId task, const TaskFacts& facts) {
+  const std::uint32_t slot = make_row(work, task, facts);
+  work.tables.rows.edit(slot).state = TaskState::kDead;
+}
+
+void end_as_quarantined(Work& work, TaskId task, const TaskFacts& facts) {
+  Tables& tables = work.tables;
+  forget_life(tables, task);
+  if (facts.row == kNoSlot) {
+    reduce_to_value(tables, task, kNoSlot, TaskValue::quarantined(facts.queue, facts.priority));
+  } else {
+    TaskRow& row = tables.rows.edit(facts.row);
+    row.state = TaskState::kQuarantined;
+    row.options = row.order_key = row.fair_key = kNoSlot;
+  }
+  forget_options(work, facts);
+}
+
+void end_as_void(Work& work, TaskId task, const TaskFacts& facts) {
+  forget_task(work, task, facts.row, TaskState::kVoid);
+  forget_options(work, facts);
+}
+
+}  // namespace baton::center

@@ -1,0 +1,73 @@
+// TaskFacts: a uniform description of a task, whichever tables it is stored in.
+#pragma once
+
+#include <cstdint>
+
+#include "center/core/tables/tables.h"
+
+namespace baton::center {
+
+struct TaskFacts {
+  TaskState state = TaskState::kNone;  // kDone for a finished task without a row
+  QueueId queue;
+  std::uint32_t priority = 0;
+  std::uint32_t row = kNoSlot;
+  std::uint32_t options = kNoSlot;
+  std::uint32_t order_key = kNoSlot;
+  std::uint32_t fair_key = kNoSlot;
+  // When a delayed task becomes ready: calendar time for not_before, real time for a delay or
+  // backoff.
+  std::int64_t ready_at_ms = 0;
+  bool has_delay = false;  // the task has no row, and ready_at_ms is real time
+  // Lease time at which the time to live ends, if the task has no options row. 0 means never.
+  std::int64_t mortal_at_ms = 0;
+
+  // Returns true for the states that waiting.h handles.
+  [[nodiscard]] bool waits() const {
+    return state == TaskState::kReady || state == TaskState::kDelayed ||
+           state == TaskState::kBlocked || state == TaskState::kPending;
+  }
+};
+
+// Returns the stored state. For a removed shard it can differ from the visible one (task_view.h).
+// REQUIRES: the task is below its shard's created_hi.
+TaskFacts facts_of(const Tables& tables, TaskId task);
+
+// Returns true if the task's shard was removed and a job is about to quarantine the task. It
+// already counts as quarantined.
+bool is_lost(const Tables& tables, TaskId task, const TaskFacts& facts);
+
+// Returns kBlocked if the task waits for its ordering key or a dependency, kDelayed if it waits only
+// for its start time, and kReady otherwise.
+TaskState waiting_state(const Tables& tables, TaskId task, const TaskFacts& facts);
+
+// Returns true for a parent that was acked. It never runs again, and depends only on its children.
+inline bool is_acked(const Tables& tables, const TaskFacts& facts) {
+  return facts.row != kNoSlot && tables.rows[facts.row].acked;
+}
+
+inline std::uint32_t payload_bytes(const Tables& tables, TaskId task) {
+  return tables.members.shard(task.shard()).tasks.payload_bytes(task.offset());
+}
+
+// Returns the task's type and name. Both are empty once the task is forgotten.
+inline const Title& title_of(const Tables& tables, TaskId task) {
+  return tables.titles[tables.members.shard(task.shard()).tasks.title(task.offset())];
+}
+
+// Returns the shard that stores the task's checkpoint if only that is unavailable, and the payload's
+// shard is not. Otherwise returns null.
+const Shard* absent_checkpoint_shard(const Tables& tables, TaskId task);
+
+// Returns the calendar time since the task was stored, or 0 if that is unknown.
+Millis age_of(const Tables& tables, TaskId task);
+
+// Returns the task's origin, which is empty once the task is forgotten.
+Origin origin_of(const Tables& tables, TaskId task, const TaskFacts& facts);
+
+// Returns the task's options row, or null.
+inline const OptionsRow* options_of(const Tables& tables, const TaskFacts& facts) {
+  return facts.options == kNoSlot ? nullptr : &tables.task_options[facts.options];
+}
+
+}  // namespace baton::center

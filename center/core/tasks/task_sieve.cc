@@ -1,0 +1,56 @@
+#include "center/core/tasks/task_sieve.h"
+
+#include "center/core/tasks/task_view.h"
+
+namespace baton::center {
+namespace {
+
+std::uint32_t bit_of(TaskState state) {
+  return state > TaskState::kVoid ? 0 : 1U << static_cast<unsigned>(state);
+}
+
+template <class Keys>
+bool is_key(const Keys& keys, std::uint32_t slot, const std::string& wanted) {
+  return wanted.empty() || (slot != kNoSlot && keys[slot].name == wanted);
+}
+
+}  // namespace
+
+TaskSieve::TaskSieve(const Tables& tables, QueueId queue, TaskState state, const TaskFilter& filter)
+    : tables_(tables), queue_(queue), filter_(filter), states_(filter.states.empty() ? ~0U : 0) {
+  for (const TaskState one : filter.states) states_ |= bit_of(one);
+  if (state != TaskState::kNone) states_ &= bit_of(state);
+}
+
+TaskSieve::Fit TaskSieve::fit(TaskId task) const {
+  const TaskFacts facts = facts_of(tables_, task);
+  if (queue_ && facts.queue != queue_) return Fit::kNoneAlike;
+  if ((states_ & bit_of(seen_state(tables_, task, facts))) == 0) return Fit::kNoneAlike;
+  return fits_numbers(task, facts) && fits_texts(task, facts) ? Fit::kYes : Fit::kNo;
+}
+
+bool TaskSieve::fits_numbers(TaskId task, const TaskFacts& facts) const {
+  const std::uint32_t attempts = facts.row == kNoSlot ? 0 : tables_.rows[facts.row].attempt;
+  if (attempts < filter_.attempts_min) return false;
+  if (filter_.started && facts.state == TaskState::kClaimed &&
+      tables_.rows[facts.row].started != *filter_.started)
+    return false;
+  if (filter_.parent && origin_of(tables_, task, facts).parent != filter_.parent) return false;
+  if (filter_.created_before.ms == 0 && filter_.created_after.ms == 0) return true;
+  const WallTime created = tables_.members.shard(task.shard()).tasks.created(task.offset());
+  return (filter_.created_before.ms == 0 || created < filter_.created_before) &&
+         (filter_.created_after.ms == 0 || created > filter_.created_after);
+}
+
+bool TaskSieve::fits_texts(TaskId task, const TaskFacts& facts) const {
+  const Title& title = title_of(tables_, task);
+  if (!filter_.type.empty() && title.type != filter_.type) return false;
+  if (title.name.find(filter_.name_has) == std::string::npos) return false;
+  if (!is_key(tables_.order_keys, facts.order_key, filter_.order_key)) return false;
+  if (!is_key(tables_.fair_keys, facts.fair_key, filter_.fair_key)) return false;
+  if (filter_.reason_has.empty()) return true;
+  const std::string_view reason = reason_of(tables_, task, seen_state(tables_, task, facts));
+  return reason.find(filter_.reason_has) != std::string_view::npos;
+}
+
+}  // namespace baton::center

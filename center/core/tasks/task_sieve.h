@@ -1,0 +1,35 @@
+// TaskSieve: tests tasks against the filter of a list without building their views.
+#pragma once
+
+#include <cstdint>
+
+#include "center/core/tasks/task_facts.h"
+
+namespace baton::center {
+
+class TaskSieve {
+ public:
+  enum class Fit : std::uint8_t {
+    kYes,
+    kNo,
+    kNoneAlike,  // wrong queue or state, as are all tasks of the shard with the same value
+  };
+
+  // An unset queue matches all queues, and kNone all states. `tables` and `filter` must outlive the
+  // sieve.
+  TaskSieve(const Tables& tables, QueueId queue, TaskState state, const TaskFilter& filter);
+
+  // REQUIRES: the task has not been forgotten.
+  [[nodiscard]] Fit fit(TaskId task) const;
+
+ private:
+  [[nodiscard]] bool fits_numbers(TaskId task, const TaskFacts& facts) const;
+  [[nodiscard]] bool fits_texts(TaskId task, const TaskFacts& facts) const;
+
+  const Tables& tables_;
+  const QueueId queue_;
+  const TaskFilter& filter_;
+  std::uint32_t states_ = 0;  // one bit for each matching state
+};
+
+}  // namespace baton::center

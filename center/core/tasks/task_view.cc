@@ -1,0 +1,151 @@
+#include "center/core/tasks/task_view.h"
+
+#include <algorithm>
+
+namespace baton::center {
+namespace {
+
+Millis left_until(std::int64_t at_ms, std::int64_t now_ms) {
+  return Millis(std::max<std::int64_t>(0, at_ms - now_ms));
+}
+
+// The end of a delay is shown as calendar time, assuming that the wall clocks are not adjusted.
+WallTime not_before_of(const Counters& now, std::int64_t ready_at_ms, bool has_delay) {
+  return has_delay && ready_at_ms != 0 ? now.calendar_at(ready_at_ms) : WallTime{ready_at_ms};
+}
+
+void add_row(const Tables& tables, const TaskRow& row, TaskView& view) {
+  const std::int64_t left = row.deadline_ms - tables.counters.lease_ms;
+  view.attempt = row.attempt;
+  view.failures = row.failures;
+  view.expiries = row.expiries;
+  view.token = row.token;
+  if (row.state == TaskState::kClaimed) {
+    view.session = tables.sessions[row.session].id;
+    view.consumer = tables.sessions[row.session].consumer;
+    view.lease_left = Millis(std::max<std::int64_t>(0, left));
+    view.started = row.started;
+  }
+  const bool goes_on = row.state == TaskState::kReady || row.state == TaskState::kClaimed;
+  // A redrive resets the expiries.
+  view.recovering = goes_on && row.last_end == LastEnd::kAgentLost && row.expiries > 0;
+  if (row.state == TaskState::kDelayed)
+    view.ready_in = left_until(row.deadline_ms, tables.counters.real_ms);
+  if (row.state == TaskState::kDone || row.acked) view.result = row.result();
+}
+
+void add_options(const Tables& tables, const TaskFacts& facts, TaskView& view) {
+  std::int64_t end = facts.mortal_at_ms;
+  if (const OptionsRow* options = options_of(tables, facts); options != nullptr) {
+    end = options->waiting_end_ms(facts.state);
+    if (facts.state == TaskState::kClaimed) end = options->total_at_ms;
+    view.not_before = not_before_of(tables.counters, options->ready_at_ms, options->has_delay);
+    view.blocked_on = options->after_open;
+  }
+  if (end != 0 && (facts.waits() || facts.state == TaskState::kClaimed))
+    view.expires_in = Millis(std::max<std::int64_t>(1, end - tables.counters.lease_ms));
+  if (facts.state == TaskState::kDelayed && facts.row == kNoSlot) {
+    const Counters& now = tables.counters;
+    view.not_before = not_before_of(now, facts.ready_at_ms, facts.has_delay);
+    view.ready_in = left_until(facts.ready_at_ms,
+                               facts.has_delay ? now.real_ms : now.calendar_at(now.real_ms).ms);
+  }
+  if (facts.order_key != kNoSlot) view.order_key = tables.order_keys[facts.order_key].name;
+  if (facts.fair_key != kNoSlot) view.fair_key = tables.fair_keys[facts.fair_key].name;
+}
+
+void add_sides(const Tables& tables, TaskId task, TaskView& view) {
+  view.log_bytes = tables.logs.kept_bytes(task);
+  if (const Checkpoint* saved = tables.checkpoints.find(task); saved != nullptr)
+    view.checkpoint_bytes = saved->place.bytes;
+  if (const Progress* progress = tables.progress.find(task); progress != nullptr) {
+    view.percent = progress->percent;
+    view.progress = progress->text;
+  }
+  if (const Migration* open = tables.migrations.find(task); open != nullptr) {
+    view.migrating = true;
+    const std::uint32_t target = tables.agents.find(open->target);
+    if (target != kNoSlot && tables.agents[target].takes_tasks()) view.migrating_to = open->target;
+  }
+  if (const Family* family = tables.families.families.find(task); family != nullptr) {
+    view.children_open = family->open + family->pending;
+    view.children_failed = family->failed;
+  }
+}
+
+}  // namespace
+
+TaskState seen_state(const Tables& tables, TaskId task, const TaskFacts& facts) {
+  return is_lost(tables, task, facts) ? TaskState::kQuarantined : facts.state;
+}
+
+TaskState state_of(const Tables& tables, TaskId task) {
+  return seen_state(tables, task, facts_of(tables, task));
+}
+
+std::string_view reason_of(const Tables& tables, TaskId task, TaskState seen) {
+  const std::string* reason = tables.reasons.find(task);
+  if (reason != nullptr) return *reason;
+  if (seen != TaskState::kQuarantined) return {};
+  const bool removed = tables.members.shard(task.shard()).removed;
+  return removed ? "its manager was removed" : "its shard was sealed and lacks the payload";
+}
+
+bool needs_payload(const Tables& tables, TaskValue value) {
+  if (value.kind() != TaskValue::Kind::kRow) return true;
+  const TaskRow& row = tables.rows[value.row_slot()];
+  if (row.state == TaskState::kDone || row.state == TaskState::kCancelled) return row.keeps_payload;
+  return true;
+}
+
+Grant grant_of(const Tables& tables, const Session& session, const TaskRow& row) {
+  Grant grant;
+  grant.session = session.id;
+  grant.manager = session.incarnation;
+  grant.conn_epoch = session.conn_epoch;
+  grant.number = row.number;
+  grant.line = row.line;
+  grant.task = row.task;
+  grant.token = row.token;
+  grant.attempt = row.attempt;
+  grant.lease = Millis(row.lease_ms);
+  grant.expiries = row.expiries;
+  if (tables.checkpoints.empty() && tables.progress.empty()) return grant;
+  if (const Checkpoint* saved = tables.checkpoints.find(row.task); saved != nullptr) {
+    grant.checkpoint = saved->place;
+    grant.checkpoint_token = saved->token;
+  }
+  if (const Progress* progress = tables.progress.find(row.task); progress != nullptr) {
+    grant.percent = progress->percent;
+    grant.progress = progress->text;
+  }
+  return grant;
+}
+
+TaskView task_view(const Tables& tables, TaskId task) {
+  const Shard& shard = tables.members.shard(task.shard());
+  const TaskFacts facts = facts_of(tables, task);
+  TaskView view;
+  view.task = task;
+  view.state = seen_state(tables, task, facts);
+  if (!facts.queue) return view;  // finished and forgotten
+  view.queue = tables.queues[facts.queue].name;
+  view.priority = facts.priority;
+  view.created = shard.tasks.created(task.offset());
+  view.payload_bytes = shard.tasks.payload_bytes(task.offset());
+  view.reason = reason_of(tables, task, view.state);
+  const Title& title = title_of(tables, task);
+  view.type = title.type;
+  view.name = title.name;
+  view.labels = tables.titles.needs()[title.needs].labels;
+  const Origin origin = origin_of(tables, task, facts);
+  view.parent = origin.parent;
+  view.retry_of = origin.retry_of;
+  view.payload_kept = needs_payload(tables, shard.tasks.get(task.offset()));
+  if (facts.row != kNoSlot) add_row(tables, tables.rows[facts.row], view);
+  add_options(tables, facts, view);
+  add_sides(tables, task, view);
+  return view;
+}
+
+}  // namespace baton::center

@@ -1,0 +1,234 @@
+#include "center/core/tasks/transition.h"
+
+#include "center/core/tasks/claimed.h"
+#include "center/core/tasks/family_notices.h"
+#include "center/core/tasks/history.h"
+#include "center/core/tasks/offers.h"
+#include "center/core/tasks/routing.h"
+#include "center/core/tasks/series.h"
+#include "center/core/tasks/task_ends.h"
+#include "center/core/tasks/task_records.h"
+#include "center/core/tasks/waiting.h"
+
+namespace baton::center {
+namespace {
+
+// ---- counters ----
+
+bool is_unfinished(TaskState state) {
+  return state == TaskState::kReady || state == TaskState::kClaimed ||
+         state == TaskState::kDelayed || state == TaskState::kBlocked ||
+         state == TaskState::kPending || state == TaskState::kHeld;
+}
+
+// Adds `change` to the number of tasks in `state`.
+void count_state(Tables& tables, Queue& queue, Shard& shard, const TaskFacts& facts,
+                 TaskState state, std::int64_t change) {
+  const auto add = [change](std::uint64_t& counter) {
+    counter += static_cast<std::uint64_t>(change);
+  };
+  switch (state) {
+    case TaskState::kDelayed:
+      add(queue.delayed);
+      [[fallthrough]];
+    case TaskState::kReady:  // queue.ready is the size of the ready sets, which maintain it
+      add(shard.waiting);
+      return add(tables.counters.waiting);
+    case TaskState::kClaimed:
+      add(queue.claimed);
+      return add(tables.counters.claimed);
+    case TaskState::kBlocked:
+      if (is_acked(tables, facts)) add(queue.acked);
+      return add(queue.blocked);
+    case TaskState::kPending:
+      return add(queue.pending);
+    case TaskState::kHeld:
+      return add(queue.held);
+    case TaskState::kDead:
+      return add(queue.dead);
+    case TaskState::kQuarantined:
+      return add(queue.quarantined);
+    case TaskState::kDone:
+      return add(queue.done);
+    case TaskState::kCancelled:
+      return add(queue.cancelled);
+    case TaskState::kNone:
+    case TaskState::kVoid:
+      return;
+  }
+}
+
+// Updates the totals, which only grow.
+void count_outcome(Tables& tables, const Transition& step) {
+  OutcomeTotals& totals = tables.counters.outcomes;
+  const std::uint32_t count = step.count;
+  const TaskState to = step.to;
+  if (to == TaskState::kNone || to == TaskState::kVoid) return;
+  if (step.from == TaskState::kNone) totals.created += count;
+  if (to == TaskState::kDone) totals.done += count;
+  if (to == TaskState::kQuarantined) totals.quarantined += count;
+  if (to == TaskState::kCancelled && step.cause != Cause::kDiscarded) totals.cancelled += count;
+  if (to == TaskState::kDead) {
+    totals.dead += count;
+    tables.queues.edit(step.queue).died += count;
+  }
+}
+
+void update_counters(Work& work, const Transition& step, const TaskFacts& facts) {
+  if (!step.queue) return;  // void from the start
+  Tables& tables = work.tables;
+  Queue& queue = tables.queues.edit(step.queue);
+  Shard& shard = tables.members.shard(step.first.shard());
+  count_state(tables, queue, shard, facts, step.from, -std::int64_t{step.count});
+  count_state(tables, queue, shard, facts, step.to, step.count);
+  if (step.from == TaskState::kNone) queue.created += step.count;
+  if (is_unfinished(step.from) != is_unfinished(step.to)) {
+    const std::uint64_t bytes = std::uint64_t{step.count} * payload_bytes(tables, step.first);
+    queue.bytes = is_unfinished(step.to) ? queue.bytes + bytes : queue.bytes - bytes;
+  }
+  if (work.since(Rules::k3)) count_outcome(tables, step);
+}
+
+// ---- leaving a state ----
+
+// Recurses into transition() only once, because the next holder does not end.
+void release_key(Work& work, TaskId task, const TaskFacts& facts) {
+  if (facts.order_key == kNoSlot) return;
+  if (const TaskId next = pass_key(work, facts.order_key, task))
+    unblock(work, next, Cause::kUnblocked);
+}
+
+LastEnd last_end_of(const Tables& tables, const TaskRow& row, Cause cause) {
+  if (cause == Cause::kMigrated || cause == Cause::kMigrationForced) return LastEnd::kMigrated;
+  const bool agent_lost = cause == Cause::kExpired && tables.sessions[row.session].of_agent;
+  return agent_lost ? LastEnd::kAgentLost : LastEnd::kOther;
+}
+
+void leave_claimed(Work& work, const Transition& step, const TaskFacts& facts, Attempt attempt) {
+  Tables& tables = work.tables;
+  if (attempt == Attempt::kTakenBack) {
+    --tables.rows.edit(facts.row).attempt;
+  } else if (work.since(Rules::k3)) {
+    TaskRow& row = tables.rows.edit(facts.row);
+    work.effects.ran.emplace_back(work.real_ms() - row.claimed_real_ms);
+    row.last_end = last_end_of(tables, row, step.cause);
+  }
+  remove_claim(work, facts.row);
+  if (!tables.families.families.empty())
+    announce_claim_end(work, step.first, step.token, step.cause == Cause::kAck);
+  // An acked parent does not hold up its series while it waits for its children. Archives record the
+  // next holder's transition before this ack, so the key must be released here.
+  if (step.to == TaskState::kBlocked) release_key(work, step.first, facts);
+}
+
+void leave_state(Work& work, const Transition& step, const TaskFacts& facts, Attempt attempt) {
+  if (facts.waits()) {
+    if (step.to == TaskState::kClaimed) take_turn(work.tables, facts);
+    stop_waiting(work, step.first, facts);
+  } else if (step.from == TaskState::kClaimed) {
+    leave_claimed(work, step, facts, attempt);
+  } else if (step.from == TaskState::kDead && is_unfinished(step.to)) {
+    announce_redrive(work, step.first, facts);
+  }
+}
+
+// ---- entering a state ----
+
+// Drops the row if it records nothing beyond an unclaimed task.
+void drop_blank_row(Tables& tables, TaskId task, TaskFacts& facts) {
+  const TaskRow& row = tables.rows[facts.row];
+  if (row.attempt != 0 || row.failures != 0 || row.expiries != 0) return;
+  forget_reason(tables, task);
+  reduce_to_value(tables, task, facts.row, TaskValue::ready(facts.queue, facts.priority));
+  facts.row = kNoSlot;
+}
+
+void enter_waiting(Work& work, const Transition& step, TaskFacts facts, std::int64_t ready_at_ms) {
+  facts.state = step.to;
+  if (step.to == TaskState::kReady) facts.ready_at_ms = 0;
+  if (step.from == TaskState::kClaimed) {
+    if (step.to == TaskState::kReady) drop_blank_row(work.tables, step.first, facts);
+    if (step.to == TaskState::kDelayed) facts.ready_at_ms = ready_at_ms;
+  }
+  start_waiting(work, step.first, facts);
+}
+
+void enter_ended(Work& work, const Transition& step, const TaskFacts& facts,
+                 const ResultPlace& result) {
+  const TaskId task = step.first;
+  // A quarantined task has already released its key and announced its end.
+  if (step.from == TaskState::kQuarantined) return forget_task(work, task, facts.row, step.to);
+  const bool keeps_key = step.to == TaskState::kDead &&
+                         work.tables.queues[facts.queue].settings.on_dead == OnDead::kHoldKey;
+  if (!keeps_key) release_key(work, task, facts);
+  announce_end(work, task, facts, step.to);
+  if (step.to == TaskState::kDead) return end_as_dead(work, task, facts);
+  if (step.to == TaskState::kQuarantined) return end_as_quarantined(work, task, facts);
+  if (step.to == TaskState::kVoid) return end_as_void(work, task, facts);
+  end_for_good(work, task, facts, step.to, step.cause, result);
+}
+
+// A run starts as ready, void or quarantined.
+void enter_as_run(Work& work, const Transition& step, const TaskFacts& facts) {
+  if (step.to != TaskState::kReady) return announce_void(work, step.first, step.count);
+  Queue& queue = work.tables.queues.edit(facts.queue);
+  queue.add_ready(step.first, step.count, facts.priority, route_of(work.tables, step.first));
+  offer(work, facts.queue, step.first, step.count);
+}
+
+void enter_state(Work& work, const Transition& step, const TaskFacts& facts,
+                 const TransitionDetails& details) {
+  if (details.created != nullptr && details.created->is_run) {
+    enter_as_run(work, step, facts);
+  } else if (step.to == TaskState::kClaimed) {
+    add_claim(work, step.first, facts, step.token, details.line);
+  } else if (step.to == TaskState::kHeld) {
+    work.tables.rows.edit(facts.row).state = TaskState::kHeld;
+  } else if (is_unfinished(step.to)) {
+    enter_waiting(work, step, facts, details.ready_at_ms);
+  } else {
+    enter_ended(work, step, facts, details.result);
+  }
+}
+
+// Sets the token and session of a step from or to claimed. A new claim takes the next token.
+void identify_claim(Tables& tables, const TaskFacts& facts, std::uint32_t line, Transition& step) {
+  if (step.from == TaskState::kClaimed) {
+    const TaskRow& row = tables.rows[facts.row];
+    step.token = row.token;
+    step.session = tables.sessions[row.session].id;
+  } else if (step.to == TaskState::kClaimed) {
+    ++tables.counters.grants;
+    step.token = tables.counters.newest_token();
+    step.session = tables.sessions[tables.lines[line].session].id;
+    step.from_checkpoint =
+        tables.counters.rules >= Rules::k4 && tables.checkpoints.find(step.first) != nullptr;
+  }
+}
+
+}  // namespace
+
+void transition(Work& work, TaskId task, TaskState to, Cause cause,
+                const TransitionDetails& details) {
+  const NewTasks* created = details.created;
+  const TaskFacts facts = created == nullptr ? facts_of(work.tables, task) : created->facts;
+  const std::uint32_t count = created == nullptr ? 1 : created->count;
+  Transition step{task, count, facts.state, to, cause, details.token, {}, facts.queue};
+  identify_claim(work.tables, facts, details.line, step);
+  if (step.from == to) return record_transition(work, step);
+
+  leave_state(work, step, facts, details.attempt);
+  update_counters(work, step, facts);
+  record_transition(work, step);
+  enter_state(work, step, facts, details);
+}
+
+void unblock(Work& work, TaskId task, Cause cause) {
+  const Tables& tables = work.tables;
+  const TaskFacts facts = facts_of(tables, task);
+  if (is_acked(tables, facts) || is_lost(tables, task, facts)) return;
+  const TaskState next = waiting_state(tables, task, facts);
+  if (next != facts.state) transition(work, task, next, cause);
+}
+
+}  // namespace baton::center

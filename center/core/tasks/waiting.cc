@@ -1,0 +1,120 @@
+#include "center/core/tasks/waiting.h"
+
+#include "center/core/tasks/offers.h"
+#include "center/core/tasks/routing.h"
+#include "center/core/tasks/task_records.h"
+#include "common/base/check.h"
+
+namespace baton::center {
+namespace {
+
+using Kind = TaskValue::Kind;
+
+// Stores a task in its value and extra alone. Returns false if it needs an options row.
+bool store_small(TaskPages& pages, Offset offset, const TaskFacts& facts) {
+  const bool ready = facts.state == TaskState::kReady;
+  const bool ordered = facts.order_key != kNoSlot;
+  const bool fair = facts.fair_key != kNoSlot;
+  const bool mortal = facts.mortal_at_ms != 0;
+  const int options = int{ordered} + int{fair} + int{mortal};
+  const auto store = [&](Kind kind) {
+    pages.set(offset, TaskValue::waiting(kind, facts.queue, facts.priority));
+    return true;
+  };
+  if (options == 0 && ready) return store(Kind::kReady);
+  if (options == 0 && facts.state == TaskState::kDelayed) {
+    const Kind kind = facts.has_delay ? Kind::kDelayed : Kind::kNotBefore;
+    return pages.set_time(offset, kind, facts.ready_at_ms) && store(kind);
+  }
+  if (options != 1 || facts.ready_at_ms != 0) return false;
+  if (mortal && ready)
+    return pages.set_time(offset, Kind::kMortal, facts.mortal_at_ms) && store(Kind::kMortal);
+  if (ordered && (ready || facts.state == TaskState::kBlocked)) {
+    pages.set_extra(offset, facts.order_key);
+    return store(ready ? Kind::kOrdered : Kind::kQueued);
+  }
+  if (fair && ready) {
+    pages.set_extra(offset, facts.fair_key);
+    return store(Kind::kFair);
+  }
+  return false;
+}
+
+void store(Work& work, TaskId task, TaskFacts& facts) {
+  Tables& tables = work.tables;
+  if (facts.row != kNoSlot) {
+    TaskRow& row = tables.rows.edit(facts.row);
+    row.state = facts.state;
+    if (facts.state == TaskState::kDelayed) row.deadline_ms = facts.ready_at_ms;
+    return;
+  }
+  TaskPages& pages = tables.members.shard(task.shard()).tasks;
+  if (facts.options == kNoSlot) {
+    if (store_small(pages, task.offset(), facts)) return;
+    make_options(work, task, facts);
+  }
+  tables.task_options.edit(facts.options).state = facts.state;
+  pages.set_extra(task.offset(), facts.options);
+  pages.set(task.offset(), TaskValue::waiting(Kind::kOptions, facts.queue, facts.priority));
+}
+
+void begin_wait_in_ready(Work& work, const TaskFacts& facts) {
+  const OptionsRow* options = options_of(work.tables, facts);
+  if (options == nullptr || options->wait_timeout_ms == 0) return;
+  work.tables.task_options.edit(facts.options).wait_until_ms =
+      work.now_ms() + options->wait_timeout_ms;
+}
+
+const FairKey* fair_key_of(const Tables& tables, const TaskFacts& facts) {
+  return facts.fair_key == kNoSlot ? nullptr : &tables.fair_keys[facts.fair_key];
+}
+
+// REQUIRES: the task is delayed and has no row.
+Tables::Deadlines& delays_of(Tables& tables, const TaskFacts& facts) {
+  return facts.has_delay ? tables.delays : tables.not_before;
+}
+
+}  // namespace
+
+std::int64_t waiting_end_ms(const Tables& tables, const TaskFacts& facts) {
+  if (facts.mortal_at_ms != 0) return facts.mortal_at_ms;
+  const OptionsRow* options = options_of(tables, facts);
+  return options == nullptr ? 0 : options->waiting_end_ms(facts.state);
+}
+
+void start_waiting(Work& work, TaskId task, TaskFacts facts) {
+  Tables& tables = work.tables;
+  BATON_CHECK(facts.waits());
+  if (facts.state == TaskState::kReady) begin_wait_in_ready(work, facts);
+  store(work, task, facts);
+  if (facts.state == TaskState::kReady) {
+    Queue& queue = tables.queues.edit(facts.queue);
+    queue.put_back(task, facts.priority, route_of(tables, task), facts.fair_key,
+                   fair_key_of(tables, facts));
+    offer(work, facts.queue, task, 1);
+  } else if (facts.state == TaskState::kDelayed && facts.row == kNoSlot) {
+    delays_of(tables, facts).insert({facts.ready_at_ms, task}, {});
+  } else if (facts.state == TaskState::kDelayed) {
+    tables.backoff_ends.set(facts.row, facts.ready_at_ms, tables.rows[facts.row].token.value());
+  }
+  if (const std::int64_t end = waiting_end_ms(tables, facts); end != 0)
+    tables.waiting_ends.insert({end, task}, {});
+}
+
+void stop_waiting(Work& work, TaskId task, const TaskFacts& facts) {
+  Tables& tables = work.tables;
+  BATON_CHECK(facts.waits());
+  if (const std::int64_t end = waiting_end_ms(tables, facts); end != 0)
+    tables.waiting_ends.erase({end, task});
+  if (facts.state == TaskState::kReady) {
+    tables.queues.edit(facts.queue)
+        .take(task, facts.priority, route_of(tables, task), facts.fair_key);
+    if (facts.options != kNoSlot) tables.task_options.edit(facts.options).wait_until_ms = 0;
+  } else if (facts.state == TaskState::kDelayed && facts.row == kNoSlot) {
+    delays_of(tables, facts).erase({facts.ready_at_ms, task});
+  } else if (facts.state == TaskState::kDelayed) {
+    tables.backoff_ends.erase(facts.row);
+  }
+}
+
+}  // namespace baton::center
