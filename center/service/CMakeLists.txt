@@ -3,11 +3,11 @@ if(NOT TARGET baton::center_storage OR NOT TARGET baton::net)
   return()
 endif()
 add_library(baton_center_service STATIC
-  answers.cc
+  queries/answers.cc
   center_node.cc
   channel_server.cc
   channel_service.cc
-  clock_watch.cc
+  time/clock_watch.cc
   command_queue.cc
   command_service.cc
   entry_proposer.cc
@@ -15,22 +15,22 @@ add_library(baton_center_service STATIC
   event_feed.cc
   event_page.cc
   finalizer.cc
-  forgotten_ends.cc
-  fresh_view.cc
+  queries/forgotten_ends.cc
+  queries/fresh_view.cc
   hello_check.cc
   ledger_host.cc
-  list_queries.cc
-  log_queries.cc
+  queries/list_queries.cc
+  queries/log_queries.cc
   manager_connections.cc
-  manager_liveness.cc
-  manager_queries.cc
+  time/manager_liveness.cc
+  queries/manager_queries.cc
   pushes.cc
-  query_reply.cc
-  query_service.cc
-  task_queries.cc
-  task_waits.cc
-  tick_proposer.cc
-  timekeeper.cc)
+  queries/query_reply.cc
+  queries/query_service.cc
+  queries/task_queries.cc
+  queries/task_waits.cc
+  time/tick_proposer.cc
+  time/timekeeper.cc)
 add_library(baton::center_service ALIAS baton_center_service)
 target_include_directories(baton_center_service PUBLIC "${PROJECT_SOURCE_DIR}")
 target_link_libraries(baton_center_service

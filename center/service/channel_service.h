@@ -19,10 +19,10 @@
 #include "center/service/finalizer.h"
 #include "center/service/ledger_host.h"
 #include "center/service/manager_connections.h"
-#include "center/service/manager_liveness.h"
 #include "center/service/pushes.h"
-#include "center/service/query_service.h"
-#include "center/service/timekeeper.h"
+#include "center/service/queries/query_service.h"
+#include "center/service/time/manager_liveness.h"
+#include "center/service/time/timekeeper.h"
 #include "common/base/limits.h"
 #include "common/net/reply.h"
 

@@ -4,7 +4,7 @@
 #include <utility>
 #include <variant>
 
-#include "center/storage/event_facts.h"
+#include "center/storage/archive/event_facts.h"
 
 namespace baton::center {
 namespace {

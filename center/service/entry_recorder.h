@@ -14,7 +14,7 @@
 #include "center/core/audit/auditor.h"
 #include "center/core/ledger.h"
 #include "center/service/event_feed.h"
-#include "center/storage/archive.h"
+#include "center/storage/archive/archive.h"
 #include "common/base/job_gate.h"
 #include "common/base/logger.h"
 #include "common/base/loop.h"

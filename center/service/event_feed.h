@@ -15,7 +15,7 @@
 #include <utility>
 
 #include "center/service/event_page.h"
-#include "center/storage/feed_lookups.h"
+#include "center/storage/archive/feed_lookups.h"
 
 namespace baton::center {
 

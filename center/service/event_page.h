@@ -10,7 +10,7 @@
 
 #include "proto/events.pb.h"
 
-#include "center/storage/feed_entry.h"
+#include "center/storage/archive/feed_entry.h"
 
 namespace baton::center {
 

@@ -9,7 +9,7 @@
 #include "center/service/entry_proposer.h"
 #include "center/service/ledger_host.h"
 #include "center/service/manager_connections.h"
-#include "center/service/timekeeper.h"
+#include "center/service/time/timekeeper.h"
 #include "common/base/status.h"
 #include "common/net/reply.h"
 

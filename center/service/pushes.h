@@ -6,8 +6,8 @@
 #include <cstdint>
 
 #include "center/service/center_metrics.h"
-#include "center/service/fresh_view.h"
 #include "center/service/manager_connections.h"
+#include "center/service/queries/fresh_view.h"
 #include "common/net/reply.h"
 
 namespace baton::center {

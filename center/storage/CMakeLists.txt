@@ -3,25 +3,25 @@ if(NOT TARGET baton::center_core OR NOT TARGET baton::log)
   return()
 endif()
 add_library(baton_center_storage STATIC
-  archive.cc
-  archive_segment.cc
+  archive/archive.cc
+  archive/archive_segment.cc
   audit_archive.cc
-  chain_hash.cc
+  archive/chain_hash.cc
   command_decode.cc
   command_encode.cc
   entry_codec.cc
   entry_level.cc
-  event_facts.cc
+  archive/event_facts.cc
   examine_ledger.cc
-  feed_entry.cc
-  feed_lookups.cc
-  history_lookups.cc
-  index_keeper.cc
+  archive/feed_entry.cc
+  archive/feed_lookups.cc
+  archive/history_lookups.cc
+  archive/index_keeper.cc
   outcome_codec.cc
-  record_writer.cc
-  segment_index.cc
+  archive/record_writer.cc
+  archive/segment_index.cc
   snapshot_pages.cc
-  task_history.cc)
+  archive/task_history.cc)
 add_library(baton::center_storage ALIAS baton_center_storage)
 target_include_directories(baton_center_storage PUBLIC "${PROJECT_SOURCE_DIR}")
 target_link_libraries(baton_center_storage

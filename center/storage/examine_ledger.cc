@@ -7,9 +7,9 @@
 #include <optional>
 #include <utility>
 
-#include "center/storage/archive_segment.h"
+#include "center/storage/archive/archive_segment.h"
+#include "center/storage/archive/record_writer.h"
 #include "center/storage/entry_codec.h"
-#include "center/storage/record_writer.h"
 #include "center/storage/snapshot_pages.h"
 #include "common/log/snapshot_file.h"
 #include "common/log/snapshot_place.h"

@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "center/core/ledger.h"
-#include "center/storage/archive.h"
+#include "center/storage/archive/archive.h"
 #include "common/base/status.h"
 #include "common/log/replicated_log.h"
 

@@ -8,11 +8,11 @@
 #include <catch2/catch.hpp>
 #include <google/protobuf/text_format.h>
 
-#include "center/storage/archive_segment.h"
+#include "center/storage/archive/archive_segment.h"
+#include "center/storage/archive/segment_index.h"
 #include "center/storage/command_codec.h"
 #include "center/storage/entry_codec.h"
 #include "center/storage/entry_level.h"
-#include "center/storage/segment_index.h"
 #include "tests/formats/hex_lines.h"
 #include "tests/support/sim_env.h"
 

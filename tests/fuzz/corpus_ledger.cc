@@ -4,7 +4,7 @@
 
 #include "proto/center.pb.h"
 
-#include "center/storage/archive_segment.h"
+#include "center/storage/archive/archive_segment.h"
 #include "center/storage/command_codec.h"
 #include "center/storage/entry_codec.h"
 #include "common/base/bytes.h"

@@ -18,10 +18,10 @@
 #include "proto/storage.pb.h"
 
 #include "center/core/snapshot/snapshot.h"
-#include "center/storage/archive_segment.h"
+#include "center/storage/archive/archive_segment.h"
+#include "center/storage/archive/segment_index.h"
 #include "center/storage/command_codec.h"
 #include "center/storage/entry_codec.h"
-#include "center/storage/segment_index.h"
 #include "common/base/bytes.h"
 #include "common/base/crc32c.h"
 #include "common/log/snapshot_file.h"

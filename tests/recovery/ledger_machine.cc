@@ -6,7 +6,7 @@
 #include <set>
 #include <utility>
 
-#include "center/storage/archive_segment.h"
+#include "center/storage/archive/archive_segment.h"
 #include "center/storage/command_codec.h"
 #include "center/storage/entry_codec.h"
 #include "center/storage/examine_ledger.h"

@@ -18,7 +18,7 @@
 #include <vector>
 
 #include "center/core/ledger.h"
-#include "center/storage/archive_segment.h"
+#include "center/storage/archive/archive_segment.h"
 #include "center/storage/command_codec.h"
 #include "center/storage/entry_codec.h"
 #include "tests/formats/replay/coverage.h"

@@ -13,7 +13,7 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 from trio import BIN, Trio, await_condition, run_cases  # noqa: E402  (the path must be set first)
 
-HEADER_BYTES = 52  # center/storage/archive_segment.h
+HEADER_BYTES = 52  # center/storage/archive/archive_segment.h
 FOOTER_BYTES = 48
 GRANTED, ACK = 2, 3  # causes
 

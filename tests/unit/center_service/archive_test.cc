@@ -1,4 +1,4 @@
-#include "center/storage/archive.h"
+#include "center/storage/archive/archive.h"
 
 #include <catch2/catch.hpp>
 

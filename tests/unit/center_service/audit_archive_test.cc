@@ -6,8 +6,8 @@
 
 #include <catch2/catch.hpp>
 
-#include "center/storage/archive.h"
-#include "center/storage/archive_segment.h"
+#include "center/storage/archive/archive.h"
+#include "center/storage/archive/archive_segment.h"
 #include "common/base/bytes.h"
 #include "common/base/crc32c.h"
 #include "common/log/snapshot_file.h"

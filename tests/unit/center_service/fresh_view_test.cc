@@ -1,9 +1,9 @@
 // Queries about many tasks must see every task that was confirmed before them.
-#include "center/service/fresh_view.h"
+#include "center/service/queries/fresh_view.h"
 
 #include <catch2/catch.hpp>
 
-#include "center/service/manager_liveness.h"
+#include "center/service/time/manager_liveness.h"
 #include "tests/unit/center_service/center_fixture.h"
 
 using namespace baton;

@@ -3,10 +3,10 @@
 
 #include <catch2/catch.hpp>
 
-#include "center/storage/archive.h"
+#include "center/storage/archive/archive.h"
+#include "center/storage/archive/history_lookups.h"
 #include "center/storage/command_codec.h"
 #include "center/storage/entry_codec.h"
-#include "center/storage/history_lookups.h"
 #include "common/storage/stored_files.h"
 #include "tests/support/manual_loop.h"
 #include "tests/support/sim_env.h"

@@ -1,10 +1,10 @@
-#include "center/service/manager_liveness.h"
+#include "center/service/time/manager_liveness.h"
 
 #include <algorithm>
 
 #include <catch2/catch.hpp>
 
-#include "center/service/clock_watch.h"
+#include "center/service/time/clock_watch.h"
 #include "tests/support/manual_loop.h"
 
 using namespace baton;

@@ -1,4 +1,4 @@
-#include "center/service/tick_proposer.h"
+#include "center/service/time/tick_proposer.h"
 
 #include <catch2/catch.hpp>
 

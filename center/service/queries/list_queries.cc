@@ -1,0 +1,170 @@
+#include "center/service/queries/list_queries.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <vector>
+
+#include "center/service/queries/answers.h"
+#include "center/service/queries/query_reply.h"
+#include "center/storage/wire_values.h"
+#include "common/base/limits.h"
+#include "common/base/wire_lists.h"
+#include "version.h"
+
+namespace baton::center {
+namespace {
+
+// A page of this size fits in any manager's frames to its clients, whatever its --payload-max.
+constexpr std::size_t kTaskPageBytesMax = frame_bytes_max_of(0) - kFrameMetadataBytesMax;
+
+Result<TaskPage> find_tasks(const Ledger& ledger, const v1::TaskList& query) {
+  if (!query.newest_first() || !query.queue().empty())
+    BATON_RETURN_IF_ERROR(validate_queue_name(query.queue()));
+  const auto is_state = [](int state) { return state >= v1::DELAYED && state <= v1::VOID; };
+  if ((query.state() != v1::STATE_NONE && !is_state(query.state())) ||
+      !std::all_of(query.states().begin(), query.states().end(), is_state))
+    return invalid_query("there is no such task state");
+  const TaskFilter filter = task_filter_from_wire(query);
+  const auto state = static_cast<TaskState>(query.state());
+  const std::size_t limit = page_limit(query.limit());
+  if (query.newest_first())
+    return ledger.list_newest(query.queue(), state, filter, query.cursor(), limit);
+  return ledger.list_tasks(query.queue(), state, filter, query.cursor(), limit);
+}
+
+}  // namespace
+
+void ListQueries::fill(const v1::Query& query, v1::Answer& answer) const {
+  switch (query.what_case()) {
+    case v1::Query::kQueueShow:
+      return show_queue(query.queue_show().queue(), answer);
+    case v1::Query::kTaskList:
+      return list_tasks(query.task_list(), answer);
+    case v1::Query::kQueueList:
+      return list_queues(query.queue_list(), answer);
+    case v1::Query::kConsumerList:
+      return list_consumers(query.consumer_list(), answer);
+    case v1::Query::kManagerList:
+      return list_managers(answer);
+    case v1::Query::kCenterStatus:
+      return center_status(answer);
+    case v1::Query::kAuditStatus:
+      return audit_status(answer);
+    default:
+      set_status(invalid_query("this center does not know this query"), &answer);
+  }
+}
+
+void ListQueries::list_tasks(const v1::TaskList& query, v1::Answer& answer) const {
+  const Result<TaskPage> found = find_tasks(ledger(), query);
+  if (!found.ok()) return set_status(found.status(), &answer);
+  const TaskPage& page = found.value();
+  const std::vector<ManagerView> managers = ledger().managers();
+  for (const TaskView& task : page.tasks) {
+    encode_view(TaskView(task).after(host_.since_entry()), manager_of(task.task, managers),
+                answer.mutable_tasks()->add_task());
+  }
+  answer.mutable_tasks()->set_next(page.next);
+  if (answer.ByteSizeLong() <= kTaskPageBytesMax || page.tasks.size() < 2) return;
+  v1::TaskList fewer = query;
+  fewer.set_limit(static_cast<std::uint32_t>(page.tasks.size() / 2));
+  answer.clear_tasks();
+  list_tasks(fewer, answer);
+}
+
+void ListQueries::list_consumers(const v1::ConsumerList& query, v1::Answer& answer) const {
+  const std::size_t limit = page_limit(query.limit());
+  const Result<ConsumerPage> page = query.agents_only()
+                                        ? ledger().list_agents(query.name(), query.cursor(), limit)
+                                        : ledger().list_consumers(query.cursor(), limit);
+  if (!page.ok()) return set_status(page.status(), &answer);
+  for (const ConsumerInfo& consumer : page.value().consumers)
+    baton::to_wire(consumer, answer.mutable_consumers()->add_consumer());
+  answer.mutable_consumers()->set_next(page.value().next);
+}
+
+void ListQueries::show_agent(const std::string& name, v1::Answer& answer) const {
+  v1::ConsumerList query;
+  query.set_agents_only(true);
+  query.set_name(name);
+  list_consumers(query, answer);
+}
+
+void ListQueries::list_queues(const v1::QueueList& query, v1::Answer& answer) const {
+  const QueuePage page =
+      ledger().list_queues(query.prefix(), query.cursor(), page_limit(query.limit()));
+  for (const QueueView& queue : page.queues)
+    encode_view(queue, host_.since_entry(), answer.mutable_queues()->add_queue());
+  answer.mutable_queues()->set_next(page.next);
+}
+
+void ListQueries::show_queue(const std::string& queue, v1::Answer& answer) const {
+  const Result<QueueDetailView> found = ledger().find_queue(queue);
+  if (!found.ok()) return set_status(found.status(), &answer);
+  encode_view(found.value(), host_.since_entry(), answer.mutable_queue());
+}
+
+void ListQueries::list_managers(v1::Answer& answer) const {
+  v1::ManagerPage* page = answer.mutable_managers();
+  const auto clocks = liveness_.clock_offsets(loop_.wall_now(), loop_.now()).managers;
+  for (const ManagerView& manager : ledger().managers()) {
+    v1::ManagerInfo* info = page->add_manager();
+    encode_view(manager, liveness_.find(manager.incarnation), info);
+    const auto clock = clocks.find(manager.incarnation);
+    if (clock != clocks.end()) info->set_clock_off_ms(clock->second.count());
+  }
+}
+
+void ListQueries::center_status(v1::Answer& answer) const {
+  const LedgerTotals totals = ledger().totals();
+  const StuckTotals stuck = ledger().stuck_totals();
+  v1::CenterInfo* info = answer.mutable_center();
+  to_wire(ledger().cluster(), info->mutable_cluster());
+  info->set_generation(ledger().generation().value());
+  info->set_index(ledger().index().value());
+  info->set_term(host_.log().term().value());
+  info->set_leader(host_.serving());
+  info->set_lease_time_ms(static_cast<std::uint64_t>(totals.lease_time.count()));
+  info->set_tasks_waiting(totals.waiting);
+  info->set_tasks_claimed(totals.claimed);
+  info->set_tasks_held(stuck.held);
+  info->set_tasks_blocked(stuck.blocked);
+  info->set_tasks_dead(stuck.dead);
+  info->set_sessions(totals.sessions);
+  info->set_memory_bytes(totals.memory_bytes);
+  info->set_snapshot_index(host_.snapshot_index().value());
+  info->set_state_hash(ledger().state_hash());
+  info->set_address(address_());
+  info->set_version(kVersion);
+  info->set_feature_level(level_number(ledger().rules()));
+  info->set_feature_level_max(level_number(kRulesNewest));
+  info->set_grants(totals.grants);
+  info->set_completions(totals.completions);
+  info->set_superseded(totals.superseded);
+  info->set_up_since_wall_ms(up_since_.ms);
+  info->set_audit_violations(host_.auditor().violations());
+  info->set_clock_off_ms(liveness_.clock_offsets(loop_.wall_now(), loop_.now()).own.count());
+}
+
+void ListQueries::audit_status(v1::Answer& answer) const {
+  const Auditor& auditor = host_.auditor();
+  const Archive& archive = host_.archive();
+  v1::AuditInfo* info = answer.mutable_audit();
+  info->set_violations(auditor.violations());
+  if (auditor.violations() > 0) {
+    info->set_first_violation("entry " + std::to_string(auditor.first().index.value()) + ": " +
+                              auditor.first().what);
+  }
+  info->set_checked_from(host_.audited_from().value());
+  info->set_checked_entries(auditor.counts().entries);
+  info->set_memory_bytes(auditor.memory_bytes());
+  info->set_archive_first(archive.first_index().value());
+  info->set_archive_last(archive.head().index.value());
+  info->set_archive_bytes(archive.bytes());
+  info->set_archive_segments(archive.segments());
+  info->set_indexes_waiting(archive.indexes().waiting());
+  info->set_replayable(archive.replay_base().has_value());
+}
+
+}  // namespace baton::center

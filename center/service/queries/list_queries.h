@@ -1,0 +1,49 @@
+// ListQueries: answers a client's read-only queries that are not about one task (lists, a queue's
+// details, status) from the current state of the ledger.
+#pragma once
+
+#include <functional>
+#include <string>
+#include <utility>
+
+#include "proto/center.pb.h"
+
+#include "center/service/ledger_host.h"
+#include "center/service/time/manager_liveness.h"
+#include "common/base/loop.h"
+
+namespace baton::center {
+
+class ListQueries {
+ public:
+  // `address` returns this center's address. The referenced objects must outlive this one.
+  ListQueries(const Loop& loop, const LedgerHost& host, const ManagerLiveness& liveness,
+              std::function<std::string()> address)
+      : loop_(loop),
+        host_(host),
+        liveness_(liveness),
+        address_(std::move(address)),
+        up_since_(loop.wall_now()) {}
+
+  // Any other kind of query gets invalid_argument.
+  void fill(const v1::Query& query, v1::Answer& answer) const;
+  void show_queue(const std::string& queue, v1::Answer& answer) const;
+  void show_agent(const std::string& name, v1::Answer& answer) const;
+
+ private:
+  void list_tasks(const v1::TaskList& query, v1::Answer& answer) const;
+  void list_consumers(const v1::ConsumerList& query, v1::Answer& answer) const;
+  void list_queues(const v1::QueueList& query, v1::Answer& answer) const;
+  void list_managers(v1::Answer& answer) const;
+  void center_status(v1::Answer& answer) const;
+  void audit_status(v1::Answer& answer) const;
+  [[nodiscard]] const Ledger& ledger() const { return host_.ledger(); }
+
+  const Loop& loop_;
+  const LedgerHost& host_;
+  const ManagerLiveness& liveness_;
+  const std::function<std::string()> address_;
+  const WallTime up_since_;
+};
+
+}  // namespace baton::center

@@ -1,0 +1,118 @@
+#include "center/service/queries/manager_queries.h"
+
+#include <cstddef>
+
+#include "center/service/queries/answers.h"
+#include "center/service/queries/query_reply.h"
+#include "center/storage/wire_values.h"
+#include "common/base/limits.h"
+
+namespace baton::center {
+namespace {
+
+constexpr std::size_t kQueryItemsMax = 65'536;  // Sessions or records in one query.
+
+void answer_resync(const Ledger& ledger, Incarnation asker, const v1::Resync& query,
+                   v1::ChannelAnswer& answer) {
+  if (query.session_size() > static_cast<int>(kQueryItemsMax)) {
+    return set_status(invalid_query("resync: too many sessions"), &answer);
+  }
+  constexpr std::size_t kResyncBytesMax = std::size_t{3} << 20;
+  v1::ResyncAnswer* states = answer.mutable_resync();
+  std::size_t bytes = 0;
+  for (const v1::ResyncSession& asked : query.session()) {
+    const SessionId session(from_wire(asked.session()));
+    encode_view(ledger.resync(session, ConnEpoch(asked.conn_epoch()), asker,
+                              GrantNumber(asked.last_number())),
+                session, states->add_session());
+    // The answer must fit in a frame. The manager asks again for the remaining sessions.
+    bytes += states->session().rbegin()->ByteSizeLong();
+    if (bytes > kResyncBytesMax) return;
+  }
+}
+
+// Treats a number that does not fit in a byte as an unknown kind.
+RecordKind record_kind_of(const v1::SettleItem& item) {
+  return item.kind() > UINT8_MAX ? RecordKind() : RecordKind(item.kind());
+}
+
+SettleVerdict verdict_of(const Ledger& ledger, const v1::SettleItem& item) {
+  return ledger.settle(TaskId(item.task()), Token(item.token()), record_kind_of(item),
+                       ShardId(item.shard()), Lsn(item.lsn()));
+}
+
+void answer_settle(const Ledger& ledger, const v1::Settle& query, v1::ChannelAnswer& answer) {
+  if (query.item_size() > static_cast<int>(kQueryItemsMax)) {
+    return set_status(invalid_query("settle: too many records"), &answer);
+  }
+  v1::SettleAnswer* verdicts = answer.mutable_settle();
+  for (const v1::SettleItem& item : query.item()) {
+    verdicts->add_verdict(static_cast<v1::SettleVerdict>(verdict_of(ledger, item)));
+  }
+}
+
+void answer_live(const Ledger& ledger, const v1::Live& query, v1::ChannelAnswer& answer) {
+  if (query.from() == 0 || query.to() < query.from() || query.to() > kOffsetMax + 1 ||
+      query.result_size() > static_cast<int>(kQueryItemsMax)) {
+    return set_status(invalid_query("live: no such range"), &answer);
+  }
+  v1::LiveAnswer* found = answer.mutable_live();
+  const ShardId shard(query.shard());
+  const LiveOffsets live = ledger.live(shard, Offset(query.from()), Offset(query.to()));
+  encode_view(live, found);
+  std::optional<std::uint64_t> bytes = ledger.live_bytes(shard, live);
+  // A result is garbage only if its claim has ended and the ledger does not point to it.
+  for (const v1::SettleItem& item : query.result()) {
+    const SettleVerdict verdict = verdict_of(ledger, item);
+    found->add_result_live(verdict != SettleVerdict::kDrop);
+    if (bytes && verdict == SettleVerdict::kKeep)
+      *bytes +=
+          ledger.record_bytes(TaskId(item.task()), record_kind_of(item), shard, Lsn(item.lsn()));
+  }
+  if (bytes) found->set_live_bytes(*bytes);
+}
+
+void answer_members(const Ledger& ledger, v1::ChannelAnswer& answer) {
+  v1::MembersAnswer* found = answer.mutable_members();
+  for (const ManagerView& manager : ledger.managers()) encode_member(manager, found->add_member());
+}
+
+void answer_queue_rules(const Ledger& ledger, const v1::QueueRules& query,
+                        v1::ChannelAnswer& answer) {
+  const RulePage page = ledger.list_rules(query.cursor(), kListRowsMax);
+  v1::QueueRulesAnswer* found = answer.mutable_queue_rules();
+  for (const QueueRule& rule : page.rules) to_wire(rule, found->add_rule());
+  found->set_next(page.next);
+}
+
+}  // namespace
+
+v1::ChannelAnswer answer_manager_query(const Ledger& ledger, Incarnation asker,
+                                       const v1::ChannelQuery& query) {
+  v1::ChannelAnswer answer;
+  answer.set_index(ledger.index().value());
+  switch (query.what_case()) {
+    case v1::ChannelQuery::kResync:
+      answer_resync(ledger, asker, query.resync(), answer);
+      break;
+    case v1::ChannelQuery::kSettle:
+      answer_settle(ledger, query.settle(), answer);
+      break;
+    case v1::ChannelQuery::kLive:
+      answer_live(ledger, query.live(), answer);
+      break;
+    case v1::ChannelQuery::kMembers:
+      answer_members(ledger, answer);
+      break;
+    case v1::ChannelQuery::kQueueRules:
+      answer_queue_rules(ledger, query.queue_rules(), answer);
+      break;
+    case v1::ChannelQuery::kQuery:
+    case v1::ChannelQuery::WHAT_NOT_SET:
+      set_status(invalid_query("this center does not know this query"), &answer);
+      break;
+  }
+  return answer;
+}
+
+}  // namespace baton::center

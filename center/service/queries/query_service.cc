@@ -1,0 +1,147 @@
+#include "center/service/queries/query_service.h"
+
+#include <algorithm>
+#include <optional>
+#include <string>
+
+#include "center/service/queries/manager_queries.h"
+#include "center/storage/command_codec.h"
+#include "center/storage/entry_level.h"
+
+namespace baton::center {
+namespace {
+
+std::optional<TaskId> queried_task(const v1::Query& query) {
+  switch (query.what_case()) {
+    case v1::Query::kTaskShow:
+      return TaskId(query.task_show().task());
+    case v1::Query::kTaskResult:
+      return TaskId(query.task_result().task());
+    case v1::Query::kTaskHistory:
+      return TaskId(query.task_history().task());
+    case v1::Query::kTaskWait:
+      return TaskId(query.task_wait().task());
+    case v1::Query::kTaskExplain:
+      return TaskId(query.task_explain().task());
+    case v1::Query::kTaskLog:
+      return TaskId(query.task_log().task());
+    case v1::Query::kTaskPayload:
+      return TaskId(query.task_payload().task());
+    default:
+      return std::nullopt;
+  }
+}
+
+// Only the first page of a list waits: the later pages continue the list that it began.
+bool needs_fresh_view(const v1::Query& query) {
+  switch (query.what_case()) {
+    case v1::Query::kTaskList:
+      return query.task_list().cursor().empty();
+    case v1::Query::kQueueList:
+      return query.queue_list().cursor().empty();
+    case v1::Query::kQueueShow:
+    case v1::Query::kQueuePurge:
+    case v1::Query::kQueueRemove:
+    case v1::Query::kCenterStatus:
+      return true;
+    default:
+      return false;
+  }
+}
+
+// Returns a command without a kind if the query changes nothing.
+v1::Command requested_change(const v1::Query& query) {
+  v1::Command wire;
+  if (query.has_manager_remove()) wire.mutable_remove()->set_name(query.manager_remove().name());
+  if (query.has_queue_purge()) wire.mutable_purge()->set_queue(query.queue_purge().queue());
+  if (query.has_queue_remove())
+    wire.mutable_remove_queue()->set_queue(query.queue_remove().queue());
+  if (query.has_agent_set()) *wire.mutable_set_agent() = query.agent_set();
+  if (query.has_queue_set()) {
+    wire.mutable_set_queue()->set_queue(query.queue_set().queue());
+    *wire.mutable_set_queue()->mutable_settings() = query.queue_set().settings();
+  }
+  return wire;
+}
+
+LevelNeed need_of_query(const v1::Query& query) {
+  if (!query.task_list().type().empty()) return {FeatureLevel::k3, "lists by type"};
+  return level_need(requested_change(query));
+}
+
+}  // namespace
+
+void QueryService::on_query(Incarnation asker, const v1::ChannelQuery& query, QueryReply reply) {
+  if (!query.has_query()) return reply(answer_manager_query(host_.ledger(), asker, query));
+  const v1::Query& asked = query.query();
+  if (asked.has_center_finalize()) return finalize(reply);
+  if (const Status possible = check_level(host_.level(), need_of_query(asked)); !possible.ok())
+    return reply.refuse(possible);
+  const Millis timeout =
+      query.timeout_ms() == 0 ? kTimeoutDefault : std::min(Millis(query.timeout_ms()), kTimeoutMax);
+  const MonoTime now = loop_.now();
+  if (const std::optional<TaskId> task = queried_task(asked))
+    return tasks_.ask({asked, *task, now, now + timeout, reply});
+  if (!needs_fresh_view(asked)) return read_or_change(asked, reply);
+  if (!fresh_.wait(now + timeout, [this, asked, reply] { read_or_change(asked, reply); }))
+    reply.refuse(Status(ErrorCode::kRetryLater, "too many queries are waiting"));
+}
+
+void QueryService::read_or_change(const v1::Query& query, QueryReply reply) {
+  v1::ChannelAnswer answer = client_answer_at(host_.ledger().index());
+  const v1::Command change = requested_change(query);
+  if (change.kind_case() == v1::Command::KIND_NOT_SET) {
+    lists_.fill(query, *answer.mutable_answer());
+    answer.set_code(answer.answer().code());
+    answer.set_message(answer.answer().message());
+  } else {
+    // Use the decoder of replay, so that the log never gets a command that cannot be read back.
+    const Result<Command> command = decode_command(change);
+    if (command.ok()) return propose(command.value(), reply);
+    set_client_status(command.status(), answer);
+  }
+  reply(answer);
+}
+
+void QueryService::propose(const Command& command, QueryReply reply) {
+  proposer_.push_own(command, [this, command, reply](Lsn, const Outcome* outcome) {
+    v1::ChannelAnswer answer = client_answer_at(host_.ledger().index());
+    Status status(ErrorCode::kUnavailable, "this center no longer leads");  // If `outcome` is null.
+    if (const auto* simple = std::get_if<SimpleOutcome>(outcome)) status = simple->status;
+    if (const auto* purged = std::get_if<PurgeOutcome>(outcome)) {
+      status = purged->status;
+      answer.mutable_answer()->mutable_purge()->set_tasks(purged->tasks);
+    }
+    // A changed queue or agent is shown as it is afterwards.
+    if (const auto* set = std::get_if<SetQueue>(&command); set != nullptr && status.ok())
+      lists_.show_queue(set->queue, *answer.mutable_answer());
+    if (const auto* set = std::get_if<SetAgent>(&command); set != nullptr && status.ok())
+      lists_.show_agent(set->name, *answer.mutable_answer());
+    set_client_status(status, answer);
+    reply(answer);
+  });
+}
+
+void QueryService::finalize(QueryReply reply) {
+  finalizer_.finalize([this, reply](const Status& status) {
+    if (!status.ok()) return reply.refuse(status);
+    v1::Query show;
+    show.mutable_center_status();
+    read_or_change(show, reply);
+  });
+}
+
+void QueryService::on_applied(const Effects& effects) {
+  fresh_.on_applied();
+  tasks_.on_applied(effects);
+}
+
+void QueryService::on_beat(Incarnation manager, const v1::ChannelBeat& beat) {
+  if (beat.shard() == 0) return;
+  const ShardId shard(beat.shard());
+  const Offset durable_end(beat.durable_end());
+  if (beat.asked() != 0) fresh_.on_beat(manager, beat.asked(), shard, durable_end);
+  tasks_.on_durable_end(shard, durable_end);
+}
+
+}  // namespace baton::center

@@ -1,0 +1,64 @@
+// QueryService: routes the queries that managers send, for themselves and for their clients.
+//
+// A query that reads or changes many tasks first waits until the ledger has every task that was
+// confirmed before it (see fresh_view.h). A query that changes something becomes a command.
+#pragma once
+
+#include <utility>
+
+#include "proto/center.pb.h"
+
+#include "center/service/entry_proposer.h"
+#include "center/service/finalizer.h"
+#include "center/service/queries/fresh_view.h"
+#include "center/service/queries/list_queries.h"
+#include "center/service/queries/query_reply.h"
+#include "center/service/queries/task_queries.h"
+
+namespace baton::center {
+
+class QueryService {
+ public:
+  static constexpr Millis kTimeoutDefault = std::chrono::seconds(5);
+  static constexpr Millis kTimeoutMax = std::chrono::seconds(60);
+
+  // The referenced objects must outlive this one.
+  QueryService(Loop& loop, LedgerHost& host, EntryProposer& proposer, Finalizer& finalizer,
+               ListQueries lists, FreshView::Ask ask)
+      : loop_(loop),
+        host_(host),
+        proposer_(proposer),
+        finalizer_(finalizer),
+        lists_(std::move(lists)),
+        tasks_(loop, host),
+        fresh_(loop, host, std::move(ask)) {}
+
+  // `asker` is unset if the manager has not registered. Calls `reply` once, now or later, unless the
+  // service stops first.
+  void on_query(Incarnation asker, const v1::ChannelQuery& query, QueryReply reply);
+
+  // These events may release waiting queries.
+  void on_applied(const Effects& effects);
+  void on_beat(Incarnation manager, const v1::ChannelBeat& beat);
+  void on_connected(Incarnation manager) { fresh_.on_connected(manager); }
+  // Drops the waiting queries without answering them.
+  void stop() {
+    fresh_.stop();
+    tasks_.stop();
+  }
+
+ private:
+  void read_or_change(const v1::Query& query, QueryReply reply);
+  void propose(const Command& command, QueryReply reply);
+  void finalize(QueryReply reply);
+
+  Loop& loop_;
+  const LedgerHost& host_;
+  EntryProposer& proposer_;
+  Finalizer& finalizer_;
+  const ListQueries lists_;
+  TaskQueries tasks_;
+  FreshView fresh_;
+};
+
+}  // namespace baton::center

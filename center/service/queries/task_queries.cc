@@ -1,0 +1,174 @@
+#include "center/service/queries/task_queries.h"
+
+#include <cstdint>
+#include <memory>
+#include <utility>
+
+#include "center/service/queries/answers.h"
+#include "center/storage/wire_values.h"
+
+namespace baton::center {
+namespace {
+
+bool is_forgotten(const TaskView& task) {
+  return task.state == TaskState::kDone && task.queue.empty();
+}
+
+bool asks_for_state(const v1::Query& query) {
+  return query.has_task_show() || query.has_task_wait() || query.has_task_explain();
+}
+
+// Returns the location of the result, with lsn 0 if the task was completed without one. An acked
+// parent keeps its result regardless of how its children end.
+void locate_result(const TaskView& task, const std::vector<ManagerView>& managers,
+                   v1::ChannelAnswer& answer) {
+  if (task.state != TaskState::kDone && !task.result) {
+    return set_client_status(
+        Status(ErrorCode::kNotFound, "task " + to_string(task.task) + " is " +
+                                         std::string(to_string(task.state)) + ": it has no result"),
+        answer);
+  }
+  if (task.result && manager_of(TaskId(task.result.shard, Offset(1)), managers).empty()) {
+    return set_client_status(
+        Status(ErrorCode::kDataLoss, "the manager that stored the result was removed"), answer);
+  }
+  v1::ResultPlace* place = answer.mutable_result();
+  place->set_task(task.task.value());
+  place->set_token(task.token.value());
+  place->set_shard(task.result.shard.value());
+  place->set_kind(v1::RECORD_RESULT);
+  place->set_lsn(task.result.lsn.value());
+  place->set_length(task.result.bytes);
+}
+
+}  // namespace
+
+void TaskQueries::ask(TaskQuestion question) {
+  if (!question.task.valid()) {
+    return question.reply.refuse(invalid_query("no task has this id"));
+  }
+  auto shared = std::make_shared<TaskQuestion>(std::move(question));
+  const Closure done = gate_.on_loop([this, shared] {
+    if (try_answer(*shared)) return;
+    const Status unreported = ledger().find(shared->task).status();
+    report_waits_.add(std::move(*shared), unreported);
+  });
+  host_.barrier([done, reply = shared->reply](const Status& status) {
+    if (status.ok()) return done();
+    reply.refuse(Status(ErrorCode::kUnavailable, status.message()));
+  });
+}
+
+bool TaskQueries::try_answer(const TaskQuestion& question) {
+  const Result<TaskView> found = ledger().find(question.task);
+  if (found.status().code() == ErrorCode::kUnavailable) return false;
+  if (found.ok() && question.query.has_task_log()) {
+    logs_.ask(question);
+    return true;
+  }
+  if (found.ok() && question.query.has_task_history()) {
+    answer_history(question);
+    return true;
+  }
+  if (found.ok() && question.query.has_task_wait() && !has_ended(found.value().state)) {
+    end_waits_.add(question);
+    return true;
+  }
+  if (found.ok() && is_forgotten(found.value()) && asks_for_state(question.query)) {
+    ends_.ask(question.task, [this, question](const Result<ForgottenEnds::End>& end) {
+      if (end.ok()) return answer_forgotten(question, end.value().state, end.value().reason);
+      question.reply.refuse(end.status());
+    });
+    return true;
+  }
+  v1::ChannelAnswer answer;
+  answer.set_index(ledger().index().value());
+  if (!found.ok()) {
+    set_client_status(found.status(), answer);
+  } else if (question.query.has_task_result()) {
+    locate_result(found.value(), ledger().managers(), answer);
+  } else if (question.query.has_task_explain()) {
+    explain(question, *answer.mutable_answer());
+  } else {
+    encode_view(TaskView(found.value()).after(host_.since_entry()),
+                manager_of(question.task, ledger().managers()),
+                answer.mutable_answer()->mutable_task());
+  }
+  if (answer.has_answer()) answer.mutable_answer()->set_index(answer.index());
+  question.reply(answer);
+  return true;
+}
+
+void TaskQueries::explain(const TaskQuestion& question, v1::Answer& answer) const {
+  const Result<Explanation> explained = ledger().explain(question.task, host_.since_entry());
+  if (!explained.ok()) return set_status(explained.status(), &answer);
+  v1::Explanation* wire = answer.mutable_explanation();
+  encode_view(ledger().find(question.task).value().after(host_.since_entry()),
+              manager_of(question.task, ledger().managers()), wire->mutable_task());
+  wire->set_sentence(explained.value().sentence);
+  wire->set_because(static_cast<v1::ExplainCode>(explained.value().because));
+  wire->set_other(explained.value().other.value());
+}
+
+// Reading the archive takes time. The answer is valid for the index at which the read began.
+void TaskQueries::answer_history(const TaskQuestion& question) {
+  const v1::TaskHistory& asked = question.query.task_history();
+  host_.look_up(
+      question.task, asked.cursor(), page_limit(asked.limit()),
+      [index = ledger().index(), reply = question.reply](const Result<HistoryPage>& page) {
+        v1::ChannelAnswer answer = client_answer_at(index);
+        if (!page.ok()) {
+          set_client_status(page.status(), answer);
+        } else {
+          encode_view(page.value(), answer.mutable_answer()->mutable_history());
+        }
+        reply(answer);
+      });
+}
+
+void TaskQueries::on_applied(const Effects& effects) {
+  ends_.applied(effects);
+  answer_end_waits(effects);
+  logs_.on_applied(effects);
+  report_waits_.retry([this](const TaskQuestion& question) { return try_answer(question); });
+}
+
+void TaskQueries::answer_end_waits(const Effects& effects) {
+  if (end_waits_.empty()) return;
+  for (const Transition& transition : effects.transitions) {
+    if (!has_ended(transition.to)) continue;
+    for (std::uint32_t i = 0; i < transition.count && !end_waits_.empty(); ++i) {
+      for (const TaskQuestion& question : end_waits_.take(TaskId(transition.first.value() + i)))
+        answer_ended(question, transition);
+    }
+  }
+}
+
+// The ledger drops the row of most ended tasks. Then only the transition shows how the task ended.
+void TaskQueries::answer_ended(const TaskQuestion& question, const Transition& ended) {
+  const Result<TaskView> found = ledger().find(question.task);
+  if (!found.ok() || !is_forgotten(found.value())) return static_cast<void>(try_answer(question));
+  answer_forgotten(question, ended.to, reason_of(ended.cause));
+}
+
+void TaskQueries::answer_forgotten(const TaskQuestion& question, TaskState ended,
+                                   const std::string& reason) {
+  v1::ChannelAnswer answer = client_answer_at(ledger().index());
+  TaskView view;
+  view.task = question.task;
+  view.state = ended;
+  view.reason = reason;
+  const bool explains = question.query.has_task_explain();
+  v1::Explanation* explained = explains ? answer.mutable_answer()->mutable_explanation() : nullptr;
+  encode_view(view, manager_of(question.task, ledger().managers()),
+              explains ? explained->mutable_task() : answer.mutable_answer()->mutable_task());
+  if (explains) {
+    explained->set_because(v1::EXPLAIN_FINISHED);
+    explained->set_sentence("it is " + std::string(to_string(ended)) +
+                            (reason.empty() ? "" : " (" + reason + ")") +
+                            ", and nothing else of it is kept");
+  }
+  question.reply(answer);
+}
+
+}  // namespace baton::center

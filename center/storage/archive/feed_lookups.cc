@@ -1,0 +1,226 @@
+#include "center/storage/archive/feed_lookups.h"
+
+#include <algorithm>
+#include <iterator>
+#include <map>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace baton::center {
+namespace {
+
+// A job stops once it has read this much, which is a little less than SegmentReader's buffer.
+constexpr std::uint64_t kFeedJobBytes = std::uint64_t{192} << 10;
+constexpr std::uint64_t kMarkEveryBytes = std::uint64_t{32} << 10;
+// The same two limits in transitions, because a few bytes of runs can hold many.
+constexpr std::size_t kFeedJobTransitions = 8192;
+constexpr std::size_t kMarkEveryTransitions = 1024;
+constexpr std::size_t kMapBytesMax = std::size_t{8} << 20;  // Not counting the map in use.
+
+WallTime time_of_record(const ArchivedEntry& record) {
+  return record.facts ? record.facts->time : record.times.calendar;
+}
+
+// Returns how many segments begin before `since`.
+Result<std::size_t> count_older(leveldb::Env& env, const std::vector<SegmentInfo>& segments,
+                                WallTime since) {
+  std::size_t low = 0;
+  for (std::size_t high = segments.size(); low < high;) {
+    const std::size_t middle = (low + high) / 2;
+    BATON_ASSIGN_OR_RETURN(const auto file, open_segment_file(env, segments[middle].path));
+    BATON_ASSIGN_OR_RETURN(const ArchivedEntry first,
+                           read_archived_entry(*file, segments[middle], kSegmentHeaderBytes));
+    if (time_of_record(first) < since) {
+      low = middle + 1;
+    } else {
+      high = middle;
+    }
+  }
+  return low;
+}
+
+// Returns true only if the index proves that the segment does not mention the task.
+bool lacks_task(leveldb::Env& env, const SegmentInfo& segment, const std::string& index_path,
+                TaskId task) {
+  const Result<SegmentIndex> index = SegmentIndex::open(env, index_path, segment);
+  if (!index.ok()) return false;
+  const Result<std::vector<std::uint32_t>> places = index.value().find_task(task);
+  return places.ok() && places.value().empty();
+}
+
+}  // namespace
+
+// Seek points and session names for the part of a segment that has been read so far.
+struct FeedLookups::SegmentMap {
+  struct Mark {
+    SegmentReader::Place place;
+    WallTime latest;  // The latest time of any earlier entry.
+  };
+
+  explicit SegmentMap(const SegmentInfo& segment)
+      : first(segment.first), marks{{{segment.first, kSegmentHeaderBytes, segment.before}, {}}} {}
+
+  void learn(const ArchivedEntry& record, const SegmentReader::Place& behind) {
+    if (record.index <= last) return;
+    last = record.index;
+    latest = std::max(latest, time_of_record(record));
+    for (const SessionName& name : record.names) {
+      names.emplace(std::pair(name.session, record.index), name);
+      bytes += 2 * sizeof(name) + name.consumer.size() + name.manager.size();
+    }
+    unmarked += record.transitions.size();
+    if (behind.byte - marks.back().place.byte < kMarkEveryBytes && unmarked < kMarkEveryTransitions)
+      return;
+    unmarked = 0;
+    marks.push_back({behind, latest});
+    bytes += sizeof(Mark);
+  }
+
+  // Returns the last mark that skips no wanted entry.
+  [[nodiscard]] SegmentReader::Place place_for(const Wanted& wanted) const {
+    const auto too_far =
+        std::partition_point(marks.begin() + 1, marks.end(), [&](const Mark& mark) {
+          return mark.place.index <= wanted.from || mark.latest < wanted.since;
+        });
+    return std::prev(too_far)->place;
+  }
+
+  [[nodiscard]] SessionName name_at(const SessionId& session, Lsn index) const {
+    const auto behind = names.upper_bound({session, index});
+    const bool named = behind != names.begin() && std::prev(behind)->first.first == session;
+    return named ? std::prev(behind)->second : SessionName{session, {}, {}};
+  }
+
+  Lsn first;
+  Lsn last;
+  WallTime latest;
+  std::vector<Mark> marks;
+  std::size_t unmarked = 0;  // Transitions since the last mark.
+  std::map<std::pair<SessionId, Lsn>, SessionName> names;
+  std::size_t bytes = sizeof(SegmentMap) + sizeof(Mark);
+};
+
+struct FeedLookups::Lookup {
+  Wanted wanted;  // `from` advances past entries older than `since`.
+  Lsn until;      // The archive's head at the time of the request. The search stops there.
+  Done done;
+  Found found{};
+  Status status{};  // The result of the last job.
+
+  [[nodiscard]] bool has_found() const { return static_cast<bool>(found.stretch.first); }
+
+  Status read(leveldb::Env& env, const Archive::Located& segment, SegmentMap& map) {
+    SegmentReader reader(env, segment.info, SegmentReader::Check::kHashes);
+    reader.go_to(map.place_for(wanted));
+    wanted.from = std::max(wanted.from, reader.next_index());
+    const std::uint64_t stop = reader.position() + kFeedJobBytes;
+    std::size_t transitions = 0;
+    while (reader.next_index() <= segment.last && reader.position() < stop &&
+           transitions < kFeedJobTransitions) {
+      BATON_ASSIGN_OR_RETURN(const ArchivedEntry* record, reader.next());
+      if (record == nullptr) {
+        return Status(ErrorCode::kDataLoss,
+                      "the archive is damaged: " + segment.info.path + " is cut off");
+      }
+      transitions += record->transitions.size();
+      map.learn(*record, reader.place());
+      if (record->index >= wanted.from) take(*record, map);
+    }
+    return Status();
+  }
+
+  void take(const ArchivedEntry& record, const SegmentMap& map) {
+    if (!has_found() && time_of_record(record) < wanted.since) {
+      wanted.from = record.index.next();
+      return;
+    }
+    if (!has_found()) found.stretch.first = record.index;
+    found.stretch.end = record.index.next();
+    if (!has_events(record.transitions, record.facts)) return;
+    found.stretch.entries.emplace_back(
+        record.index, record.times.calendar, record.transitions, record.facts,
+        [&](const SessionId& session) { return map.name_at(session, record.index); });
+  }
+};
+
+FeedLookups::FeedLookups(Loop& loop, Worker& worker, leveldb::Env& env, Archive& archive)
+    : loop_(loop), worker_(worker), env_(env), archive_(archive) {}
+
+FeedLookups::~FeedLookups() = default;
+
+void FeedLookups::look_up(Wanted wanted, Done done) {
+  BATON_CHECK(!busy());
+  lookup_ = std::make_unique<Lookup>(Lookup{wanted, archive_.head().index, std::move(done)});
+  loop_.post(gate_.on_loop([this] { advance(); }));
+}
+
+void FeedLookups::advance() {
+  Lookup& lookup = *lookup_;
+  if (lookup.has_found()) return finish(Status());
+  Lsn& from = lookup.wanted.from;
+  if (!from) return find_segment_by_time();
+  if (from < archive_.first_index()) {
+    from = archive_.first_index();
+    lookup.found.gap = true;
+  }
+  std::optional<Archive::Located> segment = archive_.locate(from);
+  if (!segment || from > lookup.until) {
+    lookup.found.stretch = {from, from, {}};
+    return finish(Status());
+  }
+  const Lsn first = segment->info.first;
+  SegmentMap& map = map_of(segment->info);
+  run(first,
+      [this, &lookup, &map, at = std::move(*segment), index = archive_.indexes().path_of(first)] {
+        const Wanted& wanted = lookup.wanted;
+        if (!wanted.task || at.open || !lacks_task(env_, at.info, index, wanted.task))
+          return lookup.read(env_, at, map);
+        lookup.found.stretch = {wanted.from, at.last.next(), {}};
+        return Status();
+      });
+}
+
+void FeedLookups::find_segment_by_time() {
+  run(archive_.first_index(), [this, segments = archive_.readable_segments()]() -> Status {
+    Wanted& wanted = lookup_->wanted;
+    BATON_ASSIGN_OR_RETURN(const std::size_t older, count_older(env_, segments, wanted.since));
+    wanted.from = older == 0 ? Lsn(1) : segments[older - 1].first;
+    return Status();
+  });
+}
+
+void FeedLookups::run(Lsn oldest, std::function<Status()> job) {
+  worker_.run(gate_.job([this, job = std::move(job)] { lookup_->status = job(); }),
+              gate_.on_loop([this, oldest] {
+                // Deliver the entries before any damage first. A read also fails harmlessly if a
+                // full archive has dropped the segment.
+                const bool goes_on =
+                    lookup_->status.ok() || lookup_->has_found() || archive_.first_index() > oldest;
+                goes_on ? advance() : finish(lookup_->status);
+              }));
+}
+
+FeedLookups::SegmentMap& FeedLookups::map_of(const SegmentInfo& segment) {
+  const auto known = std::ranges::find(maps_, segment.first, &SegmentMap::first);
+  if (known == maps_.end()) {
+    maps_.emplace_front(segment);
+  } else {
+    maps_.splice(maps_.begin(), maps_, known);
+  }
+  std::size_t bytes = 0;
+  const auto too_many = std::find_if(std::next(maps_.begin()), maps_.end(), [&](const auto& map) {
+    bytes += map.bytes;
+    return bytes > kMapBytesMax;
+  });
+  maps_.erase(too_many, maps_.end());
+  return maps_.front();
+}
+
+void FeedLookups::finish(const Status& status) {
+  const std::unique_ptr<Lookup> lookup = std::move(lookup_);
+  if (!status.ok()) return lookup->done(status);
+  lookup->done(std::move(lookup->found));
+}
+
+}  // namespace baton::center
