@@ -2,46 +2,46 @@
 if(TARGET baton::manager_storage)
   add_library(baton_manager_service STATIC
     act_service.cc
-    center_duties.cc
-    center_link.cc
-    courier.cc
-    created_sender.cc
-    damage_reports.cc
-    disk_watch.cc
+    center/center_duties.cc
+    center/center_link.cc
+    consume/courier.cc
+    center/created_sender.cc
+    shards/damage_reports.cc
+    produce/disk_watch.cc
     dispatcher.cc
     event_relay.cc
-    fetched_frame.cc
-    garbage_collector.cc
-    ledger_waits.cc
-    live_audit.cc
-    log_fetch.cc
+    peers/fetched_frame.cc
+    shards/garbage_collector.cc
+    produce/ledger_waits.cc
+    shards/live_audit.cc
+    peers/log_fetch.cc
     manager_node.cc
     manager_parts.cc
     node_identity.cc
-    operation_intake.cc
+    consume/operation_intake.cc
     own_address.cc
-    peer_links.cc
-    peer_service.cc
-    pending_copies.cc
-    produce_answers.cc
-    produce_request.cc
-    produce_service.cc
+    peers/peer_links.cc
+    peers/peer_service.cc
+    produce/pending_copies.cc
+    produce/produce_answers.cc
+    produce/produce_request.cc
+    produce/produce_service.cc
     query_service.cc
-    queue_rules.cc
-    record_source.cc
-    registrar.cc
-    relay_channel.cc
-    report_run.cc
-    sealed_shards.cc
-    session_checks.cc
-    session_service.cc
+    produce/queue_rules.cc
+    peers/record_source.cc
+    center/registrar.cc
+    consume/relay_channel.cc
+    center/report_run.cc
+    shards/sealed_shards.cc
+    consume/session_checks.cc
+    consume/session_service.cc
     shard_logs.cc
-    task_copies.cc
-    tasks_frame.cc
+    produce/task_copies.cc
+    consume/tasks_frame.cc
     wire.cc)
   add_library(baton::manager_service ALIAS baton_manager_service)
   target_link_libraries(baton_manager_service
     PUBLIC baton::manager_core baton::manager_storage baton::net baton::storage baton::proto baton::base
     PRIVATE baton::warnings)
 endif()
-baton_compile_alone(live_audit.cc query_service.cc queue_rules.cc)
+baton_compile_alone(shards/live_audit.cc query_service.cc produce/queue_rules.cc)

@@ -17,8 +17,8 @@
 
 #include "common/base/ledger_values.h"
 #include "common/net/reply.h"
-#include "manager/service/center_link.h"
-#include "manager/service/peer_links.h"
+#include "manager/service/center/center_link.h"
+#include "manager/service/peers/peer_links.h"
 #include "manager/service/service_context.h"
 #include "manager/service/shard_logs.h"
 

@@ -7,13 +7,13 @@
 
 #include "common/net/frame.h"
 #include "manager/service/act_service.h"
-#include "manager/service/center_duties.h"
-#include "manager/service/courier.h"
+#include "manager/service/center/center_duties.h"
+#include "manager/service/consume/courier.h"
+#include "manager/service/consume/session_service.h"
 #include "manager/service/event_relay.h"
-#include "manager/service/peer_service.h"
-#include "manager/service/produce_service.h"
+#include "manager/service/peers/peer_service.h"
+#include "manager/service/produce/produce_service.h"
 #include "manager/service/query_service.h"
-#include "manager/service/session_service.h"
 #include "manager/service/wire.h"
 
 namespace baton::manager {

@@ -13,7 +13,7 @@
 #include <utility>
 
 #include "common/net/reply.h"
-#include "manager/service/center_link.h"
+#include "manager/service/center/center_link.h"
 
 namespace baton::manager {
 

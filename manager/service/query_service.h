@@ -14,9 +14,9 @@
 #include "proto/center.pb.h"
 
 #include "common/net/reply.h"
-#include "manager/service/center_link.h"
+#include "manager/service/center/center_link.h"
 #include "manager/service/members.h"
-#include "manager/service/record_source.h"
+#include "manager/service/peers/record_source.h"
 #include "manager/service/service_context.h"
 #include "manager/service/shard_logs.h"
 

@@ -3,28 +3,28 @@ add_library(baton_manager_storage STATIC
   batch_cache.cc
   batch_walk.cc
   collector.cc
-  dedup_record.cc
+  records/dedup_record.cc
   examine_shards.cc
   log_store.cc
   open_stretch.cc
-  payload_keys.cc
+  records/payload_keys.cc
   payload_log.cc
   payload_log_append.cc
   payload_log_collect.cc
   payload_log_read.cc
   payload_log_scan.cc
-  option_codec.cc
+  records/option_codec.cc
   reclaimer.cc
-  record_codec.cc
+  records/record_codec.cc
   record_finder.cc
   stored_task.cc
   stretch.cc
   stretch_table.cc
-  survivor.cc
-  task_batch.cc
-  task_reader.cc
+  records/survivor.cc
+  records/task_batch.cc
+  records/task_reader.cc
   verifier.cc)
 add_library(baton::manager_storage ALIAS baton_manager_storage)
 target_include_directories(baton_manager_storage PUBLIC "${PROJECT_SOURCE_DIR}")
 target_link_libraries(baton_manager_storage PUBLIC baton::base baton::storage PRIVATE baton::warnings)
-baton_compile_alone(record_codec.cc)
+baton_compile_alone(records/record_codec.cc)

@@ -8,7 +8,7 @@
 #include <memory>
 
 #include "common/base/ids.h"
-#include "manager/storage/task_batch.h"
+#include "manager/storage/records/task_batch.h"
 
 namespace baton::manager {
 

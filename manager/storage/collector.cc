@@ -9,10 +9,10 @@
 #include "common/storage/batch_log_meta.h"
 #include "common/storage/small_record.h"
 #include "manager/storage/batch_walk.h"
-#include "manager/storage/payload_keys.h"
 #include "manager/storage/record_finder.h"
-#include "manager/storage/survivor.h"
-#include "manager/storage/task_batch.h"
+#include "manager/storage/records/payload_keys.h"
+#include "manager/storage/records/survivor.h"
+#include "manager/storage/records/task_batch.h"
 
 namespace baton::manager {
 namespace {

@@ -11,11 +11,11 @@
 #include "common/storage/examine_segments.h"
 #include "common/storage/log_segments.h"
 #include "common/storage/small_record.h"
-#include "manager/storage/dedup_record.h"
-#include "manager/storage/payload_keys.h"
 #include "manager/storage/record_finder.h"
+#include "manager/storage/records/dedup_record.h"
+#include "manager/storage/records/payload_keys.h"
+#include "manager/storage/records/task_batch.h"
 #include "manager/storage/stretch_table.h"
-#include "manager/storage/task_batch.h"
 
 namespace baton::manager {
 namespace {

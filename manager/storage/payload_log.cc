@@ -4,7 +4,7 @@
 
 #include "common/base/check.h"
 #include "common/storage/log_segments.h"
-#include "manager/storage/dedup_record.h"
+#include "manager/storage/records/dedup_record.h"
 
 namespace baton::manager {
 

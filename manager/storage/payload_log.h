@@ -25,11 +25,11 @@
 #include "common/storage/kv_store.h"
 #include "manager/storage/batch_cache.h"
 #include "manager/storage/collector.h"
-#include "manager/storage/dedup_record.h"
 #include "manager/storage/log_store.h"
 #include "manager/storage/open_stretch.h"
 #include "manager/storage/reclaimer.h"
 #include "manager/storage/record_finder.h"
+#include "manager/storage/records/dedup_record.h"
 #include "manager/storage/stretch_table.h"
 #include "manager/storage/verifier.h"
 

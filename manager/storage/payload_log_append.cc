@@ -2,9 +2,9 @@
 
 #include "common/base/check.h"
 #include "common/storage/small_record.h"
-#include "manager/storage/dedup_record.h"
-#include "manager/storage/payload_keys.h"
 #include "manager/storage/payload_log.h"
+#include "manager/storage/records/dedup_record.h"
+#include "manager/storage/records/payload_keys.h"
 
 namespace baton::manager {
 

@@ -2,8 +2,8 @@
 #include <utility>
 
 #include "common/storage/log_segments.h"
-#include "manager/storage/payload_keys.h"
 #include "manager/storage/payload_log.h"
+#include "manager/storage/records/payload_keys.h"
 
 namespace baton::manager {
 namespace {

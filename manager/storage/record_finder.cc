@@ -4,8 +4,8 @@
 #include <optional>
 #include <utility>
 
-#include "manager/storage/payload_keys.h"
-#include "manager/storage/survivor.h"
+#include "manager/storage/records/payload_keys.h"
+#include "manager/storage/records/survivor.h"
 
 namespace baton::manager {
 namespace {

@@ -14,8 +14,8 @@
 #include "common/storage/batch_reader.h"
 #include "common/storage/kv_store.h"
 #include "manager/storage/batch_walk.h"
-#include "manager/storage/task_batch.h"
-#include "manager/storage/task_reader.h"
+#include "manager/storage/records/task_batch.h"
+#include "manager/storage/records/task_reader.h"
 
 namespace baton::manager {
 

@@ -5,7 +5,7 @@
 
 #include "common/base/check.h"
 #include "common/storage/small_record.h"
-#include "manager/storage/payload_keys.h"
+#include "manager/storage/records/payload_keys.h"
 
 namespace baton::manager {
 

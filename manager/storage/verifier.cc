@@ -4,7 +4,7 @@
 
 #include "manager/storage/batch_walk.h"
 #include "manager/storage/record_finder.h"
-#include "manager/storage/task_batch.h"
+#include "manager/storage/records/task_batch.h"
 
 namespace baton::manager {
 namespace {

@@ -4,7 +4,7 @@
 
 #include <catch2/catch.hpp>
 
-#include "manager/storage/task_batch.h"
+#include "manager/storage/records/task_batch.h"
 
 namespace baton::manager {
 namespace {

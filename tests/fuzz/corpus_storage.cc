@@ -9,8 +9,8 @@
 #include "common/storage/batch_envelope.h"
 #include "common/storage/identity.h"
 #include "common/storage/small_record.h"
-#include "manager/storage/dedup_record.h"
-#include "manager/storage/record_codec.h"
+#include "manager/storage/records/dedup_record.h"
+#include "manager/storage/records/record_codec.h"
 #include "manager/storage/stretch.h"
 #include "tests/fuzz/corpus.h"
 

@@ -6,7 +6,7 @@
 #include <catch2/catch.hpp>
 
 #include "common/storage/batch_reader.h"
-#include "manager/storage/payload_keys.h"
+#include "manager/storage/records/payload_keys.h"
 #include "tests/support/payload_log_rig.h"
 
 namespace baton::manager {

@@ -2,8 +2,8 @@
 #include <catch2/catch.hpp>
 
 #include "common/base/wire_ledger.h"
-#include "manager/service/fetched_frame.h"
-#include "manager/service/tasks_frame.h"
+#include "manager/service/consume/tasks_frame.h"
+#include "manager/service/peers/fetched_frame.h"
 #include "tests/formats/hex_lines.h"
 #include "tests/support/fake_outbox.h"
 #include "tests/unit/manager/service/node_world.h"

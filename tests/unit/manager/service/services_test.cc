@@ -7,8 +7,8 @@
 #include "proto/events.pb.h"
 
 #include "manager/service/event_relay.h"
-#include "manager/service/peer_service.h"
-#include "manager/service/produce_service.h"
+#include "manager/service/peers/peer_service.h"
+#include "manager/service/produce/produce_service.h"
 #include "manager/service/query_service.h"
 #include "tests/support/fake_outbox.h"
 #include "tests/unit/manager/service/node_world.h"

@@ -1,5 +1,5 @@
 // SessionService and Courier without a server, a center or frames. The test answers for the ledger.
-#include "manager/service/session_service.h"
+#include "manager/service/consume/session_service.h"
 
 #include <catch2/catch.hpp>
 

@@ -1,0 +1,68 @@
+// Registrar: executes the steps of the Registration state machine against the center and the store.
+//
+// Appending is allowed only after the active shard has been registered since the manager's start,
+// because a stale store would reuse task ids. It stays allowed while the center is away, and ends
+// as soon as a registration is refused.
+#pragma once
+
+#include <functional>
+#include <string>
+#include <utility>
+
+#include "manager/core/registration.h"
+#include "manager/service/center/center_link.h"
+#include "manager/service/service_context.h"
+#include "manager/service/shard_logs.h"
+
+namespace baton::manager {
+
+class Registrar {
+ public:
+  struct Events {
+    // A new log has become active. Appending to it is not allowed yet.
+    std::function<void(LogStore&)> on_shard_opened;
+    std::function<void(Incarnation, Offset created_hi)> on_registered;
+    std::function<void(const Status&)> on_failed;  // The process must exit with this error.
+  };
+
+  Registrar(ServiceContext& context, CenterLink& link, ShardLogs& logs, Events events);
+
+  // Sets the address at which clients and peers reach this manager. Call it before the first
+  // channel_open().
+  void set_address(std::string address) { address_ = std::move(address); }
+
+  // Call these when the link to the center opens or closes.
+  void channel_open();
+  void channel_closed();
+
+  [[nodiscard]] bool may_append() const { return may_append_; }
+  // Returns true if registration has succeeded on the current channel.
+  [[nodiscard]] bool registered() const { return machine_.registered(); }
+
+ private:
+  void run(const Registration::Step& step);
+  void act(const Registration::Nothing&) {}
+  void act(const Registration::SendEnroll& step);
+  void act(const Registration::OpenShard& step);
+  void act(const Registration::ReadCrc& step);
+  void act(const Registration::SendRegister& step);
+  void act(const Registration::SendSeal& step);
+  void act(const Registration::RetryAt& step);
+  void act(const Registration::Registered& step);
+  void act(const Registration::Failed& step);
+  void on_register_outcome(const v1::RegisterOutcome& outcome);
+  // Sends one command. `done` is not called if the channel has changed in the meantime.
+  void send(v1::ChannelCommands& commands, std::function<void(const v1::Outcome&)> done);
+  [[nodiscard]] ShardFacts facts() const;
+
+  ServiceContext& context_;
+  CenterLink& link_;
+  ShardLogs& logs_;
+  std::string address_;
+  Events events_;
+  Registration machine_;
+  bool may_append_ = false;
+  std::uint64_t attempt_ = 0;  // Incremented to invalidate pending callbacks.
+};
+
+}  // namespace baton::manager

@@ -1,0 +1,130 @@
+#include "manager/service/consume/operation_intake.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "common/base/features.h"
+#include "common/base/log_chunk.h"
+#include "manager/service/consume/session_checks.h"
+#include "manager/service/wire.h"
+
+namespace baton::manager {
+
+OperationIntake::OperationIntake(ServiceContext& context, ShardLogs& logs, const CenterLink& link,
+                                 ResultWatch& results, std::function<bool()> may_append,
+                                 std::function<void(Request)> on_ready)
+    : context_(context),
+      logs_(logs),
+      link_(link),
+      results_(results),
+      may_append_(std::move(may_append)),
+      on_ready_(std::move(on_ready)) {}
+
+void OperationIntake::submit(Request request, const v1::Operations& wire,
+                             std::span<const std::string_view> payloads) {
+  Lsn last_lsn;
+  request.accepted.reserve(sum_of_run_sizes(wire.operation()));
+  for (std::size_t i = 0; i < payloads.size(); ++i) {
+    const v1::Operation& one = wire.operation(static_cast<int>(i));
+    const Result<Operation> operation = accept(one, payloads[i]);
+    if (operation.ok()) {
+      last_lsn = std::max(last_lsn, operation.value().result.lsn);
+      unfold_run(operation.value(), run_size(one), request.accepted);
+    } else {
+      const Status refusal = operation.status();
+      unfold_run(OperationOutcome{OpSeq(one.seq()), refusal.code(), refusal.message()},
+                 run_size(one), request.refused);
+    }
+  }
+  if (last_lsn || waiting_.contains(request.connection)) {
+    enqueue(std::move(request), last_lsn);
+  } else {
+    on_ready_(std::move(request));
+  }
+}
+
+Result<Operation> OperationIntake::accept(const v1::Operation& wire, std::string_view payload) {
+  BATON_RETURN_IF_ERROR(check_operation(wire));
+  if (wire.kind() == v1::RENEW) BATON_RETURN_IF_ERROR(link_.require({FeatureLevel::k3, "RENEW"}));
+  if (wire.kind() == v1::HAND_OVER)
+    BATON_RETURN_IF_ERROR(link_.require({FeatureLevel::k4, "HAND_OVER"}));
+  Operation operation = operation_from_wire(wire);
+  operation.clear_unused_options();
+  if (wire.kind() == v1::NACK) operation.reason = payload;
+  if (wire.kind() == v1::OUTPUT) BATON_RETURN_IF_ERROR(store_chunk(payload, operation));
+  if (!payload.empty() && (wire.kind() == v1::ACK || wire.kind() == v1::SAVE)) {
+    BATON_RETURN_IF_ERROR(store_record(payload, wire.content_type(), operation));
+  }
+  return operation;
+}
+
+// A record is identified by its claim, kind and batch, so two chunks of a claim must not share a batch.
+Status OperationIntake::store_chunk(std::string_view bytes, Operation& operation) {
+  BATON_RETURN_IF_ERROR(link_.require({FeatureLevel::k4, "OUTPUT"}));
+  BATON_ASSIGN_OR_RETURN(const LogChunk chunk, decode_log_chunk(bytes));
+  if (chunk.offset != operation.log_offset || chunk.length != operation.log_length)
+    return {ErrorCode::kInvalidArgument, "log_offset and log_length do not describe the chunk"};
+  const Token token = operation.token;
+  if (writing_chunks_.contains(token))
+    return {ErrorCode::kRetryLater, "the claim's previous chunk is still being written"};
+  BATON_RETURN_IF_ERROR(store_record(bytes, {}, operation));
+  writing_chunks_.insert(token);
+  const auto written = [this, token](const Status&) { writing_chunks_.erase(token); };
+  logs_.active()->when_durable(operation.result.lsn, context_.guarded(written));
+  return {};
+}
+
+Status OperationIntake::store_record(std::string_view bytes, const std::string& content_type,
+                                     Operation& operation) {
+  LogStore* log = logs_.active();
+  if (log == nullptr || !may_append_()) {
+    return {ErrorCode::kUnavailable,
+            "this manager cannot store a result: it is not registered with the center"};
+  }
+  ResultRecord record{operation.task, operation.token, operation.record_kind(), std::string(bytes)};
+  if (operation.kind == OperationKind::kAck) record.content_type = content_type;
+  operation.result = {log->shard(), log->append_result(record),
+                      static_cast<std::uint32_t>(bytes.size())};
+  results_.written(result_key_of(operation), context_.loop.now());
+  return {};
+}
+
+std::size_t OperationIntake::waiting(ConnectionId connection) const {
+  const auto queue = waiting_.find(connection);
+  if (queue == waiting_.end()) return 0;
+  std::size_t operations = 0;
+  for (const auto& one : queue->second)
+    operations += one->request.accepted.size() + one->request.refused.size();
+  return operations;
+}
+
+void OperationIntake::enqueue(Request request, Lsn last_lsn) {
+  const ConnectionId connection = request.connection;
+  const auto waiting = std::make_shared<Waiting>(Waiting{std::move(request), !last_lsn});
+  waiting_[connection].push_back(waiting);
+  ++unfinished_;
+  if (!last_lsn) return;
+  auto on_durable = [this, connection, waiting](const Status& status) {
+    if (!status.ok()) {
+      --unfinished_;
+      return;  // A failed write stops the node.
+    }
+    waiting->durable = true;
+    release_durable(connection);
+  };
+  logs_.active()->when_durable(last_lsn, context_.guarded(std::move(on_durable)));
+}
+
+void OperationIntake::release_durable(ConnectionId connection) {
+  while (true) {
+    const auto queue = waiting_.find(connection);
+    if (queue == waiting_.end() || !queue->second.front()->durable) return;
+    Request request = std::move(queue->second.front()->request);
+    queue->second.pop_front();
+    if (queue->second.empty()) waiting_.erase(queue);
+    --unfinished_;
+    on_ready_(std::move(request));
+  }
+}
+
+}  // namespace baton::manager

@@ -1,0 +1,115 @@
+#include "manager/service/consume/session_checks.h"
+
+#include <string>
+
+#include "common/base/agent_rules.h"
+#include "common/base/limits.h"
+#include "common/base/utf8.h"
+#include "common/base/wire_agent.h"
+#include "common/base/wire_options.h"
+#include "common/base/wire_uuid.h"
+
+namespace baton::manager {
+namespace {
+
+Status bad_request(const char* why) { return Status(ErrorCode::kInvalidArgument, why); }
+
+Status check_text(const char* what, const std::string& text) {
+  if (text.size() > kTaskTextBytesMax) {
+    return {ErrorCode::kInvalidArgument, std::string(what) + " is over 200 bytes"};
+  }
+  if (!is_utf8(text)) return {ErrorCode::kInvalidArgument, std::string(what) + " is not UTF-8"};
+  return {};
+}
+
+Status check_ack(const v1::Operation& ack) {
+  if (ack.length() > kResultBytesMax) {
+    return {ErrorCode::kTooLarge, "the result is over 1 MiB"};
+  }
+  if (!v1::FailurePolicy_IsValid(ack.on_failed_child())) {
+    return bad_request("on_failed_child is not a valid policy");
+  }
+  return check_text("the content type", ack.content_type());
+}
+
+Status check_nack(const v1::Operation& nack) {
+  if (nack.length() > kReasonBytesMax) return bad_request("the reason is over 1,024 bytes");
+  if (millis_from_wire(nack.delay_ms()) > kTaskSpanMax) {
+    return bad_request("the delay of a nack is outside 0 to 10 years");
+  }
+  if (nack.dead() && nack.has_delay_ms()) {
+    return bad_request("a nack makes the task dead or delays it, not both");
+  }
+  return {};
+}
+
+Status check_save(const v1::Operation& save) {
+  if (save.percent() > 100) return bad_request("percent is outside 0 to 100");
+  BATON_RETURN_IF_ERROR(check_text("the progress", save.progress()));
+  if (!save.checkpoint() && save.length() > 0) {
+    return bad_request("only a checkpoint has bytes to save");
+  }
+  if (save.length() > kResultBytesMax) {
+    return {ErrorCode::kTooLarge, "the checkpoint is over 1 MiB"};
+  }
+  if (!save.checkpoint() && !save.has_percent() && save.progress().empty()) {
+    return bad_request("a save needs progress or a checkpoint");
+  }
+  return {};
+}
+
+}  // namespace
+
+Status check_attach(const v1::Attach& attach) {
+  if (attach.consumer().size() > kConsumerNameBytesMax) {
+    return bad_request("the consumer's name is over 200 bytes");
+  }
+  if (attach.conn_epoch() == 0) return bad_request("conn_epoch starts at 1");
+  if (!baton::from_wire(attach.session())) return bad_request("a session needs an id");
+  if (!attach.has_agent()) return {};
+  if (attach.bearer()) return bad_request("an agent cannot have a bearer session");
+  BATON_RETURN_IF_ERROR(validate_agent_name(attach.consumer()));
+  return validate_agent_profile(agent_profile_from_wire(attach.agent()));
+}
+
+Status check_heartbeat(const v1::Heartbeat& heartbeat) {
+  if (heartbeat.load().cpu_percent() > 100 || heartbeat.load().memory_percent() > 100)
+    return bad_request("a load is outside 0 to 100 percent");
+  return {};
+}
+
+Status check_demand(const v1::Demand& demand) {
+  BATON_RETURN_IF_ERROR(validate_queue_name(demand.queue()));
+  if (demand.lease_ms() != 0) BATON_RETURN_IF_ERROR(validate_lease(Millis(demand.lease_ms())));
+  if (demand.line() == 0) return bad_request("lines start at 1");
+  if (demand.task() != 0 && !TaskId(demand.task()).valid()) {
+    return bad_request("no task has that id");
+  }
+  return {};
+}
+
+Status check_operation(const v1::Operation& operation) {
+  if (operation.seq() == 0) return bad_request("operations are numbered from 1");
+  if (!TaskId(operation.task()).valid()) return bad_request("no task has that id");
+  switch (operation.kind()) {
+    case v1::ACK:
+      return check_ack(operation);
+    case v1::NACK:
+      return check_nack(operation);
+    case v1::SAVE:
+      return check_save(operation);
+    case v1::OUTPUT:
+      if (operation.length() <= kResultBytesMax) return {};
+      return {ErrorCode::kTooLarge, "the chunk is over 1 MiB"};
+    case v1::EXTEND:
+      return validate_lease(Millis(operation.lease_ms()));
+    case v1::RELEASE:
+    case v1::RENEW:
+    case v1::HAND_OVER:
+      return {};
+    default:
+      return bad_request("no such kind of operation");
+  }
+}
+
+}  // namespace baton::manager

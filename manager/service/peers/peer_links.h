@@ -1,0 +1,108 @@
+// PeerLinks: channels to the other managers, used to fetch their payloads and result records.
+//
+// There is a link to every manager that the center lists as online. Links also carry the durable
+// ends of the local shards, which lets registration detect a rolled-back store. Fetches on a link
+// run concurrently, and fail when it breaks or they time out. A warning is logged if an online
+// manager cannot be reached at its registered address.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "proto/peer.pb.h"
+
+#include "common/base/ids.h"
+#include "common/net/channel.h"
+#include "manager/service/members.h"
+#include "manager/service/peers/fetched_frame.h"
+#include "manager/service/service_context.h"
+#include "manager/service/shard_logs.h"
+
+namespace baton::manager {
+
+class PeerLinks {
+ public:
+  // `refresh_members` asks the center for the member list. Call update() when the list arrives.
+  PeerLinks(ServiceContext& context, Transport& transport, ShardLogs& logs, const Members& members,
+            std::function<void()> refresh_members);
+
+  // `done` receives one entry per task, in order. If the whole fetch fails, every entry is
+  // unavailable. An unknown shard is first looked up at the center.
+  //
+  // The tasks point into the peer's frame. To keep one after `done` returns, use detached().
+  void fetch_tasks(ShardId shard, const std::vector<TaskId>& tasks,
+                   std::function<void(LogStore::Tasks)> done);
+  void fetch_result(ShardId shard, const ResultRecordId& id,
+                    std::function<void(Result<ResultContent>)> done);
+
+  // Opens links to new members and closes links to members that are gone.
+  void update();
+  // Sends each peer the durable ends of the local shards and whether the disk is `full`, if they
+  // have changed.
+  void beat(bool full);
+  void stop();
+
+ private:
+  struct PendingFetch {
+    std::size_t items = 0;
+    std::function<void(Result<FetchedReader*>)> done;
+    MonoTime deadline{};  // Set when it is sent.
+
+    void fail(const char* why) const { done(Status(ErrorCode::kUnavailable, why)); }
+  };
+  // A fetch from a shard that the center has not listed yet.
+  struct UnplacedFetch {
+    std::uint64_t id = 0;
+    ShardId shard;
+    v1::PeerFetch request;
+    PendingFetch pending;
+    Loop::TimerId timer = 0;
+  };
+  struct Link {
+    std::string name;
+    Address address;
+    std::optional<MonoTime> failing_since;
+    MonoTime unreachable_told{};
+    std::unique_ptr<Channel> channel;
+    std::map<std::uint64_t, PendingFetch> fetches;  // By request id, so the oldest is first.
+    bool watched = false;                           // A timer will look for late fetches.
+    // Fetches requested while the channel was connecting.
+    std::vector<std::pair<v1::PeerFetch, PendingFetch>> waiting;
+    std::map<ShardId, Offset> told;
+    bool told_full = false;
+  };
+
+  Link& open_link(const std::string& name, const Address& address);
+  void fetch(ShardId shard, v1::PeerFetch request, PendingFetch pending);
+  void ask_where(ShardId shard, v1::PeerFetch request, PendingFetch pending);
+  void place_waiting();
+  void give_up_unplaced(std::uint64_t id);
+  void post_failed(PendingFetch pending, const char* why);
+  void send(Link& link, const v1::PeerFetch& request, PendingFetch pending);
+  Status on_hello(Link& link, const v1::HelloOk& hello);
+  void on_failed(Link& link, const Status& reason);
+  void on_open(Link& link);
+  void on_frame(Link& link, const Frame& frame);
+  void on_fetched(Link& link, const Frame& frame);
+  void watch(Link& link);
+  static PendingFetch take(Link& link, std::uint64_t request);
+  static void fail_all(Link& link);
+
+  ServiceContext& context_;
+  Transport& transport_;
+  ShardLogs& logs_;
+  const Members& members_;
+  const std::function<void()> refresh_members_;
+  std::vector<UnplacedFetch> unplaced_;  // Oldest first.
+  std::uint64_t last_unplaced_ = 0;
+  std::map<std::string, std::unique_ptr<Link>> links_;  // Keyed by address.
+  bool stopped_ = false;
+  v1::PeerFetched fetched_;  // Reused to avoid allocations.
+};
+
+}  // namespace baton::manager

@@ -1,0 +1,123 @@
+#include "manager/service/peers/peer_service.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "common/base/limits.h"
+#include "common/net/frame.h"
+#include "manager/core/surplus_pacer.h"
+#include "manager/service/peers/fetched_frame.h"
+#include "manager/service/wire.h"
+
+namespace baton::manager {
+namespace {
+
+constexpr std::size_t kShardsTrackedMax = 4096;  // Further shards are ignored.
+
+// Also stands for results that were not read, because asking the peer to retry is always safe.
+Status not_here() { return Status(ErrorCode::kRetryLater, "this manager does not keep the shard"); }
+
+}  // namespace
+
+Status PeerService::on_fetch(const v1::PeerFetch& request, Reply<v1::PeerFetched> reply) {
+  BATON_RETURN_IF_ERROR(
+      check_items("task and result", request.task_size() + request.result_size(), kBatchItemsMax));
+  auto fetch = std::make_shared<Fetch>();
+  fetch->reply = reply;
+  fetch->tasks.assign(static_cast<std::size_t>(request.task_size()), StoredTask());
+  for (int i = 0; i < request.result_size(); ++i) fetch->results.emplace_back(not_here());
+  // Count this call too, so that a read that completes at once cannot finish the fetch early.
+  fetch->open = 1;
+  read_tasks(fetch, request);
+  read_results(fetch, request);
+  finish(fetch);
+  return {};
+}
+
+void PeerService::read_tasks(const std::shared_ptr<Fetch>& fetch, const v1::PeerFetch& request) {
+  struct Read {
+    std::vector<Offset> offsets;
+    std::vector<std::size_t> items;
+  };
+  std::map<ShardId, Read> reads;
+  for (int i = 0; i < request.task_size(); ++i) {
+    const TaskId task(request.task(i));
+    Read& read = reads[task.shard()];
+    if (i == 0) {  // Usually all tasks are of one shard.
+      read.offsets.reserve(fetch->tasks.size());
+      read.items.reserve(fetch->tasks.size());
+    }
+    read.offsets.push_back(task.offset());
+    read.items.push_back(static_cast<std::size_t>(i));
+  }
+  for (auto& [shard, read] : reads) {
+    LogStore* log = logs_.find(shard);
+    if (log == nullptr) {
+      for (const std::size_t item : read.items) fetch->tasks[item] = not_here();
+      continue;
+    }
+    ++fetch->open;
+    log->read_tasks(
+        std::move(read.offsets), (frame_bytes_max_ - kFrameMetadataBytesMax) / reads.size(),
+        context_.guarded([this, fetch, items = std::move(read.items)](LogStore::Tasks tasks) {
+          for (std::size_t i = 0; i < items.size(); ++i)
+            fetch->tasks[items[i]] = std::move(tasks[i]);
+          finish(fetch);
+        }));
+  }
+}
+
+void PeerService::read_results(const std::shared_ptr<Fetch>& fetch, const v1::PeerFetch& request) {
+  const auto results_max =
+      static_cast<int>((frame_bytes_max_ - kFrameMetadataBytesMax) / kResultBytesMax + 1);
+  for (int i = 0; i < std::min(request.result_size(), results_max); ++i) {
+    const v1::FetchResult& wanted = request.result(i);
+    LogStore* log = logs_.find(ShardId(wanted.shard()));
+    if (log == nullptr) continue;
+    ++fetch->open;
+    const auto item = static_cast<std::size_t>(i);
+    log->read_record(
+        {TaskId(wanted.task()), Token(wanted.token()), from_wire(wanted.kind()), Lsn(wanted.lsn())},
+        context_.guarded([this, fetch, item](Result<ResultContent> found) {
+          fetch->results[item] = std::move(found);
+          finish(fetch);
+        }));
+  }
+}
+
+void PeerService::finish(const std::shared_ptr<Fetch>& fetch) {
+  if (--fetch->open == 0) answer(*fetch);
+}
+
+void PeerService::answer(const Fetch& fetch) {
+  if (!fetch.reply.is_open()) return;
+  const std::size_t room = frame_bytes_max_ - kFrameMetadataBytesMax;
+  FetchedWriter frame(room, fetch.reply.takes_runs());
+  frame.add(fetch.tasks);
+  for (const Result<ResultContent>& result : fetch.results) frame.add(result);
+  context_.metrics.payloads_served += frame.records();
+  context_.metrics.weight_handed_out += task_weight(frame.records(), room - frame.room());
+  frame.send(fetch.reply);
+}
+
+bool PeerService::is_full(const std::string& name) const {
+  return std::any_of(full_.begin(), full_.end(),
+                     [&name](const auto& full) { return full.second == name; });
+}
+
+void PeerService::on_beat(const v1::PeerBeat& beat, ConnectionId connection,
+                          const std::string& peer_name) {
+  if (beat.full()) {
+    full_[connection] = peer_name;
+  } else {
+    full_.erase(connection);
+  }
+  for (const v1::ShardEnd& end : beat.end()) {
+    const ShardId shard(end.shard());
+    if (!ends_.contains(shard) && ends_.size() >= kShardsTrackedMax) continue;
+    Offset& known = ends_[shard];
+    known = std::max(known, Offset(end.durable_end()));
+  }
+}
+
+}  // namespace baton::manager

@@ -1,0 +1,66 @@
+#include "manager/service/produce/disk_watch.h"
+
+#include <utility>
+
+namespace baton::manager {
+namespace {
+
+// A payload may take room twice: in LevelDB's log and later in a table, or as zeros in a log segment
+// and again on a copy-on-write file system.
+constexpr std::uint64_t kWrites = 2;
+// Measuring the store blocks the loop. Measure a large store less often: listing its files is slow,
+// and it takes longer to shrink.
+constexpr Duration kCountEvery = std::chrono::seconds(1);
+constexpr Duration kCountManyEvery = std::chrono::seconds(10);
+
+}  // namespace
+
+void DiskWatch::look() {
+  const std::uint64_t stored = disk_.stored;
+  disk_ = logs_.disk();
+  disk_.stored = stored;
+  floor_ = configured_floor_.value_or(disk_floor(disk_.total));
+  logs_.set_disk_floor(floor_);
+  admitted_ = 0;
+  if (!is_disk_low(disk_, floor_, state_ != State::kRoom)) return change(State::kRoom);
+  const MonoTime now = context_.loop.now();
+  const std::uint64_t enough = stored_enough(floor_);
+  const Duration every = stored >= enough ? kCountManyEvery : kCountEvery;
+  if (!counted_at_ || now - *counted_at_ >= every) {
+    counted_at_ = now;
+    disk_.stored = logs_.stored_bytes(enough);
+  }
+  change(may_come_back(disk_, floor_) ? State::kLow : State::kFull);
+}
+
+void DiskWatch::change(State state) {
+  const State before = std::exchange(state_, state);
+  if (before == state) return;
+  if (state == State::kRoom) {
+    return context_.logger.info("disk has room again",
+                                {kv("folder", folder_), kv("free_bytes", disk_.free)});
+  }
+  context_.logger.warn(
+      "disk almost full, new tasks are refused",
+      {kv("folder", folder_), kv("free_bytes", disk_.free), kv("floor_bytes", floor_),
+       kv("hint", state == State::kLow ? "consume tasks to free space" : kDiskAdvice)});
+}
+
+Status DiskWatch::admit(std::uint64_t bytes) {
+  if (state_ == State::kRoom && disk_.free - floor_ >= kWrites * admitted_) {
+    admitted_ += bytes;
+    return {};
+  }
+  const std::string why =
+      "manager " + logs_.identity().name +
+      " takes no new tasks, its disk is nearly full: " + disk_text(folder_, disk_, floor_) + "; ";
+  if (state_ != State::kFull) {
+    return Status(ErrorCode::kRetryLater, why + "consume tasks to free space, or " + kDiskAdvice);
+  }
+  if (room_elsewhere_) {
+    return Status(ErrorCode::kRetryLater, why + "go to another manager, or " + kDiskAdvice);
+  }
+  return Status(ErrorCode::kDenied, why + kDiskAdvice);
+}
+
+}  // namespace baton::manager

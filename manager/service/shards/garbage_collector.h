@@ -1,0 +1,85 @@
+// GarbageCollector: asks the ledger which records are still needed, and deletes the rest.
+//
+// A closed stretch of a log becomes a candidate once the ledger knows all of its tasks. The ledger
+// lists its live offsets and results. If few are left, they are copied and the stretch is dropped.
+// CollectionPlan says when to ask. The answers of one round share one save of the ledger's position.
+//
+// A result whose ack may still be applied counts as live. Records at or above created_hi are never
+// collected, nor is the one just below it, whose CRC the next registration needs.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "proto/center.pb.h"
+
+#include "manager/core/collection_plan.h"
+#include "manager/core/result_watch.h"
+#include "manager/service/center/center_link.h"
+#include "manager/service/service_context.h"
+#include "manager/service/shard_logs.h"
+
+namespace baton::manager {
+
+class GarbageCollector {
+ public:
+  GarbageCollector(ServiceContext& context, ShardLogs& logs, CenterLink& link, ResultWatch& results)
+      : context_(context), logs_(logs), link_(link), results_(results) {}
+
+  // Call a few times a second while registered. At most one query of each kind is in flight.
+  void tick();
+  // Returns true from the first query of a round to the end of its last collection.
+  [[nodiscard]] bool busy() const { return busy_; }
+  // Records the latest created_hi that the ledger returned for `shard`.
+  void set_created_hi(ShardId shard, Offset created_hi) { created_hi_[shard] = created_hi; }
+
+ private:
+  // A copy of the stretch from the time of the first query, and the answers so far. A stretch with
+  // many results needs several queries.
+  struct Question {
+    ShardId shard;
+    Stretch stretch;
+    Lsn index_seen;  // Answers older than this are ignored.
+    std::size_t results_asked = 0;
+    std::vector<Offset> live;
+    std::vector<ResultRecordId> live_results;
+    std::uint64_t live_bytes = 0;  // The whole stretch counts if the center does not say.
+
+    [[nodiscard]] CollectionPlan::Key key() const { return {shard, stretch.first}; }
+    [[nodiscard]] std::uint64_t live_records() const { return live.size() + live_results.size(); }
+  };
+  using QuestionPtr = std::shared_ptr<Question>;
+
+  void settle();
+  void begin_round();
+  void ask_next();
+  [[nodiscard]] bool is_reported(ShardId shard, const Stretch& stretch) const;
+  void ask(const QuestionPtr& question);
+  void on_live(const QuestionPtr& question, std::size_t results, const v1::ChannelAnswer& answer);
+  // Both return false if the answer does not match the question.
+  bool note_tasks(Question& question, const v1::LiveAnswer& answer) const;
+  bool note_results(Question& question, std::size_t results, const v1::LiveAnswer& answer) const;
+  [[nodiscard]] static bool worth_collecting(const Question& question);
+  void on_unanswered(const Question& question);
+  void end_questions();
+  void collect(const QuestionPtr& question);
+  void on_collected(CollectionPlan::Key key, bool has_survivors, const Status& status);
+
+  ServiceContext& context_;
+  ShardLogs& logs_;
+  CenterLink& link_;
+  ResultWatch& results_;
+  std::map<ShardId, Offset> created_hi_;
+  CollectionPlan plan_;
+  std::size_t questions_left_ = 0;    // In this round.
+  std::vector<QuestionPtr> garbage_;  // What this round will collect.
+  std::size_t collecting_ = 0;
+  bool busy_ = false;
+  bool settling_ = false;
+};
+
+}  // namespace baton::manager

@@ -1,0 +1,83 @@
+#include "manager/service/shards/sealed_shards.h"
+
+#include <utility>
+
+namespace baton::manager {
+namespace {
+
+constexpr Duration kSealedQueryTimeout = std::chrono::seconds(5);
+constexpr Duration kSealedAskAgain = std::chrono::seconds(1);
+
+}  // namespace
+
+void SealedShards::registered() {
+  ++channel_;
+  for (const auto& [shard, log] : logs_.all()) {
+    if (log.get() != logs_.active()) ask(*log);
+  }
+}
+
+void SealedShards::channel_closed() {
+  ++channel_;
+  for (const auto& [shard, sender] : senders_) sender->channel_closed();
+}
+
+std::optional<Epoch> SealedShards::epoch_of(ShardId shard) const {
+  const auto found = epochs_.find(shard);
+  if (found == epochs_.end()) return {};
+  return found->second;
+}
+
+void SealedShards::ask(LogStore& log) {
+  v1::ChannelQuery query;
+  query.mutable_live()->set_shard(log.shard().value());
+  query.mutable_live()->set_from(1);
+  query.mutable_live()->set_to(1);
+  link_.query(
+      query, kSealedQueryTimeout,
+      [this, &log, channel = channel_](const Status& status, const v1::ChannelAnswer& answer) {
+        if (channel != channel_) return;
+        if (status.ok() && answer.code() == v1::OK) {
+          return on_known(log, Offset(answer.live().created_hi()), Epoch(answer.live().epoch()));
+        }
+        context_.call_after(kSealedAskAgain, [this, &log, channel] {
+          if (channel == channel_) ask(log);
+        });
+      });
+}
+
+void SealedShards::on_known(LogStore& log, Offset created_hi, Epoch epoch) {
+  if (!epoch) return;  // The ledger does not know the shard.
+  epochs_[log.shard()] = epoch;
+  if (created_hi >= log.next_offset()) return;
+  context_.logger.warn(
+      "reporting the rest of a sealed shard",
+      {kv("shard", log.shard()), kv("from", created_hi), kv("to", log.next_offset())});
+  open_sender(log, epoch).registered(created_hi);
+}
+
+CreatedSender& SealedShards::open_sender(LogStore& log, Epoch epoch) {
+  std::unique_ptr<CreatedSender>& sender = senders_[log.shard()];
+  if (sender != nullptr) return *sender;
+  CreatedSender::Events events;
+  events.on_reported = [](ShardId, Offset, const std::vector<LedgerVerdict>&) {};
+  // The ledger refuses these tasks if the shard was sealed at a lower offset.
+  events.on_stuck = [this, &log] {
+    give_up(log, Status(ErrorCode::kConflict, "the center refuses these tasks"));
+  };
+  events.on_failed = [this, &log](const Status& status) { give_up(log, status); };
+  sender = std::make_unique<CreatedSender>(context_, link_, std::move(events));
+  sender->open(log, epoch);
+  return *sender;
+}
+
+// Stops reporting this shard until the next registration. The active shard is not affected.
+void SealedShards::give_up(LogStore& log, const Status& why) {
+  CreatedSender& sender = *senders_.at(log.shard());
+  context_.logger.error("confirmed tasks of a sealed shard are not reported",
+                        {kv("shard", log.shard()), kv("from", sender.reporter()->created_hi()),
+                         kv("to", log.next_offset()), kv("status", why)});
+  sender.channel_closed();
+}
+
+}  // namespace baton::manager
