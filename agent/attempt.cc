@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "agent/exec/command_times.h"
-#include "common/base/duration_text.h"
+#include "common/base/text/duration_text.h"
 
 namespace baton::agent {
 namespace {

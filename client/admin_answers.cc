@@ -2,10 +2,10 @@
 
 #include <array>
 
-#include "common/base/wire_ledger.h"
-#include "common/base/wire_lists.h"
-#include "common/base/wire_options.h"
-#include "common/base/wire_uuid.h"
+#include "common/base/wire/wire_ledger.h"
+#include "common/base/wire/wire_lists.h"
+#include "common/base/wire/wire_options.h"
+#include "common/base/wire/wire_uuid.h"
 
 namespace baton::client {
 namespace {

@@ -7,7 +7,7 @@
 #include "proto/broker.pb.h"
 
 #include "client/admin_values.h"
-#include "common/base/wire_lists.h"
+#include "common/base/wire/wire_lists.h"
 
 namespace baton::client {
 

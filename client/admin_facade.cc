@@ -6,11 +6,11 @@
 #include "client/migration.h"
 #include "common/base/agent_rules.h"
 #include "common/base/limits.h"
-#include "common/base/utf8.h"
-#include "common/base/wire_ledger.h"
-#include "common/base/wire_lists.h"
-#include "common/base/wire_log.h"
-#include "common/base/wire_options.h"
+#include "common/base/text/utf8.h"
+#include "common/base/wire/wire_ledger.h"
+#include "common/base/wire/wire_lists.h"
+#include "common/base/wire/wire_log.h"
+#include "common/base/wire/wire_options.h"
 
 namespace baton::client {
 

@@ -7,7 +7,7 @@
 #include "client/bearer_operations.h"
 #include "client/bearer_session.h"
 #include "client/operations.h"
-#include "common/base/key_hash.h"
+#include "common/base/hashes/key_hash.h"
 #include "common/base/limits.h"
 
 namespace baton::client {

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "client/session_wire.h"
-#include "common/base/wire_ledger.h"
+#include "common/base/wire/wire_ledger.h"
 
 namespace baton::client {
 namespace {

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "common/base/utf8.h"
+#include "common/base/text/utf8.h"
 
 namespace baton::client {
 

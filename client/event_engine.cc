@@ -8,10 +8,10 @@
 
 #include "client/event_pace.h"
 #include "common/base/limits.h"
-#include "common/base/utf8.h"
-#include "common/base/wire_agent.h"
-#include "common/base/wire_features.h"
-#include "common/base/wire_uuid.h"
+#include "common/base/text/utf8.h"
+#include "common/base/wire/wire_agent.h"
+#include "common/base/wire/wire_features.h"
+#include "common/base/wire/wire_uuid.h"
 
 namespace baton::client {
 namespace {

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "common/base/log_chunk.h"
-#include "common/base/utf8.h"
+#include "common/base/text/utf8.h"
 
 namespace baton::client {
 namespace {

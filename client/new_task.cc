@@ -5,7 +5,7 @@
 #include "proto/broker.pb.h"
 
 #include "common/base/limits.h"
-#include "common/base/wire_options.h"
+#include "common/base/wire/wire_options.h"
 
 namespace baton::client {
 namespace {

@@ -6,7 +6,7 @@
 
 #include "client/session_wire.h"
 #include "common/base/limits.h"
-#include "common/base/wire_ledger.h"
+#include "common/base/wire/wire_ledger.h"
 
 namespace baton::client {
 namespace {

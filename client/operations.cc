@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "common/base/limits.h"
-#include "common/base/utf8.h"
+#include "common/base/text/utf8.h"
 
 namespace baton::client {
 namespace {

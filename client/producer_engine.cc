@@ -4,7 +4,7 @@
 
 #include "common/base/check.h"
 #include "common/base/limits.h"
-#include "common/base/wire_features.h"
+#include "common/base/wire/wire_features.h"
 
 namespace baton::client {
 

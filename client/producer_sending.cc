@@ -5,7 +5,7 @@
 #include "client/gathering.h"
 #include "client/producer_engine.h"
 #include "common/base/limits.h"
-#include "common/base/wire_uuid.h"
+#include "common/base/wire/wire_uuid.h"
 
 namespace baton::client {
 namespace {

@@ -6,7 +6,7 @@
 
 #include "common/base/limits.h"
 #include "common/base/protocol_enums.h"
-#include "common/base/wire_features.h"
+#include "common/base/wire/wire_features.h"
 
 namespace baton::client {
 namespace {

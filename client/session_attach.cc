@@ -4,8 +4,8 @@
 
 #include "client/session.h"
 #include "common/base/limits.h"
-#include "common/base/wire_features.h"
-#include "common/base/wire_ledger.h"
+#include "common/base/wire/wire_features.h"
+#include "common/base/wire/wire_ledger.h"
 
 namespace baton::client {
 namespace {

@@ -2,7 +2,7 @@
 #include <utility>
 
 #include "client/session.h"
-#include "common/base/wire_ledger.h"
+#include "common/base/wire/wire_ledger.h"
 
 namespace baton::client {
 namespace {

@@ -3,9 +3,9 @@
 #include <algorithm>
 
 #include "common/base/features.h"
-#include "common/base/wire_ledger.h"
-#include "common/base/wire_operation.h"
-#include "common/base/wire_options.h"
+#include "common/base/wire/wire_ledger.h"
+#include "common/base/wire/wire_operation.h"
+#include "common/base/wire/wire_options.h"
 #include "common/net/frame.h"
 
 namespace baton::client {

@@ -1,7 +1,7 @@
 # Each program generates its manual pages and completion scripts after it is linked.
 include(GNUInstallDirs)
 
-# baton_shell_files(TARGET): TARGET takes the hidden flag --shell-files DIR (common/daemon/shell_files.h).
+# baton_shell_files(TARGET): TARGET takes the hidden flag --shell-files DIR (common/daemon/shell/shell_files.h).
 function(baton_shell_files target)
   set(folder "${PROJECT_BINARY_DIR}/shell/${target}")
   add_custom_command(TARGET ${target} POST_BUILD

@@ -16,7 +16,7 @@
 #include <unistd.h>
 
 #include "common/base/limits.h"
-#include "common/base/utf8.h"
+#include "common/base/text/utf8.h"
 
 namespace baton::exec {
 namespace {

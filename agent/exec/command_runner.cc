@@ -6,7 +6,7 @@
 
 #include "agent/exec/claim_words.h"
 #include "agent/exec/command_times.h"
-#include "common/base/duration_text.h"
+#include "common/base/text/duration_text.h"
 
 namespace baton::exec {
 namespace {

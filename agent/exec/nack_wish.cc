@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <charconv>
 
-#include "common/base/duration_text.h"
 #include "common/base/limits.h"
-#include "common/base/utf8.h"
+#include "common/base/text/duration_text.h"
+#include "common/base/text/utf8.h"
 
 namespace baton::exec {
 namespace {

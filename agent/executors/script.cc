@@ -7,8 +7,8 @@
 #include <nlohmann/json.hpp>
 
 #include "common/base/status_macros.h"
-#include "common/base/suggest.h"
-#include "common/base/text_decoder.h"
+#include "common/base/text/suggest.h"
+#include "common/base/text/text_decoder.h"
 
 namespace baton::agent {
 namespace {

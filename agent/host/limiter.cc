@@ -9,8 +9,8 @@
 #include <unistd.h>
 
 #include "agent/host/small_files.h"
-#include "common/base/duration_text.h"
 #include "common/base/status_macros.h"
+#include "common/base/text/duration_text.h"
 
 namespace baton::agent {
 namespace {

@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <vector>
 
-#include "common/base/histogram.h"
+#include "common/base/containers/histogram.h"
 #include "common/base/logger.h"
 
 namespace baton::center {

@@ -8,8 +8,8 @@
 #include "common/base/random.h"
 #include "common/log/local_log.h"
 #include "common/storage/data_dir.h"
-#include "common/storage/durable_env.h"
-#include "common/storage/log_segments.h"
+#include "common/storage/files/durable_env.h"
+#include "common/storage/segments/log_segments.h"
 #include "version.h"
 
 namespace baton::center {

@@ -10,14 +10,14 @@
 #include <string>
 
 #include "center/service/center_metrics.h"
+#include "common/base/containers/histogram.h"
 #include "common/base/feature_level.h"
-#include "common/base/histogram.h"
 #include "common/base/job_gate.h"
 #include "common/base/limits.h"
 #include "common/base/random.h"
 #include "common/base/status.h"
 #include "common/net/node_context.h"
-#include "common/storage/commit_pacer.h"
+#include "common/storage/log/commit_pacer.h"
 
 namespace baton {
 class DataDir;

@@ -7,7 +7,7 @@
 
 #include "center/core/audit/transition_rules.h"
 #include "center/storage/wire_values.h"
-#include "common/base/wire_agent.h"
+#include "common/base/wire/wire_agent.h"
 
 namespace baton::center {
 namespace {

@@ -23,7 +23,7 @@
 
 #include "common/base/ids.h"
 #include "common/base/status.h"
-#include "common/storage/examine_finding.h"
+#include "common/storage/fsck/examine_finding.h"
 
 namespace baton::center {
 

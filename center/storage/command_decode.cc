@@ -6,8 +6,8 @@
 #include "center/storage/wire_values.h"
 #include "common/base/agent_rules.h"
 #include "common/base/limits.h"
-#include "common/base/wire_ledger.h"
-#include "common/base/wire_options.h"
+#include "common/base/wire/wire_ledger.h"
+#include "common/base/wire/wire_options.h"
 
 namespace baton::center {
 namespace {

@@ -1,7 +1,7 @@
 #include "center/storage/command_codec.h"
 #include "center/storage/wire_values.h"
-#include "common/base/wire_ledger.h"
-#include "common/base/wire_options.h"
+#include "common/base/wire/wire_ledger.h"
+#include "common/base/wire/wire_options.h"
 
 namespace baton::center {
 namespace {

@@ -4,9 +4,9 @@
 
 #include "center/storage/command_codec.h"
 #include "center/storage/scratch_arena.h"
-#include "common/base/wire_operation.h"
-#include "common/base/wire_options.h"
-#include "common/storage/stored_files.h"
+#include "common/base/wire/wire_operation.h"
+#include "common/base/wire/wire_options.h"
+#include "common/storage/files/stored_files.h"
 
 namespace baton::center {
 namespace {

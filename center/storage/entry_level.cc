@@ -4,7 +4,7 @@
 #include <cstdint>
 
 #include "center/storage/entry_codec.h"
-#include "common/base/wire_options.h"
+#include "common/base/wire/wire_options.h"
 
 namespace baton::center {
 namespace {

@@ -13,9 +13,9 @@
 #include "center/storage/snapshot_pages.h"
 #include "common/log/snapshot_file.h"
 #include "common/log/snapshot_place.h"
-#include "common/storage/batch_log_meta.h"
-#include "common/storage/examine_segments.h"
-#include "common/storage/stored_files.h"
+#include "common/storage/files/stored_files.h"
+#include "common/storage/fsck/examine_segments.h"
+#include "common/storage/log/batch_log_meta.h"
 
 namespace baton::center {
 namespace {

@@ -8,8 +8,8 @@
 
 #include "center/core/views.h"
 #include "common/base/ids.h"
-#include "common/storage/examine_finding.h"
-#include "common/storage/examined_dir.h"
+#include "common/storage/fsck/examine_finding.h"
+#include "common/storage/fsck/examined_dir.h"
 
 namespace baton::center {
 

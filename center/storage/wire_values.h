@@ -6,8 +6,8 @@
 
 #include "common/base/ids.h"
 #include "common/base/status.h"
-#include "common/base/wire_ledger.h"
-#include "common/base/wire_uuid.h"
+#include "common/base/wire/wire_ledger.h"
+#include "common/base/wire/wire_uuid.h"
 
 namespace baton::center {
 

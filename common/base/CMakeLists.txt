@@ -1,25 +1,25 @@
 # Values and small tools. Standard library only.
 add_library(baton_base STATIC
   agent_rules.cc
-  base64.cc
-  crc32c.cc
-  duration_text.cc
+  text/base64.cc
+  hashes/crc32c.cc
+  text/duration_text.cc
   ids.cc
   labels.cc
   limits.cc
   log_chunk.cc
   queue_settings.cc
-  run_set.cc
-  setting_text.cc
+  containers/run_set.cc
+  text/setting_text.cc
   status.cc
   strategies.cc
-  suggest.cc
+  text/suggest.cc
   task_options.cc
   task_state.cc
-  text_decoder.cc
-  time_text.cc
-  utf8.cc)
+  text/text_decoder.cc
+  text/time_text.cc
+  text/utf8.cc)
 add_library(baton::base ALIAS baton_base)
 target_include_directories(baton_base PUBLIC "${PROJECT_SOURCE_DIR}")
 target_link_libraries(baton_base PRIVATE baton::warnings)
-baton_compile_alone(setting_text.cc)
+baton_compile_alone(text/setting_text.cc)

@@ -1,20 +1,20 @@
 # What the main() of every program shares: flags, log, signals, limits.
 add_library(baton_daemon STATIC
   arguments.cc
-  command_shape.cc
-  completion.cc
-  completion_bash.cc
-  completion_fish.cc
-  completion_zsh.cc
+  shell/command_shape.cc
+  shell/completion.cc
+  shell/completion_bash.cc
+  shell/completion_fish.cc
+  shell/completion_zsh.cc
   config_file.cc
   daemon.cc
   file_budget.cc
   flags.cc
   log_line.cc
-  manual_page.cc
+  shell/manual_page.cc
   process.cc
   rate_limit.cc
-  shell_files.cc
+  shell/shell_files.cc
   side_by_side.cc
   stderr_logger.cc)
 add_library(baton::daemon ALIAS baton_daemon)
@@ -23,4 +23,4 @@ target_link_libraries(baton_daemon
   PUBLIC baton::base baton::net CLI11::CLI11
   PRIVATE baton::warnings baton::storage spdlog::spdlog)
 baton_leave_unoptimised(baton_daemon)
-baton_compile_alone(completion_fish.cc completion_zsh.cc)
+baton_compile_alone(shell/completion_fish.cc shell/completion_zsh.cc)

@@ -6,8 +6,8 @@
 #include <string_view>
 #include <utility>
 
-#include "common/base/suggest.h"
-#include "common/base/text_decoder.h"
+#include "common/base/text/suggest.h"
+#include "common/base/text/text_decoder.h"
 #include "common/daemon/arguments.h"
 
 namespace baton {

@@ -7,17 +7,17 @@
 
 #include <CLI/CLI.hpp>
 
-#include "common/base/duration_text.h"
+#include "common/base/text/duration_text.h"
 #include "common/daemon/arguments.h"
 #include "common/daemon/config_file.h"
 #include "common/daemon/file_budget.h"
 #include "common/daemon/flags.h"
 #include "common/daemon/process.h"
-#include "common/daemon/shell_files.h"
+#include "common/daemon/shell/shell_files.h"
 #include "common/daemon/stderr_logger.h"
 #include "common/net/asio_loop.h"
 #include "common/net/asio_transport.h"
-#include "common/storage/durable_env.h"
+#include "common/storage/files/durable_env.h"
 #include "version.h"
 
 namespace baton {

@@ -4,7 +4,7 @@
 
 #include <sys/resource.h>
 
-#include "common/storage/durable_env.h"
+#include "common/storage/files/durable_env.h"
 
 namespace baton {
 namespace {

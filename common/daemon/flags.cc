@@ -2,7 +2,7 @@
 
 #include <charconv>
 
-#include "common/base/duration_text.h"
+#include "common/base/text/duration_text.h"
 #include "version.h"
 
 namespace baton {

@@ -5,7 +5,7 @@
 #include <cstdint>
 #include <string>
 
-#include "common/base/hash64.h"
+#include "common/base/hashes/hash64.h"
 #include "common/history/event.h"
 
 namespace baton::check {

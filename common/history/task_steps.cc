@@ -4,7 +4,7 @@
 #include <tuple>
 #include <unordered_map>
 
-#include "common/base/hash64.h"
+#include "common/base/hashes/hash64.h"
 
 namespace baton::check {
 namespace {

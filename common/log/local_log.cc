@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "common/storage/batch_log_meta.h"
-#include "common/storage/log_segments.h"
+#include "common/storage/log/batch_log_meta.h"
+#include "common/storage/segments/log_segments.h"
 
 namespace baton {
 namespace {

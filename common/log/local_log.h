@@ -21,9 +21,9 @@
 #include "common/log/replicated_log.h"
 #include "common/log/snapshot_file.h"
 #include "common/log/snapshot_place.h"
-#include "common/storage/batch_log.h"
-#include "common/storage/durable_env.h"
-#include "common/storage/kv_store.h"
+#include "common/storage/files/durable_env.h"
+#include "common/storage/leveldb/kv_store.h"
+#include "common/storage/log/batch_log.h"
 
 namespace baton {
 

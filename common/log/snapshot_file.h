@@ -17,7 +17,7 @@
 
 #include "common/base/ids.h"
 #include "common/base/status.h"
-#include "common/storage/durable_env.h"
+#include "common/storage/files/durable_env.h"
 
 namespace baton {
 

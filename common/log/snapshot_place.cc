@@ -1,7 +1,7 @@
 #include "common/log/snapshot_place.h"
 
 #include "common/base/bytes.h"
-#include "common/storage/stored_files.h"
+#include "common/storage/files/stored_files.h"
 
 namespace baton {
 namespace {

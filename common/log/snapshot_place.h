@@ -6,7 +6,7 @@
 
 #include "common/base/ids.h"
 #include "common/base/status.h"
-#include "common/storage/kv_store.h"
+#include "common/storage/leveldb/kv_store.h"
 
 namespace baton {
 

@@ -8,7 +8,7 @@
 
 #include "common/base/bytes.h"
 #include "common/base/check.h"
-#include "common/base/crc32c.h"
+#include "common/base/hashes/crc32c.h"
 
 namespace baton {
 namespace {

@@ -1,6 +1,6 @@
 #include "common/net/server_connection.h"
 
-#include "common/base/wire_features.h"
+#include "common/base/wire/wire_features.h"
 
 namespace baton {
 

@@ -1,38 +1,38 @@
 # Durable storage: LevelDB behind one interface, the batch log and its segments, the data directory.
 add_library(baton_storage STATIC
   batch_envelope.cc
-  batch_log.cc
-  batch_log_cut.cc
-  batch_log_meta.cc
-  batch_reader.cc
-  block_file.cc
-  commit_pacer.cc
+  log/batch_log.cc
+  log/batch_log_cut.cc
+  log/batch_log_meta.cc
+  log/batch_reader.cc
+  files/block_file.cc
+  log/commit_pacer.cc
   data_dir.cc
-  disk_room.cc
-  durable_env.cc
-  examine_segments.cc
-  examine_store.cc
-  examined_dir.cc
+  files/disk_room.cc
+  files/durable_env.cc
+  fsck/examine_segments.cc
+  fsck/examine_store.cc
+  fsck/examined_dir.cc
   identity.cc
-  kv_store.cc
-  log_segments.cc
-  log_segments_read.cc
-  log_segments_recover.cc
-  overlay_env.cc
-  segment_appender.cc
-  segment_format.cc
-  segment_keeper.cc
-  segment_preparer.cc
-  segment_records.cc
-  small_record.cc
-  spare_files.cc
-  store_env.cc
-  stored_files.cc
-  table_file.cc
-  table_format.cc
-  wal_check.cc
-  wal_reader.cc)
+  leveldb/kv_store.cc
+  segments/log_segments.cc
+  segments/log_segments_read.cc
+  segments/log_segments_recover.cc
+  files/overlay_env.cc
+  segments/segment_appender.cc
+  segments/segment_format.cc
+  segments/segment_keeper.cc
+  segments/segment_preparer.cc
+  segments/segment_records.cc
+  files/small_record.cc
+  segments/spare_files.cc
+  leveldb/store_env.cc
+  files/stored_files.cc
+  leveldb/table_file.cc
+  leveldb/table_format.cc
+  leveldb/wal_check.cc
+  leveldb/wal_reader.cc)
 add_library(baton::storage ALIAS baton_storage)
 target_include_directories(baton_storage PUBLIC "${PROJECT_SOURCE_DIR}")
 target_link_libraries(baton_storage PUBLIC baton::base leveldb::leveldb PRIVATE baton::warnings)
-baton_compile_alone(table_file.cc)
+baton_compile_alone(leveldb/table_file.cc)

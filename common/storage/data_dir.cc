@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "common/base/bytes.h"
-#include "common/storage/wal_check.h"
+#include "common/storage/leveldb/wal_check.h"
 
 namespace baton {
 namespace {

@@ -18,9 +18,9 @@
 
 #include "common/base/random.h"
 #include "common/base/status.h"
-#include "common/storage/durable_env.h"
+#include "common/storage/files/durable_env.h"
 #include "common/storage/identity.h"
-#include "common/storage/kv_store.h"
+#include "common/storage/leveldb/kv_store.h"
 
 namespace baton {
 

@@ -1,7 +1,7 @@
 #include "common/storage/identity.h"
 
 #include "common/base/bytes.h"
-#include "common/base/crc32c.h"
+#include "common/base/hashes/crc32c.h"
 
 namespace baton {
 namespace {

@@ -6,9 +6,9 @@
 
 #include <nlohmann/json.hpp>
 
-#include "common/base/base64.h"
-#include "common/base/time_text.h"
-#include "common/base/utf8.h"
+#include "common/base/text/base64.h"
+#include "common/base/text/time_text.h"
+#include "common/base/text/utf8.h"
 
 namespace baton::http {
 

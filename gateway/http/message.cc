@@ -5,7 +5,7 @@
 
 #include <boost/beast/http/status.hpp>
 
-#include "common/base/utf8.h"
+#include "common/base/text/utf8.h"
 
 namespace baton::http {
 

@@ -7,7 +7,7 @@
 
 #include <boost/beast/http/basic_parser.hpp>
 
-#include "common/base/duration_text.h"
+#include "common/base/text/duration_text.h"
 
 namespace baton::http {
 

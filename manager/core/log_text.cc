@@ -6,7 +6,7 @@
 
 #include "common/base/limits.h"
 #include "common/base/log_chunk.h"
-#include "common/base/utf8.h"
+#include "common/base/text/utf8.h"
 
 namespace baton::manager {
 namespace {

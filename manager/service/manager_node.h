@@ -14,7 +14,7 @@
 #include "common/base/limits.h"
 #include "common/base/status.h"
 #include "common/net/node_context.h"
-#include "common/storage/commit_pacer.h"
+#include "common/storage/log/commit_pacer.h"
 #include "manager/core/surplus_pacer.h"
 #include "manager/service/manager_metrics.h"
 #include "manager/service/service_context.h"

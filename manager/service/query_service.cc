@@ -6,7 +6,7 @@
 
 #include "common/base/agent_rules.h"
 #include "common/base/limits.h"
-#include "common/base/wire_features.h"
+#include "common/base/wire/wire_features.h"
 #include "manager/service/peers/log_fetch.h"
 #include "manager/service/wire.h"
 

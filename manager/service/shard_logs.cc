@@ -4,8 +4,8 @@
 #include <tuple>
 #include <utility>
 
-#include "common/storage/batch_log_meta.h"
-#include "common/storage/log_segments.h"
+#include "common/storage/log/batch_log_meta.h"
+#include "common/storage/segments/log_segments.h"
 
 namespace baton::manager {
 

@@ -16,9 +16,9 @@
 #include "common/base/status.h"
 #include "common/net/node_context.h"
 #include "common/storage/data_dir.h"
-#include "common/storage/durable_env.h"
+#include "common/storage/files/durable_env.h"
 #include "common/storage/identity.h"
-#include "common/storage/kv_store.h"
+#include "common/storage/leveldb/kv_store.h"
 #include "manager/storage/log_store.h"
 #include "manager/storage/payload_log.h"
 

@@ -8,9 +8,9 @@
 #include "common/base/ids.h"
 #include "common/base/record_kind.h"
 #include "common/base/status.h"
-#include "common/base/wire_ledger.h"
-#include "common/base/wire_options.h"
-#include "common/base/wire_uuid.h"
+#include "common/base/wire/wire_ledger.h"
+#include "common/base/wire/wire_options.h"
+#include "common/base/wire/wire_uuid.h"
 #include "manager/core/created_reporter.h"
 #include "manager/core/registration.h"
 

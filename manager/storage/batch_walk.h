@@ -6,7 +6,7 @@
 #include <string>
 #include <utility>
 
-#include "common/storage/batch_reader.h"
+#include "common/storage/log/batch_reader.h"
 
 namespace baton::manager {
 

@@ -6,8 +6,8 @@
 #include <utility>
 
 #include "common/base/bytes.h"
-#include "common/storage/batch_log_meta.h"
-#include "common/storage/small_record.h"
+#include "common/storage/files/small_record.h"
+#include "common/storage/log/batch_log_meta.h"
 #include "manager/storage/batch_walk.h"
 #include "manager/storage/record_finder.h"
 #include "manager/storage/records/payload_keys.h"

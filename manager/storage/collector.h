@@ -10,7 +10,7 @@
 
 #include "common/base/ids.h"
 #include "common/base/status.h"
-#include "common/storage/kv_store.h"
+#include "common/storage/leveldb/kv_store.h"
 #include "manager/storage/stretch.h"
 
 namespace baton::manager {

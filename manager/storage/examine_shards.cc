@@ -7,10 +7,10 @@
 #include <string>
 #include <utility>
 
-#include "common/storage/batch_log_meta.h"
-#include "common/storage/examine_segments.h"
-#include "common/storage/log_segments.h"
-#include "common/storage/small_record.h"
+#include "common/storage/files/small_record.h"
+#include "common/storage/fsck/examine_segments.h"
+#include "common/storage/log/batch_log_meta.h"
+#include "common/storage/segments/log_segments.h"
 #include "manager/storage/record_finder.h"
 #include "manager/storage/records/dedup_record.h"
 #include "manager/storage/records/payload_keys.h"

@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "common/base/ids.h"
-#include "common/storage/examine_finding.h"
-#include "common/storage/examined_dir.h"
+#include "common/storage/fsck/examine_finding.h"
+#include "common/storage/fsck/examined_dir.h"
 
 namespace baton::manager {
 

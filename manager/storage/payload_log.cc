@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "common/base/check.h"
-#include "common/storage/log_segments.h"
+#include "common/storage/segments/log_segments.h"
 #include "manager/storage/records/dedup_record.h"
 
 namespace baton::manager {

@@ -1,7 +1,7 @@
 #include <utility>
 
 #include "common/base/check.h"
-#include "common/storage/small_record.h"
+#include "common/storage/files/small_record.h"
 #include "manager/storage/payload_log.h"
 #include "manager/storage/records/dedup_record.h"
 #include "manager/storage/records/payload_keys.h"

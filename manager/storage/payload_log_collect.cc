@@ -1,7 +1,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "common/storage/log_segments.h"
+#include "common/storage/segments/log_segments.h"
 #include "manager/storage/payload_log.h"
 #include "manager/storage/records/payload_keys.h"
 

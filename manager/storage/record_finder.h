@@ -11,8 +11,8 @@
 
 #include "common/base/ids.h"
 #include "common/base/status.h"
-#include "common/storage/batch_reader.h"
-#include "common/storage/kv_store.h"
+#include "common/storage/leveldb/kv_store.h"
+#include "common/storage/log/batch_reader.h"
 #include "manager/storage/batch_walk.h"
 #include "manager/storage/records/task_batch.h"
 #include "manager/storage/records/task_reader.h"

@@ -4,7 +4,7 @@
 #include <string>
 
 #include "common/base/check.h"
-#include "common/storage/small_record.h"
+#include "common/storage/files/small_record.h"
 #include "manager/storage/records/payload_keys.h"
 
 namespace baton::manager {

@@ -8,8 +8,8 @@
 
 #include "common/base/ids.h"
 #include "common/base/status.h"
-#include "common/storage/batch_reader.h"
-#include "common/storage/kv_store.h"
+#include "common/storage/leveldb/kv_store.h"
+#include "common/storage/log/batch_reader.h"
 #include "manager/storage/stretch.h"
 
 namespace baton::manager {

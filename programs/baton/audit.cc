@@ -10,7 +10,7 @@
 
 #include "center/storage/audit_archive.h"
 #include "common/daemon/side_by_side.h"
-#include "common/storage/durable_env.h"
+#include "common/storage/files/durable_env.h"
 #include "programs/baton/kit/info_json.h"
 #include "programs/baton/kit/program.h"
 #include "programs/baton/kit/query.h"

@@ -1,6 +1,6 @@
 // baton completion bash | zsh | fish
 
-#include "common/daemon/completion.h"
+#include "common/daemon/shell/completion.h"
 
 #include <memory>
 #include <string>

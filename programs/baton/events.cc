@@ -9,8 +9,8 @@
 #include <utility>
 
 #include "client/output_events.h"
-#include "common/base/duration_text.h"
-#include "common/base/time_text.h"
+#include "common/base/text/duration_text.h"
+#include "common/base/text/time_text.h"
 #include "programs/baton/kit/log_format.h"
 #include "programs/baton/kit/program.h"
 

@@ -9,8 +9,8 @@
 #include <leveldb/env.h>
 
 #include "center/storage/examine_ledger.h"
-#include "common/storage/durable_env.h"
-#include "common/storage/examined_dir.h"
+#include "common/storage/files/durable_env.h"
+#include "common/storage/fsck/examined_dir.h"
 #include "manager/storage/examine_shards.h"
 #include "programs/baton/kit/program.h"
 

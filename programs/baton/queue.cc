@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "client/foresight.h"
-#include "common/base/time_text.h"
+#include "common/base/text/time_text.h"
 #include "common/daemon/arguments.h"
 #include "programs/baton/kit/confirm.h"
 #include "programs/baton/kit/info_json.h"

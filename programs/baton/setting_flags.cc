@@ -6,7 +6,7 @@
 #include <type_traits>
 #include <utility>
 
-#include "common/base/time_text.h"
+#include "common/base/text/time_text.h"
 
 namespace baton::commands {
 namespace {

@@ -8,7 +8,7 @@
 
 #include <CLI/CLI.hpp>
 
-#include "common/base/setting_text.h"
+#include "common/base/text/setting_text.h"
 #include "programs/baton/kit/payload_json.h"
 
 namespace baton::commands {

@@ -9,7 +9,7 @@
 
 #include <prometheus/metric_family.h>
 
-#include "common/base/histogram.h"
+#include "common/base/containers/histogram.h"
 
 namespace baton::node {
 

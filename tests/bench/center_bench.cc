@@ -18,7 +18,7 @@
 #include "center/storage/command_codec.h"
 #include "center/storage/entry_codec.h"
 #include "common/base/check.h"
-#include "common/base/wire_ledger.h"
+#include "common/base/wire/wire_ledger.h"
 #include "tests/bench/ledger_feed.h"
 #include "tests/support/manual_loop.h"
 #include "tests/support/temp_directory.h"

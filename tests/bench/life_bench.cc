@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "common/base/hash64.h"
+#include "common/base/hashes/hash64.h"
 #include "tests/bench/ledger_feed.h"
 
 namespace baton::center {

@@ -5,8 +5,8 @@
 
 #include <catch2/catch.hpp>
 
-#include "common/storage/examined_dir.h"
-#include "common/storage/segment_format.h"
+#include "common/storage/fsck/examined_dir.h"
+#include "common/storage/segments/segment_format.h"
 #include "manager/storage/examine_shards.h"
 #include "tests/damage/manager_subject.h"
 #include "tests/support/sim_env.h"

@@ -3,7 +3,7 @@
 
 #include <functional>
 
-#include "common/storage/examined_dir.h"
+#include "common/storage/fsck/examined_dir.h"
 #include "tests/support/sim_disk.h"
 
 namespace baton::damage {

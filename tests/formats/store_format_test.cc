@@ -10,12 +10,12 @@
 
 #include <catch2/catch.hpp>
 
-#include "common/base/crc32c.h"
+#include "common/base/hashes/crc32c.h"
 #include "common/storage/batch_envelope.h"
-#include "common/storage/batch_log_meta.h"
+#include "common/storage/files/small_record.h"
 #include "common/storage/identity.h"
-#include "common/storage/log_segments.h"
-#include "common/storage/small_record.h"
+#include "common/storage/log/batch_log_meta.h"
+#include "common/storage/segments/log_segments.h"
 #include "manager/storage/records/dedup_record.h"
 #include "manager/storage/records/payload_keys.h"
 #include "manager/storage/records/record_codec.h"

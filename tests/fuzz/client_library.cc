@@ -14,7 +14,7 @@
 #include <vector>
 
 #include "client/embedded.h"
-#include "common/base/wire_runs.h"
+#include "common/base/wire/wire_runs.h"
 #include "tests/fuzz/raw_connection.h"
 
 namespace baton::fuzz {

@@ -8,7 +8,7 @@
 #include "center/storage/command_codec.h"
 #include "center/storage/entry_codec.h"
 #include "common/base/bytes.h"
-#include "common/storage/small_record.h"
+#include "common/storage/files/small_record.h"
 #include "tests/fuzz/corpus.h"
 #include "tests/model/ledger/generator.h"
 

@@ -7,8 +7,8 @@
 
 #include "common/base/bytes.h"
 #include "common/storage/batch_envelope.h"
+#include "common/storage/files/small_record.h"
 #include "common/storage/identity.h"
-#include "common/storage/small_record.h"
 #include "manager/storage/records/dedup_record.h"
 #include "manager/storage/records/record_codec.h"
 #include "manager/storage/stretch.h"

@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-#include "common/base/crc32c.h"
+#include "common/base/hashes/crc32c.h"
 #include "common/base/random.h"
 #include "common/net/frame.h"
 #include "tests/fuzz/fuzz_input.h"

@@ -12,13 +12,13 @@
 #include <string_view>
 #include <vector>
 
-#include "common/base/crc32c.h"
+#include "common/base/hashes/crc32c.h"
 #include "common/storage/batch_envelope.h"
-#include "common/storage/batch_reader.h"
+#include "common/storage/files/small_record.h"
 #include "common/storage/identity.h"
-#include "common/storage/small_record.h"
-#include "common/storage/wal_check.h"
-#include "common/storage/wal_reader.h"
+#include "common/storage/leveldb/wal_check.h"
+#include "common/storage/leveldb/wal_reader.h"
+#include "common/storage/log/batch_reader.h"
 #include "manager/storage/records/dedup_record.h"
 #include "manager/storage/records/record_codec.h"
 #include "manager/storage/records/survivor.h"

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "common/storage/batch_envelope.h"
-#include "common/storage/segment_format.h"
+#include "common/storage/segments/segment_format.h"
 #include "tests/fuzz/fuzz_input.h"
 
 namespace baton::fuzz {

@@ -12,13 +12,13 @@
 #include <CLI/CLI.hpp>
 
 #include "client/admin.h"
-#include "common/base/base64.h"
-#include "common/base/duration_text.h"
 #include "common/base/ids.h"
 #include "common/base/limits.h"
-#include "common/base/suggest.h"
-#include "common/base/time_text.h"
-#include "common/base/utf8.h"
+#include "common/base/text/base64.h"
+#include "common/base/text/duration_text.h"
+#include "common/base/text/suggest.h"
+#include "common/base/text/time_text.h"
+#include "common/base/text/utf8.h"
 #include "common/daemon/arguments.h"
 #include "common/daemon/config_file.h"
 #include "common/daemon/flags.h"

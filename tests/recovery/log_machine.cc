@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "common/storage/segment_format.h"
+#include "common/storage/segments/segment_format.h"
 
 namespace baton::recovery {
 namespace {

@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "common/storage/batch_log.h"
+#include "common/storage/log/batch_log.h"
 #include "tests/recovery/store_machine.h"
 
 namespace baton::recovery {

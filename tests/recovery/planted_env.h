@@ -7,7 +7,7 @@
 
 #include <leveldb/env.h>
 
-#include "common/storage/durable_env.h"
+#include "common/storage/files/durable_env.h"
 #include "tests/support/sim_env.h"
 
 namespace baton::recovery {

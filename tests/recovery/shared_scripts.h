@@ -3,7 +3,7 @@
 
 #include <cstddef>
 
-#include "common/storage/commit_pacer.h"
+#include "common/storage/log/commit_pacer.h"
 #include "tests/recovery/store_machine.h"
 
 namespace baton::recovery {

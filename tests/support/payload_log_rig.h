@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "common/base/random.h"
-#include "common/storage/log_segments.h"
+#include "common/storage/segments/log_segments.h"
 #include "manager/storage/payload_log.h"
 #include "tests/support/manual_loop.h"
 #include "tests/support/sim_env.h"

@@ -21,7 +21,7 @@
 #include <leveldb/env.h>
 
 #include "common/base/random.h"
-#include "common/storage/durable_env.h"
+#include "common/storage/files/durable_env.h"
 #include "tests/support/sim_disk.h"
 
 namespace baton::sim {

@@ -5,7 +5,7 @@
 #include <set>
 
 #include "common/base/check.h"
-#include "common/storage/block_file.h"
+#include "common/storage/files/block_file.h"
 
 namespace baton::sim {
 namespace {

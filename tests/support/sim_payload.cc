@@ -4,7 +4,7 @@
 #include <charconv>
 #include <cstring>
 
-#include "common/base/hash64.h"
+#include "common/base/hashes/hash64.h"
 
 namespace baton::sim {
 namespace {

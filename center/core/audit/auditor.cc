@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "center/core/audit/transition_rules.h"
-#include "common/base/hash64.h"
+#include "common/base/hashes/hash64.h"
 
 namespace baton::center {
 

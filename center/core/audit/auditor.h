@@ -23,7 +23,7 @@
 
 #include "center/core/effects.h"
 #include "center/core/ledger.h"
-#include "common/base/run_set.h"
+#include "common/base/containers/run_set.h"
 
 namespace baton::center {
 

@@ -4,7 +4,7 @@
 
 #include "center/core/tasks/routing.h"
 #include "center/core/tasks/task_facts.h"
-#include "common/base/hash64.h"
+#include "common/base/hashes/hash64.h"
 #include "common/base/strategies.h"
 
 namespace baton::center {

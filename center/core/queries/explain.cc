@@ -10,7 +10,7 @@
 #include "center/core/tables/tables.h"
 #include "center/core/tasks/routing.h"
 #include "center/core/tasks/task_view.h"
-#include "common/base/duration_text.h"
+#include "common/base/text/duration_text.h"
 
 namespace baton::center {
 namespace {

@@ -9,7 +9,7 @@
 #include "center/core/snapshot/snapshot_fields.h"
 #include "center/core/snapshot/snapshot_link.h"
 #include "center/core/tasks/task_logs.h"
-#include "common/base/crc32c.h"
+#include "common/base/hashes/crc32c.h"
 
 namespace baton::center {
 namespace {

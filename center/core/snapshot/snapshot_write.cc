@@ -7,7 +7,7 @@
 #include "center/core/snapshot/snapshot_agents.h"
 #include "center/core/snapshot/snapshot_completions.h"
 #include "center/core/snapshot/snapshot_fields.h"
-#include "common/base/crc32c.h"
+#include "common/base/hashes/crc32c.h"
 
 namespace baton::center {
 namespace {

@@ -10,8 +10,8 @@
 #include "center/core/tables/session_table.h"
 #include "center/core/tables/slot_table.h"
 #include "common/base/agent_values.h"
-#include "common/base/deadline_heap.h"
-#include "common/base/paged_map.h"
+#include "common/base/containers/deadline_heap.h"
+#include "common/base/containers/paged_map.h"
 
 namespace baton::center {
 

@@ -5,8 +5,8 @@
 
 #include <cstdint>
 
+#include "common/base/containers/paged_vector.h"
 #include "common/base/ids.h"
-#include "common/base/paged_vector.h"
 
 namespace baton::center {
 

@@ -4,8 +4,8 @@
 #include <cstdint>
 #include <utility>
 
+#include "common/base/containers/paged_map.h"
 #include "common/base/ids.h"
-#include "common/base/paged_map.h"
 #include "common/base/task_options.h"
 
 namespace baton::center {

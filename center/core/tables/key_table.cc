@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "common/base/hash64.h"
+#include "common/base/hashes/hash64.h"
 #include "common/base/limits.h"
 
 namespace baton::center {

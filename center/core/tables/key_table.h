@@ -14,8 +14,8 @@
 #include "center/core/tables/row_table.h"
 #include "center/core/tables/slot_index.h"
 #include "center/core/tables/task_value.h"
+#include "common/base/containers/paged_vector.h"
 #include "common/base/ids.h"
-#include "common/base/paged_vector.h"
 
 namespace baton::center {
 

@@ -9,8 +9,8 @@
 #include <cstdint>
 
 #include "center/core/tables/slot_table.h"
-#include "common/base/deadline_heap.h"
-#include "common/base/paged_vector.h"
+#include "common/base/containers/deadline_heap.h"
+#include "common/base/containers/paged_vector.h"
 
 namespace baton::center {
 

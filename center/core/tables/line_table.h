@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "center/core/tables/queue_table.h"
-#include "common/base/paged_vector.h"
+#include "common/base/containers/paged_vector.h"
 
 namespace baton::center {
 

@@ -8,8 +8,8 @@
 #include <utility>
 #include <vector>
 
+#include "common/base/containers/paged_map.h"
 #include "common/base/ids.h"
-#include "common/base/paged_map.h"
 
 namespace baton::center {
 

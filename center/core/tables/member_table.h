@@ -7,7 +7,7 @@
 
 #include "center/core/command.h"
 #include "center/core/tables/task_pages.h"
-#include "common/base/paged_map.h"
+#include "common/base/containers/paged_map.h"
 
 namespace baton::center {
 

@@ -9,8 +9,8 @@
 #include <utility>
 
 #include "center/core/tables/slot_table.h"
+#include "common/base/containers/paged_map.h"
 #include "common/base/ids.h"
-#include "common/base/paged_map.h"
 
 namespace baton::center {
 

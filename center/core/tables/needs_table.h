@@ -10,7 +10,7 @@
 
 #include "center/core/tables/slot_table.h"
 #include "common/base/agent_values.h"
-#include "common/base/paged_map.h"
+#include "common/base/containers/paged_map.h"
 
 namespace baton::center {
 

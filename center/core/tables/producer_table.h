@@ -14,9 +14,9 @@
 #include <vector>
 
 #include "center/core/tables/member_table.h"
-#include "common/base/cow.h"
+#include "common/base/containers/cow.h"
+#include "common/base/containers/paged_map.h"
 #include "common/base/limits.h"
-#include "common/base/paged_map.h"
 
 namespace baton::center {
 

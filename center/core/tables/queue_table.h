@@ -18,10 +18,10 @@
 #include "center/core/tables/fair_table.h"
 #include "center/core/tables/needs_index.h"
 #include "center/core/tables/row_table.h"
-#include "common/base/cow.h"
-#include "common/base/paged_map.h"
+#include "common/base/containers/cow.h"
+#include "common/base/containers/paged_map.h"
+#include "common/base/containers/run_set.h"
 #include "common/base/queue_settings.h"
-#include "common/base/run_set.h"
 
 namespace baton::center {
 

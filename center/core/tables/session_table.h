@@ -8,9 +8,9 @@
 
 #include "center/core/tables/held_claims.h"
 #include "center/core/tables/operation_outcomes.h"
-#include "common/base/cow.h"
-#include "common/base/deadline_heap.h"
-#include "common/base/paged_map.h"
+#include "common/base/containers/cow.h"
+#include "common/base/containers/deadline_heap.h"
+#include "common/base/containers/paged_map.h"
 
 namespace baton::center {
 

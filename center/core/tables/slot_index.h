@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "center/core/tables/slot_table.h"
-#include "common/base/cow.h"
+#include "common/base/containers/cow.h"
 
 namespace baton::center {
 

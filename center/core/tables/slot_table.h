@@ -11,7 +11,7 @@
 
 #include "center/core/tables/task_value.h"
 #include "common/base/check.h"
-#include "common/base/paged_vector.h"
+#include "common/base/containers/paged_vector.h"
 
 namespace baton::center {
 

@@ -27,10 +27,10 @@
 #include "center/core/tables/session_table.h"
 #include "center/core/tables/title_table.h"
 #include "center/core/views.h"
-#include "common/base/deadline_heap.h"
-#include "common/base/hash64.h"
+#include "common/base/containers/deadline_heap.h"
+#include "common/base/containers/paged_map.h"
+#include "common/base/hashes/hash64.h"
 #include "common/base/limits.h"
-#include "common/base/paged_map.h"
 
 namespace baton::center {
 

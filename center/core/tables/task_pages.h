@@ -12,9 +12,9 @@
 
 #include "center/core/command.h"
 #include "center/core/tables/task_value.h"
-#include "common/base/cow.h"
+#include "common/base/containers/cow.h"
+#include "common/base/containers/paged_map.h"
 #include "common/base/ids.h"
-#include "common/base/paged_map.h"
 #include "common/base/time.h"
 
 namespace baton::center {

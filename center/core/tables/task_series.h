@@ -12,7 +12,7 @@
 #include <utility>
 #include <vector>
 
-#include "common/base/cow.h"
+#include "common/base/containers/cow.h"
 #include "common/base/ids.h"
 
 namespace baton::center {

@@ -11,7 +11,7 @@
 
 #include "center/core/tables/needs_table.h"
 #include "center/core/tables/slot_table.h"
-#include "common/base/paged_map.h"
+#include "common/base/containers/paged_map.h"
 #include "common/base/task_options.h"
 
 namespace baton::center {

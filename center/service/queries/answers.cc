@@ -2,8 +2,8 @@
 
 #include "center/storage/outcome_codec.h"
 #include "center/storage/wire_values.h"
-#include "common/base/wire_lists.h"
-#include "common/base/wire_options.h"
+#include "common/base/wire/wire_lists.h"
+#include "common/base/wire/wire_options.h"
 
 namespace baton::center {
 

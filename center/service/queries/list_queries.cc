@@ -9,7 +9,7 @@
 #include "center/service/queries/query_reply.h"
 #include "center/storage/wire_values.h"
 #include "common/base/limits.h"
-#include "common/base/wire_lists.h"
+#include "common/base/wire/wire_lists.h"
 #include "version.h"
 
 namespace baton::center {

@@ -4,7 +4,7 @@
 #include <cstdint>
 
 #include "center/service/queries/forgotten_ends.h"
-#include "common/base/wire_log.h"
+#include "common/base/wire/wire_log.h"
 
 namespace baton::center {
 

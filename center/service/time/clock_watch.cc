@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "common/base/duration_text.h"
+#include "common/base/text/duration_text.h"
 
 namespace baton::center {
 

@@ -6,8 +6,8 @@
 #include <utility>
 
 #include "common/log/snapshot_place.h"
-#include "common/storage/stored_files.h"
-#include "common/storage/wal_check.h"
+#include "common/storage/files/stored_files.h"
+#include "common/storage/leveldb/wal_check.h"
 
 namespace baton::center {
 namespace {

@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "common/base/bytes.h"
-#include "common/base/crc32c.h"
-#include "common/storage/stored_files.h"
+#include "common/base/hashes/crc32c.h"
+#include "common/storage/files/stored_files.h"
 
 namespace baton::center {
 namespace {

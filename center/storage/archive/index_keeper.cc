@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "common/storage/stored_files.h"
+#include "common/storage/files/stored_files.h"
 
 namespace baton::center {
 namespace {

@@ -15,7 +15,7 @@
 #include "center/storage/archive/segment_index.h"
 #include "common/base/job_gate.h"
 #include "common/base/loop.h"
-#include "common/storage/durable_env.h"
+#include "common/storage/files/durable_env.h"
 
 namespace baton::center {
 

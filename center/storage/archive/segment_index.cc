@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "common/base/bytes.h"
-#include "common/base/crc32c.h"
-#include "common/base/hash64.h"
+#include "common/base/hashes/crc32c.h"
+#include "common/base/hashes/hash64.h"
 #include "common/base/limits.h"
 
 namespace baton::center {

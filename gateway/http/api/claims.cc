@@ -1,7 +1,7 @@
 // Handlers for workers that use only HTTP. The door keeps no state for a claim: task id and token
 // are enough to use it.
 
-#include "common/base/utf8.h"
+#include "common/base/text/utf8.h"
 #include "gateway/http/api/call.h"
 #include "gateway/http/api/task_fields.h"
 #include "gateway/http/api/task_json.h"

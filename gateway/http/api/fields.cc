@@ -4,12 +4,12 @@
 #include <charconv>
 #include <cmath>
 
-#include "common/base/base64.h"
-#include "common/base/duration_text.h"
 #include "common/base/limits.h"
-#include "common/base/suggest.h"
-#include "common/base/time_text.h"
-#include "common/base/utf8.h"
+#include "common/base/text/base64.h"
+#include "common/base/text/duration_text.h"
+#include "common/base/text/suggest.h"
+#include "common/base/text/time_text.h"
+#include "common/base/text/utf8.h"
 #include "gateway/http/problem.h"
 
 namespace baton::http {

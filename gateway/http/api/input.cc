@@ -6,7 +6,7 @@
 #include <nlohmann/json.hpp>
 
 #include "common/base/limits.h"
-#include "common/base/text_decoder.h"
+#include "common/base/text/text_decoder.h"
 #include "gateway/http/problem.h"
 
 namespace baton::http {

@@ -4,9 +4,9 @@
 #include <type_traits>
 
 #include "client/foresight.h"
-#include "common/base/duration_text.h"
-#include "common/base/setting_text.h"
-#include "common/base/time_text.h"
+#include "common/base/text/duration_text.h"
+#include "common/base/text/setting_text.h"
+#include "common/base/text/time_text.h"
 #include "gateway/http/api/call.h"
 #include "gateway/http/api/task_fields.h"
 

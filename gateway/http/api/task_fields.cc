@@ -1,7 +1,7 @@
 #include "gateway/http/api/task_fields.h"
 
 #include "common/base/labels.h"
-#include "common/base/utf8.h"
+#include "common/base/text/utf8.h"
 #include "gateway/http/problem.h"
 
 namespace baton::http {

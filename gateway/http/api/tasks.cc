@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "common/base/utf8.h"
+#include "common/base/text/utf8.h"
 #include "gateway/http/api/call.h"
 #include "gateway/http/api/task_fields.h"
 #include "gateway/http/api/task_json.h"

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "common/base/content_hash.h"
-#include "common/base/key_hash.h"
+#include "common/base/hashes/content_hash.h"
+#include "common/base/hashes/key_hash.h"
 
 namespace baton::manager {
 

@@ -4,10 +4,10 @@
 
 #include "common/base/agent_rules.h"
 #include "common/base/limits.h"
-#include "common/base/utf8.h"
-#include "common/base/wire_agent.h"
-#include "common/base/wire_options.h"
-#include "common/base/wire_uuid.h"
+#include "common/base/text/utf8.h"
+#include "common/base/wire/wire_agent.h"
+#include "common/base/wire/wire_options.h"
+#include "common/base/wire/wire_uuid.h"
 
 namespace baton::manager {
 namespace {

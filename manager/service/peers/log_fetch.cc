@@ -5,7 +5,7 @@
 #include <utility>
 #include <vector>
 
-#include "common/base/wire_log.h"
+#include "common/base/wire/wire_log.h"
 #include "manager/core/log_text.h"
 
 namespace baton::manager {

@@ -10,7 +10,7 @@
 #include <string>
 
 #include "common/base/status.h"
-#include "common/storage/disk_room.h"
+#include "common/storage/files/disk_room.h"
 #include "manager/service/service_context.h"
 #include "manager/service/shard_logs.h"
 

@@ -5,7 +5,7 @@
 #include <string>
 #include <utility>
 
-#include "common/base/content_hash.h"
+#include "common/base/hashes/content_hash.h"
 #include "manager/service/center/report_run.h"
 
 namespace baton::manager {

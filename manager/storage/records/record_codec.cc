@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "common/base/check.h"
-#include "common/base/content_hash.h"
-#include "common/base/crc32c.h"
+#include "common/base/hashes/content_hash.h"
+#include "common/base/hashes/crc32c.h"
 #include "common/base/limits.h"
 #include "manager/storage/records/option_codec.h"
 

@@ -2,7 +2,7 @@
 
 #include "common/base/bytes.h"
 #include "common/storage/batch_envelope.h"
-#include "common/storage/small_record.h"
+#include "common/storage/files/small_record.h"
 #include "manager/storage/records/payload_keys.h"
 
 namespace baton::manager {

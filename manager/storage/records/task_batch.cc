@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "common/base/content_hash.h"
-#include "common/base/crc32c.h"
+#include "common/base/hashes/content_hash.h"
+#include "common/base/hashes/crc32c.h"
 #include "common/base/limits.h"
 
 namespace baton::manager {

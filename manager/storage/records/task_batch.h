@@ -11,7 +11,7 @@
 
 #include "common/base/ids.h"
 #include "common/base/status.h"
-#include "common/storage/batch_reader.h"
+#include "common/storage/log/batch_reader.h"
 #include "manager/storage/log_store.h"
 #include "manager/storage/records/record_codec.h"
 

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "common/base/agent_rules.h"
-#include "common/base/suggest.h"
+#include "common/base/text/suggest.h"
 #include "programs/baton/kit/info_json.h"
 #include "programs/baton/kit/query.h"
 

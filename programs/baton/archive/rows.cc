@@ -6,8 +6,8 @@
 
 #include <nlohmann/json.hpp>
 
-#include "common/base/time_text.h"
-#include "common/base/utf8.h"
+#include "common/base/text/time_text.h"
+#include "common/base/text/utf8.h"
 
 namespace baton::archive {
 namespace {

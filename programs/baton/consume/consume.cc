@@ -5,7 +5,7 @@
 #include <string>
 #include <utility>
 
-#include "common/base/duration_text.h"
+#include "common/base/text/duration_text.h"
 #include "common/daemon/flags.h"
 #include "common/daemon/process.h"
 #include "programs/baton/consume/consume_command.h"

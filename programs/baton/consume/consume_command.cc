@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "agent/exec/claim_words.h"
-#include "common/base/duration_text.h"
+#include "common/base/text/duration_text.h"
 
 namespace baton::commands {
 namespace {

@@ -7,7 +7,7 @@
 
 #include "agent/exec/nack_wish.h"
 #include "common/base/limits.h"
-#include "common/base/utf8.h"
+#include "common/base/text/utf8.h"
 
 namespace baton::commands {
 

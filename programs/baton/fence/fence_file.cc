@@ -19,7 +19,7 @@
 #include <sys/timerfd.h>
 #include <unistd.h>
 
-#include "common/base/crc32c.h"
+#include "common/base/hashes/crc32c.h"
 #include "programs/baton/fence/fence_holder.h"
 
 namespace baton {

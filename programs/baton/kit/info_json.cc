@@ -4,7 +4,7 @@
 #include <cstdio>
 
 #include "client/migration.h"
-#include "common/base/time_text.h"
+#include "common/base/text/time_text.h"
 
 namespace baton::commands {
 namespace {

@@ -12,7 +12,7 @@
 #include <boost/asio/posix/stream_descriptor.hpp>
 
 #include "common/base/status.h"
-#include "common/base/text_decoder.h"
+#include "common/base/text/text_decoder.h"
 #include "common/net/asio_loop.h"
 
 namespace baton::commands {

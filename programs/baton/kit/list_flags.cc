@@ -5,7 +5,7 @@
 #include <memory>
 #include <utility>
 
-#include "common/base/utf8.h"
+#include "common/base/text/utf8.h"
 #include "common/daemon/arguments.h"
 #include "common/daemon/flags.h"
 #include "programs/baton/kit/count_check.h"

@@ -1,7 +1,7 @@
 #include "programs/baton/kit/payload_json.h"
 
-#include "common/base/base64.h"
-#include "common/base/utf8.h"
+#include "common/base/text/base64.h"
+#include "common/base/text/utf8.h"
 
 namespace baton::commands {
 void put_bytes(Json& object, const std::string& key, std::string_view bytes) {

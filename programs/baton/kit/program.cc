@@ -7,11 +7,11 @@
 #include <utility>
 
 #include "common/base/limits.h"
-#include "common/base/suggest.h"
+#include "common/base/text/suggest.h"
 #include "common/daemon/arguments.h"
 #include "common/daemon/flags.h"
 #include "common/daemon/process.h"
-#include "common/daemon/shell_files.h"
+#include "common/daemon/shell/shell_files.h"
 
 namespace baton::commands {
 namespace {

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <string_view>
 
-#include "common/daemon/completion_writers.h"
+#include "common/daemon/shell/completion_writers.h"
 
 namespace baton::commands {
 namespace {

@@ -6,11 +6,11 @@
 #include <utility>
 #include <vector>
 
-#include "common/base/duration_text.h"
 #include "common/base/labels.h"
-#include "common/base/suggest.h"
-#include "common/base/time_text.h"
-#include "common/base/utf8.h"
+#include "common/base/text/duration_text.h"
+#include "common/base/text/suggest.h"
+#include "common/base/text/time_text.h"
+#include "common/base/text/utf8.h"
 #include "programs/baton/kit/payload_json.h"
 
 namespace baton::commands {

@@ -4,7 +4,7 @@
 #include <string_view>
 #include <utility>
 
-#include "common/base/key_hash.h"
+#include "common/base/hashes/key_hash.h"
 #include "common/base/limits.h"
 
 namespace baton::commands {

@@ -10,7 +10,7 @@
 
 #include "client/migration.h"
 #include "common/base/agent_rules.h"
-#include "common/base/duration_text.h"
+#include "common/base/text/duration_text.h"
 #include "common/daemon/flags.h"
 #include "programs/baton/kit/info_json.h"
 #include "programs/baton/kit/input_reader.h"

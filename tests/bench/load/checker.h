@@ -12,7 +12,7 @@
 #include <string_view>
 #include <vector>
 
-#include "common/base/hash64.h"
+#include "common/base/hashes/hash64.h"
 #include "common/base/random.h"
 #include "common/base/time.h"
 

@@ -1,7 +1,7 @@
 // The oracle's operations on claims, and its handling of undelivered grants.
 #include <algorithm>
 
-#include "common/base/hash64.h"
+#include "common/base/hashes/hash64.h"
 #include "common/base/limits.h"
 #include "tests/model/ledger/oracle.h"
 

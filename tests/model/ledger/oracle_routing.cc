@@ -2,7 +2,7 @@
 #include <algorithm>
 #include <cctype>
 
-#include "common/base/hash64.h"
+#include "common/base/hashes/hash64.h"
 #include "tests/model/ledger/oracle.h"
 
 namespace baton::center::model {

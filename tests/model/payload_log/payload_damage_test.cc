@@ -9,7 +9,7 @@
 #include <catch2/catch.hpp>
 
 #include "common/base/random.h"
-#include "common/storage/batch_reader.h"
+#include "common/storage/log/batch_reader.h"
 #include "tests/support/payload_log_rig.h"
 
 namespace baton::manager {

@@ -1,6 +1,6 @@
 #include "tests/model/payload_log/payload_oracle.h"
 
-#include "common/base/content_hash.h"
+#include "common/base/hashes/content_hash.h"
 
 namespace baton::manager::model {
 

@@ -6,7 +6,7 @@
 #include "proto/center.pb.h"
 #include "proto/peer.pb.h"
 
-#include "common/base/wire_features.h"
+#include "common/base/wire/wire_features.h"
 #include "common/net/frame.h"
 
 namespace baton::sim {

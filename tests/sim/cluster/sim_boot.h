@@ -12,7 +12,7 @@
 #include "common/base/status.h"
 #include "common/net/node_context.h"
 #include "common/net/transport.h"
-#include "common/storage/commit_pacer.h"
+#include "common/storage/log/commit_pacer.h"
 
 namespace baton::sim {
 

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "common/base/bytes.h"
-#include "common/storage/segment_format.h"
+#include "common/storage/segments/segment_format.h"
 #include "tests/support/draw.h"
 #include "tests/support/sim_payload.h"
 

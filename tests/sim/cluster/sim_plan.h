@@ -12,7 +12,7 @@
 
 #include "common/base/feature_level.h"
 #include "common/base/random.h"
-#include "common/storage/commit_pacer.h"
+#include "common/storage/log/commit_pacer.h"
 #include "tests/support/sim_clock.h"
 #include "tests/support/sim_loop.h"
 #include "tests/support/sim_network.h"

@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
-#include "common/storage/durable_env.h"
-#include "common/storage/kv_store.h"
+#include "common/storage/files/durable_env.h"
+#include "common/storage/leveldb/kv_store.h"
 #include "manager/storage/payload_log.h"
 #include "tests/sim/small/tiny_center.h"
 #include "tests/support/sim_env.h"

@@ -1,4 +1,4 @@
-#include "common/base/duration_text.h"
+#include "common/base/text/duration_text.h"
 
 #include <catch2/catch.hpp>
 

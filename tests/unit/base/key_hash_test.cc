@@ -1,4 +1,4 @@
-#include "common/base/key_hash.h"
+#include "common/base/hashes/key_hash.h"
 
 #include <string_view>
 

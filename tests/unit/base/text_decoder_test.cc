@@ -1,4 +1,4 @@
-#include "common/base/text_decoder.h"
+#include "common/base/text/text_decoder.h"
 
 #include <catch2/catch.hpp>
 

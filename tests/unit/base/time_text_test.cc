@@ -1,4 +1,4 @@
-#include "common/base/time_text.h"
+#include "common/base/text/time_text.h"
 
 #include <catch2/catch.hpp>
 

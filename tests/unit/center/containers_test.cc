@@ -8,12 +8,12 @@
 
 #include "center/core/tables/lease_table.h"
 #include "center/core/tables/slot_index.h"
-#include "common/base/deadline_heap.h"
-#include "common/base/hash64.h"
-#include "common/base/paged_map.h"
-#include "common/base/paged_vector.h"
+#include "common/base/containers/deadline_heap.h"
+#include "common/base/containers/paged_map.h"
+#include "common/base/containers/paged_vector.h"
+#include "common/base/containers/run_set.h"
+#include "common/base/hashes/hash64.h"
 #include "common/base/random.h"
-#include "common/base/run_set.h"
 
 using namespace baton;
 

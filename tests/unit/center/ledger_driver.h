@@ -9,7 +9,7 @@
 
 #include "center/core/audit/auditor.h"
 #include "center/core/ledger.h"
-#include "common/base/hash64.h"
+#include "common/base/hashes/hash64.h"
 
 namespace baton::center::test {
 

@@ -1,7 +1,7 @@
 // Writing and restoring snapshots, and detecting damage to them.
 #include <catch2/catch.hpp>
 
-#include "common/base/crc32c.h"
+#include "common/base/hashes/crc32c.h"
 #include "tests/unit/center/ledger_driver.h"
 
 using namespace baton;

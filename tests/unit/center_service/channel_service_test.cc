@@ -6,7 +6,7 @@
 #include "center/storage/wire_values.h"
 #include "common/log/local_log.h"
 #include "common/storage/data_dir.h"
-#include "common/storage/durable_env.h"
+#include "common/storage/files/durable_env.h"
 #include "tests/support/fake_outbox.h"
 #include "tests/unit/center_service/center_fixture.h"
 

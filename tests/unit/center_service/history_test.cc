@@ -7,7 +7,7 @@
 #include "center/storage/archive/history_lookups.h"
 #include "center/storage/command_codec.h"
 #include "center/storage/entry_codec.h"
-#include "common/storage/stored_files.h"
+#include "common/storage/files/stored_files.h"
 #include "tests/support/manual_loop.h"
 #include "tests/support/sim_env.h"
 

@@ -1,7 +1,7 @@
 // Tests Admin against scripted managers.
 #include <optional>
 
-#include "common/base/wire_options.h"
+#include "common/base/wire/wire_options.h"
 #include "tests/unit/client/fake_manager.h"
 
 namespace baton::client {

@@ -2,7 +2,7 @@
 #include "client/log_reader.h"
 
 #include "common/base/features.h"
-#include "common/base/wire_log.h"
+#include "common/base/wire/wire_log.h"
 #include "tests/unit/client/fake_manager.h"
 
 namespace baton::client {

@@ -1,6 +1,6 @@
 // Runs of deliveries, acks and outcomes, in sessions and bearer sessions.
 #include "client/bearer_claims.h"
-#include "common/base/wire_features.h"
+#include "common/base/wire/wire_features.h"
 #include "tests/unit/client/consumer_rig.h"
 
 namespace baton::client {

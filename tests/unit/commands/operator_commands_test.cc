@@ -2,7 +2,7 @@
 #include <catch2/catch.hpp>
 
 #include "client/client.h"
-#include "common/base/wire_options.h"
+#include "common/base/wire/wire_options.h"
 #include "programs/baton/kit/output.h"
 #include "programs/baton/task/dead_show.h"
 #include "tests/unit/commands/fake_answers.h"

@@ -7,7 +7,7 @@
 
 #include <catch2/catch.hpp>
 
-#include "common/base/time_text.h"
+#include "common/base/text/time_text.h"
 
 using namespace baton::commands;
 

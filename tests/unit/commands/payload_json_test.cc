@@ -2,9 +2,9 @@
 
 #include <catch2/catch.hpp>
 
-#include "common/base/base64.h"
 #include "common/base/random.h"
-#include "common/base/utf8.h"
+#include "common/base/text/base64.h"
+#include "common/base/text/utf8.h"
 
 using namespace baton;
 using namespace baton::commands;

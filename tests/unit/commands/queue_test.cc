@@ -2,7 +2,7 @@
 
 #include <catch2/catch.hpp>
 
-#include "common/base/wire_options.h"
+#include "common/base/wire/wire_options.h"
 #include "programs/baton/kit/output.h"
 #include "tests/unit/commands/fake_cluster.h"
 #include "tests/unit/commands/printed_text.h"

@@ -1,11 +1,11 @@
-#include "common/daemon/shell_files.h"
+#include "common/daemon/shell/shell_files.h"
 
 #include <CLI/CLI.hpp>
 #include <catch2/catch.hpp>
 
-#include "common/daemon/command_shape.h"
-#include "common/daemon/completion.h"
-#include "common/daemon/manual_page.h"
+#include "common/daemon/shell/command_shape.h"
+#include "common/daemon/shell/completion.h"
+#include "common/daemon/shell/manual_page.h"
 
 using namespace baton;
 

@@ -5,7 +5,7 @@
 
 #include <catch2/catch.hpp>
 
-#include "common/base/utf8.h"
+#include "common/base/text/utf8.h"
 
 using namespace baton;
 using namespace baton::exec;

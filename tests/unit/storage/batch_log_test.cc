@@ -1,4 +1,4 @@
-#include "common/storage/batch_log.h"
+#include "common/storage/log/batch_log.h"
 
 #include <optional>
 #include <string>

@@ -1,6 +1,6 @@
 // Files that are overwritten in place: the real, overlay and simulated disks agree, and the
 // simulated one breaks in all the ways that the contract allows.
-#include "common/storage/block_file.h"
+#include "common/storage/files/block_file.h"
 
 #include <functional>
 #include <set>
@@ -10,7 +10,7 @@
 
 #include <catch2/catch.hpp>
 
-#include "common/storage/overlay_env.h"
+#include "common/storage/files/overlay_env.h"
 #include "tests/support/sim_env.h"
 #include "tests/support/temp_directory.h"
 

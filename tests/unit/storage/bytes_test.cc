@@ -5,8 +5,8 @@
 
 #include <catch2/catch.hpp>
 
-#include "common/base/content_hash.h"
-#include "common/base/crc32c.h"
+#include "common/base/hashes/content_hash.h"
+#include "common/base/hashes/crc32c.h"
 #include "common/base/random.h"
 
 namespace baton {

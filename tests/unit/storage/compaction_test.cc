@@ -12,7 +12,7 @@
 
 #include <catch2/catch.hpp>
 
-#include "common/storage/kv_store.h"
+#include "common/storage/leveldb/kv_store.h"
 
 namespace baton {
 namespace {

@@ -1,4 +1,4 @@
-#include "common/storage/disk_room.h"
+#include "common/storage/files/disk_room.h"
 
 #include <limits>
 

@@ -1,4 +1,4 @@
-#include "common/storage/kv_store.h"
+#include "common/storage/leveldb/kv_store.h"
 
 #include <string>
 #include <vector>

@@ -11,7 +11,7 @@
 
 #include <catch2/catch.hpp>
 
-#include "common/storage/batch_log.h"
+#include "common/storage/log/batch_log.h"
 #include "tests/support/manual_loop.h"
 #include "tests/unit/storage/store_rig.h"
 

@@ -1,5 +1,5 @@
 // Log segments at work: commits, the supply of files, reads, the take-over and cuts.
-#include "common/storage/log_segments.h"
+#include "common/storage/segments/log_segments.h"
 
 #include <algorithm>
 #include <string>
@@ -7,7 +7,7 @@
 
 #include <catch2/catch.hpp>
 
-#include "common/storage/segment_preparer.h"
+#include "common/storage/segments/segment_preparer.h"
 #include "tests/unit/storage/segment_rig.h"
 
 namespace baton {

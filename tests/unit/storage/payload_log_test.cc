@@ -5,7 +5,7 @@
 
 #include <catch2/catch.hpp>
 
-#include "common/storage/batch_reader.h"
+#include "common/storage/log/batch_reader.h"
 #include "manager/storage/records/payload_keys.h"
 #include "tests/support/payload_log_rig.h"
 

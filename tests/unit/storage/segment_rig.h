@@ -6,8 +6,8 @@
 #include <string_view>
 #include <vector>
 
-#include "common/storage/log_segments.h"
-#include "common/storage/wal_check.h"
+#include "common/storage/leveldb/wal_check.h"
+#include "common/storage/segments/log_segments.h"
 #include "tests/unit/storage/log_rig.h"
 
 namespace baton::testing {

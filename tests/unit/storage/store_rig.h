@@ -5,7 +5,7 @@
 #include <stdexcept>
 #include <string>
 
-#include "common/storage/kv_store.h"
+#include "common/storage/leveldb/kv_store.h"
 #include "tests/support/sim_env.h"
 
 namespace baton::testing {

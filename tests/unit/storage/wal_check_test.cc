@@ -1,4 +1,4 @@
-#include "common/storage/wal_check.h"
+#include "common/storage/leveldb/wal_check.h"
 
 #include <algorithm>
 #include <set>

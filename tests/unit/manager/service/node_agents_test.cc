@@ -2,7 +2,7 @@
 #include <catch2/catch.hpp>
 #include <google/protobuf/text_format.h>
 
-#include "common/base/wire_features.h"
+#include "common/base/wire/wire_features.h"
 #include "tests/unit/manager/service/node_world.h"
 
 namespace baton::manager {

@@ -1,5 +1,5 @@
 // Tests of producing: confirmation, repeats, reports and refusals.
-#include "common/base/content_hash.h"
+#include "common/base/hashes/content_hash.h"
 #include "tests/unit/manager/service/node_world.h"
 
 namespace baton::manager {

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "common/storage/batch_reader.h"
-#include "common/storage/kv_store.h"
+#include "common/storage/leveldb/kv_store.h"
+#include "common/storage/log/batch_reader.h"
 
 namespace baton::manager {
 namespace {

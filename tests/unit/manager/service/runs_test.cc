@@ -1,7 +1,7 @@
 // Runs: folding and unfolding them, their bytes, and who gets them from a manager.
 #include <catch2/catch.hpp>
 
-#include "common/base/wire_ledger.h"
+#include "common/base/wire/wire_ledger.h"
 #include "manager/service/consume/tasks_frame.h"
 #include "manager/service/peers/fetched_frame.h"
 #include "tests/formats/hex_lines.h"

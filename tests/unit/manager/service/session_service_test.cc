@@ -3,7 +3,7 @@
 
 #include <catch2/catch.hpp>
 
-#include "common/base/wire_ledger.h"
+#include "common/base/wire/wire_ledger.h"
 #include "tests/support/fake_outbox.h"
 #include "tests/unit/manager/service/node_world.h"
 

@@ -1,0 +1,214 @@
+#include "common/storage/leveldb/kv_store.h"
+
+#include <cstdarg>
+#include <utility>
+#include <vector>
+
+#include <leveldb/cache.h>
+#include <leveldb/db.h>
+#include <leveldb/env.h>
+#include <leveldb/iterator.h>
+#include <leveldb/options.h>
+
+#include "common/storage/leveldb/wal_check.h"
+#include "common/storage/segments/log_segments.h"
+
+namespace baton {
+namespace {
+
+// How many tables (8 MiB each) stay open. Others are opened on demand.
+constexpr int kOpenFilesMax = 500;
+constexpr int kFlushesTried = 1000;
+constexpr std::string_view kBehindAllKeys = "\xff\xff\xff\xff";  // keys begin with a letter
+
+leveldb::Slice slice(std::string_view text) { return {text.data(), text.size()}; }
+std::string_view view(const leveldb::Slice& slice) { return {slice.data(), slice.size()}; }
+
+// Discards LevelDB's log messages. By default it would write a LOG file and rename it at each open.
+class SilentLogger final : public leveldb::Logger {
+ public:
+  void Logv(const char* /*format*/, std::va_list /*arguments*/) override {}
+};
+
+// Truncates a torn last write, so that LevelDB never sees a bad record. The remaining bytes are
+// rewritten and synced, because they may exist only in the page cache.
+Status cut_torn_tail(DurableEnv& env, const std::string& directory,
+                     const WalCheck::TornTail& torn) {
+  BATON_ASSIGN_OR_RETURN(const std::string bytes, read_file(env, torn.file));
+  // LevelDB removes left-over .dbtmp files itself.
+  return write_file_atomically(env, torn.file, directory + "/000000.dbtmp",
+                               std::string_view(bytes).substr(0, torn.keep));
+}
+
+leveldb::ReadOptions checked_read(bool fill_cache) {
+  leveldb::ReadOptions options;
+  options.verify_checksums = true;
+  options.fill_cache = fill_cache;
+  return options;
+}
+
+// Adds the location of the damage, which LevelDB's error omits.
+Status read_error(const leveldb::Status& status, const std::string& directory,
+                  const DurableEnv& env) {
+  const Status error = from_leveldb(status);
+  if (error.code() != ErrorCode::kDataLoss) return error;
+  const std::string seen = env.damage_seen();
+  return Status(ErrorCode::kDataLoss, "the store " + directory +
+                                          " is damaged: " + status.ToString() +
+                                          (seen.empty() ? "" : "; last seen in " + seen));
+}
+
+}  // namespace
+
+void KvBatch::put(std::string_view key, std::string_view value) {
+  batch_.Put(slice(key), slice(value));
+  ++changes_;
+}
+
+void KvBatch::remove(std::string_view key) {
+  batch_.Delete(slice(key));
+  ++changes_;
+}
+
+void KvBatch::append(const KvBatch& later) {
+  batch_.Append(later.batch_);
+  changes_ += later.changes_;
+}
+
+void KvBatch::clear() {
+  batch_.Clear();
+  changes_ = 0;
+}
+
+KvStore::KvStore(DurableEnv& env, std::string directory)
+    : env_(env),
+      directory_(std::move(directory)),
+      silent_(std::make_unique<SilentLogger>()),
+      segments_(std::make_unique<LogSegments>(env, *this, directory_)) {}
+
+KvStore::~KvStore() {
+  // A simulated Env runs LevelDB's background work only during a sleep. Without this call, closing
+  // would wait forever.
+  env_.SleepForMicroseconds(0);
+}
+
+Result<std::unique_ptr<KvStore>> KvStore::open(DurableEnv& env, const std::string& directory,
+                                               Options options) {
+  BATON_ASSIGN_OR_RETURN(const WalCheck check, check_wal(env, directory));
+  if (!check.exists && !options.create) {
+    return Status(ErrorCode::kDataLoss, "the store " + directory + " is gone");
+  }
+  for (const WalCheck::TornTail& torn : check.torn) {
+    BATON_RETURN_IF_ERROR(cut_torn_tail(env, directory, torn));
+  }
+
+  std::unique_ptr<KvStore> store(new KvStore(env, directory));
+  store->cache_.reset(leveldb::NewLRUCache(options.cache_bytes));
+  leveldb::Options db_options;
+  db_options.env = &store->files_;
+  db_options.info_log = store->silent_.get();
+  db_options.block_cache = store->cache_.get();
+  db_options.create_if_missing = options.create;
+  db_options.write_buffer_size = options.write_buffer_bytes;
+  db_options.max_open_files = kOpenFilesMax;
+  // Larger than LevelDB's 2 MiB and 4 KiB: the values are whole batches, and each open file and
+  // each block costs memory for its index.
+  db_options.max_file_size = options.table_bytes;
+  db_options.block_size = std::size_t{16} << 10;
+  // Payloads are small and often compressed already; the commit path has no processor time to
+  // spare.
+  db_options.compression = leveldb::kNoCompression;
+  // Never append to an earlier process's log, which may not be durable. Open then converts it to a
+  // synced table.
+  db_options.reuse_logs = false;
+  // check_wal already checks the logs more strictly. Compactions should copy a damaged batch rather
+  // than stop the store: its own checksums identify the affected tasks later.
+  db_options.paranoid_checks = false;
+
+  leveldb::DB* db = nullptr;
+  const leveldb::Status opened = leveldb::DB::Open(db_options, directory, &db);
+  store->db_.reset(db);
+  if (!opened.ok()) {
+    // LevelDB ignores some errors and fails later as a result. Report the first error.
+    const Status reason = env.failure();
+    return reason.ok() ? read_error(opened, directory, env) : reason;
+  }
+  BATON_RETURN_IF_ERROR(env.failure());
+  store->uses_segments_ = options.segments;
+  BATON_RETURN_IF_ERROR(store->segments_->recover());
+  return store;
+}
+
+std::uint64_t KvStore::stored_bytes(std::uint64_t enough) const {
+  std::uint64_t stored = 0;
+  for (const std::string& folder : {directory_, segments_->directory()}) {
+    std::vector<std::string> names;
+    if (!env_.GetChildren(folder, &names).ok()) continue;
+    for (const std::string& name : names) {
+      if (stored >= enough) return stored;
+      std::uint64_t bytes = 0;
+      if (env_.GetFileSize(folder + "/" + name, &bytes).ok()) stored += bytes;
+    }
+  }
+  return stored;
+}
+
+void KvStore::compact(std::string_view from, std::string_view to) {
+  // The deletions may still be in the memtable. CompactRange flushes it first, but the flush is
+  // skipped if LevelDB groups the request with a concurrent write. So compact an empty range until
+  // a new log file shows that the flush happened.
+  const std::uint64_t logs = files_.logs_begun();
+  for (int i = 0; i < kFlushesTried && files_.logs_begun() == logs; ++i) {
+    if (!compact_range(kBehindAllKeys, kBehindAllKeys)) return;
+  }
+  (void)compact_range(from, to);
+}
+
+// Returns false if the store has failed.
+bool KvStore::compact_range(std::string_view from, std::string_view to) {
+  if (!files_.begin_compaction()) return false;
+  const leveldb::Slice begin = slice(from);
+  const leveldb::Slice end = slice(to);
+  db_->CompactRange(&begin, &end);
+  files_.end_compaction();
+  return true;
+}
+
+std::uint64_t KvStore::table_bytes(std::string_view from, std::string_view to) const {
+  const leveldb::Range range(slice(from), slice(to));
+  std::uint64_t bytes = 0;
+  db_->GetApproximateSizes(&range, 1, &bytes);
+  return bytes;
+}
+
+Status KvStore::write(KvBatch& batch) {
+  BATON_RETURN_IF_ERROR(env_.failure());
+  leveldb::WriteOptions options;
+  options.sync = true;
+  const leveldb::Status written = db_->Write(options, &batch.batch_);
+  if (!written.ok()) {
+    return Status(ErrorCode::kUnavailable,
+                  "the store " + directory_ + " has stopped: " + written.ToString());
+  }
+  // If background work failed meanwhile, the state on disk is unknown: do not acknowledge.
+  return env_.failure();
+}
+
+Result<std::string> KvStore::get(std::string_view key) const {
+  std::string value;
+  const leveldb::Status found = db_->Get(checked_read(true), slice(key), &value);
+  if (!found.ok()) return read_error(found, directory_, env_);
+  return value;
+}
+
+Status KvStore::scan(std::string_view from, std::string_view to, const Visit& visit) const {
+  const std::unique_ptr<leveldb::Iterator> at(db_->NewIterator(checked_read(false)));
+  for (at->Seek(slice(from)); at->Valid() && view(at->key()) < to; at->Next()) {
+    if (!visit(view(at->key()), view(at->value()))) break;
+  }
+  // Check even if `visit` stopped early. LevelDB skips unreadable blocks, so keys may be missing.
+  if (!at->status().ok()) return read_error(at->status(), directory_, env_);
+  return {};
+}
+
+}  // namespace baton

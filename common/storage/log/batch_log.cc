@@ -1,0 +1,308 @@
+#include "common/storage/log/batch_log.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "common/base/check.h"
+#include "common/storage/segments/segment_appender.h"
+#include "common/storage/segments/segment_keeper.h"
+
+namespace baton {
+namespace {
+
+// Room for the footer, and for what a caller adds around the bytes that it announced.
+constexpr std::size_t kBatchSlackBytes = 128;
+
+}  // namespace
+
+// The batches that one sync makes durable.
+struct BatchLog::Commit {
+  std::vector<SealedBatch> batches;
+  std::uint32_t records = 0;
+  std::size_t bytes = 0;
+  Status outcome;
+};
+
+BatchLog::BatchLog(Loop& loop, Worker& worker, KvStore& store, Options options)
+    : loop_(loop),
+      worker_(worker),
+      commit_worker_(options.workers.commits != nullptr ? *options.workers.commits : worker),
+      store_(store),
+      options_(std::move(options)),
+      reader_(store, options_.log),
+      pending_(std::make_unique<Commit>()),
+      pacer_(options_.sync_mode) {}
+
+BatchLog::~BatchLog() {
+  commit_gate_.close();
+  gate_.close();
+  // If this fails, the next open recovers as after a crash.
+  if (keeper_) static_cast<void>(keeper_->close());
+}
+
+Result<std::unique_ptr<BatchLog>> BatchLog::open(Loop& loop, Worker& worker, KvStore& store,
+                                                 Random& random, Options options,
+                                                 const BatchReader::Visit& on_tail) {
+  std::unique_ptr<BatchLog> log(new BatchLog(loop, worker, store, std::move(options)));
+  BATON_RETURN_IF_ERROR(log->recover(random, on_tail));
+  if (store.uses_segments() || store.segments().first_lsn(log->options_.log)) {
+    log->start_segments(log->chain_);
+    BATON_RETURN_IF_ERROR(log->keeper_->prepare_first());
+  }
+  // The listener may run on any thread, even after this log is destroyed, so it only posts to the
+  // loop.
+  store.add_on_failed([&loop, stop = log->gate_.on_loop([raw = log.get()] {
+    raw->stop(raw->store_.failure());
+  })](const Status&) { loop.post(stop); });
+  return log;
+}
+
+// Takes again the checkpoints whose records a crash has lost, and starts the next epoch.
+Status BatchLog::recover(Random& random, const BatchReader::Visit& on_tail) {
+  const LogSegments& segments = store_.segments();
+  const std::size_t frame_bytes = segments.first_lsn(options_.log) ? kSegmentFrameBytes : 0;
+  KvBatch changes;
+  const auto visit = [&](const StoredBatch& batch) -> Status {
+    BATON_RETURN_IF_ERROR(on_tail(batch));
+    since_checkpoint_ += frame_bytes + batch.bytes.size();
+    if (since_checkpoint_ >= options_.checkpoint_bytes &&
+        segments.ends_segment(options_.log, batch.lsn())) {
+      take_checkpoint(batch.lsn(), batch.crc, changes);
+      checkpoint_ = batch.lsn();
+    }
+    return {};
+  };
+  BATON_ASSIGN_OR_RETURN(const LogState state, recover_log(store_, options_.log, visit));
+  first_ = state.first;
+  last_ = durable_ = state.last;
+  checkpoint_ = std::max(checkpoint_, state.checkpoint);
+  chain_ = state.crc;
+  epoch_ = state.opened.epoch.next();
+  life_ = Life(random.uuid());
+  generations_ = random.fork();
+  put_log_epoch(options_.log, {epoch_, life_, last_}, changes);
+  BATON_RETURN_IF_ERROR(store_.write(changes));
+  return remove_front(state.removed_to, state.first);
+}
+
+// `chain` is the CRC of the last durable batch. No commit is in flight.
+void BatchLog::start_segments(std::uint32_t chain) {
+  SegmentKeeper::Options options;
+  options.log = options_.log;
+  options.segment_bytes = options_.checkpoint_bytes;
+  options.take_over = {durable_.next(), chain};
+  options.seed = generations_.next();
+  options.on_file = [this] { commit_when_due(); };
+  options.on_failed = [this](const Status& failure) { stop(failure); };
+  Worker& upkeep = options_.workers.upkeep != nullptr ? *options_.workers.upkeep : worker_;
+  keeper_.reset();
+  keeper_ = std::make_unique<SegmentKeeper>(loop_, upkeep, store_.segments(), std::move(options));
+  appender_ = std::make_unique<SegmentAppender>(store_.segments());
+}
+
+void BatchLog::take_checkpoint(Lsn last, std::uint32_t crc, KvBatch& changes) {
+  since_checkpoint_ = 0;
+  put_log_checkpoint(options_.log, last, crc, changes);
+  if (options_.on_checkpoint) options_.on_checkpoint(last, changes);
+}
+
+BatchLog::Gathering BatchLog::gather(std::uint32_t records, std::size_t bytes) {
+  if (!failure_.ok()) {
+    open_ = {};  // it will never be written, so do not let it grow
+  } else if (open_.records > 0 && (open_.records + records > options_.batch_records_max ||
+                                   open_.bytes.size() + bytes > options_.batch_bytes_max)) {
+    seal_open_batch();
+  }
+  const bool fresh = open_.records == 0;
+  const std::size_t needed =
+      std::max(open_.bytes.size(), kBatchHeaderBytes) + bytes + kBatchSlackBytes;
+  if (needed > open_.bytes.capacity()) open_.bytes.reserve(std::max(needed, expected_bytes_));
+  open_.grew = !fresh;
+  if (fresh) {
+    last_ = last_.next();
+    open_.bytes.assign(kBatchHeaderBytes, '\0');
+  }
+  open_.records += std::max(records, std::uint32_t{1});
+  schedule_commit();
+  return {last_, open_.bytes, fresh};
+}
+
+void BatchLog::close_batch() {
+  if (open_.records > 0 && failure_.ok()) seal_open_batch();
+}
+
+void BatchLog::schedule_commit() {
+  if (commit_in_flight_ || commit_posted_ || !failure_.ok()) return;
+  commit_posted_ = true;
+  // Everything added in this turn shares one sync, and the turn's answers do not wait for it.
+  loop_.post_last(gate_.on_loop([this] {
+    commit_posted_ = false;
+    commit_when_due();
+  }));
+}
+
+CommitLoad BatchLog::waiting() const {
+  return {pending_->records + open_.records, pending_->bytes + open_.bytes.size(),
+          loop_.has_unread_input()};
+}
+
+void BatchLog::commit_when_due() {
+  if (commit_in_flight_ || waiting().records == 0 || !failure_.ok()) return;
+  if (open_.records > 0) seal_open_batch();
+  if (place_pending()) start_commit();
+}
+
+void BatchLog::seal_open_batch() {
+  const BatchHeader header{options_.log, epoch_, last_, chain_, durable_};
+  chain_ = seal_batch(header, open_.bytes);
+  const std::size_t bytes = open_.bytes.size();
+  expected_bytes_ = std::max(expected_bytes_ / 4 * 3, open_.grew ? bytes + kBatchSlackBytes : 0);
+  pending_->records += std::exchange(open_.records, 0);
+  pending_->bytes += bytes;
+  SealedBatch& sealed = pending_->batches.emplace_back();
+  sealed.batch = std::make_shared<const StoredBatch>(
+      StoredBatch{header, chain_, std::exchange(open_.bytes, {})});
+  remember(sealed.batch);
+  since_checkpoint_ += bytes + (keeper_ ? kSegmentFrameBytes : 0);
+  if (since_checkpoint_ < options_.checkpoint_bytes) return;
+  sealed.checkpoint = std::make_unique<KvBatch>();
+  take_checkpoint(last_, chain_, *sealed.checkpoint);
+}
+
+// Returns false if the commit has to wait for a file. commit_when_due() is then called again.
+bool BatchLog::place_pending() {
+  if (!keeper_ && store_.uses_segments())
+    start_segments(pending_->batches.front().batch->header.chain);
+  return !keeper_ || keeper_->place(pending_->batches);
+}
+
+// Blocks, on the loop or on the commit worker.
+Status BatchLog::write_commit(const Commit& commit) {
+  if (appender_) return appender_->append(commit.batches);
+  KvBatch changes;
+  for (const SealedBatch& sealed : commit.batches) {
+    changes.put(batch_key(options_.log, sealed.batch->lsn()), sealed.batch->bytes);
+    if (sealed.checkpoint) changes.append(*sealed.checkpoint);
+  }
+  return store_.write(changes);
+}
+
+void BatchLog::note_durable(const Commit& commit) {
+  if (keeper_) keeper_->synced(commit.batches.back());
+  for (const SealedBatch& sealed : commit.batches) {
+    durable_ = sealed.batch->lsn();
+    if (!sealed.checkpoint) continue;
+    if (!keeper_) {
+      checkpoint_ = durable_;
+      continue;
+    }
+    keeper_->record(*sealed.checkpoint, [this, lsn = durable_](const Status& status) {
+      if (status.ok()) checkpoint_ = lsn;
+    });
+  }
+}
+
+void BatchLog::start_commit() {
+  const bool on_worker = pacer_.runs_on_worker(waiting());
+  const std::shared_ptr<Commit> commit = std::exchange(pending_, std::make_unique<Commit>());
+  const MonoTime started = loop_.now();
+  commit_in_flight_ = true;
+  const auto write = [this, commit] { commit->outcome = write_commit(*commit); };
+  if (on_worker) {
+    return commit_worker_.run(commit_gate_.job(write), gate_.on_loop([this, commit, started] {
+      finish_commit(*commit, loop_.now() - started);
+    }));
+  }
+  write();
+  loop_.post(gate_.on_loop(
+      [this, commit, took = loop_.now() - started] { finish_commit(*commit, took); }));
+}
+
+void BatchLog::finish_commit(const Commit& commit, Duration took) {
+  commit_in_flight_ = false;
+  store_.count_sync(took);
+  pacer_.finished(took);
+  if (!commit.outcome.ok()) return stop(commit.outcome);
+  if (!failure_.ok()) return;  // the waiters have already received the failure
+  note_durable(commit);
+  std::multimap<Lsn, Done> ready;
+  const auto end = waiters_.upper_bound(durable_);
+  while (waiters_.begin() != end) ready.insert(ready.end(), waiters_.extract(waiters_.begin()));
+  // The worker can sync while the callbacks run. A sync on the loop waits until their answers are out.
+  if (pacer_.runs_on_worker(waiting())) commit_when_due();
+  const JobGate::Watch watch(gate_);
+  release(std::move(ready), Status());
+  if (watch.open() && waiting().records > 0) schedule_commit();
+}
+
+void BatchLog::stop(const Status& failure) {
+  if (!failure_.ok()) return;
+  failure_ = Status(ErrorCode::kUnavailable, failure.message());
+  const JobGate::Watch watch(gate_);
+  const auto on_failed = std::exchange(on_failed_, nullptr);
+  release(std::exchange(waiters_, {}), failure_);
+  if (watch.open() && on_failed) on_failed(failure_);
+}
+
+void BatchLog::release(std::multimap<Lsn, Done> waiters, const Status& outcome) {
+  const JobGate::Watch watch(gate_);
+  const Status status = outcome;  // a callback may destroy the owner of `outcome`
+  for (const auto& [lsn, done] : waiters) {
+    if (!watch.open()) return;
+    done(status);
+  }
+}
+
+void BatchLog::when_durable(Lsn lsn, Done done) {
+  if (!failure_.ok() || lsn <= durable_) {
+    loop_.post(gate_.on_loop([done = std::move(done), status = failure_] { done(status); }));
+    return;
+  }
+  BATON_CHECK(lsn <= last_);
+  waiters_.emplace(lsn, std::move(done));
+}
+
+std::shared_ptr<const StoredBatch> BatchLog::cached(Lsn lsn) const {
+  if (lsn > durable_ || cache_.empty() || lsn < cache_.front()->lsn()) return nullptr;
+  return cache_[lsn.value() - cache_.front()->lsn().value()];
+}
+
+void BatchLog::remember(std::shared_ptr<const StoredBatch> batch) {
+  cache_bytes_ += batch->bytes.capacity();
+  cache_.push_back(std::move(batch));
+  while (cache_bytes_ > options_.cache_bytes && !cache_.empty()) {
+    cache_bytes_ -= cache_.front()->bytes.capacity();
+    cache_.pop_front();
+  }
+}
+
+void BatchLog::read(Lsn lsn, std::function<void(Result<StoredBatch>)> done) {
+  const auto post = [&](Result<StoredBatch> batch) {
+    loop_.post(gate_.on_loop([done = std::move(done), batch = std::move(batch)] { done(batch); }));
+  };
+  if (lsn < first_ || lsn > durable_) {
+    post(Status(ErrorCode::kNotFound,
+                "batch " + std::to_string(lsn.value()) + " is not in the log"));
+    return;
+  }
+  if (const auto batch = cached(lsn)) {
+    post(*batch);
+    return;
+  }
+  const auto found =
+      std::make_shared<Result<StoredBatch>>(Status(ErrorCode::kInternal, "not read"));
+  worker_.run(
+      gate_.job([this, lsn, found] { *found = reader_.get(lsn); }),
+      gate_.on_loop([this, done = std::move(done), lsn, found] {
+        // The retained range has no gaps, so a missing batch is data loss.
+        if (found->status().code() == ErrorCode::kNotFound && lsn >= first_ && lsn <= durable_) {
+          done(
+              Status(ErrorCode::kDataLoss, "batch " + std::to_string(lsn.value()) + " is missing"));
+        } else {
+          done(std::move(*found));
+        }
+      }));
+}
+
+}  // namespace baton

@@ -1,0 +1,101 @@
+// Cuts the front and the tail of a BatchLog, and raises its term.
+#include <algorithm>
+#include <limits>
+#include <utility>
+
+#include "common/base/check.h"
+#include "common/storage/log/batch_log.h"
+#include "common/storage/segments/segment_keeper.h"
+
+namespace baton {
+
+void BatchLog::truncate_front(Lsn first_kept, KvBatch changes, Done done) {
+  BATON_CHECK(first_kept <= durable_.next() && !cutting_front_);
+  const Lsn from = first_;
+  first_ = std::max(first_, first_kept);
+  put_log_front(options_.log, first_, from, changes);
+  cutting_front_ = true;
+  if (!keeper_) return cut_front(from, first_, std::move(changes), std::move(done));
+  // The changes must not overtake the records of earlier checkpoints.
+  keeper_->record(changes, [this, from, to = first_, done = std::move(done)](const Status& status) {
+    if (status.ok()) return cut_front(from, to, {}, done);
+    cutting_front_ = false;
+    done(status);
+  });
+}
+
+void BatchLog::cut_front(Lsn from, Lsn to, KvBatch changes, Done done) {
+  const auto outcome = std::make_shared<Status>();
+  const auto front = std::make_shared<KvBatch>(std::move(changes));
+  const Closure cut = [this, from, to, front, outcome] {
+    if (!front->empty()) *outcome = store_.write(*front);
+    if (outcome->ok()) *outcome = remove_front(from, to);
+  };
+  worker_.run(gate_.job(cut), gate_.on_loop([this, outcome, done = std::move(done)] {
+    const JobGate::Watch watch(gate_);
+    cutting_front_ = false;
+    if (!outcome->ok()) stop(*outcome);
+    if (watch.open()) done(*outcome);
+  }));
+}
+
+// The last write records that removal is complete. After a crash before that, the next open
+// retries.
+Status BatchLog::remove_front(Lsn from, Lsn to) {
+  constexpr std::uint64_t kPerWrite = 1000;
+  const Lsn keys_end = std::min(to, store_.segments().first_lsn(options_.log).value_or(to));
+  KvBatch removals;
+  for (Lsn lsn = from; lsn < keys_end; lsn = lsn.next()) {
+    if (lsn > from && (lsn.value() - from.value()) % kPerWrite == 0) {
+      BATON_RETURN_IF_ERROR(store_.write(removals));
+      removals.clear();
+    }
+    removals.remove(batch_key(options_.log, lsn));
+  }
+  if (from < to) put_log_front(options_.log, to, to, removals);
+  // The segment that the last cut went through begins before `from`.
+  return store_.segments().remove(options_.log, Lsn(), Lsn(to.value() - 1), {}, removals);
+}
+
+Status BatchLog::begin_term(Epoch term) {
+  BATON_RETURN_IF_ERROR(failure_);
+  if (term <= epoch_ || term.value() >= std::numeric_limits<std::uint32_t>::max()) {
+    return Status(ErrorCode::kInvalidArgument, "term " + std::to_string(term.value()) +
+                                                   " cannot follow term " +
+                                                   std::to_string(epoch_.value()));
+  }
+  close_batch();
+  KvBatch changes;
+  put_log_epoch(options_.log, {term, life_, durable_}, changes);
+  BATON_RETURN_IF_ERROR(store_.write(changes));
+  epoch_ = term;
+  return {};
+}
+
+Status BatchLog::truncate_tail(Lsn last_kept, KvBatch changes) {
+  BATON_RETURN_IF_ERROR(failure_);
+  if (last_ != durable_ || cutting_front_)
+    return Status(ErrorCode::kRetryLater, "the log is being written");
+  const std::optional<Lsn> in_segments = store_.segments().first_lsn(options_.log);
+  if (!in_segments || last_kept >= last_ || last_kept.next() < std::max(first_, *in_segments)) {
+    return Status(
+        ErrorCode::kInvalidArgument,
+        "the log has no batch " + std::to_string(last_kept.next().value()) + " in its segments");
+  }
+  BATON_ASSIGN_OR_RETURN(const StoredBatch first_cut, reader_.get(last_kept.next()));
+  chain_ = first_cut.header.chain;
+  last_ = durable_ = checkpoint_ = last_kept;
+  since_checkpoint_ = 0;
+  cache_.clear();
+  cache_bytes_ = 0;
+  put_log_epoch(options_.log, {epoch_, life_, last_kept}, changes);
+  put_log_checkpoint(options_.log, last_kept, chain_, changes);
+
+  Status outcome = keeper_->close();
+  if (outcome.ok()) outcome = store_.segments().cut_tail(options_.log, last_kept, changes);
+  start_segments(chain_);
+  if (!outcome.ok()) store_.segments().env().stop(outcome);
+  return outcome;
+}
+
+}  // namespace baton

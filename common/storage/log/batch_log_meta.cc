@@ -1,0 +1,163 @@
+#include "common/storage/log/batch_log_meta.h"
+
+#include <algorithm>
+#include <optional>
+
+#include "common/base/bytes.h"
+#include "common/storage/files/small_record.h"
+#include "common/storage/segments/log_segments.h"
+
+namespace baton {
+namespace {
+
+constexpr std::uint8_t kVersion = 1;
+
+std::string meta_key(std::uint32_t log, char kind) {
+  std::string key;
+  ByteWriter out(key);
+  out.u8('h');
+  out.be32(log);
+  out.u8(static_cast<std::uint8_t>(kind));
+  return key;
+}
+
+std::string log_name(std::uint32_t log) { return "log " + std::to_string(log); }
+
+Status lost(std::uint32_t log, const std::string& what) {
+  return Status(ErrorCode::kDataLoss, log_name(log) + " " + what);
+}
+
+// The epoch record is written first, so a log without one must have no batches.
+Status check_new(const KvStore& store, std::uint32_t log) {
+  bool found = store.segments().first_lsn(log).has_value();
+  BATON_RETURN_IF_ERROR(store.scan(batch_key(log, Lsn(0)), batch_key(log + 1, Lsn(0)),
+                                   [&](std::string_view, std::string_view) {
+                                     found = true;
+                                     return false;
+                                   }));
+  return found ? lost(log, "has batches but has lost its epoch") : Status();
+}
+
+}  // namespace
+
+void put_log_record(std::uint32_t log, char kind, std::string_view body, KvBatch& changes) {
+  const std::string key = meta_key(log, kind);
+  changes.put(key, seal_record(key, kVersion, body));
+}
+
+Status read_log_record(const KvStore& store, std::uint32_t log, char kind,
+                       const std::function<void(ByteReader&)>& read) {
+  const std::string key = meta_key(log, kind);
+  const Result<std::string> record = store.get(key);
+  if (record.status().code() == ErrorCode::kNotFound) return {};
+  BATON_RETURN_IF_ERROR(record.status());
+  const std::string what =
+      "the bookkeeping record '" + std::string(1, kind) + "' of " + log_name(log);
+  BATON_ASSIGN_OR_RETURN(const std::string_view body,
+                         open_record(key, record.value(), kVersion, what));
+  ByteReader in(body);
+  read(in);
+  return in.at_end() ? Status() : Status(ErrorCode::kDataLoss, what + " is damaged");
+}
+
+void put_log_epoch(std::uint32_t log, const LogEpoch& epoch, KvBatch& changes) {
+  std::string body;
+  ByteWriter out(body);
+  out.u64(epoch.epoch.value());
+  out.uuid(epoch.life);
+  out.u64(epoch.last.value());
+  put_log_record(log, 'e', body, changes);
+}
+
+void put_log_checkpoint(std::uint32_t log, Lsn lsn, std::uint32_t crc, KvBatch& changes) {
+  std::string body;
+  ByteWriter out(body);
+  out.u64(lsn.value());
+  out.u32(crc);
+  put_log_record(log, 'c', body, changes);
+}
+
+void put_log_front(std::uint32_t log, Lsn first, Lsn removed_to, KvBatch& changes) {
+  std::string body;
+  ByteWriter out(body);
+  out.u64(first.value());
+  out.u64(removed_to.value());
+  put_log_record(log, 'f', body, changes);
+}
+
+Status for_each_log_record(const KvStore& store, std::string_view kinds,
+                           const std::function<void(std::uint32_t log)>& visit) {
+  return store.scan("h", "i", [&](std::string_view key, std::string_view) {
+    if (key.size() == 6 && kinds.find(key.back()) != std::string_view::npos)
+      visit(ByteReader(key.substr(1)).be32());
+    return true;
+  });
+}
+
+Status for_each_log(const KvStore& store, const std::function<void(std::uint32_t log)>& visit) {
+  return for_each_log_record(store, "e", visit);
+}
+
+Status remove_batches(KvStore& store, std::uint32_t log, Lsn first, Lsn last, KvBatch& changes,
+                      std::span<const Lsn> kept) {
+  const Lsn in_segments = store.segments().first_lsn(log).value_or(last.next());
+  for (Lsn lsn = first; lsn <= last && lsn < in_segments; lsn = lsn.next()) {
+    if (std::find(kept.begin(), kept.end(), lsn) == kept.end()) changes.remove(batch_key(log, lsn));
+  }
+  return store.segments().remove(log, first, last, kept, changes);
+}
+
+Result<LogState> recover_log(const KvStore& store, std::uint32_t log,
+                             const BatchReader::Visit& on_tail) {
+  LogState state;
+  BATON_RETURN_IF_ERROR(read_log_record(store, log, 'e', [&](ByteReader& in) {
+    state.opened.epoch = Epoch(in.u64());
+    state.opened.life = Life(in.uuid());
+    state.opened.last = Lsn(in.u64());
+  }));
+  if (!state.opened.epoch) {
+    BATON_RETURN_IF_ERROR(check_new(store, log));
+    return state;
+  }
+  BATON_RETURN_IF_ERROR(read_log_record(store, log, 'c', [&](ByteReader& in) {
+    state.checkpoint = Lsn(in.u64());
+    state.crc = in.u32();
+  }));
+  BATON_RETURN_IF_ERROR(read_log_record(store, log, 'f', [&](ByteReader& in) {
+    state.first = Lsn(in.u64());
+    state.removed_to = Lsn(in.u64());
+  }));
+
+  std::optional<std::uint32_t> chain = state.crc;
+  Lsn from = state.checkpoint.next();
+  if (from < state.first) {
+    from = state.first;  // the batch before it is gone, so its CRC is not known
+    chain.reset();
+  }
+  state.last = Lsn(from.value() - 1);
+  const TakeOver take_over = store.segments().take_over(log).value_or(TakeOver());
+  Epoch epoch;
+  const auto visit = [&](const StoredBatch& batch) {
+    if (batch.header.epoch < epoch || batch.header.epoch > state.opened.epoch) {
+      return lost(log, "has batch " + std::to_string(batch.lsn().value()) +
+                           " with an unexpected epoch: it comes from another life of this log");
+    }
+    if (batch.lsn().next() == take_over.first && batch.crc != take_over.chain) {
+      return lost(log, "has another batch " + std::to_string(batch.lsn().value()) +
+                           " than the one that its segments follow");
+    }
+    epoch = batch.header.epoch;
+    state.last = batch.lsn();
+    state.crc = batch.crc;
+    return on_tail(batch);
+  };
+  BATON_RETURN_IF_ERROR(BatchReader(store, log).scan_to_end(from, chain, visit));
+  const Lsn synced = std::max(state.opened.last, store.segments().last_lsn(log));
+  if (state.last < synced) {
+    return lost(log, "ends at batch " + std::to_string(state.last.value()) + ", but batch " +
+                         std::to_string(synced.value()) + " was synced");
+  }
+  return state;
+}
+
+}  // namespace baton

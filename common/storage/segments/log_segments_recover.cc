@@ -1,0 +1,154 @@
+// Recovers the log segments when a store is opened. No other thread knows them yet.
+#include <algorithm>
+#include <charconv>
+#include <utility>
+
+#include "common/storage/batch_envelope.h"
+#include "common/storage/segments/log_segments.h"
+
+namespace baton {
+namespace {
+
+Result<std::string> read_segment_file(DurableEnv& env, const std::string& name) {
+  BATON_ASSIGN_OR_RETURN(const BlockFilePtr file, env.open_block_file(name, BlockMode::kRead));
+  BATON_ASSIGN_OR_RETURN(const std::uint64_t size, file->size());
+  std::string bytes(size, '\0');
+  BATON_ASSIGN_OR_RETURN(const std::size_t read, file->read_at(0, bytes));
+  bytes.resize(read);
+  return bytes;
+}
+
+// A sync alone would prove nothing: after a failed one, the kernel takes lost pages for clean.
+Status write_again(DurableEnv& env, const std::string& name, std::string_view bytes) {
+  BATON_ASSIGN_OR_RETURN(const BlockFilePtr file, env.open_block_file(name, BlockMode::kWrite));
+  BATON_RETURN_IF_ERROR(file->write_at(0, {&bytes, 1}));
+  return file->sync();
+}
+
+// Returns the number that follows position `dash`, or 0.
+template <class Number>
+Number number_behind(const std::string& name, std::size_t dash) {
+  Number number = 0;
+  if (dash != std::string::npos)
+    std::from_chars(name.data() + dash + 1, name.data() + name.size(), number);
+  return number;
+}
+
+Status synced_batch_lost(const LogSegments::Torn& where, std::uint32_t log, Lsn lsn) {
+  return Status(ErrorCode::kDataLoss,
+                where.file + " is damaged at byte " + std::to_string(where.position) + ": batch " +
+                    std::to_string(lsn.value()) + " of log " + std::to_string(log) +
+                    " was written whole, but cannot be read");
+}
+
+}  // namespace
+
+Status LogSegments::recover() {
+  std::map<std::uint32_t, Numbers> files;
+  BATON_RETURN_IF_ERROR(list_files(files));
+  Result<std::map<std::uint32_t, SegmentTable>> tables = read_segment_tables(store_);
+  // In a store without segments the search can only have met damage to other keys.
+  if (tables.status().code() == ErrorCode::kDataLoss && !store_.uses_segments() &&
+      !env_.FileExists(directory_))
+    return {};
+  BATON_ASSIGN_OR_RETURN(tables_, std::move(tables));
+  for (const auto& [log, table] : tables_) files.try_emplace(log);
+  std::map<std::string, std::string> tails;
+  for (const auto& [log, numbers] : files) {
+    BATON_RETURN_IF_ERROR(check_files(log, numbers));
+    BATON_RETURN_IF_ERROR(read_tail(log, numbers, tails));
+  }
+  if (files.empty()) return {};
+
+  BATON_RETURN_IF_ERROR(from_leveldb(env_.FileExists(directory_) ? env_.sync_directory(directory_)
+                                                                 : env_.CreateDir(directory_)));
+  for (const auto& [name, bytes] : tails) BATON_RETURN_IF_ERROR(write_again(env_, name, bytes));
+  for (auto& [log, numbers] : files) BATON_RETURN_IF_ERROR(settle(log, std::move(numbers)));
+  return {};
+}
+
+void LogSegments::warn_of_torn(Logger& logger) const {
+  for (const Torn& write : torn_)
+    logger.warn("unfinished write dropped", {kv("file", write.file), kv("byte", write.position)});
+}
+
+// Files of other names are left alone.
+Status LogSegments::list_files(std::map<std::uint32_t, Numbers>& files) const {
+  if (!env_.FileExists(directory_)) return {};
+  std::vector<std::string> names;
+  BATON_RETURN_IF_ERROR(from_leveldb(env_.GetChildren(directory_, &names)));
+  for (const std::string& name : names) {
+    const auto log = number_behind<std::uint32_t>(name, name.find('-'));
+    const auto number = number_behind<std::uint64_t>(name, name.rfind('-'));
+    if (path(log, number) == directory_ + "/" + name) files[log].insert(number);
+  }
+  return {};
+}
+
+Status LogSegments::check_files(std::uint32_t log, const Numbers& files) const {
+  const SegmentTable* table = table_of(log);
+  if (table == nullptr) {
+    return Status(
+        ErrorCode::kDataLoss,
+        path(log, *files.begin()) + " is unknown to the store: the store was emptied or replaced");
+  }
+  const auto check = [&](std::uint64_t number) {
+    return files.contains(number) ? Status()
+                                  : Status(ErrorCode::kDataLoss, path(log, number) + " is missing");
+  };
+  for (const auto& [first, segment] : table->segments) BATON_RETURN_IF_ERROR(check(segment.number));
+  const std::uint64_t end = std::max(table->tail.to, files.empty() ? 0 : *files.rbegin());
+  for (std::uint64_t number = table->tail.from; number < end; ++number)
+    BATON_RETURN_IF_ERROR(check(number));
+  return {};
+}
+
+// Adds the batches of the open segments to the table, and their bytes to `tails`, by file.
+Status LogSegments::read_tail(std::uint32_t log, const Numbers& files,
+                              std::map<std::string, std::string>& tails) {
+  SegmentTable& table = tables_.at(log);
+  const SegmentTail recorded = table.tail;
+  Torn end{path(log, recorded.from), kLogSegmentHeaderBytes};  // behind the last batch so far
+  for (std::uint64_t number = recorded.from; files.contains(number); ++number) {
+    const std::string name = path(log, number);
+    BATON_ASSIGN_OR_RETURN(std::string bytes, read_segment_file(env_, name));
+    BATON_ASSIGN_OR_RETURN(const LogSegmentHeader header, decode_log_segment_header(bytes, name));
+    if (header.log != log || header.number != number ||
+        (number + 1 == recorded.to && header.generation != recorded.generation)) {
+      return Status(ErrorCode::kDataLoss,
+                    name + " is not the segment that the store knows: one of them was replaced");
+    }
+    table.tail.to = std::max(recorded.to, number + 1);
+
+    const ScannedSegment scanned = scan_log_segment(header, bytes);
+    if (!scanned.batches.empty()) {
+      // A segment is synced before the next one is written.
+      BATON_ASSIGN_OR_RETURN(const OpenedBatch first, open_batch(scanned.batches.front()));
+      if (first.header.lsn != table.last.next())
+        return synced_batch_lost(end, log, table.last.next());
+      for (const std::string_view batch : scanned.batches) table.add_batch(header, batch.size());
+      end = {name, scanned.end};
+      bytes.resize(scanned.end);
+      tails[name] = std::move(bytes);
+    }
+    if (scanned.rest == ScannedSegment::Rest::kDamaged)
+      return synced_batch_lost({name, scanned.end}, log, table.last.next());
+    if (scanned.rest == ScannedSegment::Rest::kTorn) torn_.push_back({name, scanned.end});
+  }
+  return table.last < recorded.synced ? synced_batch_lost(end, log, table.last.next()) : Status();
+}
+
+// Leaves only closed segments and spares.
+Status LogSegments::settle(std::uint32_t log, Numbers files) {
+  if (env_.FileExists(scratch_path(log)))
+    BATON_RETURN_IF_ERROR(from_leveldb(env_.RemoveFile(scratch_path(log))));
+  const SegmentTable& table = tables_.at(log);
+  for (const auto& [first, segment] : table.segments) files.erase(segment.number);
+  for (const std::uint64_t number : files) {
+    if (number < table.tail.from) spares_.add(path(log, number));
+  }
+  KvBatch changes;
+  return close(log, changes);
+}
+
+}  // namespace baton

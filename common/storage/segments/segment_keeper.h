@@ -1,0 +1,106 @@
+// SegmentKeeper does for a log in segments all that a commit should not wait for. It keeps prepared
+// files ahead of the appends, writes the records that follow them, and gives back idle spares.
+//
+// It decides on the Loop and works on a Worker, in one short job at a time. A commit waits only if
+// the appends outrun it.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <span>
+#include <vector>
+
+#include "common/base/job_gate.h"
+#include "common/base/loop.h"
+#include "common/base/random.h"
+#include "common/base/status.h"
+#include "common/storage/segments/log_segments.h"
+#include "common/storage/segments/segment_appender.h"
+#include "common/storage/segments/segment_preparer.h"
+
+namespace baton {
+
+class SegmentKeeper {
+ public:
+  struct Options {
+    std::uint32_t log = 0;
+    std::uint64_t segment_bytes = 0;
+    TakeOver take_over;      // used if the log is not in segments yet
+    std::uint64_t seed = 0;  // of the generations
+    // Both run on the loop, and may destroy the keeper.
+    Closure on_file;  // place() is worth another try
+    std::function<void(const Status&)> on_failed;
+  };
+  using Done = std::function<void(Status)>;
+
+  SegmentKeeper(Loop& loop, Worker& worker, LogSegments& segments, Options options);
+  ~SegmentKeeper();
+  SegmentKeeper(const SegmentKeeper&) = delete;
+  SegmentKeeper& operator=(const SegmentKeeper&) = delete;
+
+  // Blocks until a first, small file is ready. Without this call, the first commit waits for one.
+  Status prepare_first();
+  // Ends the work: writes the waiting records, without calling back, and closes the segments.
+  // Blocks. REQUIRES: no commit is running.
+  Status close();
+
+  // Chooses a segment for each batch that has none. Returns false if a file is still lacking.
+  [[nodiscard]] bool place(std::span<SealedBatch> batches);
+  // Notes that the log is synced up to `last`.
+  void synced(const SealedBatch& last);
+  // Writes `changes` behind all earlier ones, and no sooner than the records of the segments that
+  // synced() has seen end.
+  void record(const KvBatch& changes, Done done);
+
+ private:
+  using Prepared = SegmentPreparer::Prepared;
+  struct Job {
+    std::optional<std::uint64_t> prepare;  // for so many bytes
+    bool needed = false;                   // a commit waits for the file
+    bool mark = false;                     // record how far the log is synced
+    std::optional<std::size_t> spares_kept;
+    std::uint64_t open = 0;
+    KvBatch changes;
+    std::vector<Done> done;
+
+    Status outcome;
+    std::optional<Prepared> prepared;
+    bool no_room = false;
+  };
+
+  [[nodiscard]] bool wants_file() const;
+  void start_job();
+  Status run(Job& job);
+  void finish_job();
+  void tick_later();
+  void tick();
+
+  Loop& loop_;
+  Worker& worker_;
+  LogSegments& segments_;
+  const Options options_;
+  SegmentPreparer preparer_;  // only jobs use it
+
+  std::deque<Prepared> ready_;
+  std::optional<Prepared> current_;  // takes the next batch
+  std::uint64_t used_ = 0;           // bytes of the last file that was begun
+  std::uint64_t begun_ = 0;          // files
+  bool filled_one_ = false;          // a checkpoint has ended a segment
+  bool starved_ = false;             // a commit waits for a file
+  bool no_room_ = false;             // preparing pauses until the next tick
+
+  std::uint64_t open_ = 0;  // the segments before this one are complete and synced
+  bool unmarked_ = false;   // batches were synced since the last tick
+  Job next_;                // gathers work while running_ runs
+  std::optional<Job> running_;
+
+  Loop::TimerId timer_ = 0;
+  MonoTime last_begun_;
+  JobGate gate_;  // must be last, so that it closes before other members are destroyed
+};
+
+}  // namespace baton
