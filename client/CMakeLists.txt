@@ -1,43 +1,43 @@
 # The client library. Public headers: baton.h and what it includes; embedded.h is for this tree only.
 add_library(baton_client STATIC
   admin.cc
-  admin_answers.cc
-  admin_facade.cc
-  bearer_claims.cc
-  bearer_link.cc
-  bearer_operations.cc
-  bearer_session.cc
-  claim.cc
-  claim_logs.cc
+  admin/admin_answers.cc
+  admin/admin_facade.cc
+  bearer/bearer_claims.cc
+  bearer/bearer_link.cc
+  bearer/bearer_operations.cc
+  bearer/bearer_session.cc
+  consumer/claim.cc
+  consumer/claim_logs.cc
   client.cc
-  consumer_claims.cc
-  consumer_engine.cc
-  consumer_options.cc
+  consumer/consumer_claims.cc
+  consumer/consumer_engine.cc
+  consumer/consumer_options.cc
   environment.cc
-  event_engine.cc
+  events/event_engine.cc
   events.cc
-  foresight.cc
-  heartbeats.cc
-  lease_table.cc
-  log_buffer.cc
-  log_reader.cc
-  migration.cc
-  new_task.cc
-  operation_queue.cc
-  operation_sender.cc
-  operations.cc
-  output_events.cc
-  producer_engine.cc
-  producer_outcomes.cc
-  producer_sending.cc
-  query_engine.cc
-  queue_producers.cc
-  session.cc
-  session_attach.cc
-  session_claims.cc
-  session_demand.cc
-  session_lines.cc
-  session_wire.cc
+  admin/foresight.cc
+  consumer/heartbeats.cc
+  consumer/lease_table.cc
+  consumer/log_buffer.cc
+  admin/log_reader.cc
+  admin/migration.cc
+  producer/new_task.cc
+  consumer/operation_queue.cc
+  consumer/operation_sender.cc
+  consumer/operations.cc
+  events/output_events.cc
+  producer/producer_engine.cc
+  producer/producer_outcomes.cc
+  producer/producer_sending.cc
+  admin/query_engine.cc
+  producer/queue_producers.cc
+  consumer/session.cc
+  consumer/session_attach.cc
+  consumer/session_claims.cc
+  consumer/session_demand.cc
+  consumer/session_lines.cc
+  consumer/session_wire.cc
   threads.cc)
 add_library(baton::client ALIAS baton_client)
 target_link_libraries(baton_client PUBLIC baton::base baton::net baton::proto PRIVATE baton::warnings)
@@ -49,4 +49,4 @@ if(NOT PROJECT_IS_TOP_LEVEL)
 endif()
 
 include(install.cmake)
-baton_compile_alone(session.cc query_engine.cc)
+baton_compile_alone(consumer/session.cc admin/query_engine.cc)

@@ -4,15 +4,15 @@
 
 #include <unistd.h>
 
-#include "client/admin_facade.h"
+#include "client/admin/admin_facade.h"
+#include "client/admin/query_engine.h"
 #include "client/baton.h"
-#include "client/consumer_engine.h"
-#include "client/consumer_options.h"
+#include "client/consumer/consumer_engine.h"
+#include "client/consumer/consumer_options.h"
 #include "client/embedded.h"
 #include "client/environment.h"
-#include "client/event_engine.h"
-#include "client/producer_engine.h"
-#include "client/query_engine.h"
+#include "client/events/event_engine.h"
+#include "client/producer/producer_engine.h"
 #include "client/threads.h"
 #include "common/base/agent_rules.h"
 #include "common/net/asio_loop.h"

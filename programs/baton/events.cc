@@ -8,7 +8,7 @@
 #include <string>
 #include <utility>
 
-#include "client/output_events.h"
+#include "client/events/output_events.h"
 #include "common/base/text/duration_text.h"
 #include "common/base/text/time_text.h"
 #include "programs/baton/kit/log_format.h"

@@ -7,7 +7,7 @@
 #include <string>
 #include <utility>
 
-#include "client/foresight.h"
+#include "client/admin/foresight.h"
 #include "common/base/text/time_text.h"
 #include "common/daemon/arguments.h"
 #include "programs/baton/kit/confirm.h"

@@ -2,7 +2,7 @@
 
 #include <memory>
 
-#include "client/foresight.h"
+#include "client/admin/foresight.h"
 #include "gateway/http/api/call.h"
 #include "gateway/http/api/task_json.h"
 

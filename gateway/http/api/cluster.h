@@ -6,8 +6,8 @@
 #include <optional>
 #include <string>
 
-#include "client/bearer_claims.h"
-#include "client/queue_producers.h"
+#include "client/bearer/bearer_claims.h"
+#include "client/producer/queue_producers.h"
 #include "common/base/logger.h"
 #include "common/base/loop.h"
 #include "gateway/http/door_options.h"

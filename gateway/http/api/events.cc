@@ -5,7 +5,7 @@
 
 #include <memory>
 
-#include "client/output_events.h"
+#include "client/events/output_events.h"
 #include "gateway/http/api/call.h"
 #include "gateway/http/api/server_events.h"
 #include "gateway/http/api/task_fields.h"

@@ -4,7 +4,7 @@
 #include <memory>
 #include <utility>
 
-#include "client/log_reader.h"
+#include "client/admin/log_reader.h"
 #include "gateway/http/api/call.h"
 #include "gateway/http/api/server_events.h"
 

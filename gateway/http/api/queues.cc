@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <type_traits>
 
-#include "client/foresight.h"
+#include "client/admin/foresight.h"
 #include "common/base/text/duration_text.h"
 #include "common/base/text/setting_text.h"
 #include "common/base/text/time_text.h"

@@ -1,6 +1,6 @@
 #include "gateway/http/api/task_json.h"
 
-#include "client/migration.h"
+#include "client/admin/migration.h"
 
 namespace baton::http {
 

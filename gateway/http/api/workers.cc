@@ -4,7 +4,7 @@
 #include <cctype>
 #include <memory>
 
-#include "client/migration.h"
+#include "client/admin/migration.h"
 #include "common/base/agent_rules.h"
 #include "gateway/http/api/call.h"
 #include "gateway/http/api/task_json.h"

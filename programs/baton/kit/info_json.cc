@@ -3,7 +3,7 @@
 #include <array>
 #include <cstdio>
 
-#include "client/migration.h"
+#include "client/admin/migration.h"
 #include "common/base/text/time_text.h"
 
 namespace baton::commands {

@@ -9,7 +9,7 @@
 
 #include <CLI/CLI.hpp>
 
-#include "client/foresight.h"
+#include "client/admin/foresight.h"
 #include "programs/baton/kit/query.h"
 #include "programs/baton/kit/task_ids.h"
 

@@ -9,7 +9,7 @@
 
 #include <unistd.h>
 
-#include "client/log_reader.h"
+#include "client/admin/log_reader.h"
 #include "programs/baton/kit/log_format.h"
 
 namespace baton::commands {

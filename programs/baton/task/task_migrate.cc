@@ -8,7 +8,7 @@
 
 #include <unistd.h>
 
-#include "client/migration.h"
+#include "client/admin/migration.h"
 #include "common/base/agent_rules.h"
 #include "common/base/text/duration_text.h"
 #include "common/daemon/flags.h"

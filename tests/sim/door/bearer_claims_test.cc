@@ -1,5 +1,5 @@
 // BearerClaims against a real center and real managers.
-#include "client/bearer_claims.h"
+#include "client/bearer/bearer_claims.h"
 
 #include <deque>
 #include <optional>

@@ -1,7 +1,7 @@
 // Claim::write_log(): how text becomes chunks, and when they are sent.
 #include <map>
 
-#include "client/log_buffer.h"
+#include "client/consumer/log_buffer.h"
 #include "common/base/log_chunk.h"
 #include "tests/unit/client/consumer_rig.h"
 

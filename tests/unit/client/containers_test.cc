@@ -1,9 +1,9 @@
 // The containers that every task passes through.
 #include <map>
 
-#include "client/operation_queue.h"
+#include "client/consumer/operation_queue.h"
+#include "client/consumer/token_map.h"
 #include "client/threads.h"
-#include "client/token_map.h"
 #include "common/base/random.h"
 #include "tests/unit/client/fake_manager.h"
 

@@ -1,7 +1,7 @@
 // Tests calls that need a manager feature, against managers with and without it.
 #include "common/base/features.h"
 
-#include "client/bearer_claims.h"
+#include "client/bearer/bearer_claims.h"
 #include "tests/unit/client/consumer_rig.h"
 
 namespace baton::client {

@@ -1,5 +1,5 @@
 // Reading a log of which a part is unavailable.
-#include "client/log_reader.h"
+#include "client/admin/log_reader.h"
 
 #include "common/base/features.h"
 #include "common/base/wire/wire_log.h"

@@ -1,7 +1,7 @@
 // Tests that callers who share a client do not delay each other.
 #include <utility>
 
-#include "client/queue_producers.h"
+#include "client/producer/queue_producers.h"
 #include "tests/unit/client/fake_manager.h"
 
 namespace baton::client {

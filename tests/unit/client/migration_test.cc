@@ -1,5 +1,5 @@
 // An operator's calls about agents, and waiting for a migration.
-#include "client/migration.h"
+#include "client/admin/migration.h"
 
 #include "client/events.h"
 #include "common/base/features.h"

@@ -1,5 +1,5 @@
 // The producer's window of sequence numbers.
-#include "client/producer_window.h"
+#include "client/producer/producer_window.h"
 
 #include <numeric>
 #include <vector>

@@ -1,5 +1,5 @@
 // Runs of deliveries, acks and outcomes, in sessions and bearer sessions.
-#include "client/bearer_claims.h"
+#include "client/bearer/bearer_claims.h"
 #include "common/base/wire/wire_features.h"
 #include "tests/unit/client/consumer_rig.h"
 

@@ -3,11 +3,11 @@
 
 #include <catch2/catch.hpp>
 
-#include "client/credit.h"
-#include "client/lease_table.h"
-#include "client/number_set.h"
-#include "client/operation_queue.h"
-#include "client/session_lines.h"
+#include "client/consumer/credit.h"
+#include "client/consumer/lease_table.h"
+#include "client/consumer/number_set.h"
+#include "client/consumer/operation_queue.h"
+#include "client/consumer/session_lines.h"
 #include "common/base/limits.h"
 
 namespace baton::client {

@@ -1,7 +1,7 @@
 // How the steps of producers and consumers follow the load.
-#include "client/flight_limit.h"
+#include "client/consumer/prefetch.h"
 #include "client/gathering.h"
-#include "client/prefetch.h"
+#include "client/producer/flight_limit.h"
 #include "tests/unit/client/consumer_rig.h"
 
 namespace baton::client {

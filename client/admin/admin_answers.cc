@@ -1,0 +1,192 @@
+#include "client/admin/admin_answers.h"
+
+#include <array>
+
+#include "common/base/wire/wire_ledger.h"
+#include "common/base/wire/wire_lists.h"
+#include "common/base/wire/wire_options.h"
+#include "common/base/wire/wire_uuid.h"
+
+namespace baton::client {
+namespace {
+
+constexpr std::array<std::string_view, 23> kExplainNames = {
+    "none",        "finished", "running",         "delayed",        "backoff",     "paused",
+    "no_consumer", "turn",     "in_flight_limit", "fair_key_limit", "rate_limit",  "order_key",
+    "after",       "children", "decision",        "dead",           "quarantined", "manager_away",
+    "barred",      "pending",  "purging",         "deadlock",       "no_agent"};
+
+ManagerInfo read_manager(const v1::ManagerInfo& from) {
+  ManagerInfo info;
+  info.name = from.name();
+  info.address = from.address();
+  info.up = from.up();
+  info.since = WallTime{from.since_wall_ms()};
+  for (const std::uint32_t shard : from.shard()) info.shards.emplace_back(shard);
+  info.waiting = from.waiting();
+  info.lag = from.lag();
+  info.sessions = from.sessions();
+  info.sealed = from.sealed();
+  info.store = StoreId(from_wire(from.store()));
+  info.incarnation = Incarnation(from.incarnation());
+  info.clock_off = Millis(from.clock_off_ms());
+  return info;
+}
+
+HistoryEvent read_history_event(const v1::HistoryEvent& from) {
+  HistoryEvent event;
+  event.index = from.index();
+  event.term = from.term();
+  event.time = WallTime{from.wall_ms()};
+  event.lease_time = Millis(from.lease_time_ms());
+  event.from = task_state_from_wire(from.from());
+  event.to = task_state_from_wire(from.to());
+  event.cause = from.cause();
+  event.token = Token(from.token());
+  event.attempt = from.attempt();
+  event.uncertain = from.uncertain();
+  event.result_bytes = from.result_bytes();
+  event.manager = from.manager();
+  event.consumer = from.consumer();
+  event.session = SessionId(from_wire(from.session()));
+  event.reason = from.reason();
+  event.from_checkpoint = from.from_checkpoint();
+  return event;
+}
+
+}  // namespace
+
+std::string_view to_string(ExplainCode code) {
+  return kExplainNames[static_cast<std::size_t>(code)];
+}
+
+Explanation read_explanation(const v1::Explanation& from) {
+  Explanation explanation;
+  explanation.task = task_info_from_wire(from.task());
+  explanation.sentence = from.sentence();
+  const auto code = static_cast<std::size_t>(from.because());
+  if (code < kExplainNames.size()) explanation.because = static_cast<ExplainCode>(code);
+  explanation.other = TaskId(from.other());
+  return explanation;
+}
+
+QueueDetail read_queue_detail(const v1::QueueDetail& from) {
+  QueueDetail detail;
+  detail.info = queue_info_from_wire(from.info());
+  detail.settings = changed(QueueSettings(), queue_change_from_wire(from.settings()));
+  detail.keys = from.keys();
+  detail.order_keys = from.order_keys();
+  detail.fair_keys = from.fair_keys();
+  detail.finished_kept = from.finished_kept();
+  detail.finished_kept_bytes = from.finished_kept_bytes();
+  return detail;
+}
+
+CenterInfo read_center(const v1::CenterInfo& from) {
+  CenterInfo info;
+  info.address = from.address();
+  info.version = from.version();
+  info.cluster = ClusterId(from_wire(from.cluster()));
+  info.generation = Generation(from.generation());
+  info.index = from.index();
+  info.term = from.term();
+  info.leader = from.leader();
+  info.lease_time = Millis(from.lease_time_ms());
+  info.tasks_waiting = from.tasks_waiting();
+  info.tasks_claimed = from.tasks_claimed();
+  info.sessions = from.sessions();
+  info.memory_bytes = from.memory_bytes();
+  info.snapshot_index = from.snapshot_index();
+  info.state_hash = from.state_hash();
+  info.grants = from.grants();
+  info.completions = from.completions();
+  info.superseded = from.superseded();
+  info.up_since = WallTime{from.up_since_wall_ms()};
+  info.audit_violations = from.audit_violations();
+  info.clock_off = Millis(from.clock_off_ms());
+  info.tasks_held = from.tasks_held();
+  info.tasks_blocked = from.tasks_blocked();
+  info.tasks_dead = from.tasks_dead();
+  info.feature_level = from.feature_level();
+  info.feature_level_max = from.feature_level_max();
+  return info;
+}
+
+AuditInfo read_audit(const v1::AuditInfo& from) {
+  AuditInfo info;
+  info.violations = from.violations();
+  info.first_violation = from.first_violation();
+  info.checked_from = from.checked_from();
+  info.checked_entries = from.checked_entries();
+  info.memory_bytes = from.memory_bytes();
+  info.archive_first = from.archive_first();
+  info.archive_last = from.archive_last();
+  info.archive_bytes = from.archive_bytes();
+  info.archive_segments = from.archive_segments();
+  info.indexes_waiting = from.indexes_waiting();
+  info.replayable = from.replayable();
+  return info;
+}
+
+TaskResult read_task_result(const v1::ResultInfo& from, std::string_view payload) {
+  return {TaskId(from.task()), Token(from.token()), std::string(payload), from.content_type()};
+}
+
+TaskPage read_task_page(const v1::Answer& answer) {
+  TaskPage page;
+  for (const v1::TaskInfo& task : answer.tasks().task()) {
+    page.tasks.push_back(task_info_from_wire(task));
+  }
+  page.next = answer.tasks().next();
+  page.index = answer.index();
+  return page;
+}
+
+QueuePage read_queue_page(const v1::Answer& answer) {
+  QueuePage page;
+  for (const v1::QueueInfo& queue : answer.queues().queue()) {
+    page.queues.push_back(queue_info_from_wire(queue));
+  }
+  page.next = answer.queues().next();
+  page.index = answer.index();
+  return page;
+}
+
+ConsumerPage read_consumer_page(const v1::Answer& answer) {
+  ConsumerPage page;
+  for (const v1::ConsumerInfo& from : answer.consumers().consumer()) {
+    page.consumers.push_back(consumer_info_from_wire(from));
+  }
+  page.next = answer.consumers().next();
+  return page;
+}
+
+std::vector<ManagerInfo> read_managers(const v1::Answer& answer) {
+  std::vector<ManagerInfo> managers;
+  for (const v1::ManagerInfo& from : answer.managers().manager()) {
+    managers.push_back(read_manager(from));
+  }
+  return managers;
+}
+
+HistoryPage read_history_page(const v1::Answer& answer) {
+  HistoryPage page;
+  for (const v1::HistoryEvent& event : answer.history().event()) {
+    page.events.push_back(read_history_event(event));
+  }
+  page.next = answer.history().next();
+  page.kept_from = answer.history().kept_from();
+  return page;
+}
+
+std::vector<ActOutcome> read_act_outcomes(const std::vector<TaskId>& tasks,
+                                          const std::vector<v1::ActedRun>& runs) {
+  std::vector<ActOutcome> outcomes;
+  for (std::size_t i = 0; i < runs.size(); ++i) {
+    outcomes.push_back(
+        {tasks[i], status_from_wire(runs[i]), task_state_from_wire(runs[i].state())});
+  }
+  return outcomes;
+}
+
+}  // namespace baton::client

@@ -1,0 +1,286 @@
+#include "client/admin/admin_facade.h"
+
+#include <utility>
+
+#include "client/admin/admin_answers.h"
+#include "client/admin/migration.h"
+#include "common/base/agent_rules.h"
+#include "common/base/limits.h"
+#include "common/base/text/utf8.h"
+#include "common/base/wire/wire_ledger.h"
+#include "common/base/wire/wire_lists.h"
+#include "common/base/wire/wire_log.h"
+#include "common/base/wire/wire_options.h"
+
+namespace baton::client {
+
+AdminFacade::~AdminFacade() {
+  home_->run([this] { engine_->shutdown(); });
+}
+
+template <class T, class Read>
+void AdminFacade::ask(v1::Query query, Duration timeout, Callback<T> done, Read read) {
+  QueryEngine::Answered answered = [done = std::move(done), read = std::move(read)](
+                                       const Status& status, const v1::Answer& answer,
+                                       std::string_view payload) {
+    if (!status.ok()) {
+      done(status);
+    } else {
+      done(read(answer, payload));
+    }
+  };
+  home_->post([engine = engine_, query = std::move(query), timeout,
+               answered = std::move(answered)]() mutable {
+    engine->ask(std::move(query), timeout, std::move(answered));
+  });
+}
+
+void AdminFacade::ask_for_ok(v1::Query query, Duration timeout,
+                             std::function<void(const Status&)> done) {
+  ask<bool>(
+      std::move(query), timeout,
+      [done = std::move(done)](const Result<bool>& result) { done(result.status()); },
+      [](const v1::Answer&, std::string_view) { return true; });
+}
+
+void AdminFacade::task(TaskId task, Duration timeout, Callback<TaskInfo> done) {
+  v1::Query query;
+  query.mutable_task_show()->set_task(task.value());
+  ask<TaskInfo>(std::move(query), timeout, std::move(done),
+                [](const v1::Answer& answer, std::string_view) {
+                  return task_info_from_wire(answer.task());
+                });
+}
+
+void AdminFacade::task_result(TaskId task, Duration timeout, Callback<TaskResult> done) {
+  v1::Query query;
+  query.mutable_task_result()->set_task(task.value());
+  ask<TaskResult>(std::move(query), timeout, std::move(done),
+                  [](const v1::Answer& answer, std::string_view payload) {
+                    return read_task_result(answer.result(), payload);
+                  });
+}
+
+void AdminFacade::task_payload(TaskId task, Duration timeout, Callback<std::string> done) {
+  v1::Query query;
+  query.mutable_task_payload()->set_task(task.value());
+  ask<std::string>(
+      std::move(query), timeout, std::move(done),
+      [](const v1::Answer&, std::string_view payload) { return std::string(payload); });
+}
+
+void AdminFacade::task_log(LogRequest request, Duration timeout, Callback<LogPage> done) {
+  v1::Query query;
+  baton::to_wire(request, query.mutable_task_log());
+  ask<LogPage>(std::move(query), timeout + request.wait, std::move(done),
+               [](const v1::Answer& answer, std::string_view text) {
+                 return log_page_from_wire(answer.log(), text);
+               });
+}
+
+void AdminFacade::wait_task(TaskId task, Duration timeout, Callback<TaskInfo> done) {
+  v1::Query query;
+  query.mutable_task_wait()->set_task(task.value());
+  ask<TaskInfo>(std::move(query), timeout, std::move(done),
+                [](const v1::Answer& answer, std::string_view) {
+                  return task_info_from_wire(answer.task());
+                });
+}
+
+void AdminFacade::explain_task(TaskId task, Duration timeout, Callback<Explanation> done) {
+  v1::Query query;
+  query.mutable_task_explain()->set_task(task.value());
+  ask<Explanation>(std::move(query), timeout, std::move(done),
+                   [](const v1::Answer& answer, std::string_view) {
+                     return read_explanation(answer.explanation());
+                   });
+}
+
+void AdminFacade::act(TaskAction action, std::vector<TaskId> tasks, std::string reason,
+                      Duration timeout, Callback<std::vector<ActOutcome>> done) {
+  const auto refuse = [&](const char* why) {
+    home_->post([done, why] { done(Status(ErrorCode::kInvalidArgument, why)); });
+  };
+  if (tasks.empty() || tasks.size() > kBatchItemsMax)
+    return refuse("an action takes 1 to 1,024 tasks");
+  if (is_migration(action)) return refuse("use migrate() to migrate a task");
+  reason.resize(utf8_cut(reason, kReasonBytesMax).size());
+  send_act({action, std::move(tasks), std::move(reason)}, timeout, std::move(done));
+}
+
+void AdminFacade::migrate(TaskId id, MigrateOptions options, Duration timeout,
+                          std::function<void(const Status&)> done) {
+  if (const Status named = validate_agent_name(options.to); !options.to.empty() && !named.ok()) {
+    home_->post([done = std::move(done), named] { done(named); });
+    return;
+  }
+  // Name the claim, or a retry could take the task away from its next holder.
+  if (!options.token) {
+    return task(id, timeout, [=, this](const Result<TaskInfo>& found) {
+      const Result<Token> token = found.ok() ? claim_to_migrate(found.value()) : found.status();
+      if (!token.ok()) return done(token.status());
+      migrate(id, {options.to, options.now, token.value()}, timeout, done);
+    });
+  }
+  const TaskAction action = options.now ? TaskAction::kMigrateNow : TaskAction::kMigrate;
+  send_act({action, {id}, "", std::move(options.to), options.token}, timeout,
+           [done = std::move(done)](const Result<std::vector<ActOutcome>>& acted) {
+             done(acted.ok() ? acted.value().front().status : acted.status());
+           });
+}
+
+void AdminFacade::send_act(const ActOn& request, Duration timeout,
+                           Callback<std::vector<ActOutcome>> done) {
+  v1::Act act;
+  to_wire(request, &act);
+  QueryEngine::Acted acted = [tasks = request.tasks, done = std::move(done)](
+                                 const Status& status, const std::vector<v1::ActedRun>& runs) {
+    if (!status.ok()) return done(status);
+    done(read_act_outcomes(tasks, runs));
+  };
+  home_->post(
+      [engine = engine_, act = std::move(act), timeout, acted = std::move(acted)]() mutable {
+        engine->act(std::move(act), timeout, std::move(acted));
+      });
+}
+
+void AdminFacade::show_queue(std::string queue, Duration timeout, Callback<QueueDetail> done) {
+  v1::Query query;
+  query.mutable_queue_show()->set_queue(std::move(queue));
+  ask<QueueDetail>(
+      std::move(query), timeout, std::move(done),
+      [](const v1::Answer& answer, std::string_view) { return read_queue_detail(answer.queue()); });
+}
+
+void AdminFacade::set_queue(std::string queue, QueueChange change, Duration timeout,
+                            std::function<void(const Status&)> done) {
+  v1::Query query;
+  query.mutable_queue_set()->set_queue(std::move(queue));
+  to_wire(change, query.mutable_queue_set()->mutable_settings());
+  ask_for_ok(std::move(query), timeout, std::move(done));
+}
+
+void AdminFacade::purge_queue(std::string queue, Duration timeout, Callback<std::uint64_t> done) {
+  v1::Query query;
+  query.mutable_queue_purge()->set_queue(std::move(queue));
+  ask<std::uint64_t>(
+      std::move(query), timeout, std::move(done),
+      [](const v1::Answer& answer, std::string_view) { return answer.purge().tasks(); });
+}
+
+void AdminFacade::remove_queue(std::string queue, Duration timeout,
+                               std::function<void(const Status&)> done) {
+  v1::Query query;
+  query.mutable_queue_remove()->set_queue(std::move(queue));
+  ask_for_ok(std::move(query), timeout, std::move(done));
+}
+
+void AdminFacade::list_tasks(std::string queue, TaskState state, TaskFilter filter,
+                             std::uint32_t limit, std::string cursor, Duration timeout,
+                             Callback<TaskPage> done) {
+  v1::Query query;
+  v1::TaskList& list = *query.mutable_task_list();
+  list.set_queue(std::move(queue));
+  list.set_state(static_cast<v1::TaskState>(state));
+  list.set_limit(limit);
+  list.set_cursor(std::move(cursor));
+  baton::to_wire(filter, &list);
+  ask<TaskPage>(std::move(query), timeout, std::move(done),
+                [](const v1::Answer& answer, std::string_view) { return read_task_page(answer); });
+}
+
+void AdminFacade::list_queues(std::string prefix, std::uint32_t limit, std::string cursor,
+                              Duration timeout, Callback<QueuePage> done) {
+  v1::Query query;
+  v1::QueueList& list = *query.mutable_queue_list();
+  list.set_prefix(std::move(prefix));
+  list.set_limit(limit);
+  list.set_cursor(std::move(cursor));
+  ask<QueuePage>(
+      std::move(query), timeout, std::move(done),
+      [](const v1::Answer& answer, std::string_view) { return read_queue_page(answer); });
+}
+
+void AdminFacade::list_consumers(std::uint32_t limit, std::string cursor, Duration timeout,
+                                 Callback<ConsumerPage> done) {
+  v1::Query query;
+  query.mutable_consumer_list()->set_limit(limit);
+  query.mutable_consumer_list()->set_cursor(std::move(cursor));
+  ask<ConsumerPage>(
+      std::move(query), timeout, std::move(done),
+      [](const v1::Answer& answer, std::string_view) { return read_consumer_page(answer); });
+}
+
+void AdminFacade::list_agents(std::string name, std::uint32_t limit, std::string cursor,
+                              Duration timeout, Callback<ConsumerPage> done) {
+  v1::Query query;
+  v1::ConsumerList& list = *query.mutable_consumer_list();
+  list.set_agents_only(true);
+  list.set_name(std::move(name));
+  list.set_limit(limit);
+  list.set_cursor(std::move(cursor));
+  ask<ConsumerPage>(
+      std::move(query), timeout, std::move(done),
+      [](const v1::Answer& answer, std::string_view) { return read_consumer_page(answer); });
+}
+
+void AdminFacade::set_agent(std::string name, AgentAction action, Duration timeout,
+                            std::function<void(const Status&)> done) {
+  v1::Query query;
+  query.mutable_agent_set()->set_name(std::move(name));
+  query.mutable_agent_set()->set_action(static_cast<v1::AgentAction>(action));
+  ask_for_ok(std::move(query), timeout, std::move(done));
+}
+
+void AdminFacade::list_managers(Duration timeout, Callback<std::vector<ManagerInfo>> done) {
+  v1::Query query;
+  query.mutable_manager_list();
+  ask<std::vector<ManagerInfo>>(
+      std::move(query), timeout, std::move(done),
+      [](const v1::Answer& answer, std::string_view) { return read_managers(answer); });
+}
+
+void AdminFacade::remove_manager(std::string name, Duration timeout,
+                                 std::function<void(const Status&)> done) {
+  v1::Query query;
+  query.mutable_manager_remove()->set_name(std::move(name));
+  ask_for_ok(std::move(query), timeout, std::move(done));
+}
+
+void AdminFacade::center_status(Duration timeout, Callback<CenterInfo> done) {
+  v1::Query query;
+  query.mutable_center_status();
+  ask<CenterInfo>(
+      std::move(query), timeout, std::move(done),
+      [](const v1::Answer& answer, std::string_view) { return read_center(answer.center()); });
+}
+
+void AdminFacade::finalize(Duration timeout, Callback<CenterInfo> done) {
+  v1::Query query;
+  query.mutable_center_finalize();
+  ask<CenterInfo>(
+      std::move(query), timeout, std::move(done),
+      [](const v1::Answer& answer, std::string_view) { return read_center(answer.center()); });
+}
+
+void AdminFacade::task_history(TaskId task, std::uint32_t limit, std::string cursor,
+                               Duration timeout, Callback<HistoryPage> done) {
+  v1::Query query;
+  v1::TaskHistory* asked = query.mutable_task_history();
+  asked->set_task(task.value());
+  asked->set_limit(limit);
+  asked->set_cursor(std::move(cursor));
+  ask<HistoryPage>(
+      std::move(query), timeout, std::move(done),
+      [](const v1::Answer& answer, std::string_view) { return read_history_page(answer); });
+}
+
+void AdminFacade::audit_status(Duration timeout, Callback<AuditInfo> done) {
+  v1::Query query;
+  query.mutable_audit_status();
+  ask<AuditInfo>(
+      std::move(query), timeout, std::move(done),
+      [](const v1::Answer& answer, std::string_view) { return read_audit(answer.audit()); });
+}
+
+}  // namespace baton::client

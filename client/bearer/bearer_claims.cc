@@ -1,0 +1,177 @@
+#include "client/bearer/bearer_claims.h"
+
+#include <map>
+#include <optional>
+#include <utility>
+
+#include "client/bearer/bearer_operations.h"
+#include "client/bearer/bearer_session.h"
+#include "client/consumer/operations.h"
+#include "common/base/hashes/key_hash.h"
+#include "common/base/limits.h"
+
+namespace baton::client {
+namespace {
+
+constexpr std::size_t kBearerSessionsMax = 4096;
+constexpr std::size_t kWishesMax = 8192;
+// An idle session is kept this long, so that a polling consumer stays attached between polls.
+constexpr Duration kBearerSessionKept = std::chrono::seconds(60);
+constexpr Duration kSweepEvery = std::chrono::seconds(5);
+
+Status check_wish(const ClaimWish& wish) {
+  BATON_RETURN_IF_ERROR(validate_queue_name(wish.queue));
+  if (wish.tasks_max < 1 || wish.tasks_max > kSessionWindowMax)
+    return {ErrorCode::kInvalidArgument, "1 to 1,024 tasks can be claimed at once"};
+  if (wish.wait < Duration(0) || wish.wait > kTaskSpanMax)
+    return {ErrorCode::kInvalidArgument, "the wait must be between 0 and 10 years"};
+  return wish.lease == Millis(0) ? Status() : validate_lease(wish.lease);
+}
+
+}  // namespace
+
+BearerClaims::BearerClaims(Environment environment)
+    : env_(std::make_unique<BearerEnvironment>(BearerEnvironment{std::move(environment)})),
+      salt_(env_->random.uuid()),
+      call_turns_(env_->loop, [this] { run_calls(); }),
+      sweep_turns_(env_->loop, [this] { sweep(); }) {
+  const auto answered = [this](OperationCallback done, OperationResult result) {
+    if (done) call([done = std::move(done), result = std::move(result)] { done(result); });
+  };
+  operations_ = std::make_unique<BearerOperations>(*env_, answered);
+}
+
+BearerClaims::~BearerClaims() = default;
+
+BearerClaims::WishId BearerClaims::take(ClaimWish wish, std::function<void(Taken)> done) {
+  const WishId id = ++last_wish_;
+  wish.consumer = attachable_name(wish.consumer.empty() ? env_->name : std::move(wish.consumer));
+  const Result<BearerSession*> session = session_for(wish);
+  Caller& caller = callers_[id];
+  caller.done = std::move(done);
+  if (session.ok()) {
+    caller.session = session.value();
+    caller.session->add(id, wish.tasks_max, wish.wait);
+  } else {
+    answer(id, session.status());
+  }
+  return id;
+}
+
+void BearerClaims::withdraw(WishId wish) {
+  const auto caller = callers_.extract(wish);
+  if (!caller) return;
+  const std::optional<Taken>& taken = caller.mapped().taken;
+  if (!taken) return caller.mapped().session->withdraw(wish);
+  if (!taken->ok()) return;
+  for (const Delivery& task : taken->value()) operations_->give_back(task);
+}
+
+void BearerClaims::end_waits() {
+  for (auto& [key, session] : sessions_) session->end_waits();
+}
+
+void BearerClaims::ack(ShownClaim claim, std::string result, AckOptions options,
+                       OperationCallback done) {
+  operate(claim, ack_operation(std::move(result), std::move(options), std::move(done)));
+}
+
+void BearerClaims::nack(ShownClaim claim, std::string reason, NackOptions options,
+                        OperationCallback done) {
+  operate(claim, nack_operation(std::move(reason), options, std::move(done)));
+}
+
+void BearerClaims::release(ShownClaim claim, bool started, OperationCallback done) {
+  operate(claim, {{.kind = OperationKind::kRelease, .started = started}, std::move(done)});
+}
+
+void BearerClaims::save(ShownClaim claim, Progress progress, OperationCallback done) {
+  operate(claim, save_operation(std::move(progress), std::move(done)));
+}
+
+void BearerClaims::renew(ShownClaim claim, OperationCallback done) {
+  operate(claim, {{.kind = OperationKind::kRenew}, std::move(done)});
+}
+
+void BearerClaims::operate(ShownClaim claim, PendingOperation operation) {
+  operation.task = claim.task;
+  operation.token = claim.token;
+  operations_->submit(std::move(operation));
+}
+
+Result<BearerSession*> BearerClaims::session_for(const ClaimWish& wish) {
+  BATON_RETURN_IF_ERROR(check_wish(wish));
+  if (callers_.size() >= kWishesMax)
+    return Status(ErrorCode::kRetryLater, "too many requests are waiting for tasks");
+  const std::string key =
+      wish.queue + ' ' + std::to_string(wish.lease.count()) + ' ' + wish.consumer;
+  if (const auto found = sessions_.find(key); found != sessions_.end()) return found->second.get();
+  if (sessions_.size() >= kBearerSessionsMax && !drop_longest_idle())
+    return Status(ErrorCode::kRetryLater, "too many consumers wait for tasks here");
+  // A consumer gets the same session id even after its session was dropped.
+  const Uuid hash = key_hash(key);
+  const Uuid id{hash.hi ^ salt_.hi, hash.lo ^ salt_.lo};
+  BearerSession::Events events{
+      [this](WishId answered, Taken taken) { answer(answered, std::move(taken)); },
+      [this](const Delivery& task) { operations_->give_back(task); }};
+  sweep_turns_.by(env_->loop.now() + kSweepEvery);
+  auto session = std::make_unique<BearerSession>(*env_, id, wish, std::move(events));
+  return sessions_.emplace(key, std::move(session)).first->second.get();
+}
+
+bool BearerClaims::drop_longest_idle() {
+  auto oldest = sessions_.end();
+  for (auto at = sessions_.begin(); at != sessions_.end(); ++at) {
+    if (!at->second->idle()) continue;
+    if (oldest == sessions_.end() || at->second->used_at() < oldest->second->used_at()) oldest = at;
+  }
+  if (oldest == sessions_.end()) return false;
+  sessions_.erase(oldest);
+  return true;
+}
+
+void BearerClaims::sweep() {
+  const MonoTime now = env_->loop.now();
+  std::erase_if(sessions_, [now](const auto& entry) {
+    return entry.second->idle() && now >= entry.second->used_at() + kBearerSessionKept;
+  });
+  if (!sessions_.empty()) sweep_turns_.by(now + kSweepEvery);
+}
+
+void BearerClaims::answer(WishId wish, Taken taken) {
+  callers_.at(wish).taken = std::move(taken);
+  call([this, wish] {
+    const auto caller = callers_.extract(wish);
+    if (caller) caller.mapped().done(std::move(*caller.mapped().taken));
+  });
+}
+
+void BearerClaims::call(Closure closure) {
+  calls_.push_back(std::move(closure));
+  call_turns_.soon();
+}
+
+void BearerClaims::run_calls() {
+  const std::weak_ptr<char> alive = alive_;
+  for (const Closure& closure : std::exchange(calls_, {})) {
+    if (!alive.expired()) closure();
+  }
+}
+
+Result<std::unique_ptr<BearerClaims>> open_bearer_claims(const EmbeddedContext& context,
+                                                         ClientOptions options) {
+  BATON_CHECK(options.seed != 0);
+  BATON_ASSIGN_OR_RETURN(auto managers, manager_addresses(options.managers));
+  return std::make_unique<BearerClaims>(
+      Environment{.loop = context.loop,
+                  .transport = context.transport,
+                  .logger = context.logger,
+                  .managers = std::move(managers),
+                  .name = options.name.empty() ? "bearer" : std::move(options.name),
+                  .connect_timeout = options.connect_timeout,
+                  .answer_timeout = options.answer_timeout,
+                  .random = Random(options.seed),
+                  .metrics = {}});
+}
+
+}  // namespace baton::client

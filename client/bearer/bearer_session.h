@@ -1,0 +1,116 @@
+// BearerSession: claims tasks for the open wishes of one consumer on one queue. Use it only on the
+// loop.
+//
+// Its credit is the number of grants received plus the number that the wishes still want. Credit
+// cannot be lowered on a line, so the session ends the line and opens another instead. It forgets
+// each claim after handing it over.
+//
+// A full wish is answered immediately. Any other wish is answered once it is certain that no more
+// tasks are ready. For that the session first queries the queue, which waits until the ledger knows
+// all confirmed tasks. Then it ends the line; that answer arrives after the line's last grant.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "client/bearer/bearer_claims.h"
+#include "client/bearer/bearer_link.h"
+
+namespace baton::client {
+
+class BearerSession {
+ public:
+  using WishId = BearerClaims::WishId;
+
+  // These callbacks must not call the session.
+  struct Events {
+    std::function<void(WishId, Result<std::vector<Delivery>>)> on_answer;
+    // Called for a granted task that no wish wants.
+    std::function<void(const Delivery&)> on_surplus;
+  };
+
+  // Takes consumer, queue and lease from `kind`.
+  BearerSession(BearerEnvironment& environment, Uuid id, const ClaimWish& kind, Events events);
+
+  // Lower ids are served first.
+  void add(WishId id, std::uint32_t tasks_max, Duration wait);
+  // Does nothing if the wish was already answered.
+  void withdraw(WishId id);
+  void end_waits();
+
+  // Returns true if the session can be destroyed: no wish is open and no grant can be in flight.
+  [[nodiscard]] bool idle() const;
+  [[nodiscard]] MonoTime used_at() const { return used_at_; }
+
+ private:
+  enum class Stage : std::uint8_t {
+    kWaiting,
+    kAsking,    // waiting for the answer to question_
+    kCaughtUp,  // the ledger knows all tasks that this wish should see
+    kEnding,    // waiting for the line to end; the wish adds no credit
+  };
+  struct Wish {
+    std::size_t tasks_max = 0;
+    bool waits = false;
+    MonoTime ends_at;
+    MonoTime give_up_at;
+    Stage stage = Stage::kWaiting;
+    std::uint64_t end_request = 0;  // in kEnding, the id of the END_WAIT
+    std::uint64_t end_credit = 0;   // in kEnding, the credit of the line
+    std::vector<Delivery> tasks = {};
+    std::size_t bytes = 0;
+  };
+  using Wishes = std::map<WishId, Wish>;
+
+  void on_attached();
+  Status on_frame(const Frame& frame);
+  Status on_tasks(const Frame& frame);
+  Status on_answer(const Frame& frame);
+  Status on_error(const Frame& frame);
+  void on_line_ended(std::uint64_t request);
+  void pause(Status why);
+  void start_over();
+
+  void hand_out(Delivery delivery);
+  // Answers the wish with its tasks, or with `failure` if it has none. Returns the next wish.
+  Wishes::iterator answer(Wishes::iterator wish, const Status& failure = {});
+  void answer_all(const Status& failure);
+
+  void turn();
+  void give_up(MonoTime now);
+  [[nodiscard]] std::uint64_t wanted() const;
+  void state_credit();
+  void catch_up(MonoTime now);
+  void end_caught_up();
+  void end_spent_line();
+  void end_line();
+
+  BearerEnvironment& env_;
+  const std::string queue_;
+  const Millis lease_;
+  const Events events_;
+  Wishes wishes_;
+  MonoTime used_at_;
+  // The size of the largest task in the last TASKS frame. The initial value is a guess.
+  std::size_t task_bytes_ = std::size_t{64} << 10;
+  Status trouble_;  // the last refusal
+  MonoTime pause_until_{};
+
+  // Reset at each attach.
+  std::uint32_t line_ = 0;  // the number of the newest line
+  bool line_open_ = false;
+  std::uint64_t credit_ = 0;      // the last total sent
+  std::uint64_t came_ = 0;        // grants that were delivered or died
+  std::set<std::uint64_t> ends_;  // ids of unanswered END_WAIT requests
+  std::uint64_t question_ = 0;    // the id of the query in flight, or 0
+
+  TurnTimer turns_;
+  BearerLink link_;
+};
+
+}  // namespace baton::client

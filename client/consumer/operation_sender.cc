@@ -1,0 +1,89 @@
+#include "client/consumer/operation_sender.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "client/consumer/session_wire.h"
+#include "common/base/limits.h"
+#include "common/base/wire/wire_ledger.h"
+
+namespace baton::client {
+namespace {
+
+// Removes a payload that does not fit into a frame. Sending it would break every connection.
+void drop_oversized_payload(PendingOperation& operation, std::size_t bytes_max) {
+  const bool saves = operation.kind == OperationKind::kSave;
+  operation.instead =
+      Status(ErrorCode::kTooLarge, (saves ? "checkpoint of " : "result of ") +
+                                       std::to_string(operation.bytes.size()) +
+                                       " bytes, this manager takes " + std::to_string(bytes_max));
+  operation.bytes = saves ? "" : operation.instead.message();
+  operation.checkpoint = false;
+  if (saves) return;
+  operation.kind = OperationKind::kNack;
+  operation.content_type.clear();
+}
+
+}  // namespace
+
+void OperationSender::flush(std::size_t bytes_max, bool runs, MonoTime now, const Send& send) {
+  while (queue_.has_to_send()) {
+    const auto batch = queue_.take_to_send(kBatchItemsMax, bytes_max, now);
+    if (batch.empty()) return;
+    v1::Operations message;
+    message.set_answered_through(queue_.answered_through().value());
+    std::vector<std::string_view> payload;
+    Request request{{}, now};
+    request.seqs.reserve(batch.size());
+    const Operation* previous = nullptr;  // set if the next operation may join it in a run
+    for (PendingOperation* operation : batch) {
+      // A chunk fits into the room that every frame has for a checkpoint.
+      if (operation->bytes.size() > bytes_max && operation->kind != OperationKind::kOutput)
+        drop_oversized_payload(*operation, bytes_max);
+      if (operation->bytes.empty() && operation->content_type.empty()) {
+        add_item<Operation>(previous, *operation, message.mutable_operation());
+        if (runs) previous = operation;
+      } else {
+        write_operation(*operation, message.add_operation());
+        payload.push_back(operation->bytes);
+        previous = nullptr;
+      }
+      request.seqs.push_back(operation->seq);
+    }
+    requests_.emplace(send(message, payload), std::move(request));
+  }
+}
+
+Status OperationSender::on_done(const Frame& frame, const OnOutcome& on_outcome) {
+  v1::OperationsDone done;
+  BATON_RETURN_IF_ERROR(parse_metadata(frame.metadata, done));
+  BATON_RETURN_IF_ERROR(count_outcomes(done.outcome()).status());
+  const std::vector<OpSeq> seqs = take(frame.request_id);
+  std::vector<bool> answered(seqs.size());
+  for (const v1::OperationOutcome& outcome : done.outcome()) {
+    const OperationResult result{status_from_wire(outcome), outcome.finished_unknown()};
+    // Ignore outcomes for other operations, which may not even have been sent.
+    auto at = static_cast<std::size_t>(std::ranges::lower_bound(seqs, OpSeq(outcome.seq())) -
+                                       seqs.begin());
+    for (; at < seqs.size() && seqs[at].value() - outcome.seq() < run_size(outcome); ++at) {
+      if (answered[at]) continue;
+      answered[at] = true;
+      on_outcome(seqs[at], result);
+    }
+  }
+  for (std::size_t at = 0; at < seqs.size(); ++at) {
+    if (!answered[at]) queue_.send_again(seqs[at]);
+  }
+  return Status();
+}
+
+std::vector<OpSeq> OperationSender::take(std::uint64_t request) {
+  return std::move(requests_.extract(request).mapped().seqs);
+}
+
+MonoTime OperationSender::answer_due() const {
+  return in_flight() ? requests_.begin()->second.sent_at + timeout_ : MonoTime::max();
+}
+
+}  // namespace baton::client

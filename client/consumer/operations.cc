@@ -1,0 +1,78 @@
+#include "client/consumer/operations.h"
+
+#include <utility>
+
+#include "common/base/limits.h"
+#include "common/base/text/utf8.h"
+
+namespace baton::client {
+namespace {
+
+Status check_size(const char* what, std::size_t bytes, std::size_t bytes_max) {
+  if (bytes <= bytes_max) return Status();
+  return Status(ErrorCode::kTooLarge, std::string(what) + " of " + std::to_string(bytes) +
+                                          " bytes, at most " + std::to_string(bytes_max));
+}
+
+Status check_text(const char* what, const std::string& text) {
+  BATON_RETURN_IF_ERROR(check_size(what, text.size(), kTaskTextBytesMax));
+  if (is_utf8(text)) return Status();
+  return Status(ErrorCode::kInvalidArgument, std::string(what) + " is not UTF-8");
+}
+
+}  // namespace
+
+PendingOperation ack_operation(std::string&& result, AckOptions&& options,
+                               OperationCallback&& done) {
+  return {{.kind = OperationKind::kAck, .on_failed_child = options.on_failed_child},
+          std::move(done),
+          std::move(result),
+          std::move(options.content_type)};
+}
+
+PendingOperation nack_operation(std::string reason, NackOptions options, OperationCallback done) {
+  reason.resize(utf8_cut(reason, kReasonBytesMax).size());
+  return {{.kind = OperationKind::kNack, .delay = options.delay, .dead = options.dead},
+          std::move(done),
+          std::move(reason)};
+}
+
+PendingOperation save_operation(Progress progress, OperationCallback done) {
+  PendingOperation operation{{.kind = OperationKind::kSave,
+                              .percent = progress.percent,
+                              .progress = std::move(progress.text),
+                              .checkpoint = progress.checkpoint.has_value()},
+                             std::move(done)};
+  if (progress.checkpoint) operation.bytes = std::move(*progress.checkpoint);
+  return operation;
+}
+
+Status check_operation(const PendingOperation& operation) {
+  switch (operation.kind) {
+    case OperationKind::kAck:
+      if (operation.bytes.empty() && operation.content_type.empty()) return Status();
+      BATON_RETURN_IF_ERROR(check_size("result", operation.bytes.size(), kResultBytesMax));
+      return check_text("content type", operation.content_type);
+    case OperationKind::kNack:
+      if (!operation.delay || (*operation.delay >= Millis(0) && *operation.delay <= kTaskSpanMax))
+        return Status();
+      return Status(ErrorCode::kInvalidArgument, "the delay of a nack is outside 0 to 10 years");
+    case OperationKind::kExtend:
+      return validate_lease(operation.lease);
+    case OperationKind::kSave:
+      BATON_RETURN_IF_ERROR(check_size("checkpoint", operation.bytes.size(), kResultBytesMax));
+      if (!operation.percent && !operation.checkpoint && operation.progress.empty())
+        return Status(ErrorCode::kInvalidArgument, "there is nothing to save");
+      if (operation.percent.value_or(0) > 100)
+        return Status(ErrorCode::kInvalidArgument, "progress is outside 0 to 100 percent");
+      return check_text("progress", operation.progress);
+    case OperationKind::kOutput:
+    case OperationKind::kRelease:
+    case OperationKind::kRenew:
+    case OperationKind::kHandOver:
+      return Status();
+  }
+  return Status();
+}
+
+}  // namespace baton::client
