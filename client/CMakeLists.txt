@@ -9,7 +9,7 @@ add_library(baton_client STATIC
   bearer/bearer_session.cc
   consumer/claim.cc
   consumer/claim_logs.cc
-  client.cc
+  facades.cc
   consumer/consumer_claims.cc
   consumer/consumer_engine.cc
   consumer/consumer_options.cc

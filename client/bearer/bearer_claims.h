@@ -15,6 +15,7 @@
 #include <string>
 #include <vector>
 
+#include "client/bearer/claim_wish.h"
 #include "client/embedded.h"
 #include "client/turn_timer.h"
 
@@ -27,15 +28,6 @@ struct BearerEnvironment;
 struct Environment;
 struct PendingOperation;
 
-// A caller's request for tasks.
-struct ClaimWish {
-  std::string consumer;  // the name shown to people
-  std::string queue;
-  std::uint32_t tasks_max = 1;  // 1 to 1,024
-  Millis lease{0};              // 0 uses the queue's setting
-  Duration wait{0};             // how long to wait for the first task; 0 takes only ready tasks
-};
-
 struct ShownClaim {
   TaskId task;
   Token token;
@@ -43,7 +35,7 @@ struct ShownClaim {
 
 class BearerClaims {
  public:
-  using WishId = std::uint64_t;
+  using WishId = ClaimWish::Id;
   using Taken = Result<std::vector<Delivery>>;
 
   // Use open_bearer_claims().

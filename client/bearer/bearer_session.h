@@ -18,14 +18,15 @@
 #include <string>
 #include <vector>
 
-#include "client/bearer/bearer_claims.h"
 #include "client/bearer/bearer_link.h"
+#include "client/bearer/claim_wish.h"
+#include "client/consumer.h"
 
 namespace baton::client {
 
 class BearerSession {
  public:
-  using WishId = BearerClaims::WishId;
+  using WishId = ClaimWish::Id;
 
   // These callbacks must not call the session.
   struct Events {

@@ -1,9 +1,8 @@
-// BATON_RETURN_IF_ERROR and BATON_ASSIGN_OR_RETURN propagate an error to the caller.
+// BATON_RETURN_IF_ERROR and BATON_ASSIGN_OR_RETURN propagate an error to the caller. They come with
+// status.h.
 #pragma once
 
 #include <utility>
-
-#include "common/base/status.h"
 
 #define BATON_CONCAT_INNER(a, b) a##b
 #define BATON_CONCAT(a, b) BATON_CONCAT_INNER(a, b)

@@ -9,7 +9,6 @@
 #include <string_view>
 
 #include "common/base/agent_values.h"
-#include "common/base/queue_settings.h"
 
 namespace baton {
 

@@ -18,7 +18,7 @@
 #include "common/net/asio_lookup.h"
 #include "common/net/asio_loop.h"
 #include "common/net/asio_reader.h"
-#include "common/net/asio_transport.h"
+#include "common/net/asio_transport_options.h"
 #include "common/net/frame.h"
 #include "common/net/transport.h"
 

@@ -7,40 +7,14 @@
 
 #include <functional>
 #include <memory>
-#include <optional>
-#include <string>
-#include <vector>
 
-#include "common/base/limits.h"
 #include "common/base/status.h"
 #include "common/net/node_context.h"
-#include "common/storage/log/commit_pacer.h"
-#include "manager/core/surplus_pacer.h"
 #include "manager/service/manager_metrics.h"
+#include "manager/service/manager_options.h"
 #include "manager/service/service_context.h"
 
 namespace baton::manager {
-
-struct ManagerOptions {
-  Address listen{"127.0.0.1", kManagerPortDefault};
-  std::vector<Address> centers;
-  std::string data;  // The data directory. It is created if missing.
-  // If empty, the stored name is used, or at the first start the manager's address.
-  std::string name;
-  std::optional<Address> advertise;  // If unset, see own_address.h.
-  std::size_t connections_max = 10'000;
-  std::size_t handshakes_max = 1024;  // Unfinished handshakes, in addition to connections_max.
-  std::size_t payload_bytes_max = kPayloadBytesDefaultMax;
-  // New tasks are refused below this many free bytes. If unset, it depends on the disk size
-  // (disk_room.h).
-  std::optional<std::uint64_t> disk_free_min;
-  SurplusPacer::Options surplus{};
-  // The simulator overrides these two, to cover every sync mode and to fill stretches in short
-  // runs.
-  SyncMode sync_mode = SyncMode::kAdaptive;
-  std::size_t stretch_bytes = std::size_t{4} << 20;
-  std::size_t producers_max = 65'536;  // Further active producers get retry_later.
-};
 
 // The current health of a manager.
 struct ManagerState {

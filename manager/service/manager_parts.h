@@ -22,7 +22,7 @@
 #include "manager/service/consume/session_service.h"
 #include "manager/service/dispatcher.h"
 #include "manager/service/event_relay.h"
-#include "manager/service/manager_node.h"
+#include "manager/service/manager_options.h"
 #include "manager/service/members.h"
 #include "manager/service/node_identity.h"
 #include "manager/service/peers/peer_links.h"

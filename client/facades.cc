@@ -1,5 +1,4 @@
-#include "client/client.h"
-
+// Opens a Client, and gives it and its engines the faces that the installed headers declare.
 #include <utility>
 
 #include <unistd.h>
@@ -7,6 +6,7 @@
 #include "client/admin/admin_facade.h"
 #include "client/admin/query_engine.h"
 #include "client/baton.h"
+#include "client/client.h"
 #include "client/consumer/consumer_engine.h"
 #include "client/consumer/consumer_options.h"
 #include "client/embedded.h"

@@ -1,0 +1,21 @@
+// ClaimWish: a caller's request for tasks, which BearerClaims serves.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "common/base/time.h"
+
+namespace baton::client {
+
+struct ClaimWish {
+  using Id = std::uint64_t;
+
+  std::string consumer;  // the name shown to people
+  std::string queue;
+  std::uint32_t tasks_max = 1;  // 1 to 1,024
+  Millis lease{0};              // 0 uses the queue's setting
+  Duration wait{0};             // how long to wait for the first task; 0 takes only ready tasks
+};
+
+}  // namespace baton::client
