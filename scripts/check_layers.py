@@ -1,5 +1,6 @@
 #!/usr/bin/python3
-"""Checks every #include against the layer table below, which is the architecture in one screen.
+"""Checks every #include against the layer table below, which is the architecture in one screen, and that
+nothing in the product includes in a circle: neither files nor folders, at any depth.
 
 Run: scripts/check_layers.py [ROOT]. Prints file:line: problem; exits 1 when it found any.
 """
@@ -7,6 +8,7 @@ import re
 import sys
 from collections.abc import Iterator
 from graphlib import CycleError, TopologicalSorter
+from itertools import pairwise
 from pathlib import Path
 
 OS = ("sys/", "net/", "netinet/", "arpa/", "asm/")
@@ -58,6 +60,7 @@ PRODUCT = ("common/", "center/", "manager/", "client/", "agent/", "gateway/", "p
 ASIO_HOMES = re.compile(r"(common/net|gateway)/asio_|common/daemon/|programs/baton/|agent/exec/"
                         r"|agent/(executors|host)/")
 INCLUDE = re.compile(r'^\s*#\s*include\s+([<"])([^>"]+)[>"]')
+KNOWN_CIRCLES = ("common/storage/",)
 GENERATED = ("version.h", "openapi.h")
 
 
@@ -84,21 +87,34 @@ def problem_of(file, layer, quote, target):
     return None
 
 
-def circles(root: Path, folder: str) -> Iterator[str]:
-    """Reports files of the folder that depend on each other. A header and its source count as one."""
-    uses: dict[str, set[str]] = {}
-    for file in sorted([*(root / folder).glob("*.h"), *(root / folder).glob("*.cc")]):
-        included = re.findall(rf'^#include "{folder}/(\w+)\.h"', file.read_text(), re.MULTILINE)
-        uses.setdefault(file.stem, set()).update(set(included) - {file.stem})
-    try:
-        TopologicalSorter(uses).prepare()
-    except CycleError as error:
-        yield f"{folder}/{error.args[1][0]}.h:1: circular dependency: {' <- '.join(error.args[1])}"
+def rooms_of(name: str) -> list[str]:
+    """The folders around a file, from the outside in, and then the file. A header and its source count as one."""
+    *folders, file = name.split("/")
+    return [folder + "/" for folder in folders] + [file.split(".")[0]]
+
+
+def circles(includes: list[tuple[str, int, str]]) -> Iterator[str]:
+    """Reports what stands in one folder and depends on each other. A sub-folder counts as one, and is then looked into."""
+    uses: dict[str, dict[str, dict[str, str]]] = {}  # folder: user: used: where
+    for name, number, target in includes:
+        folder = ""
+        for user, used in zip(rooms_of(name), rooms_of(target)):
+            if user != used:
+                uses.setdefault(folder, {}).setdefault(user, {}).setdefault(used, f"{name}:{number}")
+                break
+            folder += user
+    for folder, graph in uses.items():
+        try:
+            TopologicalSorter(graph).prepare()
+        except CycleError as error:
+            circle = error.args[1][::-1]
+            steps = ", ".join(f"{used} ({graph[user][used]})" for user, used in pairwise(circle))
+            if folder not in KNOWN_CIRCLES:
+                yield f"{graph[circle[0]][circle[1]]}: circular dependency: {folder}{circle[0]} includes {steps}"
 
 
 def problems(root):
-    yield from circles(root, "center/core")
-    yield from circles(root, "manager/core")
+    ours = []
     for top in PRODUCT:
         for file in sorted((root / top).rglob("*")):
             name = file.relative_to(root).as_posix()
@@ -113,6 +129,9 @@ def problems(root):
                 problem = found and problem_of(name, layer, *found.groups())
                 if problem:
                     yield f"{name}:{number}: {problem}"
+                elif found and found[1] == '"':
+                    ours.append((name, number, found[2]))
+    yield from circles(ours)
 
 
 if __name__ == "__main__":

@@ -55,7 +55,28 @@ class Layers(Tree):
     def test_files_of_a_core_may_not_depend_on_each_other(self):
         self.write("center/core/a.cc", '#include "center/core/b.h"\n')
         self.write("center/core/b.cc", '#include "center/core/a.h"\n')
-        self.assert_found("layers", "center/core/a.h:1: circular")
+        self.assert_found("layers", "center/core/a.cc:1: circular")
+
+    def test_a_circle_is_found_in_any_sub_folder_of_the_product(self):
+        for folder in ("center/core/tables", "client/consumer", "common/net", "programs/baton/kit/deeper"):
+            self.write(f"{folder}/a.cc", f'#include "{folder}/b.h"\n')
+            self.write(f"{folder}/b.cc", f'#include "{folder}/a.h"\n')
+            self.assert_found("layers", f"{folder}/a.cc:1: circular")
+
+    def test_sub_folders_may_not_depend_on_each_other_through_different_files(self):
+        self.write("center/core/tasks/a.cc", '#include "center/core/tables/b.h"\n')
+        self.assert_clean("layers")
+        self.write("center/core/tables/c.cc", '#include "center/core/tasks/d.h"\n')
+        self.assert_found("layers", "circular dependency: center/core/tables/ includes tasks/ (center/core/tables/c.cc:1)")
+
+    def test_a_header_is_not_the_folder_of_its_name(self):
+        self.write("client/producer/a.cc", '#include "client/producer.h"\n')
+        self.write("client/facades.cc", '#include "client/producer/a.h"\n')
+        self.assert_clean("layers")
+
+    def test_nothing_includes_the_programs(self):
+        self.write("client/a.cc", '#include "programs/baton/kit/output.h"\n')
+        self.assert_found("layers", "client/a.cc:1:")
 
     def test_nothing_includes_tests(self):
         self.write("client/a.cc", '#include "tests/support/builders.h"\n')
