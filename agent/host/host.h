@@ -1,5 +1,5 @@
 // Host: the Machine that runs real processes. Each slot has a guardian of its own
-// (client/exec/guardian.h), so that nothing outlives its task or the agent.
+// (agent/exec/guardian.h), so that nothing outlives its task or the agent.
 #pragma once
 
 #include <cstdint>

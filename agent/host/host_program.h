@@ -1,6 +1,6 @@
 // HostProgram: the real processes and files of one task.
 //
-// The task's folder holds the files of client/exec/child_files.h, the script, and `work`, the empty
+// The task's folder holds the files of agent/exec/child_files.h, the script, and `work`, the empty
 // directory in which the program starts.
 #pragma once
 

@@ -6,7 +6,7 @@ namespace baton::manager {
 namespace {
 
 // Every skipped number is reported, so a broken center must not be able to skip 2^60 of them. Clients
-// apply the same limit (client/number_set.h).
+// apply the same limit (client/consumer/number_set.h).
 constexpr std::uint64_t kNumbersAheadMax = 65'536;
 
 }  // namespace

@@ -1,5 +1,5 @@
 // Converts between messages and the values that only a manager uses. Shared values are converted in
-// common/base/wire_ledger.h.
+// common/base/wire/wire_ledger.h.
 #pragma once
 
 #include "proto/broker.pb.h"

@@ -45,7 +45,7 @@ class FenceFile {
   // Any process with a copy of this descriptor also holds the fence.
   [[nodiscard]] int descriptor() const { return descriptor_; }
   // Keeps the lock across exec, unless the new program closes its inherited descriptors (see
-  // client/commands/fence_keeper.h).
+  // programs/baton/fence/fence_keeper.h).
   Status keep_over_exec() const;
 
  private:
