@@ -2,11 +2,6 @@ cmake_minimum_required(VERSION 3.25)
 # The next release's version, so that a build between releases is newer than the last one.
 project(baton VERSION 0.3.0 DESCRIPTION "A distributed task broker" LANGUAGES CXX)
 
-# g++ 12 miscompiles coroutines; docs/decisions.md has the details.
-if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 13)
-  message(FATAL_ERROR "GCC ${CMAKE_CXX_COMPILER_VERSION} miscompiles C++20 coroutines: use 'cmake --preset release' (clang++-19).")
-endif()
-
 list(APPEND CMAKE_MODULE_PATH "${PROJECT_SOURCE_DIR}/cmake")
 include(BatonOptions)
 include(BatonDependencies)
@@ -31,8 +26,9 @@ add_custom_target(baton_product DEPENDS baton baton_center baton_manager baton_c
 if(PROJECT_IS_TOP_LEVEL)
   add_subdirectory(deploy)
   include(BatonPackage)
-  include(CTest)
+  option(BUILD_TESTING "Build the tests too, as the presets do" OFF)
   if(BUILD_TESTING)
+    enable_testing()
     add_subdirectory(tests)
   endif()
 endif()

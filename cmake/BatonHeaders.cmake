@@ -8,10 +8,7 @@ function(baton_share_headers)
   file(CONFIGURE OUTPUT "${source}" CONTENT "// A target has a source.\n")
   add_library(${ARG_NAME} OBJECT "${source}")
   target_link_libraries(${ARG_NAME} PRIVATE ${ARG_LIBRARIES})
-  target_precompile_headers(${ARG_NAME} PRIVATE ${ARG_HEADERS})
-  if(CMAKE_CXX_COMPILER_ID MATCHES "Clang")
-    target_compile_options(${ARG_NAME} PRIVATE "SHELL:-Xclang -fno-pch-timestamp")  # so that ccache may reuse them
-  endif()
+  baton_precompile(${ARG_NAME} ${ARG_HEADERS})
   if(ARG_UNOPTIMISED)
     baton_leave_unoptimised(${ARG_NAME})
   endif()
@@ -22,11 +19,6 @@ function(baton_share_headers)
 endfunction()
 
 if(NOT BATON_SHARED_HEADERS)
-  # Every verb needs these, and reading them takes most of a file's compile time.
-  target_precompile_headers(baton_commands PRIVATE <CLI/CLI.hpp> <nlohmann/json.hpp>)
-  if(CMAKE_CXX_COMPILER_ID MATCHES "Clang")
-    target_compile_options(baton_commands PRIVATE "SHELL:-Xclang -fno-pch-timestamp")
-  endif()
   return()
 endif()
 
@@ -39,7 +31,7 @@ baton_share_headers(NAME baton_flag_headers UNOPTIMISED
 baton_share_headers(NAME baton_standard_headers
   HEADERS ${standard}
   FOR baton_base baton_history baton_storage baton_log baton_center_core baton_manager_core baton_manager_storage baton_exec
-      baton_agent)
+      baton_agent baton_fence)
 baton_share_headers(NAME baton_protocol_headers
   HEADERS ${standard} <proto/broker.pb.h> <proto/center.pb.h> <proto/peer.pb.h>
   LIBRARIES baton::proto

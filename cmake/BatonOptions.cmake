@@ -7,7 +7,7 @@ set(CMAKE_RUNTIME_OUTPUT_DIRECTORY "${PROJECT_BINARY_DIR}/bin")
 
 set(BATON_SANITIZE "" CACHE STRING "Sanitizers for every target, for example address,undefined or thread")
 option(BATON_WERROR "Treat warnings as errors" OFF)
-# This is faster but hides missing #includes, so the dev preset turns it off.
+# This is faster but hides missing #includes, which the build without a preset finds.
 option(BATON_SHARED_HEADERS "Parse the common headers once for all targets" OFF)
 option(BATON_FUZZ "Link the programs of tests/fuzz with libFuzzer (scripts/fuzz.sh)" OFF)
 
@@ -22,7 +22,9 @@ set(CMAKE_CXX_FLAGS_DEBUG "-O1 -g1 -fno-omit-frame-pointer")
 set(CMAKE_CXX_FLAGS_RELWITHDEBINFO "-O2")
 
 # A failed check names common/base/status.h:80, wherever the tree was built.
-add_compile_options("-fmacro-prefix-map=${PROJECT_SOURCE_DIR}/=")
+file(RELATIVE_PATH baton_way_back "${CMAKE_BINARY_DIR}" "${PROJECT_SOURCE_DIR}/x")  # as ccache writes it
+string(REGEX REPLACE "x$" "" baton_way_back "${baton_way_back}")
+add_compile_options("-fmacro-prefix-map=${PROJECT_SOURCE_DIR}/=" "-fmacro-prefix-map=${baton_way_back}=")
 
 if(BATON_SANITIZE)
   add_compile_options(-fsanitize=${BATON_SANITIZE} -fno-sanitize-recover=all)
@@ -34,10 +36,20 @@ if(CMAKE_CXX_COMPILER_ID MATCHES "Clang" AND BATON_LLD)
 endif()
 add_compile_definitions(BOOST_ASIO_NO_DEPRECATED BOOST_ASIO_SEPARATE_COMPILATION)
 
+# Worktrees share one ccache, so what it hashes must not depend on the tree's place. A precompiled header does. It is
+# therefore never cached and counts as a constant; ccache still sees the headers in it, when it preprocesses their user.
 find_program(BATON_CCACHE ccache)
 if(BATON_CCACHE)
-  set(CMAKE_CXX_COMPILER_LAUNCHER "${BATON_CCACHE}")
+  set(CMAKE_CXX_COMPILER_LAUNCHER env "CCACHE_BASEDIR=${PROJECT_SOURCE_DIR}" CCACHE_NOHASHDIR=1 CCACHE_PCH_EXTSUM=1
+    CCACHE_SLOPPINESS=pch_defines,time_macros "${BATON_CCACHE}")
 endif()
+
+# baton_precompile(TARGET <a> <b> ...): TARGET has no code of its own, and others reuse its headers.
+function(baton_precompile target)
+  target_precompile_headers(${target} PRIVATE ${ARGN})
+  set_target_properties(${target} PROPERTIES CXX_COMPILER_LAUNCHER "")
+  file(CONFIGURE OUTPUT "CMakeFiles/${target}.dir/cmake_pch.hxx.pch.sum" CONTENT "${target}\n")
+endfunction()
 
 # For setup code. In a sanitized build, optimising the templates of CLI11 and nlohmann-json costs
 # more time than it saves.
@@ -45,7 +57,7 @@ function(baton_leave_unoptimised target)
   target_compile_options(${target} PRIVATE $<$<CONFIG:Debug>:-O0>)
 endfunction()
 
-# The `ci` preset uses unity builds, which halve the build time. This excludes sources whose private
+# The presets use unity builds, which halve the build time. This excludes sources whose private
 # names clash with others in their target.
 function(baton_compile_alone)
   set_source_files_properties(${ARGN} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)

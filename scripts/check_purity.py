@@ -22,13 +22,17 @@ RULES = {
     "threads": (
         r"std::(?:j?thread|async|mutex|shared_mutex|condition_variable|atomic)\b|\bpthread_create\b|\bstd::call_once\b",
         r"common/net/asio_|common/daemon/|common/storage/|common/base/job_gate\.|client/threads\."),
+    # g++ 12 miscompiles them (docs/decisions.md).
+    "a coroutine": (
+        r"\bco_(?:await|return|yield)\b",
+        r"no file$"),
     "sleeping": (
         r"\bsleep_(?:for|until)\b|\bu?sleep\(|\bnanosleep\b",
         r"common/daemon/"),
 }
 # Cores take values and return effects. They may not even use the seams.
 PURE = re.compile(r"(?:center|manager)/core/")
-IMPURE = (r"\bco_await\b|\bco_return\b|\bgetenv\b|\bLogger\b|\bLoop\b|std::unordered_|\bstd::(?:cout|cerr|ofstream|ifstream)\b"
+IMPURE = (r"\bgetenv\b|\bLogger\b|\bLoop\b|std::unordered_|\bstd::(?:cout|cerr|ofstream|ifstream)\b"
           r"|\bfopen\b|\bprintf\b")
 # A loop over an unordered container would make two replicas differ; lookups alone are harmless.
 UNORDERED_ALLOWED = re.compile(r"//.*never iterated")

@@ -11,11 +11,8 @@ target_link_libraries(baton_test_main PUBLIC Catch2::Catch2)
 function(baton_add_test_headers name)
   add_executable(${name} support/test_headers.cc)  # as tests are: position independent in the same way
   target_compile_options(${name} PRIVATE ${ARGN})
-  if(BATON_SHARED_HEADERS)
-    target_compile_options(${name} PRIVATE "SHELL:-Xclang -fno-pch-timestamp")  # so that ccache may reuse them
-  endif()
   target_link_libraries(${name} PRIVATE Catch2::Catch2)
-  target_precompile_headers(${name} PRIVATE
+  baton_precompile(${name}
     <catch2/catch.hpp> <chrono> <functional> <map> <memory> <set> <string> <utility> <vector>)
 endfunction()
 baton_add_test_headers(baton_test_headers)
