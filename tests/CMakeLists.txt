@@ -1,5 +1,4 @@
 find_package(Catch2 2.13 REQUIRED)
-include(Catch)
 
 # Catch's own main takes seconds to compile: once for all test programs.
 add_library(baton_test_main STATIC support/catch_main.cc)
@@ -24,22 +23,21 @@ endif()
 baton_add_test_headers(baton_cheap_test_headers ${BATON_CHEAP_TEST_FLAGS})
 set(BATON_TEST_HEADERS baton_test_headers)
 
-# baton_add_test(NAME name KIND unit SOURCES a_test.cc ... LIBRARIES baton::x ... [TIMEOUT seconds] [ALONE])
-# One Catch program; each TEST_CASE is one ctest test, labelled with its kind. ALONE: its sources have the same private
-# names, and are compiled one by one in preset `ci` too.
+# baton_add_test(NAME name KIND unit SOURCES a_test.cc ... LIBRARIES baton::x ... [TIMEOUT seconds])
+# One Catch program, which is the test KIND/NAME. Its sources share compile units, so a file whose private names could
+# clash has a namespace of its own.
 function(baton_add_test)
-  cmake_parse_arguments(ARG "ALONE" "NAME;KIND;TIMEOUT" "SOURCES;LIBRARIES" ${ARGN})
+  cmake_parse_arguments(ARG "" "NAME;KIND;TIMEOUT" "SOURCES;LIBRARIES" ${ARGN})
   if(NOT ARG_TIMEOUT)
-    set(ARG_TIMEOUT 120)
+    set(ARG_TIMEOUT 600)
   endif()
   add_executable(${ARG_NAME} ${ARG_SOURCES})
-  if(ARG_ALONE)
-    set_target_properties(${ARG_NAME} PROPERTIES UNITY_BUILD OFF)
-  endif()
+  set_target_properties(${ARG_NAME} PROPERTIES UNITY_BUILD_BATCH_SIZE 16)
   target_include_directories(${ARG_NAME} PRIVATE "${PROJECT_SOURCE_DIR}")
   target_link_libraries(${ARG_NAME} PRIVATE ${ARG_LIBRARIES} baton_test_main baton::warnings)
   target_precompile_headers(${ARG_NAME} REUSE_FROM ${BATON_TEST_HEADERS})
-  catch_discover_tests(${ARG_NAME} TEST_PREFIX "${ARG_KIND}/" PROPERTIES LABELS "${ARG_KIND}" TIMEOUT ${ARG_TIMEOUT})
+  add_test(NAME ${ARG_KIND}/${ARG_NAME} COMMAND ${ARG_NAME} --durations yes)
+  set_tests_properties(${ARG_KIND}/${ARG_NAME} PROPERTIES LABELS ${ARG_KIND} TIMEOUT ${ARG_TIMEOUT})
 endfunction()
 
 # For folders whose test code runs quickly: optimising it would take half of the build. The code
@@ -50,14 +48,6 @@ macro(baton_cheap_test_code)
 endmacro()
 
 # Each folder lists its own tests.
-set(BATON_UNITY_BUILD ${CMAKE_UNITY_BUILD})
 foreach(folder support unit scenarios model formats judge sim recovery damage fuzz integration rig bench)
-  # Files in these folders use the same private names, so each is compiled alone.
-  set(CMAKE_UNITY_BUILD ${BATON_UNITY_BUILD})
-  if(folder MATCHES "^(recovery|damage|fuzz|rig)$")
-    set(CMAKE_UNITY_BUILD OFF)
-  endif()
-  if(EXISTS "${CMAKE_CURRENT_SOURCE_DIR}/${folder}/CMakeLists.txt")
-    add_subdirectory(${folder})
-  endif()
+  add_subdirectory(${folder})
 endforeach()

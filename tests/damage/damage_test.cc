@@ -21,7 +21,7 @@ extern "C" const char* __asan_default_options() { return "max_allocation_size_mb
 #endif
 #endif
 
-namespace baton::damage {
+namespace baton::damage::damage_test {
 namespace {
 
 // A hundred starts or so for each kind of file and damage would be too many for every build.
@@ -173,4 +173,4 @@ TEST_CASE("a sweep over a store without checksums fails, and says where") {
 }
 
 }  // namespace
-}  // namespace baton::damage
+}  // namespace baton::damage::damage_test

@@ -11,7 +11,7 @@
 #include "tests/damage/manager_subject.h"
 #include "tests/support/sim_env.h"
 
-namespace baton::damage {
+namespace baton::damage::examine_test {
 namespace {
 
 struct Said {
@@ -181,4 +181,4 @@ TEST_CASE(
 }
 
 }  // namespace
-}  // namespace baton::damage
+}  // namespace baton::damage::examine_test

@@ -6,7 +6,7 @@
 
 #include "manager/storage/records/task_batch.h"
 
-namespace baton::manager {
+namespace baton::manager::salvage_test {
 namespace {
 
 TEST_CASE("no flipped bit changes a task's options, and one in a payload costs only that task") {
@@ -32,4 +32,4 @@ TEST_CASE("no flipped bit changes a task's options, and one in a payload costs o
 }
 
 }  // namespace
-}  // namespace baton::manager
+}  // namespace baton::manager::salvage_test

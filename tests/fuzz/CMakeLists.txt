@@ -6,6 +6,7 @@ if(NOT TARGET baton::center_service OR NOT TARGET baton::manager_service)
   return()
 endif()
 baton_cheap_test_code()
+set(CMAKE_UNITY_BUILD OFF)  # nearly every file is a program of its own
 
 # Helpers for the targets that run whole nodes.
 add_library(baton_fuzz_nodes STATIC raw_connection.cc manager_world.cc ../unit/manager/service/fake_center.cc)

@@ -1,2 +1,9 @@
-#define CATCH_CONFIG_MAIN
+// The main of every Catch program. A name that matches no case is an error.
+#define CATCH_CONFIG_RUNNER
 #include <catch2/catch.hpp>
+
+int main(int argc, char* argv[]) {
+  Catch::Session session;
+  session.configData().warnings = Catch::WarnAbout::NoTests;
+  return session.run(argc, argv);
+}

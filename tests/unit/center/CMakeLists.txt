@@ -1,4 +1,4 @@
-baton_add_test(NAME ledger_test KIND unit ALONE
+baton_add_test(NAME ledger_test KIND unit
   SOURCES
     act_test.cc
     agents_test.cc

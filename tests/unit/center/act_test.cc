@@ -3,6 +3,8 @@
 
 #include "tests/unit/center/ledger_driver.h"
 
+namespace act_test {
+
 using namespace baton;
 using namespace baton::center;
 using namespace baton::center::test;
@@ -288,3 +290,5 @@ TEST_CASE("explain names the limit that a ready task waits for") {
   w.world.demand(w.m, 1, 2);
   CHECK(w.why(task) == ExplainCode::kInFlightLimit);
 }
+
+}  // namespace act_test

@@ -1,7 +1,7 @@
 // Tests how agents come, change their state and go.
 #include "tests/unit/center/agent_world.h"
 
-namespace baton::center::test {
+namespace baton::center::test::agents_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -147,4 +147,4 @@ TEST_CASE("agents are listed by name, in pages") {
 }
 
 }  // namespace
-}  // namespace baton::center::test
+}  // namespace baton::center::test::agents_test

@@ -6,6 +6,8 @@
 #include "center/core/audit/transition_rules.h"
 #include "tests/unit/center/ledger_driver.h"
 
+namespace auditor_test {
+
 using namespace baton;
 using namespace baton::center;
 
@@ -286,3 +288,5 @@ TEST_CASE("an auditor that begins over a restored ledger knows what is finished 
   const Transition created_again{task(20, 2), 1, kNone, kReady, Cause::kCreated, {}, {}};
   CHECK(auditor.check(Lsn(1003), {created_again}) == 1);
 }
+
+}  // namespace auditor_test

@@ -4,6 +4,8 @@
 #include "center/core/audit/transition_rules.h"
 #include "tests/unit/center/ledger_driver.h"
 
+namespace bearers_test {
+
 using namespace baton;
 using namespace baton::center;
 using namespace baton::center::test;
@@ -183,3 +185,5 @@ TEST_CASE("waiting and running are measured to the millisecond, without ticks") 
   REQUIRE(w.show(OperationKind::kAck, grant) == ErrorCode::kOk);
   CHECK(w.effects().ran == std::vector<Millis>{7ms});
 }
+
+}  // namespace bearers_test

@@ -1,7 +1,7 @@
 // Tests a task whose checkpoint is at another manager than its payload, and out of reach.
 #include "tests/unit/center/agent_world.h"
 
-namespace baton::center::test {
+namespace baton::center::test::checkpoint_absence_test {
 namespace {
 
 // Session 1 holds a task of manager m. It saved its checkpoint at `other`, which is down.
@@ -61,4 +61,4 @@ TEST_CASE("a running task is not forced to migrate to a checkpoint that is out o
 }
 
 }  // namespace
-}  // namespace baton::center::test
+}  // namespace baton::center::test::checkpoint_absence_test

@@ -15,6 +15,8 @@
 #include "common/base/hashes/hash64.h"
 #include "common/base/random.h"
 
+namespace containers_test {
+
 using namespace baton;
 
 namespace {
@@ -300,3 +302,5 @@ TEST_CASE("hashes are the same on every machine and differ with any change") {
   // Backoffs in existing logs depend on these values.
   CHECK(hash64(1) == 0x25cb4ec241cfa5b6ULL);
 }
+
+}  // namespace containers_test

@@ -3,6 +3,8 @@
 
 #include "tests/unit/center/ledger_driver.h"
 
+namespace family_test {
+
 using namespace baton;
 using namespace baton::center;
 using namespace baton::center::test;
@@ -505,3 +507,5 @@ TEST_CASE("more tasks than an entry may touch can run after one") {
   w.world.settle();
   CHECK(w.world.ledger().list_queues("q", "", 1).queues.at(0).ready == 10'000);
 }
+
+}  // namespace family_test

@@ -3,6 +3,8 @@
 
 #include "tests/unit/center/ledger_driver.h"
 
+namespace grants_test {
+
 using namespace baton;
 using namespace baton::center;
 using namespace baton::center::test;
@@ -41,3 +43,5 @@ TEST_CASE("an accepted ack that asks for the next task gets it in the same entry
   CHECK(world.grants()[0].task == TaskId(m.shard, Offset(2)));
   CHECK(world.ledger().find(first.task).value().state == TaskState::kDone);
 }
+
+}  // namespace grants_test

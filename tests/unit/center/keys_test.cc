@@ -6,6 +6,8 @@
 
 #include "tests/unit/center/ledger_driver.h"
 
+namespace keys_test {
+
 using namespace baton;
 using namespace baton::center;
 using namespace baton::center::test;
@@ -538,3 +540,5 @@ TEST_CASE("without ageing a low priority waits for as long as there are higher o
   w.world.create(w.m, 400, "q", 2);
   for (const Grant& grant : w.claim(400)) CHECK(w.world.view(grant.task).priority == 2);
 }
+
+}  // namespace keys_test

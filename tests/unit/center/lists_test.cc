@@ -3,6 +3,8 @@
 
 #include "tests/unit/center/ledger_driver.h"
 
+namespace lists_test {
+
 using namespace baton;
 using namespace baton::center;
 using namespace baton::center::test;
@@ -92,3 +94,5 @@ TEST_CASE("a task is looked up by its id, whatever became of it") {
   CHECK(world.ledger().find(TaskId(ShardId(7), Offset(2))).status().code() == ErrorCode::kNotFound);
   CHECK(world.ledger().find(TaskId(7)).status().code() == ErrorCode::kInvalidArgument);
 }
+
+}  // namespace lists_test

@@ -2,7 +2,7 @@
 #include "center/core/tasks/task_logs.h"
 #include "tests/unit/center/ledger_driver.h"
 
-namespace baton::center::test {
+namespace baton::center::test::logs_test {
 namespace {
 
 // One claimed task whose chunks are stored at lsn 1, 2, 3 and so on.
@@ -138,4 +138,4 @@ TEST_CASE("a task's log has a bounded number of attempts and chunks") {
 }
 
 }  // namespace
-}  // namespace baton::center::test
+}  // namespace baton::center::test::logs_test

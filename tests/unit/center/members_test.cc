@@ -3,6 +3,8 @@
 
 #include "tests/unit/center/ledger_driver.h"
 
+namespace members_test {
+
 using namespace baton;
 using namespace baton::center;
 using namespace baton::center::test;
@@ -284,3 +286,5 @@ TEST_CASE(
   world.operate(m, 1, LedgerDriver::operation(1, OperationKind::kRelease, grant));
   CHECK(world.ledger().find(grant.task).value().state == TaskState::kQuarantined);
 }
+
+}  // namespace members_test

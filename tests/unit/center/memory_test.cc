@@ -7,7 +7,7 @@
 // Only a sanitizer's allocator has it.
 extern "C" [[gnu::weak]] std::size_t __sanitizer_get_current_allocated_bytes();  // NOLINT: its name
 
-namespace baton::center::test {
+namespace baton::center::test::memory_test {
 namespace {
 
 std::size_t allocated_bytes() {
@@ -74,4 +74,4 @@ TEST_CASE_METHOD(MemoryTest, "a claimed task takes at most 200 bytes") {
 }
 
 }  // namespace
-}  // namespace baton::center::test
+}  // namespace baton::center::test::memory_test

@@ -2,7 +2,7 @@
 #include "center/core/audit/transition_rules.h"
 #include "tests/unit/center/agent_world.h"
 
-namespace baton::center::test {
+namespace baton::center::test::migrations_test {
 namespace {
 
 // Agent w1 runs a task. w2 has four free slots and w3 has one.
@@ -190,4 +190,4 @@ TEST_CASE("a heartbeat looks at a few agents, and the next one at others") {
 }
 
 }  // namespace
-}  // namespace baton::center::test
+}  // namespace baton::center::test::migrations_test

@@ -3,6 +3,8 @@
 
 #include "tests/unit/center/ledger_driver.h"
 
+namespace newest_test {
+
 using namespace baton;
 using namespace baton::center;
 using namespace baton::center::test;
@@ -134,3 +136,5 @@ TEST_CASE("a queue knows the age of its oldest ready task, of any shard and fair
   REQUIRE(w.act(TaskAction::kCancel, oldest).status.ok());
   CHECK(age() == 105ms);
 }
+
+}  // namespace newest_test

@@ -3,6 +3,8 @@
 
 #include "tests/unit/center/ledger_driver.h"
 
+namespace order_test {
+
 using namespace baton;
 using namespace baton::center;
 using namespace baton::center::test;
@@ -179,3 +181,5 @@ TEST_CASE("a session never holds more than its window, however much credit it st
         ErrorCode::kOk);
   CHECK(world.grants().size() == 1);
 }
+
+}  // namespace order_test

@@ -3,6 +3,8 @@
 
 #include "tests/unit/center/ledger_driver.h"
 
+namespace produce_test {
+
 using namespace baton;
 using namespace baton::center;
 using namespace baton::center::test;
@@ -214,3 +216,5 @@ TEST_CASE("an idle producer is forgotten after 10 minutes of lease time") {
   world.create(m, {plain(1, 1, 1)});
   CHECK(ready(world) == 2);
 }
+
+}  // namespace produce_test

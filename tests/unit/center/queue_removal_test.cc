@@ -9,6 +9,8 @@
 #include "center/core/commands/apply_sessions.h"
 #include "tests/unit/center/ledger_driver.h"
 
+namespace queue_removal_test {
+
 using namespace baton;
 using namespace baton::center;
 using namespace baton::center::test;
@@ -210,3 +212,5 @@ TEST_CASE("confirmed tasks of a queue that cannot be made are in lost+found") {
   REQUIRE(apply_purge(w.work, {"lost+found"}).tasks == 2);
   CHECK(apply_remove_queue(w.work, {"lost+found"}).status.code() == ErrorCode::kConflict);
 }
+
+}  // namespace queue_removal_test

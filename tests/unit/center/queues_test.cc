@@ -3,6 +3,8 @@
 
 #include "tests/unit/center/ledger_driver.h"
 
+namespace queues_test {
+
 using namespace baton;
 using namespace baton::center;
 using namespace baton::center::test;
@@ -255,3 +257,5 @@ TEST_CASE("a lowered limit deletes more finished rows than one entry may touch")
   w.world.settle();
   CHECK(w.world.ledger().find_queue("q").value().finished_kept == 10);
 }
+
+}  // namespace queues_test

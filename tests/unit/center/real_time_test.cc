@@ -4,6 +4,8 @@
 
 #include "tests/unit/center/ledger_driver.h"
 
+namespace real_time_test {
+
 using namespace baton;
 using namespace baton::center;
 using namespace baton::center::test;
@@ -252,3 +254,5 @@ TEST_CASE("a wait that 0.1.0 began in lease time continues after an upgrade") {
   }
   CHECK(pages_of(ledger) == pages_of(restored));
 }
+
+}  // namespace real_time_test

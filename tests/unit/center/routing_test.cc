@@ -8,6 +8,8 @@
 
 #include "tests/unit/center/ledger_driver.h"
 
+namespace routing_test {
+
 using namespace baton;
 using namespace baton::center;
 using namespace baton::center::test;
@@ -264,3 +266,5 @@ TEST_CASE_METHOD(RoutingWorld, "explain says why fitting agents take nothing", "
   CHECK(why(task).because == ExplainCode::kNoAgent);
   CHECK_THAT(why(task).sentence, Catch::Contains("'a1' is offline"));
 }
+
+}  // namespace routing_test

@@ -5,6 +5,8 @@
 
 #include "tests/unit/center/ledger_driver.h"
 
+namespace runs_test {
+
 using namespace baton;
 using namespace baton::center;
 using namespace baton::center::test;
@@ -100,3 +102,5 @@ TEST_CASE("older rules alternate between shards and between consumers") {
   world.ask_for(world.b, 1024);
   CHECK(world.ask_for(world.b, 3) == "4:1*1 4:2*1 4:1*1");
 }
+
+}  // namespace runs_test

@@ -3,6 +3,8 @@
 
 #include "tests/unit/center/ledger_driver.h"
 
+namespace sessions_test {
+
 using namespace baton;
 using namespace baton::center;
 using namespace baton::center::test;
@@ -288,3 +290,5 @@ TEST_CASE(
   CHECK(settle(c.first.token, RecordKind::kResult) == SettleVerdict::kDrop);
   CHECK(settle(c.first.token, RecordKind::kCheckpoint) == SettleVerdict::kDrop);
 }
+
+}  // namespace sessions_test

@@ -4,6 +4,8 @@
 #include "common/base/hashes/crc32c.h"
 #include "tests/unit/center/ledger_driver.h"
 
+namespace snapshot_test {
+
 using namespace baton;
 using namespace baton::center;
 using namespace baton::center::test;
@@ -170,3 +172,5 @@ TEST_CASE("every flipped bit, cut and missing page of a snapshot is found") {
   }
   CHECK(Ledger::restore({}).status().code() == ErrorCode::kDataLoss);
 }
+
+}  // namespace snapshot_test

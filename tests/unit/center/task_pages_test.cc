@@ -3,6 +3,8 @@
 
 #include <catch2/catch.hpp>
 
+namespace task_pages_test {
+
 using namespace baton;
 using namespace baton::center;
 
@@ -135,3 +137,5 @@ TEST_CASE("after a restore new tasks begin a page of their own, although the las
   CHECK(restored.order(Offset(12'288)) == 12'288);
   CHECK(restored.created(Offset(12'288)) == WallTime{3});
 }
+
+}  // namespace task_pages_test

@@ -3,6 +3,8 @@
 
 #include "tests/unit/center/ledger_driver.h"
 
+namespace time_test {
+
 using namespace baton;
 using namespace baton::center;
 using namespace baton::center::test;
@@ -285,3 +287,5 @@ TEST_CASE("a clock that jumps raises an alarm, time that merely passed does not"
   world.send(Incarnation(), Tick{Millis(1000), WallTime{8'000'000}});
   CHECK(world.effects().calendar_jumped);
 }
+
+}  // namespace time_test

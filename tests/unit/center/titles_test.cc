@@ -3,6 +3,8 @@
 
 #include "tests/unit/center/ledger_driver.h"
 
+namespace titles_test {
+
 using namespace baton;
 using namespace baton::center;
 using namespace baton::center::test;
@@ -99,3 +101,5 @@ TEST_CASE("default keeps the payloads of all that finished, however it was made"
   }
   CHECK(world.ledger().live(m.shard, Offset(1), Offset(5)).runs.at(0).count == 4);
 }
+
+}  // namespace titles_test

@@ -3,6 +3,8 @@
 
 #include "tests/unit/center/ledger_driver.h"
 
+namespace waiting_test {
+
 using namespace baton;
 using namespace baton::center;
 using namespace baton::center::test;
@@ -306,3 +308,5 @@ TEST_CASE("with on_uncertain=hold a person decides about an expired attempt") {
     CHECK(w.world.state(task) == TaskState::kDead);
   }
 }
+
+}  // namespace waiting_test

@@ -4,6 +4,8 @@
 #include "center/storage/command_codec.h"
 #include "tests/unit/center_service/center_fixture.h"
 
+namespace agent_queries_test {
+
 using namespace baton;
 using namespace baton::center;
 using namespace baton::center::testing;
@@ -59,3 +61,5 @@ TEST_CASE("an overloaded agent is woken, and the history tells where its task we
   CHECK(manager.ask_client(query).answer().consumers().consumer(1).agent().state() ==
         v1::AGENT_BUSY);
 }
+
+}  // namespace agent_queries_test

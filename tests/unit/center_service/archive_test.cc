@@ -5,6 +5,8 @@
 #include "tests/support/manual_loop.h"
 #include "tests/support/sim_env.h"
 
+namespace archive_test {
+
 using namespace baton;
 using namespace baton::center;
 
@@ -344,3 +346,5 @@ TEST_CASE("a write error of the archive is reported once") {
   baton::testing::run_until_idle(bench.loop, bench.worker);
   CHECK_FALSE(sealed);
 }
+
+}  // namespace archive_test

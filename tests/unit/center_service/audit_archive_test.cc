@@ -14,6 +14,8 @@
 #include "common/log/snapshot_place.h"
 #include "tests/unit/center_service/center_fixture.h"
 
+namespace audit_archive_test {
+
 using namespace baton;
 using namespace baton::center;
 using namespace baton::center::testing;
@@ -425,3 +427,5 @@ TEST_CASE("a center writes a snapshot after much work in little log") {
   CHECK(report.segments == 1);
   CHECK(bench.world.env.disk().children(bench.world.options.data + "/snapshots").size() == 1);
 }
+
+}  // namespace audit_archive_test

@@ -6,6 +6,8 @@
 
 #include "tests/unit/center_service/center_fixture.h"
 
+namespace center_crash_test {
+
 using namespace baton;
 using namespace baton::center;
 using namespace baton::center::testing;
@@ -136,3 +138,5 @@ TEST_CASE("whatever write the power fails at, the center comes back with all it 
     CrashRun(seed).run();
   }
 }
+
+}  // namespace center_crash_test

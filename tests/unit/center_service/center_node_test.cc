@@ -4,6 +4,8 @@
 #include "center/storage/wire_values.h"
 #include "tests/unit/center_service/center_fixture.h"
 
+namespace center_node_test {
+
 using namespace baton;
 using namespace baton::center;
 using namespace baton::center::testing;
@@ -602,3 +604,5 @@ TEST_CASE("a second center on the same data directory is refused in one sentence
   CHECK(second.code() == ErrorCode::kUnavailable);
   CHECK_THAT(second.message(), Catch::Contains("/center"));
 }
+
+}  // namespace center_node_test

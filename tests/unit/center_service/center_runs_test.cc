@@ -4,7 +4,7 @@
 #include "common/base/wire/wire_ledger.h"
 #include "tests/unit/center_service/center_fixture.h"
 
-namespace baton::center::testing {
+namespace baton::center::testing::center_runs_test {
 namespace {
 
 // A session that has claimed ten tasks.
@@ -76,4 +76,4 @@ TEST_CASE("the center refuses a bad count without unfolding it", "[runs]") {
 }
 
 }  // namespace
-}  // namespace baton::center::testing
+}  // namespace baton::center::testing::center_runs_test

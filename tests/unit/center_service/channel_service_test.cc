@@ -10,6 +10,8 @@
 #include "tests/support/fake_outbox.h"
 #include "tests/unit/center_service/center_fixture.h"
 
+namespace channel_service_test {
+
 using namespace baton;
 using namespace baton::center;
 using namespace baton::center::testing;
@@ -142,3 +144,5 @@ TEST_CASE_METHOD(ServiceBench, "a draining service refuses commands") {
   CHECK(send(1, {first_task()}).code() == v1::UNAVAILABLE);
   CHECK(drained == 1);
 }
+
+}  // namespace channel_service_test

@@ -11,6 +11,8 @@
 #include "common/base/limits.h"
 #include "tests/unit/center_service/random_commands.h"
 
+namespace command_codec_test {
+
 using namespace baton;
 using namespace baton::center;
 using baton::center::testing::RandomCommands;
@@ -309,3 +311,5 @@ TEST_CASE("an entry of a later version is refused by its number") {
   CHECK(decode_entry(Lsn(1), bytes).status().code() == ErrorCode::kUnsupportedVersion);
   CHECK(decode_entry(Lsn(1), "").status().code() == ErrorCode::kDataLoss);
 }
+
+}  // namespace command_codec_test

@@ -5,6 +5,8 @@
 #include "common/base/limits.h"
 #include "tests/support/fake_outbox.h"
 
+namespace command_queue_test {
+
 using namespace baton;
 using namespace baton::center;
 
@@ -171,3 +173,5 @@ TEST_CASE("what must come before a register is in the same entry, in front of it
   CHECK(merged.shares[2].first == 1);
   CHECK(merged.shares[2].count == 2);
 }
+
+}  // namespace command_queue_test

@@ -8,7 +8,7 @@
 #include "tests/unit/center/ledger_driver.h"
 #include "tests/unit/center_service/center_fixture.h"
 
-namespace baton::center {
+namespace baton::center::entry_recorder_test {
 namespace {
 
 struct Recording {
@@ -92,4 +92,4 @@ TEST_CASE("a snapshot is due after much log or much work, and later if the ledge
 }
 
 }  // namespace
-}  // namespace baton::center
+}  // namespace baton::center::entry_recorder_test

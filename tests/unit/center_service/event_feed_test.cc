@@ -9,6 +9,8 @@
 #include "tests/support/manual_loop.h"
 #include "tests/support/sim_env.h"
 
+namespace event_feed_test {
+
 using namespace baton;
 using namespace baton::center;
 using namespace std::chrono_literals;
@@ -467,3 +469,5 @@ TEST_CASE("runs in the archive are read as single events, a bounded number at a 
   nothing.set_queue("other");
   CHECK(bench.page(nothing).cursor().index() == 10);
 }
+
+}  // namespace event_feed_test

@@ -14,6 +14,8 @@
 #include "manager/service/manager_node.h"
 #include "tests/unit/center_service/center_fixture.h"
 
+namespace event_reader_test {
+
 using namespace baton;
 using namespace baton::client;
 using namespace std::chrono_literals;
@@ -357,3 +359,5 @@ TEST_CASE("a cursor of events is INDEX.N or INDEX") {
   for (const char* wrong : {"", ".", "1.", ".1", "1.2.3", "-1", "1 ", "1.4294967296", "5s"})
     CHECK_FALSE(parse_event_cursor(wrong).ok());
 }
+
+}  // namespace event_reader_test

@@ -10,7 +10,7 @@
 #include "common/storage/identity.h"
 #include "tests/unit/center_service/center_fixture.h"
 
-namespace baton::center::testing {
+namespace baton::center::testing::feature_level_test {
 namespace {
 
 v1::ChannelQuery finalize_query() {
@@ -168,4 +168,4 @@ TEST_CASE("an entry of level 1 has only what 0.1.0 knows", "[level]") {
 }
 
 }  // namespace
-}  // namespace baton::center::testing
+}  // namespace baton::center::testing::feature_level_test

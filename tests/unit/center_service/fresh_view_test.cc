@@ -6,6 +6,8 @@
 #include "center/service/time/manager_liveness.h"
 #include "tests/unit/center_service/center_fixture.h"
 
+namespace fresh_view_test {
+
 using namespace baton;
 using namespace baton::center;
 using namespace baton::center::testing;
@@ -119,3 +121,5 @@ TEST_CASE("a manager with very much to report, or of an older version, does not 
   CHECK(old.loop->now() - begin < 50ms);
   CHECK(manager.asked == 0);
 }
+
+}  // namespace fresh_view_test

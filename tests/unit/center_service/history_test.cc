@@ -11,6 +11,8 @@
 #include "tests/support/manual_loop.h"
 #include "tests/support/sim_env.h"
 
+namespace history_test {
+
 using namespace baton;
 using namespace baton::center;
 
@@ -502,3 +504,5 @@ TEST_CASE("postings of a run cover each of its tasks and nothing else") {
   CHECK(index.value().find_task(TaskId(ShardId(2), Offset(1'000'001))).value().empty());
   CHECK(index.value().find_task(TaskId(ShardId(1), Offset(100))).value().size() == 2);
 }
+
+}  // namespace history_test

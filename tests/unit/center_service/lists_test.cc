@@ -5,6 +5,8 @@
 #include "common/base/limits.h"
 #include "tests/unit/center_service/center_fixture.h"
 
+namespace lists_test {
+
 using namespace baton;
 using namespace baton::center;
 using namespace baton::center::testing;
@@ -82,3 +84,5 @@ TEST_CASE("a disconnected consumer leaves the list of an idle center, too") {
   world.run(65s);
   CHECK(manager.ask_client(query).answer().consumers().consumer_size() == 0);
 }
+
+}  // namespace lists_test

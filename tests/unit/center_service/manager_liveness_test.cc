@@ -7,6 +7,8 @@
 #include "center/service/time/clock_watch.h"
 #include "tests/support/manual_loop.h"
 
+namespace manager_liveness_test {
+
 using namespace baton;
 using namespace baton::center;
 using namespace std::chrono_literals;
@@ -170,3 +172,5 @@ TEST_CASE(
   REQUIRE(log.lines.size() == 2);
   CHECK(log.lines[1] == "info clock agrees with the others again whose=manager m2");
 }
+
+}  // namespace manager_liveness_test

@@ -4,6 +4,8 @@
 
 #include "tests/support/manual_loop.h"
 
+namespace tick_proposer_test {
+
 using namespace baton;
 using namespace baton::center;
 using namespace std::chrono_literals;
@@ -163,3 +165,5 @@ TEST_CASE("a real-time deadline gets its tick at that millisecond, and no other"
   bench.loop.advance(1h);
   CHECK(bench.proposed.size() == 1);
 }
+
+}  // namespace tick_proposer_test

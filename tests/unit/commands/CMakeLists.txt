@@ -24,4 +24,3 @@ baton_add_test(NAME commands_test KIND unit LIBRARIES baton::commands
     task_source_test.cc
     usage_test.cc
     wrong_flags_test.cc)
-baton_compile_alone(bench_workload_test.cc input_reader_test.cc task_flags_test.cc wrong_flags_test.cc)

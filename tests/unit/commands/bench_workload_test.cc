@@ -2,6 +2,8 @@
 
 #include <catch2/catch.hpp>
 
+namespace bench_workload_test {
+
 using namespace baton;
 using namespace baton::commands;
 using namespace std::chrono_literals;
@@ -66,3 +68,5 @@ TEST_CASE("one wrong byte, a wrong length and another run's task are damage") {
   CHECK(work.damaged_count() == 4);
   CHECK(work.arrived(payload, kStart));
 }
+
+}  // namespace bench_workload_test

@@ -15,6 +15,8 @@
 
 #include "programs/baton/fence/fence_holder.h"
 
+namespace fence_file_test {
+
 using namespace baton;
 using namespace std::chrono_literals;
 
@@ -228,3 +230,5 @@ TEST_CASE("a scratch file left by a crash is ignored") {
   CHECK(folder.pass(6).ok());
   CHECK(folder.text() == fence_record(Token(6)));
 }
+
+}  // namespace fence_file_test

@@ -10,6 +10,8 @@
 
 #include "agent/exec/temporary_folder.h"
 
+namespace input_reader_test {
+
 using namespace baton;
 using namespace baton::commands;
 using namespace std::chrono_literals;
@@ -124,3 +126,5 @@ TEST_CASE("standard input that was closed is said to be closed") {
   REQUIRE(loop.run_until([&] { return status.has_value(); }, kPatience));
   CHECK(status->message() == "standard input is closed");
 }
+
+}  // namespace input_reader_test

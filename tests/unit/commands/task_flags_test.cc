@@ -4,6 +4,8 @@
 
 #include <catch2/catch.hpp>
 
+namespace task_flags_test {
+
 using namespace baton;
 using namespace baton::commands;
 using namespace std::chrono_literals;
@@ -241,3 +243,5 @@ TEST_CASE("an invalid JSON line is refused with the reason") {
     CHECK(task.status().message().find(sentence) != std::string::npos);
   }
 }
+
+}  // namespace task_flags_test

@@ -7,7 +7,7 @@
 
 #include "tests/unit/commands/fake_cluster.h"
 
-namespace baton::commands {
+namespace baton::commands::wrong_flags_test {
 namespace {
 
 const std::string kTask = "17592186044417";
@@ -222,4 +222,4 @@ TEST_CASE("consume: invalid arguments are explained") {
 }
 
 }  // namespace
-}  // namespace baton::commands
+}  // namespace baton::commands::wrong_flags_test

@@ -1,4 +1,4 @@
-baton_add_test(NAME manager_core_test KIND unit ALONE
+baton_add_test(NAME manager_core_test KIND unit
   SOURCES
     core/collection_plan_test.cc
     core/created_reporter_test.cc

@@ -1,4 +1,4 @@
-baton_add_test(NAME net_test KIND unit ALONE
+baton_add_test(NAME net_test KIND unit
   SOURCES
     address_test.cc asio_dial_test.cc asio_loop_test.cc asio_transport_test.cc channel_test.cc fake_transport.cc frame_test.cc
     own_hosts_test.cc protocol_document_test.cc reconnect_policy_test.cc server_test.cc system_calls_test.cc test_world.cc

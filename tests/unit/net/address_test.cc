@@ -2,7 +2,7 @@
 
 #include "common/net/transport.h"
 
-namespace baton {
+namespace baton::address_test {
 namespace {
 
 TEST_CASE("an address is printed as it is parsed") {
@@ -53,4 +53,4 @@ TEST_CASE("wildcard addresses are recognised in every spelling") {
 }
 
 }  // namespace
-}  // namespace baton
+}  // namespace baton::address_test

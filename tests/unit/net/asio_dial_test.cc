@@ -10,7 +10,7 @@
 #include "common/net/asio_lookup.h"
 #include "tests/unit/net/test_world.h"
 
-namespace baton {
+namespace baton::asio_dial_test {
 namespace {
 
 using std::chrono::hours;
@@ -239,4 +239,4 @@ TEST_CASE("names are looked up in parallel, up to the thread limit") {
 }
 
 }  // namespace
-}  // namespace baton
+}  // namespace baton::asio_dial_test

@@ -8,7 +8,7 @@
 
 #include <catch2/catch.hpp>
 
-namespace baton {
+namespace baton::asio_loop_test {
 namespace {
 
 using std::chrono::milliseconds;
@@ -193,4 +193,4 @@ TEST_CASE("wall time is near the system's and monotonic time does not go back") 
 }
 
 }  // namespace
-}  // namespace baton
+}  // namespace baton::asio_loop_test

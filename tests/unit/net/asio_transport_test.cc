@@ -9,7 +9,7 @@
 
 #include "tests/unit/net/test_world.h"
 
-namespace baton {
+namespace baton::asio_transport_test {
 namespace {
 
 using std::chrono::milliseconds;
@@ -510,4 +510,4 @@ TEST_CASE("connections that are open when the loop is destroyed do no harm") {
 }
 
 }  // namespace
-}  // namespace baton
+}  // namespace baton::asio_transport_test

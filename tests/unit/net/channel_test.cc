@@ -6,7 +6,7 @@
 #include "tests/support/manual_loop.h"
 #include "tests/unit/net/fake_transport.h"
 
-namespace baton {
+namespace baton::channel_test {
 namespace {
 
 using std::chrono::milliseconds;
@@ -478,4 +478,4 @@ TEST_CASE(
 }
 
 }  // namespace
-}  // namespace baton
+}  // namespace baton::channel_test

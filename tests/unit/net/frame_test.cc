@@ -7,7 +7,7 @@
 
 #include "common/base/random.h"
 
-namespace baton {
+namespace baton::frame_test {
 namespace {
 
 // A frame that outlives the decoder's buffers.
@@ -339,4 +339,4 @@ TEST_CASE("an error survives the wire, and code OK in an ERROR frame is still an
 }
 
 }  // namespace
-}  // namespace baton
+}  // namespace baton::frame_test

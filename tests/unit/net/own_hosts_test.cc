@@ -4,6 +4,8 @@
 
 #include <catch2/catch.hpp>
 
+namespace own_hosts_test {
+
 using namespace baton;
 
 namespace {
@@ -24,3 +26,5 @@ TEST_CASE("the default route is distinguished from local routes") {
   std::istringstream nothing;
   CHECK(default_interface(nothing).empty());
 }
+
+}  // namespace own_hosts_test

@@ -15,7 +15,7 @@
 
 #include "common/net/frame.h"
 
-namespace baton {
+namespace baton::protocol_document_test {
 namespace {
 
 std::string document() {
@@ -196,4 +196,4 @@ TEST_CASE(
 }
 
 }  // namespace
-}  // namespace baton
+}  // namespace baton::protocol_document_test

@@ -5,7 +5,7 @@
 
 #include <catch2/catch.hpp>
 
-namespace baton {
+namespace baton::reconnect_policy_test {
 namespace {
 
 using std::chrono::milliseconds;
@@ -47,4 +47,4 @@ TEST_CASE("a good connection starts the count anew") {
 }
 
 }  // namespace
-}  // namespace baton
+}  // namespace baton::reconnect_policy_test

@@ -7,7 +7,7 @@
 #include "common/net/frame.h"
 #include "tests/unit/net/test_world.h"
 
-namespace baton {
+namespace baton::server_test {
 namespace {
 
 using std::chrono::milliseconds;
@@ -654,4 +654,4 @@ TEST_CASE("a handler's close is sent to the other end and reported once") {
 }
 
 }  // namespace
-}  // namespace baton
+}  // namespace baton::server_test

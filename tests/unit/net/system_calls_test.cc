@@ -29,7 +29,7 @@ ssize_t __wrap_send(int socket, const void* bytes, size_t size, int flags) {
 }
 // NOLINTEND(bugprone-reserved-identifier,readability-identifier-naming)
 
-namespace baton {
+namespace baton::system_calls_test {
 namespace {
 
 TEST_CASE("a connection is registered with epoll once, and the frames of a turn take one send") {
@@ -66,4 +66,4 @@ TEST_CASE("a connection is registered with epoll once, and the frames of a turn 
 }
 
 }  // namespace
-}  // namespace baton
+}  // namespace baton::system_calls_test

@@ -9,7 +9,7 @@
 
 #include "tests/unit/storage/log_rig.h"
 
-namespace baton {
+namespace baton::batch_log_test {
 namespace {
 
 using testing::LogRig;
@@ -401,4 +401,4 @@ TEST_CASE("nothing acknowledged is lost, whatever operation is the last one befo
 }
 
 }  // namespace
-}  // namespace baton
+}  // namespace baton::batch_log_test

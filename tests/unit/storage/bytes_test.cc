@@ -9,7 +9,7 @@
 #include "common/base/hashes/crc32c.h"
 #include "common/base/random.h"
 
-namespace baton {
+namespace baton::bytes_test {
 namespace {
 
 TEST_CASE("CRC32C has the values of RFC 3720") {
@@ -118,4 +118,4 @@ TEST_CASE("a varint of more than 64 bits is refused") {
 }
 
 }  // namespace
-}  // namespace baton
+}  // namespace baton::bytes_test

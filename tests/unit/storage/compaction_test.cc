@@ -14,7 +14,7 @@
 
 #include "common/storage/leveldb/kv_store.h"
 
-namespace baton {
+namespace baton::compaction_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -264,4 +264,4 @@ TEST_CASE("a compaction flushes what was removed, also while others write") {
 }
 
 }  // namespace
-}  // namespace baton
+}  // namespace baton::compaction_test

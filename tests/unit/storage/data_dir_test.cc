@@ -7,7 +7,7 @@
 
 #include "tests/support/sim_env.h"
 
-namespace baton {
+namespace baton::data_dir_test {
 namespace {
 
 class DirRig {
@@ -228,4 +228,4 @@ TEST_CASE("two lives of one machine may use a directory one after the other") {
 }
 
 }  // namespace
-}  // namespace baton
+}  // namespace baton::data_dir_test

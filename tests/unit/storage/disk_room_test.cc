@@ -4,7 +4,7 @@
 
 #include <catch2/catch.hpp>
 
-namespace baton {
+namespace baton::disk_room_test {
 namespace {
 
 constexpr std::uint64_t kMiB = std::uint64_t{1} << 20;
@@ -47,4 +47,4 @@ TEST_CASE("the message names the folder, the free space and the floor") {
 }
 
 }  // namespace
-}  // namespace baton
+}  // namespace baton::disk_room_test

@@ -8,7 +8,7 @@
 #include "common/base/random.h"
 #include "tests/unit/storage/store_rig.h"
 
-namespace baton {
+namespace baton::kv_store_test {
 namespace {
 
 using testing::StoreRig;
@@ -238,4 +238,4 @@ TEST_CASE("the same seed gives the same operations") {
 }
 
 }  // namespace
-}  // namespace baton
+}  // namespace baton::kv_store_test

@@ -7,7 +7,7 @@
 
 #include "tests/unit/storage/segment_rig.h"
 
-namespace baton {
+namespace baton::log_segments_crash_test {
 namespace {
 
 using testing::SegmentRig;
@@ -207,4 +207,4 @@ TEST_CASE("segments keep what was confirmed or recovered, whichever operation fa
 }
 
 }  // namespace
-}  // namespace baton
+}  // namespace baton::log_segments_crash_test

@@ -10,7 +10,7 @@
 #include "common/storage/segments/segment_preparer.h"
 #include "tests/unit/storage/segment_rig.h"
 
-namespace baton {
+namespace baton::log_segments_test {
 namespace {
 
 using testing::ManualWorker;
@@ -279,4 +279,4 @@ TEST_CASE("batches carry their term, which only rises") {
 }
 
 }  // namespace
-}  // namespace baton
+}  // namespace baton::log_segments_test

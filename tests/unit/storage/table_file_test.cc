@@ -9,7 +9,7 @@
 #include "common/storage/leveldb/table_format.h"
 #include "tests/unit/storage/store_rig.h"
 
-namespace baton {
+namespace baton::table_file_test {
 namespace {
 
 using testing::StoreRig;
@@ -183,4 +183,4 @@ TEST_CASE("the block reader never reads out of bounds") {
 }
 
 }  // namespace
-}  // namespace baton
+}  // namespace baton::table_file_test

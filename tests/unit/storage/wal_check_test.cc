@@ -8,7 +8,7 @@
 
 #include "tests/unit/storage/store_rig.h"
 
-namespace baton {
+namespace baton::wal_check_test {
 namespace {
 
 using testing::StoreRig;
@@ -201,4 +201,4 @@ TEST_CASE("bytes that look like a log inside a torn payload are not taken for la
 }
 
 }  // namespace
-}  // namespace baton
+}  // namespace baton::wal_check_test

@@ -4,7 +4,7 @@
 
 #include <catch2/catch.hpp>
 
-namespace baton::manager {
+namespace baton::manager::collection_plan_test {
 namespace {
 
 // A backlog of 1,000 stretches with 100 tasks each.
@@ -73,4 +73,4 @@ TEST_CASE_METHOD(PlannedBacklog, "one question reveals all of a purged backlog")
 }
 
 }  // namespace
-}  // namespace baton::manager
+}  // namespace baton::manager::collection_plan_test

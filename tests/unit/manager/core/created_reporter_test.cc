@@ -4,7 +4,7 @@
 
 #include "common/base/random.h"
 
-namespace baton::manager {
+namespace baton::manager::created_reporter_test {
 namespace {
 
 const ProducerId kProducer(Uuid{1, 2});
@@ -333,4 +333,4 @@ TEST_CASE("merged runs know the size of each payload, as one number where all ar
 }
 
 }  // namespace
-}  // namespace baton::manager
+}  // namespace baton::manager::created_reporter_test

@@ -8,7 +8,7 @@
 #include "common/base/random.h"
 #include "manager/core/produce_admission.h"
 
-namespace baton::manager {
+namespace baton::manager::dedup_table_test {
 namespace {
 
 const ProducerId kProducer(Uuid{1, 2});
@@ -229,4 +229,4 @@ TEST_CASE("without a producer nothing is a repetition") {
 }
 
 }  // namespace
-}  // namespace baton::manager
+}  // namespace baton::manager::dedup_table_test

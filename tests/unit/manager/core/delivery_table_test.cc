@@ -4,7 +4,7 @@
 
 #include "manager/core/result_watch.h"
 
-namespace baton::manager {
+namespace baton::manager::delivery_table_test {
 namespace {
 
 const auto kAnyone = [](ConnectionId) { return true; };
@@ -147,4 +147,4 @@ TEST_CASE("a result whose ack was given up is settled after a minute, and again 
 }
 
 }  // namespace
-}  // namespace baton::manager
+}  // namespace baton::manager::delivery_table_test

@@ -8,7 +8,7 @@
 #include "common/base/limits.h"
 #include "common/base/log_chunk.h"
 
-namespace baton::manager {
+namespace baton::manager::log_text_test {
 namespace {
 
 LogPiece log_part(std::uint64_t from, std::uint64_t to,
@@ -53,4 +53,4 @@ TEST_CASE("a page of a log that changes streams very often is cut short") {
 }
 
 }  // namespace
-}  // namespace baton::manager
+}  // namespace baton::manager::log_text_test

@@ -2,7 +2,7 @@
 
 #include <catch2/catch.hpp>
 
-namespace baton::manager {
+namespace baton::manager::order_gate_test {
 namespace {
 
 const ProducerId kProducer(Uuid{1, 2});
@@ -73,4 +73,4 @@ TEST_CASE("a connection that is gone is forgotten, and keeps a bounded number of
 }
 
 }  // namespace
-}  // namespace baton::manager
+}  // namespace baton::manager::order_gate_test

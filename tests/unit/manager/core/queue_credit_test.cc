@@ -7,7 +7,7 @@
 
 #include "common/base/random.h"
 
-namespace baton::manager {
+namespace baton::manager::queue_credit_test {
 namespace {
 
 using std::chrono::milliseconds;
@@ -358,4 +358,4 @@ TEST_CASE("a manager never stores more than it was lent") {
 }
 
 }  // namespace
-}  // namespace baton::manager
+}  // namespace baton::manager::queue_credit_test

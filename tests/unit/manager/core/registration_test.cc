@@ -2,7 +2,7 @@
 
 #include <catch2/catch.hpp>
 
-namespace baton::manager {
+namespace baton::manager::registration_test {
 namespace {
 
 constexpr MonoTime kNow{std::chrono::seconds(100)};
@@ -205,4 +205,4 @@ TEST_CASE("answers of a channel that was lost change nothing") {
 }
 
 }  // namespace
-}  // namespace baton::manager
+}  // namespace baton::manager::registration_test

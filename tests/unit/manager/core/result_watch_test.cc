@@ -2,7 +2,7 @@
 
 #include <catch2/catch.hpp>
 
-namespace baton::manager {
+namespace baton::manager::result_watch_test {
 namespace {
 
 using std::chrono::seconds;
@@ -50,4 +50,4 @@ TEST_CASE("an abandoned record is settled only when no other operation refers to
 }
 
 }  // namespace
-}  // namespace baton::manager
+}  // namespace baton::manager::result_watch_test

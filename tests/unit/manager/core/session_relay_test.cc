@@ -4,7 +4,7 @@
 
 #include "common/base/limits.h"
 
-namespace baton::manager {
+namespace baton::manager::session_relay_test {
 namespace {
 
 const SessionId kSession(Uuid{5, 5});
@@ -742,4 +742,4 @@ TEST_CASE_METHOD(RelayTest, "lost claims of another connection or session are ig
 }
 
 }  // namespace
-}  // namespace baton::manager
+}  // namespace baton::manager::session_relay_test

@@ -2,7 +2,7 @@
 
 #include <catch2/catch.hpp>
 
-namespace baton::manager {
+namespace baton::manager::surplus_pacer_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -95,4 +95,4 @@ TEST_CASE("a large task weighs as much as its KiB") {
 }
 
 }  // namespace
-}  // namespace baton::manager
+}  // namespace baton::manager::surplus_pacer_test

@@ -2,7 +2,7 @@
 
 #include <catch2/catch.hpp>
 
-namespace baton::manager {
+namespace baton::manager::task_copy_test {
 namespace {
 
 TaskOptions stored_options() {
@@ -63,4 +63,4 @@ TEST_CASE("options given for a copy override the inherited ones") {
 }
 
 }  // namespace
-}  // namespace baton::manager
+}  // namespace baton::manager::task_copy_test
