@@ -5,6 +5,7 @@ endif()
 add_library(baton_center_service STATIC
   queries/answers.cc
   center_node.cc
+  change_order.cc
   channel_server.cc
   channel_service.cc
   time/clock_watch.cc

@@ -35,10 +35,10 @@ ChannelService::ChannelService(Loop& loop, Logger& logger, LedgerHost& host, Out
           loop, host,
           [this](const v1::Register& request) { return timekeeper_.before_register(request); },
           std::bind_front(&ChannelService::answer_entry, this)),
-      commands_(host.ledger(), connections_, proposer_, pushes_, metrics_),
+      commands_(host.ledger(), connections_, proposer_, order_, pushes_, metrics_),
       timekeeper_(loop, logger, host.ledger(), liveness_, connections_, proposer_, metrics_),
       finalizer_(host, proposer_, timekeeper_, connections_, outbox),
-      queries_(loop, host, proposer_, finalizer_,
+      queries_(loop, host, proposer_, order_, finalizer_,
                ListQueries(loop, host, liveness_, std::move(address)),
                [this](Incarnation manager, std::uint64_t number) {
                  return pushes_.ask_for_beat(host_.ledger().index(), manager, number);
@@ -48,6 +48,7 @@ ChannelService::ChannelService(Loop& loop, Logger& logger, LedgerHost& host, Out
 
 void ChannelService::start() {
   stopped_ = false;
+  order_.start(host_.log().term());
   proposer_.start();
   timekeeper_.start();
   proposer_.continue_jobs();

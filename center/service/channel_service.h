@@ -14,6 +14,7 @@
 #include "proto/center.pb.h"
 
 #include "center/service/center_metrics.h"
+#include "center/service/change_order.h"
 #include "center/service/command_service.h"
 #include "center/service/entry_proposer.h"
 #include "center/service/finalizer.h"
@@ -83,6 +84,7 @@ class ChannelService {
   ManagerConnections connections_;
   Pushes pushes_;
   EntryProposer proposer_;
+  ChangeOrder order_;
   CommandService commands_;
   Timekeeper timekeeper_;
   Finalizer finalizer_;

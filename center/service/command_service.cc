@@ -42,8 +42,13 @@ void CommandService::on_commands(v1::ChannelCommands&& request, std::size_t byte
   commands->bytes = bytes + acks * kSingleAckBytes;
   for (v1::Command& command : *request.mutable_command()) {
     v1::Outcome* outcome = commands->answer.add_outcome();
-    if (const Status admitted = admit(connection, incarnation, command); !admitted.ok()) {
-      ++metrics_.commands_refused;
+    Status admitted = admit(connection, incarnation, command);
+    if (admitted.ok() && command.has_act_on()) {
+      admitted = order_.admit(request.stamp(), subjects_of_act(command.act_on()));
+      if (!admitted.ok()) commands->answer.set_revision(order_.revision());
+    }
+    if (!admitted.ok()) {
+      if (commands->answer.revision() == 0) ++metrics_.commands_refused;
       encode_refusal(command, admitted, outcome);
       continue;
     }

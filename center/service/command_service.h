@@ -9,6 +9,7 @@
 #include "proto/center.pb.h"
 
 #include "center/service/center_metrics.h"
+#include "center/service/change_order.h"
 #include "center/service/entry_proposer.h"
 #include "center/service/manager_connections.h"
 #include "center/service/pushes.h"
@@ -23,10 +24,11 @@ class CommandService {
 
   // The referenced objects must outlive this one.
   CommandService(const Ledger& ledger, ManagerConnections& connections, EntryProposer& proposer,
-                 Pushes& pushes, CenterMetrics& metrics)
+                 ChangeOrder& order, Pushes& pushes, CenterMetrics& metrics)
       : ledger_(ledger),
         connections_(connections),
         proposer_(proposer),
+        order_(order),
         pushes_(pushes),
         metrics_(metrics) {}
 
@@ -51,6 +53,7 @@ class CommandService {
   const Ledger& ledger_;
   ManagerConnections& connections_;
   EntryProposer& proposer_;
+  ChangeOrder& order_;
   Pushes& pushes_;
   CenterMetrics& metrics_;
   std::string disk_low_;

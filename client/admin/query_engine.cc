@@ -75,6 +75,7 @@ void QueryEngine::connect() {
     self->searches_ = announces(hello, kTaskSearch);
     self->agents_ = announces(hello, kAgents);
     self->levels_ = announces(hello, kFeatureLevels);
+    self->stamps_ = announces(hello, kChangeOrder);
     self->env_.loop.post([weak] {
       if (const auto again = weak.lock()) again->event([] {});
     });
@@ -109,6 +110,7 @@ void QueryEngine::shutdown() {
 
 void QueryEngine::ask(v1::Query query, Duration timeout, Answered answered) {
   Question question;
+  question.subjects = subjects_of_query(query);
   question.query = std::move(query);
   question.answered = std::move(answered);
   question.deadline = env_.loop.now() + timeout;
@@ -129,6 +131,7 @@ QueryEngine& QueryEngine::engine_for_wait() {
 
 void QueryEngine::act(v1::Act act, Duration timeout, Acted acted) {
   Question question;
+  question.subjects = subjects_of_act(act);
   question.act = std::move(act);
   question.acted = std::move(acted);
   question.deadline = env_.loop.now() + timeout;
@@ -146,6 +149,7 @@ void QueryEngine::add(Question question) {
     });
     return;
   }
+  for (const std::uint64_t subject : question.subjects) changes_.emplace(subject, next_);
   questions_.emplace(next_++, std::move(question));
   if (!channel_) connect();
   env_.loop.post([weak = weak_from_this()] {
@@ -182,6 +186,7 @@ void QueryEngine::on_frame(const Frame& frame) {
 void QueryEngine::on_answer(Questions::iterator question, const Frame& frame) {
   v1::Answer answer;
   Status status = parse_metadata(frame.metadata, answer);
+  if (status.ok() && answer.revision() != 0) return restamp(question->second, answer.revision());
   if (status.ok() && answer.code() != v1::OK) {
     status = Status(error_code_from_wire(answer.code()), answer.message());
   }
@@ -203,6 +208,11 @@ void QueryEngine::on_acted(Questions::iterator found, const Frame& frame) {
     status = Status(ErrorCode::kBadFrame, "ACTED has the wrong number of tasks");
   }
   if (!status.ok()) return on_error(found, std::move(status));
+  if (acted.revision() != 0) {
+    // The manager may have acted on some of the tasks while it waited for the others.
+    question.may_have_happened |= acted.run_size() > 1;
+    return restamp(question, acted.revision());
+  }
   // Retry if all tasks have a temporary error, for example because the ledger does not know them
   // yet.
   const auto may_be_repeated = [](const v1::ActedRun& outcome) {
@@ -221,7 +231,7 @@ void QueryEngine::on_acted(Questions::iterator found, const Frame& frame) {
     }
   }
   const Acted done = std::move(question.acted);
-  questions_.erase(found);
+  remove(found);
   done(Status(), outcomes);
 }
 
@@ -251,11 +261,22 @@ void QueryEngine::retry(Question& question, Status why) {
   if (env_.managers.size() > 1 && channel_->is_open()) channel_->reconnect(std::move(why));
 }
 
+void QueryEngine::restamp(Question& question, std::uint64_t revision) {
+  revision_ = revision;
+  question.request = 0;
+}
+
+void QueryEngine::remove(Questions::iterator found) {
+  for (const std::uint64_t subject : found->second.subjects)
+    changes_.erase({subject, found->first});
+  questions_.erase(found);
+}
+
 void QueryEngine::finish(Questions::iterator question, const Status& status,
                          const v1::Answer& answer, std::string_view payload) {
   const Answered answered = std::move(question->second.answered);
   const Acted acted = std::move(question->second.acted);
-  questions_.erase(question);
+  remove(question);
   if (acted) return acted(status, {});
   answered(status, answer, payload);
 }
@@ -278,6 +299,12 @@ void QueryEngine::refuse_unsupported() {
   }
 }
 
+bool QueryEngine::is_first(std::uint64_t number, const Question& question) const {
+  return std::ranges::all_of(question.subjects, [&](std::uint64_t subject) {
+    return changes_.lower_bound({subject, 0})->second == number;
+  });
+}
+
 void QueryEngine::flush() {
   const MonoTime now = env_.loop.now();
   const bool open = channel_ && channel_->is_open();
@@ -285,8 +312,8 @@ void QueryEngine::flush() {
   for (auto& [number, question] : questions_) {
     // With a single manager there is no fail-over, so only the requests that failed back off.
     const bool untouched = env_.managers.size() == 1 && question.last_error.ok();
-    const bool may_send = open && (untouched || now >= pause_until_);
-    if (question.request == 0 && may_send && question.deadline > now) send(question, now);
+    const bool may_send = open && (untouched || now >= pause_until_) && question.deadline > now;
+    if (question.request == 0 && may_send && is_first(number, question)) send(question, now);
     outstanding = outstanding || question.request != 0;
   }
   if (channel_ && channel_->is_open()) channel_->set_outstanding(outstanding);
@@ -300,6 +327,13 @@ void QueryEngine::send(Question& question, MonoTime now) {
   const auto timeout_ms = static_cast<std::uint32_t>(left.count() + 1);
   question.request = channel_->next_request_id();
   question.sent_at = now;
+  if (!question.subjects.empty()) {
+    // A manager without the feature would not pass on the revision that a refusal gives.
+    v1::ChangeStamp& stamp =
+        question.acted ? *question.act.mutable_stamp() : *question.query.mutable_stamp();
+    stamp.set_copy(stamps_ ? random_.next() | 1 : 0);
+    stamp.set_revision(revision_);
+  }
   if (question.acted) {
     question.act.set_timeout_ms(timeout_ms);
     channel_->send(v1::ACT, question.request, question.act);

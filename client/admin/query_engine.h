@@ -1,17 +1,21 @@
 // QueryEngine: sends queries and acts to the managers, and retries them until they are answered or
-// time out. Use it only on the loop.
+// time out. Changes of one subject are sent one after the other (wire_changes.h). Use it only on
+// the loop.
 #pragma once
 
 #include <cstdint>
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "client/environment.h"
 #include "common/base/random.h"
+#include "common/base/wire/wire_changes.h"
 #include "common/net/channel.h"
 
 namespace baton::client {
@@ -43,6 +47,7 @@ class QueryEngine : public std::enable_shared_from_this<QueryEngine> {
     v1::Act act;
     Answered answered;
     Acted acted;
+    Subjects subjects;
     MonoTime deadline;
     std::uint64_t request = 0;  // the request id, or 0 if not in flight
     MonoTime sent_at;
@@ -64,11 +69,16 @@ class QueryEngine : public std::enable_shared_from_this<QueryEngine> {
   void on_error(Questions::iterator question, Status status);
   void add(Question question);
   void send(Question& question, MonoTime now);
+  // Lets the request go out again at once, with the center's revision.
+  void restamp(Question& question, std::uint64_t revision);
   void on_closed(const Status& reason);
   void on_timer();
+  // Returns false while an older request changes one of the same subjects.
+  [[nodiscard]] bool is_first(std::uint64_t number, const Question& question) const;
   void flush();
   void arm();
   void retry(Question& question, Status why);
+  void remove(Questions::iterator found);
   void finish(Questions::iterator question, const Status& status, const v1::Answer& answer = {},
               std::string_view payload = {});
   template <class Event>
@@ -79,11 +89,14 @@ class QueryEngine : public std::enable_shared_from_this<QueryEngine> {
   std::unique_ptr<Channel> channel_;  // created for the first request
   Questions questions_;               // oldest first
   std::uint64_t next_ = 1;
+  std::set<std::pair<std::uint64_t, std::uint64_t>> changes_;  // each subject of each question
   // These engines handle only waits for tasks.
   std::vector<std::shared_ptr<QueryEngine>> wait_engines_;
   bool searches_ = false;  // the manager has the feature "task_search"
   bool agents_ = false;    // the manager has the feature "agents"
   bool levels_ = false;
+  bool stamps_ = false;
+  std::uint64_t revision_ = 0;
   int failures_ = 0;  // consecutive temporary errors
   MonoTime pause_until_{};
   bool stopped_ = false;

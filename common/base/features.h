@@ -17,6 +17,8 @@ inline constexpr std::string_view kEventFeed = "events";
 inline constexpr std::string_view kAgents = "agents";
 // The daemon follows the cluster's feature level, and knows the query center_finalize.
 inline constexpr std::string_view kFeatureLevels = "feature_levels";
+// The manager passes on the stamp of a change, and the revision of a refusal (wire_changes.h).
+inline constexpr std::string_view kChangeOrder = "change_order";
 // The sender can read runs of deliveries, grants, acks, outcomes and payloads (wire_runs.h).
 inline constexpr std::string_view kRuns = "runs";
 

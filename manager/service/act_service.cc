@@ -42,6 +42,7 @@ Status ActService::on_act(const v1::Act& request, Reply<v1::Acted> reply) {
   auto acting = std::make_shared<Acting>();
   acting->reply = reply;
   acting->act = act_from_wire(request);
+  acting->stamp = request.stamp();
   const std::uint32_t asked = request.timeout_ms();
   const Duration timeout =
       asked == 0 ? kTimeoutDefault : std::min<Duration>(Millis(asked), kTimeoutMax);
@@ -85,6 +86,7 @@ void ActService::act(const ActingPtr& acting) {
   remaining.tasks.clear();
   for (const std::size_t i : acting->open) remaining.tasks.push_back(acting->act.tasks[i]);
   v1::ChannelCommands commands;
+  *commands.mutable_stamp() = acting->stamp;
   to_wire(remaining, commands.add_command()->mutable_act_on());
   link_.send(commands, context_.guarded([this, acting](const Status& status,
                                                        const v1::ChannelOutcomes& outcomes) {
@@ -94,6 +96,11 @@ void ActService::act(const ActingPtr& acting) {
 
 void ActService::on_outcome(const ActingPtr& acting, const Status& status,
                             const v1::ChannelOutcomes& outcomes) {
+  if (status.ok() && outcomes.revision() != 0) {
+    acting->revision = outcomes.revision();
+    fail_open(*acting, ErrorCode::kRetryLater, "another change may have overtaken this one");
+    return answer(*acting);
+  }
   const bool fits = outcomes.outcome_size() == 1 && outcomes.outcome(0).has_act() &&
                     outcomes.outcome(0).act().item_size() == static_cast<int>(acting->open.size());
   if (!status.ok() || !fits) {
@@ -160,6 +167,7 @@ void ActService::fail_open(Acting& acting, ErrorCode code, const std::string& wh
 
 void ActService::answer(const Acting& acting) {
   v1::Acted acted;
+  acted.set_revision(acting.revision);
   for (const v1::ActedItem& item : acting.items) {
     if (acted.run_size() > 0 && same(acted.run(acted.run_size() - 1), item)) {
       v1::ActedRun& last = *acted.mutable_run(acted.run_size() - 1);

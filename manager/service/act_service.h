@@ -44,6 +44,8 @@ class ActService {
   struct Acting {
     Reply<v1::Acted> reply;
     ActOn act;
+    v1::ChangeStamp stamp;
+    std::uint64_t revision = 0;        // Set if the center found the stamp too old.
     std::vector<v1::ActedItem> items;  // One outcome per task.
     std::vector<std::size_t> open;     // Indexes of the tasks without a final outcome.
     bool asked_peers = false;

@@ -210,6 +210,7 @@ void QueryService::ask(const QuestionPtr& question) {
 void QueryService::on_answer(const QuestionPtr& question, const Status& status,
                              const v1::ChannelAnswer& answer) {
   if (!status.ok()) return fail(*question, status);
+  if (answer.answer().revision() != 0) return send(*question, answer.answer());
   Status outcome = status_from_wire(answer);
   if (outcome.ok() && answer.what_case() == v1::ChannelAnswer::kAnswer) {
     outcome = status_from_wire(answer.answer());

@@ -97,8 +97,11 @@ void QueryService::read_or_change(const v1::Query& query, QueryReply reply) {
   } else {
     // Use the decoder of replay, so that the log never gets a command that cannot be read back.
     const Result<Command> command = decode_command(change);
-    if (command.ok()) return propose(command.value(), reply);
-    set_client_status(command.status(), answer);
+    const Status admitted =
+        command.ok() ? order_.admit(query.stamp(), subjects_of_query(query)) : command.status();
+    if (admitted.ok()) return propose(command.value(), reply);
+    if (command.ok()) answer.mutable_answer()->set_revision(order_.revision());
+    set_client_status(admitted, answer);
   }
   reply(answer);
 }

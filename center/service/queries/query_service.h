@@ -8,6 +8,7 @@
 
 #include "proto/center.pb.h"
 
+#include "center/service/change_order.h"
 #include "center/service/entry_proposer.h"
 #include "center/service/finalizer.h"
 #include "center/service/queries/fresh_view.h"
@@ -23,11 +24,12 @@ class QueryService {
   static constexpr Millis kTimeoutMax = std::chrono::seconds(60);
 
   // The referenced objects must outlive this one.
-  QueryService(Loop& loop, LedgerHost& host, EntryProposer& proposer, Finalizer& finalizer,
-               ListQueries lists, FreshView::Ask ask)
+  QueryService(Loop& loop, LedgerHost& host, EntryProposer& proposer, ChangeOrder& order,
+               Finalizer& finalizer, ListQueries lists, FreshView::Ask ask)
       : loop_(loop),
         host_(host),
         proposer_(proposer),
+        order_(order),
         finalizer_(finalizer),
         lists_(std::move(lists)),
         tasks_(loop, host),
@@ -55,6 +57,7 @@ class QueryService {
   Loop& loop_;
   const LedgerHost& host_;
   EntryProposer& proposer_;
+  ChangeOrder& order_;
   Finalizer& finalizer_;
   const ListQueries lists_;
   TaskQueries tasks_;
