@@ -287,7 +287,6 @@ void SimOperator::change_a_setting() {
 void SimOperator::set_queue(const std::string& queue, QueueChange change,
                             std::vector<std::size_t> notes, bool until_done) {
   busy_.insert(queue);
-  const std::uint64_t lost = client().metrics().connections_lost;
   client().admin().set_queue(queue, change, kPatience, [=, this](const Status& status) {
     busy_.erase(queue);
     if (!status.ok()) {
@@ -297,10 +296,7 @@ void SimOperator::set_queue(const std::string& queue, QueueChange change,
     } else if (change.paused_until && change.paused_until->ms != 0) {
       until_[queue] = world_.tasks.book.time_of(*change.paused_until);
     }
-    for (const std::size_t note : notes) {
-      world_.tasks.book.changed(note, status.ok());
-      if (client().metrics().connections_lost != lost) world_.tasks.book.resent(note);
-    }
+    for (const std::size_t note : notes) world_.tasks.book.changed(note, status.ok());
     if (status.ok() || !until_done) return;
     if (status.code() == ErrorCode::kInvalidArgument)
       world_.fail("settings of " + queue + " were refused: " + status.to_string());

@@ -18,8 +18,7 @@ Rest rest_after(const LifeTasks& tasks, const QueueNote& pause) {
     const bool is_other_until = change.until > Duration(0) && &change != &pause;
     if (change.kind != QueueNote::Kind::kResume && !is_other_until) continue;
     if (change.queue != pause.queue) continue;
-    if (change.begin < pause.end && (!change.ok || change.resent || change.end > pause.begin))
-      return {};
+    if (change.begin < pause.end && (!change.ok || change.end > pause.begin)) return {};
     if (change.begin >= pause.end) rest.end = std::min(rest.end, change.begin);
   }
   return rest;

@@ -71,8 +71,7 @@ struct QueueNote {
   Moment end = kNever;
   bool ok = false;
   bool prompt =
-      false;  // It was answered before the center would have stopped waiting for managers.
-  bool resent = false;  // Its first copy may still arrive after the answer.
+      false;  // it was answered before the center would have given up waiting for managers
 };
 
 // A queue's total of created tasks, from a prompt answer (see above).
@@ -164,7 +163,6 @@ class LifeBook {
     changes_[number].prompt = prompt;
     if (ok) changes_[number].end = now();
   }
-  void resent(std::size_t number) { changes_[number].resent = true; }
   void looked_at(QueueLook look) { queue_looks_.push_back(std::move(look)); }
   // The calendars of the daemons were at most this far apart.
   void set_calendar_spread(Duration spread) { calendar_spread_ = spread; }

@@ -458,16 +458,6 @@ TEST_CASE("L9 asks nothing of claims before a limit is confirmed, or once it is 
   CHECK(silent(after));
 }
 
-TEST_CASE("L8 allows for a late copy of a resume, but only if it was sent twice") {
-  LifeStory story;
-  story.changed(QueueNote::Kind::kResume).task(1).changed(QueueNote::Kind::kPause);
-  story.task(2).delivered(2, 10);
-  CHECK_THAT(only(story, check_pauses), Contains("was paused"));
-
-  story.book.resent(0);
-  CHECK(silent(story));
-}
-
 TEST_CASE("L8 lets a pause end by itself, but not before its time") {
   LifeStory story;
   const std::size_t pause = story.book.change("q", QueueNote::Kind::kPause, 0, Millis(100));
