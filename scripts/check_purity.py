@@ -22,7 +22,7 @@ RULES = {
     "threads": (
         r"std::(?:j?thread|async|mutex|shared_mutex|condition_variable|atomic)\b|\bpthread_create\b|\bstd::call_once\b",
         r"common/net/asio_|common/daemon/|common/storage/|common/base/job_gate\.|client/threads\."),
-    # g++ 12 miscompiles them (docs/decisions.md).
+    # g++ 12 miscompiles them (docs/internals/decisions.md).
     "a coroutine": (
         r"\bco_(?:await|return|yield)\b",
         r"no file$"),

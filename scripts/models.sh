@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Checks the models of docs/models: each must hold, and each mistake planted in one must be found.
+# Checks the models of docs/internals/models: each must hold, and each mistake planted in one must be found.
 #
 #   scripts/models.sh [--quick | --full] [MODEL]
 #

@@ -1,7 +1,7 @@
 // Encodes a log entry as a version byte followed by a serialized v1::LedgerEntry. The version
 // selects the Rules under which the entry is applied (command.h).
 //
-// See docs/storage-format.md for the layout and tests/formats for golden bytes.
+// See docs/internals/storage-format.md for the layout and tests/formats for golden bytes.
 #pragma once
 
 #include <string>

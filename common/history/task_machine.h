@@ -1,5 +1,5 @@
 // A minimal model of one task in the ledger, for the linearizability check (see "States of a task"
-// in docs/rules.md).
+// in docs/internals/rules.md).
 //
 // absent -> waiting -> claimed(token, session) -> done, dead, waiting, quarantined
 //

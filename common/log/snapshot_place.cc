@@ -6,7 +6,7 @@
 namespace baton {
 namespace {
 
-// 'S' -> version u8 | index u64 | chain u32. docs/storage-format.md has the table of keys.
+// 'S' -> version u8 | index u64 | chain u32. docs/internals/storage-format.md has the keys.
 constexpr std::string_view kSnapshotKey = "S";
 constexpr std::uint8_t kVersion = 1;
 

@@ -6,7 +6,7 @@
 // whole: live records are copied out under their offsets, and its batches are deleted. Memory holds
 // only the stretch records, with one index entry per 64 KiB of log, and a few recent batches.
 //
-// docs/storage-format.md describes every key and byte.
+// docs/internals/storage-format.md describes every key and byte.
 #pragma once
 
 #include <deque>

@@ -1,6 +1,6 @@
-// Pins the store formats, with one hex file per record type and version. docs/storage-format.md
-// explains how to change a format. BATON_REWRITE=1 writes the files of new versions; review the
-// diff.
+// Pins the store formats, with one hex file per record type and version.
+// docs/internals/storage-format.md explains how to change a format. BATON_REWRITE=1 writes the
+// files of new versions; review the diff.
 #include <cstdlib>
 #include <fstream>
 #include <sstream>

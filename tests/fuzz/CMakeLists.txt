@@ -1,4 +1,4 @@
-# Fuzz targets: one file each, named after what they attack (docs/testing.md, "Fuzzing").
+# Fuzz targets: one file each, named after what they attack (docs/internals/testing.md, "Fuzzing").
 #
 # In the preset `fuzz` they are linked with libFuzzer. Everywhere else a small main runs the corpora, as ordinary
 # tests.

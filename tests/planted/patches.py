@@ -10,7 +10,7 @@ from mending import CannotMend, mend
 
 FOLDER = Path(__file__).resolve().parent
 ROOT = FOLDER.parent.parent
-MODELS = ROOT / "docs/models/README.md"  # its last table refers to planted bugs by name
+MODELS = ROOT / "docs/internals/models/README.md"  # its last table refers to planted bugs by name
 REQUIRED_FIELDS = ("Bug", "Breaks", "Found by", "Seed")
 SIMULATION = "baton_sim"
 

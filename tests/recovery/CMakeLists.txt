@@ -1,4 +1,4 @@
-# Every step: a crash and an I/O error at each operation of scripted scenarios (docs/testing.md).
+# Every step: a crash and an I/O error at each operation of scripted scenarios (docs/internals/testing.md).
 if(NOT TARGET baton::center_service OR NOT TARGET baton::manager_service OR NOT TARGET baton_sim_cluster)
   return()
 endif()

@@ -17,7 +17,7 @@ constexpr std::size_t kBatchKeyBytes = 1 + 4 + 8;
 // A small cache suffices, because an examination reads the store once, in order.
 constexpr std::size_t kCacheBytes = std::size_t{1} << 20;
 
-// The first bytes of all keys that Baton writes (docs/storage-format.md).
+// The first bytes of all keys that Baton writes (docs/internals/storage-format.md).
 constexpr std::string_view kKinds = "abghsdvrS";
 
 Finding damage(const std::string& file, std::string what) {
@@ -127,8 +127,8 @@ class TableWalk {
 
 std::string advice_for_refused() {
   return "the daemon refuses to start. Restore the directory from a copy that was taken while the "
-         "daemon was stopped; if there is none, see docs/storage-format.md, 'When a directory is "
-         "damaged'";
+         "daemon was stopped; if there is none, see docs/internals/storage-format.md, 'When a "
+         "directory is damaged'";
 }
 
 ExaminedStore::ExaminedStore(DurableEnv& env, std::string directory, const OnFinding& tell,

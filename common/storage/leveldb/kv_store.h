@@ -3,7 +3,7 @@
 //
 // Every write is synced. check_wal relies on this when it requires older log files to be complete.
 // Each component builds its keys in one place, and the first byte of a key identifies its kind (see
-// docs/storage-format.md).
+// docs/internals/storage-format.md).
 #pragma once
 
 #include <cstddef>

@@ -1,9 +1,9 @@
 // check_wal verifies LevelDB's log files before LevelDB opens them. It modifies nothing.
 //
 // LevelDB opens without an error even if a flipped bit hides synced records or a whole log file is
-// missing (see docs/storage-format.md). This check requires that the MANIFEST and all live logs are
-// intact except for a torn last write, that sequence numbers have no gaps, and that every file
-// named in the MANIFEST exists.
+// missing (see docs/internals/storage-format.md). This check requires that the MANIFEST and all
+// live logs are intact except for a torn last write, that sequence numbers have no gaps, and that
+// every file named in the MANIFEST exists.
 #pragma once
 
 #include <cstdint>

@@ -1,6 +1,6 @@
 // Encodes task options in an attribute block, with one field for each option that is set.
 //
-// docs/storage-format.md lists the tags.
+// docs/internals/storage-format.md lists the tags.
 #pragma once
 
 #include <cstdint>

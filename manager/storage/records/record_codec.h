@@ -69,7 +69,7 @@ WrittenRun write_task_run(std::string& body, ShardId shard, Offset first,
                           std::span<const std::string_view> payloads);
 void write_result(std::string& body, const ResultRecord& result);
 
-// The attribute block: fields of {tag u8, sized value}; docs/storage-format.md has the tags.
+// The attribute block: fields of {tag u8, sized value}; see docs/internals/storage-format.md.
 std::string encode_attributes(const TaskAttributes& attributes);
 // Returns data_loss if the block is malformed, or unsupported_version for an unknown tag.
 Result<TaskAttributes> decode_attributes(std::string_view block);

@@ -34,7 +34,7 @@ class PlantedBugs(unittest.TestCase):
     def setUp(self) -> None:
         self.root = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="baton_planted_")))
         shutil.copytree(PLANTED, self.root / "tests/planted", ignore=shutil.ignore_patterns("*.patch"))
-        self.write("docs/models/README.md", "")
+        self.write("docs/internals/models/README.md", "")
         self.write("center/a.cc", SOURCE)
 
     def write(self, name: str, text: str) -> None:

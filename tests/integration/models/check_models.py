@@ -1,7 +1,7 @@
 #!/usr/bin/python3
-"""Checks the models of docs/models with spin: every configuration that must hold, every mistake that must be found.
+"""Checks the models of docs/internals/models with spin: every configuration that must hold, every mistake that must be found.
 
-docs/models/checks.txt lists them, one a line: model, size, what is expected, flags for spin. Expected is `holds` or
+docs/internals/models/checks.txt lists them, one a line: model, size, what is expected, flags for spin. Expected is `holds` or
 the promise whose assertion a planted mistake violates. Exit 1 when anything is not as expected, 77 when spin or a C
 compiler is missing.
 """
@@ -18,7 +18,7 @@ import tempfile
 import time
 from dataclasses import dataclass
 
-MODELS = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "..", "docs", "models")
+MODELS = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "..", "docs", "internals", "models")
 SIZES = ("quick", "normal", "full")
 DEPTH = 1_000_000
 MEMORY_MB = {"quick": 500, "normal": 3000, "full": 9000}

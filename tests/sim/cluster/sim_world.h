@@ -79,8 +79,8 @@ struct SimWorld {
   std::vector<SimFailure> failures;
   std::vector<std::pair<SimTime, SimTime>> uncertain;
   // A copy of a directory registered while the original was cut off. Tasks that the original had
-  // stored but not reported may since have been stored elsewhere (docs/models, "Where the rules
-  // end").
+  // stored but not reported may since have been stored elsewhere (docs/internals/models, "What the
+  // rules do not promise").
   bool copy_took_over = false;
   std::uint64_t items_produced = 0;
   std::uint64_t last_process = 0;

@@ -1,4 +1,4 @@
-// The ledger stays within the memory that docs/rules.md allows for a task, and counts it truly.
+// The ledger stays within the memory that docs/internals/rules.md allows for a task, and counts it truly.
 #include <catch2/catch.hpp>
 #include <malloc.h>
 
