@@ -7,7 +7,7 @@
 # seed determines a plan of periods with a random subset of faults, a quarter of them quiet: kill, pause, partition,
 # one_way, reset, half_open, slow_link, slow_disk, disk_full, io_error, clock_jump, clock_rate, consumer_kill,
 # consumer_pause, producer_kill. Then everything heals, everything confirmed must get done, and baton_judge checks the
-# whole recorded history (docs/internals/testing.md, "Checkers").
+# whole recorded history (docs/internals/simulation.md, "Checkers").
 #
 # Prints for each kind how often it happened and how operations ended meanwhile, and, last, one JSON line. Exit 1: a
 # promise was broken, or the run proves nothing (a kind never happened, nothing succeeded). 3: something was left

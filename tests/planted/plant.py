@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """Plants known bugs, one at a time, and checks that the tests find them.
 
-Each tests/planted/NAME.patch is one bug; see "Planted bugs" in docs/internals/testing.md. Needs an up-to-date build of baton_sim
+Each tests/planted/NAME.patch is one bug; see "Planted bugs" in docs/internals/simulation.md. Needs an up-to-date build of baton_sim
 and of the programs that the patches name. Exits 1 if a bug was missed or a patch is broken.
 """
 import argparse

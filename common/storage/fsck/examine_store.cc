@@ -127,8 +127,8 @@ class TableWalk {
 
 std::string advice_for_refused() {
   return "the daemon refuses to start. Restore the directory from a copy that was taken while the "
-         "daemon was stopped; if there is none, see docs/internals/storage-format.md, 'When a "
-         "directory is damaged'";
+         "daemon was stopped; if there is none, see docs/operations.md, 'When a directory is "
+         "damaged'";
 }
 
 ExaminedStore::ExaminedStore(DurableEnv& env, std::string directory, const OnFinding& tell,

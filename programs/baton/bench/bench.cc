@@ -127,8 +127,8 @@ class BenchCommand {
       json["end_to_end_ms"] = latency_json(work.end_to_end_latency());
     }
     json["confirm_ms"] = latency_json(work.confirm_latency());
-    // These counts come from the history checkers (docs/internals/testing.md), which detect other
-    // violations too.
+    // These counts come from the history checkers (docs/internals/simulation.md), which detect
+    // other violations too.
     const check::LostShape lost =
         check::shape_of_lost(run_->history().history(), {.states_asked = emptied});
     json["lost"] = lost.prefix + lost.middle + lost.postfix;

@@ -12,7 +12,7 @@
 
 namespace baton::check {
 
-// Runs the checkers A1 to A8, which docs/internals/testing.md lists.
+// Runs the checkers A1 to A8, which docs/internals/simulation.md lists.
 std::vector<Violation> check_agents(const AgentBook& book, const LifeTasks& tasks);
 
 }  // namespace baton::check

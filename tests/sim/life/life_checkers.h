@@ -1,5 +1,5 @@
-// The life cycle invariants that hold under any fault: L1 to L20 of docs/internals/testing.md. Each
-// checker has its own file and a test in which it rejects a wrong history.
+// The life cycle invariants that hold under any fault: L1 to L20 of docs/internals/simulation.md.
+// Each checker has its own file and a test in which it rejects a wrong history.
 #pragma once
 
 #include <vector>
