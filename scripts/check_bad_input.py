@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Checks that each row of docs/protocol.md, section 10 (bad input), has a test named after it, and vice versa.
+"""Checks that each row of docs/protocol-fields.md, "Bad input", has a test named after it, and vice versa.
 
 A row's first column is its id, B1, B2, ...; a test function in tests/integration/python_client begins with it:
 `def B7_delays_and_timeouts`. Two rows may share an id when one test proves both. Run:
@@ -9,8 +9,8 @@ import re
 import sys
 from pathlib import Path
 
-PAGE = "docs/protocol.md"
-SECTION = "## 10. Bad input"
+PAGE = "docs/protocol-fields.md"
+SECTION = "## Bad input"
 ROW = re.compile(r"^\| (\S+) \|", re.M)
 ID = re.compile(r"B[1-9]\d*")
 TEST = re.compile(r"^def (B[1-9]\d*)_\w+\(\)", re.M)
@@ -31,9 +31,9 @@ def problems(root):
         elif row not in tests:
             yield f"{PAGE}: row {row} has no test: tests/integration/python_client has no function {row}_..."
     if not rows:
-        yield f"{PAGE}: section 10 has no rows"
+        yield f"{PAGE}: '{SECTION}' has no rows"
     for name in sorted(set(tests) - set(rows)):
-        yield f"tests/integration/python_client: {name}_... proves no row of section 10 of {PAGE}"
+        yield f"tests/integration/python_client: {name}_... proves no row of '{SECTION}' in {PAGE}"
     for name in sorted({name for name in tests if tests.count(name) > 1}):
         yield f"tests/integration/python_client: two tests are named {name}_..."
 

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Refreshes the field tables of docs/protocol.md from the comments in the proto files.
+"""Refreshes the field tables of docs/protocol-fields.md from the comments in the proto files.
 
 The page marks each generated part with the lines `<!-- generated: NAME -->` and `<!-- end -->`. NAME is a message, an
 enum, or a proto file, which stands for all its types that have no table elsewhere on the page.
@@ -15,9 +15,9 @@ from typing import NamedTuple
 
 from google.protobuf.descriptor_pb2 import FieldDescriptorProto, FileDescriptorProto, FileDescriptorSet  # type: ignore[import]
 
-PAGE = "docs/protocol.md"
+PAGE = "docs/protocol-fields.md"
 GENERATED = re.compile(r"^<!-- generated: (\S+) -->\n.*?^<!-- end -->$", re.M | re.S)
-# Their tables have columns that the proto files lack. tests/unit/net/protocol_document_test.cc checks them.
+# Their tables in docs/protocol.md have columns that the proto files lack. tests/unit/net/protocol_document_test.cc checks them.
 WRITTEN_BY_HAND = {"FrameType", "ErrorCode"}
 # Field numbers of descriptor.proto, by which protoc locates a comment. A member is a field or an enum value.
 MESSAGE, ENUM, MEMBER = 4, 5, 2

@@ -24,7 +24,7 @@ PAGE = "<!-- generated: Kind -->\nstale\n<!-- end -->\nProse.\n<!-- generated: p
 class Tables(unittest.TestCase):
     def setUp(self) -> None:
         self.root = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="baton_tables_")))
-        self.proto, self.page = self.root / "proto/a.proto", self.root / "docs/protocol.md"
+        self.proto, self.page = self.root / "proto/a.proto", self.root / "docs/protocol-fields.md"
         for file, text in ((self.proto, PROTO), (self.page, PAGE)):
             file.parent.mkdir()
             file.write_text(text)

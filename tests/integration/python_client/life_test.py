@@ -321,8 +321,9 @@ def a_redriven_task_begins_a_second_life():
 
 def the_page_lists_every_cause_and_every_explanation():
     page = (ROOT / "docs/protocol.md").read_text()
+    fields = (ROOT / "docs/protocol-fields.md").read_text()
     for value in broker.ExplainCode.DESCRIPTOR.values:
-        assert f"| {value.name} | {value.number} | " in page, value.name
+        assert f"| {value.name} | {value.number} | " in fields, value.name
     source = (ROOT / "center/core/effects.cc").read_text()
     causes = set(re.findall(r'return "(\w+)"', source[source.index("to_string(Cause "):]))
     table = page[page.index("### Causes"):page.index("## 8.")]

@@ -1,5 +1,5 @@
-// Checks that the example in docs/protocol.md matches the encoder, and that its tables match the
-// .proto files.
+// Checks that the example in docs/protocol.md matches the encoder, and that its tables and those of
+// docs/protocol-fields.md match the .proto files.
 #include <fstream>
 #include <map>
 #include <sstream>
@@ -18,8 +18,8 @@
 namespace baton::protocol_document_test {
 namespace {
 
-std::string document() {
-  std::ifstream file(BATON_SOURCE_DIR "/docs/protocol.md");
+std::string document(const std::string& name = "protocol.md") {
+  std::ifstream file(BATON_SOURCE_DIR "/docs/" + name);
   REQUIRE(file.good());
   std::stringstream text;
   text << file.rdbuf();
@@ -31,7 +31,7 @@ std::vector<std::string> example_frames() {
   std::istringstream lines(document().substr(document().find("## 8. A worked example")));
   std::vector<std::string> frames;
   bool inside = false;
-  for (std::string line; std::getline(lines, line) && !line.starts_with("## 9.");) {
+  for (std::string line; std::getline(lines, line);) {
     if (line.starts_with("```")) {
       inside = !inside;
       if (inside) frames.emplace_back();
@@ -162,7 +162,7 @@ std::string type_name(const google::protobuf::FieldDescriptor& field) {
 }
 
 TEST_CASE("the protocol document lists every field of every message, with number and type") {
-  const std::string text = document();
+  const std::string text = document("protocol-fields.md");
   for (const auto* file : {v1::Error::descriptor()->file(), v1::Hello::descriptor()->file(),
                            v1::Follow::descriptor()->file()}) {
     for (int m = 0; m < file->message_type_count(); ++m) {
