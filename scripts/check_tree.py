@@ -2,7 +2,7 @@
 """Checks conventions in the files that git tracks.
 
 Headers start with a comment and have a guard, no file contains a machine-specific path, text ends
-with a newline, scripts are executable, and links resolve.
+with a newline, scripts are executable, and links, their anchors and the paths that pages name resolve.
 
 Run: scripts/check_tree.py [ROOT]. Prints file:line: problem and exits 1 on any finding. Exits 0
 with a note if ROOT is not a git checkout."""
@@ -16,8 +16,12 @@ from pathlib import Path
 MACHINE_PATH = re.compile(r"(?<![\w.}$])/(?:wor[k]|far[m]|roo[t]|hom[e]/\w+|User[s]/\w+)/")
 UNFINISHED = re.compile(r"\b(?:TOD[O]|FIXM[E]|XX[X])\b")
 RULE_NUMBER = re.compile(r"//.*\bR\d\d?\b")
-LINK = re.compile(r"\]\((?!https?:|#)([^)#\s]+)")
-NAMED_FILE = re.compile(r"`((?:\w[\w.-]*/)+[\w.-]+\.(?:h|cc|py|sh|proto|md|txt))`")
+LINK = re.compile(r"\]\((?!https?:)([^)#\s]*)#?([^)\s]*)")
+NAMED_PATH = re.compile(r"`((?:\w[\w.-]*/)+[\w.-]*)`")
+# A page that a comment or a message names. One that opens a string is a test's own file.
+NAMED_PAGE = re.compile(r"""(?<![\w/"'])docs/[\w/.-]+\.md""")
+# What is recorded from a release names the pages of that release.
+RECORDED = re.compile(r"tests/integration/releases/\w+_\d+_\d+_\d+/")
 # Inputs of the fuzz targets: bytes, not text.
 BYTES = "tests/fuzz/corpus/"
 TEXT = {".h", ".cc", ".py", ".sh", ".md", ".proto", ".cmake", ".txt", ".json", ".in", ".yml", ".toml", ""}
@@ -36,13 +40,24 @@ def header_problems(name, lines):
         yield f"{name}:{(first_code or 0) + 1}: #pragma once comes first in a header"
 
 
+def anchors(page: Path) -> set[str]:
+    """The anchors that GitHub makes of a page's headings, and those that the page sets itself."""
+    text = re.sub(r"^```.*?^```", "", page.read_text(), flags=re.M | re.S)
+    headings = re.findall(r"^#+ (.*)", text, re.M)
+    return {re.sub(r"[^\w -]", "", heading.lower()).replace(" ", "-") for heading in headings} | set(re.findall(r'<a id="(.*?)"', text))
+
+
 def missing_links(root, name, number, line):
-    """Links of a page, and files that it names by their path from the root, that are not there."""
-    for target in LINK.findall(line):
-        if not (root / name).parent.joinpath(target).exists():
+    """Links of a page, and files and folders that it names by their path from the root, that are not there."""
+    for target, anchor in LINK.findall(line):
+        file = (root / name).parent / target if target else root / name
+        if not file.exists():
             yield f"{name}:{number}: links to {target}, which is not there"
-    for target in NAMED_FILE.findall(line):
-        if (root / target.split("/")[0]).is_dir() and not (root / target).exists():
+        elif anchor and file.suffix == ".md" and anchor not in anchors(file):
+            yield f"{name}:{number}: links to {target}#{anchor}, but that page has no such heading"
+    for target in NAMED_PATH.findall(line):
+        top = target.split("/")[0]
+        if top != "build" and (root / top).is_dir() and not (root / target).exists():
             yield f"{name}:{number}: names {target}, which is not there"
 
 
@@ -67,6 +82,9 @@ def problems(root, names):
         for number, line in enumerate(lines, 1):
             if file.suffix == ".md":
                 yield from missing_links(root, name, number, line)
+            elif not RECORDED.match(name):
+                yield from (f"{name}:{number}: names {page}, which is not there"
+                            for page in NAMED_PAGE.findall(line) if not (root / page).exists())
             if file.suffix in (".h", ".cc") and RULE_NUMBER.search(line):
                 yield f"{name}:{number}: give the reason in words, not a rule number: {line.strip()}"
             if MACHINE_PATH.search(line):

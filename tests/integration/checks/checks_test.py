@@ -162,6 +162,22 @@ class Habits(Tree):
         self.assert_found("tree", "docs/a.md:2: links to gone.md")
         self.write("docs/a.md", "Look at `client/gone.h`.\n")
         self.assert_found("tree", "docs/a.md:1: names client/gone.h")
+        self.write("docs/a.md", "Look into `client/gone`.\n")
+        self.assert_found("tree", "docs/a.md:1: names client/gone,")
+
+    def test_a_link_to_a_heading_that_is_gone(self):
+        self.write("docs/b.md", '# B\n## 2. `ls` | show\n<a id="own"></a>\n```sh\n# comment\n```\n')
+        self.write("docs/a.md", "# Top\n[one](b.md#2-ls--show), [two](b.md#own), [three](#top)\n")
+        self.assert_clean("tree")
+        for link in ("b.md#comment", "#own"):
+            self.write("docs/a.md", f"[it]({link})\n")
+            self.assert_found("tree", f"docs/a.md:1: links to {link}, but")
+
+    def test_a_comment_that_names_a_page_that_is_gone(self):
+        self.write("client/a.cc", "// See " + "docs/a.md.\n")
+        self.assert_found("tree", "client/a.cc:1: names " + "docs/a.md")
+        self.write("docs/a.md", "text\n")
+        self.assert_clean("tree")
 
     def test_no_newline_at_the_end(self):
         self.write("a.md", "text")
