@@ -16,4 +16,5 @@ set_tests_properties(checks/tidy PROPERTIES LABELS checks SKIP_RETURN_CODE 77 RU
 baton_add_script_test(NAME tidy_finds SCRIPT tidy_test.py KIND checks)
 baton_add_script_test(NAME protocol_tables SCRIPT ../../../scripts/protocol_tables.py KIND checks ARGUMENTS --check)
 baton_add_script_test(NAME protocol_tables_finds SCRIPT protocol_tables_test.py KIND checks)
+baton_add_script_test(NAME campaign SCRIPT campaign_test.py KIND checks)
 baton_add_script_test(NAME instructions SCRIPT instructions_test.py KIND checks)
