@@ -10,10 +10,10 @@ baton_add_script_test(NAME planted_bugs SCRIPT planted_bugs_test.py KIND checks)
 baton_add_script_test(NAME simulation SCRIPT simulation_test.py KIND checks)
 baton_add_script_test(NAME lint SCRIPT ../../../scripts/lint.py KIND checks TIMEOUT 240)
 baton_add_script_test(NAME lint_finds SCRIPT lint_test.py KIND checks)
-add_test(NAME checks/tidy COMMAND "${PROJECT_SOURCE_DIR}/scripts/tidy.py" --units-max 32 "${PROJECT_BINARY_DIR}")
-# It uses every core, and the limit keeps it to a few minutes after a change to the whole tree.
+add_test(NAME checks/tidy COMMAND "${PROJECT_SOURCE_DIR}/scripts/tidy.py" "${PROJECT_BINARY_DIR}")
+# It uses every core, for minutes if nothing is cached.
 set_tests_properties(checks/tidy PROPERTIES LABELS checks SKIP_RETURN_CODE 77 RUN_SERIAL ON TIMEOUT 1200)
-baton_add_script_test(NAME tidy_finds SCRIPT tidy_test.py KIND checks)
+baton_add_script_test(NAME tidy_finds SCRIPT tidy_test.py KIND checks TIMEOUT 400)
 baton_add_script_test(NAME protocol_tables SCRIPT ../../../scripts/protocol_tables.py KIND checks ARGUMENTS --check)
 baton_add_script_test(NAME protocol_tables_finds SCRIPT protocol_tables_test.py KIND checks)
 baton_add_script_test(NAME campaign SCRIPT campaign_test.py KIND checks)
