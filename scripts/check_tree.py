@@ -4,7 +4,7 @@
 Headers start with a comment and have a guard, no file contains a machine-specific path, text ends
 with a newline, scripts are executable, and links, their anchors and the paths that pages name resolve.
 
-Run: scripts/check_tree.py [ROOT]. Prints file:line: problem and exits 1 on any finding. Exits 0
+Run: scripts/check_tree.py [ROOT]. Prints file:line: problem and exits 1 on any finding. Exits 77
 with a note if ROOT is not a git checkout."""
 import re
 import stat
@@ -98,7 +98,7 @@ if __name__ == "__main__":
     names = tracked(str(root))
     if names is None:
         print("skipped: not a git checkout")
-        sys.exit(0)
+        sys.exit(77)
     found = list(problems(root, names))
     if found:
         print("\n".join(found))

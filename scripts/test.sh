@@ -15,8 +15,5 @@ source scripts/lib/packages.sh
 
 install_packages build test lint package
 install_node
-cores="$(nproc)"
 cmake --preset ci
-scripts/lib/build.py build/ci all
-# Many tests wait for leases and deadlines more than they compute.
-exec ctest --preset ci --parallel "$((cores + 1))" "$@"
+exec scripts/lib/run_tests.py build/ci "$@"

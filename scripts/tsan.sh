@@ -20,7 +20,7 @@ case "${1:-}" in
   --build-only) step=build && shift ;;
   --no-build) step=run && shift ;;
 esac
-ctest=(ctest --preset tsan --exclude-regex '^(unit/nobody passes while a fence is held|integration/fence$)')
+ctest=(ctest --preset tsan --exclude-regex '^integration/fence$')
 
 if [[ $step != run ]]; then
   # shellcheck source=scripts/lib/packages.sh
@@ -36,4 +36,4 @@ fi
 [[ $step != build ]] || exit 0
 # Report both stacks, and keep a longer history per thread than the default.
 export TSAN_OPTIONS="second_deadlock_stack=1:history_size=4:${TSAN_OPTIONS:-}"
-exec "${ctest[@]}" --parallel "$(nproc)" --fixture-exclude-any '.*' "$@"
+exec "${ctest[@]}" --parallel "$(nproc)" "$@"

@@ -23,21 +23,49 @@ endif()
 baton_add_test_headers(baton_cheap_test_headers ${BATON_CHEAP_TEST_FLAGS})
 set(BATON_TEST_HEADERS baton_test_headers)
 
-# baton_add_test(NAME name KIND unit SOURCES a_test.cc ... LIBRARIES baton::x ... [TIMEOUT seconds])
+# These start first, in this order, so that none of them is left to run alone at the end (scripts/dev times).
+set(BATON_LONGEST_TESTS
+  sim/cluster_sim_test recovery/store_recovery_test recovery/trio_recovery_test damage/damage_test
+  model/ledger_model_test sim/door_sim_test sim/small_sim_test model/payload_log_model_test
+  checks/tidy integration/page_live integration/tutorial integration/page_acting integration/page_agents integration/page_views
+  integration/exactly_once integration/clone integration/machines integration/restart integration/clocks)
+
+# baton_register_test(KIND/NAME TIMEOUT seconds [NEEDS target...] [LABELS more...] [PROCESSORS n] COMMAND ...)
+# NEEDS are the targets that it runs. ctest knows them as fixtures, where scripts/lib/run_tests.py finds them.
+function(baton_register_test name)
+  cmake_parse_arguments(PARSE_ARGV 1 ARG "" "TIMEOUT;PROCESSORS" "NEEDS;LABELS;COMMAND")
+  add_test(NAME ${name} COMMAND ${ARG_COMMAND})
+  cmake_path(GET name PARENT_PATH kind)
+  list(APPEND ARG_LABELS ${kind})
+  set_tests_properties(${name} PROPERTIES
+    LABELS "${ARG_LABELS}" TIMEOUT ${ARG_TIMEOUT} FIXTURES_REQUIRED "${ARG_NEEDS}" SKIP_RETURN_CODE 77)
+  if(ARG_PROCESSORS)
+    set_tests_properties(${name} PROPERTIES PROCESSORS ${ARG_PROCESSORS})
+  endif()
+  list(FIND BATON_LONGEST_TESTS ${name} place)
+  if(place GREATER_EQUAL 0)
+    math(EXPR cost "10000 - ${place}")
+    set_tests_properties(${name} PROPERTIES COST ${cost})
+  endif()
+  set_property(GLOBAL APPEND PROPERTY BATON_TEST_NEEDS ${ARG_NEEDS})
+endfunction()
+
+# baton_add_test(NAME name KIND unit SOURCES a_test.cc ... LIBRARIES baton::x ... [ARGUMENTS for Catch ...])
 # One Catch program, which is the test KIND/NAME. Its sources share compile units, so a file whose private names could
 # clash has a namespace of its own.
 function(baton_add_test)
-  cmake_parse_arguments(ARG "" "NAME;KIND;TIMEOUT" "SOURCES;LIBRARIES" ${ARGN})
-  if(NOT ARG_TIMEOUT)
-    set(ARG_TIMEOUT 600)
-  endif()
+  cmake_parse_arguments(ARG "" "NAME;KIND" "SOURCES;LIBRARIES;ARGUMENTS" ${ARGN})
   add_executable(${ARG_NAME} ${ARG_SOURCES})
   set_target_properties(${ARG_NAME} PROPERTIES UNITY_BUILD_BATCH_SIZE 16)
   target_include_directories(${ARG_NAME} PRIVATE "${PROJECT_SOURCE_DIR}")
   target_link_libraries(${ARG_NAME} PRIVATE ${ARG_LIBRARIES} baton_test_main baton::warnings)
   target_precompile_headers(${ARG_NAME} REUSE_FROM ${BATON_TEST_HEADERS})
-  add_test(NAME ${ARG_KIND}/${ARG_NAME} COMMAND ${ARG_NAME} --durations yes)
-  set_tests_properties(${ARG_KIND}/${ARG_NAME} PROPERTIES LABELS ${ARG_KIND} TIMEOUT ${ARG_TIMEOUT})
+  # Only unit tests meet real time. The others give way to the tests that wait for daemons.
+  if(NOT ARG_KIND STREQUAL unit)
+    set(politely nice)
+  endif()
+  baton_register_test(${ARG_KIND}/${ARG_NAME} TIMEOUT 1800 NEEDS ${ARG_NAME}
+    COMMAND ${politely} $<TARGET_FILE:${ARG_NAME}> --durations yes ${ARG_ARGUMENTS})
 endfunction()
 
 # For folders whose test code runs quickly: optimising it would take half of the build. The code
@@ -51,3 +79,17 @@ endmacro()
 foreach(folder support unit scenarios model formats judge sim recovery damage fuzz integration rig bench)
   add_subdirectory(${folder})
 endforeach()
+
+add_custom_target(baton_for_scripts DEPENDS baton_product baton_judge baton_load baton_python_proto)
+
+# In a run of all tests, the build of the others is one of them, and runs beside those that need no more than this.
+get_property(built_beside GLOBAL PROPERTY BATON_TEST_NEEDS)
+list(REMOVE_DUPLICATES built_beside)
+list(REMOVE_ITEM built_beside baton_for_scripts baton_proto)
+file(CONFIGURE OUTPUT build_beside.cmake @ONLY CONTENT [[
+if(DEFINED ENV{BATON_BUILD_BESIDE_TESTS})
+  add_test(build/tests nice "@PROJECT_SOURCE_DIR@/scripts/lib/build.py" "@PROJECT_BINARY_DIR@" all)
+  set_tests_properties(build/tests PROPERTIES FIXTURES_SETUP "@built_beside@" COST 20000 TIMEOUT 5400 LABELS build)
+endif()
+]])
+set_property(DIRECTORY APPEND PROPERTY TEST_INCLUDE_FILES "${CMAKE_CURRENT_BINARY_DIR}/build_beside.cmake")

@@ -6,5 +6,4 @@ baton_cheap_test_code()
 baton_add_test(NAME damage_test KIND damage
   SOURCES center_subject.cc damage.cc damage_test.cc examine_test.cc fsck.cc manager_life.cc manager_subject.cc
     salvage_test.cc sweep.cc
-  LIBRARIES baton::center_service baton::manager_service baton::sim_env
-  TIMEOUT 300)
+  LIBRARIES baton::center_service baton::manager_service baton::sim_env)

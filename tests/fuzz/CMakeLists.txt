@@ -32,8 +32,8 @@ function(baton_add_fuzz_target name)
   if(BATON_FUZZ)
     return()
   endif()
-  add_test(NAME fuzz/${name} COMMAND fuzz_${name} "${CMAKE_CURRENT_SOURCE_DIR}/corpus/${name}")
-  set_tests_properties(fuzz/${name} PROPERTIES LABELS fuzz TIMEOUT 120)
+  baton_register_test(fuzz/${name} TIMEOUT 120 NEEDS fuzz_${name}
+    COMMAND fuzz_${name} "${CMAKE_CURRENT_SOURCE_DIR}/corpus/${name}")
 endfunction()
 
 baton_add_fuzz_target(frame_decoder LIBRARIES baton::net)                                           # T1

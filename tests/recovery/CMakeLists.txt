@@ -23,8 +23,7 @@ baton_add_test(NAME store_recovery_test KIND recovery
     payload_machine.cc
     payload_scenarios.cc
     ../model/payload_log/payload_oracle.cc
-  LIBRARIES baton_recovery baton::center_service baton::manager_storage
-  TIMEOUT 600)
+  LIBRARIES baton_recovery baton::center_service baton::manager_storage)
 
 baton_add_test(NAME trio_recovery_test KIND recovery
   SOURCES trio_recovery_test.cc
@@ -32,5 +31,4 @@ baton_add_test(NAME trio_recovery_test KIND recovery
     trio_clients.cc
     trio_daemon.cc
     trio_scenarios.cc
-  LIBRARIES baton_recovery baton_sim_cluster
-  TIMEOUT 600)
+  LIBRARIES baton_recovery baton_sim_cluster)

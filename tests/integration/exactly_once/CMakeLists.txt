@@ -3,4 +3,4 @@ baton_add_script_test(NAME exactly_once SCRIPT exactly_once.py TIMEOUT 400 PROCE
   ARGUMENTS --seconds 60)
 baton_add_script_test(NAME exactly_once_agents SCRIPT exactly_once.py TIMEOUT 400 LABELS slow
   ARGUMENTS --agents --seconds 15 --rate 60 --period 6)
-baton_add_script_test(NAME judgement SCRIPT judgement_test.py KIND checks)
+baton_add_script_test(NAME judgement SCRIPT judgement_test.py KIND checks NEEDS baton_for_scripts)

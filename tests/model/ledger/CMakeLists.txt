@@ -22,6 +22,6 @@ add_library(baton_ledger_model STATIC
 target_include_directories(baton_ledger_model PUBLIC "${PROJECT_SOURCE_DIR}")
 target_link_libraries(baton_ledger_model PUBLIC baton::center_core PRIVATE baton::warnings)
 
-baton_add_test(NAME ledger_model_test KIND model TIMEOUT 300
+baton_add_test(NAME ledger_model_test KIND model
   SOURCES ledger_model_test.cc routing_model_test.cc runs_model_test.cc
   LIBRARIES baton_ledger_model)

@@ -30,4 +30,4 @@ target_link_libraries(baton_sim_cluster
 add_executable(baton_sim baton_sim.cc)
 target_link_libraries(baton_sim PRIVATE baton_sim_cluster CLI11::CLI11 baton::warnings)
 
-baton_add_test(NAME cluster_sim_test KIND sim SOURCES cluster_sim_test.cc LIBRARIES baton_sim_cluster TIMEOUT 600)
+baton_add_test(NAME cluster_sim_test KIND sim SOURCES cluster_sim_test.cc LIBRARIES baton_sim_cluster)

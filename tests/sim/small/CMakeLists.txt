@@ -4,4 +4,4 @@ target_link_libraries(baton_small_sim
   PUBLIC baton::sim_world baton::sim_env baton::sim_notes baton::center_core baton::manager_storage
   PRIVATE baton::warnings)
 
-baton_add_test(NAME small_sim_test KIND sim SOURCES small_sim_test.cc LIBRARIES baton_small_sim TIMEOUT 300)
+baton_add_test(NAME small_sim_test KIND sim SOURCES small_sim_test.cc LIBRARIES baton_small_sim)

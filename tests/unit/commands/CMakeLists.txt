@@ -1,4 +1,8 @@
-baton_add_test(NAME commands_test KIND unit LIBRARIES baton::commands
+# ThreadSanitizer holds a signal back while flock() waits, and that signal is what ends this case's wait.
+if(BATON_SANITIZE MATCHES "thread")
+  set(left_out "~nobody passes while a fence is held*")
+endif()
+baton_add_test(NAME commands_test KIND unit LIBRARIES baton::commands ARGUMENTS ${left_out}
   SOURCES
     async_output_test.cc
     bench_history_test.cc
