@@ -142,7 +142,7 @@ struct Lines final : Logger {
 
 TEST_CASE(
     "a clock that is far from the others is reported once, by name, and when it is right again") {
-  testing::ManualLoop loop;
+  baton::testing::ManualLoop loop;
   ManagerLiveness liveness(600ms);
   Lines log;
   ClockWatch watch(log);
