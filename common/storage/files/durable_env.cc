@@ -11,7 +11,7 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
-#include "common/storage/leveldb/table_file.h"
+#include "common/storage/files/table_file.h"
 
 namespace baton {
 namespace {

@@ -3,9 +3,9 @@
 #include <utility>
 
 #include "common/base/bytes.h"
+#include "common/storage/files/table_file.h"
+#include "common/storage/files/table_format.h"
 #include "common/storage/fsck/examine_segments.h"
-#include "common/storage/leveldb/table_file.h"
-#include "common/storage/leveldb/table_format.h"
 #include "common/storage/leveldb/wal_check.h"
 #include "common/storage/leveldb/wal_reader.h"
 #include "common/storage/segments/log_segments.h"

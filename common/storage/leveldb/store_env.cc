@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "common/storage/leveldb/table_file.h"
+#include "common/storage/files/table_file.h"
 
 namespace baton {
 

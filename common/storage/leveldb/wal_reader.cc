@@ -5,7 +5,7 @@
 #include "common/base/bytes.h"
 #include "common/base/hashes/crc32c.h"
 #include "common/storage/files/block_file.h"
-#include "common/storage/leveldb/table_format.h"
+#include "common/storage/files/table_format.h"
 
 namespace baton {
 namespace {

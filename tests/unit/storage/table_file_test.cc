@@ -6,7 +6,7 @@
 
 #include <catch2/catch.hpp>
 
-#include "common/storage/leveldb/table_format.h"
+#include "common/storage/files/table_format.h"
 #include "tests/unit/storage/store_rig.h"
 
 namespace baton::table_file_test {

@@ -1,4 +1,4 @@
-#include "common/storage/leveldb/table_format.h"
+#include "common/storage/files/table_format.h"
 
 #include <algorithm>
 #include <limits>

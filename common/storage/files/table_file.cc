@@ -1,9 +1,9 @@
-#include "common/storage/leveldb/table_file.h"
+#include "common/storage/files/table_file.h"
 
 #include <utility>
 
 #include "common/storage/files/durable_env.h"
-#include "common/storage/leveldb/table_format.h"
+#include "common/storage/files/table_format.h"
 
 namespace baton {
 namespace {
