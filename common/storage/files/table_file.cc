@@ -2,7 +2,6 @@
 
 #include <utility>
 
-#include "common/storage/files/durable_env.h"
 #include "common/storage/files/table_format.h"
 
 namespace baton {
@@ -73,7 +72,8 @@ class TableFile final : public leveldb::RandomAccessFile {
       return Status();
     }));
     std::string index;
-    if (const leveldb::Status read = read_index(index); !read.ok()) return from_leveldb(read);
+    if (const leveldb::Status read = read_index(index); !read.ok())
+      return Status(ErrorCode::kDataLoss, read.ToString());
     // An index key is >= the last key of its block and < the first key of the next block.
     std::string below;
     std::string above;
