@@ -15,6 +15,7 @@ add_library(baton_storage STATIC
   fsck/examined_dir.cc
   identity.cc
   leveldb/kv_store.cc
+  leveldb/log_record.cc
   leveldb/store_env.cc
   leveldb/wal_check.cc
   leveldb/wal_reader.cc

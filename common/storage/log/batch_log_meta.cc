@@ -4,27 +4,14 @@
 #include <optional>
 
 #include "common/base/bytes.h"
-#include "common/storage/files/small_record.h"
+#include "common/storage/leveldb/log_record.h"
 #include "common/storage/segments/log_segments.h"
 
 namespace baton {
 namespace {
 
-constexpr std::uint8_t kVersion = 1;
-
-std::string meta_key(std::uint32_t log, char kind) {
-  std::string key;
-  ByteWriter out(key);
-  out.u8('h');
-  out.be32(log);
-  out.u8(static_cast<std::uint8_t>(kind));
-  return key;
-}
-
-std::string log_name(std::uint32_t log) { return "log " + std::to_string(log); }
-
 Status lost(std::uint32_t log, const std::string& what) {
-  return Status(ErrorCode::kDataLoss, log_name(log) + " " + what);
+  return Status(ErrorCode::kDataLoss, "log " + std::to_string(log) + " " + what);
 }
 
 // The epoch record is written first, so a log without one must have no batches.
@@ -39,26 +26,6 @@ Status check_new(const KvStore& store, std::uint32_t log) {
 }
 
 }  // namespace
-
-void put_log_record(std::uint32_t log, char kind, std::string_view body, KvBatch& changes) {
-  const std::string key = meta_key(log, kind);
-  changes.put(key, seal_record(key, kVersion, body));
-}
-
-Status read_log_record(const KvStore& store, std::uint32_t log, char kind,
-                       const std::function<void(ByteReader&)>& read) {
-  const std::string key = meta_key(log, kind);
-  const Result<std::string> record = store.get(key);
-  if (record.status().code() == ErrorCode::kNotFound) return {};
-  BATON_RETURN_IF_ERROR(record.status());
-  const std::string what =
-      "the bookkeeping record '" + std::string(1, kind) + "' of " + log_name(log);
-  BATON_ASSIGN_OR_RETURN(const std::string_view body,
-                         open_record(key, record.value(), kVersion, what));
-  ByteReader in(body);
-  read(in);
-  return in.at_end() ? Status() : Status(ErrorCode::kDataLoss, what + " is damaged");
-}
 
 void put_log_epoch(std::uint32_t log, const LogEpoch& epoch, KvBatch& changes) {
   std::string body;
@@ -83,15 +50,6 @@ void put_log_front(std::uint32_t log, Lsn first, Lsn removed_to, KvBatch& change
   out.u64(first.value());
   out.u64(removed_to.value());
   put_log_record(log, 'f', body, changes);
-}
-
-Status for_each_log_record(const KvStore& store, std::string_view kinds,
-                           const std::function<void(std::uint32_t log)>& visit) {
-  return store.scan("h", "i", [&](std::string_view key, std::string_view) {
-    if (key.size() == 6 && kinds.find(key.back()) != std::string_view::npos)
-      visit(ByteReader(key.substr(1)).be32());
-    return true;
-  });
 }
 
 Status for_each_log(const KvStore& store, const std::function<void(std::uint32_t log)>& visit) {

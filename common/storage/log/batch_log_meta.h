@@ -10,10 +10,7 @@
 #include <cstdint>
 #include <functional>
 #include <span>
-#include <string>
-#include <string_view>
 
-#include "common/base/bytes.h"
 #include "common/base/ids.h"
 #include "common/base/status.h"
 #include "common/storage/leveldb/kv_store.h"
@@ -28,14 +25,6 @@ struct LogEpoch {
 
   friend bool operator==(const LogEpoch&, const LogEpoch&) = default;
 };
-
-// Write and read the record 'h' log `kind`. `read` is not called if the record does not exist.
-void put_log_record(std::uint32_t log, char kind, std::string_view body, KvBatch& changes);
-Status read_log_record(const KvStore& store, std::uint32_t log, char kind,
-                       const std::function<void(ByteReader&)>& read);
-// Calls `visit` for each record of one of `kinds`, in the order of their logs.
-Status for_each_log_record(const KvStore& store, std::string_view kinds,
-                           const std::function<void(std::uint32_t log)>& visit);
 
 void put_log_epoch(std::uint32_t log, const LogEpoch& epoch, KvBatch& changes);
 void put_log_checkpoint(std::uint32_t log, Lsn lsn, std::uint32_t crc, KvBatch& changes);

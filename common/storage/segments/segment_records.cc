@@ -7,7 +7,7 @@
 #include "common/base/bytes.h"
 #include "common/base/check.h"
 #include "common/storage/files/small_record.h"
-#include "common/storage/log/batch_log_meta.h"
+#include "common/storage/leveldb/log_record.h"
 
 namespace baton {
 namespace {
