@@ -60,7 +60,6 @@ PRODUCT = ("common/", "center/", "manager/", "client/", "agent/", "gateway/", "p
 ASIO_HOMES = re.compile(r"(common/net|gateway)/asio_|common/daemon/|programs/baton/|agent/exec/"
                         r"|agent/(executors|host)/")
 INCLUDE = re.compile(r'^\s*#\s*include\s+([<"])([^>"]+)[>"]')
-KNOWN_CIRCLES = ("common/storage/",)
 GENERATED = ("version.h", "openapi.h")
 
 
@@ -109,8 +108,7 @@ def circles(includes: list[tuple[str, int, str]]) -> Iterator[str]:
         except CycleError as error:
             circle = error.args[1][::-1]
             steps = ", ".join(f"{used} ({graph[user][used]})" for user, used in pairwise(circle))
-            if folder not in KNOWN_CIRCLES:
-                yield f"{graph[circle[0]][circle[1]]}: circular dependency: {folder}{circle[0]} includes {steps}"
+            yield f"{graph[circle[0]][circle[1]]}: circular dependency: {folder}{circle[0]} includes {steps}"
 
 
 def problems(root):

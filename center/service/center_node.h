@@ -22,7 +22,7 @@
 namespace baton {
 class DataDir;
 class DurableEnv;
-class KvStore;
+class Store;
 struct DiskFacts;
 }  // namespace baton
 
@@ -94,7 +94,7 @@ class CenterNode {
   Random random_;
   const std::unique_ptr<DurableEnv> env_;
   std::unique_ptr<DataDir> directory_;
-  std::unique_ptr<KvStore> store_;
+  std::unique_ptr<Store> store_;
   std::unique_ptr<LedgerHost> host_;
   std::unique_ptr<ChannelServer> channels_;
   TaskTimes times_;

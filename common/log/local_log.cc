@@ -37,7 +37,7 @@ LocalLog::LocalLog(Loop& loop, Worker& worker, DurableEnv& env, Options options)
 LocalLog::~LocalLog() { gate_.close(); }
 
 Result<std::unique_ptr<LocalLog>> LocalLog::open(Loop& loop, Worker& worker, DurableEnv& env,
-                                                 KvStore& store, Random& random, Options options) {
+                                                 Store& store, Random& random, Options options) {
   std::unique_ptr<LocalLog> log(new LocalLog(loop, worker, env, std::move(options)));
   BATON_ASSIGN_OR_RETURN(log->snapshot_, read_snapshot_place(store));
   const LogSegments& segments = store.segments();

@@ -22,8 +22,8 @@
 #include "common/log/snapshot_file.h"
 #include "common/log/snapshot_place.h"
 #include "common/storage/files/durable_env.h"
-#include "common/storage/leveldb/kv_store.h"
 #include "common/storage/log/batch_log.h"
+#include "common/storage/segments/store.h"
 
 namespace baton {
 
@@ -42,7 +42,7 @@ class LocalLog final : public ReplicatedLog {
   // Opens the log in `store` and raises the term. Returns data_loss, naming the entry, if one is
   // missing or damaged. Blocks. Reference arguments must outlive the log.
   static Result<std::unique_ptr<LocalLog>> open(Loop& loop, Worker& worker, DurableEnv& env,
-                                                KvStore& store, Random& random, Options options);
+                                                Store& store, Random& random, Options options);
   ~LocalLog() override;
 
   // Reads and verifies the snapshot and all later entries. Blocks.

@@ -32,7 +32,8 @@ add_library(baton_storage STATIC
   segments/segment_keeper.cc
   segments/segment_preparer.cc
   segments/segment_records.cc
-  segments/spare_files.cc)
+  segments/spare_files.cc
+  segments/store.cc)
 add_library(baton::storage ALIAS baton_storage)
 target_include_directories(baton_storage PUBLIC "${PROJECT_SOURCE_DIR}")
 target_link_libraries(baton_storage PUBLIC baton::base leveldb::leveldb PRIVATE baton::warnings)

@@ -177,10 +177,9 @@ Status DataDir::write_identity(const Identity& identity, std::uint64_t change) {
   return {};
 }
 
-Result<std::unique_ptr<KvStore>> DataDir::open_store(KvStore::Options options) {
+Result<std::unique_ptr<Store>> DataDir::open_store(KvStore::Options options) {
   const std::string store_path = file(kStore);
   options.create = !identity_.has_store;
-  options.segments = identity_.has_segments;
   if (const std::uint64_t total = env_.total_bytes(path_); total > 0 && total < kSmallDisk) {
     options.write_buffer_bytes = std::min(options.write_buffer_bytes, kSmallWriteBuffer);
     options.table_bytes = std::min(options.table_bytes, kSmallTable);
@@ -190,7 +189,8 @@ Result<std::unique_ptr<KvStore>> DataDir::open_store(KvStore::Options options) {
         ErrorCode::kDataLoss, path_,
         "has lost its store: everything in it is lost unless the folder 'store' is put back");
   }
-  BATON_ASSIGN_OR_RETURN(std::unique_ptr<KvStore> store, KvStore::open(env_, store_path, options));
+  BATON_ASSIGN_OR_RETURN(std::unique_ptr<Store> store,
+                         Store::open(env_, store_path, {options, identity_.has_segments}));
   const std::string owner = uuid_bytes(identity_.store);
   const Result<std::string> found = store->get(kOwnerKey);
   if (found.ok() && found.value() == owner) {
@@ -216,7 +216,7 @@ Result<std::unique_ptr<KvStore>> DataDir::open_store(KvStore::Options options) {
   return store;
 }
 
-Status DataDir::start_segments(KvStore& store) {
+Status DataDir::start_segments(Store& store) {
   if (identity_.has_segments) return {};
   Identity identity = identity_;
   identity.has_segments = true;

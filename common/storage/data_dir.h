@@ -2,7 +2,7 @@
 //
 //   LOCK       locked while the daemon runs
 //   identity   who the directory belongs to (identity.h), replaced as a whole
-//   store/     the KvStore
+//   store/     the Store
 //   segments/  its log segments, from identity version 2 on
 // A daemon may keep further files of its own beside them.
 //
@@ -20,7 +20,7 @@
 #include "common/base/status.h"
 #include "common/storage/files/durable_env.h"
 #include "common/storage/identity.h"
-#include "common/storage/leveldb/kv_store.h"
+#include "common/storage/segments/store.h"
 
 namespace baton {
 
@@ -50,11 +50,11 @@ class DataDir {
 
   // Opens the key-value store, creating it the first time. Returns data_loss if it is damaged or
   // lost, or conflict if it belongs to another directory. Destroy the store before the DataDir.
-  Result<std::unique_ptr<KvStore>> open_store(KvStore::Options options);
-  Result<std::unique_ptr<KvStore>> open_store() { return open_store(KvStore::Options{}); }
+  Result<std::unique_ptr<Store>> open_store(KvStore::Options options);
+  Result<std::unique_ptr<Store>> open_store() { return open_store(KvStore::Options{}); }
   // Lets the logs of `store` continue in log segments, now and after every later open. The identity
   // is saved first, so that an older Baton refuses the directory before there is a segment.
-  Status start_segments(KvStore& store);
+  Status start_segments(Store& store);
 
  private:
   DataDir(DurableEnv& env, std::string path) : env_(env), path_(std::move(path)) {}

@@ -18,7 +18,7 @@
 #include "common/storage/data_dir.h"
 #include "common/storage/files/durable_env.h"
 #include "common/storage/identity.h"
-#include "common/storage/leveldb/kv_store.h"
+#include "common/storage/segments/store.h"
 #include "manager/storage/log_store.h"
 #include "manager/storage/payload_log.h"
 
@@ -76,7 +76,7 @@ class ShardLogs {
   const PayloadLog::Options log_options_;
   DurableEnv env_;
   std::unique_ptr<DataDir> data_dir_;
-  std::unique_ptr<KvStore> store_;
+  std::unique_ptr<Store> store_;
   std::map<ShardId, std::unique_ptr<LogStore>> logs_;
   LogStore* active_ = nullptr;
   std::function<void(const Status&)> on_failed_;

@@ -12,7 +12,7 @@ namespace baton::manager {
 
 class BatchWalk {
  public:
-  BatchWalk(const KvStore& store, ShardId shard, Lsn last)
+  BatchWalk(const Store& store, ShardId shard, Lsn last)
       : reader_(store, shard.value()), last_(last) {}
 
   // Like BatchReader::get_raw(). REQUIRES: `lsn` follows that of the call before.

@@ -10,14 +10,14 @@
 
 #include "common/base/ids.h"
 #include "common/base/status.h"
-#include "common/storage/leveldb/kv_store.h"
+#include "common/storage/segments/store.h"
 #include "manager/storage/stretch.h"
 
 namespace baton::manager {
 
 class Collector {
  public:
-  Collector(KvStore& store, ShardId shard) : store_(store), shard_(shard) {}
+  Collector(Store& store, ShardId shard) : store_(store), shard_(shard) {}
 
   struct Job {
     StretchRecord stretch;
@@ -46,7 +46,7 @@ class Collector {
   Status put(KvBatch& changes, const std::string& key, const std::string& value);
   Status finish(const Job& job, Outcome& outcome);
 
-  KvStore& store_;
+  Store& store_;
   const ShardId shard_;
   std::vector<Lsn> damaged_batches_;
 };

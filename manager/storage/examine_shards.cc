@@ -37,7 +37,7 @@ bool is_newer(const Status& status) { return status.code() == ErrorCode::kUnsupp
 
 class ShardExamination {
  public:
-  ShardExamination(const KvStore& store, const Identity::Shard& shard, Lsn newest,
+  ShardExamination(const Store& store, const Identity::Shard& shard, Lsn newest,
                    const OnFinding& tell, const OnProgress& progress)
       : store_(store),
         shard_(shard.id),
@@ -304,7 +304,7 @@ class ShardExamination {
     if (!read.ok()) tell(read, kAdviceDedup);
   }
 
-  const KvStore& store_;
+  const Store& store_;
   const ShardId shard_;
   const Lsn newest_;
   const OnFinding& tell_;

@@ -8,7 +8,7 @@
 
 namespace baton::manager {
 
-PayloadLog::PayloadLog(Loop& loop, Worker& worker, KvStore& store, Options options,
+PayloadLog::PayloadLog(Loop& loop, Worker& worker, Store& store, Options options,
                        StretchTable table)
     : loop_(loop),
       worker_(worker),
@@ -30,7 +30,7 @@ PayloadLog::PayloadLog(Loop& loop, Worker& worker, KvStore& store, Options optio
 
 PayloadLog::~PayloadLog() { loop_.cancel(verify_timer_); }
 
-Result<std::unique_ptr<PayloadLog>> PayloadLog::open(Loop& loop, Worker& worker, KvStore& store,
+Result<std::unique_ptr<PayloadLog>> PayloadLog::open(Loop& loop, Worker& worker, Store& store,
                                                      Random& random, Options options) {
   BATON_CHECK(options.shard && options.shard.value() <= kShardIdMax);
   BATON_ASSIGN_OR_RETURN(StretchTable table, StretchTable::load(store, options.shard));

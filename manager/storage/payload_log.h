@@ -20,9 +20,9 @@
 #include "common/base/log_workers.h"
 #include "common/base/loop.h"
 #include "common/base/random.h"
-#include "common/storage/leveldb/kv_store.h"
 #include "common/storage/log/batch_log.h"
 #include "common/storage/log/commit_pacer.h"
+#include "common/storage/segments/store.h"
 #include "manager/storage/batch_cache.h"
 #include "manager/storage/collector.h"
 #include "manager/storage/log_store.h"
@@ -51,7 +51,7 @@ class PayloadLog final : public LogStore {
   // checkpoint and returns data_loss, with the location, if synced data there is missing or
   // damaged. Older batches are verified in the background. Blocks. Several shards may share a
   // store. Reference arguments must outlive the log.
-  static Result<std::unique_ptr<PayloadLog>> open(Loop& loop, Worker& worker, KvStore& store,
+  static Result<std::unique_ptr<PayloadLog>> open(Loop& loop, Worker& worker, Store& store,
                                                   Random& random, Options options);
   ~PayloadLog() override;
   PayloadLog(const PayloadLog&) = delete;
@@ -103,7 +103,7 @@ class PayloadLog final : public LogStore {
     std::function<void(Status)> done;
   };
 
-  PayloadLog(Loop& loop, Worker& worker, KvStore& store, Options options, StretchTable table);
+  PayloadLog(Loop& loop, Worker& worker, Store& store, Options options, StretchTable table);
 
   // Opening.
   Status recover(Random& random);
@@ -146,7 +146,7 @@ class PayloadLog final : public LogStore {
 
   Loop& loop_;
   Worker& worker_;
-  KvStore& store_;
+  Store& store_;
   const Options options_;
   const RecordFinder finder_;
 

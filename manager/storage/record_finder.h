@@ -11,8 +11,8 @@
 
 #include "common/base/ids.h"
 #include "common/base/status.h"
-#include "common/storage/leveldb/kv_store.h"
 #include "common/storage/log/batch_reader.h"
+#include "common/storage/segments/store.h"
 #include "manager/storage/batch_walk.h"
 #include "manager/storage/records/task_batch.h"
 #include "manager/storage/records/task_reader.h"
@@ -31,7 +31,7 @@ struct ReadPlace {
 
 class RecordFinder {
  public:
-  RecordFinder(const KvStore& store, ShardId shard)
+  RecordFinder(const Store& store, ShardId shard)
       : store_(store), shard_(shard), reader_(store, shard.value()) {}
 
   // Returns one result per place: the record, data_loss if it is damaged, or not_found if it is
@@ -61,7 +61,7 @@ class RecordFinder {
   [[nodiscard]] Result<std::shared_ptr<const TaskBatch>> chained_batch(
       BatchWalk& walk, Lsn lsn, std::optional<std::uint32_t> chain) const;
 
-  const KvStore& store_;
+  const Store& store_;
   const ShardId shard_;
   const BatchReader reader_;
 };

@@ -8,15 +8,15 @@
 
 #include "common/base/ids.h"
 #include "common/base/status.h"
-#include "common/storage/leveldb/kv_store.h"
 #include "common/storage/log/batch_reader.h"
+#include "common/storage/segments/store.h"
 #include "manager/storage/stretch.h"
 
 namespace baton::manager {
 
 class Verifier {
  public:
-  Verifier(const KvStore& store, ShardId shard) : store_(store), shard_(shard) {}
+  Verifier(const Store& store, ShardId shard) : store_(store), shard_(shard) {}
 
   // The position in a stretch where the next step resumes.
   struct Cursor {
@@ -34,7 +34,7 @@ class Verifier {
   [[nodiscard]] Step verify_survivors(const StretchRecord& stretch) const;
 
  private:
-  const KvStore& store_;
+  const Store& store_;
   const ShardId shard_;
 };
 

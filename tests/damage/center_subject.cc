@@ -141,7 +141,7 @@ class CenterSubject::Life {
   Random random_;
   std::unique_ptr<DurableEnv> env_;
   std::unique_ptr<DataDir> directory_;
-  std::unique_ptr<KvStore> store_;
+  std::unique_ptr<Store> store_;
   std::unique_ptr<LedgerHost> host_;
   Lsn recovered_;
   Effects effects_;

@@ -135,7 +135,7 @@ TEST_CASE("a log segment of version 1 and its records are read and written as ev
 
   sim::SimEnv disk;
   DurableEnv env(disk);
-  const auto store = KvStore::open(env, "/store").value();
+  const auto store = Store::open(env, "/store").value();
   KvBatch changes;
   put_take_over(header.log, {Lsn(12), 0xdeadbeef}, changes);
   put_segment_tail(header.log, {4, 6, 0x0102030405060708, Lsn(400), Lsn(410)}, changes);

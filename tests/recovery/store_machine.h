@@ -133,7 +133,7 @@ class StoreMachine {
   Random random_;
   std::unique_ptr<DurableEnv> durable_env_;
   std::unique_ptr<DataDir> data_dir_;
-  std::unique_ptr<KvStore> store_;
+  std::unique_ptr<Store> store_;
   std::uint64_t life_ = 0;  // detects callbacks from before a restart
 
  private:

@@ -35,19 +35,19 @@ class PayloadLogRig {
     if (store_ && store_options_.segments) store_->use_segments();
   }
   PayloadLog::Options& options() { return options_; }
-  KvStore::Options& store_options() { return store_options_; }
+  Store::Options& store_options() { return store_options_; }
   sim::SimEnv& env() { return env_; }
   baton::testing::ManualLoop& loop() { return loop_; }
   baton::testing::ManualWorker& worker() { return worker_; }
   PayloadLog& log() { return *log_; }
   [[nodiscard]] bool is_open() const { return log_ != nullptr; }
-  KvStore& store() { return *store_; }
+  Store& store() { return *store_; }
   [[nodiscard]] ShardId shard() const { return options_.shard; }
   [[nodiscard]] WallTime wall_now() const { return loop_.wall_now(); }
 
   Status try_open(ShardId shard = ShardId(7)) {
     durable_env_ = std::make_unique<DurableEnv>(env_);
-    BATON_ASSIGN_OR_RETURN(store_, KvStore::open(*durable_env_, "/store", store_options_));
+    BATON_ASSIGN_OR_RETURN(store_, Store::open(*durable_env_, "/store", store_options_));
     options_.shard = shard;
     BATON_ASSIGN_OR_RETURN(log_, PayloadLog::open(loop_, worker_, *store_, random_, options_));
     return {};
@@ -198,9 +198,9 @@ class PayloadLogRig {
   baton::testing::ManualLoop loop_;
   baton::testing::ManualWorker worker_;
   PayloadLog::Options options_;
-  KvStore::Options store_options_;
+  Store::Options store_options_;
   std::unique_ptr<DurableEnv> durable_env_;
-  std::unique_ptr<KvStore> store_;
+  std::unique_ptr<Store> store_;
   std::unique_ptr<PayloadLog> log_;
 };
 

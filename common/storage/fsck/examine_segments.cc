@@ -57,7 +57,7 @@ Result<StoredBatch> last_batch_of_segment(leveldb::Env& files, const std::string
 
 }  // namespace
 
-void examine_log_segments(leveldb::Env& files, const KvStore& store, const OnFinding& tell,
+void examine_log_segments(leveldb::Env& files, const Store& store, const OnFinding& tell,
                           const OnProgress& progress) {
   // Opening the store has read the same records.
   static_cast<void>(for_each_log(store, [&](std::uint32_t log) {
@@ -89,7 +89,7 @@ std::vector<StoredBatch> newest_in_log_segments(leveldb::Env& files, const std::
   return newest;
 }
 
-void locate_finding(const KvStore& store, Finding& finding) {
+void locate_finding(const Store& store, Finding& finding) {
   if (!finding.log || !finding.first) return;
   const Result<LogSegments::Location> place = store.segments().locate(*finding.log, finding.first);
   if (!place.ok()) return;

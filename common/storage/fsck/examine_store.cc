@@ -263,7 +263,7 @@ Status ExaminedStore::open() {
   KvStore::Options options;
   options.create = false;
   options.cache_bytes = kCacheBytes;
-  BATON_ASSIGN_OR_RETURN(store_, KvStore::open(durable_, directory_, options));
+  BATON_ASSIGN_OR_RETURN(store_, Store::open(durable_, directory_, {.keys = options}));
   return {};
 }
 

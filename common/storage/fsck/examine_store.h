@@ -13,9 +13,9 @@
 #include "common/storage/files/durable_env.h"
 #include "common/storage/files/overlay_env.h"
 #include "common/storage/fsck/examine_finding.h"
-#include "common/storage/leveldb/kv_store.h"
 #include "common/storage/leveldb/wal_check.h"
 #include "common/storage/log/batch_reader.h"
+#include "common/storage/segments/store.h"
 
 namespace baton {
 
@@ -30,7 +30,7 @@ class ExaminedStore {
   ExaminedStore& operator=(const ExaminedStore&) = delete;
 
   // Returns null if LevelDB cannot open the store. The findings explain why.
-  [[nodiscard]] const KvStore* store() const { return store_.get(); }
+  [[nodiscard]] const Store* store() const { return store_.get(); }
   // Returns each log's newest intact batch in LevelDB's files and, if the store cannot be
   // opened, in the log segments. It is a lower bound on the acknowledged data.
   [[nodiscard]] const std::map<std::uint32_t, StoredBatch>& newest() const { return newest_; }
@@ -51,7 +51,7 @@ class ExaminedStore {
   std::map<std::uint32_t, StoredBatch> newest_;
   OverlayEnv overlay_;
   DurableEnv durable_;
-  std::unique_ptr<KvStore> store_;
+  std::unique_ptr<Store> store_;
 };
 
 // Returns the advice for an operator whose store cannot be opened.

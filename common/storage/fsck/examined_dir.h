@@ -39,7 +39,7 @@ class ExaminedDir {
   // Checks the store's files and its owner. Call it once, before store() and newest().
   void examine_store(const OnFinding& tell, const OnProgress& progress);
   // Returns null if the store was never created or cannot be opened. The latter yields a finding.
-  [[nodiscard]] const KvStore* store() const { return store_ ? store_->store() : nullptr; }
+  [[nodiscard]] const Store* store() const { return store_ ? store_->store() : nullptr; }
   [[nodiscard]] const std::map<std::uint32_t, StoredBatch>& newest() const {
     return store_ ? store_->newest() : nothing_;
   }

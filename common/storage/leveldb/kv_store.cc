@@ -2,7 +2,6 @@
 
 #include <cstdarg>
 #include <utility>
-#include <vector>
 
 #include <leveldb/cache.h>
 #include <leveldb/db.h>
@@ -11,7 +10,6 @@
 #include <leveldb/options.h>
 
 #include "common/storage/leveldb/wal_check.h"
-#include "common/storage/segments/log_segments.h"
 
 namespace baton {
 namespace {
@@ -81,10 +79,7 @@ void KvBatch::clear() {
 }
 
 KvStore::KvStore(DurableEnv& env, std::string directory)
-    : env_(env),
-      directory_(std::move(directory)),
-      silent_(std::make_unique<SilentLogger>()),
-      segments_(std::make_unique<LogSegments>(env, *this, directory_)) {}
+    : env_(env), directory_(std::move(directory)), silent_(std::make_unique<SilentLogger>()) {}
 
 KvStore::~KvStore() {
   // A simulated Env runs LevelDB's background work only during a sleep. Without this call, closing
@@ -92,22 +87,20 @@ KvStore::~KvStore() {
   env_.SleepForMicroseconds(0);
 }
 
-Result<std::unique_ptr<KvStore>> KvStore::open(DurableEnv& env, const std::string& directory,
-                                               Options options) {
-  BATON_ASSIGN_OR_RETURN(const WalCheck check, check_wal(env, directory));
+Status KvStore::open_keys(const Options& options) {
+  BATON_ASSIGN_OR_RETURN(const WalCheck check, check_wal(env_, directory_));
   if (!check.exists && !options.create) {
-    return Status(ErrorCode::kDataLoss, "the store " + directory + " is gone");
+    return Status(ErrorCode::kDataLoss, "the store " + directory_ + " is gone");
   }
   for (const WalCheck::TornTail& torn : check.torn) {
-    BATON_RETURN_IF_ERROR(cut_torn_tail(env, directory, torn));
+    BATON_RETURN_IF_ERROR(cut_torn_tail(env_, directory_, torn));
   }
 
-  std::unique_ptr<KvStore> store(new KvStore(env, directory));
-  store->cache_.reset(leveldb::NewLRUCache(options.cache_bytes));
+  cache_.reset(leveldb::NewLRUCache(options.cache_bytes));
   leveldb::Options db_options;
-  db_options.env = &store->files_;
-  db_options.info_log = store->silent_.get();
-  db_options.block_cache = store->cache_.get();
+  db_options.env = &files_;
+  db_options.info_log = silent_.get();
+  db_options.block_cache = cache_.get();
   db_options.create_if_missing = options.create;
   db_options.write_buffer_size = options.write_buffer_bytes;
   db_options.max_open_files = kOpenFilesMax;
@@ -126,31 +119,14 @@ Result<std::unique_ptr<KvStore>> KvStore::open(DurableEnv& env, const std::strin
   db_options.paranoid_checks = false;
 
   leveldb::DB* db = nullptr;
-  const leveldb::Status opened = leveldb::DB::Open(db_options, directory, &db);
-  store->db_.reset(db);
+  const leveldb::Status opened = leveldb::DB::Open(db_options, directory_, &db);
+  db_.reset(db);
   if (!opened.ok()) {
     // LevelDB ignores some errors and fails later as a result. Report the first error.
-    const Status reason = env.failure();
-    return reason.ok() ? read_error(opened, directory, env) : reason;
+    const Status reason = env_.failure();
+    return reason.ok() ? read_error(opened, directory_, env_) : reason;
   }
-  BATON_RETURN_IF_ERROR(env.failure());
-  store->uses_segments_ = options.segments;
-  BATON_RETURN_IF_ERROR(store->segments_->recover());
-  return store;
-}
-
-std::uint64_t KvStore::stored_bytes(std::uint64_t enough) const {
-  std::uint64_t stored = 0;
-  for (const std::string& folder : {directory_, segments_->directory()}) {
-    std::vector<std::string> names;
-    if (!env_.GetChildren(folder, &names).ok()) continue;
-    for (const std::string& name : names) {
-      if (stored >= enough) return stored;
-      std::uint64_t bytes = 0;
-      if (env_.GetFileSize(folder + "/" + name, &bytes).ok()) stored += bytes;
-    }
-  }
-  return stored;
+  return env_.failure();
 }
 
 void KvStore::compact(std::string_view from, std::string_view to) {

@@ -24,7 +24,7 @@ struct BatchLog::Commit {
   Status outcome;
 };
 
-BatchLog::BatchLog(Loop& loop, Worker& worker, KvStore& store, Options options)
+BatchLog::BatchLog(Loop& loop, Worker& worker, Store& store, Options options)
     : loop_(loop),
       worker_(worker),
       commit_worker_(options.workers.commits != nullptr ? *options.workers.commits : worker),
@@ -41,7 +41,7 @@ BatchLog::~BatchLog() {
   if (keeper_) static_cast<void>(keeper_->close());
 }
 
-Result<std::unique_ptr<BatchLog>> BatchLog::open(Loop& loop, Worker& worker, KvStore& store,
+Result<std::unique_ptr<BatchLog>> BatchLog::open(Loop& loop, Worker& worker, Store& store,
                                                  Random& random, Options options,
                                                  const BatchReader::Visit& on_tail) {
   std::unique_ptr<BatchLog> log(new BatchLog(loop, worker, store, std::move(options)));

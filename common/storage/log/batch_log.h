@@ -27,10 +27,10 @@
 #include "common/base/loop.h"
 #include "common/base/random.h"
 #include "common/base/status.h"
-#include "common/storage/leveldb/kv_store.h"
 #include "common/storage/log/batch_log_meta.h"
 #include "common/storage/log/batch_reader.h"
 #include "common/storage/log/commit_pacer.h"
+#include "common/storage/segments/store.h"
 
 namespace baton {
 
@@ -61,7 +61,7 @@ class BatchLog {
   // order. Returns data_loss, naming the batch, if one is missing, damaged or from another log.
   // Then syncs a raised epoch and a new life. Blocks. `loop`, `worker` and `store` must outlive the
   // log.
-  static Result<std::unique_ptr<BatchLog>> open(Loop& loop, Worker& worker, KvStore& store,
+  static Result<std::unique_ptr<BatchLog>> open(Loop& loop, Worker& worker, Store& store,
                                                 Random& random, Options options,
                                                 const BatchReader::Visit& on_tail);
   ~BatchLog();
@@ -133,7 +133,7 @@ class BatchLog {
   };
   struct Commit;
 
-  BatchLog(Loop& loop, Worker& worker, KvStore& store, Options options);
+  BatchLog(Loop& loop, Worker& worker, Store& store, Options options);
   Status recover(Random& random, const BatchReader::Visit& on_tail);
   void start_segments(std::uint32_t chain);
   void take_checkpoint(Lsn last, std::uint32_t crc, KvBatch& changes);
@@ -156,7 +156,7 @@ class BatchLog {
   Loop& loop_;
   Worker& worker_;
   Worker& commit_worker_;
-  KvStore& store_;
+  Store& store_;
   const Options options_;
   const BatchReader reader_;
 

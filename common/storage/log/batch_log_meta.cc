@@ -15,7 +15,7 @@ Status lost(std::uint32_t log, const std::string& what) {
 }
 
 // The epoch record is written first, so a log without one must have no batches.
-Status check_new(const KvStore& store, std::uint32_t log) {
+Status check_new(const Store& store, std::uint32_t log) {
   bool found = store.segments().first_lsn(log).has_value();
   BATON_RETURN_IF_ERROR(store.scan(batch_key(log, Lsn(0)), batch_key(log + 1, Lsn(0)),
                                    [&](std::string_view, std::string_view) {
@@ -52,11 +52,11 @@ void put_log_front(std::uint32_t log, Lsn first, Lsn removed_to, KvBatch& change
   put_log_record(log, 'f', body, changes);
 }
 
-Status for_each_log(const KvStore& store, const std::function<void(std::uint32_t log)>& visit) {
+Status for_each_log(const Store& store, const std::function<void(std::uint32_t log)>& visit) {
   return for_each_log_record(store, "e", visit);
 }
 
-Status remove_batches(KvStore& store, std::uint32_t log, Lsn first, Lsn last, KvBatch& changes,
+Status remove_batches(Store& store, std::uint32_t log, Lsn first, Lsn last, KvBatch& changes,
                       std::span<const Lsn> kept) {
   const Lsn in_segments = store.segments().first_lsn(log).value_or(last.next());
   for (Lsn lsn = first; lsn <= last && lsn < in_segments; lsn = lsn.next()) {
@@ -65,7 +65,7 @@ Status remove_batches(KvStore& store, std::uint32_t log, Lsn first, Lsn last, Kv
   return store.segments().remove(log, first, last, kept, changes);
 }
 
-Result<LogState> recover_log(const KvStore& store, std::uint32_t log,
+Result<LogState> recover_log(const Store& store, std::uint32_t log,
                              const BatchReader::Visit& on_tail) {
   LogState state;
   BATON_RETURN_IF_ERROR(read_log_record(store, log, 'e', [&](ByteReader& in) {

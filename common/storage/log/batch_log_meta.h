@@ -13,8 +13,8 @@
 
 #include "common/base/ids.h"
 #include "common/base/status.h"
-#include "common/storage/leveldb/kv_store.h"
 #include "common/storage/log/batch_reader.h"
+#include "common/storage/segments/store.h"
 
 namespace baton {
 
@@ -32,12 +32,12 @@ void put_log_checkpoint(std::uint32_t log, Lsn lsn, std::uint32_t crc, KvBatch& 
 void put_log_front(std::uint32_t log, Lsn first, Lsn removed_to, KvBatch& changes);
 
 // Calls `visit` for every log that the store has ever opened, in order.
-Status for_each_log(const KvStore& store, const std::function<void(std::uint32_t log)>& visit);
+Status for_each_log(const Store& store, const std::function<void(std::uint32_t log)>& visit);
 
 // Removes the batches in [first, last] but `kept`, in one write with `changes`, and then frees their
 // files. A segment that holds one of `kept` stays whole. Blocks, on any thread.
 // REQUIRES: the range lies between two durable checkpoints.
-Status remove_batches(KvStore& store, std::uint32_t log, Lsn first, Lsn last, KvBatch& changes,
+Status remove_batches(Store& store, std::uint32_t log, Lsn first, Lsn last, KvBatch& changes,
                       std::span<const Lsn> kept = {});
 
 // The state of a log, as recovered from disk.
@@ -53,7 +53,7 @@ struct LogState {
 // Verifies the batches after the last checkpoint and passes each to `on_tail`, in order. Returns
 // data_loss, naming the batch, if a synced one is missing, damaged or from another log. Writes
 // nothing.
-Result<LogState> recover_log(const KvStore& store, std::uint32_t log,
+Result<LogState> recover_log(const Store& store, std::uint32_t log,
                              const BatchReader::Visit& on_tail);
 
 }  // namespace baton

@@ -13,7 +13,7 @@
 #include "common/base/ids.h"
 #include "common/base/status.h"
 #include "common/storage/batch_envelope.h"
-#include "common/storage/leveldb/kv_store.h"
+#include "common/storage/segments/store.h"
 
 namespace baton {
 
@@ -32,7 +32,7 @@ struct StoredBatch {
 
 class BatchReader {
  public:
-  BatchReader(const KvStore& store, std::uint32_t log) : store_(store), log_(log) {}
+  BatchReader(const Store& store, std::uint32_t log) : store_(store), log_(log) {}
 
   // Returns not_found if the batch does not exist, or data_loss if it is damaged or misplaced.
   [[nodiscard]] Result<StoredBatch> get(Lsn lsn) const;
@@ -52,7 +52,7 @@ class BatchReader {
   Status scan_to_end(Lsn from, std::optional<std::uint32_t> chain, const Visit& visit) const;
 
  private:
-  const KvStore& store_;
+  const Store& store_;
   const std::uint32_t log_;
 };
 

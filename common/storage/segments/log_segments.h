@@ -44,7 +44,8 @@ class LogSegments {
   // Reads the records, and closes the segments that a crash left open: drops a torn write, writes
   // the rest again and syncs it. Reads no closed segment. Returns data_loss and changes nothing if
   // a file is missing, or if a synced batch of an open segment is damaged.
-  Status recover();
+  // `expected` is false if the directory's identity does not speak of segments.
+  Status recover(bool expected);
   struct Torn {
     std::string file;
     std::uint64_t position = 0;

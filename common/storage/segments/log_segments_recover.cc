@@ -43,13 +43,12 @@ Status synced_batch_lost(const LogSegments::Torn& where, std::uint32_t log, Lsn 
 
 }  // namespace
 
-Status LogSegments::recover() {
+Status LogSegments::recover(bool expected) {
   std::map<std::uint32_t, Numbers> files;
   BATON_RETURN_IF_ERROR(list_files(files));
   Result<std::map<std::uint32_t, SegmentTable>> tables = read_segment_tables(store_);
   // In a store without segments the search can only have met damage to other keys.
-  if (tables.status().code() == ErrorCode::kDataLoss && !store_.uses_segments() &&
-      !env_.FileExists(directory_))
+  if (tables.status().code() == ErrorCode::kDataLoss && !expected && !env_.FileExists(directory_))
     return {};
   BATON_ASSIGN_OR_RETURN(tables_, std::move(tables));
   for (const auto& [log, table] : tables_) files.try_emplace(log);

@@ -39,7 +39,7 @@ struct Disk {
 
 Disk make_disk() {
   PayloadLogRig rig;
-  rig.store_options().write_buffer_bytes = 616 << 10;
+  rig.store_options().keys.write_buffer_bytes = 616 << 10;
   rig.options().stretch_bytes = 16 << 10;
   rig.open();
   for (std::uint64_t offset = 1; offset <= kTasks;) {
@@ -75,7 +75,7 @@ struct Outcome {
 // Opens the damaged disk and reads every task, before and after background verification.
 Outcome examine(const Disk& made, const sim::SimDisk& damaged, const std::string& what) {
   PayloadLogRig rig;
-  rig.store_options().write_buffer_bytes = 616 << 10;
+  rig.store_options().keys.write_buffer_bytes = 616 << 10;
   rig.options().stretch_bytes = 16 << 10;
   rig.env().disk() = damaged.copy();
   const Status opened = rig.try_open();

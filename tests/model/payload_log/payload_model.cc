@@ -17,7 +17,7 @@ PayloadModel::PayloadModel(std::uint64_t seed, PayloadModelCounts& counts)
   rig_.options().sync_mode = kModes[random_.below(4)];
   rig_.options().stretch_bytes = (2 + random_.below(8)) << 10;
   rig_.options().cache_bytes = random_.below(20) << 10;
-  rig_.store_options().write_buffer_bytes = 64 << 10;  // LevelDB's minimum
+  rig_.store_options().keys.write_buffer_bytes = 64 << 10;  // LevelDB's minimum
 }
 
 void PayloadModel::fail(const std::string& what) const {

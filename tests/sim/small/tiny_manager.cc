@@ -40,7 +40,7 @@ bool TinyManager::start(std::string& what) {
 }
 
 Status TinyManager::open() {
-  BATON_ASSIGN_OR_RETURN(store_, KvStore::open(*durable_, "/store"));
+  BATON_ASSIGN_OR_RETURN(store_, Store::open(*durable_, "/store"));
   manager::PayloadLog::Options options;
   options.shard = shard_;
   options.stretch_bytes = 4000;  // many of them even in a short run

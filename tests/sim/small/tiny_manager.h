@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "common/storage/files/durable_env.h"
-#include "common/storage/leveldb/kv_store.h"
+#include "common/storage/segments/store.h"
 #include "manager/storage/payload_log.h"
 #include "tests/sim/small/tiny_center.h"
 #include "tests/support/sim_env.h"
@@ -66,7 +66,7 @@ class TinyManager {
   std::unique_ptr<SimLoop> loop_;
   std::unique_ptr<SimWorker> worker_;
   std::unique_ptr<DurableEnv> durable_;
-  std::unique_ptr<KvStore> store_;
+  std::unique_ptr<Store> store_;
   std::unique_ptr<manager::LogStore> log_;
 };
 

@@ -94,7 +94,7 @@ struct ServiceBench {
   CapturingLogger logger;
   std::unique_ptr<DataDir> directory =
       DataDir::open(env, "/center", StoreKind::kCenter, random).value();
-  std::unique_ptr<KvStore> store = directory->open_store().value();
+  std::unique_ptr<Store> store = directory->open_store().value();
   FakeOutbox outbox;
   std::unique_ptr<LedgerHost> host;
   std::optional<ChannelService> service;

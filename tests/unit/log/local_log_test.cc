@@ -162,7 +162,7 @@ TEST_CASE("an entry that is missing or damaged refuses to open, and is named") {
   machine.end();
   {
     DurableEnv env(machine.env);
-    Result<std::unique_ptr<KvStore>> store = KvStore::open(env, baton::testing::kStoreDirectory);
+    Result<std::unique_ptr<Store>> store = Store::open(env, baton::testing::kStoreDirectory);
     REQUIRE(store.ok());
     KvBatch changes;
     SECTION("missing") { changes.remove(batch_key(0, Lsn(7))); }

@@ -45,7 +45,7 @@ class LogLife {
 
   // Opens and starts the log. Run the loop to replay the entries.
   Status open(bool segments) {
-    BATON_ASSIGN_OR_RETURN(store_, KvStore::open(env_, kStoreDirectory, {.segments = segments}));
+    BATON_ASSIGN_OR_RETURN(store_, Store::open(env_, kStoreDirectory, {.segments = segments}));
     LocalLog::Options options;
     options.snapshot_directory = kSnapshotDirectory;
     options.sync_mode = mode_;
@@ -102,7 +102,7 @@ class LogLife {
   Random random_;
   DurableEnv env_;
   SyncMode mode_;
-  std::unique_ptr<KvStore> store_;
+  std::unique_ptr<Store> store_;
   std::unique_ptr<LocalLog> log_;
 };
 

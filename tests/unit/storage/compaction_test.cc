@@ -1,4 +1,4 @@
-// Tests KvStore::compact with concurrent writes and failures, on a real disk with LevelDB's thread.
+// Tests Store::compact with concurrent writes and failures, on a real disk with LevelDB's thread.
 #include <atomic>
 #include <chrono>
 #include <condition_variable>
@@ -12,7 +12,7 @@
 
 #include <catch2/catch.hpp>
 
-#include "common/storage/leveldb/kv_store.h"
+#include "common/storage/segments/store.h"
 
 namespace baton::compaction_test {
 namespace {
@@ -117,8 +117,8 @@ class Rig {
 
   void open() {
     durable_ = std::make_unique<DurableEnv>(env);
-    auto opened =
-        KvStore::open(*durable_, path_ + "/store", {.write_buffer_bytes = write_buffer_bytes_});
+    auto opened = Store::open(*durable_, path_ + "/store",
+                              {.keys = {.write_buffer_bytes = write_buffer_bytes_}});
     REQUIRE(opened.status().to_string() == "ok");
     store_ = std::move(opened).value();
   }
@@ -126,7 +126,7 @@ class Rig {
     store_.reset();
     durable_.reset();
   }
-  KvStore& store() { return *store_; }
+  Store& store() { return *store_; }
 
   Status put(const std::string& key, const std::string& value = kValue) {
     KvBatch batch;
@@ -179,7 +179,7 @@ class Rig {
   const std::size_t write_buffer_bytes_;
   std::string path_;
   std::unique_ptr<DurableEnv> durable_;
-  std::unique_ptr<KvStore> store_;
+  std::unique_ptr<Store> store_;
 };
 
 leveldb::Status broken(const std::string& file) {

@@ -43,7 +43,7 @@ class DirRig {
   Random random{5};
   std::unique_ptr<DurableEnv> durable_env;
   std::unique_ptr<DataDir> dir;
-  std::unique_ptr<KvStore> store;
+  std::unique_ptr<Store> store;
 };
 
 // Checks that the open failed with `code` and a message that contains `says`.

@@ -64,9 +64,7 @@ TEST_CASE("the files of a store are added up only until they are enough") {
 
 TEST_CASE("a missing store is data loss if it must exist") {
   StoreRig rig;
-  KvStore::Options options;
-  options.create = false;
-  CHECK(rig.try_open(options).code() == ErrorCode::kDataLoss);
+  CHECK(rig.try_open({.keys = {.create = false}}).code() == ErrorCode::kDataLoss);
 }
 
 TEST_CASE("after a failed write every later one fails and the listener is told once") {
@@ -111,7 +109,7 @@ TEST_CASE("pages that a failed sync marked clean are not taken for durable") {
 // may be lost.
 TEST_CASE("no acknowledged write is lost whatever operation the process ends at") {
   const auto write_all = [](StoreRig& rig, std::vector<int>& acknowledged) {
-    if (!rig.try_open({.write_buffer_bytes = 64 << 10}).ok()) return;
+    if (!rig.try_open({.keys = {.write_buffer_bytes = 64 << 10}}).ok()) return;
     for (int i = 0; i < 60; ++i) {
       if (rig.put(key_of(i), std::string(static_cast<std::size_t>(3000 * (i % 5)), 'x')).ok()) {
         acknowledged.push_back(i);
@@ -151,7 +149,7 @@ TEST_CASE("no acknowledged write is lost whatever operation fails") {
       StoreRig rig({.seed = at});
       rig.env().fail_at(at, fault);
       std::vector<int> acknowledged;
-      if (rig.try_open({.write_buffer_bytes = 64 << 10}).ok()) {
+      if (rig.try_open({.keys = {.write_buffer_bytes = 64 << 10}}).ok()) {
         for (int i = 0; i < 40; ++i) {
           if (rig.put(key_of(i), std::string(3000, 'x')).ok()) acknowledged.push_back(i);
         }

@@ -100,7 +100,7 @@ TEST_CASE("commits, upkeep, reads and collection share log segments across threa
   std::vector<Offset> live;  // the first task of each confirmed batch
   for (int life = 0; life < 4; ++life) {
     DurableEnv env(*leveldb::Env::Default());
-    const auto store = KvStore::open(env, directory.path + "/store", {.segments = true}).value();
+    const auto store = Store::open(env, directory.path + "/store", {.segments = true}).value();
     PayloadLog::Options options;
     options.shard = ShardId(3);
     options.stretch_bytes = 8 << 10;
@@ -143,7 +143,7 @@ TEST_CASE("deleted survivors give their room back, though nothing else is writte
   testing::ManualWorker worker(loop);
   Random random(1);
   DurableEnv env(*leveldb::Env::Default());
-  const auto store = KvStore::open(env, directory.path + "/store", {.segments = true}).value();
+  const auto store = Store::open(env, directory.path + "/store", {.segments = true}).value();
   PayloadLog::Options options;
   options.shard = ShardId(3);
   options.stretch_bytes = 300'000;
@@ -213,7 +213,7 @@ TEST_CASE("space left by an earlier process is reclaimed in parts") {
     AsioWorker other(loop);
     CountingWorker background(other);
     DurableEnv env(*leveldb::Env::Default());
-    const auto store = KvStore::open(env, directory.path + "/store").value();
+    const auto store = Store::open(env, directory.path + "/store").value();
     PayloadLog::Options options;
     options.shard = ShardId(3);
     if (!first) options.background = &background;

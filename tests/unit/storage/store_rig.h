@@ -1,11 +1,11 @@
-// StoreRig: a KvStore on a simulated disk, opened, killed and opened again.
+// StoreRig: a Store on a simulated disk, opened, killed and opened again.
 #pragma once
 
 #include <memory>
 #include <stdexcept>
 #include <string>
 
-#include "common/storage/leveldb/kv_store.h"
+#include "common/storage/segments/store.h"
 #include "tests/support/sim_env.h"
 
 namespace baton::testing {
@@ -17,12 +17,12 @@ class StoreRig {
 
   sim::SimEnv& env() { return env_; }
   DurableEnv& durable_env() { return *durable_env_; }
-  KvStore& store() { return *store_; }
+  Store& store() { return *store_; }
 
-  Status try_open(KvStore::Options options = {}) {
+  Status try_open(Store::Options options = {}) {
     close();
     durable_env_ = std::make_unique<DurableEnv>(env_);
-    BATON_ASSIGN_OR_RETURN(store_, KvStore::open(*durable_env_, "/store", options));
+    BATON_ASSIGN_OR_RETURN(store_, Store::open(*durable_env_, "/store", options));
     return {};
   }
   void open() {
@@ -53,7 +53,7 @@ class StoreRig {
  private:
   sim::SimEnv env_;
   std::unique_ptr<DurableEnv> durable_env_;
-  std::unique_ptr<KvStore> store_;
+  std::unique_ptr<Store> store_;
 };
 
 }  // namespace baton::testing

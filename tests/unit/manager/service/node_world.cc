@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "common/storage/leveldb/kv_store.h"
 #include "common/storage/log/batch_reader.h"
+#include "common/storage/segments/store.h"
 
 namespace baton::manager {
 namespace {
@@ -244,7 +244,7 @@ void NodeWorld::cut_power() {
 
 void NodeWorld::spoil_batch(Lsn lsn, std::string_view text) {
   DurableEnv durable(env);
-  const auto store = KvStore::open(durable, options.data + "/store");
+  const auto store = Store::open(durable, options.data + "/store");
   REQUIRE(store.ok());
   const std::string key = batch_key(kShard, lsn);
   std::string batch = store.value()->get(key).value();
