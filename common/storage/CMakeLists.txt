@@ -1,6 +1,7 @@
 # Durable storage: LevelDB behind one interface, the batch log and its segments, the data directory.
 add_library(baton_storage STATIC
   batch_envelope.cc
+  compat/leveldb_sink.cc
   data_dir.cc
   files/block_file.cc
   files/disk_room.cc

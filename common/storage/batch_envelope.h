@@ -50,4 +50,17 @@ struct OpenedBatch {
 // newer Baton wrote them.
 Result<OpenedBatch> open_batch(std::string_view batch);
 
+// A verified batch that owns its bytes.
+struct StoredBatch {
+  BatchHeader header;
+  std::uint32_t crc = 0;
+  std::string bytes;  // header, body, footer
+
+  [[nodiscard]] Lsn lsn() const { return header.lsn; }
+  [[nodiscard]] std::string_view body() const {
+    const std::string_view all(bytes);
+    return all.substr(kBatchHeaderBytes, all.size() - kBatchHeaderBytes - kBatchFooterBytes);
+  }
+};
+
 }  // namespace baton

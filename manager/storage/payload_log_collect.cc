@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/storage/compat/batch_key.h"
 #include "common/storage/segments/log_segments.h"
 #include "manager/storage/payload_log.h"
 #include "manager/storage/records/payload_keys.h"

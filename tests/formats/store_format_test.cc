@@ -12,6 +12,7 @@
 
 #include "common/base/hashes/crc32c.h"
 #include "common/storage/batch_envelope.h"
+#include "common/storage/compat/batch_key.h"
 #include "common/storage/files/small_record.h"
 #include "common/storage/identity.h"
 #include "common/storage/log/batch_log_meta.h"

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "common/base/random.h"
+#include "common/storage/compat/batch_key.h"
 #include "common/storage/segments/log_segments.h"
 #include "manager/storage/payload_log.h"
 #include "tests/support/manual_loop.h"

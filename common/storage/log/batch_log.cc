@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "common/base/check.h"
-#include "common/storage/segments/segment_appender.h"
+#include "common/storage/compat/leveldb_sink.h"
 #include "common/storage/segments/segment_keeper.h"
 
 namespace baton {
@@ -38,7 +38,7 @@ BatchLog::~BatchLog() {
   commit_gate_.close();
   gate_.close();
   // If this fails, the next open recovers as after a crash.
-  if (keeper_) static_cast<void>(keeper_->close());
+  if (sink_) static_cast<void>(sink_->close());
 }
 
 Result<std::unique_ptr<BatchLog>> BatchLog::open(Loop& loop, Worker& worker, Store& store,
@@ -46,10 +46,7 @@ Result<std::unique_ptr<BatchLog>> BatchLog::open(Loop& loop, Worker& worker, Sto
                                                  const BatchReader::Visit& on_tail) {
   std::unique_ptr<BatchLog> log(new BatchLog(loop, worker, store, std::move(options)));
   BATON_RETURN_IF_ERROR(log->recover(random, on_tail));
-  if (store.uses_segments() || store.segments().first_lsn(log->options_.log)) {
-    log->start_segments(log->chain_);
-    BATON_RETURN_IF_ERROR(log->keeper_->prepare_first());
-  }
+  BATON_RETURN_IF_ERROR(log->open_sink());
   // The listener may run on any thread, even after this log is destroyed, so it only posts to the
   // loop.
   store.add_on_failed([&loop, stop = log->gate_.on_loop([raw = log.get()] {
@@ -86,19 +83,34 @@ Status BatchLog::recover(Random& random, const BatchReader::Visit& on_tail) {
   return remove_front(state.removed_to, state.first);
 }
 
-// `chain` is the CRC of the last durable batch. No commit is in flight.
-void BatchLog::start_segments(std::uint32_t chain) {
+Status BatchLog::open_sink() {
+  if (!store_.uses_segments() && !store_.segments().first_lsn(options_.log)) {
+    sink_ = std::make_unique<LevelDbSink>(worker_, store_, sink_events(),
+                                          std::bind_front(&BatchLog::make_keeper, this));
+    return {};
+  }
+  std::unique_ptr<SegmentKeeper> keeper = make_keeper({durable_.next(), chain_});
+  BATON_RETURN_IF_ERROR(keeper->prepare_first());
+  sink_ = std::move(keeper);
+  return {};
+}
+
+BatchSink::Events BatchLog::sink_events() {
+  return {.on_room = [this] { commit_when_due(); },
+          .on_checkpoint = [this](Lsn lsn) { checkpoint_ = lsn; },
+          .on_failed = [this](const Status& failure) { stop(failure); }};
+}
+
+// REQUIRES: the log has no other keeper.
+std::unique_ptr<SegmentKeeper> BatchLog::make_keeper(const TakeOver& take_over) {
   SegmentKeeper::Options options;
   options.log = options_.log;
   options.segment_bytes = options_.checkpoint_bytes;
-  options.take_over = {durable_.next(), chain};
+  options.take_over = take_over;
   options.seed = generations_.next();
-  options.on_file = [this] { commit_when_due(); };
-  options.on_failed = [this](const Status& failure) { stop(failure); };
+  options.events = sink_events();
   Worker& upkeep = options_.workers.upkeep != nullptr ? *options_.workers.upkeep : worker_;
-  keeper_.reset();
-  keeper_ = std::make_unique<SegmentKeeper>(loop_, upkeep, store_.segments(), std::move(options));
-  appender_ = std::make_unique<SegmentAppender>(store_.segments());
+  return std::make_unique<SegmentKeeper>(loop_, upkeep, store_.segments(), std::move(options));
 }
 
 void BatchLog::take_checkpoint(Lsn last, std::uint32_t crc, KvBatch& changes) {
@@ -150,7 +162,7 @@ CommitLoad BatchLog::waiting() const {
 void BatchLog::commit_when_due() {
   if (commit_in_flight_ || waiting().records == 0 || !failure_.ok()) return;
   if (open_.records > 0) seal_open_batch();
-  if (place_pending()) start_commit();
+  if (sink_->place(pending_->batches)) start_commit();
 }
 
 void BatchLog::seal_open_batch() {
@@ -164,43 +176,10 @@ void BatchLog::seal_open_batch() {
   sealed.batch = std::make_shared<const StoredBatch>(
       StoredBatch{header, chain_, std::exchange(open_.bytes, {})});
   remember(sealed.batch);
-  since_checkpoint_ += bytes + (keeper_ ? kSegmentFrameBytes : 0);
+  since_checkpoint_ += bytes + sink_->frame_bytes();
   if (since_checkpoint_ < options_.checkpoint_bytes) return;
   sealed.checkpoint = std::make_unique<KvBatch>();
   take_checkpoint(last_, chain_, *sealed.checkpoint);
-}
-
-// Returns false if the commit has to wait for a file. commit_when_due() is then called again.
-bool BatchLog::place_pending() {
-  if (!keeper_ && store_.uses_segments())
-    start_segments(pending_->batches.front().batch->header.chain);
-  return !keeper_ || keeper_->place(pending_->batches);
-}
-
-// Blocks, on the loop or on the commit worker.
-Status BatchLog::write_commit(const Commit& commit) {
-  if (appender_) return appender_->append(commit.batches);
-  KvBatch changes;
-  for (const SealedBatch& sealed : commit.batches) {
-    changes.put(batch_key(options_.log, sealed.batch->lsn()), sealed.batch->bytes);
-    if (sealed.checkpoint) changes.append(*sealed.checkpoint);
-  }
-  return store_.write(changes);
-}
-
-void BatchLog::note_durable(const Commit& commit) {
-  if (keeper_) keeper_->synced(commit.batches.back());
-  for (const SealedBatch& sealed : commit.batches) {
-    durable_ = sealed.batch->lsn();
-    if (!sealed.checkpoint) continue;
-    if (!keeper_) {
-      checkpoint_ = durable_;
-      continue;
-    }
-    keeper_->record(*sealed.checkpoint, [this, lsn = durable_](const Status& status) {
-      if (status.ok()) checkpoint_ = lsn;
-    });
-  }
 }
 
 void BatchLog::start_commit() {
@@ -208,7 +187,7 @@ void BatchLog::start_commit() {
   const std::shared_ptr<Commit> commit = std::exchange(pending_, std::make_unique<Commit>());
   const MonoTime started = loop_.now();
   commit_in_flight_ = true;
-  const auto write = [this, commit] { commit->outcome = write_commit(*commit); };
+  const auto write = [this, commit] { commit->outcome = sink_->append(commit->batches); };
   if (on_worker) {
     return commit_worker_.run(commit_gate_.job(write), gate_.on_loop([this, commit, started] {
       finish_commit(*commit, loop_.now() - started);
@@ -225,7 +204,8 @@ void BatchLog::finish_commit(const Commit& commit, Duration took) {
   pacer_.finished(took);
   if (!commit.outcome.ok()) return stop(commit.outcome);
   if (!failure_.ok()) return;  // the waiters have already received the failure
-  note_durable(commit);
+  durable_ = commit.batches.back().batch->lsn();
+  sink_->synced(commit.batches);
   std::multimap<Lsn, Done> ready;
   const auto end = waiters_.upper_bound(durable_);
   while (waiters_.begin() != end) ready.insert(ready.end(), waiters_.extract(waiters_.begin()));

@@ -1,6 +1,6 @@
 // BatchLog: a log of numbered, chained batches, with group commit.
 //
-// Batches go to log segments once the store uses them, and are keys of the store before that.
+// Its commits go to a BatchSink, which writes log segments.
 //
 // Records accumulate in the open batch, which is closed and written as soon as no sync is in flight
 // (see commit_pacer.h for the exact rule). Batch numbers (lsn) start at 1, have no gaps, and
@@ -30,11 +30,11 @@
 #include "common/storage/log/batch_log_meta.h"
 #include "common/storage/log/batch_reader.h"
 #include "common/storage/log/commit_pacer.h"
+#include "common/storage/segments/batch_sink.h"
 #include "common/storage/segments/store.h"
 
 namespace baton {
 
-class SegmentAppender;
 class SegmentKeeper;
 
 class BatchLog {
@@ -135,7 +135,9 @@ class BatchLog {
 
   BatchLog(Loop& loop, Worker& worker, Store& store, Options options);
   Status recover(Random& random, const BatchReader::Visit& on_tail);
-  void start_segments(std::uint32_t chain);
+  Status open_sink();
+  BatchSink::Events sink_events();
+  std::unique_ptr<SegmentKeeper> make_keeper(const TakeOver& take_over);
   void take_checkpoint(Lsn last, std::uint32_t crc, KvBatch& changes);
 
   [[nodiscard]] CommitLoad waiting() const;
@@ -143,14 +145,11 @@ class BatchLog {
   void commit_when_due();
   void seal_open_batch();
   void start_commit();
-  [[nodiscard]] bool place_pending();
-  Status write_commit(const Commit& commit);
-  void note_durable(const Commit& commit);
   void finish_commit(const Commit& commit, Duration took);
   void stop(const Status& failure);
   void release(std::multimap<Lsn, Done> waiters, const Status& outcome);
   void remember(std::shared_ptr<const StoredBatch> batch);
-  void cut_front(Lsn from, Lsn to, KvBatch changes, Done done);
+  void cut_front(Lsn from, Lsn to, Done done);
   Status remove_front(Lsn from, Lsn to);
 
   Loop& loop_;
@@ -177,9 +176,7 @@ class BatchLog {
   std::size_t since_checkpoint_ = 0;  // bytes sealed since the last checkpoint
   std::size_t expected_bytes_ = 0;    // of the next batch, judged by the last ones
 
-  // Both are null until the log is in segments.
-  std::unique_ptr<SegmentKeeper> keeper_;
-  std::unique_ptr<SegmentAppender> appender_;
+  std::unique_ptr<BatchSink> sink_;
   Random generations_{0};
 
   // At most one commit is in flight, and at most one is posted.

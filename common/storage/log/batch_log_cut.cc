@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "common/base/check.h"
+#include "common/storage/compat/batch_key.h"
 #include "common/storage/log/batch_log.h"
 #include "common/storage/segments/segment_keeper.h"
 
@@ -15,22 +16,17 @@ void BatchLog::truncate_front(Lsn first_kept, KvBatch changes, Done done) {
   first_ = std::max(first_, first_kept);
   put_log_front(options_.log, first_, from, changes);
   cutting_front_ = true;
-  if (!keeper_) return cut_front(from, first_, std::move(changes), std::move(done));
   // The changes must not overtake the records of earlier checkpoints.
-  keeper_->record(changes, [this, from, to = first_, done = std::move(done)](const Status& status) {
-    if (status.ok()) return cut_front(from, to, {}, done);
+  sink_->record(changes, [this, from, to = first_, done = std::move(done)](const Status& status) {
+    if (status.ok()) return cut_front(from, to, done);
     cutting_front_ = false;
     done(status);
   });
 }
 
-void BatchLog::cut_front(Lsn from, Lsn to, KvBatch changes, Done done) {
+void BatchLog::cut_front(Lsn from, Lsn to, Done done) {
   const auto outcome = std::make_shared<Status>();
-  const auto front = std::make_shared<KvBatch>(std::move(changes));
-  const Closure cut = [this, from, to, front, outcome] {
-    if (!front->empty()) *outcome = store_.write(*front);
-    if (outcome->ok()) *outcome = remove_front(from, to);
-  };
+  const Closure cut = [this, from, to, outcome] { *outcome = remove_front(from, to); };
   worker_.run(gate_.job(cut), gate_.on_loop([this, outcome, done = std::move(done)] {
     const JobGate::Watch watch(gate_);
     cutting_front_ = false;
@@ -91,9 +87,10 @@ Status BatchLog::truncate_tail(Lsn last_kept, KvBatch changes) {
   put_log_epoch(options_.log, {epoch_, life_, last_kept}, changes);
   put_log_checkpoint(options_.log, last_kept, chain_, changes);
 
-  Status outcome = keeper_->close();
+  Status outcome = sink_->close();
   if (outcome.ok()) outcome = store_.segments().cut_tail(options_.log, last_kept, changes);
-  start_segments(chain_);
+  sink_.reset();
+  sink_ = make_keeper({durable_.next(), chain_});
   if (!outcome.ok()) store_.segments().env().stop(outcome);
   return outcome;
 }

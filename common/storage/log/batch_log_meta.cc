@@ -4,6 +4,7 @@
 #include <optional>
 
 #include "common/base/bytes.h"
+#include "common/storage/compat/batch_key.h"
 #include "common/storage/leveldb/log_record.h"
 #include "common/storage/segments/log_segments.h"
 

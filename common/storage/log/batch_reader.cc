@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "common/base/bytes.h"
+#include "common/storage/compat/batch_key.h"
 #include "common/storage/segments/log_segments.h"
 
 namespace baton {
@@ -32,15 +33,6 @@ Result<StoredBatch> check_batch(std::uint32_t log, Lsn lsn, std::string bytes) {
     return lost(log, lsn, "is damaged: " + batch_name(header.log, header.lsn) + " is in its place");
   }
   return StoredBatch{header, opened.value().crc, std::move(bytes)};
-}
-
-std::string batch_key(std::uint32_t log, Lsn lsn) {
-  std::string key;
-  ByteWriter out(key);
-  out.u8('b');
-  out.be32(log);
-  out.be64(lsn.value());
-  return key;
 }
 
 Result<std::string> BatchReader::get_raw(Lsn lsn) const {

@@ -17,19 +17,6 @@
 
 namespace baton {
 
-// A verified batch that owns its bytes.
-struct StoredBatch {
-  BatchHeader header;
-  std::uint32_t crc = 0;
-  std::string bytes;  // header, body, footer
-
-  [[nodiscard]] Lsn lsn() const { return header.lsn; }
-  [[nodiscard]] std::string_view body() const {
-    const std::string_view all(bytes);
-    return all.substr(kBatchHeaderBytes, all.size() - kBatchHeaderBytes - kBatchFooterBytes);
-  }
-};
-
 class BatchReader {
  public:
   BatchReader(const Store& store, std::uint32_t log) : store_(store), log_(log) {}
@@ -58,8 +45,5 @@ class BatchReader {
 
 // Verifies that `bytes` are an intact batch `lsn` of `log`. Returns data_loss otherwise.
 Result<StoredBatch> check_batch(std::uint32_t log, Lsn lsn, std::string bytes);
-
-// The key of a batch that is not in a segment: 'b' | log, big-endian | lsn, big-endian.
-std::string batch_key(std::uint32_t log, Lsn lsn);
 
 }  // namespace baton

@@ -3,7 +3,6 @@
 #pragma once
 
 #include <cstdint>
-#include <memory>
 #include <span>
 #include <string>
 #include <string_view>
@@ -11,20 +10,11 @@
 
 #include "common/base/status.h"
 #include "common/storage/files/block_file.h"
-#include "common/storage/leveldb/kv_store.h"
-#include "common/storage/log/batch_reader.h"
+#include "common/storage/segments/batch_sink.h"
 #include "common/storage/segments/log_segments.h"
 #include "common/storage/segments/segment_format.h"
 
 namespace baton {
-
-// A batch on its way to the disk.
-struct SealedBatch {
-  std::shared_ptr<const StoredBatch> batch;
-  // The records of a checkpoint at this batch, which then ends its segment. Usually null.
-  std::unique_ptr<KvBatch> checkpoint;
-  LogSegmentHeader segment;  // its number is 0 until one is chosen
-};
 
 class SegmentAppender {
  public:

@@ -27,6 +27,7 @@ SegmentKeeper::SegmentKeeper(Loop& loop, Worker& worker, LogSegments& segments, 
       segments_(segments),
       options_(std::move(options)),
       preparer_(segments, options_.log, Random(options_.seed)),
+      appender_(segments),
       last_begun_(loop.now()) {
   segments_.spares().watch(
       options_.log, [&loop, wake = gate_.on_loop([this] { tick_later(); })] { loop.post(wake); });
@@ -91,10 +92,17 @@ bool SegmentKeeper::place(std::span<SealedBatch> batches) {
   return !starved_;
 }
 
-void SegmentKeeper::synced(const SealedBatch& last) {
+void SegmentKeeper::synced(std::span<const SealedBatch> batches) {
+  const SealedBatch& last = batches.back();
   open_ = last.segment.number + (last.checkpoint ? 1 : 0);
   unmarked_ = true;
   tick_later();
+  for (const SealedBatch& sealed : batches) {
+    if (!sealed.checkpoint) continue;
+    record(*sealed.checkpoint, [this, lsn = sealed.batch->lsn()](const Status& status) {
+      if (status.ok()) options_.events.on_checkpoint(lsn);
+    });
+  }
 }
 
 void SegmentKeeper::record(const KvBatch& changes, Done done) {
@@ -160,15 +168,15 @@ void SegmentKeeper::finish_job() {
     if (job.prepared) ready_.push_back(*job.prepared);
   } else {
     starved_ = false;
-    const auto on_failed = options_.on_failed;
+    const auto on_failed = options_.events.on_failed;
     on_failed(job.outcome);
   }
   for (const Done& done : job.done) {
     if (watch.open()) done(job.outcome);
   }
   if (watch.open() && fed) {
-    const Closure on_file = options_.on_file;
-    on_file();
+    const Closure on_room = options_.events.on_room;
+    on_room();
   }
   if (watch.open()) start_job();
 }

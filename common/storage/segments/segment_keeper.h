@@ -1,5 +1,6 @@
-// SegmentKeeper does for a log in segments all that a commit should not wait for. It keeps prepared
-// files ahead of the appends, writes the records that follow them, and gives back idle spares.
+// SegmentKeeper is the sink of a log in segments. It leaves the commits to a SegmentAppender, and does
+// all that they should not wait for: it keeps prepared files ahead of the appends, writes the records
+// that follow them, and gives back idle spares.
 //
 // It decides on the Loop and works on a Worker, in one short job at a time. A commit waits only if
 // the appends outrun it.
@@ -8,7 +9,6 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
-#include <functional>
 #include <memory>
 #include <optional>
 #include <span>
@@ -18,43 +18,40 @@
 #include "common/base/loop.h"
 #include "common/base/random.h"
 #include "common/base/status.h"
+#include "common/storage/segments/batch_sink.h"
 #include "common/storage/segments/log_segments.h"
 #include "common/storage/segments/segment_appender.h"
 #include "common/storage/segments/segment_preparer.h"
 
 namespace baton {
 
-class SegmentKeeper {
+class SegmentKeeper final : public BatchSink {
  public:
   struct Options {
     std::uint32_t log = 0;
     std::uint64_t segment_bytes = 0;
     TakeOver take_over;      // used if the log is not in segments yet
     std::uint64_t seed = 0;  // of the generations
-    // Both run on the loop, and may destroy the keeper.
-    Closure on_file;  // place() is worth another try
-    std::function<void(const Status&)> on_failed;
+    Events events;
   };
-  using Done = std::function<void(Status)>;
 
   SegmentKeeper(Loop& loop, Worker& worker, LogSegments& segments, Options options);
-  ~SegmentKeeper();
+  ~SegmentKeeper() override;
   SegmentKeeper(const SegmentKeeper&) = delete;
   SegmentKeeper& operator=(const SegmentKeeper&) = delete;
 
   // Blocks until a first, small file is ready. Without this call, the first commit waits for one.
   Status prepare_first();
-  // Ends the work: writes the waiting records, without calling back, and closes the segments.
-  // Blocks. REQUIRES: no commit is running.
-  Status close();
 
-  // Chooses a segment for each batch that has none. Returns false if a file is still lacking.
-  [[nodiscard]] bool place(std::span<SealedBatch> batches);
-  // Notes that the log is synced up to `last`.
-  void synced(const SealedBatch& last);
-  // Writes `changes` behind all earlier ones, and no sooner than the records of the segments that
-  // synced() has seen end.
-  void record(const KvBatch& changes, Done done);
+  [[nodiscard]] std::size_t frame_bytes() const override { return kSegmentFrameBytes; }
+  // Chooses a segment for each batch that has none.
+  [[nodiscard]] bool place(std::span<SealedBatch> batches) override;
+  Status append(std::span<const SealedBatch> batches) override { return appender_.append(batches); }
+  void synced(std::span<const SealedBatch> batches) override;
+  // Also comes no sooner than the records of the segments that synced() has seen end.
+  void record(const KvBatch& changes, Done done) override;
+  // Writes the waiting records, and closes the segments.
+  Status close() override;
 
  private:
   using Prepared = SegmentPreparer::Prepared;
@@ -84,6 +81,7 @@ class SegmentKeeper {
   LogSegments& segments_;
   const Options options_;
   SegmentPreparer preparer_;  // only jobs use it
+  SegmentAppender appender_;  // only append() uses it
 
   std::deque<Prepared> ready_;
   std::optional<Prepared> current_;  // takes the next batch

@@ -9,6 +9,7 @@
 #include <catch2/catch.hpp>
 
 #include "common/base/random.h"
+#include "common/storage/compat/batch_key.h"
 #include "common/storage/log/batch_reader.h"
 #include "tests/support/payload_log_rig.h"
 

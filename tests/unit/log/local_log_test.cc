@@ -1,5 +1,6 @@
 #include <catch2/catch.hpp>
 
+#include "common/storage/compat/batch_key.h"
 #include "tests/unit/log/log_fixture.h"
 
 using namespace baton;

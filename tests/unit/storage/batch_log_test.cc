@@ -7,6 +7,7 @@
 
 #include <catch2/catch.hpp>
 
+#include "common/storage/compat/batch_key.h"
 #include "tests/unit/storage/log_rig.h"
 
 namespace baton::batch_log_test {

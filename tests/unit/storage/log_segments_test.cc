@@ -7,6 +7,7 @@
 
 #include <catch2/catch.hpp>
 
+#include "common/storage/compat/batch_key.h"
 #include "common/storage/segments/segment_preparer.h"
 #include "tests/unit/storage/segment_rig.h"
 

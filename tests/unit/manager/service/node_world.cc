@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/storage/compat/batch_key.h"
 #include "common/storage/log/batch_reader.h"
 #include "common/storage/segments/store.h"
 
