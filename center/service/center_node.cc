@@ -67,7 +67,7 @@ Status CenterNode::open_directory() {
     context_.logger.info("new cluster", {kv("cluster", identity.cluster)});
   }
   BATON_ASSIGN_OR_RETURN(store_, directory_->open_store());
-  store_->segments().warn_of_torn(context_.logger);
+  store_->dropped().warn(context_.logger);
   if (options_.disk_free_min) store_->segments().set_floor(*options_.disk_free_min);
   return Status();
 }

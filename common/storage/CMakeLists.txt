@@ -5,6 +5,7 @@ add_library(baton_storage STATIC
   data_dir.cc
   files/block_file.cc
   files/disk_room.cc
+  files/dropped_writes.cc
   files/durable_env.cc
   files/overlay_env.cc
   files/small_record.cc

@@ -81,4 +81,19 @@ Result<OpenedBatch> open_batch(std::string_view batch) {
   return opened;
 }
 
+std::optional<BatchOutline> outline_batch(std::string_view start) {
+  ByteReader in(start);
+  if (in.bytes(kBatchMagic.size()) != kBatchMagic || in.u16() != kBatchVersion) return std::nullopt;
+  BatchOutline outline;
+  outline.log = in.u32();
+  in.u32();  // epoch
+  outline.lsn = Lsn(in.u64());
+  outline.bytes = kBatchHeaderBytes + in.u32() + kBatchFooterBytes;
+  in.u32();  // chain
+  const std::uint32_t unsynced = in.u32();
+  if (!in.ok() || unsynced == 0 || unsynced > outline.lsn.value()) return std::nullopt;
+  outline.synced = Lsn(outline.lsn.value() - unsynced);
+  return outline;
+}
+
 }  // namespace baton

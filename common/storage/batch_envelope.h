@@ -12,6 +12,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -49,6 +50,17 @@ struct OpenedBatch {
 // Returns data_loss unless the bytes are exactly one intact batch, or unsupported_version if a
 // newer Baton wrote them.
 Result<OpenedBatch> open_batch(std::string_view batch);
+
+// What the header of a batch says, which may be incomplete or damaged.
+struct BatchOutline {
+  std::uint32_t log = 0;
+  Lsn lsn;
+  Lsn synced;
+  std::size_t bytes = 0;  // header, body and footer
+};
+
+// Returns nullopt unless `start` begins like a batch. Verifies no checksum.
+std::optional<BatchOutline> outline_batch(std::string_view start);
 
 // A verified batch that owns its bytes.
 struct StoredBatch {

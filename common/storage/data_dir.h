@@ -4,6 +4,7 @@
 //   identity   who the directory belongs to (identity.h), replaced as a whole
 //   store/     the Store
 //   segments/  its log segments, from identity version 2 on
+//   dropped/   what starts have cut from the ends of logs (dropped_writes.h)
 // A daemon may keep further files of its own beside them.
 //
 // Every error is one sentence for the operator that names the path and the problem. A directory

@@ -16,7 +16,7 @@ Result<std::unique_ptr<ShardLogs>> ShardLogs::open(NodeContext context, const st
   BATON_ASSIGN_OR_RETURN(logs->data_dir_,
                          DataDir::open(logs->env_, path, StoreKind::kManager, random));
   BATON_ASSIGN_OR_RETURN(logs->store_, logs->data_dir_->open_store());
-  logs->store_->segments().warn_of_torn(context.logger);
+  logs->store_->dropped().warn(context.logger);
   BATON_RETURN_IF_ERROR(logs->check_all_listed());
   for (const Identity::Shard& shard : logs->identity().shards) {
     BATON_ASSIGN_OR_RETURN(logs->logs_[shard.id], logs->open_log(shard.id, shard.sealed));

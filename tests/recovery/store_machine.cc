@@ -105,6 +105,14 @@ void StoreMachine::examine() const {
   require(copy.operations() == 0, "fsck writes");
 }
 
+std::map<std::string, std::string> StoreMachine::dropped() const {
+  std::map<std::string, std::string> files;
+  for (const auto& [path, file] : env_.disk().files()) {
+    if (path.starts_with("/data/dropped/")) files[path] = file->data;
+  }
+  return files;
+}
+
 void StoreMachine::restart() {
   settle();
   close();

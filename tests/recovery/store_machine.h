@@ -9,6 +9,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <stdexcept>
@@ -75,6 +76,8 @@ class StoreMachine {
   virtual void go_on() = 0;
   // Throws a Violation if `baton fsck` finds damage. REQUIRES: the store is closed.
   void examine() const;
+  // The files in which starts have kept what they dropped, with their bytes.
+  [[nodiscard]] std::map<std::string, std::string> dropped() const;
   // Returns a copy of this machine. REQUIRES: the store is closed.
   [[nodiscard]] virtual std::unique_ptr<StoreMachine> twin() const = 0;
 

@@ -1,6 +1,8 @@
 #include "tests/recovery/sweep.h"
 
+#include <algorithm>
 #include <exception>
+#include <map>
 #include <utility>
 
 #include "tests/recovery/error_kinds.h"
@@ -26,6 +28,12 @@ class Sweep {
   }
 
  private:
+  // What an undisturbed recovery comes to.
+  struct Recovered {
+    std::string contents;
+    std::map<std::string, std::string> dropped;
+  };
+
   // Records a violation instead of ending the sweep.
   void attempt(const std::string& what, const std::function<void()>& body) {
     try {
@@ -43,7 +51,7 @@ class Sweep {
   void crash_everywhere();
   void crash(std::uint64_t operation, Death death);
   void crash_recovery(const StoreMachine& dead, std::uint64_t operation, Death death,
-                      const std::string& contents);
+                      const Recovered* first);
   void fail_everywhere();
   void fail(std::uint64_t operation, const ErrorKind& kind, bool sticky, Death death);
   void fail_read(std::uint64_t read);
@@ -100,7 +108,7 @@ void Sweep::crash(std::uint64_t operation, Death death) {
   const std::uint64_t before = machine->env().operations();
   recover(*machine);
   const std::uint64_t operations = machine->env().operations() - before;
-  const std::string contents = machine->verify();
+  const Recovered first{machine->verify(), machine->dropped()};
   // Data found by a recovery counts as confirmed from then on.
   machine->go_on();
   machine->die(Death::kPowerCut);
@@ -115,21 +123,25 @@ void Sweep::crash(std::uint64_t operation, Death death) {
       attempt(std::string(to_string(death)) + " at operation " + std::to_string(operation) +
                   ", then " + to_string(again) + " at operation " + std::to_string(step) +
                   " of the recovery",
-              [&] { crash_recovery(*dead, step, again, same ? contents : std::string()); });
+              [&] { crash_recovery(*dead, step, again, same ? &first : nullptr); });
     }
   }
 }
 
 void Sweep::crash_recovery(const StoreMachine& dead, std::uint64_t operation, Death death,
-                           const std::string& contents) {
+                           const Recovered* first) {
   ++figures_.nested;
   const auto machine = dead.twin();
   const Status opened = machine->recover({.crash_at = operation});
   require(!opened.ok() && machine->env().stopped(), "the crash never came");
   machine->die(death);
   const std::string found = recover_and_verify(*machine);
-  require(contents.empty() || found == contents,
-          "another recovery comes to something else:\n" + found + "\ninstead of\n" + contents);
+  if (first == nullptr) return;
+  require(found == first->contents, "another recovery comes to something else:\n" + found +
+                                        "\ninstead of\n" + first->contents);
+  // The recovery that crashed may have torn a write of its own.
+  require(std::ranges::includes(machine->dropped(), first->dropped),
+          "another recovery does not keep what it drops");
 }
 
 void Sweep::fail_everywhere() {

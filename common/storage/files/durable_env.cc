@@ -272,6 +272,11 @@ leveldb::Status DurableEnv::sync_directory(const std::string& directory) {
                                          : sync_directory_of_system(directory));
 }
 
+Status DurableEnv::ensure_directory(const std::string& directory) {
+  return from_leveldb(FileExists(directory) ? sync_directory(parent_of(directory))
+                                            : CreateDir(directory));
+}
+
 Result<BlockFilePtr> DurableEnv::open_block_file(const std::string& name, BlockMode mode) {
   Result<BlockFilePtr> file = open_blocks(name, mode, /*preparing=*/false);
   if (file.ok() && mode == BlockMode::kCreate) {

@@ -63,6 +63,8 @@ class DurableEnv final : public leveldb::EnvWrapper {
   [[nodiscard]] std::uint64_t total_bytes(const std::string& directory) const;
   // Makes every name in `directory` durable.
   leveldb::Status sync_directory(const std::string& directory);
+  // Creates `directory`, or makes its name durable if a killed process has created it.
+  Status ensure_directory(const std::string& directory);
 
   // Opens a file that is overwritten in place. A created file's name is durable. Neither a failed
   // read nor a failure to open an existing file stops the store. A missing file is not_found.

@@ -30,9 +30,14 @@ class SilentLogger final : public leveldb::Logger {
 
 // Truncates a torn last write, so that LevelDB never sees a bad record. The remaining bytes are
 // rewritten and synced, because they may exist only in the page cache.
-Status cut_torn_tail(DurableEnv& env, const std::string& directory,
-                     const WalCheck::TornTail& torn) {
+Status cut_torn_tail(DurableEnv& env, const std::string& directory, const WalCheck::TornTail& torn,
+                     DroppedWrites& dropped) {
   BATON_ASSIGN_OR_RETURN(const std::string bytes, read_file(env, torn.file));
+  // An edit of the MANIFEST holds no data, and its loss would show as a missing file.
+  if (torn.file.ends_with(".log")) {
+    BATON_RETURN_IF_ERROR(
+        dropped.keep(torn.file, torn.keep, std::string_view(bytes).substr(torn.keep)));
+  }
   // LevelDB removes left-over .dbtmp files itself.
   return write_file_atomically(env, torn.file, directory + "/000000.dbtmp",
                                std::string_view(bytes).substr(0, torn.keep));
@@ -87,13 +92,13 @@ KvStore::~KvStore() {
   env_.SleepForMicroseconds(0);
 }
 
-Status KvStore::open_keys(const Options& options) {
+Status KvStore::open_keys(const Options& options, DroppedWrites& dropped) {
   BATON_ASSIGN_OR_RETURN(const WalCheck check, check_wal(env_, directory_));
   if (!check.exists && !options.create) {
     return Status(ErrorCode::kDataLoss, "the store " + directory_ + " is gone");
   }
   for (const WalCheck::TornTail& torn : check.torn) {
-    BATON_RETURN_IF_ERROR(cut_torn_tail(env_, directory_, torn));
+    BATON_RETURN_IF_ERROR(cut_torn_tail(env_, directory_, torn, dropped));
   }
 
   cache_.reset(leveldb::NewLRUCache(options.cache_bytes));

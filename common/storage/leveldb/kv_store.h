@@ -17,6 +17,7 @@
 
 #include "common/base/status.h"
 #include "common/storage/files/disk_room.h"
+#include "common/storage/files/dropped_writes.h"
 #include "common/storage/files/durable_env.h"
 #include "common/storage/leveldb/store_env.h"
 
@@ -92,7 +93,7 @@ class KvStore {
   KvStore(DurableEnv& env, std::string directory);
   ~KvStore();
   // See Store::open.
-  Status open_keys(const Options& options);
+  Status open_keys(const Options& options, DroppedWrites& dropped);
 
   DurableEnv& env_;
   const std::string directory_;

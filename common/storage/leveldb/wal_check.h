@@ -18,7 +18,7 @@ namespace baton {
 
 struct WalCheck {
   bool exists = false;  // the directory contains a store
-  // Files whose last write was torn by a crash: everything from `keep` on was never acknowledged.
+  // Files whose last write, from `keep` on, looks torn by a crash.
   struct TornTail {
     std::string file;  // full path
     std::uint64_t keep = 0;

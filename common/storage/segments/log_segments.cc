@@ -78,12 +78,7 @@ std::vector<SegmentRecord> LogSegments::list(std::uint32_t log) const {
 
 Status LogSegments::begin(std::uint32_t log, const TakeOver& take_over) {
   if (first_lsn(log)) return {};
-  // If a killed process made the folder, its name may not be durable yet.
-  const std::size_t slash = directory_.rfind('/');
-  const std::string parent =
-      slash == std::string::npos ? "." : directory_.substr(0, std::max<std::size_t>(slash, 1));
-  BATON_RETURN_IF_ERROR(from_leveldb(env_.FileExists(directory_) ? env_.sync_directory(parent)
-                                                                 : env_.CreateDir(directory_)));
+  BATON_RETURN_IF_ERROR(env_.ensure_directory(directory_));
   SegmentTable table;
   table.take_over = take_over;
   table.tail.first = take_over.first;

@@ -24,9 +24,9 @@
 #include <vector>
 
 #include "common/base/ids.h"
-#include "common/base/logger.h"
 #include "common/base/status.h"
 #include "common/storage/files/block_file.h"
+#include "common/storage/files/dropped_writes.h"
 #include "common/storage/files/durable_env.h"
 #include "common/storage/leveldb/kv_store.h"
 #include "common/storage/segments/segment_records.h"
@@ -41,19 +41,18 @@ class LogSegments {
 
   // Recovering (log_segments_recover.cc).
 
-  // Reads the records, and closes the segments that a crash left open: drops a torn write, writes
-  // the rest again and syncs it. Reads no closed segment. Returns data_loss and changes nothing if
-  // a file is missing, or if a synced batch of an open segment is damaged.
+  // Reads the records, and closes the segments that a crash left open: moves a torn write to
+  // `dropped`, writes the rest again and syncs it. Reads no closed segment. Returns data_loss and
+  // changes nothing if a file is missing, or if a synced batch of an open segment is damaged.
   // `expected` is false if the directory's identity does not speak of segments.
-  Status recover(bool expected);
+  Status recover(bool expected, DroppedWrites& dropped);
   struct Torn {
     std::string file;
     std::uint64_t position = 0;
+    std::string bytes{};  // until they are kept
   };
   // The unfinished writes that recover() dropped.
   [[nodiscard]] const std::vector<Torn>& torn() const { return torn_; }
-  // Logs them, because damage to the last commits before a crash looks the same.
-  void warn_of_torn(Logger& logger) const;
 
   // Reading (log_segments_read.cc).
 

@@ -43,7 +43,7 @@ Status synced_batch_lost(const LogSegments::Torn& where, std::uint32_t log, Lsn 
 
 }  // namespace
 
-Status LogSegments::recover(bool expected) {
+Status LogSegments::recover(bool expected, DroppedWrites& dropped) {
   std::map<std::uint32_t, Numbers> files;
   BATON_RETURN_IF_ERROR(list_files(files));
   Result<std::map<std::uint32_t, SegmentTable>> tables = read_segment_tables(store_);
@@ -59,16 +59,13 @@ Status LogSegments::recover(bool expected) {
   }
   if (files.empty()) return {};
 
+  for (Torn& write : torn_)
+    BATON_RETURN_IF_ERROR(dropped.keep(write.file, write.position, std::exchange(write.bytes, {})));
   BATON_RETURN_IF_ERROR(from_leveldb(env_.FileExists(directory_) ? env_.sync_directory(directory_)
                                                                  : env_.CreateDir(directory_)));
   for (const auto& [name, bytes] : tails) BATON_RETURN_IF_ERROR(write_again(env_, name, bytes));
   for (auto& [log, numbers] : files) BATON_RETURN_IF_ERROR(settle(log, std::move(numbers)));
   return {};
-}
-
-void LogSegments::warn_of_torn(Logger& logger) const {
-  for (const Torn& write : torn_)
-    logger.warn("unfinished write dropped", {kv("file", write.file), kv("byte", write.position)});
 }
 
 // Files of other names are left alone.
@@ -127,12 +124,14 @@ Status LogSegments::read_tail(std::uint32_t log, const Numbers& files,
         return synced_batch_lost(end, log, table.last.next());
       for (const std::string_view batch : scanned.batches) table.add_batch(header, batch.size());
       end = {name, scanned.end};
-      bytes.resize(scanned.end);
-      tails[name] = std::move(bytes);
     }
     if (scanned.rest == ScannedSegment::Rest::kDamaged)
       return synced_batch_lost({name, scanned.end}, log, table.last.next());
-    if (scanned.rest == ScannedSegment::Rest::kTorn) torn_.push_back({name, scanned.end});
+    const std::string_view torn = remains_of_write(header, bytes, scanned.end, table.last);
+    if (!torn.empty()) torn_.push_back({name, scanned.end, std::string(torn)});
+    if (scanned.batches.empty()) continue;
+    bytes.resize(scanned.end);
+    tails[name] = std::move(bytes);
   }
   return table.last < recorded.synced ? synced_batch_lost(end, log, table.last.next()) : Status();
 }

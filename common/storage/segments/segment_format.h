@@ -18,6 +18,7 @@
 #include <string_view>
 #include <vector>
 
+#include "common/base/ids.h"
 #include "common/base/status.h"
 #include "common/storage/files/block_file.h"
 
@@ -64,7 +65,7 @@ std::vector<std::string_view> split_batches(const SegmentBytes& part, std::uint3
 // What a segment holds whose end is not recorded.
 struct ScannedSegment {
   enum class Rest : std::uint8_t {
-    kUnused,  // no sign of a further batch
+    kUnused,  // no further frame
     kTorn,    // parts of a write that may never have been synced
     kDamaged,
   };
@@ -75,5 +76,11 @@ struct ScannedSegment {
 
 // `file` is all bytes of the file that begins with `header`.
 ScannedSegment scan_log_segment(const LogSegmentHeader& header, std::string_view file);
+
+// Returns what is left of a write behind the intact batches, which end at `end` with the log's batch
+// `last`. In a file of zeros that is every written byte. Among the old bytes of a recycled file it
+// reaches as far as the last batch that a frame or its own header gives away, and may be nothing.
+std::string_view remains_of_write(const LogSegmentHeader& header, std::string_view file,
+                                  std::size_t end, Lsn last);
 
 }  // namespace baton

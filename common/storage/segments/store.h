@@ -9,6 +9,7 @@
 
 #include "common/base/containers/histogram.h"
 #include "common/base/status.h"
+#include "common/storage/files/dropped_writes.h"
 #include "common/storage/leveldb/kv_store.h"
 #include "common/storage/segments/log_segments.h"
 
@@ -22,9 +23,9 @@ class Store final : public KvStore {
   };
 
   // Opens the store after checking LevelDB's logs (see wal_check.h) and the open segments. A torn
-  // tail is truncated. Damage to synced data returns data_loss with the file and position. Data
-  // that an earlier process may have left only in the page cache is rewritten and synced. `env`
-  // must outlive the store.
+  // tail is kept in dropped(), and then truncated. Damage to synced data returns data_loss with the
+  // file and position. Data that an earlier process may have left only in the page cache is
+  // rewritten and synced. `env` must outlive the store.
   static Result<std::unique_ptr<Store>> open(DurableEnv& env, const std::string& directory,
                                              const Options& options);
   static Result<std::unique_ptr<Store>> open(DurableEnv& env, const std::string& directory) {
@@ -38,6 +39,7 @@ class Store final : public KvStore {
   [[nodiscard]] bool uses_segments() const { return uses_segments_; }
   [[nodiscard]] LogSegments& segments() { return segments_; }
   [[nodiscard]] const LogSegments& segments() const { return segments_; }
+  [[nodiscard]] const DroppedWrites& dropped() const { return dropped_; }
 
   // Returns the total size of LevelDB's files and the log segments. Stops counting once it reaches
   // `enough`.
@@ -50,8 +52,11 @@ class Store final : public KvStore {
 
  private:
   Store(DurableEnv& env, const std::string& directory)
-      : KvStore(env, directory), segments_(env, *this, directory) {}
+      : KvStore(env, directory),
+        dropped_(env, directory.substr(0, directory.rfind('/'))),
+        segments_(env, *this, directory) {}
 
+  DroppedWrites dropped_;
   LogSegments segments_;
   bool uses_segments_ = false;
   Histogram syncs_;

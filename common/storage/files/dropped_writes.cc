@@ -1,0 +1,50 @@
+#include "common/storage/files/dropped_writes.h"
+
+#include <algorithm>
+
+namespace baton {
+
+Status DroppedWrites::keep(const std::string& file, std::uint64_t position,
+                           std::string_view bytes) {
+  BATON_ASSIGN_OR_RETURN(const std::vector<File> kept, list());
+  std::uint64_t kept_bytes = 0;
+  for (const File& other : kept) kept_bytes += other.bytes;
+  std::string path = folder_ + file.substr(file.rfind('/')) + ".from-" + std::to_string(position);
+  if (!env_.FileExists(path) && (kept.size() >= kFilesMax || kept_bytes >= kBytesMax)) {
+    path = folder_ + kNotKept;
+    bytes = {};
+  }
+  writes_.push_back({file, position, path});
+
+  BATON_RETURN_IF_ERROR(env_.ensure_directory(folder_));
+  // A killed process may not have synced the name.
+  if (env_.FileExists(path)) return from_leveldb(env_.sync_directory(folder_));
+  return write_file_atomically(env_, path, scratch_, bytes);
+}
+
+Status DroppedWrites::tidy() {
+  return env_.FileExists(scratch_) ? from_leveldb(env_.RemoveFile(scratch_)) : Status();
+}
+
+void DroppedWrites::warn(Logger& logger) const {
+  for (const Write& write : writes_) {
+    logger.warn("unfinished write dropped",
+                {kv("file", write.file), kv("byte", write.position), kv("kept", write.kept_in)});
+  }
+}
+
+Result<std::vector<DroppedWrites::File>> DroppedWrites::list() const {
+  std::vector<std::string> names;
+  if (env_.FileExists(folder_))
+    BATON_RETURN_IF_ERROR(from_leveldb(env_.GetChildren(folder_, &names)));
+  std::ranges::sort(names);
+  std::vector<File> files;
+  for (const std::string& name : names) {
+    File file{folder_ + "/" + name};
+    if (name == "." || name == ".." || file.path == scratch_) continue;
+    if (env_.GetFileSize(file.path, &file.bytes).ok()) files.push_back(file);
+  }
+  return files;
+}
+
+}  // namespace baton
