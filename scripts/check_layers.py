@@ -46,7 +46,7 @@ LAYERS = {
     "gateway":         (("common/base", "common/net"), ASIO),
     "gateway/http":    (("gateway", "client", "common/base", "common/net"), BEAST + JSON + OS),
     "programs/node":   (("gateway", "gateway/http", "center/core", "center/service", "manager/service", "common/base",
-                         "common/net", "common/daemon"), PROMETHEUS + OS),
+                         "common/storage", "common/net", "common/daemon"), PROMETHEUS + OS),
     "programs/center": (("center/service", "programs/node", "common/daemon"), ()),
     "programs/manager": (("manager/service", "programs/node", "common/daemon"), ()),
     "programs/baton":  (("client", "agent/exec", "center/service", "center/storage", "manager/service", "manager/storage",

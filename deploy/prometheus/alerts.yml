@@ -42,6 +42,12 @@ groups:
         annotations:
           summary: "Payloads of queue {{ $labels.queue }} are damaged or missing"
           description: "baton task ls --state quarantined names the tasks; check the disks with baton fsck."
+      - alert: BatonWriteDropped
+        expr: baton_dropped_writes > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} dropped the end of its log after a crash"
+          description: "If the disk damaged it, confirmed work is lost. Look at the files in dropped/ of its data directory, then remove them."
       - alert: BatonTasksHeld
         expr: baton_tasks{state="held"} > 0
         for: 15m

@@ -10,7 +10,7 @@ namespace baton::node {
 
 // process_*, under the names that all exporters use.
 void add_process_metrics(MetricList& list, WallTime started);
-// The size of a data directory and of its disk. Looks at every file.
+// The size of a data directory and of its disk, and its dropped writes. Looks at every file.
 void add_store_metrics(MetricList& list, const std::string& data);
 
 }  // namespace baton::node

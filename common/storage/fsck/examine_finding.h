@@ -12,7 +12,7 @@ namespace baton {
 
 struct Finding {
   enum class Kind : std::uint8_t {
-    kNote,    // no acknowledged data is affected
+    kNote,    // no acknowledged data is known to be affected
     kDamage,  // data differs from what was written
     kNewer,   // written by a newer Baton, so this version cannot check it
   };

@@ -33,8 +33,9 @@ Finding torn_write(const std::string& file, std::uint64_t byte) {
   finding.kind = Finding::Kind::kNote;
   finding.byte = byte;
   finding.advice =
-      "the write was never acknowledged, so the next start drops it. A file truncated later "
-      "looks the same; in that case the center knows of tasks that are missing here";
+      "the next start drops it, and keeps the bytes of a log in the folder 'dropped'. Such a write "
+      "was never acknowledged, but damage to the last commits or a file truncated later can look "
+      "the same";
   return finding;
 }
 

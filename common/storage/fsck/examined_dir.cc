@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "common/base/bytes.h"
+#include "common/storage/files/dropped_writes.h"
 #include "common/storage/leveldb/wal_check.h"
 
 namespace baton {
@@ -104,6 +105,7 @@ Status ExaminedDir::read_identity(const std::vector<std::string>& names, const O
 std::uint64_t ExaminedDir::bytes() const { return bytes_below(env_, path_, 3); }
 
 void ExaminedDir::examine_store(const OnFinding& tell, const OnProgress& progress) {
+  tell_of_dropped(tell);
   const std::string folder = path_ + "/" + kStore;
   if (!env_.FileExists(folder + "/CURRENT")) {
     std::vector<std::string> names;
@@ -121,6 +123,29 @@ void ExaminedDir::examine_store(const OnFinding& tell, const OnProgress& progres
   }
   store_ = std::make_unique<ExaminedStore>(env_, folder, tell, progress);
   if (store() != nullptr) check_owner(tell);
+}
+
+void ExaminedDir::tell_of_dropped(const OnFinding& tell) const {
+  Finding finding;
+  finding.kind = Finding::Kind::kNote;
+  finding.advice =
+      "most likely a crash left the write unfinished, and it was never acknowledged. If the disk "
+      "damaged it instead, confirmed work is lost: see docs/operations.md, 'Dropped writes'. Then "
+      "remove the file";
+  const Result<std::vector<DroppedWrites::File>> files = DroppedWrites(env_, path_).list();
+  if (!files.ok()) {
+    finding.file = path_ + DroppedWrites::kFolder;
+    finding.what = "may hold dropped writes, but cannot be read: " + files.status().message();
+    return tell(finding);
+  }
+  for (const DroppedWrites::File& file : files.value()) {
+    finding.file = file.path;
+    finding.what = file.path.ends_with(DroppedWrites::kNotKept)
+                       ? "stands for writes that were dropped while this folder was full"
+                       : "holds " + std::to_string(file.bytes) +
+                             " bytes that a start dropped from the end of a log";
+    tell(finding);
+  }
 }
 
 void ExaminedDir::check_owner(const OnFinding& tell) const {

@@ -36,7 +36,8 @@ class ExaminedDir {
   [[nodiscard]] bool has_identity() const { return has_identity_; }
   [[nodiscard]] std::uint64_t bytes() const;
 
-  // Checks the store's files and its owner. Call it once, before store() and newest().
+  // Checks the store's files and its owner, and tells of the writes that starts have dropped. Call
+  // it once, before store() and newest().
   void examine_store(const OnFinding& tell, const OnProgress& progress);
   // Returns null if the store was never created or cannot be opened. The latter yields a finding.
   [[nodiscard]] const Store* store() const { return store_ ? store_->store() : nullptr; }
@@ -48,6 +49,7 @@ class ExaminedDir {
   ExaminedDir(DurableEnv& env, std::string path) : env_(env), path_(std::move(path)) {}
   Status lock(const std::vector<std::string>& names);
   Status read_identity(const std::vector<std::string>& names, const OnFinding& tell);
+  void tell_of_dropped(const OnFinding& tell) const;
   void check_owner(const OnFinding& tell) const;
 
   DurableEnv& env_;

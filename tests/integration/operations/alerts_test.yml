@@ -11,6 +11,7 @@ tests:
       - {series: 'baton_ready{check="draining"}', values: '0x70'}
       - {series: 'baton_audit_violations_total', values: '0x30 1x40'}
       - {series: 'baton_tasks{state="quarantined"}', values: '0x30 1x40'}
+      - {series: 'baton_dropped_writes', values: '0x30 1x34 0x5'}
       - {series: 'baton_tasks{state="held"}', values: '0x30 1x40'}
       - {series: 'baton_queue_oldest_ready_age_seconds{queue="a"}', values: '5x30 1000x40'}
       - {series: 'baton_queue_paused{queue="a"}', values: '0x70'}
@@ -31,4 +32,7 @@ tests:
         exp_samples: []
       - expr: count(count by (alertname) (ALERTS{alertstate="firing"}))
         eval_time: 60m
-        exp_samples: [{labels: '{}', value: 12}]
+        exp_samples: [{labels: '{}', value: 13}]
+      - expr: ALERTS{alertname="BatonWriteDropped"}  # its file was removed
+        eval_time: 68m
+        exp_samples: []

@@ -1,0 +1,86 @@
+#!/usr/bin/python3
+"""What a start cuts from the end of a log stays in a file, of which fsck and a metric tell until it is removed."""
+import json
+import shutil
+import subprocess
+
+from operator_tools import PATIENCE, await_metrics, await_ready, expect, metrics
+from trio import BIN, Trio, run_cases
+
+SECTOR = 512
+METRIC = "baton_dropped_writes"
+
+
+def notes(daemon):
+    """The files that fsck has a note on. It must find no damage."""
+    done = subprocess.run([BIN / "baton", "fsck", "--data", daemon.data, "-o", "jsonl"], capture_output=True, text=True,
+                          timeout=PATIENCE, check=False)
+    rows = [json.loads(line) for line in done.stdout.splitlines()]
+    assert done.returncode == 0 and rows[-1]["clean"], done.stdout + done.stderr
+    return [row["file"] for row in rows if row["found"] == "note"]
+
+
+def end_of_log(daemon):
+    """The newest segment with batches, and its bytes up to the zeros."""
+    written = [(path, path.read_bytes().rstrip(b"\0")) for path in sorted((daemon.data / "segments").glob("log-*"))]
+    return [(path, data) for path, data in written if len(data) > SECTOR][-1]
+
+
+def overwrite(path, position, data):
+    with open(path, "r+b") as file:
+        file.seek(position)
+        file.write(data)
+
+
+def is_kept_and_told_until_removed(daemon, segment, text):
+    expect(notes(daemon), [str(segment)])
+    daemon.start()
+    kept, = (daemon.data / "dropped").iterdir()
+    assert kept.name.startswith(segment.name + ".from-") and text in kept.read_bytes(), kept
+    assert "unfinished write dropped" in daemon.said() and str(kept) in daemon.said(), daemon.said()
+    expect(metrics(daemon.http)[METRIC], 1)
+    expect(daemon.terminate(), 0)
+    expect(notes(daemon), [str(kept)])
+    daemon.start()
+    expect(metrics(daemon.http)[METRIC], 1)
+
+    kept.unlink()
+
+    await_metrics(daemon, {METRIC: 0})
+    expect(daemon.terminate(), 0)
+    expect(notes(daemon), [])
+
+
+def a_confirmed_task_that_damage_takes_from_a_manager_is_kept():
+    with Trio(managers=1, http=True) as trio:
+        manager = trio.managers[0]
+        await_ready(*trio.daemons())
+        trio.produce("q", ["before"])
+        expect(metrics(manager.http)[METRIC], 0)
+        trio.center.kill()  # so that nobody else learns of the next task
+        manager.pause()
+        shutil.copytree(manager.data / "store", trio.folder / "store")
+        manager.resume()
+        trio.produce("q", ["x" * 4 * SECTOR + "the last task"])
+        manager.kill()
+        # However slow the kill was, the store has not yet recorded that the commit is synced.
+        shutil.rmtree(manager.data / "store")
+        shutil.move(trio.folder / "store", manager.data)
+        segment, data = end_of_log(manager)
+        overwrite(segment, (len(data) // SECTOR - 2) * SECTOR, bytes(SECTOR))
+
+        is_kept_and_told_until_removed(manager, segment, b"the last task")
+
+
+def a_write_that_a_center_left_unfinished_is_kept():
+    with Trio(managers=0, http=True) as trio:
+        await_ready(trio.center)
+        trio.center.kill()
+        segment, data = end_of_log(trio.center)
+        overwrite(segment, (len(data) // SECTOR + 2) * SECTOR, b"a later sector")
+
+        is_kept_and_told_until_removed(trio.center, segment, b"a later sector")
+
+
+if __name__ == "__main__":
+    run_cases([a_confirmed_task_that_damage_takes_from_a_manager_is_kept, a_write_that_a_center_left_unfinished_is_kept])
