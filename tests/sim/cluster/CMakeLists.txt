@@ -9,6 +9,7 @@ add_library(baton_sim_cluster STATIC
   sim_cluster.cc
   sim_consumer.cc
   sim_daemon.cc
+  sim_damage.cc
   sim_faults.cc
   sim_holds.cc
   sim_inspector.cc

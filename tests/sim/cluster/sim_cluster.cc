@@ -196,7 +196,7 @@ std::vector<TaskId> SimCluster::confirmed_tasks() const {
     if (event.action != check::Action::kProduce) continue;
     if (event.outcome == check::Outcome::kInvoke) asked[event.operation] = event.at;
     if (event.outcome != check::Outcome::kOk) continue;
-    if (!world_.is_uncertain(asked.at(event.operation), event.at)) tasks.insert(event.task);
+    if (!world_.is_uncertain(asked.at(event.operation), event)) tasks.insert(event.task);
   }
   return {tasks.begin(), tasks.end()};
 }

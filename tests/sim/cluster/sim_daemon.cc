@@ -4,10 +4,7 @@
 #include <string_view>
 #include <utility>
 
-#include "common/base/bytes.h"
-#include "common/storage/segments/segment_format.h"
 #include "tests/support/draw.h"
-#include "tests/support/sim_payload.h"
 
 namespace baton::sim {
 namespace {
@@ -17,19 +14,6 @@ constexpr std::uint64_t kRoom = std::uint64_t{1} << 50;    // bytes of a disk th
 constexpr std::uint64_t kPlenty = std::uint64_t{1} << 40;  // Free bytes on such a disk.
 constexpr std::string_view kCalendarAlarm = "calendar jumped";
 constexpr std::string_view kDirectory = "/data";  // Errors must name a path in here.
-
-// Damage to the last commit of a recycled log segment can pass for a torn write, which
-// docs/guarantees.md excepts. Returns where that commit starts, or the size of any other file.
-std::size_t end_of_detectable_damage(std::string_view file) {
-  const Result<LogSegmentHeader> header = decode_log_segment_header(file, "segment");
-  if (!header.ok() || !header.value().recycled) return file.size();
-  const std::vector<std::string_view> batches = scan_log_segment(header.value(), file).batches;
-  if (batches.empty()) return 0;
-  ByteReader frame(
-      std::string_view(batches.back().data() - kSegmentFrameBytes, kSegmentFrameBytes));
-  const SegmentFrame last{frame.u32(), frame.u32(), frame.u32(), frame.u32()};
-  return static_cast<std::size_t>(batches.at(last.synced).data() - file.data());
-}
 
 }  // namespace
 
@@ -94,6 +78,7 @@ void SimDaemon::start() {
   if (booted.ok()) {
     life_->running = std::move(booted).value();
     if (lives_ > 1) world_.sometimes.happened("daemon recovered");
+    excuse_dropped_tasks();
   } else if (env_.stopped()) {
     world_.sometimes.happened("power cut while starting");  // bury_if_dead() sees to it
   } else {
@@ -243,29 +228,28 @@ void SimDaemon::put_back(const SimDisk& disk, Duration back_after) {
 
 void SimDaemon::damage_payload(Duration back_after) {
   if (!up()) return;
-  struct Place {
-    SimFilePtr file;
-    std::size_t at;
-  };
-  std::vector<Place> places;
-  for (const auto& [path, file] : env_.disk().files()) {
-    if (!path.ends_with(".ldb") && !path.starts_with("/data/segments/")) continue;
-    const std::size_t end = end_of_detectable_damage(file->data);
-    for (const std::size_t at : payload_places(file->data)) {
-      if (at < end) places.push_back({file, at});
-    }
-  }
-  if (places.empty()) return;
+  const std::optional<PayloadBit> bit = draw_payload_bit(env_.disk(), random_);
+  if (!bit) return;
   world_.trace(host_ + " is killed, and a payload on its disk is damaged");
   bury(false, back_after);
   if (!good_disk_) {
     good_disk_ = copy_of_disk();
     good_until_ = world_.scheduler.now();
   }
-  const Place& place = places[random_.below(places.size())];
-  char& byte = place.file->data[place.at];
-  byte = static_cast<char>(byte ^ (1 << random_.below(8)));
+  bit->flip(env_.disk().find(bit->path)->data);
+  flipped_ = bit;
   world_.sometimes.happened("damage");
+}
+
+// A flipped bit always leaves its frame or its batch, so a commit that is dropped for it must be
+// kept. No other task may be missing, not even one in another file of dropped/.
+void SimDaemon::excuse_dropped_tasks() {
+  const std::optional<PayloadBit> bit = std::exchange(flipped_, std::nullopt);
+  auto tasks = bit ? tasks_dropped_with(*bit, env_.disk()) : std::nullopt;
+  if (!tasks) return;
+  world_.trace(host_ + " has dropped and kept a damaged commit");
+  world_.sometimes.happened("damaged commit dropped and kept");
+  world_.dropped.merge(*tasks);
 }
 
 void SimDaemon::heal() {
@@ -316,6 +300,7 @@ void SimDaemon::bury(bool power_cut, Duration back_after) {
   if (std::exchange(restore_good_disk_, false)) {
     world_.make_uncertain(good_until_, world_.scheduler.now());
     set_disk(*std::exchange(good_disk_, std::nullopt));
+    flipped_.reset();
   }
   was_cut_ = was_cut_ || power_cut;
   start_later(back_after);

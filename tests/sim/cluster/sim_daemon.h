@@ -14,6 +14,7 @@
 #include "common/base/logger.h"
 #include "common/base/status.h"
 #include "tests/sim/cluster/sim_boot.h"
+#include "tests/sim/cluster/sim_damage.h"
 #include "tests/sim/cluster/sim_world.h"
 #include "tests/support/sim_env.h"
 
@@ -79,6 +80,7 @@ class SimDaemon {
   void bury(bool power_cut, Duration back_after);
   void start_later(Duration delay);
   void count_metrics();
+  void excuse_dropped_tasks();
   // Returns true if disk faults during this life explain an exit.
   [[nodiscard]] bool has_an_excuse() const;
   void ended(const char* how, const Status& why);
@@ -106,7 +108,8 @@ class SimDaemon {
   bool disk_error_armed_ = false;  // The daemon must exit when this error occurs.
   bool disk_was_full_ = false;     // in this life
   std::uint64_t room_turn_ = 0;
-  std::optional<SimDisk> good_disk_;  // as it was before it was damaged
+  std::optional<PayloadBit> flipped_;  // since the last start
+  std::optional<SimDisk> good_disk_;   // as it was before it was damaged
   SimTime good_until_{0};
   bool restore_good_disk_ = false;
   SimTime slow_until_{0};

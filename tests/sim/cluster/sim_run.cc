@@ -73,6 +73,7 @@ constexpr std::string_view kSeldom[] = {
     "copy of a directory started",
     "daemon stopped by a full disk",
     "damage",
+    "damaged commit dropped and kept",
     "damaged store refused",
     "manager given_back_undelivered",
     "manager results_settled",
@@ -185,9 +186,9 @@ void judge_run(const SimWorld& world, const check::History& history, SimVerdict&
   verdict.totals = judgement.totals;
 }
 
-// Turns confirmations during uncertain periods into unknown outcomes.
+// Turns the confirmations of tasks that may be lost into unknown outcomes.
 check::History without_uncertain(const SimWorld& world) {
-  if (world.uncertain.empty()) return world.history;
+  if (world.uncertain.empty() && world.dropped.empty()) return world.history;
   check::History history;
   struct Asked {
     std::uint64_t operation;
@@ -204,7 +205,7 @@ check::History without_uncertain(const SimWorld& world) {
       continue;
     }
     const Asked asked = operations.at(event.operation);
-    if (event.action == check::Action::kProduce && world.is_uncertain(asked.at, event.at)) {
+    if (event.action == check::Action::kProduce && world.is_uncertain(asked.at, event)) {
       history.end(asked.operation, event.at, check::Outcome::kUnknown);
     } else {
       history.end_as(asked.operation, event);

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -27,6 +28,8 @@ struct SimFailure {
   std::string what;  // one line
   TaskId task;       // Unset if no task is involved.
 };
+
+using StoredPayload = std::pair<TaskId, std::uint64_t>;  // with content_of() its payload
 
 struct SimWorld {
   SimWorld(std::uint64_t seed, SimPlan run_plan)
@@ -52,10 +55,12 @@ struct SimWorld {
   void trace(const std::string& what) { scheduler.trace("world", what); }
   // Marks a period whose confirmations may have been lost by restoring a disk.
   void make_uncertain(SimTime from, SimTime to) { uncertain.emplace_back(from, to); }
-  [[nodiscard]] bool is_uncertain(SimTime asked, SimTime confirmed) const {
-    return std::ranges::any_of(uncertain, [=](const auto& span) {
-      return span.first <= confirmed && asked <= span.second;
-    });
+  // Whether the task of a produce that began at `asked` and has this `end` may be lost.
+  [[nodiscard]] bool is_uncertain(SimTime asked, const check::Event& end) const {
+    return dropped.contains({end.task, end.content}) ||
+           std::ranges::any_of(uncertain, [&](const auto& span) {
+             return span.first <= end.at && asked <= span.second;
+           });
   }
   void run_sent(v1::FrameType type, bool receiver_announced) {
     const std::string what = "run in " + v1::FrameType_Name(type);
@@ -78,6 +83,7 @@ struct SimWorld {
   Sometimes sometimes;
   std::vector<SimFailure> failures;
   std::vector<std::pair<SimTime, SimTime>> uncertain;
+  std::set<StoredPayload> dropped;  // in a damaged commit that its manager has kept in a file
   // A copy of a directory registered while the original was cut off. Tasks that the original had
   // stored but not reported may since have been stored elsewhere (docs/internals/models, "What the
   // rules do not promise").
