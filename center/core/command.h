@@ -10,7 +10,6 @@
 #include <variant>
 #include <vector>
 
-#include "common/base/feature_level.h"
 #include "common/base/ids.h"
 #include "common/base/ledger_values.h"
 #include "common/base/limits.h"
@@ -19,6 +18,7 @@
 #include "common/base/status.h"
 #include "common/base/task_options.h"
 #include "common/base/time.h"
+#include "common/compat/feature_level.h"
 
 namespace baton::center {
 

@@ -11,11 +11,11 @@
 
 #include "center/service/center_metrics.h"
 #include "common/base/containers/histogram.h"
-#include "common/base/feature_level.h"
 #include "common/base/job_gate.h"
 #include "common/base/limits.h"
 #include "common/base/random.h"
 #include "common/base/status.h"
+#include "common/compat/feature_level.h"
 #include "common/net/node_context.h"
 #include "common/storage/log/commit_pacer.h"
 

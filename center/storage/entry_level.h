@@ -7,8 +7,8 @@
 #include "proto/center.pb.h"
 #include "proto/storage.pb.h"
 
-#include "common/base/feature_level.h"
 #include "common/base/time.h"
+#include "common/compat/feature_level.h"
 
 namespace baton::center {
 

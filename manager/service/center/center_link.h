@@ -19,9 +19,9 @@
 #include "proto/center.pb.h"
 #include "proto/events.pb.h"
 
-#include "common/base/feature_level.h"
 #include "common/base/ids.h"
 #include "common/base/status.h"
+#include "common/compat/feature_level.h"
 #include "common/net/channel.h"
 #include "common/net/transport.h"
 #include "manager/service/service_context.h"

@@ -7,9 +7,9 @@
 #include <string_view>
 #include <vector>
 
-#include "common/base/feature_level.h"
 #include "common/base/logger.h"
 #include "common/base/status.h"
+#include "common/compat/feature_level.h"
 #include "common/net/node_context.h"
 #include "common/net/transport.h"
 #include "common/storage/log/commit_pacer.h"

@@ -10,8 +10,8 @@
 #include <string_view>
 #include <vector>
 
-#include "common/base/feature_level.h"
 #include "common/base/random.h"
+#include "common/compat/feature_level.h"
 #include "common/storage/log/commit_pacer.h"
 #include "tests/support/sim_clock.h"
 #include "tests/support/sim_loop.h"

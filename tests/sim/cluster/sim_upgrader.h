@@ -3,7 +3,7 @@
 
 #include <chrono>
 
-#include "common/base/feature_level.h"
+#include "common/compat/feature_level.h"
 #include "tests/sim/cluster/sim_client.h"
 
 namespace baton::sim {

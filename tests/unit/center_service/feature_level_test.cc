@@ -1,5 +1,5 @@
 // A center keeps its feature level until it is finalized.
-#include "common/base/feature_level.h"
+#include "common/compat/feature_level.h"
 
 #include <catch2/catch.hpp>
 
