@@ -170,7 +170,7 @@ struct Batch {
 };
 
 // An entry is always applied by the rules of the version that wrote it. Any change to the effect of
-// an entry needs a new number, which the code checks where behavior differs.
+// an entry goes behind the level that is not released yet, which the code checks where it differs.
 using Rules = FeatureLevel;
 inline constexpr Rules kRulesNewest = kFeatureLevelNewest;
 

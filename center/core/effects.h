@@ -131,10 +131,10 @@ struct Transition {
   Token token;
   SessionId session;
   // See Ledger::queue_name(). Unset if the task is void from the start or already forgotten. Before
-  // Rules::k3 it is also unset if the tasks belong to several queues.
+  // Rules::k5 it is also unset if the tasks belong to several queues.
   QueueId queue{};
   std::uint32_t type = 0;        // see Effects::type_of(); 0 means no type
-  bool from_checkpoint = false;  // a grant that carries a checkpoint, since Rules::k4
+  bool from_checkpoint = false;  // a grant that carries a checkpoint, since Rules::k5
 
   // Returns true if `next` is the same step for the directly following tasks, ignoring queue and
   // type.
@@ -201,7 +201,7 @@ struct Effects {
   // The wall clock jumped by more than 60 s between two ticks. The service raises an alarm.
   bool calendar_jumped = false;
 
-  // The next four are empty before Rules::k3.
+  // The next four are empty before Rules::k5.
   std::vector<std::string> types{};  // the distinct task types in `transitions`
   std::vector<Presence> presence{};  // in order
   std::vector<Millis> waited{};      // time from storing to grant, for each first attempt

@@ -181,7 +181,7 @@ void Ledger::apply(const Entry& entry, Effects& effects) {
   Tables& tables = *tables_;
   BATON_CHECK(entry.index == tables.counters.index.next());
   BATON_CHECK(entry.rules >= tables.counters.rules);
-  if (tables.counters.rules < Rules::k3 && entry.rules >= Rules::k3) adopt_sessions(tables);
+  if (tables.counters.rules < Rules::k5 && entry.rules >= Rules::k5) adopt_sessions(tables);
   tables.counters.index = entry.index;
   tables.counters.rules = entry.rules;
   effects.clear();

@@ -116,7 +116,7 @@ struct ConsumerTotals {
   std::uint64_t away = 0;  // all other listed consumers
 };
 
-// Totals over all queues since the first entry of Rules::k3. They never decrease.
+// Totals over all queues since the first entry of Rules::k5. They never decrease.
 struct OutcomeTotals {
   std::uint64_t created = 0;  // excludes tasks that are void from the start
   std::uint64_t done = 0;

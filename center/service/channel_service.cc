@@ -103,12 +103,9 @@ Result<v1::HelloOk> ChannelService::on_hello(ConnectionId id, const v1::Hello& h
   answer.set_name("center");
   answer.set_generation(position.generation.value());
   answer.set_index(position.index.value());
-  // A manager that knows no levels would use features that the ledger does not have yet.
-  const bool offers =
-      connections_.at(id).follows_level || !host_.serving() || host_.level() >= Rules::k4;
   for (const std::string_view feature :
        {kBearerClaims, kTaskSearch, kEventFeed, kRuns, kAgents, kFeatureLevels}) {
-    if (offers) answer.add_feature(std::string(feature));
+    answer.add_feature(std::string(feature));
   }
   // Tell a manager that listens on all interfaces at which address it can be reached.
   if (const auto seen = parse_address(address); seen.ok()) {
@@ -150,7 +147,7 @@ void ChannelService::on_follow(const v1::Follow& follow, Reply<v1::Events> reply
   const ConnectionId id = reply.connection();
   if (follow.cancel() != 0) return host_.feed().cancel({id, follow.cancel()});
   if (!follow.queue().empty() || !follow.type().empty()) {
-    const Status known = check_level(host_.level(), {Rules::k3, "events by queue or type"});
+    const Status known = check_level(host_.level(), {Rules::k5, "events by queue or type"});
     if (!known.ok()) return reply.fail(known);
   }
   const auto answer = [reply](const Result<v1::Events>& events) {

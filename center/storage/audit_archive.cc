@@ -285,7 +285,6 @@ class Audit {
         !found.empty()) {
       return wrong(segment.path, archived.index, "the replay differs: " + found);
     }
-    if (segment.version < 2) return;
     if (archived.times != ledger_->times()) {
       return wrong(segment.path, archived.index,
                    "the replayed time differs from the archived time");

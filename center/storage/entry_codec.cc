@@ -1,12 +1,13 @@
 #include "center/storage/entry_codec.h"
 
+#include <optional>
 #include <utility>
 
 #include "center/storage/command_codec.h"
 #include "center/storage/scratch_arena.h"
 #include "common/base/wire/wire_operation.h"
 #include "common/base/wire/wire_options.h"
-#include "common/storage/files/stored_files.h"
+#include "common/compat/formats.h"
 
 namespace baton::center {
 namespace {
@@ -15,7 +16,7 @@ std::string at_index(Lsn index) { return "ledger entry " + std::to_string(index.
 
 // Older centers logged, but ignored, unknown fields from newer managers. A replay must ignore them
 // too.
-void forget_newer_fields(Command& command, Rules rules) {
+void forget_newer_fields(Command& command) {
   if (auto* attach = std::get_if<AttachSession>(&command)) attach->bearer = false;
   auto* created = std::get_if<Created>(&command);
   if (created == nullptr) return;
@@ -23,7 +24,6 @@ void forget_newer_fields(Command& command, Rules rules) {
     run.options.type.clear();
     run.options.name.clear();
     run.options.max_total_attempts = 0;
-    if (rules != Rules::k1) continue;
     run.stored = WallTime();
     run.options.max_expiries = 0;
   }
@@ -66,7 +66,7 @@ void unfold_runs(v1::SessionOperations& wire) {
 std::string encode_entry(const v1::LedgerEntry& wire, Rules rules) {
   std::string bytes;
   bytes.reserve(1 + wire.ByteSizeLong());
-  bytes.push_back(static_cast<char>(rules));
+  bytes.push_back(static_cast<char>(formats_of(rules).entry));
   wire.AppendToString(&bytes);
   return bytes;
 }
@@ -74,15 +74,15 @@ std::string encode_entry(const v1::LedgerEntry& wire, Rules rules) {
 Result<Entry> decode_entry(Lsn index, std::string_view bytes) {
   if (bytes.empty()) return Status(ErrorCode::kDataLoss, at_index(index) + " is empty");
   const auto version = static_cast<std::uint8_t>(bytes.front());
-  BATON_RETURN_IF_ERROR(
-      check_format_version(at_index(index), version, static_cast<std::uint8_t>(kRulesNewest)));
+  const std::optional<Rules> rules = level_of_format(&Formats::entry, version);
+  if (!rules) return unknown_format(at_index(index), &Formats::entry, version);
   ScratchArena arena;
   auto& wire = arena.make<v1::LedgerEntry>();
   bytes.remove_prefix(1);
   if (!wire.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) {
     return Status(ErrorCode::kDataLoss, at_index(index) + " cannot be read");
   }
-  Entry entry{.index = index, .batches = {}, .rules = static_cast<Rules>(version)};
+  Entry entry{.index = index, .batches = {}, .rules = *rules};
   if (wire.has_clock_ms()) entry.clock = millis_from_wire(wire.clock_ms());
   entry.batches.reserve(static_cast<std::size_t>(wire.batch_size()));
   for (v1::LedgerBatch& from : *wire.mutable_batch()) {
@@ -95,9 +95,10 @@ Result<Entry> decode_entry(Lsn index, std::string_view bytes) {
         return Status(ErrorCode::kDataLoss, at_index(index) + ": " + decoded.status().message());
       }
       batch.commands.push_back(std::move(decoded).value());
-      if (entry.rules < Rules::k4) forget_agent(batch.commands.back());
-      if (entry.rules < Rules::k4) forget_routing(batch.commands.back());
-      if (entry.rules < Rules::k3) forget_newer_fields(batch.commands.back(), entry.rules);
+      if (entry.rules >= Rules::k5) continue;
+      forget_agent(batch.commands.back());
+      forget_routing(batch.commands.back());
+      forget_newer_fields(batch.commands.back());
     }
   }
   return entry;

@@ -20,8 +20,8 @@ std::string encode_entry(const v1::LedgerEntry& wire, Rules rules = kRulesNewest
 // REQUIRES: check_command() accepts the command.
 void unfold_runs(v1::SessionOperations& wire);
 
-// Fails with data_loss if the bytes are malformed, or unsupported_version if a newer Baton wrote
-// them.
+// Fails with data_loss if the bytes are malformed, or unsupported_version if no level writes
+// their version.
 Result<Entry> decode_entry(Lsn index, std::string_view bytes);
 
 }  // namespace baton::center

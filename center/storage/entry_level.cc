@@ -10,20 +10,20 @@ namespace baton::center {
 namespace {
 
 LevelNeed need_of_settings(const v1::QueueSettings& settings) {
-  if (settings.has_strategy()) return {FeatureLevel::k4, "the setting strategy"};
-  if (settings.has_log_bytes()) return {FeatureLevel::k4, "the setting log_bytes"};
-  if (settings.has_output_bytes()) return {FeatureLevel::k2, "the setting output_bytes"};
-  if (settings.has_cut_off()) return {FeatureLevel::k2, "the setting cut_off"};
-  if (settings.has_failed_keys()) return {FeatureLevel::k2, "the setting failed_keys"};
+  if (settings.has_strategy()) return {FeatureLevel::k5, "the setting strategy"};
+  if (settings.has_log_bytes()) return {FeatureLevel::k5, "the setting log_bytes"};
+  if (settings.has_output_bytes()) return {FeatureLevel::k5, "the setting output_bytes"};
+  if (settings.has_cut_off()) return {FeatureLevel::k5, "the setting cut_off"};
+  if (settings.has_failed_keys()) return {FeatureLevel::k5, "the setting failed_keys"};
   return {};
 }
 
 LevelNeed need_of_operations(const v1::SessionOperations& operations) {
   LevelNeed need;
   for (const v1::LedgerOperation& operation : operations.operation()) {
-    if (operation.kind() == v1::HAND_OVER) return {FeatureLevel::k4, "HAND_OVER"};
-    if (operation.kind() == v1::OUTPUT) return {FeatureLevel::k4, "OUTPUT"};
-    if (operation.kind() == v1::RENEW) need = {FeatureLevel::k3, "RENEW"};
+    if (operation.kind() == v1::HAND_OVER) return {FeatureLevel::k5, "HAND_OVER"};
+    if (operation.kind() == v1::OUTPUT) return {FeatureLevel::k5, "OUTPUT"};
+    if (operation.kind() == v1::RENEW) need = {FeatureLevel::k5, "RENEW"};
   }
   return need;
 }
@@ -63,23 +63,22 @@ void use_wall_clock(v1::Command& command, WallTime now) {
 LevelNeed level_need(const v1::Command& command) {
   if (command.has_operations()) return need_of_operations(command.operations());
   if (command.has_set_queue()) return need_of_settings(command.set_queue().settings());
-  if (command.has_remove_queue()) return {FeatureLevel::k2, "removing queues"};
-  if (command.has_set_agent() || command.attach().has_agent()) return {FeatureLevel::k4, "agents"};
-  if (command.attach().bearer()) return {FeatureLevel::k3, "bearer claims"};
+  if (command.has_remove_queue()) return {FeatureLevel::k5, "removing queues"};
+  if (command.has_set_agent() || command.attach().has_agent()) return {FeatureLevel::k5, "agents"};
+  if (command.attach().bearer()) return {FeatureLevel::k5, "bearer claims"};
   const v1::TaskAction action = command.act_on().action();
-  if (action == v1::MIGRATE || action == v1::MIGRATE_NOW) return {FeatureLevel::k4, "migrations"};
+  if (action == v1::MIGRATE || action == v1::MIGRATE_NOW) return {FeatureLevel::k5, "migrations"};
   return {};
 }
 
 std::string encode_at_level(v1::LedgerEntry& entry, FeatureLevel level, WallTime now) {
   if (level >= FeatureLevel::k5) return encode_entry(entry, level);
-  if (level == FeatureLevel::k1) entry.clear_clock_ms();
+  entry.clear_clock_ms();
   for (v1::LedgerBatch& batch : *entry.mutable_batch()) {
     for (v1::Command& command : *batch.mutable_command()) {
       if (command.has_operations()) unfold_runs(*command.mutable_operations());
-      if (level < FeatureLevel::k3 && command.has_created())
-        forget_types(*command.mutable_created());
-      if (level == FeatureLevel::k1) use_wall_clock(command, now);
+      if (command.has_created()) forget_types(*command.mutable_created());
+      use_wall_clock(command, now);
     }
   }
   return encode_entry(entry, level);

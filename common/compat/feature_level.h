@@ -12,12 +12,10 @@
 
 namespace baton {
 
+// One level for each release. No release wrote the levels 2 to 4.
 enum class FeatureLevel : std::uint8_t {
-  k1 = 1,  // release 0.1.0
-  k2 = 2,  // real time, max_expiries, removing queues
-  k3 = 3,  // task types and names, bearer sessions, presence events
-  k4 = 4,  // agents, labels, strategies, migrations, logs
-  k5 = 5,  // runs, lanes that pay back, log segments
+  k1 = 1,  // 0.1.0
+  k5 = 5,  // 0.2.0
 };
 inline constexpr FeatureLevel kFeatureLevelNewest = FeatureLevel::k5;
 inline constexpr char kFinalizeAdvice[] =

@@ -105,58 +105,63 @@ TEST_CASE("the bytes of version 1 are read as the entry they were") {
                  Rules::k1);
 }
 
-TEST_CASE("the bytes of versions 2 and 3 are read as the entries they were, and written so") {
-  const int version = GENERATE(2, 3);
-  const std::string name = "ledger_entry_v" + std::to_string(version);
+TEST_CASE("an entry of the ledger's log has the bytes of version 5") {
+  const std::string name =
+      "ledger_entry_v5_" + GENERATE(as<std::string>(), "times", "titles", "agents");
   const v1::LedgerEntry wire = entry_in_words(name);
-  const std::string bytes = from_hex_lines(read(name + ".hex"));
-  check_reads_as(bytes, wire, static_cast<Rules>(version));
-  CHECK(encode_entry(wire).substr(1) == bytes.substr(1));
+  check_reads_as(golden(name, encode_entry(wire, Rules::k5)), wire, Rules::k5);
 }
 
-TEST_CASE("an entry of the ledger's log has the bytes of version 4") {
-  const v1::LedgerEntry wire = entry_in_words("ledger_entry_v4");
-  check_reads_as(golden("ledger_entry_v4", encode_entry(wire, Rules::k4)), wire, Rules::k4);
+TEST_CASE("entries of the versions 2 to 4 are refused by name") {
+  const int version = GENERATE(2, 3, 4);
+  std::string bytes = from_hex_lines(read("ledger_entry_v1.hex"));
+  bytes[0] = static_cast<char>(version);
+  CHECK(decode_entry(Lsn(9), bytes).status().to_string() ==
+        "unsupported_version: ledger entry 9 has format version " + std::to_string(version) +
+            ", which no release of Baton wrote");
 }
 
-TEST_CASE("a run in version 5 means the single acks that version 4 writes for it") {
+TEST_CASE("a run in version 5 means the single acks that version 1 writes for it") {
   v1::LedgerEntry wire = entry_in_words("ledger_entry_v5");
   const std::string runs = golden("ledger_entry_v5", encode_at_level(wire, Rules::k5, {}));
-  const std::string singles = encode_at_level(wire, Rules::k4, {});
+  const std::string singles = encode_at_level(wire, Rules::k1, {});
   REQUIRE(wire.batch(0).command(0).operations().operation_size() == 5);
   check_reads_as(runs, wire, Rules::k5);
-  check_reads_as(singles, wire, Rules::k4);
+  check_reads_as(singles, wire, Rules::k1);
 }
 
-TEST_CASE("a count means nothing in an entry of version 4") {
+TEST_CASE("a count means nothing in an entry of version 1") {
   v1::LedgerEntry wire = entry_in_words("ledger_entry_v5");
   auto& run =
       *wire.mutable_batch(0)->mutable_command(0)->mutable_operations()->mutable_operation(1);
   run.set_count(GENERATE(3U, UINT32_MAX));
-  const std::string bytes = encode_entry(wire, Rules::k4);
+  const std::string bytes = encode_entry(wire, Rules::k1);
   run.clear_count();
-  check_reads_as(bytes, wire, Rules::k4);
+  check_reads_as(bytes, wire, Rules::k1);
 }
 
-TEST_CASE("an entry of version 3 has no labels and no agents") {
-  std::string bytes = encode_entry(entry_in_words("ledger_entry_v4"));
-  bytes[0] = 3;
-  const Batch batch = decode_entry(Lsn(1), bytes).value().batches.at(0);
+TEST_CASE("an entry of version 1 has no labels and no agents") {
+  v1::LedgerEntry wire = entry_in_words("ledger_entry_v5_agents");
+  auto& commands = *wire.mutable_batch(0)->mutable_command();
+  commands.DeleteSubrange(3, commands.size() - 3);
+  wire.mutable_batch()->DeleteSubrange(1, wire.batch_size() - 1);
+  const Batch batch = decode_entry(Lsn(1), encode_entry(wire, Rules::k1)).value().batches.at(0);
   CHECK(std::get<Created>(batch.commands.at(1)).runs.at(0).options == TaskOptions());
   CHECK_FALSE(std::get<AttachSession>(batch.commands.at(2)).agent);
 }
 
 TEST_CASE("fields that an older center logged without knowing them mean nothing") {
-  std::string bytes = encode_entry(entry_in_words("ledger_entry_v3"));
-  bytes[0] = static_cast<char>(GENERATE(1, 2));
-  const Batch batch = decode_entry(Lsn(1), bytes).value().batches.at(0);
+  v1::LedgerEntry wire = entry_in_words("ledger_entry_v5_titles");
+  auto& commands = *wire.mutable_batch(0)->mutable_command();
+  commands.DeleteSubrange(2, commands.size() - 2);
+  const Batch batch = decode_entry(Lsn(1), encode_entry(wire, Rules::k1)).value().batches.at(0);
   CHECK(std::get<Created>(batch.commands.at(0)).runs.at(0).options == TaskOptions());
   CHECK_FALSE(std::get<AttachSession>(batch.commands.at(1)).bearer);
 }
 
 TEST_CASE("the golden entries have every kind of command") {
-  v1::LedgerEntry wire = entry_in_words("ledger_entry_v2");
-  wire.MergeFrom(entry_in_words("ledger_entry_v4"));
+  v1::LedgerEntry wire = entry_in_words("ledger_entry_v5_times");
+  wire.MergeFrom(entry_in_words("ledger_entry_v5_agents"));
   std::set<int> kinds;
   for (const v1::LedgerBatch& batch : wire.batch()) {
     for (const v1::Command& command : batch.command()) kinds.insert(command.kind_case());
@@ -165,15 +170,22 @@ TEST_CASE("the golden entries have every kind of command") {
         static_cast<std::size_t>(v1::Command::descriptor()->oneof_decl(0)->field_count()));
 }
 
-TEST_CASE("a segment of the archive of version 1 is read as ever, without times and names") {
-  const std::vector<ArchivedEntry> entries =
-      read_back(golden("ledger_entry_segment_v1", segment_bytes(1)));
+TEST_CASE("archive segments of the versions 1 and 3 are refused by name") {
+  const auto version = GENERATE(as<std::uint8_t>(), 1, 3);
+  sim::SimEnv env;
+  REQUIRE(leveldb::WriteStringToFile(&env, segment_bytes(version), "/segment").ok());
+  const std::string refusal = "unsupported_version: /segment has format version " +
+                              std::to_string(version) + ", which no release of Baton wrote";
+  CHECK(read_segment_info(env, "/segment").status().to_string() == refusal);
+  CHECK(read_segment_header(env, "/segment").status().to_string() == refusal);
+}
 
-  REQUIRE(entries.size() == 2);
-  CHECK(entries[0].entry == "an entry");
-  CHECK(entries[0].transitions.at(1).token == Token((std::uint64_t{1} << 52) | 99));
-  CHECK(entries[0].times == LedgerTimes());
-  CHECK(entries[0].names.empty());
+TEST_CASE("a flipped bit that makes an archive segment's version 3 is damage") {
+  std::string bytes = segment_bytes(2);
+  bytes[4] ^= 1;
+  sim::SimEnv env;
+  REQUIRE(leveldb::WriteStringToFile(&env, bytes, "/segment").ok());
+  CHECK(read_segment_info(env, "/segment").status().code() == ErrorCode::kDataLoss);
 }
 
 TEST_CASE("a segment of the archive has the bytes of version 2") {
@@ -222,22 +234,19 @@ TEST_CASE("the index of a segment has the bytes of version 1") {
         std::vector<std::uint32_t>{300});
 }
 
-TEST_CASE(
-    "a segment of version 3 has facts for the feed, and older entries as version 2 has them") {
+TEST_CASE("a segment of version 4 has facts for the feed") {
   const std::vector<Transition> transitions(3);
   const EventFacts facts{WallTime{1'790'000'000'456},
                          {{"mail", ""}, {"mail", "welcome"}},
                          {0, 1, 0},
                          {{Presence::Who::kConsumer, true, SessionId(Uuid{1, 2}), "worker", "A"},
                           {Presence::Who::kManager, false, {}, "", "B"}}};
-  std::string bytes = encode_segment_header(Lsn(1), {}, 3);
+  std::string bytes = encode_segment_header(Lsn(1), {}, 4);
   const ChainHash hash =
-      append_archive_record(bytes, {}, {Lsn(1), Term(1), {}, "e", transitions, {}, &facts}, 3);
+      append_archive_record(bytes, {}, {Lsn(1), Term(1), {}, "e", transitions, {}, &facts}, 4);
   bytes += encode_segment_footer(Lsn(1), hash);
 
-  CHECK(read_back(golden("ledger_entry_segment_v3", bytes)).at(0).facts == facts);
-  CHECK(segment_bytes(3).substr(kSegmentHeaderBytes) ==
-        segment_bytes(2).substr(kSegmentHeaderBytes));
+  CHECK(read_back(golden("ledger_entry_segment_v4_facts", bytes)).at(0).facts == facts);
 }
 
 TEST_CASE("a segment keeps the news of agents, and whether a grant had a checkpoint") {
@@ -248,12 +257,12 @@ TEST_CASE("a segment keeps the news of agents, and whether a grant had a checkpo
   EventFacts facts{WallTime{1'790'000'000'456}, {{"mail", ""}}, {0}, {draining, draining}};
   facts.presence[1].news = AgentNews::kHeartbeat;
   facts.presence[1].load = {90, 40, 1, 300, false, true};
-  std::string bytes = encode_segment_header(Lsn(1), {}, 3);
+  std::string bytes = encode_segment_header(Lsn(1), {}, 4);
   const ChainHash hash =
-      append_archive_record(bytes, {}, {Lsn(1), Term(1), {}, "e", transitions, {}, &facts}, 3);
+      append_archive_record(bytes, {}, {Lsn(1), Term(1), {}, "e", transitions, {}, &facts}, 4);
   bytes += encode_segment_footer(Lsn(1), hash);
 
-  const ArchivedEntry entry = read_back(golden("ledger_entry_segment_v3_agents", bytes)).at(0);
+  const ArchivedEntry entry = read_back(golden("ledger_entry_segment_v4_agents", bytes)).at(0);
   CHECK(entry.facts == facts);
   CHECK(entry.transitions.at(0).from_checkpoint);
 }

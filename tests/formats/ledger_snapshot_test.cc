@@ -1,13 +1,13 @@
-// Tests that version 1 snapshots are readable and that current ones match their golden bytes. The
-// recordings in replay/ cover versions 2 and 3.
+// Tests that snapshots match their golden bytes. The recordings in replay/ cover version 2.
 #include <cstdlib>
 #include <fstream>
 #include <sstream>
 
 #include <catch2/catch.hpp>
 
-#include "center/core/audit/auditor.h"
 #include "center/core/ledger.h"
+#include "common/base/bytes.h"
+#include "common/base/hashes/crc32c.h"
 #include "tests/formats/hex_lines.h"
 #include "tests/unit/center/agent_world.h"
 #include "tests/unit/center/ledger_driver.h"
@@ -18,7 +18,7 @@ using namespace baton::center;
 namespace {
 
 // Pages are separated by an empty line.
-std::vector<std::string> golden_pages(const std::string& file = "ledger_snapshot_v1.hex") {
+std::vector<std::string> golden_pages(const std::string& file) {
   std::ifstream in(std::string(BATON_FORMATS_DIR) + "/" + file);
   std::stringstream all;
   all << in.rdbuf();
@@ -39,8 +39,11 @@ std::vector<std::string> pages_of(const Ledger& ledger) {
   return pages;
 }
 
-QueueView queue_of(const Ledger& ledger, const std::string& name) {
-  return ledger.list_queues(name, "", 1).queues.at(0);
+void set_version(std::string& page, std::uint8_t version) {
+  page[4] = static_cast<char>(version);
+  page.resize(page.size() - 4);
+  const std::uint32_t crc = crc32c(page);
+  ByteWriter(page).u32(crc);
 }
 
 Ledger restored(const std::vector<std::string>& pages) {
@@ -67,49 +70,24 @@ Ledger golden_ledger(const std::string& file, const Ledger& made) {
 
 }  // namespace
 
-TEST_CASE("a snapshot of version 1 is the ledger that it was taken from") {
-  const Ledger ledger = restored(golden_pages());
-  CHECK(ledger.index() == Lsn(35));
-  CHECK(queue_of(ledger, "q").ready == 36);
-  CHECK(queue_of(ledger, "q").claimed == 2);
-  CHECK(queue_of(ledger, "q").delayed == 1);
-  CHECK(queue_of(ledger, "q").quarantined == 1);
-  CHECK(queue_of(ledger, "q").done == 1);
-  CHECK(queue_of(ledger, "other").ready == 3);
-  // Sealed from offset 4 on, and removed with all that it had.
-  CHECK(queue_of(ledger, "old").ready == 3);
-  CHECK(queue_of(ledger, "old").quarantined == 3);
-  CHECK(queue_of(ledger, "lost").ready == 0);
-  CHECK(queue_of(ledger, "lost").quarantined == 5);
-
-  const TaskView lost = ledger.find(TaskId(ShardId(3), Offset(2))).value();
-  CHECK(lost.state == TaskState::kQuarantined);
-  CHECK(lost.reason == "its manager was removed");
-  const TaskView done = ledger.find(TaskId(ShardId(1), Offset(1))).value();
-  CHECK(done.state == TaskState::kDone);
-  CHECK(done.result == ResultPlace{ShardId(1), Lsn(4), 2});
-  CHECK(ledger.find(TaskId(ShardId(1), Offset(2))).value().reason == "why");
+TEST_CASE("snapshots of the versions 1 and 3 to 5 are refused by name") {
+  const auto version = GENERATE(as<std::uint8_t>(), 1, 3, 4, 5);
+  std::vector<std::string> pages = golden_pages("ledger_snapshot_v6.hex");
+  for (std::string& page : pages) set_version(page, version);
+  CHECK(Ledger::restore(pages).status().to_string() ==
+        "unsupported_version: the ledger's snapshot has format version " + std::to_string(version) +
+            ", which no release of Baton wrote");
 }
 
-TEST_CASE("a ledger of version 1 goes on, and is written in today's version") {
-  Ledger ledger = restored(golden_pages());
-  Auditor auditor;
-  auditor.begin_at(ledger);
-  WallTime wall{10'000'000};
-  for (int i = 0; i < 100; ++i) {
-    wall.ms += 1000;
-    const Entry entry{ledger.index().next(), {Batch{Incarnation(), {Tick{Millis(1000), wall}}}}};
-    REQUIRE(auditor.check(entry.index, ledger.apply(entry).transitions) == 0);
-  }
-  CHECK(queue_of(ledger, "q").delayed == 0);
-  CHECK(auditor.disagreement(ledger).empty());
-  const Ledger again = restored(pages_of(ledger));
-  CHECK(again.state_hash() == ledger.state_hash());
-  CHECK(queue_of(again, "q").ready == queue_of(ledger, "q").ready);
+TEST_CASE("a snapshot with a page of another level is damaged") {
+  std::vector<std::string> pages = golden_pages("ledger_snapshot_v6.hex");
+  set_version(pages.back(), 2);
+  CHECK_THAT(Ledger::restore(pages).status().to_string(),
+             Catch::StartsWith("data_loss") && Catch::Contains("its version"));
 }
 
-TEST_CASE("a snapshot has the bytes of version 4") {
-  test::LedgerDriver world(Rules::k3);
+TEST_CASE("titles and bearers have the bytes of version 6") {
+  test::LedgerDriver world(Rules::k5);
   const test::TestManager m = world.manager(1);
   const TaskId task = world.add(m, {.type = "mail", .name = "welcome", .max_total_attempts = 4});
   const TaskId copy = world.add(m, {.type = "mail", .retry_of = task});
@@ -119,7 +97,7 @@ TEST_CASE("a snapshot has the bytes of version 4") {
   world.demand(m, 1, 1);
   world.operate(m, 1,
                 test::LedgerDriver::operation(1, OperationKind::kRenew, world.grants().at(0)));
-  const Ledger ledger = golden_ledger("ledger_snapshot_v4.hex", world.ledger());
+  const Ledger ledger = golden_ledger("ledger_snapshot_v6_titles.hex", world.ledger());
   CHECK(ledger.find(task).value().name == "welcome");
   CHECK(ledger.find(task).value().started);
   CHECK(ledger.find(copy).value().type == "mail");
@@ -128,8 +106,8 @@ TEST_CASE("a snapshot has the bytes of version 4") {
   CHECK(ledger.outcome_totals() == OutcomeTotals{.created = 3, .dead = 1, .cancelled = 1});
 }
 
-TEST_CASE("a snapshot has the bytes of version 5") {
-  test::AgentWorld world(Rules::k4);
+TEST_CASE("agents, migrations and logs have the bytes of version 6") {
+  test::AgentWorld world(Rules::k5);
   world.join(1);
   const Grant claim = world.run();
   Operation output = test::LedgerDriver::operation(9, OperationKind::kOutput, claim);
@@ -141,7 +119,7 @@ TEST_CASE("a snapshot has the bytes of version 5") {
   REQUIRE(world.order(1, AgentAction::kDrain).ok());
   world.beat(1, {90, 40, 1, 3, true, false});
 
-  const Ledger ledger = golden_ledger("ledger_snapshot_v5.hex", world.ledger());
+  const Ledger ledger = golden_ledger("ledger_snapshot_v6_agents.hex", world.ledger());
   CHECK(ledger.find(claim.task).value().migrating_to == "w2");
   CHECK(ledger.find(claim.task).value().log_bytes == 30);
   CHECK(ledger.find(labelled).value().labels == std::vector<std::string>{"gpu"});

@@ -301,7 +301,7 @@ const Operation* find_operation(const Entry& entry, const Transition& transition
     }
     return false;
   });
-  const bool by_another = entry.rules >= Rules::k3 && ends_claim(transition) &&
+  const bool by_another = entry.rules >= Rules::k5 && ends_claim(transition) &&
                           (found == nullptr || !found->ends_claim());
   return by_another ? find_ending(entry, transition) : found;
 }

@@ -84,7 +84,7 @@ Status act_redrive(Work& work, TaskId task, const TaskFacts& facts) {
 }
 
 Status act_discard(Work& work, TaskId task, const TaskFacts& facts) {
-  const bool both = work.since(Rules::k2);
+  const bool both = work.since(Rules::k5);
   const bool may =
       facts.state == TaskState::kDead || (facts.state == TaskState::kQuarantined && both);
   if (!may) return conflict(facts, both ? "neither dead nor quarantined" : "not dead");
@@ -153,7 +153,7 @@ ActedItem act_on(Work& work, TaskId task, const ActOn& command) {
   }
   TaskFacts facts = facts_of(tables, task);
   if (is_lost(tables, task, facts)) {
-    const bool may = command.action == TaskAction::kDiscard && work.since(Rules::k2);
+    const bool may = command.action == TaskAction::kDiscard && work.since(Rules::k5);
     if (!may) return {{ErrorCode::kConflict, "its manager was removed"}, TaskState::kQuarantined};
     quarantine(work, task, Cause::kRemoved, "");
     facts = facts_of(tables, task);

@@ -113,7 +113,7 @@ Verdict execute_on_claim(Work& work, std::uint32_t slot, const Operation& operat
       hand_over(work, slot);
       return Verdict::kOk;
     case OperationKind::kRenew:
-      if (!work.since(Rules::k3)) break;
+      if (!work.since(Rules::k5)) break;
       start_claim(work, slot);
       renew_claim(work, slot);
       return Verdict::kOk;
@@ -122,7 +122,7 @@ Verdict execute_on_claim(Work& work, std::uint32_t slot, const Operation& operat
       save(work, slot, operation);
       return Verdict::kOk;
     case OperationKind::kOutput:
-      if (!work.since(Rules::k4) || !operation.result) break;
+      if (!work.since(Rules::k5) || !operation.result) break;
       if (!is_log_range(operation.log_offset, operation.log_length)) break;
       take_output(work, slot, operation);
       return Verdict::kOk;

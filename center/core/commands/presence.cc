@@ -22,7 +22,7 @@ bool is_reachable(const Tables& tables, const Session& session) {
 }
 
 void set_connected(Work& work, std::uint32_t slot, bool connected) {
-  if (!work.since(Rules::k3)) return;
+  if (!work.since(Rules::k5)) return;
   Session& session = work.tables.sessions.edit(slot);
   session.connected = connected;
   session.consumes |= !session.bearer;
@@ -30,13 +30,13 @@ void set_connected(Work& work, std::uint32_t slot, bool connected) {
 }
 
 void set_consuming(Work& work, std::uint32_t slot) {
-  if (!work.since(Rules::k3) || work.tables.sessions[slot].present) return;
+  if (!work.since(Rules::k5) || work.tables.sessions[slot].present) return;
   work.tables.sessions.edit(slot).consumes = true;
   set_connected(work, slot, true);  // adopt_sessions() misses connections that had no lines
 }
 
 void tell_manager_changed(Work& work, std::uint32_t manager) {
-  if (!work.since(Rules::k3)) return;
+  if (!work.since(Rules::k5)) return;
   const Manager& changed = work.tables.members.manager(manager);
   work.effects.presence.push_back({Presence::Who::kManager, changed.online, {}, {}, changed.name});
   // Iterate by id, because the order of slots can differ after a restore.
@@ -47,7 +47,7 @@ void tell_manager_changed(Work& work, std::uint32_t manager) {
 }
 
 void tell_center_came(Work& work) {
-  if (work.since(Rules::k3)) work.effects.presence.push_back({Presence::Who::kCenter, true});
+  if (work.since(Rules::k5)) work.effects.presence.push_back({Presence::Who::kCenter, true});
 }
 
 void adopt_sessions(Tables& tables) {

@@ -1,4 +1,4 @@
-// Presence: reports consumers, managers and centers that come or go. Inactive before Rules::k3.
+// Presence: reports consumers, managers and centers that come or go. Inactive before Rules::k5.
 //
 // A consumer is present while its connection is open and its manager is up. A bearer session counts
 // as a consumer from its first demand; until then it only acts on the claims of other sessions.
@@ -24,7 +24,7 @@ void set_consuming(Work& work, std::uint32_t session);
 void tell_manager_changed(Work& work, std::uint32_t manager);
 void tell_center_came(Work& work);
 
-// Upgrades existing sessions at the first entry of Rules::k3, without emitting events. Sessions
+// Upgrades existing sessions at the first entry of Rules::k5, without emitting events. Sessions
 // with lines count as connected, and the age of a claim is taken from lease time.
 void adopt_sessions(Tables& tables);
 

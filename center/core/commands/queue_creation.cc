@@ -7,7 +7,7 @@ namespace baton::center {
 
 QueueSettings first_settings(const Work& work, std::string_view name) {
   QueueSettings settings;
-  if (work.since(Rules::k3) && name == kKeepingQueue) settings.keep = KeepFinished::kAll;
+  if (work.since(Rules::k5) && name == kKeepingQueue) settings.keep = KeepFinished::kAll;
   return settings;
 }
 
@@ -15,7 +15,7 @@ QueueId find_or_make_queue(Work& work, const std::string& name) {
   QueueTable& queues = work.tables.queues;
   if (const QueueId known = queues.find(name)) return known;
   const bool is_kept =
-      work.since(Rules::k2) && queues.ids_left() == 1 && name != kLostAndFoundQueue;
+      work.since(Rules::k5) && queues.ids_left() == 1 && name != kLostAndFoundQueue;
   const QueueId id = is_kept ? QueueId() : queues.intern(name);
   if (id) queues.edit(id).settings = first_settings(work, name);
   return id;

@@ -32,7 +32,7 @@ bool is_spent(const Tables& tables, const TaskRow& row, std::uint32_t count,
 // Counts an attempt that may or may not have done its work.
 void count_cut_off(Work& work, TaskRow& row) {
   ++row.expiries;
-  if (work.since(Rules::k3)) ++work.tables.counters.outcomes.uncertain;
+  if (work.since(Rules::k5)) ++work.tables.counters.outcomes.uncertain;
 }
 
 // Holds a task whose attempt was cut off, if its queue wants that. Returns true if it did.
@@ -48,7 +48,7 @@ bool hold_if_wanted(Work& work, const TaskRow& row, Cause cause) {
 }  // namespace
 
 void start_claim(Work& work, std::uint32_t slot) {
-  if (!work.since(Rules::k3) || work.tables.rows[slot].started) return;
+  if (!work.since(Rules::k5) || work.tables.rows[slot].started) return;
   TaskRow& row = work.tables.rows.edit(slot);
   row.started = true;
   transition(work, row.task, TaskState::kClaimed, Cause::kStarted);
@@ -116,7 +116,7 @@ void take_claim_away(Work& work, std::uint32_t slot) {
 void take_back_unreachable(Work& work, std::uint32_t slot, std::uint32_t manager) {
   Tables& tables = work.tables;
   const TaskId task = tables.rows[slot].task;
-  const Shard* absent = work.since(Rules::k4) ? absent_checkpoint_shard(tables, task) : nullptr;
+  const Shard* absent = work.since(Rules::k5) ? absent_checkpoint_shard(tables, task) : nullptr;
   if (absent == nullptr) {
     tables.bars.unreachable(manager, task.shard(), work.now_ms());
   } else if (absent->removed) {

@@ -5,9 +5,9 @@
 // kEnd. Numbers inside items are varints; snapshot_fields.h lists the fields. Derived state (ready
 // sets, rings, heaps) is rebuilt on restore and checked against the stored counts.
 //
-// To change an item, raise kSnapshotVersion, keep reading and writing the previous version, and add
-// golden bytes to the tests. The version that is written depends on the rules of the latest entry,
-// so a ledger with only entries of 0.1.0 is written exactly as 0.1.0 wrote it.
+// The version follows from the rules of the latest entry (common/compat/formats.h), so a ledger is
+// written exactly as the release of its level wrote it. A new field goes behind `ar.since(level)`,
+// and a new section stays empty below its level.
 #pragma once
 
 #include <cstdint>
@@ -20,8 +20,6 @@
 namespace baton::center {
 
 inline constexpr std::uint32_t kSnapshotMagic = 0x4e534c42;  // "BLSN"
-inline constexpr std::uint16_t kSnapshotVersion = 6;
-inline constexpr std::uint16_t kSnapshotVersionMin = 1;
 
 enum class SnapshotSection : std::uint16_t {
   kCounters = 1,
@@ -55,15 +53,11 @@ enum class SnapshotSection : std::uint16_t {
   kAgents = 29,
   kMigrations = 30,
   kLogs = 36,
-  kCompletionRuns = 37,  // replaces kCompletions since version 6
+  kCompletionRuns = 37,  // replaces kCompletions from level 5 on
 };
 
-constexpr std::uint16_t snapshot_version_of(Rules rules) {
-  return static_cast<std::uint16_t>(static_cast<int>(rules) + 1);
-}
-static_assert(snapshot_version_of(kRulesNewest) == kSnapshotVersion);
-
-// Fails with data_loss, naming the first damaged page or the inconsistency.
+// Fails with data_loss, naming the first damaged page or the inconsistency, or with
+// unsupported_version if no level writes the pages' version.
 Result<Tables> read_snapshot(const std::vector<std::string>& pages);
 
 }  // namespace baton::center

@@ -11,6 +11,7 @@
 #include "common/base/bytes.h"
 #include "common/base/ids.h"
 #include "common/base/time.h"
+#include "common/compat/feature_level.h"
 
 namespace baton::center {
 
@@ -20,10 +21,10 @@ concept SnapshotNumber = std::unsigned_integral<T> || std::is_enum_v<T>;
 class SnapshotWriter {
  public:
   static constexpr bool kReads = false;
-  SnapshotWriter(std::string& out, std::uint16_t version) : out_(out), version_(version) {}
+  SnapshotWriter(std::string& out, FeatureLevel level) : out_(out), level_(level) {}
 
-  // Returns true if the snapshot has the fields that were added in `version`.
-  [[nodiscard]] bool since(std::uint16_t version) const { return version_ >= version; }
+  // Returns true if the snapshot has the fields that were added at `level`.
+  [[nodiscard]] bool since(FeatureLevel level) const { return level_ >= level; }
 
   template <SnapshotNumber T>
   void operator()(const T& value) {
@@ -49,15 +50,15 @@ class SnapshotWriter {
 
  private:
   ByteWriter out_;
-  std::uint16_t version_;
+  FeatureLevel level_;
 };
 
 class SnapshotReader {
  public:
   static constexpr bool kReads = true;
-  SnapshotReader(std::string_view in, std::uint16_t version) : in_(in), version_(version) {}
+  SnapshotReader(std::string_view in, FeatureLevel level) : in_(in), level_(level) {}
 
-  [[nodiscard]] bool since(std::uint16_t version) const { return version_ >= version; }
+  [[nodiscard]] bool since(FeatureLevel level) const { return level_ >= level; }
 
   [[nodiscard]] bool ok() const { return in_.ok(); }
   [[nodiscard]] bool at_end() const { return in_.at_end(); }
@@ -96,7 +97,7 @@ class SnapshotReader {
 
  private:
   ByteReader in_;
-  std::uint16_t version_;
+  FeatureLevel level_;
 };
 
 }  // namespace baton::center

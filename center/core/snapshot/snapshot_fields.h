@@ -15,15 +15,15 @@ void fields(Archive& ar, Counters& c) {
   ar(c.grants), ar(c.completions), ar(c.superseded), ar(c.created), ar(c.sessions), ar(c.claimed),
       ar(c.waiting);
   ar(c.lease_ms), ar(c.grace_until_ms), ar(c.calendar), ar(c.last_wall), ar(c.state_hash);
-  if (ar.since(3)) {
-    ar(c.rules), ar(c.real_ms), ar(c.away_ms), ar(c.own_wall), ar(c.wall_at_ms), ar(c.boot);
-    ar(c.clock_ms);
-  } else if constexpr (Archive::kReads) {
-    // Before version 3, real time was the same as lease time.
-    c.real_ms = c.wall_at_ms = c.lease_ms;
-    c.own_wall = c.last_wall;
+  if (!ar.since(Rules::k5)) {
+    if constexpr (Archive::kReads) {  // At level 1, real time is lease time.
+      c.real_ms = c.wall_at_ms = c.lease_ms;
+      c.own_wall = c.last_wall;
+    }
+    return;
   }
-  if (!ar.since(4)) return;
+  ar(c.rules), ar(c.real_ms), ar(c.away_ms), ar(c.own_wall), ar(c.wall_at_ms), ar(c.boot);
+  ar(c.clock_ms);
   OutcomeTotals& o = c.outcomes;
   ar(o.created), ar(o.done), ar(o.dead), ar(o.cancelled), ar(o.quarantined), ar(o.uncertain);
 }
@@ -66,56 +66,43 @@ struct TaskPageItem {
 template <class Archive>
 void fields(Archive& ar, TaskPageItem& item, TaskPages::Page& page) {
   ar(item.shard), ar(item.number), ar(page.live), ar(page.uniform);
-  if (ar.since(2)) {
-    for (std::int64_t& time : page.created) ar(time);
-  } else {
-    std::int64_t first = 0;
-    ar(first);
-    page.created.fill(first);
-  }
+  for (std::int64_t& time : page.created) ar(time);
   for (std::uint64_t& order : page.order) ar(order);
   ar(item.has_values);
   ar.list(item.values, [](auto& a, ValueRun& run) { a(run.count), a(run.value); });
-  if (!ar.since(2)) return;
   for (std::int64_t& base : page.calendar_base) ar(base);
   for (std::int64_t& base : page.lease_base) ar(base);
-  if (ar.since(3)) {
+  if (ar.since(Rules::k5)) {
     for (std::int64_t& base : page.real_base) ar(base);
   }
   const auto numbers = [](auto& a, NumberRun& run) { a(run.count), a(run.number); };
   ar.list(item.extras, numbers);
   ar.list(item.bytes, numbers);
-  if (!ar.since(3)) return;
+  if (!ar.since(Rules::k5)) return;
   for (TaskPages::Steps& steps : item.steps)
     ar.list(steps, [](auto& a, std::uint64_t& step) { a(step); });
 }
 
 template <class Archive>
 void fields(Archive& ar, QueueSettings& settings) {
-  // Newer settings come last, so an older version stores the first so many.
-  int stored = 29;
-  if (ar.since(3)) stored = 32;
+  // Newer settings come last, so level 1 stores the first so many.
+  constexpr int kOfLevel1 = 29;
   int number = 0;
   for_each_setting([&](const char*, auto setting, auto) {
-    if (number++ < stored || ar.since(5)) ar(settings.*setting);
+    if (number++ < kOfLevel1 || ar.since(Rules::k5)) ar(settings.*setting);
   });
 }
 
 template <class Archive>
 void fields(Archive& ar, Overtakings& overtaken) {
   ar(overtaken.count);
-  if (ar.since(6)) ar(overtaken.repaying);
+  if (ar.since(Rules::k5)) ar(overtaken.repaying);
 }
 
 template <class Archive>
 void fields(Archive& ar, Queue& q) {
   ar(q.id), ar(q.name), ar(q.ready), ar(q.delayed), ar(q.claimed), ar(q.dead), ar(q.quarantined);
   ar(q.done), ar(q.created), ar(q.done_first), ar(q.done_last), ar(q.done_rows);
-  if (!ar.since(2)) {
-    ar.list(q.levels,
-            [](auto& a, Level& level) { a(level.priority), fields(a, level.plain.overtaken); });
-    return;
-  }
   ar(q.held), ar(q.blocked), ar(q.acked), ar(q.pending), ar(q.cancelled), ar(q.bytes), ar(q.is_set),
       ar(q.purging), ar(q.rate_credit);
   fields(ar, q.settings);
@@ -123,8 +110,7 @@ void fields(Archive& ar, Queue& q) {
     a(level.priority), a(level.passed), a(level.pass), fields(a, level.plain.overtaken),
         a(level.plain.pass), a(level.plain.in_turn);
   });
-  if (ar.since(3)) ar(q.pause_real_end_ms), ar(q.stay);
-  if (ar.since(4)) ar(q.died);
+  if (ar.since(Rules::k5)) ar(q.pause_real_end_ms), ar(q.stay), ar(q.died);
 }
 
 // The part of a lane that cannot be rebuilt from its tasks.
@@ -150,8 +136,7 @@ void fields(Archive& ar, std::uint32_t& slot, OptionsRow& o) {
   ar(o.max_attempts), ar(o.order_key), ar(o.fair_key), ar(o.after_open), ar(o.after_failed),
       ar(o.on_failed), ar(o.unborn), ar(o.parent), ar(o.parent_token), ar(o.retry_of),
       ar(o.failed_in);
-  if (ar.since(3)) ar(o.max_expiries), ar(o.has_delay);
-  if (ar.since(4)) ar(o.max_total_attempts);
+  if (ar.since(Rules::k5)) ar(o.max_expiries), ar(o.has_delay), ar(o.max_total_attempts);
 }
 
 // An ordering key with a part of its series. A long series takes several items.
@@ -177,7 +162,7 @@ void fields(Archive& ar, OrderItem& item) {
 template <class Archive>
 void fields(Archive& ar, KeyTable::Item& item) {
   ar(item.queue), ar(item.hash), ar(item.task), ar(item.content_hash), ar(item.at_s);
-  if (ar.since(3)) ar(item.cancelled);
+  if (ar.since(Rules::k5)) ar(item.cancelled);
 }
 
 template <class Archive>
@@ -230,10 +215,8 @@ void fields(Archive& ar, std::uint32_t& slot, TaskRow& r) {
       ar(r.lease_ms);
   ar(r.attempt), ar(r.failures), ar(r.expiries), ar(r.older), ar(r.newer), ar(r.newer_in_queue);
   ar(r.priority), ar(r.state), ar(r.damaged);
-  if (!ar.since(2)) return;
   ar(r.options), ar(r.order_key), ar(r.fair_key), ar(r.acked), ar(r.keeps_payload), ar(r.place);
-  if (ar.since(4)) ar(r.claimed_real_ms), ar(r.started);
-  if (ar.since(5)) ar(r.last_end);
+  if (ar.since(Rules::k5)) ar(r.claimed_real_ms), ar(r.started), ar(r.last_end);
 }
 
 template <class Archive>
@@ -244,7 +227,7 @@ void fields(Archive& ar, TaskId& task, Origin& origin) {
 template <class Archive>
 void fields(Archive& ar, std::uint32_t& number, Title& title, std::vector<std::string>& labels) {
   ar(number), ar(title.type), ar(title.name);
-  if (ar.since(5)) ar.list(labels, [](auto& a, std::string& label) { a(label); });
+  ar.list(labels, [](auto& a, std::string& label) { a(label); });
 }
 
 // The titles of one page. Entries for finished or future tasks are meaningless.
@@ -273,10 +256,10 @@ void fields(Archive& ar, SessionItem& item, Session& s) {
   ar(s.incarnation), ar(s.credit), ar(s.grants), ar(s.seen_ms), ar(s.last_line), ar(s.served_line);
   ar(item.idle_at_ms), ar(item.answered_through);
   ar.list(item.outcomes, [](auto& a, OperationOutcomes::Item& o) { a(o.seq), a(o.verdict); });
-  if (ar.since(2)) ar(s.served_count);
-  if (!ar.since(4)) return;
+  ar(s.served_count);
+  if (!ar.since(Rules::k5)) return;
   ar(s.bearer), ar(s.connected), ar(s.consumes), ar(s.present), ar(s.listed_until_ms);
-  if (ar.since(5)) ar(s.of_agent), ar(s.window);
+  ar(s.of_agent), ar(s.window);
 }
 
 template <class Archive>
@@ -297,11 +280,7 @@ void fields(Archive& ar, ProducerId& producer, MovedNumber& n) {
       ar(n.resolved_at);
   ar(n.shards_then), ar(n.anywhere);
   ar.list(n.maybe_at, [](auto& a, ShardId& id) { a(id); });
-  if (ar.since(2)) {
-    ar(n.moved);
-  } else {
-    n.moved = true;  // in version 1 only moved records waited for the ledger
-  }
+  ar(n.moved);
 }
 
 template <class Archive>
@@ -337,7 +316,6 @@ struct JobItem {
 template <class Archive>
 void fields(Archive& ar, JobItem& job) {
   ar(job.kind), ar(job.subject), ar(job.next);
-  if (!ar.since(2)) return;
   ar.list(job.others, [](auto& a, std::uint64_t& number) { a(number); });
   ar(job.name);
 }
@@ -360,7 +338,7 @@ template <class Archive>
 void fields(Archive& ar, Loose& loose) {
   ar(loose.last_turn), ar(loose.last_incarnation);
   ar(loose.finished_first), ar(loose.finished_last), ar(loose.finished_size);
-  if (ar.since(2)) ar(loose.last_fair_serial);
+  ar(loose.last_fair_serial);
 }
 
 }  // namespace baton::center

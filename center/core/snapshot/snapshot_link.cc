@@ -31,7 +31,6 @@ class SnapshotLinker {
     for (Producer& producer : items_.producers) t_.producers.restore(std::move(producer));
     BATON_RETURN_IF_ERROR(link_lines());
     BATON_RETURN_IF_ERROR(link_rows());
-    if (items_.is_old) quarantine_removed();
     BATON_RETURN_IF_ERROR(find_waiting_tasks());
     BATON_RETURN_IF_ERROR(check_families());
     BATON_RETURN_IF_ERROR(check_order_keys());
@@ -161,20 +160,6 @@ class SnapshotLinker {
         return inconsistent_snapshot("waiting tasks are missing");
     }
     return {};
-  }
-
-  // Version 1 stored the tasks of a removed shard as ready, but counted them as quarantined.
-  void quarantine_removed() {
-    for (const Shard& known : t_.members.shards()) {
-      if (!known.removed) continue;
-      TaskPages& tasks = t_.members.shard(known.id).tasks;
-      for (Offset at = tasks.next_live(Offset(1)); at < known.created_hi();
-           at = tasks.next_live(at.next())) {
-        const TaskValue value = tasks.get(at);
-        if (value.kind() == TaskValue::Kind::kReady)
-          tasks.set(at, TaskValue::quarantined(value.queue(), value.priority()));
-      }
-    }
   }
 
   void enter(TaskId task, std::uint64_t count, TaskValue value) {

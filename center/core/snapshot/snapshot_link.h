@@ -28,7 +28,6 @@ struct SnapshotItems {
   std::vector<Producer> producers;                       // by id, with their numbers
   std::vector<Said> said;                                // by queue
   std::map<std::uint32_t, std::vector<LaneItem>> lanes;  // by slot of the fairness key
-  bool is_old = false;                                   // the snapshot has version 1
 };
 
 // Returns a data_loss error for pages that are intact but contradict each other.

@@ -1,5 +1,6 @@
 // read_snapshot(): checks the pages of a snapshot and decodes their items.
 #include <algorithm>
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -10,6 +11,7 @@
 #include "center/core/snapshot/snapshot_link.h"
 #include "center/core/tasks/task_logs.h"
 #include "common/base/hashes/crc32c.h"
+#include "common/compat/formats.h"
 
 namespace baton::center {
 namespace {
@@ -22,7 +24,7 @@ Status damaged(std::size_t page, std::string_view what) {
 
 struct PageHeader {
   SnapshotSection section{};
-  std::uint16_t version = 0;
+  Rules rules{};
   std::uint32_t items = 0;
   std::string_view bytes;
 };
@@ -32,9 +34,7 @@ Result<PageHeader> open_page(std::string_view page, std::size_t number) {
   ByteReader in(page);
   if (in.u32() != kSnapshotMagic) return damaged(number, "not a snapshot page");
   PageHeader header;
-  header.version = in.u16();
-  if (header.version < kSnapshotVersionMin || header.version > kSnapshotVersion)
-    return damaged(number, "unsupported version");
+  const std::uint16_t version = in.u16();
   header.section = static_cast<SnapshotSection>(in.u16());
   const std::uint32_t stored_number = in.u32();
   header.items = in.u32();
@@ -42,6 +42,9 @@ Result<PageHeader> open_page(std::string_view page, std::size_t number) {
   const std::string_view covered = page.substr(0, in.position());
   if (in.u32() != crc32c(covered) || !in.at_end()) return damaged(number, "checksum");
   if (stored_number != number) return damaged(number, "is page " + std::to_string(stored_number));
+  const std::optional<Rules> rules = level_of_format(&Formats::snapshot, version);
+  if (!rules) return unknown_format("the ledger's snapshot", &Formats::snapshot, version);
+  header.rules = *rules;
   return header;
 }
 
@@ -51,7 +54,6 @@ class SnapshotLoader {
   bool read(SnapshotSection section, SnapshotReader& ar) {
     switch (section) {
       case SnapshotSection::kCounters:
-        items_.is_old = !ar.since(2);
         return fields(ar, t_.counters), fields(ar, items_.loose), true;
       case SnapshotSection::kManagers:
         return read_manager(ar);
@@ -118,6 +120,8 @@ class SnapshotLoader {
     }
     return false;
   }
+  // The rules of the counters, which are on the first page.
+  [[nodiscard]] Rules rules() const { return t_.counters.rules; }
   Result<Tables> finish(std::size_t pages_before_end) {
     if (pages_said_ != pages_before_end) return inconsistent_snapshot("pages are missing");
     return link_snapshot(std::move(items_));
@@ -498,11 +502,12 @@ Result<Tables> read_snapshot(const std::vector<std::string>& pages) {
   SnapshotLoader loader;
   for (std::size_t i = 0; i < pages.size(); ++i) {
     BATON_ASSIGN_OR_RETURN(const PageHeader header, open_page(pages[i], i));
-    SnapshotReader ar(header.bytes, header.version);
+    SnapshotReader ar(header.bytes, header.rules);
     for (std::uint32_t item = 0; item < header.items; ++item) {
       if (!loader.read(header.section, ar) || !ar.ok()) return damaged(i, "an item is invalid");
     }
     if (!ar.at_end()) return damaged(i, "more bytes than items");
+    if (header.rules != loader.rules()) return damaged(i, "its version is not that of the ledger");
     const bool is_end = header.section == SnapshotSection::kEnd;
     if (is_end != (i + 1 == pages.size()))
       return inconsistent_snapshot("the end is missing or not the last page");

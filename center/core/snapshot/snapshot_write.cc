@@ -8,6 +8,7 @@
 #include "center/core/snapshot/snapshot_completions.h"
 #include "center/core/snapshot/snapshot_fields.h"
 #include "common/base/hashes/crc32c.h"
+#include "common/compat/formats.h"
 
 namespace baton::center {
 namespace {
@@ -64,8 +65,7 @@ std::vector<NumberRun> runs_of(const std::array<TaskPages::Column, TaskPages::kR
 
 class LedgerSnapshot::Pages {
  public:
-  explicit Pages(const Tables& tables)
-      : t_(tables), version_(snapshot_version_of(tables.counters.rules)) {
+  explicit Pages(const Tables& tables) : t_(tables) {
     add_members();
     add_tasks();
     add_completions();
@@ -84,7 +84,7 @@ class LedgerSnapshot::Pages {
   std::optional<std::string> next_page() {
     while (at_ < sections_.size()) {
       std::string items;
-      SnapshotWriter ar(items, version_);
+      SnapshotWriter ar(items, t_.counters.rules);
       std::uint32_t count = 0;
       while (items.size() < kPageFullBytes && sections_[at_].next_item(ar)) ++count;
       if (count > 0) return page_of(sections_[at_].id, count, items);
@@ -217,7 +217,7 @@ class LedgerSnapshot::Pages {
   }
 
   void add_completions() {
-    if (version_ >= 6) {
+    if (t_.counters.rules >= Rules::k5) {
       return add(
           SnapshotSection::kCompletionRuns,
           [this] { return t_.completions.slots() / CompletionRing::kBlock; },
@@ -470,7 +470,7 @@ class LedgerSnapshot::Pages {
     std::string page;
     ByteWriter out(page);
     out.u32(kSnapshotMagic);
-    out.u16(version_);
+    out.u16(formats_of(t_.counters.rules).snapshot);
     out.u16(static_cast<std::uint16_t>(section));
     out.u32(pages_++);
     out.u32(count);
@@ -481,7 +481,6 @@ class LedgerSnapshot::Pages {
   }
 
   const Tables t_;
-  const std::uint16_t version_;
   std::vector<Section> sections_;
   std::size_t at_ = 0;
   std::uint32_t pages_ = 0;

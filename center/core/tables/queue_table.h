@@ -119,7 +119,7 @@ struct Queue {
   std::uint64_t done = 0;       // total
   std::uint64_t cancelled = 0;  // total
   std::uint64_t created = 0;    // total
-  std::uint64_t died = 0;       // total since Rules::k3
+  std::uint64_t died = 0;       // total since Rules::k5
   std::uint64_t bytes = 0;      // payload bytes of unfinished tasks
 
   QueueSettings settings;

@@ -24,7 +24,7 @@ struct TaskRow {
   // If delayed, the end of the backoff in real time.
   std::int64_t deadline_ms = 0;
   std::int64_t claimed_at_ms = 0;
-  std::int64_t claimed_real_ms = 0;  // the same in real time, since Rules::k3
+  std::int64_t claimed_real_ms = 0;  // the same in real time, since Rules::k5
   GrantNumber number;                // if claimed; 0 if the claim was kept across an attach
   Lsn result_lsn;
   ShardId result_shard;

@@ -54,7 +54,7 @@ void take_turn(Tables& tables, const TaskFacts& facts) {
     level.plain.overtaken = {};
   if (level.fair.empty()) return;
   // A key can wait for an agent for days, and must not have the queue to itself afterwards.
-  const bool catches_up = tables.counters.rules < Rules::k4;
+  const bool catches_up = tables.counters.rules < Rules::k5;
   queue.had_turn(level, facts.fair_key,
                  facts.fair_key == kNoSlot ? 1 : tables.fair_keys[facts.fair_key].weight,
                  catches_up);
@@ -85,7 +85,7 @@ void add_claim(Work& work, TaskId task, const TaskFacts& facts, Token token,
   session.served_count = session.served_line == line.id ? session.served_count + 1 : 1;
   session.served_line = line.id;
   extend_claim(work, slot, lease);
-  if (work.since(Rules::k3)) {
+  if (work.since(Rules::k5)) {
     row.started = false;
     row.claimed_real_ms = work.real_ms();
     if (row.attempt == 1) work.effects.waited.push_back(age_of(tables, task));

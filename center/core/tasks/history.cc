@@ -29,7 +29,7 @@ void record_transition(Work& work, Transition step) {
   step.type = type_number(work, step.first);
   if (all.empty() || !all.back().leads_to(step)) return all.push_back(step);
   const bool alike = all.back().queue == step.queue && all.back().type == step.type;
-  if (!alike && work.since(Rules::k3)) return all.push_back(step);
+  if (!alike && work.since(Rules::k5)) return all.push_back(step);
   all.back().count += step.count;
   if (!alike) all.back().queue = QueueId();
 }

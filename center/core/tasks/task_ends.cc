@@ -28,7 +28,7 @@ void forget_options(Work& work, const TaskFacts& facts) {
 // A finished row has no options, but lists must still find the children of a parent.
 void keep_origin(Work& work, TaskId task, const TaskFacts& facts) {
   const OptionsRow* options = options_of(work.tables, facts);
-  if (work.since(Rules::k3) && options != nullptr && (options->parent || options->retry_of))
+  if (work.since(Rules::k5) && options != nullptr && (options->parent || options->retry_of))
     work.tables.origins.insert(task, {options->parent, options->retry_of});
 }
 

@@ -61,7 +61,7 @@ void forget_reason(Tables& tables, TaskId task) {
 void forget_task(Work& work, TaskId task, std::uint32_t row, TaskState state) {
   Tables& tables = work.tables;
   // A forgotten task looks done, so its idempotency key has to remember the cancellation.
-  if (state == TaskState::kCancelled && work.since(Rules::k2)) tables.keys.forget_cancelled(task);
+  if (state == TaskState::kCancelled && work.since(Rules::k5)) tables.keys.forget_cancelled(task);
   forget_log(work, task);
   forget_reason(tables, task);
   if (!tables.titles.empty())

@@ -86,7 +86,7 @@ void update_counters(Work& work, const Transition& step, const TaskFacts& facts)
     const std::uint64_t bytes = std::uint64_t{step.count} * payload_bytes(tables, step.first);
     queue.bytes = is_unfinished(step.to) ? queue.bytes + bytes : queue.bytes - bytes;
   }
-  if (work.since(Rules::k3)) count_outcome(tables, step);
+  if (work.since(Rules::k5)) count_outcome(tables, step);
 }
 
 // ---- leaving a state ----
@@ -108,7 +108,7 @@ void leave_claimed(Work& work, const Transition& step, const TaskFacts& facts, A
   Tables& tables = work.tables;
   if (attempt == Attempt::kTakenBack) {
     --tables.rows.edit(facts.row).attempt;
-  } else if (work.since(Rules::k3)) {
+  } else if (work.since(Rules::k5)) {
     TaskRow& row = tables.rows.edit(facts.row);
     work.effects.ran.emplace_back(work.real_ms() - row.claimed_real_ms);
     row.last_end = last_end_of(tables, row, step.cause);
@@ -202,7 +202,7 @@ void identify_claim(Tables& tables, const TaskFacts& facts, std::uint32_t line, 
     step.token = tables.counters.newest_token();
     step.session = tables.sessions[tables.lines[line].session].id;
     step.from_checkpoint =
-        tables.counters.rules >= Rules::k4 && tables.checkpoints.find(step.first) != nullptr;
+        tables.counters.rules >= Rules::k5 && tables.checkpoints.find(step.first) != nullptr;
   }
 }
 

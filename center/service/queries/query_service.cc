@@ -65,7 +65,7 @@ v1::Command requested_change(const v1::Query& query) {
 }
 
 LevelNeed need_of_query(const v1::Query& query) {
-  if (!query.task_list().type().empty()) return {FeatureLevel::k3, "lists by type"};
+  if (!query.task_list().type().empty()) return {FeatureLevel::k5, "lists by type"};
   return level_need(requested_change(query));
 }
 

@@ -203,7 +203,7 @@ void Archive::append(const AppliedEntry& applied) {
     const SegmentInfo& segment = *finished_from(applied.index);
     if (segment.first == applied.index) writer_.begin_segment(segment.version);
   } else {
-    const std::uint8_t version = segment_version_of(applied.entry.rules);
+    const std::uint8_t version = formats_of(applied.entry.rules).archive_segment;
     if (open_ && open_info_.version != version) end_segment();
     if (!open_) begin_segment(applied.index, version);
   }

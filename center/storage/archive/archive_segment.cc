@@ -6,7 +6,6 @@
 
 #include "common/base/bytes.h"
 #include "common/base/hashes/crc32c.h"
-#include "common/storage/files/stored_files.h"
 
 namespace baton::center {
 namespace {
@@ -17,6 +16,8 @@ constexpr std::size_t kHeaderBytes = kSegmentHeaderBytes;
 constexpr std::size_t kFooterBytes = 4 + 8 + kHashBytes + 4;
 constexpr std::uint32_t kFooterMark = 0xffffffffU;
 constexpr std::size_t kReadBytes = std::size_t{256} << 10;
+
+bool has_runs_and_facts(std::uint8_t version) { return version >= 4; }
 
 Status damaged(const std::string& path, const std::string& what) {
   return Status(ErrorCode::kDataLoss, "the archive is damaged: " + path + ": " + what);
@@ -112,16 +113,13 @@ bool read_content(std::string_view content, std::uint8_t version, ArchivedEntry&
   ByteReader in(content);
   entry.index = Lsn(in.u64());
   entry.term = Term(in.u64());
-  entry.times = {};
-  if (version >= 2) {
-    entry.times.lease = Millis(static_cast<std::int64_t>(in.u64()));
-    entry.times.calendar.ms = static_cast<std::int64_t>(in.u64());
-  }
+  entry.times.lease = Millis(static_cast<std::int64_t>(in.u64()));
+  entry.times.calendar.ms = static_cast<std::int64_t>(in.u64());
   const std::uint32_t entry_bytes = in.u32();
   const std::uint32_t transitions = in.u32();
-  const std::uint32_t names = version >= 2 ? in.u32() : 0;
+  const std::uint32_t names = in.u32();
   entry.entry = in.bytes(entry_bytes);
-  read_transitions(in, transitions, version >= 4, entry.transitions);
+  read_transitions(in, transitions, has_runs_and_facts(version), entry.transitions);
   entry.names.clear();
   for (std::uint32_t i = 0; i < names && in.ok(); ++i) {
     SessionName name;
@@ -131,8 +129,8 @@ bool read_content(std::string_view content, std::uint8_t version, ArchivedEntry&
     entry.names.push_back(std::move(name));
   }
   entry.facts.reset();
-  if (version >= 3 && in.remaining() > 0)
-    entry.facts = read_event_facts(in, transitions, version >= 4);
+  if (has_runs_and_facts(version) && in.remaining() > 0)
+    entry.facts = read_event_facts(in, transitions);
   return in.at_end();
 }
 
@@ -141,11 +139,13 @@ Status read_header(std::string_view header, SegmentInfo& segment) {
   if (start.bytes(kMagic.size()) != kMagic)
     return damaged(segment.path, "it has no segment header");
   segment.version = start.u8();
-  if (segment.version != 1) {
-    BATON_RETURN_IF_ERROR(check_format_version(segment.path, segment.version, kSegmentVersion));
-  }
+  const auto unknown = [&segment] {
+    return unknown_format(segment.path, &Formats::archive_segment, segment.version);
+  };
+  if (segment.version > kSegmentVersion) return unknown();  // Its header may have another form.
   if (header.size() != kHeaderBytes || !crc_fits(header))
     return damaged(segment.path, "its header checksum is wrong");
+  if (!level_of_format(&Formats::archive_segment, segment.version)) return unknown();
   start.bytes(3);
   segment.first = Lsn(start.u64());
   segment.before = to_chain_hash(start.bytes(kHashBytes));
@@ -173,23 +173,19 @@ ChainHash append_archive_record(std::string& bytes, const ChainHash& before,
   const std::size_t content = bytes.size();
   out.u64(record.index.value());
   out.u64(record.term.value());
-  if (version >= 2) {
-    out.u64(static_cast<std::uint64_t>(record.times.lease.count()));
-    out.u64(static_cast<std::uint64_t>(record.times.calendar.ms));
-  }
+  out.u64(static_cast<std::uint64_t>(record.times.lease.count()));
+  out.u64(static_cast<std::uint64_t>(record.times.calendar.ms));
   out.u32(static_cast<std::uint32_t>(record.entry.size()));
   out.u32(static_cast<std::uint32_t>(record.transitions.size()));
-  if (version >= 2) out.u32(static_cast<std::uint32_t>(record.names.size()));
+  out.u32(static_cast<std::uint32_t>(record.names.size()));
   out.bytes(record.entry);
-  append_transitions(out, record.transitions, version >= 4);
-  if (version >= 2) {
-    for (const SessionName& name : record.names) {
-      out.uuid(name.session);
-      out.sized(name.consumer);
-      out.sized(name.manager);
-    }
+  append_transitions(out, record.transitions, has_runs_and_facts(version));
+  for (const SessionName& name : record.names) {
+    out.uuid(name.session);
+    out.sized(name.consumer);
+    out.sized(name.manager);
   }
-  if (version >= 3 && record.facts != nullptr) write_event_facts(out, *record.facts, version >= 4);
+  if (has_runs_and_facts(version) && record.facts != nullptr) write_event_facts(out, *record.facts);
   std::string length;
   ByteWriter(length).u32(static_cast<std::uint32_t>(bytes.size() - content));
   length.copy(&bytes[content - length.size()], length.size());

@@ -6,7 +6,7 @@
 //
 //   content    index u64 | term u64 | lease time u64, ms | calendar time u64, ms since 1970 |
 //              entry length u32 | transitions u32 | names u32 | entry | runs | names |
-//              facts (event_facts.h), if the entry is of Rules::k3 or later
+//              facts (event_facts.h)
 //   run        transition | more u8: how many follow, each for the next task with the next token
 //   transition first task u64 | count u32 | from u8 | to u8 | cause u8 | from checkpoint u8 |
 //              token u64 | session, 16 bytes; 40 bytes in all
@@ -19,8 +19,7 @@
 // The names belong to sessions in the transitions (see record_writer.h). Both times are the
 // ledger's after the entry.
 //
-// Version 3 has single transitions instead of runs. Version 2 also has no facts. Version 1, which
-// is only read, also lacks times, names and the name count.
+// Version 2, which level 1 writes, has single transitions instead of runs, and no facts.
 #pragma once
 
 #include <cstdint>
@@ -39,15 +38,11 @@
 #include "center/storage/archive/event_facts.h"
 #include "common/base/ids.h"
 #include "common/base/status.h"
+#include "common/compat/formats.h"
 
 namespace baton::center {
 
-inline constexpr std::uint8_t kSegmentVersion = 4;
-// Returns the version to write for entries of these rules: the one that their Baton can read.
-constexpr std::uint8_t segment_version_of(Rules rules) {
-  if (rules < Rules::k3) return 2;
-  return rules < Rules::k5 ? 3 : kSegmentVersion;
-}
+inline constexpr std::uint8_t kSegmentVersion = kFormats.back().archive_segment;
 inline constexpr std::size_t kSegmentHeaderBytes = 4 + 4 + 8 + 32 + 4;
 
 // The contents of a finished segment's header and footer.
@@ -72,7 +67,7 @@ inline bool same_in_archive(const Transition& a, const Transition& b) {
 struct ArchivedEntry {
   Lsn index;
   Term term;
-  LedgerTimes times;  // Zero in version 1.
+  LedgerTimes times;
   std::string entry;
   std::vector<Transition> transitions;
   std::vector<SessionName> names;
@@ -110,7 +105,7 @@ ChainHash append_archive_record(std::string& out, const ChainHash& before,
 std::string encode_segment_footer(Lsn last, const ChainHash& after);
 
 // Reads the header and footer. Fails with not_found if there is no valid footer, data_loss if the
-// file is damaged, and unsupported_version if a newer Baton wrote it.
+// file is damaged, and unsupported_version if no level writes its version.
 Result<SegmentInfo> read_segment_info(leveldb::Env& env, const std::string& path);
 // Reads only the header, so the segment may be unfinished. Leaves `last`, `after` and `bytes`
 // unset.

@@ -51,7 +51,7 @@ std::optional<EventFacts> event_facts(const Entry& entry, const Effects& effects
 
 std::optional<EventFacts> event_facts(const Entry& entry, const Effects& effects,
                                       const Ledger& ledger, WallTime time) {
-  if (entry.rules < Rules::k3) return std::nullopt;
+  if (entry.rules < Rules::k5) return std::nullopt;
   EventFacts facts{time_of_entry(entry, time), {}, {}, effects.presence, effects.outputs};
   facts.label_of.reserve(effects.transitions.size());
   std::map<std::pair<QueueId, std::uint32_t>, std::uint32_t> places;
@@ -71,7 +71,7 @@ std::optional<EventFacts> event_facts(const Entry& entry, const Effects& effects
   return facts;
 }
 
-void write_event_facts(ByteWriter& out, const EventFacts& facts, bool as_runs) {
+void write_event_facts(ByteWriter& out, const EventFacts& facts) {
   out.u64(static_cast<std::uint64_t>(facts.time.ms));
   out.varint(facts.labels.size());
   for (const EventLabel& label : facts.labels) {
@@ -81,7 +81,6 @@ void write_event_facts(ByteWriter& out, const EventFacts& facts, bool as_runs) {
   for (auto at = facts.label_of.begin(); at != facts.label_of.end();) {
     const std::uint32_t label = *at++;
     out.varint(label);
-    if (!as_runs) continue;
     std::uint64_t more = 0;
     for (; at != facts.label_of.end() && *at == label; ++at) ++more;
     out.varint(more);
@@ -103,7 +102,7 @@ void write_event_facts(ByteWriter& out, const EventFacts& facts, bool as_runs) {
   }
 }
 
-EventFacts read_event_facts(ByteReader& in, std::size_t transitions, bool as_runs) {
+EventFacts read_event_facts(ByteReader& in, std::size_t transitions) {
   EventFacts facts;
   facts.time.ms = static_cast<std::int64_t>(in.u64());
   for (std::uint64_t left = in.varint(); left > 0 && in.ok(); --left) {
@@ -116,7 +115,7 @@ EventFacts read_event_facts(ByteReader& in, std::size_t transitions, bool as_run
     const std::uint64_t label = in.varint();
     if (label >= facts.labels.size()) in.fail();
     const std::size_t size = facts.label_of.size() + 1;
-    const std::uint64_t more = as_runs ? in.varint_max(transitions - size) : 0;
+    const std::uint64_t more = in.varint_max(transitions - size);
     facts.label_of.resize(size + more, static_cast<std::uint32_t>(label));
   }
   for (std::uint64_t left = in.varint(); left > 0 && in.ok(); --left) {

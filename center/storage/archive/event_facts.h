@@ -1,5 +1,5 @@
 // EventFacts: the data that the feed needs about an entry in addition to its transitions. The
-// archive stores it for entries from Rules::k3 on.
+// archive stores it for entries from Rules::k5 on.
 //
 //   facts     time u64, ms since 1970 | labels varint | labels |
 //             for each transition the number of its label, from 0: varint; as runs, each
@@ -41,15 +41,15 @@ struct EventFacts {
   friend bool operator==(const EventFacts&, const EventFacts&) = default;
 };
 
-// Returns the facts of the entry that `ledger` has just applied, or nothing before Rules::k3.
+// Returns the facts of the entry that `ledger` has just applied, or nothing before Rules::k5.
 std::optional<EventFacts> event_facts(const Entry& entry, const Effects& effects,
                                       const Ledger& ledger);
 // The same for an earlier entry, after which Ledger::entry_time() was `time`.
 std::optional<EventFacts> event_facts(const Entry& entry, const Effects& effects,
                                       const Ledger& ledger, WallTime time);
 
-void write_event_facts(ByteWriter& out, const EventFacts& facts, bool as_runs);
+void write_event_facts(ByteWriter& out, const EventFacts& facts);
 // Marks `in` as failed if the bytes are not valid facts for that many transitions.
-EventFacts read_event_facts(ByteReader& in, std::size_t transitions, bool as_runs);
+EventFacts read_event_facts(ByteReader& in, std::size_t transitions);
 
 }  // namespace baton::center

@@ -13,10 +13,8 @@ void RecordWriter::begin_segment(std::uint8_t version) {
 ChainHash RecordWriter::append(std::string& out, const ChainHash& before,
                                const AppliedEntry& applied) {
   names_.clear();
-  if (version_ >= 2) {
-    forget_attached(applied.entry);
-    name_sessions(applied.transitions);
-  }
+  forget_attached(applied.entry);
+  name_sessions(applied.transitions);
   return append_archive_record(
       out, before,
       {applied.index, applied.term, applied.times, applied.bytes, applied.transitions, names_,

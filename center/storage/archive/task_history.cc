@@ -37,7 +37,6 @@ Result<SessionName> find_name(const leveldb::RandomAccessFile& file, const Segme
     return at == entry.names.end() ? nullptr : &*at;
   };
   if (const SessionName* name = named_by(record); name != nullptr) return *name;
-  if (segment.version < 2) return SessionName{session, {}, {}};
   BATON_ASSIGN_OR_RETURN(const std::vector<std::uint32_t> places, find_session(session));
   for (std::size_t i = places.size(); i-- > 0;) {
     if (places[i] >= record.place) continue;

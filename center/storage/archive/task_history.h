@@ -17,7 +17,7 @@ namespace baton::center {
 struct HistoryEvent {
   Lsn index;  // The entry that caused the event.
   Term term;
-  LedgerTimes times;          // The ledger's times at that entry; zero in version 1 segments.
+  LedgerTimes times;          // The ledger's times at that entry.
   Transition transition;      // Narrowed to this task.
   std::uint32_t attempt = 0;  // The claim's attempt number; 0 if there is none or it is unknown.
   bool uncertain = false;  // The attempt was cut off, and its holder may still have been working.

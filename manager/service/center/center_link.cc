@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "common/base/features.h"
+#include "common/compat/formats.h"
 #include "common/net/frame.h"
 #include "manager/service/wire.h"
 
@@ -100,7 +101,7 @@ Status CenterLink::on_hello_ok(const v1::HelloOk& hello) {
   note_position(generation, index);
   seen_host_ = hello.seen_host();
   features_ = {hello.feature().begin(), hello.feature().end()};
-  if (!center_has(kFeatureLevels)) note_level(level_number(level_by_features()), index);
+  if (!center_has(kFeatureLevels)) note_level(level_number(FeatureLevel::k1), index);  // 0.1.0
   // Check liveness even when no request is open, because consumers wait for pushed grants.
   channel_->set_outstanding(true);
   ++context_.metrics.center_connections;
@@ -269,17 +270,10 @@ Status CenterLink::require(LevelNeed need) const {
   return check_level(level(), need);
 }
 
-// A center that knows no levels always writes its newest entries.
-FeatureLevel CenterLink::level_by_features() const {
-  if (center_has(kAgents)) return FeatureLevel::k4;
-  if (center_has(kTaskSearch)) return FeatureLevel::k3;
-  return seen_host_.empty() ? FeatureLevel::k1 : FeatureLevel::k2;
-}
-
 void CenterLink::note_level(std::uint32_t number, Lsn index) {
   if (number == 0) return;
   note_position(generation_, index);
-  const auto level = static_cast<FeatureLevel>(std::min(number, level_number(kFeatureLevelNewest)));
+  const FeatureLevel level = known_level(number);
   if (std::exchange(level_, level) != level && events_.on_level) events_.on_level();
 }
 

@@ -113,7 +113,6 @@ class CenterLink {
   void finish_follow(std::uint64_t request, const Status& status, std::string_view events = {});
   void note_position(Generation generation, Lsn index);
   void note_level(std::uint32_t number, Lsn index);
-  [[nodiscard]] FeatureLevel level_by_features() const;
 
   ServiceContext& context_;
   ShardLogs& logs_;

@@ -66,11 +66,11 @@ void CreatedSender::channel_closed() {
 
 Status CreatedSender::check_options(const TaskOptions& options) const {
   BATON_RETURN_IF_ERROR(validate_task_options(options));
-  if (!options.labels.empty()) return link_.require({FeatureLevel::k4, "labels"});
+  if (!options.labels.empty()) return link_.require({FeatureLevel::k5, "labels"});
   if (options.needs_task_search())
-    return link_.require({FeatureLevel::k3, "the options name and max_total_attempts"});
+    return link_.require({FeatureLevel::k5, "the options name and max_total_attempts"});
   if (options.max_expiries != 0)
-    return link_.require({FeatureLevel::k2, "the option max_expiries"});
+    return link_.require({FeatureLevel::k5, "the option max_expiries"});
   return {};
 }
 

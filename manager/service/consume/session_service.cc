@@ -34,8 +34,8 @@ SessionService::SessionService(ServiceContext& context, Outbox& outbox, ShardLog
 Status SessionService::on_attach(const v1::Attach& attach, Reply<v1::Attached> reply) {
   BATON_RETURN_IF_ERROR(check_items("held", attach.held_size(), kHeldMax));
   LevelNeed need;
-  if (attach.bearer()) need = {FeatureLevel::k3, "bearer claims"};
-  if (attach.has_agent()) need = {FeatureLevel::k4, "agents"};
+  if (attach.bearer()) need = {FeatureLevel::k5, "bearer claims"};
+  if (attach.has_agent()) need = {FeatureLevel::k5, "agents"};
   Status status = relay_.is_up() ? link_.require(need) : Status();
   if (status.ok()) status = check_attach(attach);
   if (!status.ok()) {

@@ -2,7 +2,7 @@
 //
 // The center replays its log at every start and compares the outcome with its archive, and the
 // state hash depends on the same transitions. Changing an entry's effect therefore needs a new
-// entry version (center/storage/entry_codec.h). Never rewrite recordings: baton_record_ledger adds
+// feature level (common/compat/feature_level.h). Never rewrite recordings: baton_record_ledger adds
 // a folder for each release.
 #include <algorithm>
 #include <filesystem>
@@ -125,14 +125,10 @@ TEST_CASE("the entries of 0.2.0 do what they did, also in a cluster that it fina
   CHECK(first_and_last_versions == std::set<std::pair<int, int>>{{1, 5}, {5, 5}});
 }
 
-TEST_CASE("the entries of later versions do what they did, also after their snapshots") {
-  const auto [version, count] =
-      GENERATE(table<int, std::size_t>({{2, 4}, {3, 26}, {4, 10}, {5, 8}}));
-  const std::string folder = "entries-" + std::to_string(version);
-  REQUIRE(recordings_of(folder).size() == count);
-  for (const NamedRecording& recording : recordings_of(folder)) {
+TEST_CASE("further entries of version 5 do what they did, also after their snapshots") {
+  REQUIRE(recordings_of("entries-5").size() == 8);
+  for (const NamedRecording& recording : recordings_of("entries-5")) {
     INFO(recording.name);
-    CHECK(recording.entries.front().bytes.front() == version);
     CHECK(replay(recording.entries) == "");
   }
 }

@@ -41,7 +41,7 @@ void draw_upgrade(std::uint64_t seed, SimPlan& plan) {
   if (seed < kFirstAgentSeed || seed % 4 != 1) return;
   Random random(seed ^ 0x1e7e1U);
   plan.finalize_after = below(random, plan.fault_phase);
-  plan.first_level = plan.agents.on() || random.one_in(3) ? FeatureLevel::k4 : FeatureLevel::k1;
+  plan.first_level = plan.agents.on() || random.one_in(3) ? FeatureLevel::k5 : FeatureLevel::k1;
   if (plan.first_level != FeatureLevel::k1) return;
   // Level 1 measures these on wall clocks, and the checkers expect real time.
   plan.life.delays = plan.life.pauses_until = 0;

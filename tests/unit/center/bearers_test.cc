@@ -158,7 +158,7 @@ TEST_CASE("consumers are listed with what they hold, and for a minute after they
 }
 
 TEST_CASE("a consumer that waited before the upgrade is there after it") {
-  LedgerDriver world(Rules::k2);
+  LedgerDriver world(Rules::k1);
   const TestManager m = world.manager(1);
   world.attach(m, 1);
   world.demand(m, 1, 1);

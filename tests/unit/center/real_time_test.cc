@@ -240,7 +240,7 @@ TEST_CASE("a wait that 0.1.0 began in lease time continues after an upgrade") {
   Ledger restored = Ledger::restore(pages_of(ledger)).value();
   for (Ledger* one : {&ledger, &restored}) {
     const auto apply = [one](Command command, std::optional<Millis> clock) {
-      one->apply({one->index().next(), {{Incarnation(), {std::move(command)}}}, Rules::k2, clock});
+      one->apply({one->index().next(), {{Incarnation(), {std::move(command)}}}, Rules::k5, clock});
     };
     CHECK(one->find(nack.task).value().ready_in == 6s);
     // Upgrading the center takes two seconds.

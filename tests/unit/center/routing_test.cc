@@ -123,7 +123,7 @@ TEST_CASE_METHOD(RoutingWorld, "a redriven task still has its labels", "[routing
 }
 
 TEST_CASE("typed tasks of older entries and snapshots are routed", "[routing]") {
-  RoutingWorld w(Rules::k3);
+  RoutingWorld w(Rules::k5);
   w.fill(3, {.type = "mail"});
   const TaskId shell = w.add(w.m, {.type = "SHELL"});
   w.fill(3, {});

@@ -93,7 +93,7 @@ TEST_CASE_METHOD(TwoManagers, "waiting consumers get equal shares, each in one p
 }
 
 TEST_CASE("older rules alternate between shards and between consumers") {
-  TwoManagers world(Rules::k4);
+  TwoManagers world(Rules::k1);
   world.ask_for(world.a, 2);
   world.ask_for(world.a, 2);
   world.create(world.a, 40);

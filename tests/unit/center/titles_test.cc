@@ -40,7 +40,7 @@ TEST_CASE("a transition has its queue and type even if both are deleted in its e
 }
 
 TEST_CASE("by older rules transitions join across queues, and default is like any queue") {
-  LedgerDriver world(Rules::k2);
+  LedgerDriver world(Rules::k1);
   world.create(world.manager(1), {titled(1, "default"), titled(1, "q"), titled(1, "q")});
   REQUIRE(world.effects().transitions.size() == 1);
   CHECK_FALSE(world.effects().transitions[0].queue);

@@ -44,7 +44,7 @@ struct TenClaims {
 };
 
 TEST_CASE("each ack of a run has its own outcome, which a resend gets again", "[runs]") {
-  TenClaims claims(GENERATE(FeatureLevel::k1, FeatureLevel::k4, FeatureLevel::k5));
+  TenClaims claims(GENERATE(FeatureLevel::k1, FeatureLevel::k5));
   REQUIRE(claims.manager->grants.size() == 1);
   CHECK(claims.manager->grants[0].count() == 10);
   v1::Command release = claims.acks(1, 3, 0);

@@ -60,16 +60,16 @@ TEST_CASE("a few entries wait for the end of the turn, and get the records they 
 
 TEST_CASE("an archive segment has the version that the Baton of its entries can read") {
   Recording center;
-  for (const Rules rules : {Rules::k1, Rules::k2, Rules::k3, Rules::k4, Rules::k5})
+  for (const Rules rules : {Rules::k1, Rules::k1, Rules::k5, kRulesNewest})
     center.recorder.apply({center.ledger.index().next(), {}, rules}, Term(1), "bytes");
   center.recorder.catch_up();
   const std::vector<SegmentInfo> segments = center.archive->readable_segments();
   baton::testing::run_until_idle(center.loop, center.worker);
-  REQUIRE(segments.size() == 3);
+  REQUIRE(segments.size() == 2);
   for (std::size_t i = 0; i < segments.size(); ++i) {
     const SegmentInfo read = read_segment_header(center.env, segments[i].path).value();
     CHECK(read.first == Lsn(1 + 2 * i));
-    CHECK(read.version == 2 + i);
+    CHECK(read.version == 2 + 2 * i);
   }
 }
 

@@ -53,7 +53,7 @@ TEST_CASE("a new cluster has the newest level and log segments", "[level]") {
 }
 
 TEST_CASE("a restart keeps the level, unless it is told to finalize", "[level]") {
-  const FeatureLevel first = GENERATE(FeatureLevel::k1, FeatureLevel::k4);
+  const FeatureLevel first = FeatureLevel::k1;
   LevelWorld world(first);
   world.restart_center();
   CHECK(world.level() == first);

@@ -374,37 +374,12 @@ TEST_CASE("a damaged record is reported with its segment, not skipped") {
   CHECK(status.message().find(first) != std::string::npos);
 }
 
-TEST_CASE("segments of version 1 give a history without times and names") {
-  Bench bench(1 << 20);
-  std::string bytes = encode_segment_header(Lsn(1), {}, 1);
-  const std::vector<Transition> created = {step(kNone, kReady, Cause::kCreated)};
-  const std::vector<Transition> granted = {step(kReady, kClaimed, Cause::kGranted, 9, kWorker)};
-  const std::string entry = encode_entry({});
-  ChainHash hash = append_archive_record(bytes, {}, {Lsn(1), Term(1), {}, entry, created, {}}, 1);
-  hash = append_archive_record(bytes, hash, {Lsn(2), Term(1), {}, entry, granted, {}}, 1);
-  bytes += encode_segment_footer(Lsn(2), hash);
-  bench.disk.disk().make_directory(kDirectory);
-  bench.disk.disk().create(numbered_path(kDirectory, "segment-", Lsn(1)))->data = bytes;
-
-  REQUIRE(bench.open({Lsn(2), hash}).ok());
-  bench.add({step(kClaimed, kDone, Cause::kAck, 9, kWorker)});
-  const std::vector<HistoryEvent> events = bench.events();
-
-  REQUIRE(events.size() == 3);
-  CHECK(events[1].attempt == 1);
-  CHECK(events[1].consumer.empty());
-  CHECK(events[1].times == LedgerTimes());
-  CHECK(events[2].consumer == "w1");
-  CHECK(events[2].times.lease == Millis(3));
-  CHECK(bench.files("index-").size() == 1);
-}
-
 TEST_CASE("a replay of entries that an older Baton archived is compared in the form they have") {
   Bench bench(1 << 20);
-  std::string bytes = encode_segment_header(Lsn(1), {}, 1);
+  std::string bytes = encode_segment_header(Lsn(1), {}, 2);
   const std::vector<Transition> created = {step(kNone, kReady, Cause::kCreated)};
   ChainHash hash =
-      append_archive_record(bytes, {}, {Lsn(1), Term(1), {}, encode_entry({}), created, {}}, 1);
+      append_archive_record(bytes, {}, {Lsn(1), Term(1), {}, encode_entry({}), created, {}}, 2);
   bytes += encode_segment_footer(Lsn(1), hash);
   bench.disk.disk().make_directory(kDirectory);
   bench.disk.disk().create(numbered_path(kDirectory, "segment-", Lsn(1)))->data = bytes;

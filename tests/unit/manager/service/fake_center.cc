@@ -84,6 +84,7 @@ Result<v1::HelloOk> FakeCenter::on_hello(ServerConnection& connection, const v1:
     ok.add_feature(std::string(kBearerClaims));
     ok.add_feature(std::string(kTaskSearch));
     ok.add_feature(std::string(kAgents));
+    ok.add_feature(std::string(kFeatureLevels));
   }
   if (has_event_feed) ok.add_feature(std::string(kEventFeed));
   if (takes_runs) ok.add_feature(std::string(kRuns));
@@ -106,6 +107,7 @@ void FakeCenter::on_commands(ServerConnection& connection, const Frame& frame) {
   v1::ChannelOutcomes outcomes;
   outcomes.set_index(++index);
   outcomes.set_generation(generation);
+  if (!is_of_0_1_0 && sent.incarnation() == 0) outcomes.set_feature_level(feature_level);
   bool heard = true;
   bool answered = true;
   const bool registers = std::ranges::any_of(

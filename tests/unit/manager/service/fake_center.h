@@ -12,6 +12,7 @@
 
 #include "proto/center.pb.h"
 
+#include "common/compat/feature_level.h"
 #include "common/net/server.h"
 #include "tests/support/sim_loop.h"
 #include "tests/support/sim_network.h"
@@ -34,6 +35,7 @@ class FakeCenter final : private ServerHandler {
   std::uint64_t created_hi = 1;
   std::map<std::uint32_t, std::uint64_t> sealed_created_hi;  // For shards other than `shard`.
   std::uint64_t incarnation = 900;
+  std::uint32_t feature_level = level_number(kFeatureLevelNewest);
   std::deque<v1::RegisterOutcome> register_script;  // Used before the default answer.
   std::deque<v1::EnrollOutcome> enroll_script;
   std::deque<v1::AttachOutcome> attach_script;
