@@ -37,15 +37,15 @@ std::string attachable_name(std::string name) {
   return std::string(utf8_cut(name, kConsumerNameBytesMax));
 }
 
-Status manager_too_old(const std::string& what) {
-  return {ErrorCode::kUnsupportedVersion, "the manager is too old for " + what + ": upgrade it"};
-}
-
-Status agents_unsupported() {
-  return {
-      ErrorCode::kUnsupportedVersion,
-      "the manager or the center is too old for agents, labels, strategies and logs: upgrade them, "
-      "then run `baton center finalize`"};
+Status manager_too_old(const Need& need) {
+  // A manager withholds this feature while its center or the level lacks it.
+  if (need.feature == kAgents) {
+    return {ErrorCode::kUnsupportedVersion,
+            "the manager or the center is too old for agents, labels, strategies and logs: upgrade "
+            "them, then run `baton center finalize`"};
+  }
+  return {ErrorCode::kUnsupportedVersion,
+          "the manager is too old for " + std::string(need.what) + ": upgrade it"};
 }
 
 }  // namespace baton::client

@@ -9,6 +9,7 @@
 #include "common/base/logger.h"
 #include "common/base/loop.h"
 #include "common/base/random.h"
+#include "common/compat/needs.h"
 #include "common/net/channel.h"
 #include "common/net/transport.h"
 
@@ -35,8 +36,6 @@ Result<std::vector<Address>> manager_addresses(const std::vector<std::string>& m
 // at a character boundary.
 std::string attachable_name(std::string name);
 // Returns the error for a request that needs a feature which the manager lacks.
-Status manager_too_old(const std::string& what);
-// The error for a manager without the feature "agents", which also depends on its center.
-Status agents_unsupported();
+Status manager_too_old(const Need& need);
 
 }  // namespace baton::client

@@ -5,6 +5,7 @@
 #include "center/service/hello_check.h"
 #include "center/storage/wire_values.h"
 #include "common/base/features.h"
+#include "common/compat/needs.h"
 #include "common/net/transport.h"
 
 namespace baton::center {
@@ -146,10 +147,8 @@ void ChannelService::on_query(const v1::ChannelQuery& query, Reply<v1::ChannelAn
 void ChannelService::on_follow(const v1::Follow& follow, Reply<v1::Events> reply) {
   const ConnectionId id = reply.connection();
   if (follow.cancel() != 0) return host_.feed().cancel({id, follow.cancel()});
-  if (!follow.queue().empty() || !follow.type().empty()) {
-    const Status known = check_level(host_.level(), {Rules::k5, "events by queue or type"});
-    if (!known.ok()) return reply.fail(known);
-  }
+  if (const Status possible = check_level(host_.level(), need_of_follow(follow)); !possible.ok())
+    return reply.fail(possible);
   const auto answer = [reply](const Result<v1::Events>& events) {
     if (!events.ok()) return reply.fail(events.status());
     reply(events.value());

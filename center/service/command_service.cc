@@ -3,9 +3,9 @@
 #include <memory>
 
 #include "center/storage/command_codec.h"
-#include "center/storage/entry_level.h"
 #include "center/storage/outcome_codec.h"
 #include "center/storage/wire_values.h"
+#include "common/compat/needs.h"
 
 namespace baton::center {
 namespace {
@@ -90,7 +90,7 @@ Status CommandService::admit(const ManagerConnection& connection, Incarnation in
     }
   }
   if (ledger_.rules() < kRulesNewest)
-    BATON_RETURN_IF_ERROR(check_level(ledger_.rules(), level_need(command)));
+    BATON_RETURN_IF_ERROR(check_level(ledger_.rules(), need_of_command(command)));
   if (command.has_created() && !disk_low_.empty()) {
     ++metrics_.created_postponed;
     return Status(ErrorCode::kRetryLater, disk_low_);

@@ -16,10 +16,6 @@ namespace baton::center {
 
 std::string encode_entry(const v1::LedgerEntry& wire, Rules rules = kRulesNewest);
 
-// Rewrites runs as single operations, which entries before version 5 need.
-// REQUIRES: check_command() accepts the command.
-void unfold_runs(v1::SessionOperations& wire);
-
 // Fails with data_loss if the bytes are malformed, or unsupported_version if no level writes
 // their version.
 Result<Entry> decode_entry(Lsn index, std::string_view bytes);

@@ -4,83 +4,52 @@
 #include <cstdint>
 
 #include "center/storage/entry_codec.h"
+#include "common/base/wire/wire_operation.h"
 #include "common/base/wire/wire_options.h"
+#include "common/compat/newer_fields.h"
 
 namespace baton::center {
 namespace {
 
-LevelNeed need_of_settings(const v1::QueueSettings& settings) {
-  if (settings.has_strategy()) return {FeatureLevel::k5, "the setting strategy"};
-  if (settings.has_log_bytes()) return {FeatureLevel::k5, "the setting log_bytes"};
-  if (settings.has_output_bytes()) return {FeatureLevel::k5, "the setting output_bytes"};
-  if (settings.has_cut_off()) return {FeatureLevel::k5, "the setting cut_off"};
-  if (settings.has_failed_keys()) return {FeatureLevel::k5, "the setting failed_keys"};
-  return {};
-}
-
-LevelNeed need_of_operations(const v1::SessionOperations& operations) {
-  LevelNeed need;
-  for (const v1::LedgerOperation& operation : operations.operation()) {
-    if (operation.kind() == v1::HAND_OVER) return {FeatureLevel::k5, "HAND_OVER"};
-    if (operation.kind() == v1::OUTPUT) return {FeatureLevel::k5, "OUTPUT"};
-    if (operation.kind() == v1::RENEW) need = {FeatureLevel::k5, "RENEW"};
+// REQUIRES: check_command() accepts the command.
+void unfold_runs(v1::SessionOperations& wire) {
+  google::protobuf::RepeatedPtrField<v1::LedgerOperation> singles;
+  for (const v1::LedgerOperation& run : wire.operation()) {
+    Operation operation = operation_from_wire(run);
+    for (std::uint32_t i = 0; i < run_size(run); ++i) {
+      to_wire(operation, singles.Add());
+      advance_in_run(operation, 1);
+    }
   }
-  return need;
+  wire.mutable_operation()->Swap(&singles);
 }
 
-// A task's type still reaches its consumer, because it is stored with the payload.
-void forget_types(v1::Created& created) {
-  for (v1::CreatedRun& run : *created.mutable_run()) {
-    if (run.has_options()) run.mutable_options()->clear_type();
-  }
-}
-
-void use_wall_clock(v1::Command& command, WallTime now) {
+// Level 1 has no runs, and measures delays and pauses on the wall clock.
+void rewrite_for_level_1(v1::Command& command, WallTime now) {
   const auto after = [now](std::uint64_t ms) { return now.ms + millis_from_wire(ms).count(); };
-  if (command.has_term_start()) {
-    command.mutable_term_start()->clear_boot();
-    command.mutable_term_start()->clear_clock_ms();
-    command.mutable_term_start()->clear_wall_ms();
-  } else if (command.has_tick()) {
-    command.mutable_tick()->clear_own_off_ms();
+  if (command.has_operations()) {
+    unfold_runs(*command.mutable_operations());
   } else if (command.set_queue().settings().has_paused_for_ms()) {
     v1::QueueSettings& settings = *command.mutable_set_queue()->mutable_settings();
     settings.set_paused_until_wall_ms(after(settings.paused_for_ms()));
-    settings.clear_paused_for_ms();
   } else if (command.has_created()) {
     for (v1::CreatedRun& run : *command.mutable_created()->mutable_run()) {
-      run.clear_wall_ms();
       if (run.options().delay_ms() == 0) continue;
       run.mutable_options()->set_not_before_wall_ms(
           std::min(after(run.options().delay_ms()), kNotBeforeMax.ms));
-      run.mutable_options()->clear_delay_ms();
     }
   }
 }
 
 }  // namespace
 
-LevelNeed level_need(const v1::Command& command) {
-  if (command.has_operations()) return need_of_operations(command.operations());
-  if (command.has_set_queue()) return need_of_settings(command.set_queue().settings());
-  if (command.has_remove_queue()) return {FeatureLevel::k5, "removing queues"};
-  if (command.has_set_agent() || command.attach().has_agent()) return {FeatureLevel::k5, "agents"};
-  if (command.attach().bearer()) return {FeatureLevel::k5, "bearer claims"};
-  const v1::TaskAction action = command.act_on().action();
-  if (action == v1::MIGRATE || action == v1::MIGRATE_NOW) return {FeatureLevel::k5, "migrations"};
-  return {};
-}
-
 std::string encode_at_level(v1::LedgerEntry& entry, FeatureLevel level, WallTime now) {
-  if (level >= FeatureLevel::k5) return encode_entry(entry, level);
-  entry.clear_clock_ms();
-  for (v1::LedgerBatch& batch : *entry.mutable_batch()) {
-    for (v1::Command& command : *batch.mutable_command()) {
-      if (command.has_operations()) unfold_runs(*command.mutable_operations());
-      if (command.has_created()) forget_types(*command.mutable_created());
-      use_wall_clock(command, now);
+  if (level == FeatureLevel::k1) {
+    for (v1::LedgerBatch& batch : *entry.mutable_batch()) {
+      for (v1::Command& command : *batch.mutable_command()) rewrite_for_level_1(command, now);
     }
   }
+  clear_newer_fields(entry, level);
   return encode_entry(entry, level);
 }
 

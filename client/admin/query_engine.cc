@@ -6,7 +6,6 @@
 
 #include "common/base/limits.h"
 #include "common/base/protocol_enums.h"
-#include "common/base/wire/wire_features.h"
 
 namespace baton::client {
 namespace {
@@ -72,10 +71,8 @@ void QueryEngine::connect() {
     const auto self = weak.lock();
     if (!self || self->stopped_) return Status(ErrorCode::kUnavailable, "the client is gone");
     ++self->env_.metrics.connections_opened;
-    self->searches_ = announces(hello, kTaskSearch);
-    self->agents_ = announces(hello, kAgents);
-    self->levels_ = announces(hello, kFeatureLevels);
-    self->stamps_ = announces(hello, kChangeOrder);
+    self->features_ = PeerFeatures(hello);
+    self->has_all_features_ = self->features_.meet_all();
     self->env_.loop.post([weak] {
       if (const auto again = weak.lock()) again->event([] {});
     });
@@ -282,16 +279,14 @@ void QueryEngine::finish(Questions::iterator question, const Status& status,
 }
 
 Status QueryEngine::check_features(const Question& question) const {
-  const bool migrates = is_migration(static_cast<TaskAction>(question.act.action()));
-  if (!agents_ && (migrates || needs_agents(question.query))) return agents_unsupported();
-  if (!searches_ && needs_task_search(question.query)) return manager_too_old("this list");
-  if (!levels_ && question.query.has_center_finalize()) return manager_too_old("feature levels");
-  return Status();
+  const Need& of_act = need_of(static_cast<TaskAction>(question.act.action()));
+  const Need& need = of_act ? of_act : need_of_query(question.query);
+  return features_.meet(need) ? Status() : manager_too_old(need);
 }
 
 // Fails the requests with fields that an old manager would silently ignore.
 void QueryEngine::refuse_unsupported() {
-  while (!stopped_ && !(searches_ && agents_ && levels_) && channel_ && channel_->is_open()) {
+  while (!stopped_ && !has_all_features_ && channel_ && channel_->is_open()) {
     const auto found = std::ranges::find_if(
         questions_, [this](const auto& entry) { return !check_features(entry.second).ok(); });
     if (found == questions_.end()) return;

@@ -92,11 +92,8 @@ class QueryEngine : public std::enable_shared_from_this<QueryEngine> {
   std::set<std::pair<std::uint64_t, std::uint64_t>> changes_;  // each subject of each question
   // These engines handle only waits for tasks.
   std::vector<std::shared_ptr<QueryEngine>> wait_engines_;
-  bool searches_ = false;  // the manager has the feature "task_search"
-  bool agents_ = false;    // the manager has the feature "agents"
-  bool levels_ = false;
-  bool stamps_ = false;
-  std::uint64_t revision_ = 0;
+  PeerFeatures features_;  // of the manager
+  bool has_all_features_ = false;
   int failures_ = 0;  // consecutive temporary errors
   MonoTime pause_until_{};
   bool stopped_ = false;

@@ -3,7 +3,6 @@
 #include <utility>
 
 #include "client/consumer/session_wire.h"
-#include "common/base/wire/wire_features.h"
 #include "common/base/wire/wire_ledger.h"
 
 namespace baton::client {
@@ -52,13 +51,14 @@ std::uint64_t BearerLink::send(v1::FrameType type, const google::protobuf::Messa
 
 Status BearerLink::on_open(const v1::HelloOk& hello) {
   attached_ = false;
-  if (!announces(hello, kBearerClaims)) {
-    Status refusal = manager_too_old("bearer claims");
+  const PeerFeatures features(hello);
+  if (!features.meet(needs::kBearers)) {
+    Status refusal = manager_too_old(needs::kBearers);
     events_.on_refused(refusal);
     return refusal;
   }
   manager_ = hello.name();
-  takes_runs_ = announces(hello, kRuns);
+  takes_runs_ = features.has(kRuns);
   attach();
   return {};
 }

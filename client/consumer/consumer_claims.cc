@@ -121,7 +121,7 @@ void ConsumerEngine::operate(PendingOperation&& operation) {
   } else if (operation.kind != OperationKind::kRenew || session.takes_renew()) {
     session.submit(std::move(operation));
   } else {
-    refuse(std::move(operation.done), manager_too_old("start reports"));
+    refuse(std::move(operation.done), manager_too_old(needs::kStartReports));
   }
 }
 

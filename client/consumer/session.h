@@ -88,8 +88,6 @@ class Session : public std::enable_shared_from_this<Session> {
   [[nodiscard]] bool attached() const { return attached_; }
   // Returns true if the last connected manager supports RENEW.
   [[nodiscard]] bool takes_renew() const { return takes_renew_; }
-  // Returns true if it has the feature "agents".
-  [[nodiscard]] bool takes_agents() const { return takes_agents_; }
   // Returns true if the ledger may make, or have made, grants that have not arrived. Only
   // WAIT_ENDED for all lines or a new attach rules that out.
   [[nodiscard]] bool may_come() const { return unseen_ && !(going_ && !lines_.any_open()); }
@@ -187,7 +185,6 @@ class Session : public std::enable_shared_from_this<Session> {
   std::string manager_;  // the manager's name
   std::size_t bytes_max_ = 0;
   bool takes_renew_ = false;
-  bool takes_agents_ = false;
   bool takes_runs_ = false;
   bool open_ = false;
   bool going_ = false;  // the manager sent GOODBYE

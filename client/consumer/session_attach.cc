@@ -4,7 +4,6 @@
 
 #include "client/consumer/session.h"
 #include "common/base/limits.h"
-#include "common/base/wire/wire_features.h"
 #include "common/base/wire/wire_ledger.h"
 
 namespace baton::client {
@@ -17,13 +16,13 @@ constexpr Duration kBackoffWithClaims = std::chrono::seconds(2);
 }  // namespace
 
 Status Session::on_open(const v1::HelloOk& hello) {
-  if (options_.agent && !announces(hello, kAgents)) return skip_old_manager();
+  const PeerFeatures features(hello);
+  if (options_.agent && !features.meet(needs::kAgentSessions)) return skip_old_manager();
   too_old_.clear();
   ++env_.metrics.connections_opened;
   manager_ = hello.name();
-  takes_renew_ = announces(hello, kBearerClaims);
-  takes_agents_ = announces(hello, kAgents);
-  takes_runs_ = announces(hello, kRuns);
+  takes_renew_ = features.meet(needs::kStartReports);
+  takes_runs_ = features.has(kRuns);
   bytes_max_ = static_cast<std::size_t>(
       std::max<std::uint64_t>(hello.payload_bytes_max(), kFrameMetadataBytesMax));
   open_ = true;
@@ -41,10 +40,10 @@ Status Session::skip_old_manager() {
   if (std::ranges::all_of(env_.managers, is_old)) {
     env_.loop.post([weak = weak_from_this()] {
       if (const auto self = weak.lock())
-        self->event([&] { self->events_.on_refused(agents_unsupported()); });
+        self->event([&] { self->events_.on_refused(manager_too_old(needs::kAgentSessions)); });
     });
   }
-  return agents_unsupported();
+  return manager_too_old(needs::kAgentSessions);
 }
 
 void Session::on_closed() {

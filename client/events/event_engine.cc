@@ -10,7 +10,6 @@
 #include "common/base/limits.h"
 #include "common/base/text/utf8.h"
 #include "common/base/wire/wire_agent.h"
-#include "common/base/wire/wire_features.h"
 #include "common/base/wire/wire_uuid.h"
 
 namespace baton::client {
@@ -193,7 +192,8 @@ void EventEngine::connect() {
 }
 
 Status EventEngine::on_open(const v1::HelloOk& hello) {
-  if (!announces(hello, kEventFeed)) {
+  features_ = PeerFeatures(hello);
+  if (!features_.meet(needs::kEvents)) {
     const std::string address = channel_->address().to_string();
     too_old_.insert(address);
     return Status(ErrorCode::kUnsupportedVersion,
@@ -201,7 +201,6 @@ Status EventEngine::on_open(const v1::HelloOk& hello) {
   }
   ++env_.metrics.connections_opened;
   too_old_.clear();
-  agents_ = announces(hello, kAgents);
   cluster_ = ClusterId(baton::from_wire(hello.cluster()));
   for (const auto& [id, reader] : readers_) ask_after(reader, Duration(0));
   return Status();
@@ -256,9 +255,9 @@ void EventEngine::ask(const ReaderPtr& reader) {
                                  "the manager at " + channel_->address().to_string() +
                                      " belongs to another cluster than the earlier events"));
   }
-  if (!agents_ && (reader->options.heartbeats || reader->options.output))
-    return refuse(reader, agents_unsupported());
   v1::Follow follow = follow_of(reader->options);
+  if (const Need& need = need_of_follow(follow); !features_.meet(need))
+    return refuse(reader, manager_too_old(need));
   // After an error, ask for an immediate answer to detect the recovery.
   Duration wait = reader->caught_up && reader->trouble.ok() ? kFollowWait : Duration(0);
   if (reader->pace) {

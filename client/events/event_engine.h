@@ -53,7 +53,7 @@ class EventEngine {
 
   Environment& env_;
   std::unique_ptr<Channel> channel_;  // closed shortly after the last reader is removed
-  bool agents_ = false;               // the manager has the feature "agents"
+  PeerFeatures features_;             // of the manager
   ClusterId cluster_;                 // the cluster of the connected manager
   std::set<std::string> too_old_;     // addresses of managers without the feed
   Loop::TimerId idle_timer_ = 0;

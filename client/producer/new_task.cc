@@ -18,8 +18,7 @@ Status take_options(const TaskOptions& options, NewTask& task) {
   to_wire(options, &wire);
   task.options = wire.SerializeAsString();
   task.waits = options.waits_for_ledger();
-  task.needs_task_search = options.needs_task_search();
-  task.has_labels = !options.labels.empty();
+  task.need = &need_of(options);
   return {};
 }
 

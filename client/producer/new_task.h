@@ -5,6 +5,7 @@
 #include <string>
 
 #include "client/producer.h"
+#include "common/compat/needs.h"
 
 namespace baton::client {
 
@@ -17,8 +18,7 @@ struct NewTask {
   ProduceCallback done;
   std::string options;  // a serialized v1::TaskOptions; empty for the defaults
   bool waits = false;   // the answer waits for the ledger, so resends are always moved
-  bool needs_task_search = false;
-  bool has_labels = false;
+  const Need* need = &needs::kNothing;
   Status last_error;  // at first: what is wrong with the options or the payload
 };
 

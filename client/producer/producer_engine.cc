@@ -4,7 +4,6 @@
 
 #include "common/base/check.h"
 #include "common/base/limits.h"
-#include "common/base/wire/wire_features.h"
 
 namespace baton::client {
 
@@ -127,8 +126,7 @@ Status ProducerEngine::on_open(const v1::HelloOk& hello) {
   ++env_.metrics.connections_opened;
   shard_ = ShardId(hello.shard());
   payload_bytes_max_ = static_cast<std::size_t>(hello.payload_bytes_max());
-  searches_ = announces(hello, kTaskSearch);
-  routes_ = announces(hello, kAgents);
+  features_ = PeerFeatures(hello);
   going_ = false;
   limit_ = {};
   schedule_flush();

@@ -141,8 +141,7 @@ class ProducerEngine : public std::enable_shared_from_this<ProducerEngine> {
 
   ShardId shard_;                          // the shard of the connected manager
   std::size_t payload_bytes_max_ = 0;      // that manager's limit
-  bool searches_ = false;                  // that manager has the feature "task_search"
-  bool routes_ = false;                    // that manager has the feature "agents"
+  PeerFeatures features_;                  // of that manager
   bool going_ = false;                     // that manager sent GOODBYE: send nothing more
   int refusals_ = 0;                       // consecutive tries that met a temporary error
   MonoTime refused_at_ = MonoTime::min();  // when the last of them was counted

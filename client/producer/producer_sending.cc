@@ -101,9 +101,7 @@ bool ProducerEngine::add_to(Batch& batch, Item& item) {
 }
 
 Status ProducerEngine::check_for_manager(const Item& item) const {
-  if (item.needs_task_search && !searches_)
-    return manager_too_old("the options name and max_total_attempts");
-  if (item.has_labels && !routes_) return agents_unsupported();
+  if (!features_.meet(*item.need)) return manager_too_old(*item.need);
   if (item.payload.size() <= payload_bytes_max_) return {};
   return {ErrorCode::kTooLarge, "payload of " + std::to_string(item.payload.size()) +
                                     " bytes, this manager takes " +

@@ -5,10 +5,6 @@
 #pragma once
 
 #include <cstdint>
-#include <string>
-#include <string_view>
-
-#include "common/base/status.h"
 
 namespace baton {
 
@@ -23,21 +19,6 @@ inline constexpr char kFinalizeAdvice[] =
 
 constexpr std::uint32_t level_number(FeatureLevel level) {
   return static_cast<std::uint32_t>(level);
-}
-
-// The lowest level at which a request is possible, and the part of it that is the reason.
-struct LevelNeed {
-  FeatureLevel level = FeatureLevel::k1;
-  std::string_view what{};
-};
-
-// Returns unsupported_version, with advice for the operator, if `level` is too low.
-inline Status check_level(FeatureLevel level, LevelNeed need) {
-  if (level >= need.level) return {};
-  return {ErrorCode::kUnsupportedVersion, "the cluster's feature level " +
-                                              std::to_string(level_number(level)) +
-                                              " is too low for " + std::string(need.what) +
-                                              ": finish the upgrade with `baton center finalize`"};
 }
 
 }  // namespace baton

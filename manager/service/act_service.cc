@@ -76,10 +76,8 @@ Status ActService::check(const v1::Act& act) {
 void ActService::act(const ActingPtr& acting) {
   if (draining_) fail_open(*acting, ErrorCode::kUnavailable, "the manager is stopping");
   if (!registered_()) fail_open(*acting, ErrorCode::kUnavailable, "the center cannot be reached");
-  if (is_migration(acting->act.action)) {
-    const Status possible = link_.require({FeatureLevel::k5, "migrations"});
-    if (!possible.ok()) fail_open(*acting, possible.code(), possible.message());
-  }
+  if (const Status possible = link_.require(need_of(acting->act.action)); !possible.ok())
+    fail_open(*acting, possible.code(), possible.message());
   if (acting->open.empty()) return answer(*acting);
   acting->judged = acting->missing;
   ActOn remaining = acting->act;
@@ -114,7 +112,7 @@ void ActService::on_outcome(const ActingPtr& acting, const Status& status,
     const v1::ActedItem& item = outcomes.outcome(0).act().item(static_cast<int>(i));
     acting->items[acting->open[i]] = item;
     if (acting->act.action == TaskAction::kDiscard && item.state() == v1::QUARANTINED) {
-      const Status possible = link_.require({FeatureLevel::k5, "discarding quarantined tasks"});
+      const Status possible = link_.require(needs::kDiscardAny);
       if (!possible.ok()) acting->items[acting->open[i]].set_message(possible.message());
     }
     if (item.code() == v1::UNAVAILABLE) again.push_back(acting->open[i]);

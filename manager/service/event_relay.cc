@@ -2,7 +2,6 @@
 
 #include "proto/events.pb.h"
 
-#include "common/base/features.h"
 #include "common/net/frame.h"
 #include "manager/service/wire.h"
 
@@ -43,12 +42,7 @@ Status EventRelay::on_follow(const v1::Follow& follow, Reply<v1::Events> reply) 
 Status EventRelay::admit(const Key& key, const v1::Follow& follow) const {
   if (draining_) return relay_stopping();
   if (!link_.is_open()) return Status(ErrorCode::kUnavailable, "the center cannot be reached");
-  if (!link_.center_has(kEventFeed)) {
-    return Status(ErrorCode::kUnsupportedVersion,
-                  "the center is too old for the event feed: upgrade it");
-  }
-  if ((follow.heartbeats() || follow.output()) && !link_.center_has(kAgents))
-    return center_too_old("heartbeats and logs in the event feed");
+  BATON_RETURN_IF_ERROR(link_.require_program(need_of_follow(follow)));
   if (questions_.contains(key))
     return Status(ErrorCode::kInvalidArgument, "a FOLLOW with this request id is not answered yet");
   if (questions_.size() >= kQuestionsMax)

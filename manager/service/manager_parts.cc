@@ -151,7 +151,7 @@ void ManagerParts::on_level() {
     if (!status.ok()) return fail(status);
   }
   // Clients learn of features only in HELLO_OK.
-  if (identity.set_center_has_agents(link.level() >= FeatureLevel::k5)) {
+  if (identity.set_center_has_agents(needs::kAgentSessions.is_met_at(link.level()))) {
     Server& server = dispatcher.server();
     server.for_each([&server](ServerConnection& connection) {
       if (connection.role() != v1::ROLE_CLIENT) return;

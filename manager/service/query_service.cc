@@ -6,7 +6,6 @@
 
 #include "common/base/agent_rules.h"
 #include "common/base/limits.h"
-#include "common/base/wire/wire_features.h"
 #include "manager/service/peers/log_fetch.h"
 #include "manager/service/wire.h"
 
@@ -185,15 +184,8 @@ void QueryService::ask(const QuestionPtr& question) {
   if (!link_.is_open()) {
     return fail(*question, Status(ErrorCode::kUnavailable, "the center cannot be reached"));
   }
-  if (question->query.has_center_finalize() && !link_.center_has(kFeatureLevels)) {
-    return fail(*question, center_too_old("feature levels"));
-  }
-  if (needs_agents(question->query) && !link_.center_has(kAgents)) {
-    return fail(*question, center_too_old("agents, strategies and logs"));
-  }
-  if (needs_task_search(question->query) && !link_.center_has(kTaskSearch)) {
-    return fail(*question, center_too_old("this list"));
-  }
+  if (const Status known = link_.require_program(need_of_query(question->query)); !known.ok())
+    return fail(*question, known);
   v1::ChannelQuery query;
   *query.mutable_query() = question->query;
   // The ledger is only asked whether the task exists. The task id locates the payload.

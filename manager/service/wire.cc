@@ -44,10 +44,6 @@ void fill(const ReportRun& from, const CreatedReporter& reporter, const MachineT
 
 }  // namespace
 
-Status center_too_old(const std::string& what) {
-  return {ErrorCode::kUnsupportedVersion, "the center is too old for " + what + ": upgrade it"};
-}
-
 void to_wire(const CreatedBatch& batch, const CreatedReporter& reporter, const MachineTime& now,
              bool takes_delays, v1::Created& out) {
   out.set_from(batch.from.value());

@@ -27,9 +27,6 @@ inline RecordKind from_wire(v1::RecordKind kind) {
   return kind > UINT8_MAX ? RecordKind() : static_cast<RecordKind>(kind);
 }
 
-// Returns the error for a request that needs a feature which the center lacks.
-Status center_too_old(const std::string& what);
-
 // Writes a created command, with queue ids in place of names where the reporter knows them. A delay
 // is sent as the time remaining at `now` or, unless the center `takes_delays`, as its end on this
 // machine's wall clock.

@@ -137,6 +137,7 @@ TEST_CASE("a count means nothing in an entry of version 1") {
   run.set_count(GENERATE(3U, UINT32_MAX));
   const std::string bytes = encode_entry(wire, Rules::k1);
   run.clear_count();
+  wire.clear_clock_ms();
   check_reads_as(bytes, wire, Rules::k1);
 }
 

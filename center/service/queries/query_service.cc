@@ -6,7 +6,7 @@
 
 #include "center/service/queries/manager_queries.h"
 #include "center/storage/command_codec.h"
-#include "center/storage/entry_level.h"
+#include "common/compat/needs.h"
 
 namespace baton::center {
 namespace {
@@ -62,11 +62,6 @@ v1::Command requested_change(const v1::Query& query) {
     *wire.mutable_set_queue()->mutable_settings() = query.queue_set().settings();
   }
   return wire;
-}
-
-LevelNeed need_of_query(const v1::Query& query) {
-  if (!query.task_list().type().empty()) return {FeatureLevel::k5, "lists by type"};
-  return level_need(requested_change(query));
 }
 
 }  // namespace

@@ -100,8 +100,8 @@ Status CenterLink::on_hello_ok(const v1::HelloOk& hello) {
   if (Status status = logs_.set_cluster(cluster); !status.ok()) return status;
   note_position(generation, index);
   seen_host_ = hello.seen_host();
-  features_ = {hello.feature().begin(), hello.feature().end()};
-  if (!center_has(kFeatureLevels)) note_level(level_number(FeatureLevel::k1), index);  // 0.1.0
+  features_ = PeerFeatures(hello);
+  if (!features_.has(kFeatureLevels)) note_level(level_number(FeatureLevel::k1), index);  // 0.1.0
   // Check liveness even when no request is open, because consumers wait for pushed grants.
   channel_->set_outstanding(true);
   ++context_.metrics.center_connections;
@@ -264,10 +264,11 @@ void CenterLink::send_beat(const v1::ChannelBeat& beat) {
   channel_->send(v1::CHANNEL_BEAT, 0, beat);
 }
 
-Status CenterLink::require(LevelNeed need) const {
-  if (level() < need.level && !center_has(kFeatureLevels))
-    return center_too_old(std::string(need.what));
-  return check_level(level(), need);
+Status CenterLink::require_program(const Need& need) const {
+  const bool has_level = need.is_met_at(level()) || features_.has(kFeatureLevels);
+  if (has_level && features_.meet(need)) return {};
+  return {ErrorCode::kUnsupportedVersion,
+          "the center is too old for " + std::string(need.what) + ": upgrade it"};
 }
 
 void CenterLink::note_level(std::uint32_t number, Lsn index) {

@@ -11,7 +11,6 @@
 #include <map>
 #include <memory>
 #include <optional>
-#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -21,7 +20,7 @@
 
 #include "common/base/ids.h"
 #include "common/base/status.h"
-#include "common/compat/feature_level.h"
+#include "common/compat/needs.h"
 #include "common/net/channel.h"
 #include "common/net/transport.h"
 #include "manager/service/service_context.h"
@@ -80,15 +79,19 @@ class CenterLink {
   // 0.1.0 center.
   [[nodiscard]] const std::string& seen_host() const { return seen_host_; }
 
-  // Returns true if the most recently reached center announced `feature` (common/base/features.h).
-  [[nodiscard]] bool center_has(std::string_view feature) const {
-    return features_.contains(feature);
-  }
-
+  // What the most recently reached center announced.
+  [[nodiscard]] const PeerFeatures& features() const { return features_; }
   // The cluster's feature level. It is known before the first registration succeeds.
   [[nodiscard]] FeatureLevel level() const { return level_.value_or(FeatureLevel::k1); }
-  // Returns unsupported_version, with advice, if the level is too low.
-  [[nodiscard]] Status require(LevelNeed need) const;
+  // Returns unsupported_version, with advice, if the center's program is too old for the need.
+  // Enough for a query, which the center itself checks against the level.
+  [[nodiscard]] Status require_program(const Need& need) const;
+  // The same, and also if the level is too low.
+  [[nodiscard]] Status require(const Need& need) const {
+    if (!need) return {};
+    BATON_RETURN_IF_ERROR(require_program(need));
+    return check_level(level(), need);
+  }
 
   // The highest ledger position seen in any answer.
   [[nodiscard]] Generation generation_seen() const { return generation_; }
@@ -119,7 +122,7 @@ class CenterLink {
   Events events_;
   std::unique_ptr<Channel> channel_;
   std::string seen_host_;
-  std::set<std::string, std::less<>> features_;
+  PeerFeatures features_;
   std::optional<FeatureLevel> level_;
   Incarnation incarnation_;
   Generation generation_;

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "common/base/features.h"
 #include "common/base/limits.h"
 #include "manager/service/center/report_run.h"
 #include "manager/service/wire.h"
@@ -66,12 +65,7 @@ void CreatedSender::channel_closed() {
 
 Status CreatedSender::check_options(const TaskOptions& options) const {
   BATON_RETURN_IF_ERROR(validate_task_options(options));
-  if (!options.labels.empty()) return link_.require({FeatureLevel::k5, "labels"});
-  if (options.needs_task_search())
-    return link_.require({FeatureLevel::k5, "the options name and max_total_attempts"});
-  if (options.max_expiries != 0)
-    return link_.require({FeatureLevel::k5, "the option max_expiries"});
-  return {};
+  return link_.require(need_of(options));
 }
 
 void CreatedSender::stored(ReportRun&& run) { reporter_->stored(std::move(run)); }
@@ -79,7 +73,7 @@ void CreatedSender::stored(ReportRun&& run) { reporter_->stored(std::move(run));
 void CreatedSender::pump() {
   if (!reporter_) return;
   while (auto batch = reporter_->next_batch()) {
-    if (!link_.center_has(kTaskSearch)) drop_titles(*batch);
+    if (!link_.features().meet(needs::kTitles)) drop_titles(*batch);
     send(*batch);
   }
   scan();

@@ -57,7 +57,7 @@ class CreatedSender {
   // storing a task, because a confirmed task can never be refused.
   [[nodiscard]] Status check_options(const TaskOptions& options) const;
   // Returns false if a delay must be stored and reported as its end on the wall clock.
-  [[nodiscard]] bool takes_delays() const { return link_.level() >= FeatureLevel::k5; }
+  [[nodiscard]] bool takes_delays() const { return needs::kRealDelays.is_met_at(link_.level()); }
 
  private:
   void send(const CreatedBatch& batch);

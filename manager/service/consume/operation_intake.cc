@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "common/base/features.h"
 #include "common/base/log_chunk.h"
 #include "manager/service/consume/session_checks.h"
 #include "manager/service/wire.h"
@@ -45,10 +44,8 @@ void OperationIntake::submit(Request request, const v1::Operations& wire,
 
 Result<Operation> OperationIntake::accept(const v1::Operation& wire, std::string_view payload) {
   BATON_RETURN_IF_ERROR(check_operation(wire));
-  if (wire.kind() == v1::RENEW) BATON_RETURN_IF_ERROR(link_.require({FeatureLevel::k5, "RENEW"}));
-  if (wire.kind() == v1::HAND_OVER)
-    BATON_RETURN_IF_ERROR(link_.require({FeatureLevel::k5, "HAND_OVER"}));
   Operation operation = operation_from_wire(wire);
+  BATON_RETURN_IF_ERROR(link_.require(need_of(operation.kind)));
   operation.clear_unused_options();
   if (wire.kind() == v1::NACK) operation.reason = payload;
   if (wire.kind() == v1::OUTPUT) BATON_RETURN_IF_ERROR(store_chunk(payload, operation));
@@ -60,7 +57,6 @@ Result<Operation> OperationIntake::accept(const v1::Operation& wire, std::string
 
 // A record is identified by its claim, kind and batch, so two chunks of a claim must not share a batch.
 Status OperationIntake::store_chunk(std::string_view bytes, Operation& operation) {
-  BATON_RETURN_IF_ERROR(link_.require({FeatureLevel::k5, "OUTPUT"}));
   BATON_ASSIGN_OR_RETURN(const LogChunk chunk, decode_log_chunk(bytes));
   if (chunk.offset != operation.log_offset || chunk.length != operation.log_length)
     return {ErrorCode::kInvalidArgument, "log_offset and log_length do not describe the chunk"};

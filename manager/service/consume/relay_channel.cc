@@ -115,7 +115,7 @@ void RelayChannel::send_commands() {
   std::size_t at = 0;
   while (at < ids.size()) {
     commands_.Clear();
-    const bool runs = link_.center_has(kRuns);
+    const bool runs = link_.features().has(kRuns);
     std::vector<CommandId> sent;
     std::size_t tasks = 0;
     while (at < ids.size() && sent.size() < kBatchItemsMax) {

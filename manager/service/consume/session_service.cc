@@ -7,7 +7,6 @@
 #include <utility>
 #include <variant>
 
-#include "common/base/features.h"
 #include "common/base/limits.h"
 #include "common/net/frame.h"
 #include "manager/service/consume/session_checks.h"
@@ -33,10 +32,7 @@ SessionService::SessionService(ServiceContext& context, Outbox& outbox, ShardLog
 
 Status SessionService::on_attach(const v1::Attach& attach, Reply<v1::Attached> reply) {
   BATON_RETURN_IF_ERROR(check_items("held", attach.held_size(), kHeldMax));
-  LevelNeed need;
-  if (attach.bearer()) need = {FeatureLevel::k5, "bearer claims"};
-  if (attach.has_agent()) need = {FeatureLevel::k5, "agents"};
-  Status status = relay_.is_up() ? link_.require(need) : Status();
+  Status status = relay_.is_up() ? link_.require(need_of_attach(attach)) : Status();
   if (status.ok()) status = check_attach(attach);
   if (!status.ok()) {
     reply.fail(status);

@@ -1,0 +1,178 @@
+// What needs which feature level, and which feature of a daemon: the one list for client, manager
+// and center. The functions on messages are templates so that this layer does not depend on protobuf.
+#pragma once
+
+#include <algorithm>
+#include <array>
+#include <functional>
+#include <set>
+#include <string>
+#include <string_view>
+
+#include "common/base/features.h"
+#include "common/base/ledger_enums.h"
+#include "common/base/protocol_enums.h"
+#include "common/base/status.h"
+#include "common/base/task_options.h"
+#include "common/base/wire/wire_options.h"
+#include "common/compat/feature_level.h"
+
+namespace baton {
+
+// What a part of a request needs beyond 0.1.0.
+struct Need {
+  std::string_view what{};                // For messages. Empty if nothing is needed.
+  FeatureLevel level = FeatureLevel::k1;  // Of the cluster.
+  std::string_view feature{};  // A daemon that does not announce it would ignore that part.
+
+  explicit operator bool() const { return !what.empty(); }
+  [[nodiscard]] bool is_met_at(FeatureLevel reached) const { return reached >= level; }
+};
+
+namespace needs {
+
+using enum FeatureLevel;
+
+// clang-format off
+inline constexpr Need kNothing{};
+inline constexpr Need kFinalize        {"feature levels",                        k1, kFeatureLevels};
+inline constexpr Need kSearch          {"this list",                             k1, kTaskSearch};
+inline constexpr Need kAgentList       {"lists of agents",                       k1, kAgents};
+inline constexpr Need kLogs            {"logs",                                  k1, kAgents};
+inline constexpr Need kEvents          {"the event feed",                        k1, kEventFeed};
+inline constexpr Need kAgentEvents     {"heartbeats and logs in the event feed", k1, kAgents};
+
+inline constexpr Need kRealDelays      {"delays that ignore wall clocks",        k5};
+inline constexpr Need kMaxExpiries     {"the option max_expiries",               k5};
+inline constexpr Need kTitles          {"the options name and max_total_attempts", k5, kTaskSearch};
+inline constexpr Need kLabels          {"labels",                                k5, kAgents};
+inline constexpr Need kOutputBytes     {"the setting output_bytes",              k5};
+inline constexpr Need kCutOff          {"the setting cut_off",                   k5};
+inline constexpr Need kFailedKeys      {"the setting failed_keys",               k5};
+inline constexpr Need kStrategy        {"the setting strategy",                  k5, kAgents};
+inline constexpr Need kLogBytes        {"the setting log_bytes",                 k5, kAgents};
+inline constexpr Need kQueueRemoval    {"removing queues",                       k5};
+inline constexpr Need kDiscardAny      {"discarding quarantined tasks",          k5};
+inline constexpr Need kBearers         {"bearer claims",                         k5, kBearerClaims};
+inline constexpr Need kRenew           {"RENEW",                                 k5, kBearerClaims};
+inline constexpr Need kStartReports    {"start reports",                         k5, kBearerClaims};
+inline constexpr Need kAgentSessions   {"agents",                                k5, kAgents};
+inline constexpr Need kHandOver        {"HAND_OVER",                             k5, kAgents};
+inline constexpr Need kOutput          {"OUTPUT",                                k5, kAgents};
+inline constexpr Need kMigrations      {"migrations",                            k5, kAgents};
+inline constexpr Need kListsByType     {"lists by type",                         k5, kTaskSearch};
+inline constexpr Need kFilteredEvents  {"events by queue or type",               k5, kEventFeed};
+// clang-format on
+
+// Every feature that the list above names.
+inline constexpr std::array kFeatures{kFeatureLevels, kTaskSearch, kAgents, kEventFeed,
+                                      kBearerClaims};
+
+}  // namespace needs
+
+// Returns unsupported_version, with advice for the operator, if `level` is too low.
+inline Status check_level(FeatureLevel level, const Need& need) {
+  if (need.is_met_at(level)) return {};
+  return {ErrorCode::kUnsupportedVersion, "the cluster's feature level " +
+                                              std::to_string(level_number(level)) +
+                                              " is too low for " + std::string(need.what) +
+                                              ": finish the upgrade with `baton center finalize`"};
+}
+
+// The features that the other end of a connection announced in the handshake.
+class PeerFeatures {
+ public:
+  PeerFeatures() = default;
+  template <class Hello>
+  explicit PeerFeatures(const Hello& hello)
+      : names_(hello.feature().begin(), hello.feature().end()) {}
+
+  [[nodiscard]] bool has(std::string_view feature) const { return names_.contains(feature); }
+  [[nodiscard]] bool meet(const Need& need) const {
+    return need.feature.empty() || has(need.feature);
+  }
+  // Returns true if no need can fail, which saves a look at each request.
+  [[nodiscard]] bool meet_all() const {
+    return std::ranges::all_of(needs::kFeatures, [this](auto feature) { return has(feature); });
+  }
+
+ private:
+  std::set<std::string, std::less<>> names_;
+};
+
+// ---- The need of each kind of request. Where several apply, the one that implies the others. ----
+
+inline const Need& need_of(const TaskOptions& options) {
+  if (!options.labels.empty()) return needs::kLabels;
+  if (!options.name.empty() || options.max_total_attempts != 0) return needs::kTitles;
+  return options.max_expiries != 0 ? needs::kMaxExpiries : needs::kNothing;
+}
+
+inline const Need& need_of(OperationKind kind) {
+  if (kind == OperationKind::kRenew) return needs::kRenew;
+  if (kind == OperationKind::kHandOver) return needs::kHandOver;
+  return kind == OperationKind::kOutput ? needs::kOutput : needs::kNothing;
+}
+
+inline const Need& need_of(TaskAction action) {
+  return is_migration(action) ? needs::kMigrations : needs::kNothing;
+}
+
+template <class Attach>
+const Need& need_of_attach(const Attach& attach) {
+  if (attach.has_agent()) return needs::kAgentSessions;
+  return attach.bearer() ? needs::kBearers : needs::kNothing;
+}
+
+template <class Settings>
+const Need& need_of_settings(const Settings& settings) {
+  if (settings.has_strategy()) return needs::kStrategy;
+  if (settings.has_log_bytes()) return needs::kLogBytes;
+  if (settings.has_output_bytes()) return needs::kOutputBytes;
+  if (settings.has_cut_off()) return needs::kCutOff;
+  return settings.has_failed_keys() ? needs::kFailedKeys : needs::kNothing;
+}
+
+template <class List>
+const Need& need_of_task_list(const List& list) {
+  if (!list.type().empty()) return needs::kListsByType;
+  const bool searches = list.newest_first() || list.states_size() > 0 || !list.name_has().empty() ||
+                        list.created_after_wall_ms() != 0 || list.parent() != 0 ||
+                        list.has_started();
+  return searches ? needs::kSearch : needs::kNothing;
+}
+
+template <class Query>
+const Need& need_of_query(const Query& query) {
+  if (query.has_task_list()) return need_of_task_list(query.task_list());
+  if (query.has_queue_set()) return need_of_settings(query.queue_set().settings());
+  if (query.has_queue_remove()) return needs::kQueueRemoval;
+  if (query.has_agent_set()) return needs::kAgentSessions;
+  if (query.has_task_log()) return needs::kLogs;
+  if (query.has_consumer_list())
+    return query.consumer_list().agents_only() ? needs::kAgentList : needs::kSearch;
+  return query.has_center_finalize() ? needs::kFinalize : needs::kNothing;
+}
+
+template <class Follow>
+const Need& need_of_follow(const Follow& follow) {
+  if (!follow.queue().empty() || !follow.type().empty()) return needs::kFilteredEvents;
+  return follow.heartbeats() || follow.output() ? needs::kAgentEvents : needs::kEvents;
+}
+
+// Reports of new tasks need nothing, because confirmed tasks cannot be refused. Managers check the
+// options before they store a task.
+template <class Command>
+const Need& need_of_command(const Command& command) {
+  if (command.has_attach()) return need_of_attach(command.attach());
+  if (command.has_set_queue()) return need_of_settings(command.set_queue().settings());
+  if (command.has_remove_queue()) return needs::kQueueRemoval;
+  if (command.has_set_agent()) return needs::kAgentSessions;
+  if (command.has_act_on()) return need_of(enum_from_wire<TaskAction>(command.act_on().action()));
+  for (const auto& operation : command.operations().operation()) {
+    if (const Need& need = need_of(enum_from_wire<OperationKind>(operation.kind()))) return need;
+  }
+  return needs::kNothing;
+}
+
+}  // namespace baton

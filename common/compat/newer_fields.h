@@ -1,0 +1,64 @@
+// The fields that an entry of an older level does not have.
+//
+// They are cleared before such an entry is written, and again when it is read: the center of that
+// level logs unknown fields from newer managers, but ignores them, and so must every replay. The
+// functions are templates so that this layer does not depend on protobuf.
+#pragma once
+
+#include "common/compat/feature_level.h"
+
+namespace baton {
+
+// The other fields of agents have no effect unless a session has attached as one. A task's type
+// still reaches its consumer, because it is stored with the payload.
+template <class Command>
+void clear_fields_of_level_5(Command& command) {
+  if (command.has_term_start()) {
+    command.mutable_term_start()->clear_boot();
+    command.mutable_term_start()->clear_clock_ms();
+    command.mutable_term_start()->clear_wall_ms();
+  } else if (command.has_tick()) {
+    command.mutable_tick()->clear_own_off_ms();
+  } else if (command.has_attach()) {
+    command.mutable_attach()->clear_bearer();
+    command.mutable_attach()->clear_agent();
+  } else if (command.has_operations()) {
+    for (auto& operation : *command.mutable_operations()->mutable_operation())
+      operation.clear_count();
+  } else if (command.set_queue().has_settings()) {
+    auto& settings = *command.mutable_set_queue()->mutable_settings();
+    settings.clear_paused_for_ms();
+    settings.clear_output_bytes();
+    settings.clear_cut_off();
+    settings.clear_failed_keys();
+    settings.clear_strategy();
+    settings.clear_log_bytes();
+  } else if (command.has_created()) {
+    for (auto& run : *command.mutable_created()->mutable_run()) {
+      run.clear_wall_ms();
+      if (!run.has_options()) continue;
+      auto& options = *run.mutable_options();
+      options.clear_delay_ms();
+      options.clear_type();
+      options.clear_name();
+      options.clear_label();
+      options.clear_max_expiries();
+      options.clear_max_total_attempts();
+    }
+  }
+}
+
+// Clears every field of a v1::LedgerEntry that came after `level`.
+template <class Entry>
+void clear_newer_fields(Entry& entry, FeatureLevel level) {
+  if (level == kFeatureLevelNewest) return;
+  const bool before_5 = level < FeatureLevel::k5;
+  if (before_5) entry.clear_clock_ms();
+  for (auto& batch : *entry.mutable_batch()) {
+    for (auto& command : *batch.mutable_command()) {
+      if (before_5) clear_fields_of_level_5(command);
+    }
+  }
+}
+
+}  // namespace baton
