@@ -62,7 +62,7 @@ Status CenterNode::open_directory() {
   if (!directory_->identity().cluster) {
     Identity identity = directory_->identity();
     identity.cluster = ClusterId(random_.uuid());
-    identity.has_segments = options_.first_level >= FeatureLevel::k5;
+    identity.level = options_.first_level;
     BATON_RETURN_IF_ERROR(directory_->save(identity));
     context_.logger.info("new cluster", {kv("cluster", identity.cluster)});
   }
@@ -143,9 +143,11 @@ void CenterNode::on_serving() {
 
 // The ledger decides and the directory follows, so the next start completes what a crash cut short.
 Status CenterNode::follow_level() {
-  if (directory_->identity().has_segments || host_->ledger().rules() < FeatureLevel::k5) return {};
-  BATON_RETURN_IF_ERROR(directory_->start_segments(*store_));
-  context_.logger.info("upgrade is final", {kv("feature_level", level_number(host_->level()))});
+  const FeatureLevel level = host_->ledger().rules();
+  if (level <= directory_->identity().level) return {};
+  BATON_RETURN_IF_ERROR(directory_->raise_level(*store_, level));
+  if (level == kFeatureLevelNewest)
+    context_.logger.info("upgrade is final", {kv("feature_level", level_number(level))});
   return {};
 }
 

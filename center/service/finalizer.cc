@@ -25,7 +25,7 @@ Status Finalizer::check_managers() const {
   std::string names;
   for (const ManagerView& manager : host_.ledger().managers()) {
     const auto connection = connections_.find_open(manager.incarnation);
-    if (!connection || connections_.at(*connection).follows_level) continue;
+    if (!connection || connections_.at(*connection).knows_newest_level) continue;
     names += (names.empty() ? "" : ", ") + manager.name;
   }
   if (names.empty()) return {};

@@ -4,6 +4,8 @@
 
 #include "center/storage/wire_values.h"
 #include "common/base/features.h"
+#include "common/base/wire/wire_features.h"
+#include "common/compat/feature_level.h"
 
 namespace baton::center {
 
@@ -11,7 +13,7 @@ void ManagerConnections::add(ConnectionId id, const v1::Hello& hello) {
   const auto& features = hello.feature();
   const bool beats = std::find(features.begin(), features.end(), kBeatsWhenAsked) != features.end();
   connections_[id] = {.store = StoreId(from_wire(hello.store())), .beats_when_asked = beats};
-  at(id).follows_level = std::ranges::count(hello.feature(), kFeatureLevels) > 0;
+  at(id).knows_newest_level = announces(hello, kNewestLevelFeature);
 }
 
 void ManagerConnections::remove(ConnectionId id) {

@@ -21,7 +21,7 @@ struct ManagerConnection {
   bool beats_when_asked = false;     // HELLO listed this feature.
   Incarnation incarnation{};         // Unset until the connection is bound.
   std::size_t unanswered_bytes = 0;  // Size of the commands that await their outcomes.
-  bool follows_level = false;        // HELLO listed "feature_levels".
+  bool knows_newest_level = false;   // HELLO listed kNewestLevelFeature.
 };
 
 class ManagerConnections {

@@ -12,8 +12,11 @@ namespace baton {
 enum class FeatureLevel : std::uint8_t {
   k1 = 1,  // 0.1.0
   k5 = 5,  // 0.2.0
+  k6 = 6,  // all that comes before the next release
 };
-inline constexpr FeatureLevel kFeatureLevelNewest = FeatureLevel::k5;
+inline constexpr FeatureLevel kFeatureLevelNewest = FeatureLevel::k6;
+// The feature by which a manager tells the center that it knows that level.
+inline constexpr char kNewestLevelFeature[] = "level_6";
 inline constexpr char kFinalizeAdvice[] =
     "new features wait for `baton center finalize`, after which there is no way back";
 

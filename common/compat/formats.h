@@ -14,6 +14,7 @@ namespace baton {
 
 struct Formats {
   FeatureLevel level;
+  std::uint8_t identity;
   std::uint8_t entry;
   std::uint8_t snapshot;
   std::uint8_t archive_segment;
@@ -22,8 +23,12 @@ using Format = std::uint8_t Formats::*;
 
 // Oldest first. The row of a release never changes.
 inline constexpr std::array kFormats{
-    Formats{.level = FeatureLevel::k1, .entry = 1, .snapshot = 2, .archive_segment = 2},
-    Formats{.level = FeatureLevel::k5, .entry = 5, .snapshot = 6, .archive_segment = 4},
+    Formats{
+        .level = FeatureLevel::k1, .identity = 1, .entry = 1, .snapshot = 2, .archive_segment = 2},
+    Formats{
+        .level = FeatureLevel::k5, .identity = 2, .entry = 5, .snapshot = 6, .archive_segment = 4},
+    Formats{
+        .level = FeatureLevel::k6, .identity = 3, .entry = 6, .snapshot = 7, .archive_segment = 4},
 };
 static_assert(kFormats.back().level == kFeatureLevelNewest);
 

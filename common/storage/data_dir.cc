@@ -190,7 +190,7 @@ Result<std::unique_ptr<Store>> DataDir::open_store(KvStore::Options options) {
         "has lost its store: everything in it is lost unless the folder 'store' is put back");
   }
   BATON_ASSIGN_OR_RETURN(std::unique_ptr<Store> store,
-                         Store::open(env_, store_path, {options, identity_.has_segments}));
+                         Store::open(env_, store_path, {options, identity_.has_segments()}));
   const std::string owner = uuid_bytes(identity_.store);
   const Result<std::string> found = store->get(kOwnerKey);
   if (found.ok() && found.value() == owner) {
@@ -216,12 +216,13 @@ Result<std::unique_ptr<Store>> DataDir::open_store(KvStore::Options options) {
   return store;
 }
 
-Status DataDir::start_segments(Store& store) {
-  if (identity_.has_segments) return {};
+Status DataDir::raise_level(Store& store, FeatureLevel level) {
+  if (level <= identity_.level) return {};
+  const bool had_segments = identity_.has_segments();
   Identity identity = identity_;
-  identity.has_segments = true;
+  identity.level = level;
   BATON_RETURN_IF_ERROR(save(identity));
-  store.use_segments();
+  if (!had_segments) store.use_segments();
   return {};
 }
 

@@ -53,9 +53,10 @@ class DataDir {
   // lost, or conflict if it belongs to another directory. Destroy the store before the DataDir.
   Result<std::unique_ptr<Store>> open_store(KvStore::Options options);
   Result<std::unique_ptr<Store>> open_store() { return open_store(KvStore::Options{}); }
-  // Lets the logs of `store` continue in log segments, now and after every later open. The identity
-  // is saved first, so that an older Baton refuses the directory before there is a segment.
-  Status start_segments(Store& store);
+  // Lets the directory hold the formats of `level`, now and after every later open: the logs of
+  // `store` continue in log segments. The identity is saved first, so that an older Baton refuses the
+  // directory before it holds anything new. A level that is not higher changes nothing.
+  Status raise_level(Store& store, FeatureLevel level = kFeatureLevelNewest);
 
  private:
   DataDir(DurableEnv& env, std::string path) : env_(env), path_(std::move(path)) {}

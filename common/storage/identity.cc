@@ -1,7 +1,10 @@
 #include "common/storage/identity.h"
 
+#include <optional>
+
 #include "common/base/bytes.h"
 #include "common/base/hashes/crc32c.h"
+#include "common/compat/formats.h"
 
 namespace baton {
 namespace {
@@ -21,7 +24,7 @@ std::string encode_identity(const Identity& identity) {
   std::string bytes;
   ByteWriter out(bytes);
   out.bytes(kMagic);
-  out.u32(identity.has_segments ? kIdentityVersion : 1);
+  out.u32(formats_of(identity.level).identity);
   out.u8(static_cast<std::uint8_t>(identity.kind));
   out.u8(identity.has_store ? 1 : 0);
   out.uuid(identity.store);
@@ -47,13 +50,14 @@ Result<Identity> decode_identity(std::string_view bytes) {
                               crc32c(bytes.substr(0, bytes.size() - 4))) {
     return damaged;
   }
-  if (version == 0 || version > kIdentityVersion) {
+  const std::optional<FeatureLevel> level = level_of_format(&Formats::identity, version);
+  if (!level) {
     return Status(ErrorCode::kUnsupportedVersion, "it has format " + std::to_string(version) +
                                                       ", this Baton knows formats up to " +
-                                                      std::to_string(kIdentityVersion));
+                                                      std::to_string(kFormats.back().identity));
   }
   Identity identity;
-  identity.has_segments = version >= 2;
+  identity.level = *level;
   const std::uint8_t kind = in.u8();
   if (kind != 1 && kind != 2) return damaged;
   identity.kind = static_cast<StoreKind>(kind);

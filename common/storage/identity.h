@@ -8,13 +8,12 @@
 
 #include "common/base/ids.h"
 #include "common/base/status.h"
+#include "common/compat/feature_level.h"
 
 namespace baton {
 
 enum class StoreKind : std::uint8_t { kCenter = 1, kManager = 2 };
 std::string_view to_string(StoreKind kind);
-
-inline constexpr std::uint32_t kIdentityVersion = 2;
 
 struct Identity {
   struct Shard {
@@ -33,9 +32,12 @@ struct Identity {
   Lsn ledger_index;
   // Set once the key-value store is created and synced. A missing store then means data loss.
   bool has_store = false;
-  // Logs may continue in log segments. This makes the file version 2, which an older Baton refuses:
-  // it would overlook the segments and open a shortened log.
-  bool has_segments = false;
+  // The level whose formats the directory may hold. It is stored as the version of the file, so a
+  // Baton that does not know the level refuses the directory before it reads or writes anything else.
+  FeatureLevel level = FeatureLevel::k1;
+
+  // Returns true if logs may continue in log segments.
+  [[nodiscard]] bool has_segments() const { return level >= FeatureLevel::k5; }
 
   friend bool operator==(const Identity&, const Identity&) = default;
 };

@@ -144,10 +144,10 @@ void ManagerParts::on_level() {
     context.logger.warn("upgrade is not final", {kv("feature_level", level_number(link.level())),
                                                  kv("hint", kFinalizeAdvice)});
   }
-  if (link.level() >= FeatureLevel::k5 && !logs.identity().has_segments) {
+  if (link.level() > logs.identity().level) {
     // With the position saved, a copy of the ledger from before it was final is refused.
     Status status = logs.note_ledger(link.generation_seen(), link.index_seen());
-    if (status.ok()) status = logs.start_segments();
+    if (status.ok()) status = logs.raise_level(link.level());
     if (!status.ok()) return fail(status);
   }
   // Clients learn of features only in HELLO_OK.

@@ -39,8 +39,8 @@ class ShardLogs {
   Status note_ledger(Generation generation, Lsn index);
   // The same without blocking the loop. Posts `done` once the position is durable.
   void note_ledger(Generation generation, Lsn index, std::function<void(const Status&)> done);
-  // See DataDir::start_segments.
-  Status start_segments() { return data_dir_->start_segments(*store_); }
+  // See DataDir::raise_level.
+  Status raise_level(FeatureLevel level) { return data_dir_->raise_level(*store_, level); }
 
   // Returns null before the first enrollment.
   [[nodiscard]] LogStore* active() { return active_; }

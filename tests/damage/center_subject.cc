@@ -95,7 +95,7 @@ class CenterSubject::Life {
     world_.forget();
     env_.reset();
   }
-  void take_over() { require(directory_->start_segments(*store_)); }
+  void take_over() { require(directory_->raise_level(*store_)); }
   void kill() {
     world_.env.stop();
     end();

@@ -162,7 +162,7 @@ TEST_CASE(
   const std::uint64_t commits = GENERATE(1U, 2U);
   ManagerLife life(sim::SimDisk(true));
   require(life.open());
-  require(life.logs().start_segments());
+  require(life.logs().raise_level(kFeatureLevelNewest));
   require(life.logs().open_shard(ShardId(1)).status());
   KnownShard known;
   for (std::uint64_t i = 0; i < commits; ++i) life.append(known, 4, 0);

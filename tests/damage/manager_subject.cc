@@ -49,7 +49,7 @@ class ManagerSubject::Story {
       life_.append_result(known(), known().end.value() - 1);
     }
   }
-  void take_over() { require(life_.logs().start_segments()); }
+  void take_over() { require(life_.logs().raise_level(kFeatureLevelNewest)); }
   void collect() { life_.collect(known()); }
   // Reports everything to the ledger.
   void report() {

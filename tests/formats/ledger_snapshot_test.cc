@@ -154,3 +154,16 @@ TEST_CASE("a snapshot has the bytes of version 6") {
           return one.code == ErrorCode::kOk && !one.finished_unknown;
         }) == 513);
 }
+
+TEST_CASE("a snapshot has the bytes of version 7 from the first entry of level 6 on") {
+  test::LedgerDriver world(Rules::k5);
+  const TaskId task = world.add(world.manager(1), {.name = "welcome"});
+  CHECK(pages_of(world.ledger()).at(0).at(4) == 6);
+  world.upgrade();
+  world.tick(Millis(1));
+
+  const Ledger ledger = golden_ledger("ledger_snapshot_v7.hex", world.ledger());
+  CHECK(pages_of(ledger).at(0).at(4) == 7);
+  CHECK(ledger.rules() == Rules::k6);
+  CHECK(ledger.find(task).value().name == "welcome");
+}

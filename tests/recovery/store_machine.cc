@@ -75,12 +75,12 @@ Status StoreMachine::open_kv_store(std::size_t write_buffer_bytes, Appends appen
   options.write_buffer_bytes = write_buffer_bytes;
   options.cache_bytes = std::size_t{1} << 20;
   BATON_ASSIGN_OR_RETURN(store_, data_dir_->open_store(options));
-  require(data_dir_->identity().has_segments || !env_.FileExists("/data/segments"),
+  require(data_dir_->identity().has_segments() || !env_.FileExists("/data/segments"),
           "an older Baton would open a log that goes on in segments");
-  return appends == Appends::kToSegments ? data_dir_->start_segments(*store_) : Status();
+  return appends == Appends::kToSegments ? data_dir_->raise_level(*store_) : Status();
 }
 
-void StoreMachine::take_over() { end_unless(data_dir_->start_segments(*store_)); }
+void StoreMachine::take_over() { end_unless(data_dir_->raise_level(*store_)); }
 
 void StoreMachine::end_unless(const Status& status) {
   if (!status.ok() && !env_.stopped()) on_failed(status);

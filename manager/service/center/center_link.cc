@@ -78,6 +78,7 @@ void CenterLink::fill_hello(v1::Hello& hello) {
   hello.add_feature(std::string(kBeatsWhenAsked));
   hello.add_feature(std::string(kRuns));
   hello.add_feature(std::string(kFeatureLevels));
+  hello.add_feature(kNewestLevelFeature);
 }
 
 Status CenterLink::on_hello_ok(const v1::HelloOk& hello) {

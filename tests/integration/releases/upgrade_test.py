@@ -92,7 +92,7 @@ def finalize_under_load_reaches_a_manager_that_was_away() -> None:
             for _ in range(2):
                 assert json.loads(trio.baton("center", "finalize", "--yes", "-o", "json"))["final"]
         assert load.returncode == 0
-        await_condition(lambda: [identity_version(daemon) for daemon in trio.daemons()] == [2, 2, 2, 1], 60, "identities")
+        await_condition(lambda: [identity_version(daemon) for daemon in trio.daemons()] == [3, 3, 3, 1], 60, "identities")
         for line in NEWER:
             trio.baton(*line, stdin="x")
         away.start()
@@ -100,7 +100,7 @@ def finalize_under_load_reaches_a_manager_that_was_away() -> None:
         for manager in trio.managers:
             sent += trio.produce("load", range(20), managers=manager.address)
         for daemon in trio.daemons():
-            assert identity_version(daemon) == 2 and any(daemon.data.glob("segments/*")), daemon.name
+            assert identity_version(daemon) == 3 and any(daemon.data.glob("segments/*")), daemon.name
             daemon.restart()
         assert sorted(row["id"] for row in trio.consume("load", len(sent))) == sorted(sent)
         stop_and_check(trio)
@@ -111,7 +111,7 @@ def a_config_key_finalizes_at_start() -> None:
         (trio.folder / "center.toml").write_text("finalize = true\n")
         trio.center.arguments += ["--config", str(trio.folder / "center.toml")]
         trio.center.restart()
-        await_condition(lambda: {identity_version(daemon) for daemon in trio.daemons()} == {2}, 60, "identities")
+        await_condition(lambda: {identity_version(daemon) for daemon in trio.daemons()} == {3}, 60, "identities")
 
 
 run_cases([nothing_newer_is_written_before_finalize, finalize_under_load_reaches_a_manager_that_was_away,

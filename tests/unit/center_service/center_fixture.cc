@@ -54,7 +54,8 @@ void TestManager::start(const Address& center) {
     hello.set_index_seen(index_seen);
     if (beats_when_asked) hello.add_feature(std::string(kBeatsWhenAsked));
     if (takes_runs) hello.add_feature(std::string(kRuns));
-    if (follows_level) hello.add_feature(std::string(kFeatureLevels));
+    if (level > FeatureLevel::k1) hello.add_feature(std::string(kFeatureLevels));
+    if (level == kFeatureLevelNewest) hello.add_feature(kNewestLevelFeature);
   };
   events.on_open = [](const v1::HelloOk&) { return Status(); };
   events.on_frame = [this](const Frame& frame) { on_frame(frame); };

@@ -87,9 +87,9 @@ class TestManager {
   std::uint64_t index_seen = 0;
   std::uint32_t generation_seen = 0;
 
-  bool beats_when_asked = false;   // Announced as a feature in HELLO.
-  bool takes_runs = false;         // Likewise.
-  bool follows_level = true;       // Likewise.
+  bool beats_when_asked = false;             // Announced as a feature in HELLO.
+  bool takes_runs = false;                   // Likewise.
+  FeatureLevel level = kFeatureLevelNewest;  // The newest that its HELLO knows of.
   std::uint64_t asked = 0;         // The number in the center's latest request for a beat.
   std::vector<v1::Grant> grants;   // In order of arrival.
   std::vector<Status> failures;    // Failed connection attempts.

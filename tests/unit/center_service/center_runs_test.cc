@@ -44,7 +44,7 @@ struct TenClaims {
 };
 
 TEST_CASE("each ack of a run has its own outcome, which a resend gets again", "[runs]") {
-  TenClaims claims(GENERATE(FeatureLevel::k1, FeatureLevel::k5));
+  TenClaims claims(GENERATE(FeatureLevel::k1, FeatureLevel::k5, FeatureLevel::k6));
   REQUIRE(claims.manager->grants.size() == 1);
   CHECK(claims.manager->grants[0].count() == 10);
   v1::Command release = claims.acks(1, 3, 0);
@@ -58,13 +58,13 @@ TEST_CASE("each ack of a run has its own outcome, which a resend gets again", "[
 }
 
 TEST_CASE("a manager that did not announce runs gets single items", "[runs]") {
-  const TenClaims claims(FeatureLevel::k5, false);
+  const TenClaims claims(kFeatureLevelNewest, false);
   CHECK(claims.manager->grants.size() == 10);
   CHECK(claims.outcomes_of(claims.acks(1, 0, 2)) == "1+1 OK, 2+1 OK");
 }
 
 TEST_CASE("the center refuses a bad count without unfolding it", "[runs]") {
-  const TenClaims claims(FeatureLevel::k5);
+  const TenClaims claims(kFeatureLevelNewest);
   CHECK(claims.outcomes_of(claims.acks(1, 0, 1025)) == "1+1 INVALID_ARGUMENT");
   CHECK(claims.outcomes_of(claims.acks(1, 0, UINT32_MAX)) == "INVALID_ARGUMENT");
   const std::vector<v1::Command> flood(17, claims.acks(1, 0, 1024));

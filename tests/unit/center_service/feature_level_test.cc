@@ -31,8 +31,9 @@ struct LevelWorld : CenterWorld {
     REQUIRE(scheduler.run_until([this] { return center->state().serving; }, 30s));
     return center->state().ledger.rules();
   }
-  bool shuts_out_older() {
-    return decode_identity(env.disk().find(options.data + "/identity")->data).value().has_segments;
+  // Older programs refuse the directory by it.
+  FeatureLevel directory_level() {
+    return decode_identity(env.disk().find(options.data + "/identity")->data).value().level;
   }
   bool has_segment_files() {
     for (const auto& [path, file] : env.disk().files()) {
@@ -47,35 +48,36 @@ struct LevelWorld : CenterWorld {
 TEST_CASE("a new cluster has the newest level and log segments", "[level]") {
   LevelWorld world(kFeatureLevelNewest);
   CHECK(world.level() == kFeatureLevelNewest);
-  CHECK(world.shuts_out_older());
+  CHECK(world.directory_level() == kFeatureLevelNewest);
   CHECK(world.has_segment_files());
   CHECK_FALSE(world.logger.contains("upgrade"));
 }
 
 TEST_CASE("a restart keeps the level, unless it is told to finalize", "[level]") {
-  const FeatureLevel first = FeatureLevel::k1;
+  const FeatureLevel first = GENERATE(FeatureLevel::k1, FeatureLevel::k5);
   LevelWorld world(first);
   world.restart_center();
   CHECK(world.level() == first);
-  CHECK_FALSE(world.shuts_out_older());
-  CHECK_FALSE(world.has_segment_files());
+  CHECK(world.directory_level() == first);
+  CHECK(world.has_segment_files() == (first == FeatureLevel::k5));
 
   world.options.finalize = true;
   world.restart_center();
   CHECK(world.level() == kFeatureLevelNewest);
-  CHECK(world.shuts_out_older());
+  CHECK(world.directory_level() == kFeatureLevelNewest);
 }
 
 TEST_CASE("finalize names a connected older manager, which may still join later", "[level]") {
-  LevelWorld world(FeatureLevel::k1);
+  const FeatureLevel first = GENERATE(FeatureLevel::k1, FeatureLevel::k5);
+  LevelWorld world(first);
   TestManager& old = world.join_manager("old");
-  old.follows_level = false;
+  old.level = GENERATE(FeatureLevel::k1, FeatureLevel::k5);
   world.reconnect(old);
   old.register_again();
   const v1::ChannelAnswer refused = world.manager->ask(finalize_query());
   CHECK(refused.code() == v1::CONFLICT);
   CHECK_THAT(refused.message(), Catch::EndsWith("first: old"));
-  CHECK(world.level() == FeatureLevel::k1);
+  CHECK(world.level() == first);
 
   old.disconnect();
   world.run(5s);
@@ -86,10 +88,11 @@ TEST_CASE("finalize names a connected older manager, which may still join later"
 }
 
 TEST_CASE("a power cut at any step of finalize leaves one level and all tasks", "[level]") {
+  const FeatureLevel first = GENERATE(FeatureLevel::k1, FeatureLevel::k5);
   bool was_cut = true;
   for (std::uint64_t step = 1; was_cut; ++step) {
     CAPTURE(step);
-    LevelWorld world(FeatureLevel::k1, step);
+    LevelWorld world(first, step);
     TestManager& manager = *world.manager;
     manager.send({created(manager, Offset(1), 3, "q")});
     world.env.crash_at(world.env.operations() + step);
@@ -99,13 +102,14 @@ TEST_CASE("a power cut at any step of finalize leaves one level and all tasks", 
         confirmed ? manager.try_send({created(manager, Offset(4), 1, "q")}) : std::nullopt;
     was_cut = world.env.stopped();
     world.kill_center(sim::Death::kMachine);
-    const bool was_shut = world.shuts_out_older();
-    CHECK((was_shut || !world.has_segment_files()));
+    const bool was_shut = world.directory_level() == kFeatureLevelNewest;
+    CHECK((was_shut || first == FeatureLevel::k5 || !world.has_segment_files()));
 
     REQUIRE(world.start_center().to_string() == "ok");
     const bool is_final = world.level() == kFeatureLevelNewest;
     CHECK((is_final || !(confirmed || was_shut)));
-    CHECK(world.shuts_out_older() == is_final);
+    CHECK((is_final || world.level() == first));
+    CHECK(world.directory_level() == world.level());
     CHECK(world.center->state().ledger.totals().waiting >=
           (more && more->code() == v1::OK ? 4U : 3U));
   }

@@ -3,6 +3,7 @@
 #include <google/protobuf/text_format.h>
 
 #include "common/base/wire/wire_features.h"
+#include "common/storage/identity.h"
 #include "tests/unit/manager/service/node_world.h"
 
 namespace baton::manager {
@@ -102,6 +103,26 @@ TEST_CASE("a manager offers agents only once its old center is upgraded") {
   world.center.drop_connections();
   CHECK(world.caller->await_close());
   CHECK(announces(world.client()->hello_ok, kAgents));
+}
+
+TEST_CASE("a manager's directory keeps the cluster's level, and follows when it rises") {
+  const FeatureLevel first = GENERATE(FeatureLevel::k1, FeatureLevel::k5);
+  NodeWorld world;
+  const auto directory_level = [&world] {
+    const std::string& bytes = world.env.disk().find(world.options.data + "/identity")->data;
+    return decode_identity(bytes).value().level;
+  };
+  world.center.feature_level = level_number(first);
+  world.center.start();
+  world.start_registered();
+  CHECK(directory_level() == first);
+
+  v1::ChannelGrants finalized;
+  finalized.set_index(world.center.index);
+  finalized.set_feature_level(level_number(kFeatureLevelNewest) + GENERATE(0U, 1U));
+  world.center.push(finalized);
+  world.run_for(Millis(1000));
+  CHECK(directory_level() == kFeatureLevelNewest);
 }
 
 TEST_CASE("a manager that has not reached its center yet does not turn agents away for good") {

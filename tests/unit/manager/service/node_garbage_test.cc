@@ -123,7 +123,7 @@ class SegmentWorld : public NodeWorld {
     DurableEnv files(env);
     Random random(1);
     const auto dir = DataDir::open(files, options.data, StoreKind::kManager, random).value();
-    REQUIRE(dir->start_segments(*dir->open_store().value()).ok());
+    REQUIRE(dir->raise_level(*dir->open_store().value()).ok());
   }
   // Produces one stretch of eight tasks. Returns false if they are refused.
   bool store_stretch() {
