@@ -100,7 +100,7 @@ void LedgerHost::propose(v1::LedgerEntry entry, Applied done, std::uint32_t work
 
 void LedgerHost::apply(Lsn index, Term term, std::string_view bytes) {
   if (failed_) return;
-  Result<Entry> entry = decode_entry(index, bytes);
+  Result<Entry> entry = decode_entry(index, bytes, ledger_.rules());
   if (!entry.ok()) return fail(entry.status());
   effects_ = &recorder_->apply(std::move(entry).value(), term, bytes);
   if (!serving_) recorder_->catch_up();

@@ -260,7 +260,8 @@ class Audit {
 
   void audit_entry(const SegmentInfo& segment, const ArchivedEntry& archived) {
     if (!replays_) return check_transitions(segment, archived);
-    const Result<Entry> entry = decode_entry(archived.index, archived.entry);
+    const Result<Entry> entry =
+        decode_entry(archived.index, archived.entry, ledger_ ? ledger_->rules() : Rules::k1);
     if (!entry.ok()) return wrong(segment.path, archived.index, entry.status().message());
     for (const Transition& transition : archived.transitions) {
       report_.uncertain += attempt_end(transition, entry.value()) == AttemptEnd::kUncertain;

@@ -7,12 +7,23 @@
 #include "center/storage/scratch_arena.h"
 #include "common/base/wire/wire_options.h"
 #include "common/compat/formats.h"
+#include "common/compat/needs.h"
 #include "common/compat/newer_fields.h"
 
 namespace baton::center {
 namespace {
 
 std::string at_index(Lsn index) { return "ledger entry " + std::to_string(index.value()); }
+
+Result<Command> decode_at_level(const v1::Command& command, Rules rules) {
+  if (rules != kRulesNewest) {
+    const Need& need = need_of_command(command);
+    if (!need.is_met_at(rules))
+      return Status(ErrorCode::kDataLoss,
+                    "its feature level is too low for " + std::string(need.what));
+  }
+  return decode_command(command);
+}
 
 }  // namespace
 
@@ -24,11 +35,14 @@ std::string encode_entry(const v1::LedgerEntry& wire, Rules rules) {
   return bytes;
 }
 
-Result<Entry> decode_entry(Lsn index, std::string_view bytes) {
+Result<Entry> decode_entry(Lsn index, std::string_view bytes, Rules previous) {
   if (bytes.empty()) return Status(ErrorCode::kDataLoss, at_index(index) + " is empty");
   const auto version = static_cast<std::uint8_t>(bytes.front());
   const std::optional<Rules> rules = level_of_format(&Formats::entry, version);
   if (!rules) return unknown_format(at_index(index), &Formats::entry, version);
+  if (*rules < previous)
+    return Status(ErrorCode::kDataLoss,
+                  at_index(index) + " has a lower feature level than the one before it");
   ScratchArena arena;
   auto& wire = arena.make<v1::LedgerEntry>();
   bytes.remove_prefix(1);
@@ -43,7 +57,7 @@ Result<Entry> decode_entry(Lsn index, std::string_view bytes) {
     Batch& batch = entry.batches.emplace_back(Batch{Incarnation(from.incarnation()), {}});
     batch.commands.reserve(static_cast<std::size_t>(from.command_size()));
     for (const v1::Command& command : from.command()) {
-      Result<Command> decoded = decode_command(command);
+      Result<Command> decoded = decode_at_level(command, *rules);
       if (!decoded.ok()) {
         return Status(ErrorCode::kDataLoss, at_index(index) + ": " + decoded.status().message());
       }

@@ -16,8 +16,8 @@ namespace baton::center {
 
 std::string encode_entry(const v1::LedgerEntry& wire, Rules rules = kRulesNewest);
 
-// Fails with data_loss if the bytes are malformed, or unsupported_version if no level writes
-// their version.
-Result<Entry> decode_entry(Lsn index, std::string_view bytes);
+// Fails with unsupported_version if no level writes the version. Fails with data_loss if the bytes
+// are malformed, hold a command above their level, or have older rules than the `previous` entry.
+Result<Entry> decode_entry(Lsn index, std::string_view bytes, Rules previous = Rules::k1);
 
 }  // namespace baton::center

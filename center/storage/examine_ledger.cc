@@ -141,7 +141,7 @@ class LedgerExamination {
 
   Status apply(const StoredBatch& batch) {
     const Lsn index = batch.lsn();
-    BATON_ASSIGN_OR_RETURN(const Entry entry, decode_entry(index, batch.body()));
+    BATON_ASSIGN_OR_RETURN(const Entry entry, decode_entry(index, batch.body(), ledger_->rules()));
     const Effects effects = ledger_->apply(entry);
     // A record's bytes depend on where its segment begins and on the segment's version.
     if (const auto begins = versions_.find(index); begins != versions_.end()) {

@@ -165,6 +165,16 @@ TEST_CASE("fields that an older center logged without knowing them mean nothing"
   CHECK_FALSE(std::get<AttachSession>(batch.commands.at(1)).bearer);
 }
 
+TEST_CASE("an entry with a command above its level, or below the level before it, is damaged") {
+  const v1::LedgerEntry wire = entry_in_words("ledger_entry_v5_titles");
+  CHECK(decode_entry(Lsn(9), encode_entry(wire, Rules::k1)).status().to_string() ==
+        "data_loss: ledger entry 9: its feature level is too low for RENEW");
+  const std::string bytes = encode_entry(wire, Rules::k5);
+  CHECK(decode_entry(Lsn(9), bytes, Rules::k5).ok());
+  CHECK(decode_entry(Lsn(9), bytes, Rules::k6).status().to_string() ==
+        "data_loss: ledger entry 9 has a lower feature level than the one before it");
+}
+
 TEST_CASE("the golden entries have every kind of command") {
   v1::LedgerEntry wire = entry_in_words("ledger_entry_v5_times");
   wire.MergeFrom(entry_in_words("ledger_entry_v5_agents"));
