@@ -1,15 +1,16 @@
 // Seeds for the ledger's inputs (sessions, encoded entries, channels): T3, T5, T8.
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "proto/center.pb.h"
 
 #include "center/storage/archive/archive_segment.h"
-#include "center/storage/command_codec.h"
-#include "center/storage/entry_codec.h"
 #include "common/base/bytes.h"
+#include "common/compat/formats.h"
 #include "common/storage/files/small_record.h"
 #include "tests/fuzz/corpus.h"
+#include "tests/model/ledger/entry_bytes.h"
 #include "tests/model/ledger/generator.h"
 
 namespace baton::fuzz {
@@ -102,35 +103,47 @@ void session_ledger_corpus() {
 
 namespace {
 
-std::string encode(const center::Entry& entry) {
-  v1::LedgerEntry wire;
-  for (const center::Batch& from : entry.batches) {
-    v1::LedgerBatch& batch = *wire.add_batch();
-    batch.set_incarnation(from.incarnation.value());
-    for (const center::Command& command : from.commands)
-      center::encode_command(command, batch.add_command());
+// The target's number for the past of this length and level.
+std::uint64_t past_of(std::uint64_t length, std::size_t level) {
+  return 8 * (kFormats.size() - 1 - level) + length;
+}
+
+// Twenty entries after a past of the same level. The last eight may have the newest level.
+std::string entries_after(std::uint64_t seed, std::size_t level, bool finalizes) {
+  center::model::Oracle oracle;
+  center::model::Generator generator(seed, oracle);
+  Lsn index;
+  center::Rules rules = kFormats[level].level;
+  const auto next = [&] {
+    index = index.next();
+    const center::Entry entry = center::model::at_level(generator.next(index), rules);
+    generator.learn(oracle.apply(entry));
+    return center::model::bytes_of(entry);
+  };
+  for (std::uint64_t i = 0; i < 12 * seed; ++i) next();  // as the target's Past
+  Bytes entries;
+  entries.u8(seed % 2).u8(past_of(seed, level));
+  for (int i = 0; i < 20; ++i) {
+    if (finalizes && i == 12) rules = center::kRulesNewest;
+    entries.sized(next());
   }
-  return center::encode_entry(wire);
+  return entries.str();
 }
 
 }  // namespace
 
 void ledger_bytes_corpus() {
-  for (std::uint64_t seed = 0; seed < 8; ++seed) {
-    center::model::Oracle oracle;
-    center::model::Generator generator(seed, oracle);
-    Lsn index;
-    const auto next = [&] {
-      index = index.next();
-      const center::Entry entry = generator.next(index);
-      generator.learn(oracle.apply(entry));
-      return encode(entry);
-    };
-    for (std::uint64_t i = 0; i < 12 * seed; ++i) next();  // as the target's Past
-    Bytes entries;
-    entries.u8(seed % 2).u8(seed);
-    for (int i = 0; i < 20; ++i) entries.sized(next());
-    save("ledger_bytes", "entries-" + std::to_string(seed), entries.str());
+  constexpr std::size_t kNewest = kFormats.size() - 1;
+  for (std::uint64_t seed = 0; seed < 8; ++seed)
+    save("ledger_bytes", "entries-" + std::to_string(seed), entries_after(seed, kNewest, false));
+  for (std::size_t level = 0; level < kNewest; ++level) {
+    const std::string name = "level-" + std::to_string(level_number(kFormats[level].level));
+    for (const std::uint64_t seed : {0U, 3U, 6U, 7U}) {
+      save("ledger_bytes", "entries-" + name + "-" + std::to_string(seed),
+           entries_after(seed, level, seed > 3));
+    }
+    save("ledger_bytes", "pages-" + name,
+         Bytes().u8(2).u8(past_of(4, level)).u8(4).u8(0).u16(5).u8(1).str());
   }
   for (std::uint64_t kind = 0; kind < 7; ++kind) {
     Bytes damage;
@@ -167,12 +180,16 @@ void ledger_bytes_corpus() {
     }
     save("ledger_bytes", "index-" + std::to_string(how), index.str());
   }
-  center::ChainHash hash{};
-  std::string segment = center::encode_segment_header(Lsn(4), hash);
-  hash = center::append_archive_record(
-      segment, hash, {Lsn(4), Term(1), {}, "entry", {{}, {}}, {{{}, "consumer", "manager"}}});
-  segment += center::encode_segment_footer(Lsn(4), hash);
-  save("ledger_bytes", "segment-file", Bytes().u8(4).u8(0).raw(segment).str());
+  for (const auto& [name, version] :
+       {std::pair{"segment-file", center::kSegmentVersion},
+        std::pair{"segment-file-v2", formats_of(FeatureLevel::k1).archive_segment}}) {
+    std::string segment = center::encode_segment_header(Lsn(4), {}, version);
+    const center::ChainHash hash = center::append_archive_record(
+        segment, {}, {Lsn(4), Term(1), {}, "entry", {{}, {}}, {{{}, "consumer", "manager"}}},
+        version);
+    segment += center::encode_segment_footer(Lsn(4), hash);
+    save("ledger_bytes", name, Bytes().u8(4).u8(0).raw(segment).str());
+  }
 }
 
 namespace {

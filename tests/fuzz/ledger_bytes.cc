@@ -4,7 +4,7 @@
 //
 //   input: u8, what: 0-1 entries, 2 a snapshot's pages, 3 a snapshot's file, 4 a segment, 5 the index
 //   by task of one
-//     0, 1: past u8 | entries, each sized; with 1 a snapshot is taken and restored behind each
+//     0, 1: past u8 | entries of any level, each sized; with 1 a snapshot is taken and restored behind each
 //     2: past u8 | damages, see damage() | whether their checksums are wrong u8
 //     3, 4: u8, whether checksums are right | pieces, each sized, or the file
 //     5: u8, damage: none, a byte, any file | where u16 | mask u8 | records, see segment_with_index()
@@ -15,19 +15,18 @@
 #include <utility>
 #include <vector>
 
-#include "proto/storage.pb.h"
-
 #include "center/core/snapshot/snapshot.h"
 #include "center/storage/archive/archive_segment.h"
 #include "center/storage/archive/segment_index.h"
-#include "center/storage/command_codec.h"
 #include "center/storage/entry_codec.h"
 #include "common/base/bytes.h"
 #include "common/base/hashes/crc32c.h"
+#include "common/compat/formats.h"
 #include "common/log/snapshot_file.h"
 #include "common/storage/files/durable_env.h"
 #include "tests/fuzz/fuzz_input.h"
 #include "tests/model/ledger/checks.h"
+#include "tests/model/ledger/entry_bytes.h"
 #include "tests/model/ledger/generator.h"
 #include "tests/support/sim_env.h"
 
@@ -59,11 +58,11 @@ void check_round_trip(const Ledger& ledger) {
 
 // The ledger's history at the start of a case. There are a few, each built once.
 struct Past {
-  explicit Past(std::uint8_t number) {
+  Past(std::uint8_t number, center::Rules rules) {
     Ledger ledger;
     center::model::Generator generator(number, oracle);
     for (std::size_t i = 0; i < std::size_t{12} * number; ++i) {
-      const Entry entry = generator.next(ledger.index().next());
+      const Entry entry = center::model::at_level(generator.next(ledger.index().next()), rules);
       const center::Effects effects = ledger.apply(entry);
       oracle.apply(entry);
       (void)checker.check(entry, effects);
@@ -72,14 +71,19 @@ struct Past {
     pages = pages_of(ledger);
   }
 
+  // There are kLengths pasts of each level, those of the newest first.
   static const Past& get(std::size_t number) {
-    static std::array<std::unique_ptr<Past>, kPasts> made;
-    std::unique_ptr<Past>& past = made[number % kPasts];
-    if (!past) past = std::make_unique<Past>(static_cast<std::uint8_t>(number % kPasts));
-    return *past;
+    static std::array<std::unique_ptr<Past>, kLengths * kFormats.size()> made;
+    number %= made.size();
+    if (!made[number]) {
+      made[number] =
+          std::make_unique<Past>(static_cast<std::uint8_t>(number % kLengths),
+                                 kFormats[kFormats.size() - 1 - number / kLengths].level);
+    }
+    return *made[number];
   }
 
-  static constexpr std::size_t kPasts = 8;
+  static constexpr std::size_t kLengths = 8;
   center::model::Oracle oracle;
   center::model::InvariantChecker checker;
   std::vector<std::string> pages;
@@ -100,7 +104,7 @@ class Pair {
   void apply(const Entry& entry) {
     const center::Effects expected = oracle_.apply(entry);
     const center::Effects effects = ledger.apply(entry);
-    if (const auto wrong = center::model::compare_effects(effects, expected))
+    if (const auto wrong = center::model::compare_effects(effects, expected, entry.rules))
       fail(__FILE__, __LINE__, *wrong);
     if (const auto wrong = checker_.check(entry, effects)) fail(__FILE__, __LINE__, *wrong);
   }
@@ -115,17 +119,6 @@ class Pair {
   center::model::Oracle oracle_;
   center::model::InvariantChecker checker_;
 };
-
-std::string encode(const Entry& entry) {
-  v1::LedgerEntry wire;
-  for (const center::Batch& from : entry.batches) {
-    v1::LedgerBatch& batch = *wire.add_batch();
-    batch.set_incarnation(from.incarnation.value());
-    for (const center::Command& command : from.commands)
-      center::encode_command(command, batch.add_command());
-  }
-  return center::encode_entry(wire);
-}
 
 std::size_t weight_of(const Entry& entry) {
   std::size_t weight = 0;
@@ -144,15 +137,16 @@ void read_entries(FuzzInput in, bool with_snapshots) {
   std::size_t tasks = 0;
   for (std::size_t i = 0; i < kEntriesMax && !in.empty(); ++i) {
     const Lsn index = pair.ledger.index().next();
-    const auto entry = center::decode_entry(index, in.sized());
+    const auto entry = center::decode_entry(index, in.sized(), pair.ledger.rules());
     if (!entry.ok()) continue;
-    const std::string bytes = encode(entry.value());
+    const std::string bytes = center::model::bytes_of(entry.value());
     const auto again = center::decode_entry(index, bytes);
     FUZZ_CHECK(again.ok(), "its own entry is refused: " + again.status().to_string());
-    FUZZ_CHECK(encode(again.value()) == bytes, "an entry that changes when it is written again");
-    tasks += weight_of(again.value());
+    FUZZ_CHECK(center::model::bytes_of(again.value()) == bytes,
+               "an entry that changes when it is written again");
+    tasks += weight_of(entry.value());
     if (tasks > kTasksMax) break;
-    pair.apply(again.value());  // by today's rules, which the oracle knows
+    pair.apply(entry.value());
     if (with_snapshots) {
       check_round_trip(pair.ledger);
       pair.ledger = restore(pages_of(pair.ledger));

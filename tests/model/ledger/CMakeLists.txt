@@ -2,6 +2,7 @@
 # too.
 add_library(baton_ledger_model STATIC
   checks.cc
+  entry_bytes.cc
   generator.cc
   generator_agents.cc
   generator_wishes.cc
@@ -20,7 +21,7 @@ add_library(baton_ledger_model STATIC
   oracle_sessions.cc
   oracle_time.cc)
 target_include_directories(baton_ledger_model PUBLIC "${PROJECT_SOURCE_DIR}")
-target_link_libraries(baton_ledger_model PUBLIC baton::center_core PRIVATE baton::warnings)
+target_link_libraries(baton_ledger_model PUBLIC baton::center_core PRIVATE baton::center_storage baton::warnings)
 
 baton_add_test(NAME ledger_model_test KIND model
   SOURCES ledger_model_test.cc routing_model_test.cc runs_model_test.cc

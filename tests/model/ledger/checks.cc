@@ -177,14 +177,15 @@ Complaint same_rules(const std::vector<QueueRule>& a, const std::vector<QueueRul
 using Change =
     std::tuple<TaskId, TaskState, TaskState, Cause, Token, SessionId, QueueId, std::string>;
 
-// Returns one change per task. Refused operations are compared only by their count.
-std::vector<Change> changes_of(const Effects& effects) {
+// Returns one change per task. Refused operations are compared only by their count. Level 1 joins
+// transitions across queues, and so does not tell them.
+std::vector<Change> changes_of(const Effects& effects, Rules rules) {
   std::vector<Change> changes;
   for (const Transition& t : effects.transitions) {
     if (t.cause == Cause::kSuperseded) continue;
     for (std::uint32_t i = 0; i < t.count; ++i) {
       changes.emplace_back(TaskId(t.first.value() + i), t.from, t.to, t.cause, t.token, t.session,
-                           t.queue, effects.type_of(t));
+                           rules == Rules::k1 ? QueueId() : t.queue, effects.type_of(t));
     }
   }
   std::sort(changes.begin(), changes.end());
@@ -257,7 +258,7 @@ Complaint same_task(const TaskView& view, TaskId id, const OracleTask& task,
   BATON_SAME("migrating", view.migrating, !task.target.empty());
   if (task.state == TaskState::kReady || task.state == TaskState::kClaimed)
     BATON_SAME("recovering", view.recovering, task.lost_its_agent && task.expiries > 0);
-  if (task.kept) BATON_SAME("parent", view.parent, task.options.parent);
+  if (task.kept) BATON_SAME("parent", view.parent, task.kept_parent);
   BATON_SAME("priority", view.priority, task.priority);
   BATON_SAME("attempt", view.attempt, task.attempt);
   BATON_SAME("failures", view.failures, task.failures);
@@ -403,7 +404,7 @@ Complaint prefixed(const std::string& where, const Complaint& complaint) {
 
 }  // namespace
 
-Complaint compare_effects(const Effects& real, const Effects& expected) {
+Complaint compare_effects(const Effects& real, const Effects& expected, Rules rules) {
   BATON_SAME("batches", real.batches.size(), expected.batches.size());
   for (std::size_t b = 0; b < real.batches.size(); ++b) {
     const BatchEffects& mine = real.batches[b];
@@ -421,7 +422,8 @@ Complaint compare_effects(const Effects& real, const Effects& expected) {
       return complain("grant ", i, ": ", *c);
   }
   BATON_SAME("grants", real.grants.size(), expected.grants.size());
-  if (const Complaint c = same_changes(changes_of(real), changes_of(expected))) return c;
+  if (const Complaint c = same_changes(changes_of(real, rules), changes_of(expected, rules)))
+    return c;
   if (const Complaint c = same_lost(real.lost, expected.lost)) return c;
   BATON_SAME("presence", presence_of(real), presence_of(expected));
   if (real.wakes != expected.wakes) return complain("the wakes differ");

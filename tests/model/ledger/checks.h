@@ -16,7 +16,7 @@ namespace baton::center::model {
 using Complaint = std::optional<std::string>;
 
 // Compares outcomes (except their messages), grants in order, and transitions in any order.
-Complaint compare_effects(const Effects& real, const Effects& expected);
+Complaint compare_effects(const Effects& real, const Effects& expected, Rules rules = kRulesNewest);
 
 // Compares every task, queue, session and counter.
 Complaint compare_state(const Ledger& real, const Oracle& expected);

@@ -8,6 +8,7 @@
 
 #include "center/core/audit/auditor.h"
 #include "tests/model/ledger/checks.h"
+#include "tests/model/ledger/entry_bytes.h"
 #include "tests/model/ledger/generator.h"
 #include "tests/support/environment.h"
 
@@ -74,8 +75,8 @@ class CrashingLedger {
   std::vector<std::string> pages_;  // the last complete snapshot
 };
 
-// Runs one seed and returns the first complaint, if any.
-Complaint run(std::uint64_t seed, std::uint64_t entries) {
+// Runs one seed and returns the first complaint, if any. It is finalized after two thirds.
+Complaint run(std::uint64_t seed, std::uint64_t entries, Rules first) {
   Random random(seed);
   Oracle oracle;
   Generator generator(random.next(), oracle);
@@ -87,12 +88,13 @@ Complaint run(std::uint64_t seed, std::uint64_t entries) {
   Auditor auditor;
   Auditor restarted;
   for (std::uint64_t i = 1; i <= entries; ++i) {
-    const Entry entry = generator.next(Lsn(i));
+    const Entry entry =
+        at_level(generator.next(Lsn(i)), 3 * i <= 2 * entries ? first : kRulesNewest);
     const Effects expected = oracle.apply(entry);
     const Effects effects = real.apply(entry);
     generator.learn(effects);
     const auto found = [&](const Complaint& c) { return "entry " + std::to_string(i) + ": " + *c; };
-    if (const auto c = compare_effects(effects, expected)) return found(c);
+    if (const auto c = compare_effects(effects, expected, entry.rules)) return found(c);
     if (const auto c = checker.check(entry, effects)) return found(c);
     for (Auditor* one : {&auditor, &restarted}) {
       if (one->check(entry.index, effects.transitions) != 0) return found(one->last().what);
@@ -113,17 +115,23 @@ Complaint run(std::uint64_t seed, std::uint64_t entries) {
   return {};
 }
 
-TEST_CASE("the ledger does what the oracle does, through crashes") {
+void check_runs(Rules rules, std::uint64_t usual_runs) {
   const std::uint64_t first = testing::number_from_environment("BATON_SEED", 1);
   const std::uint64_t runs = testing::number_from_environment("BATON_SEED", 0) != 0
                                  ? 1
-                                 : testing::number_from_environment("BATON_MODEL_RUNS", 16);
+                                 : testing::number_from_environment("BATON_MODEL_RUNS", usual_runs);
   for (std::uint64_t seed = first; seed < first + runs; ++seed) {
-    const Complaint complaint = run(seed, 400);
+    const Complaint complaint = run(seed, 400, rules);
     INFO("BATON_SEED=" << seed);
     CHECK(complaint.value_or("") == "");
     if (complaint) break;
   }
+}
+
+TEST_CASE("the ledger does what the oracle does, through crashes") { check_runs(kRulesNewest, 16); }
+
+TEST_CASE("the ledger does what the oracle does, at an older level and after finalize") {
+  check_runs(GENERATE(Rules::k1, Rules::k5), 3);
 }
 
 // Returns true if the invariants alone detect the planted mistake.

@@ -28,11 +28,21 @@ Outcome refused(const Command& command) {
 Effects Oracle::apply(const Entry& entry) {
   index_ = entry.index.value();
   effects_ = {};
+  follow_rules(entry.rules);
   read_clock(entry);
   std::vector<BatchEffects> batches;
   for (const Batch& batch : entry.batches) batches.push_back(apply_batch(batch));
   effects_.batches = std::move(batches);
   return std::move(effects_);
+}
+
+// Level 1 does not know who is connected. When it ends, those who wait for tasks are.
+void Oracle::follow_rules(Rules rules) {
+  const bool leaves_level_1 = rules_ == Rules::k1 && rules != Rules::k1;
+  rules_ = rules;
+  if (!leaves_level_1) return;
+  for (auto& [id, session] : sessions) session.connected = !session.lines.empty();
+  present_ = present();
 }
 
 BatchEffects Oracle::apply_batch(const Batch& batch) {
@@ -55,7 +65,7 @@ BatchEffects Oracle::apply_batch(const Batch& batch) {
     effects.outcomes.push_back(apply_command(from, command));
     do_jobs();
     settle();
-    tell_presence();
+    if (since(Rules::k5)) tell_presence();
     name_transitions(noted);
   }
   return effects;

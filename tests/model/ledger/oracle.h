@@ -373,7 +373,11 @@ class Oracle {
     bool to_parent = false;
   };
 
+  [[nodiscard]] bool since(Rules rules) const { return rules_ >= rules; }
+  void follow_rules(Rules rules);
+
   const Mistake mistake_;
+  Rules rules_ = Rules::k1;
   Effects effects_;
   std::uint64_t index_ = 0;
   ClusterId cluster_;

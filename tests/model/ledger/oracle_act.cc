@@ -43,7 +43,8 @@ Status Oracle::act(TaskId id, const ActOn& c) {
     case TaskAction::kRedrive:
       return redrive(id);
     case TaskAction::kDiscard:
-      if (task.state == TaskState::kQuarantined && !has(Mistake::kKeepsQuarantined)) {
+      if (task.state == TaskState::kQuarantined && since(Rules::k5) &&
+          !has(Mistake::kKeepsQuarantined)) {
         move(id, TaskState::kCancelled, Cause::kDiscarded, {}, {});
         return {};
       }

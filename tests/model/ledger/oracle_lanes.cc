@@ -70,12 +70,13 @@ void Oracle::refresh_turns(const std::string& name, const std::string& key) {
 void Oracle::had_turn(const OracleTask& task) {
   OracleQueue& queue = queue_of(task);
   OracleLevel& level = queue.levels[task.priority];
-  if (task.options.fair_key.empty() && level.lanes[""].tasks.size() == 1)
+  if (since(Rules::k5) && task.options.fair_key.empty() && level.lanes[""].tasks.size() == 1)
     level.lanes[""].overtaken = 0;
   if (!level.is_shared()) return;
   const std::string& key = task.options.fair_key;
   OracleLane& lane = level.lanes[key];
-  level.pass = lane.pass = std::max(lane.pass, level.pass);
+  if (since(Rules::k5)) lane.pass = std::max(lane.pass, level.pass);
+  level.pass = lane.pass;
   const bool alike = key.empty() || has(Mistake::kNoWeights);
   lane.pass += kStep / (alike ? 1 : queue.fair_keys[key].weight);
 }

@@ -149,7 +149,8 @@ std::vector<std::size_t> Oracle::shares_from(TaskId first) {
   OracleLevel& level = queue_of(task).levels[task.priority];
   const Ring lines = ring(task.queue);
   bool plain = settings.strategy == Strategy::kRoundRobin && settings.max_in_flight == 0 &&
-               settings.max_rate == 0 && !level.is_shared() && !has(Mistake::kNoRuns);
+               settings.max_rate == 0 && !level.is_shared() && since(Rules::k5) &&
+               !has(Mistake::kNoRuns);
   std::size_t local = 0;
   for (const auto& [session, line] : lines) {
     if (sessions[session].agent) plain = false;
@@ -219,8 +220,8 @@ std::optional<TaskId> Oracle::pick_from(OracleLane& lane, const SessionId& sessi
                                 [&](TaskId id) { return shards[id.shard()].manager == manager; });
   const bool overtakes = own != waiting.end() && own->shard() != oldest.shard();
   if (lane.overtaken == 0 || has(Mistake::kNoPayback)) lane.repaying = false;
-  if (lane.overtaken == 1024) lane.repaying = true;
-  if (overtakes && !lane.repaying && !has(Mistake::kNoLocality)) {
+  if (lane.overtaken == 1024 && since(Rules::k5)) lane.repaying = true;
+  if (overtakes && lane.overtaken < 1024 && !lane.repaying && !has(Mistake::kNoLocality)) {
     ++lane.overtaken;
     return *own;
   }

@@ -90,10 +90,12 @@ void Oracle::remember(TaskId id, Cause cause) {
   const bool wanted = keep == KeepFinished::kAll || (keep == KeepFinished::kResults &&
                                                      (task.result || cause == Cause::kCancelled));
   if (by_choice || !wanted) {
+    task.forgotten_at_level_1 = !since(Rules::k5);
     task.reason = "";
     return;
   }
   task.kept = true;
+  if (since(Rules::k5)) task.kept_parent = task.options.parent;
   task.keeps_payload = keep == KeepFinished::kAll;
   task.deadline = now;
   queue.finished.push_back(id);
@@ -107,6 +109,7 @@ std::uint64_t Oracle::finished_bytes(const OracleTask& task) const {
 void Oracle::forget(TaskId id) {
   OracleTask& task = tasks[id];
   task.kept = false;
+  task.forgotten_at_level_1 = !since(Rules::k5);
   task.reason = "";
   std::erase(queue_of(task).finished, id);
 }

@@ -127,6 +127,7 @@ bool Oracle::may_act(const SessionId& session, const OracleTask& task) const {
 }
 
 void Oracle::start(OracleTask& task, TaskId id) {
+  if (!since(Rules::k5)) return;
   if (std::exchange(task.started, true) && !has(Mistake::kStartsAgain)) return;
   effects_.transitions.push_back(
       {id, 1, TaskState::kClaimed, TaskState::kClaimed, Cause::kStarted, task.token, task.session});
@@ -198,8 +199,8 @@ void Oracle::lose(TaskId id, LostCause cause) {
 
 bool Oracle::lacks_only_checkpoint(TaskId id) {
   const ResultPlace& saved = tasks[id].checkpoint;
-  return saved && shards.contains(saved.shard) && !available(shards[saved.shard]) &&
-         available(shards[id.shard()]);
+  return since(Rules::k5) && saved && shards.contains(saved.shard) &&
+         !available(shards[saved.shard]) && available(shards[id.shard()]);
 }
 
 Status Oracle::give_back(const std::string& from, const GiveBack& c) {

@@ -40,7 +40,7 @@ std::uint32_t payload_of(const CreatedRun& run, std::uint32_t i) {
 
 QueueSettings Oracle::first_settings(const std::string& queue) {
   QueueSettings settings;
-  if (queue == "default") settings.keep = KeepFinished::kAll;
+  if (queue == "default" && since(Rules::k5)) settings.keep = KeepFinished::kAll;
   return settings;
 }
 
@@ -380,7 +380,7 @@ OracleKey* Oracle::find_key(const std::string& queue_name, const Uuid& hash) {
 // Returns true if the key is unused, or its task has failed and the queue frees such keys.
 bool Oracle::is_free(const std::string& queue, const OracleKey* key) const {
   if (key == nullptr) return true;
-  const TaskState state = tasks.at(key->task).state;
+  const TaskState state = told_of(key->task);
   const bool failed = state == TaskState::kDead || state == TaskState::kCancelled ||
                       state == TaskState::kQuarantined;
   return failed && of_queue.at(queue).settings.failed_keys == FailedKeys::kFree &&
@@ -388,7 +388,9 @@ bool Oracle::is_free(const std::string& queue, const OracleKey* key) const {
 }
 
 TaskState Oracle::told_of(TaskId task) const {
-  return tasks.at(task).state == TaskState::kCancelled ? TaskState::kCancelled : seen(task);
+  const OracleTask& known = tasks.at(task);
+  return known.state == TaskState::kCancelled && !known.forgotten_at_level_1 ? known.state
+                                                                             : seen(task);
 }
 
 OracleKey* Oracle::find_key(const Arrival& arrival) {

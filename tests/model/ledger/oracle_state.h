@@ -58,7 +58,9 @@ struct OracleTask {
   bool acked = false;
   FailurePolicy policy = FailurePolicy::kDefault;  // set by the ack
 
-  bool kept = false;  // finished, and remembered
+  bool kept = false;                  // finished, and remembered
+  TaskId kept_parent;                 // Level 1 keeps a task without its parent.
+  bool forgotten_at_level_1 = false;  // Its key does not remember that it was cancelled.
   bool keeps_payload = false;
   ResultPlace checkpoint;
   Token checkpoint_token;

@@ -23,7 +23,8 @@ void Oracle::read_clock(const Entry& entry) {
 }
 
 void Oracle::begin_term(const TermStart& c) {
-  if (c.term > term_) effects_.presence.push_back({Presence::Who::kCenter, true});
+  if (c.term > term_ && since(Rules::k5))
+    effects_.presence.push_back({Presence::Who::kCenter, true});
   term_ = std::max(term_, c.term);
   if (!cluster_) cluster_ = c.cluster;
   grace_until_ = has(Mistake::kNoGrace) ? now : now + 10'000;
