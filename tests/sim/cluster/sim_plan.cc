@@ -42,9 +42,11 @@ void draw_upgrade(std::uint64_t seed, SimPlan& plan) {
   Random random(seed ^ 0x1e7e1U);
   plan.finalize_after = below(random, plan.fault_phase);
   plan.first_level = plan.agents.on() || random.one_in(3) ? FeatureLevel::k5 : FeatureLevel::k1;
-  if (plan.first_level != FeatureLevel::k1) return;
-  // Level 1 measures these on wall clocks, and the checkers expect real time.
-  plan.life.delays = plan.life.pauses_until = 0;
+  if (plan.first_level != FeatureLevel::k1 || plan.life.delays + plan.life.pauses_until == 0)
+    return;
+  // Level 1 measures delays and pauses on wall clocks, so they end on time only if those agree.
+  plan.life.exact_calendar = true;
+  plan.weights.wall_jump = 0;
 }
 
 }  // namespace

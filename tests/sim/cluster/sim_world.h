@@ -44,6 +44,7 @@ struct SimWorld {
     // Absolute times can be checked only with exact wall clocks.
     tasks.book.set_calendar_begin(SimTasks::calendar(SimTime(0)));
     tasks.book.set_calendar_spread(plan.life.exact_calendar ? kCalendarSpread : 10'000h);
+    if (plan.first_level == FeatureLevel::k1) tasks.book.set_lengths_by_calendar();
   }
 
   // Reports a failure that the history cannot show, such as a daemon that refuses to start. `task`

@@ -11,8 +11,7 @@ std::optional<Duration> earliest_of(const LifeTasks& tasks, const LifeTask& task
   const TaskOptions& options = task.wish->options;
   if (options.not_before.ms != 0)
     return tasks.book.time_of(options.not_before) - tasks.book.calendar_spread();
-  // A delay starts when a manager accepts the task, so not before the request. Wall clocks do not
-  // matter.
+  // A delay starts when a manager accepts the task, so not before the request.
   if (options.delay > Millis(0)) return task.asked_at + tasks.book.least_of(options.delay);
   return std::nullopt;
 }

@@ -5,6 +5,7 @@
 // (life_checkers.h) read both.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -170,6 +171,8 @@ class LifeBook {
   void set_clock_error(std::int64_t ppm) { clock_error_ppm_ = ppm; }
   // Disables duration checks, because elapsed time was taken from a wall clock that had been set.
   void set_lengths_unknown() { clock_error_ppm_ = 1'000'000; }
+  // Records that one daemon's calendar may have begun a duration, and another's ended it.
+  void set_lengths_by_calendar() { lengths_by_calendar_ = true; }
   // Sets the calendar time at the start of the run.
   void set_calendar_begin(WallTime begin) { calendar_begin_ = begin; }
   // Records that all shards stayed reachable, so that any known task could go to any consumer.
@@ -187,7 +190,9 @@ class LifeBook {
   // Returns the least real duration of a nominal `length`. Several clocks each round down by up to
   // 1 ms.
   [[nodiscard]] Duration least_of(Millis length) const {
-    return Millis(length.count() * (1'000'000 - clock_error_ppm_) / 1'000'000 - 5);
+    const Duration by_clock = Millis(length.count() * (1'000'000 - clock_error_ppm_) / 1'000'000);
+    const Duration by_calendar = lengths_by_calendar_ ? length - calendar_spread_ : by_clock;
+    return std::min(by_clock, by_calendar) - Millis(5);
   }
   // Converts calendar time to time in the run, ignoring the clocks' spread.
   [[nodiscard]] Duration time_of(WallTime calendar) const {
@@ -217,6 +222,7 @@ class LifeBook {
   Duration calendar_spread_{0};
   std::int64_t clock_error_ppm_ = 0;
   WallTime calendar_begin_{};
+  bool lengths_by_calendar_ = false;
   bool shards_stayed_ = false;
 };
 

@@ -244,6 +244,18 @@ TEST_CASE("L4 finds a task whose delay is over early, by more than clocks run fa
   CHECK(delivered_after(Millis(940)) == 1);
 }
 
+TEST_CASE("L4 allows a delay on wall clocks to be short by their spread, and no more") {
+  const auto delivered_after = [](Millis time) {
+    LifeStory story;
+    story.book.set_calendar_spread(Millis(40));
+    story.book.set_lengths_by_calendar();
+    story.task(1, {.delay = Millis(1000)}).wait(time).done(1, 10);
+    return check_delays(LifeTasks(story.book)).size();
+  };
+  CHECK(delivered_after(Millis(960)) == 0);
+  CHECK(delivered_after(Millis(950)) == 1);
+}
+
 TEST_CASE("L4 counts no delay of a task that somebody redrove") {
   LifeStory story;
   story.task(1, {.delay = Millis(1000)}).acted(TaskAction::kKill, 1);
