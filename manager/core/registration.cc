@@ -11,11 +11,14 @@ constexpr Duration kReadAgainAfter = std::chrono::seconds(1);
 // The center needs 600 ms to notice that this store's previous process has died, and longer after
 // its own restart. If it refuses us for longer than this, a copy of the data directory is running.
 constexpr Duration kRefusedMax = std::chrono::seconds(10);
+// The most that the time between two refusals counts. In a longer gap this process or the center
+// may have stood still, and a refusal that is read late says nothing about the present.
+constexpr Duration kRefusalGapMax = std::chrono::milliseconds(250);
 
 }  // namespace
 
 Registration::Step Registration::connected() {
-  refused_ = false;
+  refused_at_.reset();
   state_ = State::kEnrolling;
   return SendEnroll{sealed_};
 }
@@ -88,7 +91,7 @@ Registration::Step Registration::answered(const RegisterAnswer& answer, MonoTime
                                  ", more than are stored here")};
       }
       state_ = State::kRegistered;
-      refused_ = false;
+      refused_at_.reset();
       return Registered{answer.incarnation, answer.created_hi};
     case RegisterResult::kExpected:
       return ask_crc(answer.created_hi);
@@ -140,11 +143,10 @@ Registration::Step Registration::retry() {
 }
 
 Registration::Step Registration::wait_or_fail(MonoTime now, const char* what) {
-  if (!refused_) {
-    refused_ = true;
-    refused_since_ = now;
-  }
-  if (now - refused_since_ >= kRefusedMax) {
+  refused_for_ =
+      refused_at_ ? refused_for_ + std::min(now - *refused_at_, kRefusalGapMax) : Duration(0);
+  refused_at_ = now;
+  if (refused_for_ >= kRefusedMax) {
     state_ = State::kFailed;
     return Failed{Status(ErrorCode::kConflict, what)};
   }

@@ -27,6 +27,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <variant>
 
@@ -133,9 +134,9 @@ class Registration {
   State state_ = State::kAway;
   ShardId sealed_;  // A sealed shard that has no replacement yet.
   Offset created_hi_{1};
-  Status unproven_;  // The error from reading the CRC, if any.
-  MonoTime refused_since_{};
-  bool refused_ = false;
+  Status unproven_;                     // The error from reading the CRC, if any.
+  std::optional<MonoTime> refused_at_;  // The last refusal on this channel.
+  Duration refused_for_{0};
 };
 
 }  // namespace baton::manager

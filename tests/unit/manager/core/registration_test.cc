@@ -151,6 +151,30 @@ TEST_CASE("a copy of a directory whose original lives is refused for good after 
   CHECK(machine.state() == Registration::State::kFailed);
 }
 
+TEST_CASE("time in which the manager or the center stood still does not make a store a copy") {
+  Registration machine(facts(3, 5, 90));
+  const RegisterResult verdict = GENERATE(RegisterResult::kInUse, RegisterResult::kBehind);
+  const auto refuse = [&](MonoTime now) {
+    machine.enrolled(Status(), ShardId(3), Offset(1), now);
+    const auto step = machine.answered(answer(verdict), now);
+    if (verdict == RegisterResult::kInUse) return step;
+    return machine.seal_answered(Status(ErrorCode::kConflict, "the life is online"), now);
+  };
+  machine.connected();
+  MonoTime now = kNow;
+  for (int stalls = 0; stalls < 20; ++stalls, now += std::chrono::seconds(11)) {
+    expect<Registration::RetryAt>(refuse(now));
+    machine.retry();
+  }
+
+  // A copy still ends, however slowly it is refused.
+  for (int refusals = 0; machine.state() != Registration::State::kFailed; ++refusals) {
+    REQUIRE(refusals < 100);
+    refuse(now += std::chrono::seconds(11));
+    machine.retry();
+  }
+}
+
 TEST_CASE("an earlier life of this store that is not yet known to be dead is waited for") {
   Registration machine(facts(3, 5, 90));
   machine.connected();
