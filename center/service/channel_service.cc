@@ -162,7 +162,7 @@ void ChannelService::on_follow(const v1::Follow& follow, Reply<v1::Events> reply
 void ChannelService::on_beat(ConnectionId id, const v1::ChannelBeat& beat) {
   const Incarnation incarnation(beat.incarnation());
   if (!incarnation || !connections_.check_and_bind(id, incarnation).ok()) return;
-  liveness_.beat(incarnation, beat, loop_.now());
+  liveness_.beat(incarnation, beat, loop_.wall_now(), loop_.now());
   queries_.on_beat(incarnation, beat);
 }
 

@@ -13,11 +13,13 @@ void ManagerLiveness::start(MonoTime now) {
 
 void ManagerLiveness::heard(Incarnation manager, MonoTime now) { beats_[manager].heard_at = now; }
 
-void ManagerLiveness::beat(Incarnation manager, const v1::ChannelBeat& beat, MonoTime now) {
+void ManagerLiveness::beat(Incarnation manager, const v1::ChannelBeat& beat, WallTime own,
+                           MonoTime now) {
   Beat& known = beats_[manager];
   known.heard_at = now;
   known.wall = WallTime{beat.wall_ms()};
   known.wall_at = now;
+  known.own_wall = own;
   known.sessions = beat.sessions();
   if (beat.shard() != 0) known.durable_end[ShardId(beat.shard())] = Offset(beat.durable_end());
 }
@@ -69,18 +71,22 @@ std::optional<Offset> ManagerLiveness::durable_end(ShardId shard) const {
   return std::nullopt;
 }
 
-std::map<Incarnation, std::int64_t> ManagerLiveness::walls(MonoTime now) const {
+std::map<Incarnation, std::int64_t> ManagerLiveness::walls(WallTime own, MonoTime now) const {
   std::map<Incarnation, std::int64_t> walls;
   for (const auto& [manager, beat] : beats_) {
     if (beat.wall.ms == 0 || now - beat.wall_at > dead_after_) continue;
-    walls[manager] = beat.wall.ms + std::chrono::duration_cast<Millis>(now - beat.wall_at).count();
+    // The monotonic clock may run fast, and the wall clock may be set. Take the one that has moved
+    // less, because a calendar that is ahead starts tasks early.
+    const Millis passed = std::min(std::chrono::duration_cast<Millis>(now - beat.wall_at),
+                                   Millis(own.ms - beat.own_wall.ms));
+    walls[manager] = beat.wall.ms + std::max(passed, Millis(0)).count();
   }
   return walls;
 }
 
 WallTime ManagerLiveness::median_wall(WallTime own, MonoTime now) const {
   std::vector<std::int64_t> readings{own.ms};
-  for (const auto& [manager, wall] : walls(now)) readings.push_back(wall);
+  for (const auto& [manager, wall] : walls(own, now)) readings.push_back(wall);
   // With an even count, take the lower one. A calendar that is behind only delays tasks.
   const auto middle = readings.begin() + static_cast<std::ptrdiff_t>((readings.size() - 1) / 2);
   std::nth_element(readings.begin(), middle, readings.end());
@@ -88,7 +94,7 @@ WallTime ManagerLiveness::median_wall(WallTime own, MonoTime now) const {
 }
 
 ManagerLiveness::ClockOffsets ManagerLiveness::clock_offsets(WallTime own, MonoTime now) const {
-  const std::map<Incarnation, std::int64_t> all = walls(now);
+  const std::map<Incarnation, std::int64_t> all = walls(own, now);
   std::vector<std::int64_t> readings{own.ms};
   for (const auto& [manager, wall] : all) readings.push_back(wall);
   std::sort(readings.begin(), readings.end());

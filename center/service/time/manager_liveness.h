@@ -24,6 +24,7 @@ class ManagerLiveness {
     MonoTime heard_at{};
     WallTime wall;       // The manager's wall clock in its last beat.
     MonoTime wall_at{};  // When that beat arrived.
+    WallTime own_wall;   // The center's wall clock at that time.
     std::map<ShardId, Offset> durable_end;
     std::uint64_t sessions = 0;
   };
@@ -39,7 +40,8 @@ class ManagerLiveness {
 
   // Any frame is a sign of life.
   void heard(Incarnation manager, MonoTime now);
-  void beat(Incarnation manager, const v1::ChannelBeat& beat, MonoTime now);
+  // `own` is this center's wall clock.
+  void beat(Incarnation manager, const v1::ChannelBeat& beat, WallTime own, MonoTime now);
 
   // Call this every kCheckInterval. Returns the commands to propose. A shard is returned at most
   // once per `dead_after`.
@@ -61,7 +63,7 @@ class ManagerLiveness {
  private:
   void forget_gone(const std::vector<ManagerView>& managers);
   // Returns the wall clocks of the managers with a beat within `dead_after`, extrapolated to `now`.
-  [[nodiscard]] std::map<Incarnation, std::int64_t> walls(MonoTime now) const;
+  [[nodiscard]] std::map<Incarnation, std::int64_t> walls(WallTime own, MonoTime now) const;
 
   const Duration dead_after_;
   MonoTime last_check_{};

@@ -105,23 +105,41 @@ TEST_CASE("calendar time is the median of what all clocks say, carried on to now
   const WallTime own{1'000'000};
 
   CHECK(liveness.median_wall(own, now) == own);
-  liveness.beat(Incarnation(1), beat_with_wall(900'000), now - 100ms);
+  liveness.beat(Incarnation(1), beat_with_wall(900'000), WallTime{own.ms - 100}, now - 100ms);
   CHECK(liveness.median_wall(own, now) == WallTime{900'100});  // The earlier of the two.
-  liveness.beat(Incarnation(2), beat_with_wall(999'990), now);
+  liveness.beat(Incarnation(2), beat_with_wall(999'990), own, now);
   CHECK(liveness.median_wall(own, now) == WallTime{999'990});
   // A silent manager does not count.
   CHECK(liveness.median_wall(own, now + 550ms) == WallTime{1'000'000});
+}
+
+TEST_CASE("no single clock of the center carries the calendar ahead of the managers' clocks") {
+  ManagerLiveness liveness(600ms);
+  const MonoTime then{1h};
+  const WallTime wall{1'000'000};
+  for (std::uint64_t n = 1; n <= 3; ++n)
+    liveness.beat(Incarnation(n), beat_with_wall(wall.ms), wall, then);
+
+  // 200 ms have passed.
+  const WallTime truth{wall.ms + 200};
+  SECTION("a fast monotonic clock") { CHECK(liveness.median_wall(truth, then + 220ms) == truth); }
+  SECTION("a wall clock that was set forward") {
+    CHECK(liveness.median_wall(WallTime{9'000'000}, then + 200ms) == truth);
+  }
+  SECTION("a wall clock that was set back") {
+    CHECK(liveness.median_wall(WallTime{1000}, then + 200ms) == wall);
+  }
 }
 
 TEST_CASE("clock offsets are relative to the median, or to our clock if there are two") {
   ManagerLiveness liveness(600ms);
   const MonoTime now{1h};
   const WallTime own{1'000'000};
-  liveness.beat(Incarnation(1), beat_with_wall(900'000), now);
+  liveness.beat(Incarnation(1), beat_with_wall(900'000), own, now);
   CHECK(liveness.clock_offsets(own, now).own == 0ms);
   CHECK(liveness.clock_offsets(own, now).managers.at(Incarnation(1)) == -100s);
 
-  liveness.beat(Incarnation(2), beat_with_wall(900'010), now);
+  liveness.beat(Incarnation(2), beat_with_wall(900'010), own, now);
   CHECK(liveness.clock_offsets(own, now).own == 99'990ms);
   CHECK(liveness.clock_offsets(own, now).managers.at(Incarnation(2)) == 0ms);
 }
@@ -154,7 +172,7 @@ TEST_CASE(
       loop.advance(100ms);
       for (std::uint64_t n = 1; n <= 3; ++n) {
         const std::int64_t wall = loop.wall_now().ms + (n == 2 ? off_ms : 0);
-        liveness.beat(Incarnation(n), beat_with_wall(wall), loop.now());
+        liveness.beat(Incarnation(n), beat_with_wall(wall), loop.wall_now(), loop.now());
       }
       watch.check(loop, liveness, managers);
     }
