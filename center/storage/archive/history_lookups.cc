@@ -2,6 +2,7 @@
 
 #include <string>
 #include <utility>
+#include <vector>
 
 namespace baton::center {
 
@@ -14,14 +15,31 @@ struct HistoryLookups::Lookup {
   Lsn until;  // The archive's head at the time of the request. The search stops there.
   TaskHistoryReader reader;
   Done done;
-  Lsn segment;     // First entry of the segment being read.
+  struct Source {
+    Archive::Located located;
+    std::string index_path;
+  };
+  std::vector<Source> sources;  // The segments that the next job may read.
+  SegmentInfo segment;          // The segment being read.
   Lsn index_made;  // First entry of the segment whose index was last rebuilt for this lookup.
   Status status;   // The result of the last job.
   bool no_index = false;
-  bool passed = false;  // The segment was read to its end.
+  bool passed = false;         // The segment was read to its end.
+  std::size_t reads_left = 0;  // In this job.
 
-  void read(leveldb::Env& env, const Archive::Located& located, const std::string& index_path) {
-    status = located.open ? read_open(env, located) : read_closed(env, located, index_path);
+  void read(leveldb::Env& env) {
+    reads_left = kReadsAtOnce;
+    no_index = false;
+    for (const auto& [located, index_path] : sources) {
+      // Reset, in case the previous segment was dropped mid-read.
+      if (segment.first != located.info.first) reader.pass(Lsn());
+      segment = located.info;
+      --reads_left;
+      status = located.open ? read_open(env, located) : read_closed(env, located, index_path);
+      if (!status.ok() || !passed || reader.full()) return;
+      reader.pass(located.last);
+      if (reads_left == 0) return;
+    }
   }
   Status read_open(leveldb::Env& env, const Archive::Located& located) {
     const auto find_session = [&](const SessionId& session) -> Result<std::vector<std::uint32_t>> {
@@ -29,7 +47,8 @@ struct HistoryLookups::Lookup {
       names.sessions = located.sessions;
       return names.find_session(session);
     };
-    BATON_ASSIGN_OR_RETURN(passed, reader.read(env, located.info, located.places, find_session));
+    BATON_ASSIGN_OR_RETURN(
+        passed, reader.read(env, located.info, located.places, find_session, reads_left));
     return Status();
   }
   Status read_closed(leveldb::Env& env, const Archive::Located& located,
@@ -40,10 +59,9 @@ struct HistoryLookups::Lookup {
     const Result<std::vector<std::uint32_t>> places = index.value().find_task(task);
     no_index = !places.ok();
     if (no_index) return places.status();
+    const auto find_session = [&](const SessionId& id) { return index.value().find_session(id); };
     BATON_ASSIGN_OR_RETURN(
-        passed, reader.read(env, located.info, places.value(), [&](const SessionId& session) {
-          return index.value().find_session(session);
-        }));
+        passed, reader.read(env, located.info, places.value(), find_session, reads_left));
     return Status();
   }
 };
@@ -68,43 +86,34 @@ void HistoryLookups::look_up(TaskId task, std::string_view cursor, std::size_t l
 
 void HistoryLookups::advance() {
   Lookup& lookup = *waiting_.front();
-  if (lookup.reader.full() || lookup.reader.position() > lookup.until) return finish(Status());
-  const std::optional<Archive::Located> located =
-      archive_.locate(lookup.reader.position(), lookup.task);
-  if (!located) return finish(Status());
-  if (lookup.segment != located->info.first) {
-    lookup.segment = located->info.first;
-    lookup.reader.pass(Lsn());  // Reset, in case the previous segment was dropped mid-read.
+  lookup.sources.clear();
+  Lsn from = lookup.reader.position();
+  while (!lookup.reader.full() && from <= lookup.until && lookup.sources.size() < kReadsAtOnce) {
+    std::optional<Archive::Located> located = archive_.locate(from, lookup.task);
+    if (!located) break;
+    from = located->last.next();
+    std::string index_path = archive_.indexes().path_of(located->info.first);
+    lookup.sources.push_back({std::move(*located), std::move(index_path)});
   }
-  read_segment(*located);
+  if (lookup.sources.empty()) return finish(Status());
+  worker_.run(gate_.job([this, running = waiting_.front()] { running->read(env_); }),
+              gate_.on_loop([this] { on_read(); }));
 }
 
-void HistoryLookups::read_segment(const Archive::Located& located) {
-  auto shared = std::make_shared<Archive::Located>(located);
-  worker_.run(gate_.job([this, lookup = waiting_.front(), shared,
-                         index = archive_.indexes().path_of(located.info.first)] {
-    lookup->read(env_, *shared, index);
-  }),
-              gate_.on_loop([this, shared] { on_read(*shared); }));
+void HistoryLookups::on_read() {
+  const Lookup& lookup = *waiting_.front();
+  // If a full archive has dropped the segment, continue with the next one.
+  if (lookup.status.ok() || archive_.first_index() > lookup.segment.first) return advance();
+  if (lookup.no_index && lookup.index_made != lookup.segment.first)
+    return make_index(lookup.segment);
+  finish(lookup.status);
 }
 
-void HistoryLookups::on_read(const Archive::Located& located) {
-  Lookup& lookup = *waiting_.front();
-  if (!lookup.status.ok()) {
-    // If a full archive has dropped the segment, continue with the next one.
-    if (archive_.first_index() > located.info.first) return advance();
-    if (lookup.no_index && lookup.index_made != located.info.first) return make_index(located);
-    return finish(lookup.status);
-  }
-  if (lookup.passed && !lookup.reader.full()) lookup.reader.pass(located.last);
-  advance();
-}
-
-void HistoryLookups::make_index(const Archive::Located& located) {
-  waiting_.front()->index_made = located.info.first;
+void HistoryLookups::make_index(const SegmentInfo& segment) {
+  waiting_.front()->index_made = segment.first;
   // If building the index fails, the next read reports the error.
   const Closure go_on = gate_.on_loop([this] { advance(); });
-  archive_.indexes().make_now(located.info, [go_on](const Status&) { go_on(); });
+  archive_.indexes().make_now(segment, [go_on](const Status&) { go_on(); });
 }
 
 void HistoryLookups::finish(const Status& status) {

@@ -1,9 +1,8 @@
 // HistoryLookups: reads the history of a task from the archive.
 //
 // A lookup walks the segments from its cursor on, using their indexes and rebuilding any that are
-// missing or damaged. Lookups run one at a time, in worker jobs of at most
-// TaskHistoryReader::kRecordsAtOnce records, so a commit waits for at most one job. Call it on the
-// loop.
+// missing or damaged. Lookups run one at a time. Each job waits for its turn on the worker, so it
+// goes through as many segments as kReadsAtOnce allows. Call it on the loop.
 #pragma once
 
 #include <cstddef>
@@ -21,6 +20,8 @@ class HistoryLookups {
  public:
   using Done = std::function<void(const Result<HistoryPage>&)>;
   static constexpr std::size_t kWaitingMax = 256;
+  // The most indexes and records that one job reads, which limits how long other jobs wait.
+  static constexpr std::size_t kReadsAtOnce = 64;
 
   // The referenced objects must outlive this one.
   HistoryLookups(Loop& loop, Worker& worker, leveldb::Env& env, Archive& archive);
@@ -34,9 +35,8 @@ class HistoryLookups {
   struct Lookup;
 
   void advance();
-  void read_segment(const Archive::Located& located);
-  void on_read(const Archive::Located& located);
-  void make_index(const Archive::Located& located);
+  void on_read();
+  void make_index(const SegmentInfo& segment);
   void finish(const Status& status);
 
   Loop& loop_;

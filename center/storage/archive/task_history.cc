@@ -84,14 +84,14 @@ Result<HistoryCursor> HistoryCursor::parse(std::string_view text) {
 
 Result<bool> TaskHistoryReader::read(leveldb::Env& env, const SegmentInfo& segment,
                                      const std::vector<std::uint32_t>& places,
-                                     const FindSession& find_session) {
+                                     const FindSession& find_session, std::size_t& reads_left) {
   if (next_place_ >= places.size()) return true;
   BATON_ASSIGN_OR_RETURN(const std::unique_ptr<leveldb::RandomAccessFile> file,
                          open_segment_file(env, segment.path));
   const auto name_of = [&](const SessionId& session, const ArchivedEntry& record) {
     return find_name(*file, segment, session, record, find_session);
   };
-  for (std::size_t n = 0; n < kRecordsAtOnce && next_place_ < places.size(); ++n) {
+  for (; reads_left > 0 && next_place_ < places.size(); --reads_left) {
     if (full()) return true;
     BATON_ASSIGN_OR_RETURN(const ArchivedEntry record,
                            read_archived_entry(*file, segment, places[next_place_]));

@@ -50,16 +50,15 @@ struct HistoryCursor {
 class TaskHistoryReader {
  public:
   using FindSession = std::function<Result<std::vector<std::uint32_t>>(const SessionId&)>;
-  // The most records that one call reads, which limits how long other worker jobs wait.
-  static constexpr std::size_t kRecordsAtOnce = 64;
 
   TaskHistoryReader(TaskId task, HistoryCursor from, std::size_t limit)
       : task_(task), cursor_(from), limit_(limit) {}
 
-  // Reads the records at the sorted offsets `places`. Returns false if it must be called again with
-  // the same arguments. Fails with data_loss, naming the file.
+  // Reads the records at the sorted offsets `places`, and takes one from `reads_left` for each.
+  // Returns false if it must be called again for this segment. Fails with data_loss, naming the file.
   Result<bool> read(leveldb::Env& env, const SegmentInfo& segment,
-                    const std::vector<std::uint32_t>& places, const FindSession& find_session);
+                    const std::vector<std::uint32_t>& places, const FindSession& find_session,
+                    std::size_t& reads_left);
   // Moves on to the next segment. `last` is the last entry of the finished one.
   void pass(Lsn last);
 

@@ -359,6 +359,32 @@ TEST_CASE("a lookup reads a small part of the archive") {
   CHECK(read < total / 5);
 }
 
+TEST_CASE(
+    "a lookup takes a turn on the worker for a fixed amount of reading, not for each segment") {
+  Bench bench;
+  REQUIRE(bench.open().ok());
+  SECTION("many segments") { bench.fill(1200); }
+  SECTION("many records of the task") {
+    for (int i = 0; i < 300; ++i) bench.add({step(kReady, kReady, Cause::kCreated)});
+  }
+  bench.add({step(kReady, kCancelled, Cause::kCancelled)});
+  bench.seal();
+  const std::size_t segments = bench.files("segment-").size();
+  REQUIRE(segments > 8);
+
+  std::optional<Result<HistoryPage>> found;
+  bench.lookups->look_up(kTask, {}, 1000, [&](const Result<HistoryPage>& page) { found = page; });
+  std::size_t jobs = 0;
+  for (bench.loop.run_posted(); bench.worker.run_job(); bench.loop.run_posted()) ++jobs;
+
+  REQUIRE(found);
+  const std::vector<HistoryEvent>& events = found->value().events;
+  CHECK(events.back().transition.to == kCancelled);
+  const std::size_t needed = (segments + events.size()) / HistoryLookups::kReadsAtOnce;
+  CHECK(jobs > needed);
+  CHECK(jobs <= needed + 2);
+}
+
 TEST_CASE("a damaged record is reported with its segment, not skipped") {
   Bench bench;
   REQUIRE(bench.open().ok());
