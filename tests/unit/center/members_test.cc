@@ -149,6 +149,25 @@ TEST_CASE(
   CHECK(world.grants().size() == 2);
 }
 
+TEST_CASE("a task that its shard can never report is not found, instead of awaited for ever") {
+  LedgerDriver world;
+  TestManager m = world.manager(1);
+  world.create(m, 2);
+  world.stop(m);
+  const auto code_of = [&](std::uint64_t offset) {
+    return world.ledger().find(TaskId(m.shard, Offset(offset))).status().code();
+  };
+  CHECK(code_of(5) == ErrorCode::kUnavailable);
+
+  REQUIRE(world.tell(Incarnation(), Seal{m.shard, m.epoch, m.life, Offset(5)}).ok());
+  CHECK(code_of(4) == ErrorCode::kUnavailable);
+  CHECK(code_of(5) == ErrorCode::kNotFound);
+
+  REQUIRE(world.tell(Incarnation(), Remove{"m1"}).ok());
+  CHECK(code_of(2) == ErrorCode::kOk);
+  CHECK(code_of(3) == ErrorCode::kNotFound);
+}
+
 TEST_CASE("a sealed shard may report only the records that its store still has") {
   LedgerDriver world;
   TestManager m = world.manager(1);
