@@ -131,6 +131,16 @@ TEST_CASE_METHOD(MovedTask, "A5 finds a task at a consumer that does not serve i
   CHECK(objections() == "A5");
 }
 
+TEST_CASE_METHOD(MovedTask, "A5 judges the task that was delivered, not a lost one with its id") {
+  const TaskOptions needy{.labels = {"gpu"}};
+  const bool delivered_is_needy = GENERATE(false, true);
+  // An older disk is put back between the two.
+  story.confirmed(story.wish(20, delivered_is_needy ? TaskOptions() : needy), 2);
+  story.confirmed(story.wish(21, delivered_is_needy ? needy : TaskOptions()), 2);
+  story.delivered(2, 4, 21);
+  CHECK(objections() == (delivered_is_needy ? "A5" : ""));
+}
+
 TEST_CASE_METHOD(MovedTask, "A6 finds a grant to a drained agent") {
   book.closed.push_back({"c", 0});
   CHECK(objections() == "A6");

@@ -160,6 +160,13 @@ void LifeTasks::add_claims(const std::vector<LifeClaim>& claims,
   };
   for (const Asked& asked : produces) {
     if (asked.outcome != Outcome::kOk) continue;
+    // An older disk gives the ids of the tasks that it lost to new ones. Otherwise two items share
+    // a task only through an idempotency key.
+    const auto delivered = items.find(asked.task);
+    const bool is_other =
+        delivered != items.end() && (delivered->second.producer != asked.item.producer ||
+                                     delivered->second.number != asked.item.number);
+    if (is_other && asked.wish != nullptr && asked.wish->options.key.empty()) continue;
     LifeTask& task = know(asked.task, asked);
     task.confirmed = std::min(task.confirmed, asked.end);
   }
