@@ -180,7 +180,14 @@ bool SimCluster::finish_everything(Duration limit) {
     return false;
   }
   inspector_->watch(confirmed_tasks());
-  if (!run_until([this] { return inspector_->all_finished(); }, limit)) {
+  std::size_t doubts = world_.uncertain.size();
+  // A damaged store may be refused only now, and is then replaced by an older one.
+  const auto ended = [&] {
+    if (std::exchange(doubts, world_.uncertain.size()) != world_.uncertain.size())
+      inspector_->keep_only(confirmed_tasks());
+    return inspector_->all_finished();
+  };
+  if (!run_until(ended, limit)) {
     world_.fail("tasks are still open long after healing");
     inspector_->explain_open();
     run_for(30s);

@@ -23,6 +23,10 @@ void SimInspector::watch(std::vector<TaskId> tasks) {
   ask_again();
 }
 
+void SimInspector::keep_only(const std::vector<TaskId>& tasks) {
+  std::erase_if(open_, [&](TaskId task) { return !std::ranges::binary_search(tasks, task); });
+}
+
 void SimInspector::look_at_queues() {
   for (std::uint64_t i = 0; world_.plan.life.on && i < world_.plan.queues; i++) {
     results_awaited_++;

@@ -20,6 +20,8 @@ class SimInspector final : public SimClient {
   // Polls these tasks every second until they finish. REQUIRES: all_finished(), except on the first
   // call.
   void watch(std::vector<TaskId> tasks);
+  // Stops polling the tasks that are not among these, which must be sorted.
+  void keep_only(const std::vector<TaskId>& tasks);
   // Returns true if every task is in a state that will not change by itself.
   [[nodiscard]] bool all_finished() const {
     return watching_ && open_.empty() && results_awaited_ == 0;
