@@ -86,8 +86,11 @@ TEST_CASE("a snapshot with a page of another level is damaged") {
              Catch::StartsWith("data_loss") && Catch::Contains("its version"));
 }
 
-TEST_CASE("titles and bearers have the bytes of version 6") {
-  test::LedgerDriver world(Rules::k5);
+TEST_CASE("titles and bearers have the bytes of the versions 6 and 7") {
+  const Rules rules = GENERATE(Rules::k5, Rules::k6);
+  const char* file =
+      rules == Rules::k5 ? "ledger_snapshot_v6_titles.hex" : "ledger_snapshot_v7.hex";
+  test::LedgerDriver world(rules);
   const test::TestManager m = world.manager(1);
   const TaskId task = world.add(m, {.type = "mail", .name = "welcome", .max_total_attempts = 4});
   const TaskId copy = world.add(m, {.type = "mail", .retry_of = task});
@@ -97,7 +100,7 @@ TEST_CASE("titles and bearers have the bytes of version 6") {
   world.demand(m, 1, 1);
   world.operate(m, 1,
                 test::LedgerDriver::operation(1, OperationKind::kRenew, world.grants().at(0)));
-  const Ledger ledger = golden_ledger("ledger_snapshot_v6_titles.hex", world.ledger());
+  const Ledger ledger = golden_ledger(file, world.ledger());
   CHECK(ledger.find(task).value().name == "welcome");
   CHECK(ledger.find(task).value().started);
   CHECK(ledger.find(copy).value().type == "mail");
@@ -155,14 +158,14 @@ TEST_CASE("a snapshot has the bytes of version 6") {
         }) == 513);
 }
 
-TEST_CASE("a snapshot has the bytes of version 7 from the first entry of level 6 on") {
+TEST_CASE("a snapshot has version 7 from the first entry of level 6 on") {
   test::LedgerDriver world(Rules::k5);
   const TaskId task = world.add(world.manager(1), {.name = "welcome"});
   CHECK(pages_of(world.ledger()).at(0).at(4) == 6);
   world.upgrade();
   world.tick(Millis(1));
 
-  const Ledger ledger = golden_ledger("ledger_snapshot_v7.hex", world.ledger());
+  const Ledger ledger = restored(pages_of(world.ledger()));
   CHECK(pages_of(ledger).at(0).at(4) == 7);
   CHECK(ledger.rules() == Rules::k6);
   CHECK(ledger.find(task).value().name == "welcome");
