@@ -131,8 +131,9 @@ TEST_CASE("a run in version 5 means the single acks that version 1 writes for it
   const std::string runs = golden("ledger_entry_v5", encode_at_level(wire, Rules::k5, {}));
   const std::string singles = encode_at_level(wire, Rules::k1, {});
   REQUIRE(wire.batch(0).command(0).operations().operation_size() == 5);
-  check_reads_as(runs, wire, Rules::k5);
   check_reads_as(singles, wire, Rules::k1);
+  wire.set_clock_ms(1000);  // which level 1 does not have
+  check_reads_as(runs, wire, Rules::k5);
 }
 
 TEST_CASE("a count means nothing in an entry of version 1") {
