@@ -178,18 +178,15 @@ ScannedSegment scan_log_segment(const LogSegmentHeader& header, std::string_view
 
 std::string_view remains_of_write(const LogSegmentHeader& header, std::string_view file,
                                   std::size_t end, Lsn last) {
-  const SegmentBytes whole{file, 0, header.generation};
-  std::size_t reach = header.recycled ? end : std::max(end, file.find_last_not_of('\0') + 1);
-  for (auto found = find_frame(whole, end); found; found = find_frame(whole, found->end()))
-    reach = std::max(reach, found->end());
-  for (std::size_t at = file.find(kBatchMagic, reach); at != std::string_view::npos;
+  bool found = !header.recycled || find_frame({file, 0, header.generation}, end).has_value();
+  for (std::size_t at = file.find(kBatchMagic, end); !found && at != std::string_view::npos;
        at = file.find(kBatchMagic, at + 1)) {
     // Old batches are from another log, or from before `last`.
     const std::optional<BatchOutline> batch = outline_batch(file.substr(at));
-    if (batch && batch->log == header.log && batch->lsn > last && batch->synced <= last)
-      reach = std::max(reach, at + batch->bytes);
+    found = batch && batch->log == header.log && batch->lsn > last && batch->synced <= last;
   }
-  return clipped(file, end, reach - end);
+  const std::string_view rest = found ? clipped(file, end, file.size()) : std::string_view();
+  return rest.substr(0, rest.find_last_not_of('\0') + 1);
 }
 
 }  // namespace baton

@@ -33,14 +33,16 @@ std::vector<PayloadBit> in_last_recycled_commit(const SimDisk& disk) {
   return places;
 }
 
-// Reads frames and batches up to the first that is not intact.
+// Reads frames and batches up to the first that is not intact, or from an earlier use of the file.
 std::set<StoredPayload> tasks_in_frames(std::string_view bytes) {
   std::set<StoredPayload> tasks;
+  Lsn last;
   for (ByteReader in(bytes);;) {
     const std::uint32_t length = ByteReader(in.bytes(kSegmentFrameBytes)).u32();
     const std::string_view stored = in.bytes(length);
     const Result<OpenedBatch> opened = open_batch(stored);
-    if (!opened.ok()) return tasks;
+    if (!opened.ok() || (last && opened.value().header.lsn != last.next())) return tasks;
+    last = opened.value().header.lsn;
     const ShardId shard(opened.value().header.log);
     const auto batch =
         manager::TaskBatch::check(shard, opened.value().header.lsn, std::string(stored)).value();
@@ -73,7 +75,8 @@ std::optional<std::set<StoredPayload>> tasks_dropped_with(const PayloadBit& bit,
     if (!path.starts_with(prefix)) continue;
     const std::size_t position = std::stoull(path.substr(prefix.size()));
     if (bit.at < position || bit.at - position >= file->data.size()) continue;
-    std::string bytes = file->data;
+    std::string bytes =
+        file->data + std::string(kBatchFooterBytes, '\0');  // last zeros are not kept
     bit.flip(bytes, position);
     return tasks_in_frames(bytes);
   }

@@ -39,8 +39,10 @@ class LastCommitRig : public testing::SegmentRig {
   }
   // What must be kept if the commit is dropped from `position` on.
   Files owed(std::size_t position) {
+    const std::string bytes = bytes_of(file);
+    const std::size_t end = segments ? bytes.find_last_not_of('\0') + 1 : to;
     return {{"/dropped" + file.substr(file.rfind('/')) + ".from-" + std::to_string(position),
-             bytes_of(file).substr(position, to - position)}};
+             bytes.substr(position, end - position)}};
   }
   Files kept() {
     Files files;
