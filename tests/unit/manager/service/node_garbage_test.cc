@@ -8,6 +8,7 @@ namespace {
 class GarbageWorld : public NodeWorld {
  public:
   GarbageWorld() {
+    center.feature_level = 1;  // The log is in LevelDB. SegmentWorld has the other kind.
     center.start();
     start_registered();
     worker = client();

@@ -33,7 +33,10 @@ class FullWorld : public NodeWorld {
  public:
   static constexpr std::uint64_t kFloor = std::uint64_t{64} << 20;
 
-  FullWorld() { options.disk_free_min = kFloor; }
+  FullWorld() {
+    options.disk_free_min = kFloor;
+    center.feature_level = 1;  // No spare log segments, which would give room back.
+  }
   void leave_free(std::uint64_t bytes) {
     env.set_capacity(env.disk().used_bytes() + bytes);
     run_for(std::chrono::milliseconds(300));
@@ -117,6 +120,7 @@ TEST_CASE_METHOD(NodeWorld,
 }
 
 TEST_CASE_METHOD(NodeWorld, "damaged unreported tasks are quarantined, and the rest are reported") {
+  center.feature_level = 1;  // spoil_batch() looks in LevelDB.
   options.stretch_bytes = 16 << 10;
   center.start();
   start_registered();

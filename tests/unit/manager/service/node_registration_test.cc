@@ -177,6 +177,7 @@ TEST_CASE_METHOD(NodeWorld,
 }
 
 TEST_CASE_METHOD(NodeWorld, "damage is reported again until the ledger answers") {
+  center.feature_level = 1;  // spoil_batch() looks in LevelDB.
   options.stretch_bytes = 16 << 10;
   center.start();
   start_registered();
