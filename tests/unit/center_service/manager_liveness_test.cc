@@ -110,7 +110,8 @@ TEST_CASE("calendar time is the median of what all clocks say, carried on to now
   liveness.beat(Incarnation(2), beat_with_wall(999'990), own, now);
   CHECK(liveness.median_wall(own, now) == WallTime{999'990});
   // A silent manager does not count.
-  CHECK(liveness.median_wall(own, now + 550ms) == WallTime{1'000'000});
+  const WallTime later{own.ms + 650};
+  CHECK(liveness.median_wall(later, now + 650ms) == later);
 }
 
 TEST_CASE("no single clock of the center carries the calendar ahead of the managers' clocks") {
