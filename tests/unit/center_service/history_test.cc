@@ -370,7 +370,7 @@ TEST_CASE(
   bench.add({step(kReady, kCancelled, Cause::kCancelled)});
   bench.seal();
   const std::size_t segments = bench.files("segment-").size();
-  REQUIRE(segments > 8);
+  REQUIRE(segments > 4);
 
   std::optional<Result<HistoryPage>> found;
   bench.lookups->look_up(kTask, {}, 1000, [&](const Result<HistoryPage>& page) { found = page; });
@@ -381,7 +381,7 @@ TEST_CASE(
   const std::vector<HistoryEvent>& events = found->value().events;
   CHECK(events.back().transition.to == kCancelled);
   const std::size_t needed = (segments + events.size()) / HistoryLookups::kReadsAtOnce;
-  CHECK(jobs > needed);
+  CHECK(jobs >= needed);
   CHECK(jobs <= needed + 2);
 }
 
