@@ -326,7 +326,7 @@ void QueryEngine::send(Question& question, MonoTime now) {
     // A manager without the feature would not pass on the revision that a refusal gives.
     v1::ChangeStamp& stamp =
         question.acted ? *question.act.mutable_stamp() : *question.query.mutable_stamp();
-    stamp.set_copy(stamps_ ? random_.next() | 1 : 0);
+    stamp.set_copy(features_.has(kChangeOrder) ? random_.next() | 1 : 0);
     stamp.set_revision(revision_);
   }
   if (question.acted) {

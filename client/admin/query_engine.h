@@ -94,7 +94,8 @@ class QueryEngine : public std::enable_shared_from_this<QueryEngine> {
   std::vector<std::shared_ptr<QueryEngine>> wait_engines_;
   PeerFeatures features_;  // of the manager
   bool has_all_features_ = false;
-  int failures_ = 0;  // consecutive temporary errors
+  std::uint64_t revision_ = 0;  // the last that the center told
+  int failures_ = 0;            // consecutive temporary errors
   MonoTime pause_until_{};
   bool stopped_ = false;
   int depth_ = 0;
