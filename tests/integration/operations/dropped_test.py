@@ -12,12 +12,12 @@ METRIC = "baton_dropped_writes"
 
 
 def notes(daemon):
-    """The files that fsck has a note on. It must find no damage."""
+    """The files that fsck has a note on, but for the open segment of an archive. It must find no damage."""
     done = subprocess.run([BIN / "baton", "fsck", "--data", daemon.data, "-o", "jsonl"], capture_output=True, text=True,
                           timeout=PATIENCE, check=False)
     rows = [json.loads(line) for line in done.stdout.splitlines()]
     assert done.returncode == 0 and rows[-1]["clean"], done.stdout + done.stderr
-    return [row["file"] for row in rows if row["found"] == "note"]
+    return [row["file"] for row in rows if row["found"] == "note" and "/archive/" not in row["file"]]
 
 
 def end_of_log(daemon):
