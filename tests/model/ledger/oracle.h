@@ -205,7 +205,7 @@ class Oracle {
   [[nodiscard]] TaskState told_of(TaskId task) const;
   OracleKey* find_key(const Arrival& arrival);
   void add_key(const std::string& queue, const Uuid& hash, TaskId task, std::uint64_t content);
-  [[nodiscard]] static QueueSettings first_settings(const std::string& queue);
+  [[nodiscard]] QueueSettings first_settings(const std::string& queue) const;
   QueueId intern(const std::string& name);
   std::string name_queue(const CreatedRun& run);
 

@@ -38,7 +38,7 @@ std::uint32_t payload_of(const CreatedRun& run, std::uint32_t i) {
 
 }  // namespace
 
-QueueSettings Oracle::first_settings(const std::string& queue) {
+QueueSettings Oracle::first_settings(const std::string& queue) const {
   QueueSettings settings;
   if (queue == "default" && since(Rules::k5)) settings.keep = KeepFinished::kAll;
   return settings;
