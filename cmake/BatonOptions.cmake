@@ -41,6 +41,7 @@ add_compile_definitions(BOOST_ASIO_NO_DEPRECATED BOOST_ASIO_SEPARATE_COMPILATION
 find_program(BATON_CCACHE ccache)
 if(BATON_CCACHE)
   set(CMAKE_CXX_COMPILER_LAUNCHER env "CCACHE_BASEDIR=${PROJECT_SOURCE_DIR}" CCACHE_NOHASHDIR=1 CCACHE_PCH_EXTSUM=1
+    CCACHE_IGNOREOPTIONS=-Xclang  # only names that header, by a path which ccache leaves absolute
     CCACHE_SLOPPINESS=pch_defines,time_macros "${BATON_CCACHE}")
 endif()
 
