@@ -44,8 +44,8 @@ def main(folder: Path, arguments: list[str]) -> int:
     if fresh.returncode:
         print(fresh.stdout, fresh.stderr, file=sys.stderr)
         return fresh.returncode
-    # Many tests wait for leases and deadlines more than they compute.
-    slots = 2 * len(os.sched_getaffinity(0)) + 1
+    # Many tests wait for leases and deadlines more than they compute. With more at once, their daemons starve.
+    slots = len(os.sched_getaffinity(0)) + 2
     ctest = ["ctest", "--test-dir", str(folder), "--output-on-failure", "--no-tests=error", "--parallel", str(slots), *arguments]
     targets = chosen_targets(ctest) if arguments else ["baton_for_scripts"]
     if targets and (failed := build(folder, targets)):

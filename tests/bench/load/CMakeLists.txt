@@ -20,4 +20,4 @@ baton_load_adapter(postgres pq libpq-fe.h)
 baton_load_adapter(rabbitmq rabbitmq amqp.h)
 
 baton_add_script_test(NAME load_checks SCRIPT load_test.py)
-baton_add_script_test(NAME bench_scripts SCRIPT scripts_test.py TIMEOUT 300)
+baton_add_script_test(NAME bench_scripts SCRIPT scripts_test.py)

@@ -1,1 +1,1 @@
-baton_add_script_test(NAME agent SCRIPT agent_test.py TIMEOUT 400)
+baton_add_script_test(NAME agent SCRIPT agent_test.py)

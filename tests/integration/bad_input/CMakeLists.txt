@@ -1,1 +1,1 @@
-baton_add_script_test(NAME bad_input SCRIPT bad_input_test.py TIMEOUT 300 PROCESSORS 2)
+baton_add_script_test(NAME bad_input SCRIPT bad_input_test.py PROCESSORS 2)

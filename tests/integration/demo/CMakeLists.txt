@@ -1,2 +1,2 @@
-baton_add_script_test(NAME demo SCRIPT demo_test.py TIMEOUT 300)
-baton_add_script_test(NAME tutorial SCRIPT tutorial_test.py TIMEOUT 600)
+baton_add_script_test(NAME demo SCRIPT demo_test.py)
+baton_add_script_test(NAME tutorial SCRIPT tutorial_test.py)

@@ -1,1 +1,1 @@
-baton_add_script_test(NAME events SCRIPT events_test.py TIMEOUT 300)
+baton_add_script_test(NAME events SCRIPT events_test.py)

@@ -1,1 +1,1 @@
-baton_add_script_test(NAME harness SCRIPT harness_test.py TIMEOUT 300)
+baton_add_script_test(NAME harness SCRIPT harness_test.py)

@@ -1,1 +1,1 @@
-baton_add_script_test(NAME logs SCRIPT logs_test.py TIMEOUT 300)
+baton_add_script_test(NAME logs SCRIPT logs_test.py)

@@ -1,1 +1,1 @@
-baton_add_script_test(NAME main_job SCRIPT main_job_test.py TIMEOUT 300)
+baton_add_script_test(NAME main_job SCRIPT main_job_test.py)

@@ -1,1 +1,1 @@
-baton_add_script_test(NAME postgres SCRIPT archive_test.py TIMEOUT 400)
+baton_add_script_test(NAME postgres SCRIPT archive_test.py)

@@ -9,13 +9,13 @@ add_custom_command(
   VERBATIM)
 add_custom_target(baton_python_proto ALL DEPENDS "${generated}/proto/error_pb2.py" "${generated}/proto/broker_pb2.py")
 
-baton_add_script_test(NAME python_client SCRIPT python_client_test.py TIMEOUT 300
+baton_add_script_test(NAME python_client SCRIPT python_client_test.py
   ARGUMENTS "${generated}")
-baton_add_script_test(NAME python_client_life SCRIPT life_test.py TIMEOUT 300
+baton_add_script_test(NAME python_client_life SCRIPT life_test.py
   ARGUMENTS "${generated}")
-baton_add_script_test(NAME python_client_bad_values SCRIPT bad_values_test.py TIMEOUT 300
+baton_add_script_test(NAME python_client_bad_values SCRIPT bad_values_test.py
   ARGUMENTS "${generated}")
-baton_add_script_test(NAME python_client_batches SCRIPT batches_test.py TIMEOUT 300
+baton_add_script_test(NAME python_client_batches SCRIPT batches_test.py
   ARGUMENTS "${generated}")
-baton_add_script_test(NAME python_client_said SCRIPT said_test.py TIMEOUT 300
+baton_add_script_test(NAME python_client_said SCRIPT said_test.py
   ARGUMENTS "${generated}")
