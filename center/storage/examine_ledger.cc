@@ -140,6 +140,7 @@ class LedgerExamination {
   }
 
   Status apply(const StoredBatch& batch) {
+    BATON_CHECK(ledger_.has_value());
     const Lsn index = batch.lsn();
     BATON_ASSIGN_OR_RETURN(const Entry entry, decode_entry(index, batch.body(), ledger_->rules()));
     const Effects effects = ledger_->apply(entry);

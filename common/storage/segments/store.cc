@@ -19,10 +19,11 @@ std::uint64_t Store::stored_bytes(std::uint64_t enough) const {
   for (const std::string& folder : {directory_, segments_.directory()}) {
     std::vector<std::string> names;
     if (!env_.GetChildren(folder, &names).ok()) continue;
+    const std::string prefix = folder + "/";
     for (const std::string& name : names) {
       if (stored >= enough) return stored;
       std::uint64_t bytes = 0;
-      if (env_.GetFileSize(folder + "/" + name, &bytes).ok()) stored += bytes;
+      if (env_.GetFileSize(prefix + name, &bytes).ok()) stored += bytes;
     }
   }
   return stored;

@@ -156,7 +156,7 @@ TEST_CASE("time in which the manager or the center stood still does not make a s
   const RegisterResult verdict = GENERATE(RegisterResult::kInUse, RegisterResult::kBehind);
   const auto refuse = [&](MonoTime now) {
     machine.enrolled(Status(), ShardId(3), Offset(1), now);
-    const auto step = machine.answered(answer(verdict), now);
+    auto step = machine.answered(answer(verdict), now);
     if (verdict == RegisterResult::kInUse) return step;
     return machine.seal_answered(Status(ErrorCode::kConflict, "the life is online"), now);
   };
