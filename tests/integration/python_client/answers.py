@@ -2,12 +2,12 @@
 
 `with one_cluster():` starts a center and a manager; `cluster.link` is a connection to that manager.
 """
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from types import SimpleNamespace
 
 from proto import broker_pb2 as broker
 from proto import error_pb2 as error
-from baton_client import BatonError, Connection, Consumer, Producer
+from baton_client import BatonError, Connection, ConnectionLost, Consumer, Producer
 from trio import Trio, await_condition
 
 Options = broker.TaskOptions
@@ -113,6 +113,9 @@ class Claimed:
         return self.consumer, self.consumer.claim()
 
     def __exit__(self, kind, *_):
+        # Otherwise the credit that an ack has freed could take the next case's task, which would wait for the lease.
+        with suppress(BatonError, ConnectionLost, OSError):  # a case may have ended the connection
+            self.consumer.end_wait()
         self.consumer.connection.close()
 
 
