@@ -5,5 +5,6 @@
 int main(int argc, char* argv[]) {
   Catch::Session session;
   session.configData().warnings = Catch::WarnAbout::NoTests;
-  return session.run(argc, argv);
+  // Catch returns the number of failed assertions, and 77 would mean "skipped".
+  return session.run(argc, argv) == 0 ? 0 : 1;
 }
