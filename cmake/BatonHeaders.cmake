@@ -1,39 +1,46 @@
 # Precompiles the common third-party headers, whose parsing takes a third of a build.
 
-# baton_share_headers(NAME name HEADERS <a> <b> ... LIBRARIES that have them ... FOR targets ... [UNOPTIMISED])
-# UNOPTIMISED: for targets that use baton_leave_unoptimised.
-function(baton_share_headers)
-  cmake_parse_arguments(ARG "UNOPTIMISED" "NAME" "HEADERS;LIBRARIES;FOR" ${ARGN})
-  set(source "${PROJECT_BINARY_DIR}/generated/${ARG_NAME}.cc")
-  file(CONFIGURE OUTPUT "${source}" CONTENT "// A target has a source.\n")
-  add_library(${ARG_NAME} OBJECT "${source}")
-  target_link_libraries(${ARG_NAME} PRIVATE ${ARG_LIBRARIES})
-  baton_precompile(${ARG_NAME} ${ARG_HEADERS})
-  if(ARG_UNOPTIMISED)
-    baton_leave_unoptimised(${ARG_NAME})
+# baton_share_headers(NAME HEADERS <a> <b> ... [LIBRARIES that have them ...] [OPTIONS flags ...] [FOR targets ...])
+function(baton_share_headers name)
+  cmake_parse_arguments(ARG "" "" "HEADERS;LIBRARIES;OPTIONS;FOR" ${ARGN})
+  if(NOT BATON_SHARED_HEADERS)
+    return()
   endif()
-  foreach(target ${ARG_FOR})
-    target_precompile_headers(${target} REUSE_FROM ${ARG_NAME})
+  set(source "${PROJECT_BINARY_DIR}/generated/${name}.cc")
+  file(CONFIGURE OUTPUT "${source}" CONTENT "// A target has a source.\n")
+  add_library(${name} OBJECT "${source}")
+  target_link_libraries(${name} PRIVATE ${ARG_LIBRARIES})
+  target_compile_options(${name} PRIVATE ${ARG_OPTIONS})
+  target_precompile_headers(${name} PRIVATE ${ARG_HEADERS})
+  set_target_properties(${name} PROPERTIES CXX_COMPILER_LAUNCHER "")
+  file(GENERATE OUTPUT "CMakeFiles/${name}.dir/cmake_pch.hxx.pch.sum" CONTENT  # what ccache hashes in its place
+    "${name} $<TARGET_PROPERTY:${name},COMPILE_DEFINITIONS> ${ARG_OPTIONS}\n")
+  baton_use_headers(${name} ${ARG_FOR})
+endfunction()
+
+# baton_use_headers(NAME TARGET...): the targets must be compiled with the same options as the headers.
+function(baton_use_headers name)
+  if(NOT BATON_SHARED_HEADERS)
+    return()
+  endif()
+  foreach(target ${ARGN})
+    target_precompile_headers(${target} REUSE_FROM ${name})
     target_compile_options(${target} PRIVATE -fPIC)  # must match the shared headers, even in programs
   endforeach()
 endfunction()
 
-if(NOT BATON_SHARED_HEADERS)
-  return()
-endif()
-
-set(standard <algorithm> <array> <chrono> <cstdint> <cstdio> <deque> <functional> <map> <memory> <optional> <set> <span>
-  <string> <string_view> <unordered_map> <utility> <variant> <vector>)
-baton_share_headers(NAME baton_flag_headers UNOPTIMISED
-  HEADERS ${standard} <CLI/CLI.hpp> <nlohmann/json.hpp>
+set(BATON_STANDARD_HEADERS <algorithm> <array> <chrono> <cstdint> <cstdio> <deque> <functional> <map> <memory> <optional>
+  <set> <span> <string> <string_view> <unordered_map> <utility> <variant> <vector>)
+baton_share_headers(baton_flag_headers OPTIONS $<$<CONFIG:Debug>:-O0>
+  HEADERS ${BATON_STANDARD_HEADERS} <CLI/CLI.hpp> <nlohmann/json.hpp>
   LIBRARIES CLI11::CLI11 nlohmann_json::nlohmann_json
   FOR baton_agent_host baton_daemon baton_commands baton baton_center baton_manager)
-baton_share_headers(NAME baton_standard_headers
-  HEADERS ${standard}
+baton_share_headers(baton_standard_headers
+  HEADERS ${BATON_STANDARD_HEADERS}
   FOR baton_base baton_history baton_storage baton_log baton_center_core baton_manager_core baton_manager_storage baton_exec
       baton_agent baton_fence)
-baton_share_headers(NAME baton_protocol_headers
-  HEADERS ${standard} <proto/broker.pb.h> <proto/center.pb.h> <proto/peer.pb.h>
+baton_share_headers(baton_protocol_headers
+  HEADERS ${BATON_STANDARD_HEADERS} <proto/broker.pb.h> <proto/center.pb.h> <proto/peer.pb.h>
   LIBRARIES baton::proto
   FOR baton_net baton_center_storage baton_center_service baton_manager_service baton_client baton_http baton_node)
 

@@ -37,20 +37,14 @@ endif()
 add_compile_definitions(BOOST_ASIO_NO_DEPRECATED BOOST_ASIO_SEPARATE_COMPILATION)
 
 # Worktrees share one ccache, so what it hashes must not depend on the tree's place. A precompiled header does. It is
-# therefore never cached and counts as a constant; ccache still sees the headers in it, when it preprocesses their user.
+# therefore never cached, and only its flags are hashed; the headers in it are among the dependencies of its users.
 find_program(BATON_CCACHE ccache)
-if(BATON_CCACHE)
+if(BATON_CCACHE AND CMAKE_GENERATOR STREQUAL Ninja AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
   set(CMAKE_CXX_COMPILER_LAUNCHER env "CCACHE_BASEDIR=${PROJECT_SOURCE_DIR}" CCACHE_NOHASHDIR=1 CCACHE_PCH_EXTSUM=1
-    CCACHE_IGNOREOPTIONS=-Xclang  # only names that header, by a path which ccache leaves absolute
+    CCACHE_DEPEND=1  # saves a run of the preprocessor for each unit
+    CCACHE_IGNOREOPTIONS=-Xclang  # names that header by an absolute path; any other -Xclang flag is not hashed either
     CCACHE_SLOPPINESS=pch_defines,time_macros "${BATON_CCACHE}")
 endif()
-
-# baton_precompile(TARGET <a> <b> ...): TARGET has no code of its own, and others reuse its headers.
-function(baton_precompile target)
-  target_precompile_headers(${target} PRIVATE ${ARGN})
-  set_target_properties(${target} PROPERTIES CXX_COMPILER_LAUNCHER "")
-  file(CONFIGURE OUTPUT "CMakeFiles/${target}.dir/cmake_pch.hxx.pch.sum" CONTENT "${target}\n")
-endfunction()
 
 # For setup code. In a sanitized build, optimising the templates of CLI11 and nlohmann-json costs
 # more time than it saves.

@@ -1,4 +1,5 @@
 find_package(Catch2 2.13 REQUIRED)
+add_compile_definitions(CATCH_CONFIG_FAST_COMPILE)  # an exception ends its case, instead of only its assertion
 
 # Catch's own main takes seconds to compile: once for all test programs.
 add_library(baton_test_main STATIC support/catch_main.cc)
@@ -6,22 +7,33 @@ add_library(baton_test_main STATIC support/catch_main.cc)
 set_source_files_properties(support/catch_main.cc PROPERTIES COMPILE_OPTIONS "$<$<CONFIG:Debug>:-O0>;-fno-sanitize=all")
 target_link_libraries(baton_test_main PUBLIC Catch2::Catch2)
 
-# Catch's header takes two seconds of every file that includes it: parsed once for each set of flags.
-function(baton_add_test_headers name)
-  add_executable(${name} support/test_headers.cc)  # as tests are: position independent in the same way
-  target_compile_options(${name} PRIVATE ${ARGN})
-  target_link_libraries(${name} PRIVATE Catch2::Catch2)
-  baton_precompile(${name}
-    <catch2/catch.hpp> <chrono> <functional> <map> <memory> <set> <string> <utility> <vector>)
-endfunction()
-baton_add_test_headers(baton_test_headers)
-# UndefinedBehaviorSanitizer covers the code under test, but need not cover these tests themselves.
-set(BATON_CHEAP_TEST_FLAGS $<$<CONFIG:Debug>:-O0>)
+# Most test code runs so briefly that optimising it would cost more than it saves, and UBSan covers only the code under test.
+set(BATON_CHEAP_FLAGS $<$<CONFIG:Debug>:-O0>)
 if(BATON_SANITIZE MATCHES "undefined")
-  list(APPEND BATON_CHEAP_TEST_FLAGS -fno-sanitize=undefined)
+  list(APPEND BATON_CHEAP_FLAGS -fno-sanitize=undefined)
 endif()
-baton_add_test_headers(baton_cheap_test_headers ${BATON_CHEAP_TEST_FLAGS})
-set(BATON_TEST_HEADERS baton_test_headers)
+set(headers ${BATON_STANDARD_HEADERS} <filesystem> <fstream> <future> <sstream> <thread> <catch2/catch.hpp>
+  <proto/broker.pb.h> <proto/center.pb.h> <proto/peer.pb.h>)
+baton_share_headers(baton_test_headers HEADERS ${headers} LIBRARIES baton::proto OPTIONS ${BATON_CHEAP_FLAGS})
+baton_share_headers(baton_test_flag_headers HEADERS ${headers} <CLI/CLI.hpp> <nlohmann/json.hpp>
+  LIBRARIES baton::proto CLI11::CLI11 OPTIONS ${BATON_CHEAP_FLAGS})
+
+# baton_test_code(TARGET [HOT|FLAGS]): says how test code is compiled.
+# HOT runs for long, and is compiled as the product is. FLAGS includes CLI11, which every user of that header pays for.
+function(baton_test_code target)
+  target_include_directories(${target} PUBLIC "${PROJECT_SOURCE_DIR}")
+  target_link_libraries(${target} PRIVATE baton::proto baton::warnings)
+  if(ARGN STREQUAL "HOT")
+    baton_use_headers(baton_protocol_headers ${target})
+    return()
+  endif()
+  target_compile_options(${target} PRIVATE ${BATON_CHEAP_FLAGS})
+  if(ARGN STREQUAL "FLAGS")
+    baton_use_headers(baton_test_flag_headers ${target})
+  else()
+    baton_use_headers(baton_test_headers ${target})
+  endif()
+endfunction()
 
 # These start first, in this order, so that none of them is left to run alone at the end (scripts/dev times).
 set(BATON_LONGEST_TESTS
@@ -50,16 +62,16 @@ function(baton_register_test name)
   set_property(GLOBAL APPEND PROPERTY BATON_TEST_NEEDS ${ARG_NEEDS})
 endfunction()
 
-# baton_add_test(NAME name KIND unit SOURCES a_test.cc ... LIBRARIES baton::x ... [ARGUMENTS for Catch ...])
+# baton_add_test(NAME name KIND unit SOURCES a_test.cc ... LIBRARIES baton::x ... [CODE HOT|FLAGS]
+#                [ARGUMENTS for Catch ...])
 # One Catch program, which is the test KIND/NAME. Its sources share compile units, so a file whose private names could
 # clash has a namespace of its own.
 function(baton_add_test)
-  cmake_parse_arguments(ARG "" "NAME;KIND" "SOURCES;LIBRARIES;ARGUMENTS" ${ARGN})
+  cmake_parse_arguments(ARG "" "NAME;KIND;CODE" "SOURCES;LIBRARIES;ARGUMENTS" ${ARGN})
   add_executable(${ARG_NAME} ${ARG_SOURCES})
   set_target_properties(${ARG_NAME} PROPERTIES UNITY_BUILD_BATCH_SIZE 16)
-  target_include_directories(${ARG_NAME} PRIVATE "${PROJECT_SOURCE_DIR}")
-  target_link_libraries(${ARG_NAME} PRIVATE ${ARG_LIBRARIES} baton_test_main baton::warnings)
-  target_precompile_headers(${ARG_NAME} REUSE_FROM ${BATON_TEST_HEADERS})
+  target_link_libraries(${ARG_NAME} PRIVATE ${ARG_LIBRARIES} baton_test_main)
+  baton_test_code(${ARG_NAME} ${ARG_CODE})
   # Only unit tests meet real time. The others give way to the tests that wait for daemons.
   if(NOT ARG_KIND STREQUAL unit)
     set(politely nice)
@@ -67,13 +79,6 @@ function(baton_add_test)
   baton_register_test(${ARG_KIND}/${ARG_NAME} TIMEOUT 1800 NEEDS ${ARG_NAME}
     COMMAND ${politely} $<TARGET_FILE:${ARG_NAME}> --durations yes ${ARG_ARGUMENTS})
 endfunction()
-
-# For folders whose test code runs quickly: optimising it would take half of the build. The code
-# under test is still optimised.
-macro(baton_cheap_test_code)
-  add_compile_options(${BATON_CHEAP_TEST_FLAGS})
-  set(BATON_TEST_HEADERS baton_cheap_test_headers)
-endmacro()
 
 # Each folder lists its own tests.
 foreach(folder support unit scenarios model formats judge sim recovery damage fuzz integration rig bench)

@@ -2,7 +2,6 @@
 if(NOT TARGET baton::center_service OR NOT TARGET baton::manager_service)
   return()
 endif()
-baton_cheap_test_code()
 baton_add_test(NAME damage_test KIND damage
   SOURCES center_subject.cc damage.cc damage_test.cc examine_test.cc fsck.cc manager_life.cc manager_subject.cc
     salvage_test.cc sweep.cc

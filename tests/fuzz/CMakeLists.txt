@@ -5,13 +5,13 @@
 if(NOT TARGET baton::center_service OR NOT TARGET baton::manager_service)
   return()
 endif()
-baton_cheap_test_code()
 set(CMAKE_UNITY_BUILD OFF)  # nearly every file is a program of its own
 
 # Helpers for the targets that run whole nodes.
 add_library(baton_fuzz_nodes STATIC raw_connection.cc manager_world.cc ../unit/manager/service/fake_center.cc)
 target_link_libraries(baton_fuzz_nodes
-  PUBLIC baton::center_service baton::manager_service baton::sim_env baton::sim_world PRIVATE baton::warnings)
+  PUBLIC baton::center_service baton::manager_service baton::sim_env baton::sim_world)
+baton_test_code(baton_fuzz_nodes)
 
 if(BATON_FUZZ)
   add_library(baton_fuzz_main INTERFACE)
@@ -19,16 +19,15 @@ if(BATON_FUZZ)
   target_link_options(baton_fuzz_main INTERFACE -fsanitize=fuzzer)
 else()
   add_library(baton_fuzz_main STATIC replay_main.cc)
-  target_include_directories(baton_fuzz_main PUBLIC "${PROJECT_SOURCE_DIR}")
-  target_link_libraries(baton_fuzz_main PRIVATE baton::warnings)
+  baton_test_code(baton_fuzz_main)
 endif()
 
-# baton_add_fuzz_target(name source... LIBRARIES baton::x ...): the program fuzz_<name> and the test fuzz/<name>.
+# baton_add_fuzz_target(name source... LIBRARIES baton::x ... [CODE FLAGS]): the program fuzz_<name> and the test fuzz/<name>.
 function(baton_add_fuzz_target name)
-  cmake_parse_arguments(ARG "" "" "LIBRARIES" ${ARGN})
+  cmake_parse_arguments(ARG "" "CODE" "LIBRARIES" ${ARGN})
   add_executable(fuzz_${name} ${name}.cc ${ARG_UNPARSED_ARGUMENTS})
-  target_include_directories(fuzz_${name} PRIVATE "${PROJECT_SOURCE_DIR}")
-  target_link_libraries(fuzz_${name} PRIVATE ${ARG_LIBRARIES} baton_fuzz_main baton::warnings)
+  target_link_libraries(fuzz_${name} PRIVATE ${ARG_LIBRARIES} baton_fuzz_main)
+  baton_test_code(fuzz_${name} ${ARG_CODE})
   if(BATON_FUZZ)
     return()
   endif()
@@ -41,7 +40,7 @@ baton_add_fuzz_target(client_requests LIBRARIES baton_fuzz_nodes)               
 baton_add_fuzz_target(session_ledger relay_node.cc LIBRARIES baton_small_sim baton::manager_core)   # T3
 baton_add_fuzz_target(recovery_readers LIBRARIES baton::manager_storage baton::sim_env)             # T4
 baton_add_fuzz_target(ledger_bytes LIBRARIES baton_ledger_model baton::center_storage baton::sim_env)  # T5
-baton_add_fuzz_target(typed_texts LIBRARIES baton::commands baton::storage)                         # T6
+baton_add_fuzz_target(typed_texts LIBRARIES baton::commands baton::storage CODE FLAGS)              # T6
 baton_add_fuzz_target(client_library raw_connection.cc LIBRARIES baton::client baton::sim_world)          # T7
 baton_add_fuzz_target(center_channel LIBRARIES baton_fuzz_nodes)                                    # T8
 baton_add_fuzz_target(manager_links LIBRARIES baton_fuzz_nodes)                                     # T8
@@ -51,6 +50,6 @@ baton_add_fuzz_target(segment_scanner LIBRARIES baton::storage)                 
 # Writes the seeds of the corpora from real encodings: fuzz_make_corpus DIR.
 add_executable(fuzz_make_corpus EXCLUDE_FROM_ALL
   make_corpus.cc corpus.cc corpus_clients.cc corpus_ledger.cc corpus_manager.cc corpus_storage.cc)
-target_include_directories(fuzz_make_corpus PRIVATE "${PROJECT_SOURCE_DIR}")
 target_link_libraries(fuzz_make_corpus
-  PRIVATE baton::net baton::center_storage baton::manager_storage baton_ledger_model baton::warnings)
+  PRIVATE baton::net baton::center_storage baton::manager_storage baton_ledger_model)
+baton_test_code(fuzz_make_corpus)

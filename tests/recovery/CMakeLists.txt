@@ -3,8 +3,6 @@ if(NOT TARGET baton::center_service OR NOT TARGET baton::manager_service OR NOT 
   return()
 endif()
 
-baton_cheap_test_code()
-
 add_library(baton_recovery STATIC
   error_kinds.cc
   figures.cc
@@ -12,7 +10,8 @@ add_library(baton_recovery STATIC
   points.cc
   store_machine.cc
   sweep.cc)
-target_link_libraries(baton_recovery PUBLIC baton::sim_env PRIVATE baton::warnings)
+target_link_libraries(baton_recovery PUBLIC baton::sim_env)
+baton_test_code(baton_recovery)
 
 baton_add_test(NAME store_recovery_test KIND recovery
   SOURCES store_recovery_test.cc

@@ -6,5 +6,5 @@ add_library(baton_sim_env STATIC
   sim_env.cc
   sim_file.cc)
 add_library(baton::sim_env ALIAS baton_sim_env)
-target_include_directories(baton_sim_env PUBLIC "${PROJECT_SOURCE_DIR}")
-target_link_libraries(baton_sim_env PUBLIC baton::base baton::storage PRIVATE baton::warnings)
+target_link_libraries(baton_sim_env PUBLIC baton::base baton::storage)
+baton_test_code(baton_sim_env HOT)

@@ -1,5 +1,4 @@
 # One folder per layer, mirroring the tree.
-baton_cheap_test_code()
 foreach(folder base storage net log daemon center center_service manager client exec agent commands gateway node)
   if(EXISTS "${CMAKE_CURRENT_SOURCE_DIR}/${folder}/CMakeLists.txt")
     add_subdirectory(${folder})

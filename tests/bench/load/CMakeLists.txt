@@ -1,8 +1,8 @@
 # The load generator of scripts/bench_peers.sh and scripts/bench_scale.sh. Start at driver.h.
 add_executable(baton_load baton.cc beanstalkd.cc driver.cc main.cc nats.cc redis.cc socket_client.cc)
-target_link_libraries(baton_load PRIVATE baton::net CLI11::CLI11 nlohmann_json::nlohmann_json baton::warnings)
+target_link_libraries(baton_load PRIVATE baton::net CLI11::CLI11 nlohmann_json::nlohmann_json)
+baton_test_code(baton_load FLAGS)
 set_target_properties(baton_load PROPERTIES UNITY_BUILD_BATCH_SIZE 0)
-baton_leave_unoptimised(baton_load)
 
 # An adapter is left out if its library is missing.
 function(baton_load_adapter name library header)

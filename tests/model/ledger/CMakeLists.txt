@@ -20,9 +20,9 @@ add_library(baton_ledger_model STATIC
   oracle_routing.cc
   oracle_sessions.cc
   oracle_time.cc)
-target_include_directories(baton_ledger_model PUBLIC "${PROJECT_SOURCE_DIR}")
-target_link_libraries(baton_ledger_model PUBLIC baton::center_core PRIVATE baton::center_storage baton::warnings)
+target_link_libraries(baton_ledger_model PUBLIC baton::center_core PRIVATE baton::center_storage)
+baton_test_code(baton_ledger_model HOT)
 
-baton_add_test(NAME ledger_model_test KIND model
+baton_add_test(NAME ledger_model_test KIND model CODE HOT
   SOURCES ledger_model_test.cc routing_model_test.cc runs_model_test.cc
   LIBRARIES baton_ledger_model)

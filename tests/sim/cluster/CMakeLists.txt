@@ -25,10 +25,11 @@ add_library(baton_sim_cluster STATIC
   sim_tasks.cc)
 target_link_libraries(baton_sim_cluster
   PUBLIC baton::sim_world baton::sim_env baton::sim_notes baton::sim_life baton::client baton::agent
-         baton::center_service baton::manager_service
-  PRIVATE baton::warnings)
+         baton::center_service baton::manager_service)
+baton_test_code(baton_sim_cluster HOT)
 
 add_executable(baton_sim baton_sim.cc)
-target_link_libraries(baton_sim PRIVATE baton_sim_cluster CLI11::CLI11 baton::warnings)
+target_link_libraries(baton_sim PRIVATE baton_sim_cluster CLI11::CLI11)
+baton_test_code(baton_sim FLAGS)
 
 baton_add_test(NAME cluster_sim_test KIND sim SOURCES cluster_sim_test.cc LIBRARIES baton_sim_cluster)

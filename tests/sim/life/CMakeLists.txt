@@ -23,8 +23,8 @@ add_library(baton_sim_life STATIC
   check_told_tasks.cc
   life_tasks.cc)
 add_library(baton::sim_life ALIAS baton_sim_life)
-target_include_directories(baton_sim_life PUBLIC "${PROJECT_SOURCE_DIR}")
-target_link_libraries(baton_sim_life PUBLIC baton::base baton::history PRIVATE baton::warnings)
+target_link_libraries(baton_sim_life PUBLIC baton::base baton::history)
+baton_test_code(baton_sim_life HOT)
 
 baton_add_test(NAME life_checkers_test KIND sim SOURCES agent_checkers_test.cc life_checkers_test.cc life_turns_test.cc
   LIBRARIES baton_sim_life)

@@ -2,7 +2,7 @@
 if(BATON_SANITIZE MATCHES "thread")
   set(left_out "~nobody passes while a fence is held*")
 endif()
-baton_add_test(NAME commands_test KIND unit LIBRARIES baton::commands ARGUMENTS ${left_out}
+baton_add_test(NAME commands_test KIND unit CODE FLAGS LIBRARIES baton::commands ARGUMENTS ${left_out}
   SOURCES
     async_output_test.cc
     bench_history_test.cc

@@ -1,8 +1,8 @@
 add_executable(test_daemon test_daemon.cc)
-target_include_directories(test_daemon PRIVATE "${PROJECT_SOURCE_DIR}")
-target_link_libraries(test_daemon PRIVATE baton::daemon baton::warnings)
+target_link_libraries(test_daemon PRIVATE baton::daemon)
+baton_test_code(test_daemon FLAGS)
 
-baton_add_test(NAME daemon_test KIND unit
+baton_add_test(NAME daemon_test KIND unit CODE FLAGS
   SOURCES
     arguments_test.cc config_file_test.cc daemon_test.cc file_budget_test.cc flags_test.cc log_line_test.cc
     process_test.cc rate_limit_test.cc shell_files_test.cc
