@@ -1,29 +1,40 @@
 // The `baton` program.
 
+#include <algorithm>
 #include <string_view>
 
 #include "agent/executors/compute_program.h"
 #include "programs/baton/kit/program.h"
 
+namespace {
+
+using namespace baton::commands;
+
+struct Verb {
+  std::string_view name;
+  void (*add)(Program&);
+};
+
+// In the order of --help.
+constexpr Verb kVerbs[] = {
+    {"produce", add_produce}, {"consume", add_consume}, {"agent", add_agent},
+    {"task", add_task},       {"queue", add_queue},     {"dead", add_dead},
+    {"events", add_events},   {"archive", add_archive}, {"manager", add_manager},
+    {"center", add_center},   {"dev", add_dev},         {"bench", add_bench},
+    {"fsck", add_fsck},       {"fence", add_fence},     {"completion", add_completion},
+    {"audit", add_audit}};
+
+}  // namespace
+
 int main(int argc, char** argv) {
   if (argc == 1 && std::string_view(argv[0]) == baton::agent::kComputeProgram)
     return baton::agent::compute_main();
-  baton::commands::Program program;
-  add_produce(program);
-  add_consume(program);
-  add_agent(program);
-  add_task(program);
-  add_queue(program);
-  add_dead(program);
-  add_events(program);
-  add_archive(program);
-  add_manager(program);
-  add_center(program);
-  add_dev(program);
-  add_bench(program);
-  add_fsck(program);
-  add_fence(program);
-  add_completion(program);
-  add_audit(program);
+  Program program;
+  // Describing all verbs to the parser is a large part of a short command.
+  const std::string_view first = argc > 1 ? argv[1] : "";
+  const bool alone = first != "completion" && std::ranges::count(kVerbs, first, &Verb::name) > 0;
+  for (const Verb& verb : kVerbs) {
+    if (!alone || verb.name == first) verb.add(program);
+  }
   return program.run(argc, argv);
 }
