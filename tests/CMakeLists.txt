@@ -72,9 +72,10 @@ function(baton_add_test)
   set_target_properties(${ARG_NAME} PROPERTIES UNITY_BUILD_BATCH_SIZE 16)
   target_link_libraries(${ARG_NAME} PRIVATE ${ARG_LIBRARIES} baton_test_main)
   baton_test_code(${ARG_NAME} ${ARG_CODE})
-  # Only unit tests meet real time. The others give way to the tests that wait for daemons.
+  # Only unit tests meet real time. The others give way to the tests that wait for daemons, and a failure in them
+  # repeats, so ASan need not remember a deep stack for each allocation: run the program by hand for that.
   if(NOT ARG_KIND STREQUAL unit)
-    set(politely nice)
+    set(politely nice env ASAN_OPTIONS=malloc_context_size=4)
   endif()
   baton_register_test(${ARG_KIND}/${ARG_NAME} TIMEOUT 1800 NEEDS ${ARG_NAME}
     COMMAND ${politely} $<TARGET_FILE:${ARG_NAME}> --durations yes ${ARG_ARGUMENTS})
