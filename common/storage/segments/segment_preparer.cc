@@ -51,8 +51,9 @@ SegmentPreparer::Step SegmentPreparer::fill(std::uint64_t bytes) {
   if (!scratch_) {
     BATON_ASSIGN_OR_RETURN(scratch_, env_.begin_preparing(name));
     filled_ = 0;
-    // A segment's last batch reaches beyond `bytes`.
-    goal_ = kLogSegmentHeaderBytes + affordable(bytes + bytes / 64);
+    // A segment's last batch reaches beyond `bytes`. A sector that is part zeros and part appended
+    // could be torn in between, which would look like damage.
+    goal_ = kLogSegmentHeaderBytes + affordable(bytes + bytes / 64) / kSectorBytes * kSectorBytes;
   }
   if (bytes > 0) {
     const std::uint64_t zeros = std::min(goal_ - filled_, kZerosPerStep);

@@ -125,6 +125,15 @@ TEST_CASE("near the floor no spare is kept and next to nothing is prepared") {
   CHECK(rig.disk_bytes() < 2000);
 }
 
+TEST_CASE("a file of zeros ends with a sector, however little room there is") {
+  SegmentRig rig({.capacity_bytes = GENERATE(1'000'000U, 1'000'000'000U)});
+  rig.open_log();
+
+  const auto prepared = SegmentPreparer(rig.files(), 0, Random(1)).step(40'000);
+
+  CHECK(prepared.value().value().bytes % kSectorBytes == 0);
+}
+
 TEST_CASE("running out of room for zeros does not stop the log") {
   SegmentRig rig;
   rig.open_log();
