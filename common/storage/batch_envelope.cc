@@ -88,12 +88,7 @@ std::optional<BatchOutline> outline_batch(std::string_view start) {
   outline.log = in.u32();
   in.u32();  // epoch
   outline.lsn = Lsn(in.u64());
-  outline.bytes = kBatchHeaderBytes + in.u32() + kBatchFooterBytes;
-  in.u32();  // chain
-  const std::uint32_t unsynced = in.u32();
-  if (!in.ok() || unsynced == 0 || unsynced > outline.lsn.value()) return std::nullopt;
-  outline.synced = Lsn(outline.lsn.value() - unsynced);
-  return outline;
+  return in.ok() ? std::optional(outline) : std::nullopt;
 }
 
 }  // namespace baton

@@ -55,8 +55,6 @@ Result<OpenedBatch> open_batch(std::string_view batch);
 struct BatchOutline {
   std::uint32_t log = 0;
   Lsn lsn;
-  Lsn synced;
-  std::size_t bytes = 0;  // header, body and footer
 };
 
 // Returns nullopt unless `start` begins like a batch. Verifies no checksum.

@@ -19,7 +19,10 @@ Status DroppedWrites::keep(const std::string& file, std::uint64_t position,
   BATON_RETURN_IF_ERROR(env_.ensure_directory(folder_));
   // A killed process may not have synced the name.
   if (env_.FileExists(path)) return from_leveldb(env_.sync_directory(folder_));
-  return write_file_atomically(env_, path, scratch_, bytes);
+  const Status written = write_file_atomically(env_, path, scratch_, bytes);
+  // Half a copy would hold the last free bytes of a full disk.
+  if (!written.ok()) env_.target()->RemoveFile(scratch_);
+  return written;
 }
 
 Status DroppedWrites::tidy() {

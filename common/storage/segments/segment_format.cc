@@ -183,7 +183,7 @@ std::string_view remains_of_write(const LogSegmentHeader& header, std::string_vi
        at = file.find(kBatchMagic, at + 1)) {
     // Old batches are from another log, or from before `last`.
     const std::optional<BatchOutline> batch = outline_batch(file.substr(at));
-    found = batch && batch->log == header.log && batch->lsn > last && batch->synced <= last;
+    found = batch && batch->log == header.log && batch->lsn > last;
   }
   const std::string_view rest = found ? clipped(file, end, file.size()) : std::string_view();
   return rest.substr(0, rest.find_last_not_of('\0') + 1);

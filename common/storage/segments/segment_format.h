@@ -78,8 +78,9 @@ struct ScannedSegment {
 ScannedSegment scan_log_segment(const LogSegmentHeader& header, std::string_view file);
 
 // Returns what is left of a write behind the intact batches, which end at `end` with the log's batch
-// `last`. In a file of zeros that is every written byte. Among the old bytes of a recycled file it
-// reaches as far as the last batch that a frame or its own header gives away, and may be nothing.
+// `last`: the rest of the file up to its last zeros, since damage may hide where the write ended.
+// In a recycled file that includes old bytes, and is nothing unless a frame or the header of a batch
+// gives the write away.
 std::string_view remains_of_write(const LogSegmentHeader& header, std::string_view file,
                                   std::size_t end, Lsn last);
 

@@ -20,7 +20,7 @@ class LastCommitRig : public testing::SegmentRig {
   enum class In : std::uint8_t { kZeros, kRecycledFile, kLevelDb };
   using Files = std::map<std::string, std::string>;
 
-  LastCommitRig(In in, std::size_t batch_bytes) {
+  LastCommitRig(In in, std::size_t batch_bytes, bool synced_apart = false) {
     segments = in != In::kLevelDb;
     open_log();
     if (in == In::kRecycledFile) reach_recycled_file();
@@ -28,7 +28,10 @@ class LastCommitRig : public testing::SegmentRig {
     before = log->last_lsn();
     file = segments ? locate(before).file : env().paths_ending(".log").back();
     from = end_of_log();
-    add_batches({std::string(batch_bytes, 'a'), std::string(batch_bytes, 'b')});
+    const std::string first(batch_bytes, 'a');
+    const std::string second(batch_bytes, 'b');
+    if (synced_apart) add_batches({first});
+    add_batches(synced_apart ? std::vector{second} : std::vector{first, second});
     to = end_of_log();
     end(true);
   }
@@ -83,8 +86,8 @@ TEST_CASE("a last commit in a recycled file is kept, whichever of its bytes is d
   }
 }
 
-TEST_CASE("a batch is kept although no frame of its commit is left") {
-  LastCommitRig rig(LastCommitRig::In::kRecycledFile, 3);
+TEST_CASE("a batch is kept although no frame of the last commits is left") {
+  LastCommitRig rig(LastCommitRig::In::kRecycledFile, 3, GENERATE(false, true));
   const std::size_t second_batch = (rig.from + rig.to) / 2 + kSegmentFrameBytes;
   rig.overwrite(rig.file, rig.from, std::string(second_batch - rig.from, '?'));
   if (GENERATE(false, true)) rig.flip(rig.file, rig.to - 1);
@@ -165,6 +168,7 @@ TEST_CASE("a start that has no room to keep a commit leaves it where it is") {
 
   CHECK_THAT(refused.message(), Catch::Contains("/dropped/scratch: No space left on device"));
   CHECK(rig.bytes_of(rig.file) == bytes);
+  CHECK(rig.kept().empty());
   rig.end(false);
   rig.env().set_capacity(std::uint64_t{1} << 40);
   rig.open_log();
