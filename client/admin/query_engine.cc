@@ -207,7 +207,7 @@ void QueryEngine::on_acted(Questions::iterator found, const Frame& frame) {
   if (!status.ok()) return on_error(found, std::move(status));
   if (acted.revision() != 0) {
     // The manager may have acted on some of the tasks while it waited for the others.
-    question.may_have_happened |= acted.run_size() > 1;
+    question.may_have_happened |= std::ranges::count(outcomes, v1::OK, &v1::ActedRun::code) > 0;
     return restamp(question, acted.revision());
   }
   // Retry if all tasks have a temporary error, for example because the ledger does not know them

@@ -233,6 +233,19 @@ TEST_CASE("a retried action does not report its own earlier effect as a conflict
   CHECK(acting.outcomes->value().at(1).status.code() == ErrorCode::kConflict);
 }
 
+TEST_CASE("an action whose stamp was too old hides a conflict only if it had an effect") {
+  ClientWorld world;
+  Acting acting(world, TaskAction::kComplete, {17, 18});
+  const v1::ErrorCode first = GENERATE(v1::OK, v1::NOT_FOUND);
+  v1::Acted refusal = acted(1, first, v1::STATE_NONE);
+  refusal.MergeFrom(acted(1, v1::RETRY_LATER, v1::STATE_NONE));
+  refusal.set_revision(7);
+  world.manager().expect(v1::ACT).answer(v1::ACTED, refusal);
+  world.manager().expect(v1::ACT).answer(v1::ACTED, acted(2, v1::NOT_FOUND, v1::STATE_NONE));
+  world.run_until([&] { return acting.outcomes.has_value(); });
+  CHECK(acting.outcomes->value().at(0).status.ok() == (first == v1::OK));
+}
+
 TEST_CASE("a retried completion succeeds even if the task's row is gone") {
   ClientWorld world;
   Acting acting(world, TaskAction::kComplete, {17, 18});
