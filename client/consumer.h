@@ -164,6 +164,7 @@ struct ConsumerOptions {
   std::uint64_t tasks_max = 0;
   // The consumer ends if it has room for a task and none arrives for this long. If unset, it waits
   // forever. Values below 500 ms are raised to 500 ms to give a ready task time to arrive.
+  // Those 500 ms begin with the first attach, which gets at least 2 s.
   std::optional<Duration> wait_max = {};
   // If set, the consumer claims only this task. `queues` must then contain exactly its queue.
   TaskId task = {};

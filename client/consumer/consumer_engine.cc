@@ -9,6 +9,8 @@ namespace {
 constexpr Duration kHandlerTurnMax = std::chrono::microseconds(200);
 // The shortest wait. Even a ready task takes a moment to arrive.
 constexpr Duration kWaitMin = std::chrono::milliseconds(500);
+// The first attach takes a connection and a sync of the ledger, so a short wait allows for that.
+constexpr Duration kFirstAttachMax = std::chrono::seconds(2);
 // An outage is reported after this time, which is longer than a fail-over takes.
 constexpr Duration kCutOffTold = std::chrono::seconds(3);
 // How long a consumer that ends by itself waits for the answers to its last operations.
@@ -75,6 +77,7 @@ void ConsumerEngine::start() {
                                    std::move(events))});
   }
   idle_since_ = cut_off_since_ = env_.loop.now();
+  wait_not_before_ = idle_since_ + kFirstAttachMax;
   for (const Place& place : places_) place.session->start();
   schedule_settle();
 }
@@ -270,6 +273,7 @@ void ConsumerEngine::settle() {
   const MonoTime now = env_.loop.now();
   prefetch_.advance(now);
   if (std::exchange(active_, false)) idle_since_ = now;
+  if (attached() && !std::exchange(was_attached_, true)) wait_not_before_ = now + kWaitMin;
   // A handler that ends its claim at once gets the next buffered task in the same turn, so that
   // its operations share a request.
   do {
@@ -310,9 +314,14 @@ bool ConsumerEngine::may_tell_cut_off() const {
   return !ending_ && !cut_off_told_ && cut_off_since_ != MonoTime::max() && handlers_.on_cut_off;
 }
 
+MonoTime ConsumerEngine::end_of_wait() const {
+  if (!options_.wait_max) return MonoTime::max();
+  return std::max(idle_since_ + *options_.wait_max, wait_not_before_);
+}
+
 void ConsumerEngine::arm() {
   MonoTime next = std::min(give_up_at_, buffer_due());
-  if (!ending_ && options_.wait_max) next = std::min(next, idle_since_ + *options_.wait_max);
+  if (!ending_) next = std::min(next, end_of_wait());
   if (may_tell_cut_off()) next = std::min(next, cut_off_since_ + kCutOffTold);
   if (ended_ || next == MonoTime::max()) return;
   next = std::max(next, env_.loop.now());
@@ -344,7 +353,7 @@ void ConsumerEngine::on_timer() {
   const bool could_come = slots() > held_.size();
   if (!could_come) {
     idle_since_ = now;  // time without a free slot does not count as waiting
-  } else if (now >= idle_since_ + *options_.wait_max) {
+  } else if (now >= end_of_wait()) {
     begin_end(ConsumerEnd::kNothingCame, held_.empty() ? kIdleEndPatience : kOwnEndPatience);
   }
 }

@@ -92,6 +92,7 @@ class ConsumerEngine : public std::enable_shared_from_this<ConsumerEngine> {
   void settle();
   void run_calls();
   void schedule_settle();
+  [[nodiscard]] MonoTime end_of_wait() const;
   void arm();
   void on_timer();
   void watch_cut_off();
@@ -116,9 +117,11 @@ class ConsumerEngine : public std::enable_shared_from_this<ConsumerEngine> {
   std::uint64_t accepted_ = 0;   // deliveries that count towards tasks_max
   std::uint64_t handled_ = 0;
   Prefetch prefetch_;
-  bool active_ = false;       // a claim came or went since the last settle()
-  MonoTime idle_since_{};     // start of the current wait for a task
-  MonoTime cut_off_since_{};  // start of the current outage; max() while attached
+  bool active_ = false;         // a claim came or went since the last settle()
+  MonoTime idle_since_{};       // start of the current wait for a task
+  MonoTime cut_off_since_{};    // start of the current outage; max() while attached
+  MonoTime wait_not_before_{};  // no wait ends earlier
+  bool was_attached_ = false;
   bool cut_off_told_ = false;
   std::optional<AgentOrders> orders_;       // from the last heartbeat
   std::optional<AgentOrders> orders_told_;  // what the handler was last told

@@ -202,6 +202,20 @@ TEST_CASE("a wait_max of zero still gives a ready task time to arrive") {
   CHECK(world.now() - began < 2s);
 }
 
+TEST_CASE("a slow attach does not use up the time that a ready task has to arrive") {
+  ConsumerWorld world;
+  ConsumerOptions options = options_for(1);
+  options.wait_max = Duration(0);
+  world.start(options);
+  const Received request = world.manager().expect(v1::ATTACH);
+  world.run_for(GENERATE(450ms, 1500ms));
+  request.answer(v1::ATTACHED, attached(request, {}));
+  world.run_for(100ms);
+  deliver(request, 1, {{1, 71}});
+  world.run_for(100ms);
+  CHECK(world.handler.claims.size() == 1);
+}
+
 TEST_CASE("a wait that ends without a connection reports unavailable") {
   ConsumerWorld world;
   world.manager().stop_listening();
