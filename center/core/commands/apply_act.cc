@@ -68,8 +68,7 @@ void redrive(Work& work, TaskId task, const TaskFacts& facts) {
 Status act_redrive(Work& work, TaskId task, const TaskFacts& facts) {
   if (facts.state != TaskState::kDead) return conflict(facts, "not dead");
   const Shard& shard = work.tables.members.shard(task.shard());
-  if (shard.removed || shard.is_missing(task.offset()))
-    return {ErrorCode::kDataLoss, "its payload is gone"};
+  if (shard.is_gone(task.offset())) return {ErrorCode::kDataLoss, "its payload is gone"};
   const OptionsRow* options = options_of(work.tables, facts);
   if (options != nullptr && options->unborn)
     return {ErrorCode::kConflict, "it waits for the ack of its parent, which is still running"};
@@ -149,6 +148,9 @@ ActedItem act_on(Work& work, TaskId task, const ActOn& command) {
   const Shard* shard = task.valid() ? tables.members.find_shard(task.shard()) : nullptr;
   if (shard == nullptr) return {{ErrorCode::kNotFound, "no task has this id"}, TaskState::kNone};
   if (task.offset() >= shard->created_hi()) {
+    if (work.since(Rules::k6) && shard->is_gone(task.offset()))
+      return {{ErrorCode::kNotFound, "its shard was sealed or removed without it"},
+              TaskState::kNone};
     return {{ErrorCode::kUnavailable, "the ledger does not know the task yet"}, TaskState::kNone};
   }
   TaskFacts facts = facts_of(tables, task);

@@ -36,7 +36,7 @@ Result<TaskView> Ledger::find(TaskId task) const {
   const Shard* shard = tables.members.find_shard(task.shard());
   if (shard == nullptr) return Status(ErrorCode::kNotFound, "no such task");
   if (task.offset() >= shard->created_hi()) {
-    if (shard->removed || shard->is_missing(task.offset()))
+    if (shard->is_gone(task.offset()))
       return Status(ErrorCode::kNotFound,
                     "no such task: its shard was sealed or removed without it");
     return Status(ErrorCode::kUnavailable, "the ledger does not know the task yet");

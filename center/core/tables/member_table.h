@@ -37,6 +37,8 @@ struct Shard {
   [[nodiscard]] bool all_reported() const { return sealed && created_hi() >= missing_from; }
   // Returns true if the shard was sealed without this payload.
   [[nodiscard]] bool is_missing(Offset offset) const { return sealed && offset >= missing_from; }
+  // Returns true if this payload cannot be read or reported any more.
+  [[nodiscard]] bool is_gone(Offset offset) const { return removed || is_missing(offset); }
 };
 
 struct Manager {

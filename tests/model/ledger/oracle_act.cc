@@ -14,7 +14,12 @@ ActOutcome Oracle::act_on(const ActOn& c) {
     if (!id.valid() || !shards.contains(id.shard())) {
       outcome.items.push_back({{ErrorCode::kNotFound, ""}, TaskState::kNone});
     } else if (!tasks.contains(id)) {
-      outcome.items.push_back({{ErrorCode::kUnavailable, ""}, TaskState::kNone});
+      const OracleShard& shard = shards.at(id.shard());
+      const bool never =
+          since(Rules::k6) &&
+          (shard.removed || (shard.sealed && id.offset().value() >= shard.missing_from));
+      outcome.items.push_back(
+          {{never ? ErrorCode::kNotFound : ErrorCode::kUnavailable, ""}, TaskState::kNone});
     } else if (tasks[id].finished() && !tasks[id].kept) {
       outcome.items.push_back({conflict(), TaskState::kNone});
     } else {

@@ -155,7 +155,10 @@ TEST_CASE("a task that its shard can never report is not found, instead of await
   world.create(m, 2);
   world.stop(m);
   const auto code_of = [&](std::uint64_t offset) {
-    return world.ledger().find(TaskId(m.shard, Offset(offset))).status().code();
+    const TaskId task(m.shard, Offset(offset));
+    const ErrorCode code = world.ledger().find(task).status().code();
+    if (code != ErrorCode::kOk) CHECK(world.act(TaskAction::kCancel, task).status.code() == code);
+    return code;
   };
   CHECK(code_of(5) == ErrorCode::kUnavailable);
 
