@@ -15,7 +15,7 @@ void ChangeOrder::start(Term term) {
 }
 
 Status ChangeOrder::admit(const v1::ChangeStamp& stamp, const Subjects& subjects) {
-  if (stamp.copy() != 0 && is_overtaken(stamp, subjects))
+  if (is_overtaken(stamp, subjects))
     return Status(ErrorCode::kRetryLater, "another change may have overtaken this one");
   if (last_.size() + subjects.size() > kSubjectsMax) forget();
   ++revision_;
@@ -24,6 +24,7 @@ Status ChangeOrder::admit(const v1::ChangeStamp& stamp, const Subjects& subjects
 }
 
 bool ChangeOrder::is_overtaken(const v1::ChangeStamp& stamp, const Subjects& subjects) const {
+  if (stamp.copy() == 0) return false;
   if (stamp.revision() < known_since_ || stamp.revision() > revision_) return true;
   return std::ranges::any_of(subjects, [&](std::uint64_t subject) {
     const auto last = last_.find(subject);

@@ -32,6 +32,8 @@ class ChangeOrder {
   // change without a stamp is always admitted. A manager may send the same copy several times.
   Status admit(const v1::ChangeStamp& stamp, const Subjects& subjects);
 
+  // Returns true if admit() would refuse the change.
+  [[nodiscard]] bool is_overtaken(const v1::ChangeStamp& stamp, const Subjects& subjects) const;
   [[nodiscard]] std::uint64_t revision() const { return revision_; }
 
  private:
@@ -40,7 +42,6 @@ class ChangeOrder {
     std::uint64_t copy = 0;
   };
 
-  [[nodiscard]] bool is_overtaken(const v1::ChangeStamp& stamp, const Subjects& subjects) const;
   void forget();
 
   std::uint64_t revision_ = 0;

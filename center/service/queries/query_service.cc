@@ -77,7 +77,11 @@ void QueryService::on_query(Incarnation asker, const v1::ChannelQuery& query, Qu
   const MonoTime now = loop_.now();
   if (const std::optional<TaskId> task = queried_task(asked))
     return tasks_.ask({asked, *task, now, now + timeout, reply});
-  if (!needs_fresh_view(asked)) return read_or_change(asked, reply);
+  // A refusal needs no fresh view, and its sender would wait for a second one.
+  const Subjects subjects = subjects_of_query(asked);
+  if (!needs_fresh_view(asked) ||
+      (!subjects.empty() && order_.is_overtaken(asked.stamp(), subjects)))
+    return read_or_change(asked, reply);
   if (!fresh_.wait(now + timeout, [this, asked, reply] { read_or_change(asked, reply); }))
     reply.refuse(Status(ErrorCode::kRetryLater, "too many queries are waiting"));
 }

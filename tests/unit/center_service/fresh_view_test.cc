@@ -74,6 +74,15 @@ TEST_CASE("a purge cancels what was confirmed before it, and a queue's figures c
   CHECK(world.two->await_answer(shown).answer().queue().info().created() == 4);
 }
 
+TEST_CASE("a purge with an old stamp is refused without waiting for a fresh view") {
+  World world;
+  v1::Query purge;
+  purge.mutable_queue_purge()->set_queue("q");
+  purge.mutable_stamp()->set_copy(1);
+  CHECK(world.two->ask_client(purge).answer().revision() != 0);
+  CHECK(world.one->asked == 0);
+}
+
 TEST_CASE("queries that arrive together share one round of beats") {
   World world;
   std::vector<std::uint64_t> requests;
