@@ -1,6 +1,6 @@
 #include "center/service/manager_connections.h"
 
-#include <algorithm>
+#include <utility>
 
 #include "center/storage/wire_values.h"
 #include "common/base/features.h"
@@ -10,9 +10,8 @@
 namespace baton::center {
 
 void ManagerConnections::add(ConnectionId id, const v1::Hello& hello) {
-  const auto& features = hello.feature();
-  const bool beats = std::find(features.begin(), features.end(), kBeatsWhenAsked) != features.end();
-  connections_[id] = {.store = StoreId(from_wire(hello.store())), .beats_when_asked = beats};
+  connections_[id] = {.store = StoreId(from_wire(hello.store())),
+                      .beats_when_asked = announces(hello, kBeatsWhenAsked)};
   at(id).knows_newest_level = announces(hello, kNewestLevelFeature);
 }
 

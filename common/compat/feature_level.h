@@ -15,7 +15,8 @@ enum class FeatureLevel : std::uint8_t {
   k6 = 6,  // all that comes before the next release
 };
 inline constexpr FeatureLevel kFeatureLevelNewest = FeatureLevel::k6;
-// The feature by which a manager tells the center that it knows that level.
+// The feature by which a manager tells the center that it knows that level. A later manager must
+// go on announcing the feature of each release, or a center of that release would take it for older.
 inline constexpr char kNewestLevelFeature[] = "level_6";
 inline constexpr char kFinalizeAdvice[] =
     "new features wait for `baton center finalize`, after which there is no way back";

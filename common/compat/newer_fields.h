@@ -51,13 +51,10 @@ void clear_fields_of_level_5(Command& command) {
 // Clears every field of a v1::LedgerEntry that came after `level`.
 template <class Entry>
 void clear_newer_fields(Entry& entry, FeatureLevel level) {
-  if (level == kFeatureLevelNewest) return;
-  const bool before_5 = level < FeatureLevel::k5;
-  if (before_5) entry.clear_clock_ms();
+  if (level >= FeatureLevel::k5) return;
+  entry.clear_clock_ms();
   for (auto& batch : *entry.mutable_batch()) {
-    for (auto& command : *batch.mutable_command()) {
-      if (before_5) clear_fields_of_level_5(command);
-    }
+    for (auto& command : *batch.mutable_command()) clear_fields_of_level_5(command);
   }
 }
 
