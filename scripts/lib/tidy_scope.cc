@@ -3,6 +3,10 @@
 // clang-tidy parses and examines all that a unit includes, and drops the findings in other files
 // afterwards. With this plugin it examines only the files named by -fplugin-arg-scope-FILE, and the
 // parser skips the function bodies of system headers where it can.
+//
+// That limits two checks. bugprone-exception-escape misses an exception that is thrown in, or
+// passes through, a skipped body. bugprone-forward-declaration-namespace misses a definition that
+// is outside the named files.
 #include <memory>
 #include <set>
 #include <string>
