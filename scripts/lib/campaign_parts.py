@@ -52,8 +52,9 @@ class Seeded(Part):
 
 
 def first_line(pattern: str, job: Job, output: str, code: int | None) -> list[Failure]:
+    """A job that was stopped has no code, and may take the end of its own processes for a failure."""
     found = re.search(f"^(?:{pattern}).*", output, re.MULTILINE)
-    return [Failure(found[0], job.repeat or job.command)] if found and code != 0 else []
+    return [Failure(found[0], job.repeat or job.command)] if found and code else []
 
 
 class Simulation(Seeded):
@@ -213,7 +214,7 @@ class ThreadSanitizer(Seeded):
         passed, skipped = (len(re.findall(rf"Test +#\d+: .*{verdict} ", output)) for verdict in ("Passed", "Skipped"))
         self.counts.update(passed=passed, skipped=skipped)
         failed = re.search(r"^\s*\d+ - (.*)", output.partition("The following tests FAILED:")[2], re.MULTILINE)
-        return [Failure(failed[1], job.repeat)] if failed else self.count("test", passed + skipped, job, code)
+        return [Failure(failed[1], job.repeat)] if failed and code else self.count("test", passed + skipped, job, code)
 
     def conclude(self) -> str:
         return f"{self.counts['passed']} passed and {self.counts['skipped']} skipped of {len(self.tests)} tests with threads"

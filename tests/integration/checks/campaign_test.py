@@ -161,6 +161,14 @@ class Parts(InFolder):
         os.environ["TRIED"] = "0"
         self.assertIn("damage: it passed with no cases", self.run_part(parts.Damage, 1))
 
+    def test_what_a_job_says_of_being_cut_off_is_no_failure(self):
+        for kind, said in ((parts.Planted, "no_fence: BROKEN: does not compile"), (parts.GoBack, "it goes back: FAILED: m1 ended"),
+                           (parts.Fuzz, "typed_texts FAILED: see the log"),
+                           (parts.ThreadSanitizer, "The following tests FAILED:\n  7 - integration/cli (SIGTERM)")):
+            with self.subTest(kind.name):
+                part = kind(parts.Plan(1, 60, 2, 100))
+                self.assertEqual([len(part.read(parts.Job("job"), said, code)) for code in (1, None)], [1, 0])
+
     def test_senseless_arguments_are_refused(self):
         for arguments in (("--only", "fuz"), ("--minutes", "0"), ("--minutes", "nan"), ("--seed", "-1")):
             with self.subTest(arguments):
