@@ -181,7 +181,7 @@ class Planted(Seeded):
         for bug in self.random.sample(bugs, len(bugs)):
             seeds = f"--seeds {self.fresh_seed()}..{1 << 32}"
             yield Job(f"tests/planted/plant.py --build {shlex.quote(str(self.bin.parent))} --kept {seeds} {bug}",
-                      f"scripts/planted.sh {seeds} {bug}", 1500)
+                      f"scripts/planted.sh {seeds} {bug}")
 
     def read(self, job: Job, output: str, code: int | None) -> list[Failure]:
         found = len(re.findall(r"^\w+: found by ", output, re.MULTILINE))
@@ -208,7 +208,7 @@ class ThreadSanitizer(Seeded):
         listed = subprocess.run(f"scripts/tsan.sh --no-build -N -R {self.WITH_THREADS}", shell=True, stdout=subprocess.PIPE, text=True)
         self.tests = [test for test in re.findall(r"Test +#\d+: (\S+)", listed.stdout) if not self.WITHOUT.fullmatch(test)]
         for test in self.random.sample(self.tests, len(self.tests)):
-            yield Job(f"scripts/tsan.sh --no-build -R '^{test}$'", f"scripts/tsan.sh -R '^{test}$'", 1500)
+            yield Job(f"scripts/tsan.sh --no-build -R '^{test}$'", f"scripts/tsan.sh -R '^{test}$'")
 
     def read(self, job: Job, output: str, code: int | None) -> list[Failure]:
         passed, skipped = (len(re.findall(rf"Test +#\d+: .*{verdict} ", output)) for verdict in ("Passed", "Skipped"))
@@ -235,9 +235,7 @@ class GoBack(Seeded):
         return [*self.release("baton_product"), "scripts/go_back.sh --build-only"]
 
     def jobs(self) -> Iterator[Job]:
-        job = self.with_release("scripts/go_back.sh")
-        job.seconds_max = 1500
-        yield job
+        yield self.with_release("scripts/go_back.sh")
 
     def read(self, job: Job, output: str, code: int | None) -> list[Failure]:
         self.releases = re.findall(r"^Going back to (\S+)", output, re.MULTILINE)

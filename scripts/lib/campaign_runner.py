@@ -20,7 +20,7 @@ PR_SET_CHILD_SUBREAPER = 36
 class Job:
     command: str  # for bash, in the root of the tree
     repeat: str = ""  # the command for a person, if that is another
-    seconds_max: float = 600.0  # after which it has hung
+    seconds_max: float = 1500.0  # after which it has hung
 
 
 @dataclass

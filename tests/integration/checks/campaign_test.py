@@ -169,6 +169,10 @@ class Parts(InFolder):
                 part = kind(parts.Plan(1, 60, 2, 100))
                 self.assertEqual([len(part.read(parts.Job("job"), said, code)) for code in (1, None)], [1, 0])
 
+    def test_a_sweep_may_take_long_before_it_counts_as_hung(self):
+        for kind in (parts.EveryStep, parts.Damage):
+            self.assertEqual(next(kind(parts.Plan(1, 60, 2, 100)).jobs()).seconds_max, 1500)
+
     def test_senseless_arguments_are_refused(self):
         for arguments in (("--only", "fuz"), ("--minutes", "0"), ("--minutes", "nan"), ("--seed", "-1")):
             with self.subTest(arguments):
