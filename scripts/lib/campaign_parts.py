@@ -180,8 +180,8 @@ class Planted(Seeded):
         bugs = [name for name, program in self.programs.items() if program in self.chosen]
         for bug in self.random.sample(bugs, len(bugs)):
             seeds = f"--seeds {self.fresh_seed()}..{1 << 32}"
-            yield Job(f"tests/planted/plant.py --build {shlex.quote(str(self.bin.parent))} --kept {seeds} {bug}",
-                      f"scripts/planted.sh {seeds} {bug}")
+            command = f"tests/planted/plant.py --build {shlex.quote(str(self.bin.parent))} --kept {seeds} {bug}"
+            yield Job(command, " && ".join([*self.builds(), command]))  # scripts/planted.sh would rewrite patches
 
     def read(self, job: Job, output: str, code: int | None) -> list[Failure]:
         found = len(re.findall(r"^\w+: found by ", output, re.MULTILINE))

@@ -173,6 +173,12 @@ class Parts(InFolder):
         for kind in (parts.EveryStep, parts.Damage):
             self.assertEqual(next(kind(parts.Plan(1, 60, 2, 100)).jobs()).seconds_max, 1500)
 
+    def test_repeating_a_planted_bug_builds_and_rewrites_no_patch(self):
+        del os.environ["BATON_BIN"]
+        job = next(parts.Planted(parts.Plan(1, 60, 2, 100)).jobs())
+        self.assertNotRegex(job.repeat, "planted.sh|--mend|--update")
+        self.assertRegex(job.repeat, f"build.py build/release baton_sim .*&& {re.escape(job.command)}$")
+
     def test_senseless_arguments_are_refused(self):
         for arguments in (("--only", "fuz"), ("--minutes", "0"), ("--minutes", "nan"), ("--seed", "-1")):
             with self.subTest(arguments):
