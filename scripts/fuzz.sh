@@ -60,6 +60,7 @@ longest_input() {
   esac
 }
 
+limits=(-rss_limit_mb=512 -timeout=5)
 finds=build/fuzz/finds
 mkdir -p "$finds"
 failed=0
@@ -67,7 +68,7 @@ failed=0
 run_target() {
   local name="$1" kept="build/fuzz/corpus/$1" log="build/fuzz/$1.$$.log" dictionary="tests/fuzz/$1.dict"
   mkdir -p "$kept"
-  local flags=(-max_total_time="$seconds" -max_len="$(longest_input "$name")" -rss_limit_mb=512 -timeout=5
+  local flags=(-max_total_time="$seconds" -max_len="$(longest_input "$name")" "${limits[@]}"
     -print_final_stats=1 -artifact_prefix="$finds/$name-")
   [[ -f "$dictionary" ]] && flags+=(-dict="$dictionary")
   read -ra more <<<"${BATON_FUZZ_FLAGS:-}"
@@ -83,7 +84,7 @@ run_target() {
   find="$(sed -n 's/.*Test unit written to //p' "$log" | tail -1)"
   {
     echo "$name FAILED: $(grep -m1 -E 'ERROR: |runtime error: |^[^ ]*fuzz/[^ ]*:[0-9]+: ' "$log" || echo "see $log")"
-    [[ -n "$find" ]] && echo "  repeat it with: build/fuzz/bin/fuzz_$name $find"
+    [[ -n "$find" ]] && echo "  repeat it with: build/fuzz/bin/fuzz_$name ${limits[*]} $find"
     echo "  the whole story: $log"
   } >&2
 }

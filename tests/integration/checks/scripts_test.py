@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 """The package helper skips installed packages, and campaigns report their outcome."""
 import os
+import shutil
 import stat
 import subprocess
 import tempfile
@@ -184,6 +185,17 @@ class Campaigns(unittest.TestCase):
         done = self.run_script("damage.sh", "--stride", "9")
         self.assertEqual((done.returncode, done.stdout), (0, "stride 9\n"))
         self.assertEqual(self.run_script("damage.sh", broken=7).returncode, 1)
+
+    def test_a_find_of_the_fuzzer_is_repeated_with_its_limits(self):
+        for name in ("scripts/fuzz.sh", "tests/fuzz/CMakeLists.txt"):
+            (self.bin / name).parent.mkdir(parents=True)
+            shutil.copy(SCRIPTS.parent / name, self.bin / name)
+        fuzzer = self.bin / "build/fuzz/bin/fuzz_typed_texts"
+        fuzzer.parent.mkdir(parents=True)
+        fuzzer.write_text("#!/bin/sh\necho Test unit written to oom-1\nexit 71\n")
+        fuzzer.chmod(stat.S_IRWXU)
+        done = self.run_script(self.bin / "scripts/fuzz.sh", "--no-build", "typed_texts", "1")
+        self.assertIn("repeat it with: build/fuzz/bin/fuzz_typed_texts -rss_limit_mb=512 -timeout=5 oom-1\n", done.stderr)
 
 
 if __name__ == "__main__":
