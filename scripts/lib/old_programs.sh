@@ -22,8 +22,10 @@ build_programs_of() (
   exec 8> "${programs%/*}/lock"
   flock 8
   [[ ! -d "$programs" ]] || exit 0
+  # If git refuses the checkout, it says why.
+  [[ ! -e .git ]] || git rev-parse --git-dir > /dev/null || exit 1
   if ! git cat-file -e "$commit^{commit}" 2> /dev/null; then
-    echo "Building $1 needs commit $commit. In a shallow clone, run: git fetch --unshallow" >&2
+    echo "Building $1 needs a git checkout with commit $commit. In a shallow clone, run: git fetch --unshallow" >&2
     exit 1
   fi
   # shellcheck source=scripts/lib/packages.sh

@@ -197,6 +197,14 @@ class Campaigns(unittest.TestCase):
         done = self.run_script(self.bin / "scripts/fuzz.sh", "--no-build", "typed_texts", "1")
         self.assertIn("repeat it with: build/fuzz/bin/fuzz_typed_texts -rss_limit_mb=512 -timeout=5 oom-1\n", done.stderr)
 
+    def test_a_checkout_that_git_refuses_is_not_called_shallow(self):
+        script = f"git init -q; source {SCRIPTS}/lib/old_programs.sh; GIT_TEST_ASSUME_DIFFERENT_OWNER=1 build_programs_of 0.2.0"
+        environment = {"PATH": os.environ["PATH"], "HOME": str(self.bin), "GIT_CONFIG_NOSYSTEM": "1"}
+        done = subprocess.run(["bash", "-c", script], cwd=self.bin, capture_output=True, text=True, env=environment, check=False)
+        self.assertEqual(done.returncode, 1)
+        self.assertIn("dubious ownership", done.stderr)
+        self.assertNotIn("shallow", done.stderr)
+
 
 if __name__ == "__main__":
     unittest.main(verbosity=1)
