@@ -142,7 +142,7 @@ def tidy(wanted: dict[Path, Lines], root: Path, build: Path, results: Path) -> b
     sources = sources_of(build) | {PLUGIN.path: PLUGIN} | {file: Source(file, ()) for file in wanted if file.suffix == ".c"}
     jobs = []
     for file, lines in sorted(wanted.items()):
-        if carrier := carrier_of(file, sources):
+        if carrier := carrier_of(file, sources, root):
             jobs.append(Job(file, lines, carrier, results / key_of(file, lines, carrier, root, build)))
         else:
             print(f"{file}: error: not checked, because nothing in {build} compiles or includes it")

@@ -107,13 +107,17 @@ def ours_reached(source: Source) -> set[Path]:
     return includes_in(folders_of(source, "-I")).reached_from(source.path)
 
 
-def carrier_of(file: Path, sources: dict[Path, Source]) -> Source | None:
-    """The source with which a file is checked: itself, the header's own source, or the smallest that includes it."""
+def carrier_of(file: Path, sources: dict[Path, Source], root: Path) -> Source | None:
+    """The source with which a file is checked: itself, the header's own source, or the smallest that includes it.
+
+    Tests come last, because their configuration has fewer checks.
+    """
     own = sources.get(file) or sources.get(file.with_suffix(".cc"))
     if own and file in ours_reached(own):
         return own
     reaching = [source for source in sources.values() if file in ours_reached(source)]
-    return min(reaching, key=lambda source: (len(ours_reached(source)), source.path)) if reaching else None
+    reaching.sort(key=lambda source: (source.path.is_relative_to(root / "tests"), len(ours_reached(source)), source.path))
+    return reaching[0] if reaching else None
 
 
 def pack(sources: list[Source]) -> list[list[Source]]:

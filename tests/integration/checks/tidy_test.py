@@ -111,6 +111,14 @@ class Tidy(unittest.TestCase):
         self.configure("tests/a_test.cc")
         self.assertEqual(self.found(), {"a_test.cc:5", "a_test.cc:8"})
 
+    def test_a_header_of_the_product_gets_its_checks_even_if_a_smaller_test_includes_it(self):
+        self.root = Path(shutil.copytree(self.root, self.folder / "tests/tree"))
+        self.write("new.h", "inline bool f(int a, int b, int c) { return a == b == c; }\n")
+        self.write("old.cc", OLD + '#include "new.h"\n')
+        self.write("tests/a_test.cc", '#include "new.h"\n')
+        self.configure("old.cc", "tests/a_test.cc")
+        self.assertEqual(self.found(), {"new.h:1"})
+
     def test_a_broken_configuration_passes_nothing(self):
         self.write("old.cc", OLD + "class Three {};\n")
         self.write(".clang-tidy", "Chekcs: bugprone-*\n")
