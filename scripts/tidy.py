@@ -83,7 +83,8 @@ def build_plugin() -> Path:
 def run_tidy(unit: list[Source], jobs: list[Job], plugin: Path) -> subprocess.CompletedProcess[str]:
     """The last source is the main file, by which clang-tidy finds its configuration. The others are included before it."""
     *others, last = unit
-    wanted = json.dumps([{"name": str(job.file), "lines": job.lines} for job in jobs])
+    # clang-tidy does not join the surrogate pairs of JSON's escapes.
+    wanted = json.dumps([{"name": str(job.file), "lines": job.lines} for job in jobs], ensure_ascii=False)
     with tempfile.NamedTemporaryFile("w", suffix=".h") as before:
         before.writelines(f'#include "{source.path}"\n' for source in others)
         before.flush()

@@ -119,6 +119,11 @@ class Tidy(unittest.TestCase):
         self.configure("old.cc", "tests/a_test.cc")
         self.assertEqual(self.found(), {"new.h:1"})
 
+    def test_mistakes_are_found_under_a_path_with_an_emoji(self):
+        self.root = self.root.rename(self.folder / "tree\N{ROCKET}")
+        self.configure("old.cc")
+        self.assertEqual(self.found(self.root / "old.cc"), {"old.cc:4"})
+
     def test_a_broken_configuration_passes_nothing(self):
         self.write("old.cc", OLD + "class Three {};\n")
         self.write(".clang-tidy", "Chekcs: bugprone-*\n")
