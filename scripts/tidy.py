@@ -24,7 +24,7 @@ from pathlib import Path
 LIB = Path(__file__).resolve().parent / "lib"
 sys.path.insert(0, str(LIB))
 from tidy_changes import Lines, changed_lines, has_commit, whole
-from tidy_units import Source, all_reached, carrier_of, digest_of, pack, sources_of
+from tidy_units import Source, all_reached, carrier_of, changed_since_digest, digest_of, pack, sources_of
 
 SKIPPED = 77
 RELEASE = "1e82517"  # 0.2.0
@@ -100,6 +100,9 @@ def check(unit: list[Source], all_jobs: list[Job], plugin: Path) -> str:
         done = run_tidy(unit, jobs, plugin)
     except subprocess.TimeoutExpired:
         return "".join(f"{job.file}: error: not checked within {UNIT_SECONDS_MAX} s\n" for job in jobs)
+    inputs = {file for source in unit for file in (*all_reached(source, COMPILER), *configs_of(source))}
+    if changed := next(filter(changed_since_digest, inputs), None):
+        return "".join(f"{job.file}: error: not checked, because {changed} changed during the run\n" for job in jobs)
     faulty = [job for job in jobs if f"{job.file}:" in done.stdout]
     # After a mistake in its configuration, clang-tidy goes on with its default checks.
     misconfigured = "Error parsing" in done.stderr

@@ -54,9 +54,18 @@ def includes_of(file: Path) -> list[str]:
     return [os.fsdecode(name) for name in INCLUDE.findall(file.read_bytes())] if file.is_file() else []
 
 
+_digested: dict[Path, int] = {}  # the files' times of modification
+
+
 @cache
 def digest_of(file: Path) -> str:
+    _digested[file] = file.stat().st_mtime_ns
     return hashlib.sha256(file.read_bytes()).hexdigest()
+
+
+def changed_since_digest(file: Path) -> bool:
+    """Goes by the time, so it also notices a change that was taken back."""
+    return not file.exists() or file.stat().st_mtime_ns != _digested[file]
 
 
 @cache

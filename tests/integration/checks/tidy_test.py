@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 """scripts/tidy.py finds mistakes in new files and changed lines, leaves the rest alone, and passes nothing unchecked."""
 import json
+import os
 import re
 import shutil
 import subprocess
@@ -8,6 +9,7 @@ import sys
 import tempfile
 import unittest
 from pathlib import Path
+from unittest import mock
 
 TREE = Path(__file__).resolve().parents[3]
 OLD = '#include "a.h"\n#include "b.h"\n\nclass old_mistake {};\nclass One {};\nclass Two {};\n'
@@ -152,6 +154,16 @@ class Tidy(unittest.TestCase):
         self.assertEqual(self.found(), set())
         for _ in range(2):
             self.assertEqual(self.found(self.root / "old.cc"), {"old.cc:4"})
+
+    def test_a_file_that_changes_during_the_run_does_not_pass(self):
+        real, old = shutil.which("clang-tidy-19"), self.root / "old.cc"
+        editor = self.folder / "clang-tidy-19"
+        editor.write_text(f'#!/bin/sh\n[ "$1" = --version ] || sed -i s/old_mistake/Mended/ {old}\nexec {real} "$@"\n')
+        shutil.copystat(real, editor)  # with another time, the plugin would be built again
+        with mock.patch.dict(os.environ, PATH=f"{self.folder}:{os.environ['PATH']}"):
+            self.assertEqual(self.found(old), {"old.cc"})
+        self.write("old.cc", OLD)
+        self.assertEqual(self.found(old), {"old.cc:4"})
 
     def test_without_the_history_it_is_skipped_and_says_why(self):
         for lose in (lambda: None, lambda: shutil.rmtree(self.root / ".git")):
