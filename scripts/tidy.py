@@ -3,7 +3,7 @@
 
 A move is no change. BUILD must be configured and have its generated headers. A file that passed is checked again only when
 it, something that it includes, its flags or the checks have changed; all checkouts share that cache.
-Exits 1 on a finding or if a file cannot be checked, and 77 without clang-tidy or without the history back to 0.2.0.
+Exits 1 on a finding, if a file cannot be checked or if git fails, and 77 without clang-tidy or without the history back to 0.2.0.
 """
 import argparse
 import fcntl
@@ -23,7 +23,7 @@ from pathlib import Path
 
 LIB = Path(__file__).resolve().parent / "lib"
 sys.path.insert(0, str(LIB))
-from tidy_changes import Lines, changed_lines, has_commit, whole
+from tidy_changes import Lines, changed_lines, has_commit, whole, why_history_is_missing
 from tidy_units import Source, all_reached, carrier_of, changed_since_digest, digest_of, pack, sources_of
 
 SKIPPED = 77
@@ -187,7 +187,7 @@ def main() -> int:
     elif has_commit(root, base := options.since or RELEASE):
         wanted = {root / name: lines for name, lines in changed_lines(root, base).items() if not name.startswith(FROZEN)}
     else:
-        print(f"skipped: needs a git checkout with commit {RELEASE} to tell what is new (git fetch --unshallow)")
+        print(f"skipped: needs commit {RELEASE} to tell what is new, but {why_history_is_missing(root)}")
         return SKIPPED
     return 0 if tidy(wanted, root, build, options.cache) else 1
 

@@ -2,6 +2,7 @@
 import difflib
 import io
 import subprocess
+import sys
 from pathlib import Path
 
 SUFFIXES = (".h", ".cc", ".c")
@@ -12,15 +13,22 @@ Lines = list[tuple[int, int]]  # ranges, with both ends
 
 
 def git(root: Path, *arguments: str, given: bytes = b"") -> bytes:
-    return subprocess.run(["git", *arguments], cwd=root, input=given, capture_output=True, check=True).stdout
+    done = subprocess.run(["git", *arguments], cwd=root, input=given, capture_output=True, check=False)
+    if done.returncode != 0:
+        sys.exit(f"error: git {arguments[0]} failed in {root}:\n{done.stderr.decode(errors='replace').rstrip()}")
+    return done.stdout
 
 
 def has_commit(root: Path, commit: str) -> bool:
-    try:
-        git(root, "cat-file", "-e", commit + "^{tree}")
-    except (subprocess.CalledProcessError, FileNotFoundError):
-        return False
-    return True
+    return (root / ".git").exists() and git(root, "cat-file", "--batch-check=%(objecttype)", given=f"{commit}:\n".encode()) == b"tree\n"
+
+
+def why_history_is_missing(root: Path) -> str:
+    if not (root / ".git").exists():
+        return "this is no git checkout"
+    if git(root, "rev-parse", "--is-shallow-repository") == b"true\n":
+        return "this clone is shallow (git fetch --unshallow)"
+    return "this repository has another history"
 
 
 def sources_in(listing: bytes) -> list[str]:

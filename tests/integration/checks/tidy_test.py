@@ -166,11 +166,24 @@ class Tidy(unittest.TestCase):
         self.assertEqual(self.found(old), {"old.cc:4"})
 
     def test_without_the_history_it_is_skipped_and_says_why(self):
-        for lose in (lambda: None, lambda: shutil.rmtree(self.root / ".git")):
-            lose()
+        def reason():
             done = self.tidy()
             self.assertEqual(done.returncode, 77, done.stderr)
-            self.assertIn("skipped: needs a git checkout with commit 1e82517", done.stdout)
+            return done.stdout.removeprefix("skipped: needs commit 1e82517 to tell what is new, but ")
+        self.assertEqual(reason(), "this repository has another history\n")
+        self.commit()
+        self.git("clone", "--depth=1", self.root.as_uri(), self.folder / "shallow")
+        self.root = self.folder / "shallow"
+        self.configure("old.cc")
+        self.assertEqual(reason(), "this clone is shallow (git fetch --unshallow)\n")
+        shutil.rmtree(self.root / ".git")
+        self.assertEqual(reason(), "this is no git checkout\n")
+
+    def test_a_checkout_that_git_refuses_is_an_error(self):
+        with mock.patch.dict(os.environ, GIT_TEST_ASSUME_DIFFERENT_OWNER="1", GIT_CONFIG_GLOBAL=os.devnull, GIT_CONFIG_NOSYSTEM="1"):
+            done = self.tidy()
+        self.assertEqual(done.returncode, 1, done.stdout)
+        self.assertIn("dubious ownership", done.stderr)
 
 
 if __name__ == "__main__":
