@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """What is recorded from a release is never edited: recorded.sha256 has every such file, as it was.
 
-These are the files that have a release's number in their path, and the golden bytes of its formats.
+These are the files that have a release's number in their path, the recorded replays, and the golden bytes of its formats.
 """
 import re
 import subprocess
@@ -14,6 +14,9 @@ from cases import run_cases  # noqa: E402  (the path must be set first)
 
 ROOT = HERE.parents[2]
 CHECKSUMS = HERE / "recorded.sha256"
+RECORDED = re.compile(r"\d+([._])\d+\1\d+|^tests/formats/replay/.+/|\.hex$")
+# The formats of the level that is not released yet may still change. A release empties this.
+UNRELEASED = ("tests/formats/ledger_entry_v6", "tests/formats/ledger_snapshot_v7", "tests/formats/stores/identity_v3")
 
 
 def no_recorded_file_has_changed() -> None:
@@ -26,7 +29,7 @@ def every_recorded_file_is_listed() -> None:
     listed = {line.split(maxsplit=1)[1] for line in CHECKSUMS.read_text().splitlines()}
     files = {str(file.relative_to(ROOT)) for folder in (HERE, ROOT / "tests/formats") for file in folder.rglob("*")
              if file.is_file() and file.suffix != ".pyc"}
-    missing = sorted(name for name in files - listed if re.search(r"\d+([._])\d+\1\d+", name))
+    missing = sorted(name for name in files - listed if RECORDED.search(name) and not name.startswith(UNRELEASED))
     assert not missing, f"add them: sha256sum {' '.join(missing)} >> {CHECKSUMS.relative_to(ROOT)}"
 
 
