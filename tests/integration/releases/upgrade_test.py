@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """An upgraded cluster keeps its formats until `baton center finalize`.
 
-It starts from the directories of 0.1.0. go_back_test.py goes there and back with the real programs of a release.
+It starts from the directories of 0.1.0 and 0.2.0. go_back_test.py goes there and back with the real programs of a release.
 """
 import json
 import subprocess
@@ -14,7 +14,7 @@ from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parent))
-from directories import SNAPSHOTS, identity_version, stop_and_check, work  # noqa: E402  (the path must be set first)
+from directories import DIRECTORIES, SNAPSHOTS, answer, identity_version, opened, stop_and_check, work  # noqa: E402  (after the path)
 from trio import Daemon, Trio, await_condition, run_cases  # noqa: E402
 
 NEWER = [
@@ -114,5 +114,17 @@ def a_config_key_finalizes_at_start() -> None:
         await_condition(lambda: {identity_version(daemon) for daemon in trio.daemons()} == {3}, 60, "identities")
 
 
+def a_cluster_of_0_2_0_keeps_its_formats_until_finalize() -> None:
+    with opened(DIRECTORIES / "0.2.0", SNAPSHOTS) as (trio, _):
+        def formats() -> tuple[set[int], int]:
+            return {identity_version(daemon) for daemon in trio.daemons()}, answer(trio, "center", "status")["feature_level"]
+        work(trio, "before")
+        assert formats() == ({2}, 5), formats()
+        trio.baton("center", "finalize", "--yes")
+        await_condition(lambda: formats() == ({3}, 6), 60, "identities and level")
+        work(trio, "after")
+        stop_and_check(trio)
+
+
 run_cases([nothing_newer_is_written_before_finalize, finalize_under_load_reaches_a_manager_that_was_away,
-           a_config_key_finalizes_at_start])
+           a_config_key_finalizes_at_start, a_cluster_of_0_2_0_keeps_its_formats_until_finalize])
