@@ -22,9 +22,10 @@ def install(build: str, prefix: Path) -> None:
 
 def compilers(compiler: str, sanitizers: str) -> list[str]:
     """Returns the compilers to test, including Debian's g++ unless the library is sanitized."""
-    if not sanitizers and not GCC.exists():
-        skip_part(f"no {GCC}")
-    return [compiler] + ([str(GCC)] if not sanitizers and GCC.exists() else [])
+    if not sanitizers and GCC.exists():
+        return [compiler, str(GCC)]
+    skip_part("the program built with g++ needs a library without sanitizers" if sanitizers else f"no {GCC}")
+    return [compiler]
 
 
 def build_program(source: str | Path, folder: Path, prefix: Path, compiler: str, sanitizers: str) -> None:

@@ -4,6 +4,7 @@ import os
 import shutil
 import stat
 import subprocess
+import sys
 import tempfile
 import unittest
 from pathlib import Path
@@ -204,6 +205,13 @@ class Campaigns(unittest.TestCase):
         self.assertEqual(done.returncode, 1)
         self.assertIn("dubious ownership", done.stderr)
         self.assertNotIn("shallow", done.stderr)
+
+
+class InstalledLibrary(unittest.TestCase):
+    def test_a_sanitized_build_names_the_compiler_that_it_leaves_out(self):
+        done = subprocess.run([sys.executable, "-B", "-c", "import installed; print(installed.compilers('clang++', 'address'))"],
+                              cwd=SCRIPTS.parent / "tests/integration", capture_output=True, text=True, check=True)
+        self.assertRegex(done.stdout, r"^skipped: .*g\+\+.*sanitize.*\n\['clang\+\+'\]")
 
 
 if __name__ == "__main__":
