@@ -22,7 +22,7 @@ class Random {
 
   // Returns a number in [0, bound), with a bias below bound / 2^64. REQUIRES: bound > 0.
   std::uint64_t below(std::uint64_t bound) {
-    return static_cast<std::uint64_t>((static_cast<unsigned __int128>(next()) * bound) >> 64);
+    return static_cast<std::uint64_t>((static_cast<__uint128_t>(next()) * bound) >> 64);
   }
 
   // True with probability 1 / denominator.

@@ -227,7 +227,7 @@ std::string ConfigFile::flag_named(const std::string& name, std::size_t line) co
 }
 
 std::vector<CLI::ConfigItem> ConfigFile::from_config(std::istream& input) const {
-  std::vector<CLI::ConfigItem> items;
+  std::vector<CLI::ConfigItem> settings;
   try {
     const std::string text = read_text(input);
     Reader reader(text);
@@ -239,16 +239,16 @@ std::vector<CLI::ConfigItem> ConfigFile::from_config(std::istream& input) const 
       }
       const std::string flag = flag_named(entry.name, entry.line);
       const std::string name = flag.substr(2);
-      if (!items.empty() && items.back().name == name)
+      if (!settings.empty() && settings.back().name == name)
         throw Mistake{entry.line, "'" + name + "' is already set"};
       // The first occurrence of a name wins, and the command line overrides the file.
       if (app_.get_option(flag)->count() == 0) lines_.emplace(flag, entry.line);
-      items.push_back({{}, name, {as_written(entry.value)}});
+      settings.push_back({{}, name, {as_written(entry.value)}});
     }
   } catch (const Mistake& mistake) {
     throw CLI::ConfigError(place(mistake.line) + mistake.text);
   }
-  return items;
+  return settings;
 }
 
 std::string ConfigFile::place_of(const std::string& refusal) const {

@@ -25,7 +25,7 @@ Verifier::Step Verifier::verify_batches(const StretchRecord& stretch, Cursor at,
   std::size_t bytes = 0;
   Offset expected = at.offset;
   std::shared_ptr<const TaskBatch> damaged;  // the last damaged batch since the last good one
-  std::optional<std::uint32_t> chain;        // the CRC of the batch before, if that was good
+  std::shared_ptr<const TaskBatch> before;   // the batch before, if that was good
   Lsn lsn = at.lsn;
   // Do not stop right after a damaged batch: only the next intact one shows which tasks it held.
   for (; lsn <= stretch.last && (bytes < bytes_max || damaged != nullptr); lsn = lsn.next()) {
@@ -34,18 +34,18 @@ Verifier::Step Verifier::verify_batches(const StretchRecord& stretch, Cursor at,
       return step;  // a temporary error is not damage
     if (!raw.ok()) {
       damaged = TaskBatch::salvage(shard_, {});
-      chain.reset();
+      before = nullptr;
       continue;
     }
     bytes += raw.value().size();
     const Result<std::shared_ptr<const TaskBatch>> batch =
         TaskBatch::check(shard_, lsn, raw.value());
-    if (!batch.ok() || (chain && batch.value()->stored().header.chain != *chain)) {
+    if (!batch.ok() || (before && batch.value()->stored().header.chain != before->stored().crc)) {
       damaged = TaskBatch::salvage(shard_, batch.ok() ? std::string() : std::move(raw).value());
-      chain.reset();
+      before = nullptr;
       continue;
     }
-    chain = batch.value()->stored().crc;
+    before = batch.value();
     add_unreadable(damaged.get(), expected, batch.value()->first(), step.damaged);
     damaged = nullptr;
     expected = batch.value()->end();

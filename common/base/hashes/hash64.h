@@ -11,7 +11,7 @@ namespace baton {
 // XORs the halves of the 128-bit product, as wyhash does, so every input bit affects every output
 // bit.
 constexpr std::uint64_t mix64(std::uint64_t a, std::uint64_t b) {
-  const unsigned __int128 product = static_cast<unsigned __int128>(a) * b;
+  const __uint128_t product = static_cast<__uint128_t>(a) * b;
   return static_cast<std::uint64_t>(product) ^ static_cast<std::uint64_t>(product >> 64);
 }
 
