@@ -26,12 +26,21 @@ struct EnrollOutcome {
   Epoch epoch;
 };
 
+// The lives of a shard up to `epoch`, as far as no earlier entry names them, appended at `from`.
+struct LifeStart {
+  Epoch epoch;
+  Offset from;
+
+  friend bool operator==(const LifeStart&, const LifeStart&) = default;
+};
+
 struct RegisterOutcome {
   RegisterResult result = RegisterResult::kUnknown;
   Offset created_hi;
   Incarnation incarnation;
   Epoch epoch;  // the epoch and life that are registered
   Life life;
+  std::vector<LifeStart> starts{};  // for an outdated store: where the ledger's tasks may be others
 };
 
 struct Winner {

@@ -25,6 +25,11 @@ void encode(const RegisterOutcome& outcome, v1::Outcome* out) {
   wire->set_incarnation(outcome.incarnation.value());
   wire->set_epoch(outcome.epoch.value());
   to_wire(outcome.life, wire->mutable_life());
+  for (const LifeStart& start : outcome.starts) {
+    v1::LifeStart* added = wire->add_start();
+    added->set_epoch(start.epoch.value());
+    added->set_from(start.from.value());
+  }
 }
 
 void encode(const CreatedOutcome& outcome, v1::Outcome* out) {

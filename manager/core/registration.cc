@@ -100,7 +100,9 @@ Registration::Step Registration::answered(const RegisterAnswer& answer, MonoTime
       // The mismatch comes from a read error, not from a rollback, so do not seal.
       if (!unproven_.ok() && answer.verdict == RegisterResult::kRolledBack) return fail_unproven();
       state_ = State::kSealing;
-      return SendSeal{facts_.shard, answer.epoch, answer.life, facts_.next_offset};
+      return SendSeal{
+          facts_.shard, answer.epoch, answer.life,
+          std::min(facts_.next_offset, answer.others_from.value_or(facts_.next_offset))};
     case RegisterResult::kSealed:
       sealed_ = facts_.shard;
       state_ = State::kEnrolling;

@@ -100,6 +100,8 @@ class LogStore {
   // Opening an unsealed shard syncs a raised epoch and a new life.
   [[nodiscard]] virtual Epoch epoch() const = 0;
   [[nodiscard]] virtual Life life() const = 0;
+  // The epoch of the last append, or epoch() if that cannot be read. Blocks on disk I/O.
+  [[nodiscard]] virtual Epoch written_epoch() const = 0;
   [[nodiscard]] virtual Offset next_offset() const = 0;  // of the next task appended
   [[nodiscard]] virtual Offset durable_end() const = 0;  // first offset that is not durable
   [[nodiscard]] virtual Lsn durable_lsn() const = 0;

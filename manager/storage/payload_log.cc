@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "common/base/check.h"
+#include "common/storage/log/batch_reader.h"
 #include "common/storage/segments/log_segments.h"
 #include "manager/storage/records/dedup_record.h"
 
@@ -105,6 +106,12 @@ Status PayloadLog::recover_batch(const StoredBatch& stored) {
     open_.add_result(result.task, result.token, result.kind, 0);
   }
   return {};
+}
+
+Epoch PayloadLog::written_epoch() const {
+  if (open_.last() != durable_lsn()) return epoch_;
+  const Result<StoredBatch> last = BatchReader(store_, options_.shard.value()).get(open_.last());
+  return last.ok() ? last.value().header.epoch : epoch_;
 }
 
 Lsn PayloadLog::durable_lsn() const { return log_ ? log_->durable_lsn() : sealed_end_; }

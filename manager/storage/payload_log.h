@@ -60,6 +60,7 @@ class PayloadLog final : public LogStore {
   [[nodiscard]] ShardId shard() const override { return options_.shard; }
   [[nodiscard]] Epoch epoch() const override { return epoch_; }
   [[nodiscard]] Life life() const override { return life_; }
+  [[nodiscard]] Epoch written_epoch() const override;
   [[nodiscard]] Offset next_offset() const override { return open_.end(); }
   [[nodiscard]] Offset durable_end() const override;
   [[nodiscard]] Lsn durable_lsn() const override;

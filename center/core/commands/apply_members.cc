@@ -49,7 +49,20 @@ RegisterOutcome answer(RegisterResult result, const Tables& tables, const Shard&
   const Incarnation incarnation = result == RegisterResult::kRegistered
                                       ? tables.members.manager(shard.manager).incarnation
                                       : Incarnation();
-  return {result, shard.created_hi(), incarnation, shard.epoch, shard.life};
+  RegisterOutcome outcome{result, shard.created_hi(), incarnation, shard.epoch, shard.life};
+  if (result != RegisterResult::kBehind && result != RegisterResult::kRolledBack) return outcome;
+  for (const LifeStart& start : shard.starts) {
+    if (start.from < shard.created_hi()) outcome.starts.push_back(start);
+  }
+  return outcome;
+}
+
+void note_start(Shard& shard, const Register& command) {
+  constexpr std::size_t kStartsMax = 32;
+  if (!shard.starts.empty() && shard.starts.back().from == command.next_offset)
+    shard.starts.pop_back();
+  if (shard.starts.size() >= kStartsMax) shard.starts.erase(shard.starts.begin());
+  shard.starts.push_back({command.epoch, command.next_offset});
 }
 
 bool is_rolled_back(const Shard& shard, const Register& command) {
@@ -100,6 +113,7 @@ void begin_life(Work& work, Shard& shard, const Register& command) {
   shard.durable_end = std::max(shard.durable_end, command.next_offset);
   shard.registered_at = work.index();
   shard.registered_next = command.next_offset;
+  if (work.since(Rules::k6)) note_start(shard, command);
   if (!command.address.empty()) manager.address = command.address;
   tables.bars.clear(shard.manager, shard.id);
   note_caught_up(tables, shard);

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "center/core/command.h"
+#include "center/core/effects.h"
 #include "center/core/tables/task_pages.h"
 #include "common/base/containers/paged_map.h"
 
@@ -29,7 +30,8 @@ struct Shard {
   Lsn registered_at;
   Offset registered_next;
   Lsn caught_up_at;
-  std::uint64_t waiting = 0;  // ready or delayed
+  std::vector<LifeStart> starts;  // of the last lives, oldest first; empty before level 6
+  std::uint64_t waiting = 0;      // ready or delayed
   TaskPages tasks;
 
   [[nodiscard]] Offset created_hi() const { return tasks.end(); }

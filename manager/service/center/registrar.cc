@@ -1,5 +1,6 @@
 #include "manager/service/center/registrar.h"
 
+#include <algorithm>
 #include <utility>
 #include <variant>
 
@@ -85,7 +86,12 @@ void Registrar::act(const Registration::SendRegister& step) {
 }
 
 void Registrar::on_register_outcome(const v1::RegisterOutcome& outcome) {
-  const RegisterAnswer answer = from_wire(outcome);
+  RegisterAnswer answer = from_wire(outcome);
+  if (!outcome.start().empty()) {
+    const auto later = std::ranges::upper_bound(
+        outcome.start(), logs_.active()->written_epoch().value(), {}, &v1::LifeStart::epoch);
+    if (later != outcome.start().end()) answer.others_from = Offset(later->from());
+  }
   if (answer.verdict != RegisterResult::kRegistered &&
       answer.verdict != RegisterResult::kExpected) {
     // This store may not own the shard, so stop confirming tasks.

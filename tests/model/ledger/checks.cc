@@ -66,6 +66,7 @@ Complaint same(const RegisterOutcome& a, const RegisterOutcome& b) {
   BATON_SAME("register incarnation", a.incarnation, b.incarnation);
   BATON_SAME("register epoch", a.epoch, b.epoch);
   BATON_SAME("register life", static_cast<const Uuid&>(a.life), static_cast<const Uuid&>(b.life));
+  if (a.starts != b.starts) return complain("the starts of the lives differ");
   return {};
 }
 Complaint same(const CreatedOutcome& a, const CreatedOutcome& b) {

@@ -69,6 +69,9 @@ RegisterOutcome Oracle::register_shard(const Register& c) {
       shard.durable_end = std::max(shard.durable_end, c.next_offset.value());
       shard.registered_at = index_;
       shard.registered_next = c.next_offset.value();
+      if (since(Rules::k6)) shard.last_life_from[c.next_offset] = c.epoch;
+      if (shard.last_life_from.size() > 32)
+        shard.last_life_from.erase(shard.last_life_from.begin());
       std::erase_if(bars_, [&](const auto& bar) {
         return bar.first.first == shard.manager || bar.first.second == c.shard;
       });
@@ -81,8 +84,17 @@ RegisterOutcome Oracle::register_shard(const Register& c) {
     }
   }
   const bool registered = result == RegisterResult::kRegistered;
-  return {result, Offset(shard.created_hi), registered ? manager.incarnation : Incarnation(),
-          shard.epoch, shard.life};
+  const bool outdated = result == RegisterResult::kBehind || result == RegisterResult::kRolledBack;
+  std::vector<LifeStart> starts;
+  for (const auto& [from, epoch] : shard.last_life_from) {
+    if (outdated && from.value() < shard.created_hi) starts.push_back({epoch, from});
+  }
+  return {result,
+          Offset(shard.created_hi),
+          registered ? manager.incarnation : Incarnation(),
+          shard.epoch,
+          shard.life,
+          starts};
 }
 
 void Oracle::offer_shards(const std::string& manager) {

@@ -108,6 +108,7 @@ struct OracleShard {
   std::uint32_t crc = 0;
   std::uint64_t registered_at = 0;
   std::uint64_t registered_next = 0;
+  std::map<Offset, Epoch> last_life_from;
   std::uint64_t caught_up_at = 0;
 };
 

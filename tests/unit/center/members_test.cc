@@ -149,6 +149,24 @@ TEST_CASE(
   CHECK(world.grants().size() == 2);
 }
 
+TEST_CASE("an outdated store is told where later lives appended the tasks that the ledger knows") {
+  LedgerDriver world;
+  TestManager m = world.manager(1);
+  const Register outdated = next_register(world, m, 7);
+  std::uint64_t life = 200;
+  for (const std::uint32_t tasks : {2U, 0U, 3U}) {
+    if (tasks > 0) world.create(m, tasks);
+    world.stop(m);
+    world.start(m, ++life);
+  }
+  world.stop(m);
+
+  const auto outcome = world.ask<RegisterOutcome>(Incarnation(), outdated);
+
+  CHECK(outcome.result == RegisterResult::kBehind);
+  CHECK(outcome.starts == std::vector<LifeStart>{{Epoch(1), Offset(1)}, {Epoch(3), Offset(3)}});
+}
+
 TEST_CASE("a task that its shard can never report is not found, instead of awaited for ever") {
   LedgerDriver world;
   TestManager m = world.manager(1);

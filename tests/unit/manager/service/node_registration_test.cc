@@ -86,6 +86,26 @@ TEST_CASE_METHOD(NodeWorld, "nothing is stored while the center has not answered
   CHECK(produce(*producer, 1, {"a"}).run(0).code() == v1::UNAVAILABLE);
 }
 
+TEST_CASE_METHOD(NodeWorld, "a seal leaves out the records whose offsets a later life gave away") {
+  center.start();
+  start_registered();
+  auto producer = client();
+  produce(*producer, 1, {"shared", "own", "own"});
+  until([&] { return center.created_hi == 4; });
+  kill();
+  v1::RegisterOutcome behind = refused(v1::REGISTER_BEHIND, 4);
+  for (const unsigned life : {1U, 2U, 3U}) {
+    v1::LifeStart& start = *behind.add_start();
+    start.set_epoch(life);
+    start.set_from(life);
+  }
+  center.register_script = {behind};
+
+  start_registered();
+
+  CHECK(center.last(v1::Command::kSeal).seal().next_offset() == 2);
+}
+
 TEST_CASE_METHOD(
     NodeWorld,
     "a store that was rolled back is sealed, stays readable, and appends to a new shard") {
