@@ -246,16 +246,21 @@ class GoBack(Seeded):
 
 
 class Gcc(Seeded):
+    """The library's user needs a build without sanitizers, so scripts/test.sh cannot run it with g++."""
     name, share = "gcc", 0.1
+    required = 2
 
     def builds(self) -> list[str]:
-        return [f"CXX=g++-12 cmake -B build/gcc && cmake --build build/gcc --parallel {self.plan.cores}"]
+        return [f"CXX=g++-12 cmake -B build/gcc -DBATON_WERROR=ON && cmake --build build/gcc --parallel {self.plan.cores}",
+                *self.release("baton_product")]
 
     def jobs(self) -> Iterator[Job]:
-        yield Job(" && ".join(f"build/gcc/bin/{program} --version" for program in ("baton", "baton-center", "baton-manager")))
+        for build in (Path("build/gcc").absolute(), self.bin.parent):
+            folder = shlex.quote(str(build))
+            yield Job(f"BATON_BIN={folder}/bin tests/integration/installed_client/installed_client_test.py {folder} client/example clang++-19 ''")
 
     def conclude(self) -> str:
-        return "the product from cmake without a preset, with g++ 12"
+        return "the product from cmake without a preset, with g++ 12; either library with either compiler"
 
 
 PARTS: list[type[Seeded]] = [Simulation, EveryStep, Damage, Fuzz, Planted, GoBack, ThreadSanitizer, Gcc]
