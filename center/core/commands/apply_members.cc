@@ -51,9 +51,10 @@ RegisterOutcome answer(RegisterResult result, const Tables& tables, const Shard&
                                       : Incarnation();
   RegisterOutcome outcome{result, shard.created_hi(), incarnation, shard.epoch, shard.life};
   if (result != RegisterResult::kBehind && result != RegisterResult::kRolledBack) return outcome;
-  for (const LifeStart& start : shard.starts) {
-    if (start.from < shard.created_hi()) outcome.starts.push_back(start);
-  }
+  outcome.starts = shard.starts;
+  // Below level 6 only the last life is known.
+  if (shard.starts.empty()) outcome.starts.push_back({shard.epoch, shard.registered_next});
+  std::erase_if(outcome.starts, [&](LifeStart start) { return start.from >= shard.created_hi(); });
   return outcome;
 }
 

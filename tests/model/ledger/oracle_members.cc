@@ -86,7 +86,9 @@ RegisterOutcome Oracle::register_shard(const Register& c) {
   const bool registered = result == RegisterResult::kRegistered;
   const bool outdated = result == RegisterResult::kBehind || result == RegisterResult::kRolledBack;
   std::vector<LifeStart> starts;
-  for (const auto& [from, epoch] : shard.last_life_from) {
+  std::map<Offset, Epoch> lives = shard.last_life_from;
+  lives[Offset(shard.registered_next)] = shard.epoch;
+  for (const auto& [from, epoch] : lives) {
     if (outdated && from.value() < shard.created_hi) starts.push_back({epoch, from});
   }
   return {result,

@@ -150,21 +150,25 @@ TEST_CASE(
 }
 
 TEST_CASE("an outdated store is told where later lives appended the tasks that the ledger knows") {
-  LedgerDriver world;
+  const Rules rules = GENERATE(Rules::k5, Rules::k6);
+  LedgerDriver world(rules);
   TestManager m = world.manager(1);
   const Register outdated = next_register(world, m, 7);
   std::uint64_t life = 200;
-  for (const std::uint32_t tasks : {2U, 0U, 3U}) {
+  for (const std::uint32_t tasks : {2U, 0U}) {
     if (tasks > 0) world.create(m, tasks);
     world.stop(m);
     world.start(m, ++life);
   }
+  world.create(m, 3);
   world.stop(m);
 
   const auto outcome = world.ask<RegisterOutcome>(Incarnation(), outdated);
 
   CHECK(outcome.result == RegisterResult::kBehind);
-  CHECK(outcome.starts == std::vector<LifeStart>{{Epoch(1), Offset(1)}, {Epoch(3), Offset(3)}});
+  const LifeStart first{Epoch(1), Offset(1)};
+  const LifeStart last{Epoch(3), Offset(3)};
+  CHECK(outcome.starts == (rules == Rules::k5 ? std::vector{last} : std::vector{first, last}));
 }
 
 TEST_CASE("a task that its shard can never report is not found, instead of awaited for ever") {
