@@ -93,7 +93,8 @@ TEST_CASE_METHOD(NodeWorld, "a seal leaves out the records whose offsets a later
   produce(*producer, 1, {"shared", "own", "own"});
   until([&] { return center.created_hi == 4; });
   kill();
-  v1::RegisterOutcome behind = refused(v1::REGISTER_BEHIND, 4);
+  const bool last_is_unreported = GENERATE(false, true);
+  v1::RegisterOutcome behind = refused(v1::REGISTER_BEHIND, last_is_unreported ? 3 : 4);
   for (const unsigned life : {1U, 2U, 3U}) {
     v1::LifeStart& start = *behind.add_start();
     start.set_epoch(life);
@@ -103,7 +104,7 @@ TEST_CASE_METHOD(NodeWorld, "a seal leaves out the records whose offsets a later
 
   start_registered();
 
-  CHECK(center.last(v1::Command::kSeal).seal().next_offset() == 2);
+  CHECK(center.last(v1::Command::kSeal).seal().next_offset() == (last_is_unreported ? 4 : 2));
 }
 
 TEST_CASE_METHOD(
