@@ -155,7 +155,7 @@ class Campaign:
                 lines.append(f"seed {first}: ended by {describe(child.returncode)}: {said[-1]}")
                 self.sum.add({"runs": 1, "bad_runs": 1})
             for line in lines:
-                if line.startswith("seed "):
+                if line.startswith("seed ") and not line.startswith(f"seed {first}: trace "):  # the hash of a single run
                     self.sum.violations += 1
                     print(line, flush=True)
         return True

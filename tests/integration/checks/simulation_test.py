@@ -27,6 +27,8 @@ for seed in range(first, last + 1):
         print("seed 13: C1 a task is lost")
         bad = 1
     time.sleep(float(os.environ.get("SLOW", "0")))
+if first == last:
+    print(f"seed {first}: trace ad5d90fa9d435aa2")
 runs = last - first + 1
 rare = sum(seed % 10 == 0 for seed in range(first, last + 1))
 print(json.dumps({"runs": runs, "bad_runs": bad, "simulated_seconds": 36.0 * runs, "wall_seconds": 1, "events": runs,
@@ -52,6 +54,10 @@ class Simulation(unittest.TestCase):
         process = self.start(*arguments)
         out, err = process.communicate(timeout=60)
         return process.returncode, out.splitlines(), err
+
+    def test_the_trace_hash_of_a_piece_with_one_seed_is_no_violation(self):
+        _, lines, _ = self.run_to_end("--seeds", "100..100")
+        self.assertEqual([line for line in lines if line.startswith("seed ")], [])
 
     def test_pieces_are_summed(self):
         status, lines, _ = self.run_to_end("--seeds", "100..199")
