@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <ostream>  // Boost 1.81 uses it without including it
 
 #include <boost/beast/http/status.hpp>
 
