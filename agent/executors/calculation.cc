@@ -33,12 +33,12 @@ constexpr NamedOperation kOperations[] = {
     {"maximum", [](Number a, Number b, Number) { return std::max(a, b); }},
 };
 
-Result<Calculation::Operation> operation_named(const nlohmann::json& name) {
+Result<NamedOperation> operation_named(const nlohmann::json& name) {
   std::string word = name.is_string() ? name.get<std::string>() : "";
   std::erase(word, ' ');
   std::string known;
   for (const NamedOperation& operation : kOperations) {
-    if (::strcasecmp(word.c_str(), operation.name) == 0) return operation.apply;
+    if (::strcasecmp(word.c_str(), operation.name) == 0) return operation;
     known.append(known.empty() ? "" : ", ").append(operation.name);
   }
   return refusal("'operation' must be one of " + known);
@@ -52,7 +52,8 @@ Result<Calculation> parse_calculation(std::string_view payload) {
   if (!object.is_object())
     return refusal(R"(the payload must be JSON such as {"operation":"addition","values":[1,2]})");
   Calculation calculation;
-  BATON_ASSIGN_OR_RETURN(calculation.operation, operation_named(object["operation"]));
+  BATON_ASSIGN_OR_RETURN(const NamedOperation named, operation_named(object["operation"]));
+  calculation.operation = named.apply;
 
   const nlohmann::json& values = object["values"];
   const Status wrong = refusal("'values' must be a list of 1 to 10,000 numbers");
