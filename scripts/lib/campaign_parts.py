@@ -257,7 +257,8 @@ class Gcc(Seeded):
     def jobs(self) -> Iterator[Job]:
         for build in (Path("build/gcc").absolute(), self.bin.parent):
             folder = shlex.quote(str(build))
-            yield Job(f"BATON_BIN={folder}/bin tests/integration/installed_client/installed_client_test.py {folder} client/example clang++-19 ''")
+            yield Job(f"BATON_BIN={folder}/bin tests/integration/installed_client/installed_client_test.py "
+                      f"{folder} client/example clang++-19 ''")
 
     def conclude(self) -> str:
         return "the product from cmake without a preset, with g++ 12; either library with either compiler"
