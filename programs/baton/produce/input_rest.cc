@@ -68,7 +68,7 @@ void InputRest::missed(const InputPlace& place, Why why) {
 bool InputRest::from_one_place_on() const {
   return !input_.run.empty() ||
          (!made_behind_ && std::ranges::all_of(stretches_, [](const Stretch& stretch) {
-           return stretch.why == Why::kFailed;
+           return stretch.why == Why::kNotCreated;
          }));
 }
 
@@ -77,7 +77,7 @@ std::string InputRest::advice(const std::optional<InputPlace>& next) const {
   if (from_one_place_on()) {
     const InputPlace from = stretches_.empty() ? *next : stretches_.front().first;
     if (made_ == 0) return "  nothing was confirmed: run the same command again\n";
-    return "  everything before " + lines_of({from, from, Why::kFailed}) +
+    return "  everything before " + lines_of({from, from, Why::kNotCreated}) +
            " was produced. To continue:" + command(from, std::nullopt) + "\n";
   }
   std::string text;

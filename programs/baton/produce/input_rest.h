@@ -18,7 +18,7 @@ class InputRest {
  public:
   enum class Why : std::uint8_t {
     kRefused,  // Retrying the same input would be refused again.
-    kFailed,   // The task was not created.
+    kNotCreated,
     kUnknown,  // The task may have been created.
   };
 

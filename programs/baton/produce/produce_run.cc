@@ -185,7 +185,7 @@ class ProduceCommand {
       case ErrorCode::kNotLeader:
       case ErrorCode::kRetryLater:
       case ErrorCode::kDeadlineExceeded:
-        return InputRest::Why::kFailed;
+        return InputRest::Why::kNotCreated;
       default:
         return InputRest::Why::kRefused;
     }
@@ -296,7 +296,8 @@ class ProduceCommand {
       }
       const bool sent = maybe < sent_max;
       if (sent) ++maybe;
-      rest_.missed(slots_.front().place, sent ? InputRest::Why::kUnknown : InputRest::Why::kFailed);
+      rest_.missed(slots_.front().place,
+                   sent ? InputRest::Why::kUnknown : InputRest::Why::kNotCreated);
     }
     if (!text.empty()) print(std::move(text));
     std::fprintf(

@@ -92,7 +92,7 @@ TEST_CASE("an outage that lasts to the end needs only one command to continue") 
   const Given given({"produce", "-q", "pay", "a"});
   InputRest rest(*given.produce, given.input);
   rest.made();
-  for (std::uint64_t line = 2; line < 9; ++line) rest.missed({0, line}, Why::kFailed);
+  for (std::uint64_t line = 2; line < 9; ++line) rest.missed({0, line}, Why::kNotCreated);
   CHECK(rest.advice(std::nullopt).ends_with(" --from-line 2 a\n"));
   CHECK(rest.advice(InputPlace{0, 9}).ends_with(" --from-line 2 a\n"));
 }
@@ -103,8 +103,8 @@ TEST_CASE("each gap gets its own command, so that no task is produced twice") {
   rest.made();
   rest.missed({0, 2}, Why::kRefused);
   rest.made();
-  rest.missed({0, 4}, Why::kFailed);
-  rest.missed({0, 6}, Why::kFailed);
+  rest.missed({0, 4}, Why::kNotCreated);
+  rest.missed({0, 6}, Why::kNotCreated);
   rest.missed({1, 1}, Why::kUnknown);
   rest.made();
   CHECK(rest.advice(std::nullopt) ==
@@ -137,7 +137,7 @@ TEST_CASE("whole files are named, and many of them are bounded") {
         "f99\n");
   CHECK(rest.advice(InputPlace{10, 1}).ends_with(" f28 f29 ... (and the 70 files after it)\n"));
   for (std::size_t i = 1; i < 100; i += 2) {
-    rest.missed({i, 1}, Why::kFailed);
+    rest.missed({i, 1}, Why::kNotCreated);
     rest.made();
   }
   CHECK(rest.advice(std::nullopt).ends_with("  and 40 more tasks: -o jsonl lists them all\n"));
