@@ -4,6 +4,8 @@
 #include <cstdio>
 #include <utility>
 
+#include <signal.h>
+
 #include "agent/exec/claim_words.h"
 #include "agent/exec/command_times.h"
 #include "common/base/text/duration_text.h"
@@ -24,9 +26,27 @@ void say_failed(const client::Claim& claim, const ChildExit& exit, const NackWis
   say(claim, what);
 }
 
+// Signals wait until it is destroyed.
+class HeldSignals {
+ public:
+  HeldSignals() {
+    sigset_t all;
+    ::sigfillset(&all);
+    ::pthread_sigmask(SIG_BLOCK, &all, &before_);
+  }
+  ~HeldSignals() { ::pthread_sigmask(SIG_SETMASK, &before_, nullptr); }
+  HeldSignals(const HeldSignals&) = delete;
+  HeldSignals& operator=(const HeldSignals&) = delete;
+
+ private:
+  sigset_t before_{};
+};
+
 }  // namespace
 
 Result<CommandSupport> CommandSupport::make(const std::string& command) {
+  // Until the guardian has stepped aside, a signal that ends us would leave the folder behind.
+  const HeldSignals held;
   CommandSupport support;
   auto files = ChildFiles::make();
   if (files.ok()) {

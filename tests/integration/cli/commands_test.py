@@ -7,6 +7,7 @@ import resource
 import signal
 import subprocess
 import sys
+import tempfile
 import time
 from pathlib import Path
 
@@ -202,10 +203,21 @@ def a_command_that_cannot_start_does_not_blame_the_cluster() -> None:
     assert "is the cluster running" not in said, said
 
 
+def a_consumer_that_is_ended_while_it_starts_leaves_no_folder() -> None:
+    if not shutil.which("strace") or subprocess.run(["strace", "-o", os.devnull, "true"], check=False).returncode != 0:
+        skip("strace is missing, or may not trace here")
+    with tempfile.TemporaryDirectory() as folder:
+        at_mkdir = ["strace", "-f", "-o", os.devnull, "-e", "inject=/^mkdir:signal=TERM"]  # -f waits for the guardian
+        done = subprocess.run([*at_mkdir, *TRIO.command("consume", "-q", "never", "--exec", "cat")],
+                              env={**os.environ, "TMPDIR": folder}, timeout=60, check=False)
+        expect((done.returncode, os.listdir(folder)), (-signal.SIGTERM, []))
+
+
 if __name__ == "__main__":
     with Trio(managers=1) as TRIO:
         run_cases([
             a_command_that_cannot_start_does_not_blame_the_cluster,
+            a_consumer_that_is_ended_while_it_starts_leaves_no_folder,
             a_result_that_is_too_large_is_cut_in_the_middle_and_the_task_done,
             a_queue_says_how_much_of_an_output_is_kept,
             killing_a_consumer_ends_its_commands_before_the_next_attempt,
