@@ -38,6 +38,7 @@ struct Register {
   Offset created_hi_seen;
   std::uint32_t crc_below = 0;
   std::string address;
+  Epoch written_epoch{};  // no later life has appended to this store; 0 if not said
 };
 
 // `count` tasks with consecutive offsets and the same attributes.
@@ -95,6 +96,7 @@ struct Seal {
   Epoch epoch;
   Life life;
   Offset next_offset;
+  Offset others_from{};  // if set, the store's records from here to created_hi are not the ledger's
 };
 
 struct TermStart {

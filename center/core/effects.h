@@ -26,7 +26,7 @@ struct EnrollOutcome {
   Epoch epoch;
 };
 
-// The lives of a shard up to `epoch`, as far as no earlier entry names them, appended at `from`.
+// The life with this epoch began to append at `from`.
 struct LifeStart {
   Epoch epoch;
   Offset from;
@@ -40,7 +40,7 @@ struct RegisterOutcome {
   Incarnation incarnation;
   Epoch epoch;  // the epoch and life that are registered
   Life life;
-  std::vector<LifeStart> starts{};  // for an outdated store: where the ledger's tasks may be others
+  std::vector<LifeStart> starts{};  // for an outdated store: the lives that wrote the known tasks
 };
 
 struct Winner {

@@ -93,6 +93,8 @@ class Ledger {
   [[nodiscard]] bool is_online(Incarnation incarnation) const;
   // Returns the first offset of the shard that the ledger does not know.
   [[nodiscard]] Offset created_hi(ShardId shard) const;
+  // Returns true if the task's shard was sealed without its payload.
+  [[nodiscard]] bool is_missing(TaskId task) const;
   [[nodiscard]] LedgerTotals totals() const;
   [[nodiscard]] StuckTotals stuck_totals() const;
   [[nodiscard]] OutcomeTotals outcome_totals() const;

@@ -53,7 +53,8 @@ Result<Command> decode(const v1::Register& wire) {
                           .next_offset = Offset(wire.next_offset()),
                           .created_hi_seen = Offset(wire.created_hi_seen()),
                           .crc_below = wire.crc_below(),
-                          .address = wire.address()});
+                          .address = wire.address(),
+                          .written_epoch = Epoch(wire.written_epoch())});
 }
 
 Status check_producer(const v1::CreatedRun& wire) {
@@ -262,7 +263,7 @@ Result<Command> decode(const v1::Seal& wire) {
   BATON_RETURN_IF_ERROR(check(wire.epoch() >= 1, "seal: no epoch"));
   BATON_RETURN_IF_ERROR(check(is_bound(wire.next_offset()), "seal: next_offset out of range"));
   return Command(Seal{ShardId(wire.shard()), Epoch(wire.epoch()), Life(from_wire(wire.life())),
-                      Offset(wire.next_offset())});
+                      Offset(wire.next_offset()), Offset(wire.others_from())});
 }
 
 Result<Command> decode(const v1::TermStart& wire) {

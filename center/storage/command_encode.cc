@@ -26,6 +26,7 @@ void encode(const Register& command, v1::Command* out) {
   wire->set_created_hi_seen(command.created_hi_seen.value());
   wire->set_crc_below(command.crc_below);
   wire->set_address(command.address);
+  wire->set_written_epoch(command.written_epoch.value());
 }
 
 void encode_run(const CreatedRun& run, v1::CreatedRun* wire) {
@@ -91,6 +92,7 @@ void encode(const Seal& command, v1::Command* out) {
   wire->set_epoch(command.epoch.value());
   to_wire(command.life, wire->mutable_life());
   wire->set_next_offset(command.next_offset.value());
+  wire->set_others_from(command.others_from.value());
 }
 
 void encode(const TermStart& command, v1::Command* out) {

@@ -48,13 +48,23 @@ void clear_fields_of_level_5(Command& command) {
   }
 }
 
+template <class Command>
+void clear_fields_of_level_6(Command& command) {
+  if (command.has_register_()) command.mutable_register_()->clear_written_epoch();
+  if (command.has_seal()) command.mutable_seal()->clear_others_from();
+}
+
 // Clears every field of a v1::LedgerEntry that came after `level`.
 template <class Entry>
 void clear_newer_fields(Entry& entry, FeatureLevel level) {
-  if (level >= FeatureLevel::k5) return;
-  entry.clear_clock_ms();
+  if (level >= FeatureLevel::k6) return;
+  const bool before_5 = level < FeatureLevel::k5;
+  if (before_5) entry.clear_clock_ms();
   for (auto& batch : *entry.mutable_batch()) {
-    for (auto& command : *batch.mutable_command()) clear_fields_of_level_5(command);
+    for (auto& command : *batch.mutable_command()) {
+      clear_fields_of_level_6(command);
+      if (before_5) clear_fields_of_level_5(command);
+    }
   }
 }
 

@@ -15,11 +15,10 @@ constexpr Duration kRefusedMax = std::chrono::seconds(10);
 // may have stood still, and a refusal that is read late says nothing about the present.
 constexpr Duration kRefusalGapMax = std::chrono::milliseconds(250);
 
-// Records beyond created_hi are confirmed tasks that the ledger has yet to hear of, and a lower end
-// would lose them all.
+// A lower end works at every level, but would lose the confirmed tasks beyond created_hi.
 Offset seal_end(const RegisterAnswer& answer, Offset next_offset) {
-  if (next_offset > answer.created_hi) return next_offset;
-  return std::min(next_offset, answer.others_from.value_or(next_offset));
+  if (!answer.others_from || next_offset > answer.created_hi) return next_offset;
+  return std::min(next_offset, answer.others_from);
 }
 
 }  // namespace
@@ -107,8 +106,8 @@ Registration::Step Registration::answered(const RegisterAnswer& answer, MonoTime
       // The mismatch comes from a read error, not from a rollback, so do not seal.
       if (!unproven_.ok() && answer.verdict == RegisterResult::kRolledBack) return fail_unproven();
       state_ = State::kSealing;
-      return SendSeal{facts_.shard, answer.epoch, answer.life,
-                      seal_end(answer, facts_.next_offset)};
+      return SendSeal{facts_.shard, answer.epoch, answer.life, seal_end(answer, facts_.next_offset),
+                      answer.others_from};
     case RegisterResult::kSealed:
       sealed_ = facts_.shard;
       state_ = State::kEnrolling;

@@ -55,8 +55,8 @@ struct RegisterAnswer {
   Incarnation incarnation;
   Epoch epoch;  // The epoch and life that the ledger has registered. A seal must quote them.
   Life life;
-  // A later life, on another copy of the directory, gave the offsets from here on to other tasks.
-  std::optional<Offset> others_from{};
+  // If set, a life on another copy of the directory gave the offsets from here on to other tasks.
+  Offset others_from{};
 };
 
 class Registration {
@@ -82,6 +82,7 @@ class Registration {
     Epoch epoch;
     Life life;
     Offset next_offset;
+    Offset others_from;
   };
   struct RetryAt {
     MonoTime at;

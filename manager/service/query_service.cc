@@ -229,7 +229,9 @@ void QueryService::on_answer(const QuestionPtr& question, const Status& status,
   if (completed.index() == 0) completed.set_index(answer.index());
   complete(completed);
   if (question->query.has_task_payload() && completed.has_task()) {
-    return fetch_payload(question, std::move(completed));
+    if (!answer.payload_missing()) return fetch_payload(question, std::move(completed));
+    return fail(*question, Status(ErrorCode::kNotFound,
+                                  "the payload is gone: its shard was sealed without it"));
   }
   send(*question, completed);
 }

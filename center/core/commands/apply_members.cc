@@ -45,23 +45,31 @@ EnrollOutcome enrolled(const Tables& tables, const Shard& shard) {
 
 // ---- register ----
 
+// Before level 6 only the last life is known.
+std::vector<LifeStart> starts_of(const Shard& shard) {
+  if (!shard.starts.empty() || !shard.epoch) return shard.starts;
+  return {{shard.epoch, shard.registered_next}};
+}
+
 RegisterOutcome answer(RegisterResult result, const Tables& tables, const Shard& shard) {
   const Incarnation incarnation = result == RegisterResult::kRegistered
                                       ? tables.members.manager(shard.manager).incarnation
                                       : Incarnation();
   RegisterOutcome outcome{result, shard.created_hi(), incarnation, shard.epoch, shard.life};
   if (result != RegisterResult::kBehind && result != RegisterResult::kRolledBack) return outcome;
-  outcome.starts = shard.starts;
-  // Below level 6 only the last life is known.
-  if (shard.starts.empty()) outcome.starts.push_back({shard.epoch, shard.registered_next});
+  outcome.starts = starts_of(shard);
   std::erase_if(outcome.starts, [&](LifeStart start) { return start.from >= shard.created_hi(); });
   return outcome;
 }
 
+// Forgets the lives that left no record in this store: they appended nothing, or to another copy.
 void note_start(Shard& shard, const Register& command) {
   constexpr std::size_t kStartsMax = 32;
-  if (!shard.starts.empty() && shard.starts.back().from == command.next_offset)
-    shard.starts.pop_back();
+  shard.starts = starts_of(shard);
+  std::erase_if(shard.starts, [&](LifeStart start) {
+    return start.from == command.next_offset ||
+           (command.written_epoch && start.epoch > command.written_epoch);
+  });
   if (shard.starts.size() >= kStartsMax) shard.starts.erase(shard.starts.begin());
   shard.starts.push_back({command.epoch, command.next_offset});
 }
@@ -109,12 +117,12 @@ void begin_life(Work& work, Shard& shard, const Register& command) {
   end_connections(work, shard.manager);  // those of the previous incarnation
   tables.lent.forget_manager(shard.manager);
   tables.members.begin_life(shard.manager);
+  if (work.since(Rules::k6)) note_start(shard, command);
   shard.epoch = command.epoch;
   shard.life = command.life;
   shard.durable_end = std::max(shard.durable_end, command.next_offset);
   shard.registered_at = work.index();
   shard.registered_next = command.next_offset;
-  if (work.since(Rules::k6)) note_start(shard, command);
   if (!command.address.empty()) manager.address = command.address;
   tables.bars.clear(shard.manager, shard.id);
   note_caught_up(tables, shard);
@@ -198,8 +206,13 @@ SimpleOutcome apply_seal(Work& work, const Seal& command) {
   if (shard->online) return {conflict("the registered life is online")};
   shard->sealed = true;
   shard->missing_from = std::max(command.next_offset, Offset(1));
-  shard->sealing = shard->missing_from < shard->created_hi();
-  tables.jobs.seal_shards[shard->id] = shard->missing_from;
+  Offset first = shard->missing_from;
+  if (command.others_from && command.others_from < std::min(first, shard->created_hi())) {
+    first = shard->others_from = command.others_from;
+    shard->others_to = shard->created_hi();
+  }
+  shard->sealing = first < shard->created_hi();
+  tables.jobs.seal_shards[shard->id] = first;
   continue_seals(work);
   tables.producers.sweep(tables.members);
   return {};

@@ -76,13 +76,13 @@ void quarantine(Work& work, TaskId task, Cause cause, std::string_view reason) {
 Offset quarantine_missing(Work& work, Shard& shard, Offset from) {
   const Cause cause = shard.removed ? Cause::kRemoved : Cause::kSealed;
   Offset at = shard.tasks.next_live(from);
-  while (at < shard.created_hi()) {
-    if (!work.spend()) return at;
+  while (shard.is_gone(at)) {
+    if (at >= shard.created_hi() || !work.spend()) return at;
     // Store no reason: there may be millions of tasks, and reason_of() derives it from the shard.
     quarantine(work, TaskId(shard.id, at), cause, "");
     at = shard.tasks.next_live(at.next());
   }
-  return at;
+  return shard.missing_from;  // the store has the tasks in between
 }
 
 void cancel(Work& work, TaskId task, Cause cause, std::string_view reason) {

@@ -80,6 +80,11 @@ Offset Ledger::created_hi(ShardId shard) const {
   return known == nullptr ? Offset(1) : known->created_hi();
 }
 
+bool Ledger::is_missing(TaskId task) const {
+  const Shard* shard = tables_->members.find_shard(task.shard());
+  return shard != nullptr && shard->is_missing(task.offset());
+}
+
 LedgerTotals Ledger::totals() const {
   const Tables& tables = *tables_;
   const Counters& counters = tables.counters;

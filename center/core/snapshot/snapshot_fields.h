@@ -43,8 +43,9 @@ void fields(Archive& ar, Shard& s, Offset& end) {
   ar(s.online), ar(s.sealed), ar(s.sealing), ar(s.removed), ar(s.missing_from), ar(s.durable_end),
       ar(s.crc_last);
   ar(s.registered_at), ar(s.registered_next), ar(s.caught_up_at), ar(s.waiting), ar(end);
-  if (ar.since(Rules::k6))
-    ar.list(s.starts, [](auto& a, LifeStart& start) { a(start.epoch), a(start.from); });
+  if (!ar.since(Rules::k6)) return;
+  ar.list(s.starts, [](auto& a, LifeStart& start) { a(start.epoch), a(start.from); });
+  ar(s.others_from), ar(s.others_to);
 }
 
 // The values and columns of a page are run-length encoded.

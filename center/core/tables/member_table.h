@@ -19,10 +19,12 @@ struct Shard {
   Epoch epoch;  // 0 before the first register
   Life life;
   bool online = false;
-  bool sealed = false;         // read-only; records already in its store may still be reported
-  bool sealing = false;        // its missing tasks are still being quarantined
-  bool removed = false;        // its manager was removed; unfinished tasks count as quarantined
-  Offset missing_from;         // if sealed, tasks at or above this offset have no payload
+  bool sealed = false;   // read-only; records already in its store may still be reported
+  bool sealing = false;  // its missing tasks are still being quarantined
+  bool removed = false;  // its manager was removed; unfinished tasks count as quarantined
+  Offset missing_from;   // if sealed, tasks at or above this offset have no payload
+  Offset others_from;    // nor have these, whose offsets hold the records of other tasks
+  Offset others_to;
   Offset durable_end{1};       // the highest value ever reported
   std::uint32_t crc_last = 0;  // of record created_hi - 1; 0 when that was reported as unreadable
   // The entry and next offset of the last registration, and the entry of the last registration
@@ -30,7 +32,7 @@ struct Shard {
   Lsn registered_at;
   Offset registered_next;
   Lsn caught_up_at;
-  std::vector<LifeStart> starts;  // of the last lives, oldest first; empty before level 6
+  std::vector<LifeStart> starts;  // of the lives that the last one descends from; from level 6
   std::uint64_t waiting = 0;      // ready or delayed
   TaskPages tasks;
 
@@ -38,7 +40,9 @@ struct Shard {
   // Returns true if the shard is sealed and has nothing left to report.
   [[nodiscard]] bool all_reported() const { return sealed && created_hi() >= missing_from; }
   // Returns true if the shard was sealed without this payload.
-  [[nodiscard]] bool is_missing(Offset offset) const { return sealed && offset >= missing_from; }
+  [[nodiscard]] bool is_missing(Offset offset) const {
+    return sealed && (offset >= missing_from || (offset >= others_from && offset < others_to));
+  }
   // Returns true if this payload cannot be read or reported any more.
   [[nodiscard]] bool is_gone(Offset offset) const { return removed || is_missing(offset); }
 };

@@ -83,6 +83,7 @@ bool TaskQueries::try_answer(const TaskQuestion& question) {
   }
   v1::ChannelAnswer answer;
   answer.set_index(ledger().index().value());
+  answer.set_payload_missing(ledger().is_missing(question.task));
   if (!found.ok()) {
     set_client_status(found.status(), answer);
   } else if (question.query.has_task_result()) {
@@ -154,6 +155,7 @@ void TaskQueries::answer_ended(const TaskQuestion& question, const Transition& e
 void TaskQueries::answer_forgotten(const TaskQuestion& question, TaskState ended,
                                    const std::string& reason) {
   v1::ChannelAnswer answer = client_answer_at(ledger().index());
+  answer.set_payload_missing(ledger().is_missing(question.task));
   TaskView view;
   view.task = question.task;
   view.state = ended;

@@ -82,6 +82,7 @@ void Registrar::act(const Registration::SendRegister& step) {
   request.set_created_hi_seen(step.created_hi_seen.value());
   request.set_crc_below(step.crc_below);
   request.set_address(address_);
+  if (!may_append_) request.set_written_epoch(logs_.active()->written_epoch().value());
   send(commands, [this](const v1::Outcome& outcome) { on_register_outcome(outcome.register_()); });
 }
 
@@ -109,6 +110,7 @@ void Registrar::act(const Registration::SendSeal& step) {
   seal.set_epoch(step.epoch.value());
   to_wire(step.life, seal.mutable_life());
   seal.set_next_offset(step.next_offset.value());
+  seal.set_others_from(step.others_from.value());
   send(commands, [this](const v1::Outcome& outcome) {
     const v1::SimpleOutcome& sealed = outcome.simple();
     run(machine_.seal_answered(status_from_wire(sealed), context_.loop.now()));

@@ -27,6 +27,8 @@ Status verdict(const Status& status, const v1::ChannelAnswer& answer) {
     case v1::DONE:
     case v1::DEAD:
     case v1::CANCELLED:
+      if (answer.payload_missing())
+        return Status(ErrorCode::kNotFound, "the payload is gone: its shard was sealed without it");
       // Follow the ledger even if the record still exists, so that the outcome does not depend on
       // when garbage is collected.
       if (task.payload_kept()) return {};

@@ -163,6 +163,32 @@ def an_older_copy_of_a_manager_is_sealed_and_goes_on_with_a_new_shard():
         check_works(trio, managers=manager.address)
 
 
+def a_directory_whose_ids_went_to_other_tasks_serves_only_its_own():
+    with Trio(managers=1) as trio:
+        manager = trio.managers[0]
+        trio.produce("q", ["shared"])
+        await_condition(lambda: trio.queue("q"), 10, "the ledger knows the first task")
+        trio.center.kill()
+        manager.pause()
+        shutil.copytree(manager.data, trio.folder / "older")
+        manager.resume()
+        lost, _ = trio.produce("q", ["lost", "unreported"])
+        manager.kill()
+        shutil.move(manager.data, trio.folder / "newer")
+        shutil.move(trio.folder / "older", manager.data)
+        trio.center.start()
+        manager.start()
+        assert trio.produce("q", ["other"]) == [lost]
+        await_condition(lambda: int(trio.queue("q")["ready"]) == 2, 10, "the ledger knows the other task")
+        manager.kill()
+        shutil.rmtree(manager.data)
+        shutil.move(trio.folder / "newer", manager.data)
+        manager.start()
+        assert sorted(row["payload"] for row in trio.consume("q", 2)) == ["shared", "unreported"]
+        assert trio.rows("task", "show", lost)[0]["state"] == "quarantined"
+        assert trio.baton("task", "payload", lost, code=3) == ""
+
+
 def a_running_copy_of_a_manager_is_refused_while_the_original_lives():
     with Trio() as trio:
         original = trio.managers[0]
@@ -256,6 +282,7 @@ if __name__ == "__main__":
                a_newer_format_is_refused_and_left_alone, a_damaged_identity_is_refused, a_lost_store_is_not_taken_for_an_empty_one,
                a_removed_managers_directory_needs_manager_remove, swapped_manager_directories_are_refused_by_name,
                an_older_copy_of_a_manager_is_sealed_and_goes_on_with_a_new_shard,
+               a_directory_whose_ids_went_to_other_tasks_serves_only_its_own,
                a_running_copy_of_a_manager_is_refused_while_the_original_lives,
                a_removed_center_directory_is_refused_by_the_managers, an_older_copy_of_the_center_is_refused,
                wrong_flags_and_taken_ports_are_one_clear_line])

@@ -100,8 +100,10 @@ Command Generator::member_command() {
     return ShardOffline{shard, known.epoch, chance(90) ? known.life : Life(uuid(3, 9999))};
   }
   if (dice < 94) return Report{shard, Offset(known.created_hi + random_.below(2))};
-  if (dice < 98)
-    return Seal{shard, known.epoch, known.life, Offset(1 + random_.below(known.created_hi + 10))};
+  if (dice < 98) {
+    const std::uint64_t end = 1 + random_.below(known.created_hi + 10);
+    return Seal{shard, known.epoch, known.life, Offset(end), Offset(end % 3 == 0 ? 0 : end / 2)};
+  }
   if (wishes_.removes) return Remove{known.manager};
   return Report{shard, Offset(known.created_hi)};
 }
@@ -119,6 +121,8 @@ Command Generator::shard_register() {
   c.next_offset = Offset(std::max(known.created_hi, known.durable_end) + random_.below(3));
   c.created_hi_seen = Offset(known.created_hi);
   c.crc_below = known.crc;
+  // Takes no random number, so that the recorded replays can be drawn again.
+  c.written_epoch = Epoch(known.epoch.value() - std::min(known.epoch.value(), lives_ % 3));
   if (chance(25)) {
     c.epoch = known.epoch;
     c.life = known.life;

@@ -15,9 +15,7 @@ ActOutcome Oracle::act_on(const ActOn& c) {
       outcome.items.push_back({{ErrorCode::kNotFound, ""}, TaskState::kNone});
     } else if (!tasks.contains(id)) {
       const OracleShard& shard = shards.at(id.shard());
-      const bool never =
-          since(Rules::k6) &&
-          (shard.removed || (shard.sealed && id.offset().value() >= shard.missing_from));
+      const bool never = since(Rules::k6) && (shard.removed || is_missing(id));
       outcome.items.push_back(
           {{never ? ErrorCode::kNotFound : ErrorCode::kUnavailable, ""}, TaskState::kNone});
     } else if (tasks[id].finished() && !tasks[id].kept) {

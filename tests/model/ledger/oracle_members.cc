@@ -64,14 +64,19 @@ RegisterOutcome Oracle::register_shard(const Register& c) {
     if (!same) {
       void_credit(shard.manager, true);
       manager.incarnation = Incarnation(++incarnations_);
+      if (since(Rules::k6)) {
+        std::map<Offset, Epoch>& lives = shard.last_life_from;
+        if (shard.epoch) lives[Offset(shard.registered_next)] = shard.epoch;
+        if (c.written_epoch)
+          std::erase_if(lives, [&](const auto& life) { return life.second > c.written_epoch; });
+        lives[c.next_offset] = c.epoch;
+        if (lives.size() > 32) lives.erase(lives.begin());
+      }
       shard.epoch = c.epoch;
       shard.life = c.life;
       shard.durable_end = std::max(shard.durable_end, c.next_offset.value());
       shard.registered_at = index_;
       shard.registered_next = c.next_offset.value();
-      if (since(Rules::k6)) shard.last_life_from[c.next_offset] = c.epoch;
-      if (shard.last_life_from.size() > 32)
-        shard.last_life_from.erase(shard.last_life_from.begin());
       std::erase_if(bars_, [&](const auto& bar) {
         return bar.first.first == shard.manager || bar.first.second == c.shard;
       });
@@ -87,7 +92,7 @@ RegisterOutcome Oracle::register_shard(const Register& c) {
   const bool outdated = result == RegisterResult::kBehind || result == RegisterResult::kRolledBack;
   std::vector<LifeStart> starts;
   std::map<Offset, Epoch> lives = shard.last_life_from;
-  lives[Offset(shard.registered_next)] = shard.epoch;
+  if (shard.epoch) lives[Offset(shard.registered_next)] = shard.epoch;
   for (const auto& [from, epoch] : lives) {
     if (outdated && from.value() < shard.created_hi) starts.push_back({epoch, from});
   }
@@ -152,6 +157,7 @@ Status Oracle::seal(const Seal& c) {
   if (shard.online) return conflict();
   shard.sealed = true;
   shard.missing_from = std::max<std::uint64_t>(1, c.next_offset.value());
+  if (c.others_from) shard.of_others = {c.others_from.value(), shard.created_hi};
   for (const TaskId id : std::set<TaskId>(alive_)) {
     if (id.shard() == c.shard && is_missing(id)) quarantine(id, Cause::kSealed);
   }
@@ -216,7 +222,9 @@ void Oracle::quarantine(TaskId id, Cause cause) {
 
 bool Oracle::is_missing(TaskId id) const {
   const OracleShard& shard = shards.at(id.shard());
-  return shard.sealed && id.offset().value() >= shard.missing_from;
+  const std::uint64_t offset = id.offset().value();
+  const auto [from, to] = shard.of_others;
+  return shard.sealed && (offset >= shard.missing_from || (from <= offset && offset < to));
 }
 
 void Oracle::caught_up(OracleShard& shard) {

@@ -103,6 +103,7 @@ struct OracleShard {
   bool sealed = false;
   bool removed = false;
   std::uint64_t missing_from = 0;
+  std::pair<std::uint64_t, std::uint64_t> of_others;  // from, to
   std::uint64_t created_hi = 1;
   std::uint64_t durable_end = 1;
   std::uint32_t crc = 0;

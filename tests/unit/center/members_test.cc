@@ -171,6 +171,42 @@ TEST_CASE("an outdated store is told where later lives appended the tasks that t
   CHECK(outcome.starts == (rules == Rules::k5 ? std::vector{last} : std::vector{first, last}));
 }
 
+TEST_CASE("a life that left no record in the store that came after it is forgotten") {
+  LedgerDriver world(Rules::k6);
+  TestManager m = world.manager(1);
+  const Register outdated = next_register(world, m, 7);
+  world.create(m, 2);
+  world.stop(m);
+  world.start(m, 200);  // from a copy that lacks two unreported records
+  world.stop(m);
+  Register whole = next_register(world, m, 201);
+  whole.next_offset = Offset(5);
+  whole.written_epoch = Epoch(1);
+  m.incarnation = world.ask<RegisterOutcome>(Incarnation(), whole).incarnation;
+  m.epoch = whole.epoch;
+  m.life = whole.life;
+  world.create(m, 2);
+  world.stop(m);
+
+  CHECK(world.ask<RegisterOutcome>(Incarnation(), outdated).starts ==
+        std::vector{LifeStart{Epoch(1), Offset(1)}});
+}
+
+TEST_CASE("a seal quarantines the tasks whose offsets hold other records, and takes the rest") {
+  LedgerDriver world(Rules::k6);
+  TestManager m = world.manager(1);
+  world.create(m, 3);
+  world.stop(m);
+
+  REQUIRE(world.tell(Incarnation(), Seal{m.shard, m.epoch, m.life, Offset(6), Offset(2)}).ok());
+
+  for (const std::uint64_t offset : {1U, 2U, 3U}) {
+    CHECK(world.view(TaskId(m.shard, Offset(offset))).state ==
+          (offset == 1 ? TaskState::kReady : TaskState::kQuarantined));
+  }
+  CHECK_FALSE(world.ledger().is_missing(TaskId(m.shard, Offset(4))));
+}
+
 TEST_CASE("a task that its shard can never report is not found, instead of awaited for ever") {
   LedgerDriver world;
   TestManager m = world.manager(1);
@@ -185,6 +221,8 @@ TEST_CASE("a task that its shard can never report is not found, instead of await
   CHECK(code_of(5) == ErrorCode::kUnavailable);
 
   REQUIRE(world.tell(Incarnation(), Seal{m.shard, m.epoch, m.life, Offset(5)}).ok());
+  CHECK_FALSE(world.ledger().is_missing(TaskId(m.shard, Offset(4))));
+  CHECK(world.ledger().is_missing(TaskId(m.shard, Offset(5))));
   CHECK(code_of(4) == ErrorCode::kUnavailable);
   CHECK(code_of(5) == ErrorCode::kNotFound);
 

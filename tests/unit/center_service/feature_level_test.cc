@@ -171,5 +171,16 @@ TEST_CASE("an entry of level 1 has only what 0.1.0 knows", "[level]") {
         encode_entry(entry_of(false), Rules::k1));
 }
 
+TEST_CASE("the epoch of a store's last append is logged from level 6 on", "[level]") {
+  const FeatureLevel level = GENERATE(FeatureLevel::k1, FeatureLevel::k5, FeatureLevel::k6);
+  v1::LedgerEntry entry;
+  v1::Register& request = *entry.add_batch()->add_command()->mutable_register_();
+  request.set_written_epoch(3);
+
+  encode_at_level(entry, level, WallTime{1000});
+
+  CHECK(request.written_epoch() == (level == FeatureLevel::k6 ? 3 : 0));
+}
+
 }  // namespace
 }  // namespace baton::center::testing::feature_level_test

@@ -135,7 +135,8 @@ Command RandomCommands::make(int kind) {
                       .next_offset = offset(),
                       .created_hi_seen = offset(),
                       .crc_below = static_cast<std::uint32_t>(number(UINT32_MAX)),
-                      .address = name() + ":7101"};
+                      .address = name() + ":7101",
+                      .written_epoch = Epoch(number(1'000'000))};
     case 2:
       return created();
     case 3:
@@ -167,7 +168,7 @@ Command RandomCommands::make(int kind) {
     case 12:
       return ShardOffline{shard(), Epoch(number(1'000'000)), Life(random_.uuid())};
     case 13:
-      return Seal{shard(), Epoch(number(1'000'000)), Life(random_.uuid()), offset()};
+      return Seal{shard(), Epoch(number(1'000'000)), Life(random_.uuid()), offset(), offset()};
     case 14:
       return TermStart{Term(number(1'000'000)), ClusterId(random_.uuid()), random_.uuid(), lease(),
                        WallTime{1'790'000'000'000}};

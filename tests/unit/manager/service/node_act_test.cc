@@ -172,6 +172,19 @@ TEST_CASE_METHOD(ActWorld, "a payload query returns the task and its payload") {
   CHECK(answer(query).code() == v1::UNAVAILABLE);
 }
 
+TEST_CASE_METHOD(ActWorld, "a record that a seal left out is not shown as the task's payload") {
+  center.on_query = [](const v1::Query& query) {
+    v1::ChannelAnswer answer;
+    answer.mutable_answer()->mutable_task()->set_task(query.task_show().task());
+    answer.set_payload_missing(true);
+    return answer;
+  };
+  v1::Query query;
+  query.mutable_task_payload()->set_task(task(2).value());
+
+  CHECK(answer(query).code() == v1::NOT_FOUND);
+}
+
 TEST_CASE_METHOD(ActWorld, "wait and explain queries for existing tasks go to the center") {
   v1::Query wait;
   wait.mutable_task_wait()->set_task(task(1).value());

@@ -539,6 +539,7 @@ class CopyWorld : public OptionsWorld {
       info.set_state(state);
       info.set_payload_kept(kept && !forgotten);
       if (!forgotten) info.set_queue("mail");
+      answer.set_payload_missing(missing);
       return answer;
     };
   }
@@ -550,6 +551,7 @@ class CopyWorld : public OptionsWorld {
   v1::TaskState state = v1::DEAD;
   bool kept = true;        // Whether the original's payload is kept.
   bool forgotten = false;  // Whether the ledger has dropped the original's row.
+  bool missing = false;    // Whether the original's shard was sealed without it.
   std::vector<v1::Query> asked;
 };
 
@@ -601,6 +603,12 @@ TEST_CASE_METHOD(CopyWorld,
   const v1::Produced produced = copy(task(1), 2);
   CHECK(produced.run(0).code() == v1::NOT_FOUND);
   CHECK(produced.run(0).message().find("keep all") != std::string::npos);
+}
+
+TEST_CASE_METHOD(CopyWorld, "a record that a seal left out is not copied") {
+  produce_with(1, {"of another task"}, {});
+  missing = true;
+  CHECK(copy(task(1), 2).run(0).code() == v1::NOT_FOUND);
 }
 
 TEST_CASE_METHOD(CopyWorld, "the copies of one request stay within the memory limit") {

@@ -72,6 +72,7 @@ TEST_CASE_METHOD(
   CHECK(second.next_offset() == 2);
   CHECK(second.created_hi_seen() == 2);
   CHECK(second.crc_below() == crc);
+  CHECK(second.written_epoch() == first.epoch());
 }
 
 TEST_CASE_METHOD(NodeWorld, "nothing is stored while the center has not answered a register") {
@@ -105,6 +106,7 @@ TEST_CASE_METHOD(NodeWorld, "a seal leaves out the records whose offsets a later
   start_registered();
 
   CHECK(center.last(v1::Command::kSeal).seal().next_offset() == (last_is_unreported ? 4 : 2));
+  CHECK(center.last(v1::Command::kSeal).seal().others_from() == 2);
 }
 
 TEST_CASE_METHOD(
