@@ -73,8 +73,8 @@ void CenterLink::fill_hello(v1::Hello& hello) {
   if (identity.cluster) to_wire(identity.cluster, hello.mutable_cluster());
   hello.set_name(identity.name);
   to_wire(identity.store, hello.mutable_store());
-  hello.set_generation_seen(identity.generation.value());
-  hello.set_index_seen(identity.ledger_index.value());
+  hello.set_generation_seen(generation_.value());
+  hello.set_index_seen(index_.value());
   hello.add_feature(std::string(kBeatsWhenAsked));
   hello.add_feature(std::string(kRuns));
   hello.add_feature(std::string(kFeatureLevels));
@@ -92,11 +92,10 @@ Status CenterLink::on_hello_ok(const v1::HelloOk& hello) {
   }
   const Generation generation(hello.generation());
   const Lsn index(hello.index());
-  if (identity.cluster &&
-      std::tie(generation, index) < std::tie(identity.generation, identity.ledger_index)) {
+  if (identity.cluster && std::tie(generation, index) < std::tie(generation_, index_)) {
     return Status(ErrorCode::kDataLoss, "ledger went back: this manager has seen position " +
-                                            position(identity.generation, identity.ledger_index) +
-                                            ", the center is at " + position(generation, index));
+                                            position(generation_, index_) + ", the center is at " +
+                                            position(generation, index));
   }
   if (Status status = logs_.set_cluster(cluster); !status.ok()) return status;
   note_position(generation, index);

@@ -280,6 +280,21 @@ TEST_CASE_METHOD(
              Catch::StartsWith(foreign ? "foreign cluster: " : "ledger went back: "));
 }
 
+TEST_CASE_METHOD(NodeWorld,
+                 "a running manager notices the loss of an entry that it has not saved") {
+  center.checks_hello = GENERATE(true, false);
+  center.start();
+  start_registered();
+  produce(*client(), 1, {"a"});
+  until([&] { return center.created_hi == 2; });
+  run_for(std::chrono::milliseconds(100));
+  center.stop();
+  --center.index;
+  center.start();
+  until([&] { return !failure.ok(); }, std::chrono::seconds(20));
+  CHECK_THAT(failure.message(), Catch::StartsWith("ledger went back: "));
+}
+
 TEST_CASE_METHOD(NodeWorld, "a manager logs once why its center cannot be reached") {
   REQUIRE(start().ok());
   until([&] { return logger.has("center cannot be reached"); }, std::chrono::seconds(1));
