@@ -77,6 +77,11 @@ void note_start(Shard& shard, const Register& command) {
 bool is_rolled_back(const Shard& shard, const Register& command) {
   if (command.next_offset < shard.created_hi() || command.next_offset < shard.durable_end)
     return true;
+  // The CRC does not show this if both copies end in the same payload.
+  const auto is_foreign = [&](LifeStart start) {
+    return start.epoch > command.written_epoch && start.from < shard.created_hi();
+  };
+  if (command.written_epoch && std::ranges::any_of(starts_of(shard), is_foreign)) return true;
   // A record that was reported as unreadable has no CRC to compare.
   const bool can_prove = shard.created_hi() > Offset(1) && shard.crc_last != 0;
   return can_prove && command.created_hi_seen == shard.created_hi() &&

@@ -46,6 +46,14 @@ RegisterResult Oracle::judge(const OracleShard& shard, const Register& c) const 
   if (c.epoch <= shard.epoch) return RegisterResult::kBehind;
   if (c.next_offset.value() < shard.created_hi) return RegisterResult::kRolledBack;
   if (c.next_offset.value() < shard.durable_end) return RegisterResult::kRolledBack;
+  if (c.written_epoch) {
+    if (shard.epoch > c.written_epoch && shard.registered_next < shard.created_hi)
+      return RegisterResult::kRolledBack;
+    for (const auto& [from, epoch] : shard.last_life_from) {
+      if (epoch > c.written_epoch && from.value() < shard.created_hi)
+        return RegisterResult::kRolledBack;
+    }
+  }
   if (c.created_hi_seen.value() != shard.created_hi) return RegisterResult::kExpected;
   if (shard.created_hi > 1 && shard.crc != 0 && c.crc_below != shard.crc)
     return RegisterResult::kRolledBack;

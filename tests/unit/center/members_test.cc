@@ -192,6 +192,19 @@ TEST_CASE("a life that left no record in the store that came after it is forgott
         std::vector{LifeStart{Epoch(1), Offset(1)}});
 }
 
+TEST_CASE("a store that a later life's tasks never reached is rolled back, whatever its last CRC") {
+  LedgerDriver world(Rules::k6);
+  TestManager m = world.manager(1);
+  world.stop(m);
+  world.start(m, 200);
+  world.create(m, 2);
+  world.stop(m);
+  Register copy = next_register(world, m, 201);
+  copy.written_epoch = Epoch(1);
+
+  CHECK(world.ask<RegisterOutcome>(Incarnation(), copy).result == RegisterResult::kRolledBack);
+}
+
 TEST_CASE("a seal quarantines the tasks whose offsets hold other records, and takes the rest") {
   LedgerDriver world(Rules::k6);
   TestManager m = world.manager(1);
