@@ -99,7 +99,7 @@ int verify(const CommonOptions& common, const std::string& data) {
       env, data, progress, [](const auto& jobs) { run_side_by_side(jobs, kReplaysAtOnceMax); });
   if (drawn_at > 0) std::fprintf(stderr, "\r\033[K");
   if (!report.ok()) {
-    print_error(report.status());
+    print_error(report.status().to_string());
     return exit_code(report.status().code());
   }
   const double seconds = static_cast<double>(env.NowMicros() - began_us) / 1e6;

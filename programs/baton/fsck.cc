@@ -237,7 +237,7 @@ int fsck(const CommonOptions& common, const std::string& path) {
   DurableEnv env(*leveldb::Env::Default());
   auto opened = ExaminedDir::open(env, path, tell);
   if (!opened.ok()) {
-    print_error(opened.status());
+    print_error(opened.status().to_string());
     return exit_code(opened.status().code());
   }
   ExaminedDir& dir = *opened.value();

@@ -164,7 +164,7 @@ def a_running_daemon_makes_it_refuse():
         for daemon in trio.daemons():
             code, out, err = run("--data", daemon.data)
             assert code == 5 and not out and "a daemon is using it" in err.replace(str(daemon.data), "it"), (code, out, err)
-            assert len(err.splitlines()) <= 2, err
+            assert len(err.splitlines()) == 1, err
 
 
 def wrong_directories_are_one_clear_error():
