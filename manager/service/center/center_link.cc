@@ -117,6 +117,11 @@ Status CenterLink::on_hello_ok(const v1::HelloOk& hello) {
 // Conflict means a foreign cluster and data_loss a ledger that went back, whether the center or
 // on_hello_ok() detected it. A HELLO fails with these codes for no other reason.
 void CenterLink::on_attempt_failed(const Status& reason) {
+  if (reason.code() == ErrorCode::kDataLoss) {
+    // Otherwise a restart would forget the position, and accept that center.
+    if (const Status saved = logs_.note_ledger(generation_, index_); !saved.ok())
+      context_.logger.error("ledger position not saved", {kv("status", saved)});
+  }
   if (reason.code() == ErrorCode::kConflict || reason.code() == ErrorCode::kDataLoss) {
     return events_.on_foreign(reason);
   }

@@ -293,6 +293,12 @@ TEST_CASE_METHOD(NodeWorld,
   center.start();
   until([&] { return !failure.ok(); }, std::chrono::seconds(20));
   CHECK_THAT(failure.message(), Catch::StartsWith("ledger went back: "));
+
+  kill();
+  failure = Status();
+  REQUIRE(start().ok());
+  until([&] { return !failure.ok(); });
+  CHECK_THAT(failure.message(), Catch::StartsWith("ledger went back: "));
 }
 
 TEST_CASE_METHOD(NodeWorld, "a manager logs once why its center cannot be reached") {
