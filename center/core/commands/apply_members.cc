@@ -67,8 +67,9 @@ void note_start(Shard& shard, const Register& command) {
   constexpr std::size_t kStartsMax = 32;
   shard.starts = starts_of(shard);
   std::erase_if(shard.starts, [&](LifeStart start) {
-    return start.from == command.next_offset ||
-           (command.written_epoch && start.epoch > command.written_epoch);
+    // A manager of 0.2.0 does not say. Forgetting too much never seals a healthy store.
+    if (!command.written_epoch) return start.from >= shard.created_hi();
+    return start.from == command.next_offset || start.epoch > command.written_epoch;
   });
   if (shard.starts.size() >= kStartsMax) shard.starts.erase(shard.starts.begin());
   shard.starts.push_back({command.epoch, command.next_offset});

@@ -122,7 +122,8 @@ Command Generator::shard_register() {
   c.created_hi_seen = Offset(known.created_hi);
   c.crc_below = known.crc;
   // Takes no random number, so that the recorded replays can be drawn again.
-  if (known.epoch) c.written_epoch = Epoch(known.epoch.value() - (lives_ % 7 == 0 ? 1 : 0));
+  if (known.epoch && lives_ % 5 != 0)
+    c.written_epoch = Epoch(known.epoch.value() - (lives_ % 7 == 0 ? 1 : 0));
   if (chance(25)) {
     c.epoch = known.epoch;
     c.life = known.life;

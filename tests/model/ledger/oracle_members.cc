@@ -75,6 +75,7 @@ RegisterOutcome Oracle::register_shard(const Register& c) {
       if (since(Rules::k6)) {
         std::map<Offset, Epoch>& lives = shard.last_life_from;
         if (shard.epoch) lives[Offset(shard.registered_next)] = shard.epoch;
+        if (!c.written_epoch) lives.erase(lives.lower_bound(Offset(shard.created_hi)), lives.end());
         if (c.written_epoch)
           std::erase_if(lives, [&](const auto& life) { return life.second > c.written_epoch; });
         lives[c.next_offset] = c.epoch;

@@ -181,7 +181,7 @@ TEST_CASE("a life that left no record in the store that came after it is forgott
   world.stop(m);
   Register whole = next_register(world, m, 201);
   whole.next_offset = Offset(5);
-  whole.written_epoch = Epoch(1);
+  whole.written_epoch = Epoch(GENERATE(1U, 0U));
   m.incarnation = world.ask<RegisterOutcome>(Incarnation(), whole).incarnation;
   m.epoch = whole.epoch;
   m.life = whole.life;
@@ -205,7 +205,7 @@ TEST_CASE("a store that a later life's tasks never reached is rolled back, whate
   CHECK(world.ask<RegisterOutcome>(Incarnation(), copy).result == RegisterResult::kRolledBack);
 }
 
-TEST_CASE("a seal quarantines the tasks whose offsets hold other records, and takes the rest") {
+TEST_CASE("a seal quarantines the tasks whose offsets hold other records, and no later one") {
   LedgerDriver world(Rules::k6);
   TestManager m = world.manager(1);
   world.create(m, 3);

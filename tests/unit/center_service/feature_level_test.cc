@@ -171,15 +171,25 @@ TEST_CASE("an entry of level 1 has only what 0.1.0 knows", "[level]") {
         encode_entry(entry_of(false), Rules::k1));
 }
 
-TEST_CASE("the epoch of a store's last append is logged from level 6 on", "[level]") {
+TEST_CASE("the fields of level 6 are neither written nor read below it", "[level]") {
   const FeatureLevel level = GENERATE(FeatureLevel::k1, FeatureLevel::k5, FeatureLevel::k6);
+  const Life life(Uuid{1, 2});
   v1::LedgerEntry entry;
-  v1::Register& request = *entry.add_batch()->add_command()->mutable_register_();
-  request.set_written_epoch(3);
+  v1::LedgerBatch& batch = *entry.add_batch();
+  encode_command(Register{ShardId(1), StoreId(Uuid{3, 4}), Epoch(4), life, Offset(9), Offset(9), 0,
+                          "", Epoch(3)},
+                 batch.add_command());
+  encode_command(Seal{ShardId(1), Epoch(4), life, Offset(9), Offset(3)}, batch.add_command());
+  const std::uint64_t kept = level == FeatureLevel::k6 ? 3 : 0;
+
+  // An older center logs them as unknown fields.
+  const Entry read = decode_entry(Lsn(1), encode_entry(entry, level)).value();
+  CHECK(std::get<Register>(read.batches[0].commands[0]).written_epoch == Epoch(kept));
+  CHECK(std::get<Seal>(read.batches[0].commands[1]).others_from == Offset(kept));
 
   encode_at_level(entry, level, WallTime{1000});
-
-  CHECK(request.written_epoch() == (level == FeatureLevel::k6 ? 3 : 0));
+  CHECK(batch.command(0).register_().written_epoch() == kept);
+  CHECK(batch.command(1).seal().others_from() == kept);
 }
 
 }  // namespace
