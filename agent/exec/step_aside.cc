@@ -10,6 +10,7 @@
 #include <fcntl.h>
 #include <signal.h>
 #include <sys/prctl.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 namespace baton::exec {
@@ -42,7 +43,9 @@ void default_signals() {
   ::sigprocmask(SIG_SETMASK, &all, nullptr);
   struct sigaction action{};
   action.sa_handler = SIG_DFL;
-  for (int signal = 1; signal < NSIG; ++signal) ::sigaction(signal, &action, nullptr);
+  // The C library refuses its own two signals, which its posix_spawn() leaves ignored.
+  for (int signal = 1; signal < NSIG; ++signal)
+    ::syscall(SYS_rt_sigaction, signal, &action, nullptr, std::size_t{NSIG / 8});
 }
 
 void keep_only(std::vector<int>& files) {

@@ -13,6 +13,7 @@
 #include <fcntl.h>
 #include <signal.h>
 #include <sys/resource.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 #include "agent/exec/process_table.h"
@@ -219,6 +220,10 @@ TEST_CASE("terminate ends what has a group of its own, and what is stopped") {
 }
 
 TEST_CASE("a command has no terminal to wait for, and hears every signal") {
+  struct sigaction ignore{};
+  ignore.sa_handler = SIG_IGN;
+  ::syscall(SYS_rt_sigaction, 32, &ignore, nullptr,
+            std::size_t{NSIG / 8});  // as after glibc's posix_spawn()
   const auto before = std::signal(SIGXFSZ, SIG_IGN);
   Child child("(exec </dev/tty) 2>/dev/null && echo terminal; grep SigIgn /proc/$$/status");
   std::signal(SIGXFSZ, before);
