@@ -9,6 +9,7 @@
 # `BATON_BIN=$PWD/build/tsan/bin scripts/exactly_once.sh` runs such faults. Some of Debian's libraries are not
 # instrumented; their locks are still seen, and nothing is suppressed. Two tests of `baton fence
 # --wait` are left out: ThreadSanitizer holds a signal back while flock() waits, and that signal is what ends the wait.
+# So is the case of unit/exec_test in which a start fails: it turns vfork() into fork(), so the child's errno is lost.
 set -euo pipefail
 if [[ "${1:-}" == -h || "${1:-}" == --help ]]; then
   sed -n '2,/^[^#]/{s/^# \{0,1\}//p}' "$0"

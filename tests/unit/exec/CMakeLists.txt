@@ -1,4 +1,7 @@
-baton_add_test(NAME exec_test KIND unit LIBRARIES baton::exec
+if(BATON_SANITIZE STREQUAL thread)
+  set(left_out "~[vfork]")  # see scripts/tsan.sh
+endif()
+baton_add_test(NAME exec_test KIND unit LIBRARIES baton::exec ARGUMENTS ${left_out}
   SOURCES
     child_files_test.cc
     child_process_test.cc

@@ -155,7 +155,7 @@ TEST_CASE("a command that cannot be found fails like in a shell") {
   CHECK(child.wait().code == 127);
 }
 
-TEST_CASE("a command that the system does not start says why") {
+TEST_CASE("a command that the system does not start says why", "[vfork]") {
   Child child("true #" + std::string(200'000, 'x'));  // longer than an argument may be
   CHECK(child.wait().start.code() == ErrorCode::kUnavailable);
   CHECK(child.exit->start.message() == "cannot start /bin/sh: Argument list too long");
