@@ -81,13 +81,14 @@ void ForgottenEnds::look_up(TaskId task, const std::string& cursor,
 
 void ForgottenEnds::on_page(TaskId task, const Result<HistoryPage>& page,
                             std::optional<HistoryEvent> last) {
-  if (page.status().code() == ErrorCode::kRetryLater) return tell(task, page.status());
-  if (page.ok()) {
-    for (const HistoryEvent& event : page.value().events) {
-      if (!is_note(event.transition)) last = event;
-    }
-    if (!page.value().next.empty()) return look_up(task, page.value().next, std::move(last));
+  // A missing file must not read as a missing task.
+  if (page.status().code() == ErrorCode::kNotFound)
+    return tell(task, Status(ErrorCode::kDataLoss, page.status().message()));
+  if (!page.ok()) return tell(task, page.status());
+  for (const HistoryEvent& event : page.value().events) {
+    if (!is_note(event.transition)) last = event;
   }
+  if (!page.value().next.empty()) return look_up(task, page.value().next, std::move(last));
   // If the archive has dropped the end, all we know is that the task finished.
   if (!last || !has_ended(last->transition.to)) return tell(task, End{});
   tell(task, End{last->transition.to,

@@ -439,6 +439,25 @@ TEST_CASE("a wait returns how the task ended, even if its row is dropped") {
   }
 }
 
+TEST_CASE("a purged task is not said to be done because the archive cannot be read") {
+  CenterWorld world;
+  TestManager& manager = with_three_tasks(world, 0);
+  v1::Query purge;
+  purge.mutable_queue_purge()->set_queue("q");
+  REQUIRE(manager.ask_client(purge).answer().purge().tasks() == 3);
+  world.restart_center();
+  REQUIRE(world.scheduler.run_until([&] { return manager.closed > 0 && manager.is_open(); }, 10s));
+  REQUIRE(manager.register_again().result() == v1::REGISTERED);
+  v1::Query wait;
+  wait.set_timeout_ms(2000);
+  wait.mutable_task_wait()->set_task(TaskId(manager.shard, Offset(1)).value());
+
+  world.env.fail_read_at(world.env.reads() + 1);
+
+  CHECK(manager.ask_client(wait).code() == v1::DATA_LOSS);
+  CHECK(manager.ask_client(wait).answer().task().state() == v1::CANCELLED);
+}
+
 TEST_CASE("changing a queue returns its new settings") {
   CenterWorld world;
   TestManager& manager = with_three_tasks(world, 0);
