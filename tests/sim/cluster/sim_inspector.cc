@@ -9,6 +9,9 @@ namespace baton::sim {
 namespace {
 
 constexpr Duration kLookLimit = std::chrono::seconds(10);
+// A result is asked for once. Its manager may stay paused for 8 s after the healing, and the client
+// may then be in a backoff of 10 s.
+constexpr Duration kResultLimit = std::chrono::seconds(18) + kLookLimit;
 constexpr std::size_t kAtOnce = 32;
 constexpr std::size_t kExplained = 5;
 
@@ -184,7 +187,7 @@ void SimInspector::look_at_result(TaskId task, const client::TaskInfo& info) {
   if (acked->second.empty() || !random_.one_in(2)) return;
   results_awaited_++;
   client().admin().task_result(
-      task, kLookLimit,
+      task, kResultLimit,
       [this, task, &acked = acked->second](const Result<client::TaskResult>& got) {
         results_awaited_--;
         const bool gone = got.status().code() == ErrorCode::kNotFound;
