@@ -67,6 +67,7 @@ class SimEnv final : public leveldb::Env, public EnvExtras {
   void fail_at(std::uint64_t operation, Fault fault, bool sticky = false);
   void fail_read_at(std::uint64_t read) { fail_read_at_ = read; }
   void set_capacity(std::uint64_t bytes) { capacity_ = bytes; }
+  [[nodiscard]] std::uint64_t capacity() const { return capacity_; }
   // The hook runs before each operation that changes the disk and receives its kind ("append",
   // "sync", ...). Use it to simulate latency.
   void set_on_operation(std::function<void(const char* kind)> hook) { hook_ = std::move(hook); }
