@@ -43,7 +43,8 @@ if(BATON_CCACHE AND CMAKE_GENERATOR STREQUAL Ninja AND NOT CMAKE_CXX_COMPILER_LA
   set(CMAKE_CXX_COMPILER_LAUNCHER env "CCACHE_BASEDIR=${PROJECT_SOURCE_DIR}" CCACHE_NOHASHDIR=1 CCACHE_PCH_EXTSUM=1
     CCACHE_DEPEND=1  # saves a run of the preprocessor for each unit
     CCACHE_IGNOREOPTIONS=-Xclang  # names that header by an absolute path; any other -Xclang flag is not hashed either
-    CCACHE_SLOPPINESS=pch_defines,time_macros "${BATON_CCACHE}")
+    CCACHE_SLOPPINESS=pch_defines,time_macros
+    bash "${CMAKE_CURRENT_LIST_DIR}/relative_unit.sh" "${PROJECT_SOURCE_DIR}" "${BATON_CCACHE}")
 endif()
 
 # For setup code. In a sanitized build, optimising the templates of CLI11 and nlohmann-json costs

@@ -17,4 +17,5 @@ baton_add_script_test(NAME protocol_tables SCRIPT ../../../scripts/protocol_tabl
 baton_add_script_test(NAME protocol_tables_finds SCRIPT protocol_tables_test.py KIND checks)
 baton_add_script_test(NAME campaign SCRIPT campaign_test.py KIND checks)
 baton_add_script_test(NAME instructions SCRIPT instructions_test.py KIND checks)
+baton_add_script_test(NAME ccache SCRIPT ccache_test.py KIND checks)
 baton_add_script_test(NAME run_tests SCRIPT run_tests_test.py KIND checks)
