@@ -81,9 +81,6 @@ void ForgottenEnds::look_up(TaskId task, const std::string& cursor,
 
 void ForgottenEnds::on_page(TaskId task, const Result<HistoryPage>& page,
                             std::optional<HistoryEvent> last) {
-  // A missing file must not read as a missing task.
-  if (page.status().code() == ErrorCode::kNotFound)
-    return tell(task, Status(ErrorCode::kDataLoss, page.status().message()));
   if (!page.ok()) return tell(task, page.status());
   for (const HistoryEvent& event : page.value().events) {
     if (!is_note(event.transition)) last = event;

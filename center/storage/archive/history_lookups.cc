@@ -120,6 +120,9 @@ void HistoryLookups::finish(const Status& status) {
   const std::shared_ptr<Lookup> lookup = std::move(waiting_.front());
   waiting_.pop_front();
   if (!waiting_.empty()) loop_.post(gate_.on_loop([this] { advance(); }));
+  // A missing file must not read as a missing task.
+  if (status.code() == ErrorCode::kNotFound)
+    return lookup->done(Status(ErrorCode::kDataLoss, status.message()));
   if (!status.ok()) return lookup->done(status);
   HistoryPage page = lookup->reader.take(lookup->reader.full());
   page.kept_from = archive_.first_index();

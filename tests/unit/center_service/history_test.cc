@@ -400,6 +400,17 @@ TEST_CASE("a damaged record is reported with its segment, not skipped") {
   CHECK(status.message().find(first) != std::string::npos);
 }
 
+TEST_CASE("missing files are data loss, and do not read as a missing task") {
+  Bench bench;
+  REQUIRE(bench.open().ok());
+  tell_a_life(bench, 25);
+  bench.seal();
+  for (const char* kind : {"segment-", "index-"})
+    bench.disk.disk().remove(std::string(kDirectory) + "/" + bench.files(kind).front());
+
+  CHECK(bench.look().status().code() == ErrorCode::kDataLoss);
+}
+
 TEST_CASE("a replay of entries that an older Baton archived is compared in the form they have") {
   Bench bench(1 << 20);
   std::string bytes = encode_segment_header(Lsn(1), {}, 2);
