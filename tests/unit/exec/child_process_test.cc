@@ -222,11 +222,13 @@ TEST_CASE("terminate ends what has a group of its own, and what is stopped") {
 TEST_CASE("a command has no terminal to wait for, and hears every signal") {
   struct sigaction ignore{};
   ignore.sa_handler = SIG_IGN;
-  ::syscall(SYS_rt_sigaction, 32, &ignore, nullptr,
-            std::size_t{NSIG / 8});  // as after glibc's posix_spawn()
+  struct sigaction before_32{};
+  constexpr std::size_t kMaskBytes = NSIG / 8;
+  ::syscall(SYS_rt_sigaction, 32, &ignore, &before_32, kMaskBytes);  // as after posix_spawn()
   const auto before = std::signal(SIGXFSZ, SIG_IGN);
   Child child("(exec </dev/tty) 2>/dev/null && echo terminal; grep SigIgn /proc/$$/status");
   std::signal(SIGXFSZ, before);
+  ::syscall(SYS_rt_sigaction, 32, &before_32, nullptr, kMaskBytes);
   child.wait();
   CHECK(child.output() == "SigIgn:\t0000000000000000\n");
 }
