@@ -7,9 +7,7 @@
 # Ends with ctest's summary and its exit code. The preset leaves out three labels: `models` and `checks`, which run no
 # threads of ours (spin; the tree itself and helpers in Python), and `slow`, which injects faults for minutes;
 # `BATON_BIN=$PWD/build/tsan/bin scripts/exactly_once.sh` runs such faults. Some of Debian's libraries are not
-# instrumented; their locks are still seen, and nothing is suppressed. Two tests of `baton fence
-# --wait` are left out: ThreadSanitizer holds a signal back while flock() waits, and that signal is what ends the wait.
-# So is the case of unit/exec_test in which a start fails: it turns vfork() into fork(), so the child's errno is lost.
+# instrumented; their locks are still seen, and nothing is suppressed. A run first names what ThreadSanitizer breaks.
 set -euo pipefail
 if [[ "${1:-}" == -h || "${1:-}" == --help ]]; then
   sed -n '2,/^[^#]/{s/^# \{0,1\}//p}' "$0"
@@ -35,6 +33,11 @@ if [[ $step != run ]]; then
   scripts/lib/build.py build/tsan "${targets[@]}"
 fi
 [[ $step != build ]] || exit 0
+cat <<'END'
+skipped: integration/fence: a signal ends its waits in flock(), and ThreadSanitizer holds that signal back
+skipped: unit/commands_test, "nobody passes while a fence is held": the same
+skipped: unit/exec_test, "a command that the system does not start says why": vfork() becomes fork(), and errno is lost
+END
 # Report both stacks, and keep a longer history per thread than the default.
 export TSAN_OPTIONS="second_deadlock_stack=1:history_size=4:${TSAN_OPTIONS:-}"
 exec "${ctest[@]}" --parallel "$(nproc)" "$@"

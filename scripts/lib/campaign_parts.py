@@ -207,6 +207,7 @@ class ThreadSanitizer(Seeded):
     def jobs(self) -> Iterator[Job]:
         listed = subprocess.run(f"scripts/tsan.sh --no-build -N -R {self.WITH_THREADS}", shell=True, stdout=subprocess.PIPE, text=True)
         self.tests = [test for test in re.findall(r"Test +#\d+: (\S+)", listed.stdout) if not self.WITHOUT.fullmatch(test)]
+        self.counts.update(left_out=len(re.findall("^skipped: ", listed.stdout, re.MULTILINE)))
         for test in self.random.sample(self.tests, len(self.tests)):
             yield Job(f"scripts/tsan.sh --no-build -R '^{test}$'", f"scripts/tsan.sh -R '^{test}$'")
 
@@ -217,7 +218,8 @@ class ThreadSanitizer(Seeded):
         return [Failure(failed[1], job.repeat)] if failed and code else self.count("test", passed + skipped, job, code)
 
     def conclude(self) -> str:
-        return f"{self.counts['passed']} passed and {self.counts['skipped']} skipped of {len(self.tests)} tests with threads"
+        return (f"{self.counts['passed']} passed and {self.counts['skipped']} skipped of {len(self.tests)} tests with threads; "
+                f"its logs name {self.counts['left_out']} left out")
 
     @property
     def result(self) -> str:
