@@ -1,0 +1,6 @@
+// A case that only checks/catch_main runs, to see what the program then exits with.
+#include <catch2/catch.hpp>
+
+TEST_CASE("as many assertions fail as the exit code of a skip", "[.][77]") {
+  for (int i = 0; i < 77; ++i) CHECK(i < 0);
+}
