@@ -56,7 +56,7 @@ ManagerParts::ManagerParts(ServiceContext& shared, Transport& transport, ShardLo
           context, sender, rules, std::bind_front(&TaskCopies::fetch, &copies), disk,
           [this] { return registrar.may_append(); },
           produce_options(options, context.metrics, relay)),
-      peers(context, logs, frame_bytes_max_of(options.payload_bytes_max)),
+      peers(context, logs, members, frame_bytes_max_of(options.payload_bytes_max)),
       courier(context, dispatcher.server(), logs, peer_links, records, relay,
               frame_bytes_max_of(options.payload_bytes_max), [this] { sessions.changed(); }),
       sessions(context, dispatcher.server(), logs, link, relay, results, courier,

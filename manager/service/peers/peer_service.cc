@@ -34,6 +34,15 @@ Status PeerService::on_fetch(const v1::PeerFetch& request, Reply<v1::PeerFetched
   return {};
 }
 
+// A directory that was restored from before one of this manager's shards never gets that shard.
+Status PeerService::why_absent(ShardId shard) const {
+  const Members::Place* place = members_.find(shard);
+  const LogStore* active = logs_.active();
+  const bool own = place != nullptr && place->name == logs_.identity().name;
+  if (!own || active == nullptr || active->shard() < shard) return not_here();
+  return {ErrorCode::kNotFound, "this manager has lost the whole shard"};
+}
+
 void PeerService::read_tasks(const std::shared_ptr<Fetch>& fetch, const v1::PeerFetch& request) {
   struct Read {
     std::vector<Offset> offsets;
@@ -53,7 +62,7 @@ void PeerService::read_tasks(const std::shared_ptr<Fetch>& fetch, const v1::Peer
   for (auto& [shard, read] : reads) {
     LogStore* log = logs_.find(shard);
     if (log == nullptr) {
-      for (const std::size_t item : read.items) fetch->tasks[item] = not_here();
+      for (const std::size_t item : read.items) fetch->tasks[item] = why_absent(shard);
       continue;
     }
     ++fetch->open;
@@ -72,10 +81,13 @@ void PeerService::read_results(const std::shared_ptr<Fetch>& fetch, const v1::Pe
       static_cast<int>((frame_bytes_max_ - kFrameMetadataBytesMax) / kResultBytesMax + 1);
   for (int i = 0; i < std::min(request.result_size(), results_max); ++i) {
     const v1::FetchResult& wanted = request.result(i);
-    LogStore* log = logs_.find(ShardId(wanted.shard()));
-    if (log == nullptr) continue;
-    ++fetch->open;
     const auto item = static_cast<std::size_t>(i);
+    LogStore* log = logs_.find(ShardId(wanted.shard()));
+    if (log == nullptr) {
+      fetch->results[item] = why_absent(ShardId(wanted.shard()));
+      continue;
+    }
+    ++fetch->open;
     log->read_record(
         {TaskId(wanted.task()), Token(wanted.token()), from_wire(wanted.kind()), Lsn(wanted.lsn())},
         context_.guarded([this, fetch, item](Result<ResultContent> found) {

@@ -12,6 +12,7 @@
 
 #include "common/base/ids.h"
 #include "common/net/reply.h"
+#include "manager/service/members.h"
 #include "manager/service/service_context.h"
 #include "manager/service/shard_logs.h"
 
@@ -19,8 +20,9 @@ namespace baton::manager {
 
 class PeerService {
  public:
-  PeerService(ServiceContext& context, ShardLogs& logs, std::size_t frame_bytes_max)
-      : context_(context), logs_(logs), frame_bytes_max_(frame_bytes_max) {}
+  PeerService(ServiceContext& context, ShardLogs& logs, const Members& members,
+              std::size_t frame_bytes_max)
+      : context_(context), logs_(logs), members_(members), frame_bytes_max_(frame_bytes_max) {}
 
   Status on_fetch(const v1::PeerFetch& request, Reply<v1::PeerFetched> reply);
   void on_beat(const v1::PeerBeat& beat, ConnectionId connection, const std::string& peer_name);
@@ -41,6 +43,7 @@ class PeerService {
     std::size_t open = 0;  // The number of unfinished reads.
   };
 
+  [[nodiscard]] Status why_absent(ShardId shard) const;
   void read_tasks(const std::shared_ptr<Fetch>& fetch, const v1::PeerFetch& request);
   void read_results(const std::shared_ptr<Fetch>& fetch, const v1::PeerFetch& request);
   void finish(const std::shared_ptr<Fetch>& fetch);
@@ -48,6 +51,7 @@ class PeerService {
 
   ServiceContext& context_;
   ShardLogs& logs_;
+  const Members& members_;
   const std::size_t frame_bytes_max_;
   std::map<ShardId, Offset> ends_;
   std::map<ConnectionId, std::string> full_;  // The names of peers whose disk is full.

@@ -189,6 +189,38 @@ def a_directory_whose_ids_went_to_other_tasks_serves_only_its_own():
         assert trio.baton("task", "payload", lost, code=3) == ""
 
 
+def a_task_does_not_wait_for_a_shard_that_its_manager_has_lost_whole():
+    with Trio(managers=1) as trio:
+        manager = trio.managers[0]
+
+        def go_back_to(copy):
+            manager.kill()
+            shutil.rmtree(manager.data)
+            shutil.copytree(trio.folder / copy, manager.data)
+            manager.start()
+
+        def seal_after_copy(copy):
+            manager.kill()
+            shutil.copytree(manager.data, trio.folder / copy)
+            manager.start()
+            trio.produce(copy, ["after the copy"])
+            await_condition(lambda: trio.queue(copy), 10, "the ledger knows the task")
+            go_back_to(copy)
+
+        trio.produce("early", ["in the first shard"])
+        seal_after_copy("first")
+        [lost] = trio.produce("q", ["in the second shard"])
+        seal_after_copy("second")
+        trio.produce("late", ["in the third shard"])
+        go_back_to("first")
+        trio.produce("q", ["in the fourth shard"])
+
+        def is_quarantined():
+            trio.baton("consume", "-q", "q", "-n", "2", "--wait", "200ms", code=6)
+            return trio.rows("task", "show", lost)[0]["state"] == "quarantined"
+        await_condition(is_quarantined, 20, "the task of the second shard is quarantined")
+
+
 def a_running_copy_of_a_manager_is_refused_while_the_original_lives():
     with Trio() as trio:
         original = trio.managers[0]
@@ -283,6 +315,7 @@ if __name__ == "__main__":
                a_removed_managers_directory_needs_manager_remove, swapped_manager_directories_are_refused_by_name,
                an_older_copy_of_a_manager_is_sealed_and_goes_on_with_a_new_shard,
                a_directory_whose_ids_went_to_other_tasks_serves_only_its_own,
+               a_task_does_not_wait_for_a_shard_that_its_manager_has_lost_whole,
                a_running_copy_of_a_manager_is_refused_while_the_original_lives,
                a_removed_center_directory_is_refused_by_the_managers, an_older_copy_of_the_center_is_refused,
                wrong_flags_and_taken_ports_are_one_clear_line])
