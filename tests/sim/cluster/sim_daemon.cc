@@ -53,7 +53,7 @@ void SimDaemon::start() {
     // The machine has just booted, so its monotonic clock restarts.
     clock_.mono_offset += 1s - clock_.mono(world_.scheduler.now()).time_since_epoch();
     ++boots_;
-    if (was_set_) world_.tasks.book.set_lengths_unknown();
+    if (was_set_) world_.tasks.book.set_lengths_unknown(world_.scheduler.now());
   }
   world_.trace(host_ + " starts, life " + std::to_string(lives_));
   faults_before_ = env_.faults_met();

@@ -31,12 +31,13 @@ std::vector<Violation> check_pauses(const LifeTasks& tasks) {
   for (const QueueNote& pause : tasks.book.changes()) {
     if (pause.kind != QueueNote::Kind::kPause || !pause.ok) continue;
     const Rest rest = rest_after(tasks, pause);
+    const Duration may_end = std::min(pause.until, tasks.book.lengths_known_until());
     const Token later = tasks.granted_after(rest.begin);
     for (const auto& [id, task] : tasks.tasks) {
       if (task.wish == nullptr || task.wish->queue != pause.queue) continue;
       for (const LifeClaim& claim : task.claims) {
         if (claim.token < later || claim.at > rest.end) continue;
-        if (pause.until > Duration(0) && claim.time >= pause.until) continue;
+        if (pause.until > Duration(0) && claim.time >= may_end) continue;
         found.push_back({"L8",
                          "token " + std::to_string(claim.token.value()) + " of task " +
                              baton::to_string(id) + " was granted while queue '" + pause.queue +

@@ -170,7 +170,11 @@ class LifeBook {
   // Sets how fast the clocks that measure durations may have run.
   void set_clock_error(std::int64_t ppm) { clock_error_ppm_ = ppm; }
   // Disables duration checks, because elapsed time was taken from a wall clock that had been set.
-  void set_lengths_unknown() { clock_error_ppm_ = 1'000'000; }
+  void set_lengths_unknown(Duration now) {
+    clock_error_ppm_ = 1'000'000;
+    lengths_known_until_ = std::min(lengths_known_until_, now);
+  }
+  [[nodiscard]] Duration lengths_known_until() const { return lengths_known_until_; }
   // Records that one daemon's calendar may have begun a duration, and another's ended it.
   void set_lengths_by_calendar() { lengths_by_calendar_ = true; }
   // Sets the calendar time at the start of the run.
@@ -220,6 +224,7 @@ class LifeBook {
   std::vector<TimedOut> timed_out_;
   std::vector<LostResult> lost_results_;
   Duration calendar_spread_{0};
+  Duration lengths_known_until_ = Duration::max();
   std::int64_t clock_error_ppm_ = 0;
   WallTime calendar_begin_{};
   bool lengths_by_calendar_ = false;

@@ -486,6 +486,21 @@ TEST_CASE("L8 lets a pause end by itself, but not before its time") {
   CHECK(silent(later));
 }
 
+TEST_CASE("L8 lets a reboot with a wall clock that was set end a timed pause, and no other") {
+  const auto [until, granted, allowed] =
+      GENERATE(table<Duration, Millis, bool>({{Millis(100), Millis(60), true},
+                                              {Millis(100), Millis(10), false},
+                                              {{}, Millis(60), false}}));
+  LifeStory story;
+  const std::size_t pause = story.book.change("q", QueueNote::Kind::kPause, 0, until);
+  story.task(1);
+  story.book.changed(pause, true);
+  story.book.set_lengths_unknown(Millis(50));
+  story.task(2).wait(granted).delivered(2, 10);
+
+  CHECK(silent(story) == allowed);
+}
+
 TEST_CASE("L8 takes a pause that ends by itself for the end of the one before") {
   LifeStory story;
   story.changed(QueueNote::Kind::kPause);
