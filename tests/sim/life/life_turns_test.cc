@@ -243,6 +243,17 @@ TEST_CASE("L14 lets a dead task be redriven") {
   CHECK(silent(story));
 }
 
+TEST_CASE("L14 lets a dead child become void only if its parent's claim was not acked") {
+  const Action end = GENERATE(Action::kNack, Action::kAck);
+  LifeStory story;
+  story.task(1).delivered(1, 1);
+  story.task(2, {.parent = TaskId(1), .parent_token = Token(1), .with_completion = true});
+  story.told(2, FinalState::kDead);
+  story.accepted(end, 1, 1).seen(2, FinalState::kOther);
+
+  CHECK(silent(story, check_told_ends) == (end == Action::kNack));
+}
+
 // ---- L15 ------------------------------------------------------------------------------------------
 
 LifeStory& lost(LifeStory& story, std::uint64_t token, std::uint32_t expiries) {
