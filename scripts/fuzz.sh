@@ -61,6 +61,8 @@ longest_input() {
 }
 
 limits=(-rss_limit_mb=512 -timeout=5)
+# ASan holds 256 MiB of freed memory back, which with its overhead nearly fills that limit.
+export ASAN_OPTIONS="quarantine_size_mb=64:${ASAN_OPTIONS:-}"
 finds=build/fuzz/finds
 mkdir -p "$finds"
 failed=0
