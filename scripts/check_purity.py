@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Checks that clocks, randomness, fsync, threads and sleeps are used only in their one home.
+"""Checks that clocks, randomness, fsync, threads, sleeps and printing are used only in their one home.
 
 Everything else gets them through a seam (Loop, Worker, Env, a seed), so that the simulator can stand in
 for the world. Run: scripts/check_purity.py [ROOT]. Prints file:line: problem; exits 1 when it found any.
@@ -22,6 +22,10 @@ RULES = {
     "threads": (
         r"std::(?:j?thread|async|mutex|shared_mutex|condition_variable|atomic)\b|\bpthread_create\b|\bstd::call_once\b",
         r"common/net/asio_|common/daemon/|common/storage/|common/base/job_gate\.|client/threads\."),
+    # So that no name or reason reaches a terminal unchecked.
+    "printing": (
+        r"\b(?:v?[fd]?printf|f?puts|fwrite|perror)\(|std::c(?:out|err|log)\b",
+        r"common/base/(?:messages|status)\.|programs/baton/kit/output\.|agent/executors/compute_program\.|client/example/"),
     # g++ 12 miscompiles them (docs/internals/decisions.md).
     "a coroutine": (
         r"\bco_(?:await|return|yield)\b",

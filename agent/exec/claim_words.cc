@@ -1,11 +1,11 @@
 #include "agent/exec/claim_words.h"
 
-#include <cstdio>
+#include "common/base/messages.h"
 
 namespace baton::exec {
 
 void say(const client::Claim& claim, const std::string& what) {
-  std::fprintf(stderr, "task %s: %s\n", to_string(claim.delivery().task).c_str(), what.c_str());
+  print_message("task " + to_string(claim.delivery().task) + ": " + what);
 }
 
 bool cancelled(const client::Claim& claim) { return claim.lost_cause() == LostCause::kCancelled; }

@@ -1,13 +1,13 @@
 #include "agent/exec/command_runner.h"
 
 #include <algorithm>
-#include <cstdio>
 #include <utility>
 
 #include <signal.h>
 
 #include "agent/exec/claim_words.h"
 #include "agent/exec/command_times.h"
+#include "common/base/messages.h"
 #include "common/base/text/duration_text.h"
 
 namespace baton::exec {
@@ -52,8 +52,7 @@ Result<CommandSupport> CommandSupport::make(const std::string& command) {
   if (files.ok()) {
     support.files = std::move(files).value();
   } else {  // Commands can run without these files.
-    std::fprintf(stderr, "progress and checkpoints are not kept: %s\n",
-                 files.status().to_string().c_str());
+    print_message("progress and checkpoints are not kept: " + files.status().to_string());
   }
   BATON_ASSIGN_OR_RETURN(support.guardian,
                          Guardian::start({.command = command,

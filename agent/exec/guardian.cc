@@ -2,7 +2,6 @@
 
 #include <array>
 #include <cerrno>
-#include <cstdio>
 #include <cstring>
 #include <utility>
 
@@ -14,6 +13,7 @@
 #include <unistd.h>
 
 #include "agent/exec/process_table.h"
+#include "common/base/messages.h"
 
 namespace baton::exec {
 namespace {
@@ -134,7 +134,7 @@ void Guardian::end(Command command, Duration grace) {
   const int error =
       tell({.kind = GuardianOrderKind::kEnd, .command = command, .grace_ms = ms}, "", {});
   // An error means that the guardian has died; on_gone() will follow.
-  if (error != 0) std::fprintf(stderr, "%s\n", failed(kNotTold, error).message().c_str());
+  if (error != 0) print_message(failed(kNotTold, error).message());
 }
 
 int Guardian::tell(const GuardianOrder& order, std::string text, const std::vector<int>& files) {

@@ -8,6 +8,7 @@ add_library(baton_base STATIC
   labels.cc
   limits.cc
   log_chunk.cc
+  messages.cc
   queue_settings.cc
   containers/run_set.cc
   text/setting_text.cc
@@ -18,7 +19,8 @@ add_library(baton_base STATIC
   task_state.cc
   text/text_decoder.cc
   text/time_text.cc
-  text/utf8.cc)
+  text/utf8.cc
+  text/visible.cc)
 add_library(baton::base ALIAS baton_base)
 target_include_directories(baton_base PUBLIC "${PROJECT_SOURCE_DIR}")
 target_link_libraries(baton_base PRIVATE baton::warnings)

@@ -1,12 +1,12 @@
 #include "common/daemon/daemon.h"
 
 #include <csignal>
-#include <cstdio>
 #include <memory>
 #include <string>
 
 #include <CLI/CLI.hpp>
 
+#include "common/base/messages.h"
 #include "common/base/text/duration_text.h"
 #include "common/daemon/arguments.h"
 #include "common/daemon/config_file.h"
@@ -112,7 +112,7 @@ Status check_flags(const CommonFlags& flags) {
 
 // Prints a start-up error as one plain line, not as a log event, and returns the exit code.
 int refuse_to_start(const std::string& name, const Status& status) {
-  std::fprintf(stderr, "%s: %s\n", name.c_str(), status.message().c_str());
+  print_message(name + ": " + status.message());
   const bool usage =
       status.code() == ErrorCode::kInvalidArgument || status.code() == ErrorCode::kDenied;
   return usage ? kExitUsage : kExitFailure;

@@ -3,6 +3,7 @@
 #include <cstddef>
 
 #include "common/base/text/utf8.h"
+#include "common/base/text/visible.h"
 
 namespace baton {
 namespace {
@@ -25,8 +26,10 @@ void append_quoted(std::string& out, std::string_view text) {
       out += text.front();
     } else if (first == '\n') {
       out += "\\n";
-    } else if (first < 0x20 || first == 0x7f || length == 0) {
+    } else if (length == 0) {
       append_escaped_byte(out, first);
+    } else if (is_control(text.substr(0, length))) {
+      out += json_escape(text.substr(0, length));
     } else {
       out += text.substr(0, length);
     }
@@ -38,8 +41,8 @@ void append_quoted(std::string& out, std::string_view text) {
 bool needs_quotes(std::string_view value) {
   if (value.empty()) return true;
   for (const char c : value) {
-    if (c <= ' ' || c == '"' || c == '\\' || c == '=' || c == 0x7f)
-      return true;  // Includes bytes over 127 if char is signed.
+    const auto byte = static_cast<unsigned char>(c);
+    if (byte <= ' ' || byte >= 0x7f || c == '"' || c == '\\' || c == '=') return true;
   }
   return false;
 }

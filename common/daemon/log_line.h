@@ -1,5 +1,5 @@
 // Formats log lines as text or JSON, without the timestamp. Values are quoted where necessary, so a
-// line can always be parsed. A JSON line is always valid UTF-8.
+// line can always be parsed. A line is valid UTF-8 and has no control characters.
 #pragma once
 
 #include <cstdint>

@@ -9,6 +9,7 @@
 #include <leveldb/env.h>
 
 #include "center/storage/audit_archive.h"
+#include "common/base/messages.h"
 #include "common/daemon/side_by_side.h"
 #include "common/storage/files/durable_env.h"
 #include "programs/baton/kit/info_json.h"
@@ -52,34 +53,33 @@ Json json_of(const center::AuditReport& report, double seconds) {
 }
 
 void print_sentences(Output& out, const center::AuditReport& report, double seconds) {
-  for (const std::string& note : report.notes) out.write("note: " + note + "\n");
+  for (const std::string& note : report.notes) out.write_line("note: " + note);
   if (report.entries > 0) {
-    out.write("entries " + text(report.first.value()) + " to " + text(report.last.value()) +
-              " in " + text(report.segments) + " segments" +
-              (report.open_end ? " and the one that is being written" : "") + ": " +
-              text(report.transitions) + " transitions, " + text(report.tasks) +
-              " tasks created, " + text(report.claims) + " claims, " + text(report.completions) +
-              " completions, " + text(report.uncertain) + " uncertain attempts, " +
-              text(report.unfinished) + " tasks unfinished\n");
+    out.write_line("entries " + text(report.first.value()) + " to " + text(report.last.value()) +
+                   " in " + text(report.segments) + " segments" +
+                   (report.open_end ? " and the one that is being written" : "") + ": " +
+                   text(report.transitions) + " transitions, " + text(report.tasks) +
+                   " tasks created, " + text(report.claims) + " claims, " +
+                   text(report.completions) + " completions, " + text(report.uncertain) +
+                   " uncertain attempts, " + text(report.unfinished) + " tasks unfinished");
     if (!report.replayed_from) {
-      out.write("nothing could be replayed\n");
+      out.write_line("nothing could be replayed");
     } else {
-      out.write("replayed " + text(report.replayed) + " entries from " +
-                (*report.replayed_from
-                     ? "the snapshot at entry " + text(report.replayed_from->value())
-                     : std::string("the beginning")) +
-                "\n");
+      out.write_line("replayed " + text(report.replayed) + " entries from " +
+                     (*report.replayed_from
+                          ? "the snapshot at entry " + text(report.replayed_from->value())
+                          : std::string("the beginning")));
     }
   }
   char time[64];
   std::snprintf(time, sizeof time, "%.2f s", seconds);
   if (report.problem) {
     const center::AuditReport::Problem& problem = *report.problem;
-    out.write("wrong: " + problem.file +
-              (problem.index ? ", entry " + text(problem.index.value()) : "") + ": " +
-              problem.what + "\n");
+    out.write_line("wrong: " + problem.file +
+                   (problem.index ? ", entry " + text(problem.index.value()) : "") + ": " +
+                   problem.what);
   } else {
-    out.write("proved in " + std::string(time) + "\n");
+    out.write_line("proved in " + std::string(time));
   }
 }
 
@@ -93,11 +93,11 @@ int verify(const CommonOptions& common, const std::string& data) {
     done += bytes;
     if (!stderr_is_terminal() || done - drawn_at < kBytesPerDraw) return;
     drawn_at = done;
-    std::fprintf(stderr, "\rverified %llu MiB\033[K", static_cast<unsigned long long>(done >> 20));
+    draw_line("verified " + std::to_string(done >> 20) + " MiB");
   };
   const auto report = center::audit_archive(
       env, data, progress, [](const auto& jobs) { run_side_by_side(jobs, kReplaysAtOnceMax); });
-  if (drawn_at > 0) std::fprintf(stderr, "\r\033[K");
+  if (drawn_at > 0) draw_line("");
   if (!report.ok()) {
     print_error(report.status().to_string());
     return exit_code(report.status().code());

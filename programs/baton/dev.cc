@@ -1,11 +1,11 @@
 // baton dev: runs a center and managers in this process, for local development.
 
-#include <cstdio>
 #include <memory>
 #include <string>
 #include <utility>
 
 #include "agent/exec/temporary_folder.h"
+#include "common/base/messages.h"
 #include "common/daemon/flags.h"
 #include "programs/baton/dev_cluster.h"
 #include "programs/baton/kit/program.h"
@@ -82,26 +82,25 @@ class DevCommand {
  private:
   void say_how_to_talk() {
     const std::string managers = joined(cluster_->managers());
-    runtime_.out().write("BATON_MANAGER=" + managers + "\n");
+    runtime_.out().write_line("BATON_MANAGER=" + managers);
     runtime_.out().flush();
-    std::fprintf(stderr, "Baton runs: center %s, managers %s\n",
-                 cluster_->center().to_string().c_str(), managers.c_str());
+    print_message("Baton runs: center " + cluster_->center().to_string() + ", managers " +
+                  managers);
     if (cluster_->http()) {
-      std::fprintf(stderr, "Page and REST API: %s\nMetrics of the cluster: %smetrics\n",
-                   url_of(*cluster_->http()).c_str(), url_of(*cluster_->center_http()).c_str());
+      print_message("Page and REST API: " + url_of(*cluster_->http()));
+      print_message("Metrics of the cluster: " + url_of(*cluster_->center_http()) + "metrics");
     }
-    std::fprintf(stderr, "Data: %s%s. Ctrl-C stops it.\n", flags_.cluster.data.c_str(),
-                 temporary_ ? " (removed at the end)" : "");
+    print_message("Data: " + flags_.cluster.data + (temporary_ ? " (removed at the end)" : "") +
+                  ". Ctrl-C stops it.");
     const bool usual = cluster_->managers().front().port == kManagerPortDefault;
     const std::string prefix = usual ? "" : "BATON_MANAGER=" + managers + " ";
-    std::fprintf(stderr,
-                 "In another terminal:\n  seq 10 | %sbaton produce -q demo\n  %sbaton consume -q "
-                 "demo --wait 2s\n",
-                 prefix.c_str(), prefix.c_str());
+    print_message("In another terminal:");
+    print_message("  seq 10 | " + prefix + "baton produce -q demo");
+    print_message("  " + prefix + "baton consume -q demo --wait 2s");
   }
 
   void stop() {
-    std::fprintf(stderr, "stopping\n");
+    print_message("stopping");
     cluster_->drain([this] { runtime_.finish(0); });
   }
 
@@ -148,7 +147,8 @@ void add_dev(Program& program) {
       ->type_name("DIR");
   command
       .add_option("--port-base", flags->port_base,
-                  "port of the center; the managers use the following ports. 0: any free ports")
+                  "port of the center; the managers use the following ports. 0: any free ports, "
+                  "also for HTTP")
       ->check(CLI::Range(0, 65000));
   add_http_flags(command, *flags);
   command.add_flag("-v,--verbose", flags->verbose, "log what the nodes do, on stderr");

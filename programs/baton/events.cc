@@ -9,8 +9,10 @@
 #include <utility>
 
 #include "client/events/output_events.h"
+#include "common/base/messages.h"
 #include "common/base/text/duration_text.h"
 #include "common/base/text/time_text.h"
+#include "common/base/text/visible.h"
 #include "programs/baton/kit/log_format.h"
 #include "programs/baton/kit/program.h"
 
@@ -83,8 +85,7 @@ std::string event_line(const Json& event) {
     if (event.contains(key) && !event[key].is_null())
       line += std::string(" ") + key + "=" + plain_text(event[key]);
   }
-  std::ranges::replace_if(line, [](unsigned char c) { return c < 0x20 || c == 0x7f; }, ' ');
-  return line;
+  return visible(line);
 }
 
 // Indents the text, so that it cannot be taken for an event.
@@ -180,7 +181,7 @@ class EventPrinter {
     runtime_.loop().call_after(kPipeCheckEvery, [this] { watch_pipe(); });
   }
 
-  static void note(const std::string& text) { std::fprintf(stderr, "note: %s\n", text.c_str()); }
+  static void note(const std::string& text) { print_message("note: " + text); }
 
   Runtime& runtime_;
   const client::EventOptions options_;

@@ -9,6 +9,7 @@
 #include <leveldb/env.h>
 
 #include "center/storage/examine_ledger.h"
+#include "common/base/messages.h"
 #include "common/storage/files/durable_env.h"
 #include "common/storage/fsck/examined_dir.h"
 #include "manager/storage/examine_shards.h"
@@ -116,12 +117,13 @@ class Report {
   void say(const Finding& finding) {
     if (finding.kind != Finding::Kind::kNote) ++problems_;
     if (format_ != OutputFormat::kTable) return static_cast<void>(rows_.add(to_json(finding)));
-    output_.write(std::string(kind_of(finding)) + ": " + place_of(finding) + ": " + finding.what +
-                  "\n    " + finding.advice + "\n");
+    output_.write_line(std::string(kind_of(finding)) + ": " + place_of(finding) + ": " +
+                       finding.what);
+    output_.write_line("    " + finding.advice);
   }
 
   void say(const Json& row, const std::string& sentence) {
-    format_ == OutputFormat::kTable ? output_.write(sentence + "\n") : rows_.add(row);
+    format_ == OutputFormat::kTable ? output_.write_line(sentence) : rows_.add(row);
   }
 
   // Prints the verdict and returns the exit code.
@@ -147,7 +149,7 @@ class BytesLine {
  public:
   explicit BytesLine(std::uint64_t total) : total_(total) {}
   ~BytesLine() {
-    if (drawn_) std::fprintf(stderr, "\r\033[K");
+    if (drawn_) draw_line("");
   }
   BytesLine(const BytesLine&) = delete;
   BytesLine& operator=(const BytesLine&) = delete;
@@ -158,9 +160,8 @@ class BytesLine {
     drawn_at_ = done_;
     drawn_ = true;
     // Most bytes are read twice: once as blocks and once as records.
-    std::fprintf(stderr, "\rexamined %llu MiB of about %llu\033[K",
-                 static_cast<unsigned long long>(done_ >> 20),
-                 static_cast<unsigned long long>(2 * total_ >> 20));
+    draw_line("examined " + std::to_string(done_ >> 20) + " MiB of about " +
+              std::to_string(2 * total_ >> 20));
   }
 
  private:

@@ -1,11 +1,11 @@
 // baton manager ls | remove
 
-#include <cstdio>
 #include <memory>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "common/base/messages.h"
 #include "programs/baton/kit/info_json.h"
 #include "programs/baton/kit/program.h"
 #include "programs/baton/kit/query.h"
@@ -41,7 +41,7 @@ int remove(CommonOptions common, const std::string& name) {
   return run_query(std::move(common), [&](Query& query) {
     query.admin().remove_manager(name, query.timeout(), [&query, name](const Status& status) {
       if (!status.ok()) return query.fail(status);
-      std::fprintf(stderr, "removed: the name %s is free\n", name.c_str());
+      print_message("removed: the name " + name + " is free");
       query.finish();
     });
   });

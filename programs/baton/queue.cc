@@ -4,10 +4,12 @@
 #include <cstdint>
 #include <cstdio>
 #include <memory>
+#include <sstream>
 #include <string>
 #include <utility>
 
 #include "client/admin/foresight.h"
+#include "common/base/messages.h"
 #include "common/base/text/time_text.h"
 #include "common/daemon/arguments.h"
 #include "programs/baton/kit/confirm.h"
@@ -57,7 +59,7 @@ class QueueLister {
     if (more && listed_ < rows_max_ && query_.out().ok()) return next_page(page.value().next);
     rows_.finish();
     if (more && query_.out().ok()) {
-      std::fprintf(stderr, "there are more: --limit N or --all shows them\n");
+      print_message("there are more: --limit N or --all shows them");
     }
     query_.finish();
   }
@@ -136,29 +138,42 @@ void add_show(Program& program, CLI::App& noun) {
 
 WallTime clock_now() { return AsioLoop().wall_now(); }
 
-// Applies the change and reports it on stderr, or on stdout if the format is JSON.
-void change_queue(Query& query, const std::string& name, const QueueChange& change) {
-  query.admin().set_queue(name, change, query.timeout(), [&query, name, change](const Status& set) {
+// Applies the change, and reports it with `sentence` on stderr, or on stdout if the format is JSON.
+void change_queue(Query& query, const std::string& name, const QueueChange& change,
+                  const std::string& sentence) {
+  const auto report = [&query, name, change, sentence](const Status& set) {
     if (!set.ok()) return query.fail(set);
     if (query.format() != OutputFormat::kTable) {
       return query.print_and_finish(Json{{"name", name}, {"settings", settings_json(change)}});
     }
-    const Json texts = settings_text(change);
-    for (const auto& [setting, text] : texts.items()) {
-      std::fprintf(stderr, "queue %s: %s is %s\n", name.c_str(), setting.c_str(),
-                   text.get<std::string>().c_str());
-    }
+    print_message_lines(sentence);
     query.finish();
-  });
+  };
+  query.admin().set_queue(name, change, query.timeout(), report);
 }
 
-// Like change_queue(), but fails if the queue does not exist, so that a typo does not create one.
-void change_known_queue(Query& query, const std::string& name, const QueueChange& change,
-                        const std::string& otherwise) {
+std::string settings_sentences(const std::string& name, const QueueChange& change) {
+  const Json texts = settings_text(change);
+  std::ostringstream lines;
+  for (const auto& [setting, text] : texts.items())
+    lines << "queue " << name << ": " << setting << " is " << text.get<std::string>() << "\n";
+  return lines.str();
+}
+
+std::string pause_sentence(const std::string& name, const QueueChange& change) {
+  if (change.paused != true) return "queue " + name + " is not paused any more";
+  const std::int64_t until_ms = change.paused_until.value_or(WallTime()).ms;
+  return "queue " + name + " is paused until " +
+         (until_ms == 0 ? "`baton queue resume " + name + "`" : rfc3339(until_ms));
+}
+
+// Pauses or resumes. Fails if the queue does not exist, so that a typo does not create one.
+void pause_known_queue(Query& query, const std::string& name, const QueueChange& change,
+                       const std::string& otherwise) {
   query.admin().show_queue(
       name, query.timeout(),
       [&query, name, change, otherwise](const Result<client::QueueDetail>& queue) {
-        if (queue.ok()) return change_queue(query, name, change);
+        if (queue.ok()) return change_queue(query, name, change, pause_sentence(name, change));
         const bool none = queue.status().code() == ErrorCode::kNotFound;
         query.fail({queue.status().code(), queue.status().message() + (none ? otherwise : "")});
       });
@@ -186,7 +201,8 @@ void add_set(Program& program, CLI::App& noun) {
         const Status valid = settle_change(options->change, clock_now());
         if (!valid.ok()) return usage_error("queue set", valid.message());
         return run_query(std::move(common), [&](Query& query) {
-          change_queue(query, options->name, options->change);
+          change_queue(query, options->name, options->change,
+                       settings_sentences(options->name, options->change));
         });
       });
   add_name(command, options->name);
@@ -221,8 +237,10 @@ void add_pause(Program& program, CLI::App& noun) {
             if (change.paused_until <= now)
               return query.fail({ErrorCode::kInvalidArgument, options->until + " is in the past"});
           }
-          if (options->create) return change_queue(query, options->name, change);
-          change_known_queue(query, options->name, change, "; --create creates it paused");
+          if (options->create)
+            return change_queue(query, options->name, change,
+                                pause_sentence(options->name, change));
+          pause_known_queue(query, options->name, change, "; --create creates it paused");
         });
       });
   add_name(command, options->name);
@@ -251,7 +269,7 @@ void add_resume(Program& program, CLI::App& noun) {
                                    QueueChange change;
                                    change.paused = false;
                                    change.paused_until = WallTime();
-                                   change_known_queue(query, *name, change, "");
+                                   pause_known_queue(query, *name, change, "");
                                  });
                                }),
            *name);
@@ -319,7 +337,7 @@ struct RemoveOptions {
 void print_removal(Query& query, const std::string& name, bool removed) {
   if (query.format() != OutputFormat::kTable)
     return query.print_and_finish(Json{{"name", name}, {"removed", removed}});
-  std::fprintf(stderr, "queue %s: %s\n", name.c_str(), removed ? "removed" : "does not exist");
+  print_message("queue " + name + ": " + (removed ? "removed" : "does not exist"));
   query.finish();
 }
 

@@ -100,7 +100,7 @@ void show_agent(Query& query, const std::string& name) {
     if (page.value().consumers.empty()) return fail_unknown_agent(query, name);
     const client::ConsumerInfo& agent = page.value().consumers.front();
     if (query.format() != OutputFormat::kTable) return query.print_and_finish(agent_json(agent));
-    query.out().write(agent_sentence(agent) + "\n");
+    query.out().write_line(agent_sentence(agent));
     query.finish();
   };
   query.admin().list_agents(name, 1, "", query.timeout(), on_page);

@@ -1,11 +1,11 @@
 // baton archive: copies tasks, attempts, results and agents into PostgreSQL.
 
-#include <cstdio>
 #include <cstdlib>
 #include <memory>
 #include <string>
 #include <utility>
 
+#include "common/base/messages.h"
 #include "programs/baton/archive/archiver.h"
 #include "programs/baton/kit/program.h"
 
@@ -35,9 +35,7 @@ int run_archive(CommonOptions common, archive::Archiver::Options options) {
   const std::unique_ptr<client::Client> client = runtime.make_client();
   if (!client) return kFailed;
   options.timeout = runtime.options().timeout;
-  options.on_note = [](const std::string& text) {
-    std::fprintf(stderr, "note: %s\n", text.c_str());
-  };
+  options.on_note = [](const std::string& text) { print_message("note: " + text); };
   options.on_end = [&](const Status& status) {
     if (status.ok()) return runtime.finish(0);
     if (client->metrics().connections_opened == 0) return runtime.fail(status);

@@ -63,7 +63,7 @@ class BenchCommand {
   BenchCommand(Runtime& runtime, BenchFlags flags) : runtime_(runtime), flags_(std::move(flags)) {}
 
   void start() {
-    if (!flags_.self) return run(runtime_.options().managers);
+    if (!flags_.self) return run_if_reachable();
     trio_ = std::make_unique<OwnTrio>(runtime_.loop());
     trio_->start(flags_.managers, [this](Result<std::vector<std::string>> managers) {
       if (!managers.ok()) return runtime_.fail(managers.status());
@@ -72,6 +72,17 @@ class BenchCommand {
   }
 
  private:
+  // Otherwise each task would wait out its own timeout.
+  void run_if_reachable() {
+    probe_ = runtime_.make_client();
+    if (!probe_) return;
+    probe_->admin().center_status(
+        runtime_.options().timeout, [this](const Result<client::CenterInfo>& center) {
+          if (center.ok()) return run(runtime_.options().managers);
+          runtime_.fail(center.status(), probe_->metrics().connections_opened > 0);
+        });
+  }
+
   void run(const std::vector<std::string>& managers) {
     managers_ = managers.size();
     if (flags_.run.queue.empty())
@@ -150,6 +161,7 @@ class BenchCommand {
   BenchFlags flags_;
   std::size_t managers_ = 0;
   std::unique_ptr<OwnTrio> trio_;
+  std::unique_ptr<client::Client> probe_;
   std::unique_ptr<BenchRun> run_;
   Json backlog_ = Json::object();
 };
@@ -247,6 +259,7 @@ void add_bench(Program& program) {
                   "spread the tasks over this many fairness keys")
       ->check(CLI::Range(1, 1'000'000));
   command.add_flag("--keys", flags->run.keys, "give each task an idempotency key");
+  command.add_flag("--results", flags->run.results, "store each payload as its task's result");
   add_duration_flag(command, "--delay", flags->run.delay,
                     "backlog with --no-drain: delay each task by this long");
   command.add_flag("!--no-drain", flags->run.drain, "backlog: leave the tasks in the queue");

@@ -200,13 +200,15 @@ void BenchRun::on_task(std::uint64_t consumer, const client::Claim& claim) {
     });
     return;
   }
-  claim.ack({}, [this, operation, number = *number](const client::OperationResult& result) {
-    history_.answered(operation, result, runtime_.loop().now());
-    if (result.status.code() == ErrorCode::kClaimSuperseded) workload_.superseded();
-    if (!result.status.ok()) return;
-    workload_.completed(number);
-    on_completed();
-  });
+  std::string kept = options_.results ? delivery.payload : "";
+  claim.ack(std::move(kept),
+            [this, operation, number = *number](const client::OperationResult& result) {
+              history_.answered(operation, result, runtime_.loop().now());
+              if (result.status.code() == ErrorCode::kClaimSuperseded) workload_.superseded();
+              if (!result.status.ok()) return;
+              workload_.completed(number);
+              on_completed();
+            });
 }
 
 void BenchRun::on_completed() {

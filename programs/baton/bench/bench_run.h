@@ -39,6 +39,7 @@ struct BenchOptions {
   std::uint64_t fair_keys = 0;
   bool keys = false;  // Give each task its own idempotency key.
   Millis delay{0};
+  bool results = false;  // Ack each task with its payload as the result.
 };
 
 // The durations of one run, in seconds.

@@ -1,10 +1,10 @@
 #include "programs/baton/consume/consume_command.h"
 
 #include <algorithm>
-#include <cstdio>
 #include <utility>
 
 #include "agent/exec/claim_words.h"
+#include "common/base/messages.h"
 #include "common/base/text/duration_text.h"
 
 namespace baton::commands {
@@ -85,9 +85,8 @@ void ConsumeCommand::start() {
                  [this](const client::ConsumerSummary& summary) { on_end(summary); },
                  [this](const Status& why) {
                    // An unreachable cluster must not look like an empty queue.
-                   std::fprintf(stderr, "no manager can be reached, still trying: %s (%s)\n",
-                                managers(" ").c_str(),
-                                why.ok() ? "no answer" : why.to_string().c_str());
+                   print_message("no manager can be reached, still trying: " + managers(" ") +
+                                 " (" + (why.ok() ? "no answer" : why.to_string()) + ")");
                  },
                  [](const client::Claim& claim) {
                    exec::say(claim,
@@ -214,10 +213,9 @@ void ConsumeCommand::interrupt(int signal) {
     runtime_.loop().call_after(kPrintPatience,
                                [this] { stop(client::Consumer::StopMode::kRelease); });
   } else if (draining) {
-    std::fprintf(stderr,
-                 "claiming no more tasks; %zu running may take up to %s; a second signal ends them "
-                 "at once\n",
-                 runner_->running(), to_text(options_.drain).c_str());
+    print_message("claiming no more tasks; " + std::to_string(runner_->running()) +
+                  " running may take up to " + to_text(options_.drain) +
+                  "; a second signal ends them at once");
     runtime_.loop().call_after(options_.drain, [this] {
       runner_->end_all();
       stop(client::Consumer::StopMode::kFinish);

@@ -5,6 +5,8 @@
 
 #include <unistd.h>
 
+#include "common/base/messages.h"
+
 namespace baton::commands {
 
 std::optional<int> refuse_unconfirmed(bool yes, const std::string& question, DryRun dry_run) {
@@ -16,16 +18,16 @@ std::optional<int> refuse_unconfirmed(bool yes, const std::string& question, std
                                       bool terminal, DryRun dry_run) {
   if (yes) return std::nullopt;
   if (!terminal) {
-    std::fprintf(stderr, "error: %s Cannot ask without a terminal: use --yes to confirm%s\n",
-                 question.c_str(), dry_run == DryRun::kOffered ? " or --dry-run to preview" : "");
+    print_message("error: " + question + " Cannot ask without a terminal: use --yes to confirm" +
+                  (dry_run == DryRun::kOffered ? " or --dry-run to preview" : ""));
     return 2;
   }
-  std::fprintf(stderr, "%s [y/N] ", question.c_str());
+  print_question(question + " [y/N]");
   std::array<char, 16> answer{};
   const char* line = std::fgets(answer.data(), static_cast<int>(answer.size()), input);
   const std::string_view said = line == nullptr ? "" : line;
   if (said == "y\n" || said == "Y\n" || said == "yes\n") return std::nullopt;
-  std::fprintf(stderr, "nothing was done\n");
+  print_message("nothing was done");
   return 1;
 }
 

@@ -5,6 +5,7 @@
 #include <memory>
 #include <utility>
 
+#include "common/base/messages.h"
 #include "common/base/text/utf8.h"
 #include "common/daemon/arguments.h"
 #include "common/daemon/flags.h"
@@ -69,7 +70,7 @@ class TaskLister {
 
   void end(bool more) {
     rows_.finish();
-    if (more) std::fprintf(stderr, "there are more: --limit N or --all shows them\n");
+    if (more) print_message("there are more: --limit N or --all shows them");
     query_.finish();
   }
 

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "common/base/text/utf8.h"
+#include "common/base/text/visible.h"
 
 namespace baton::commands {
 namespace {
@@ -34,8 +35,9 @@ void HarmlessText::add(std::string_view text, std::string& out) {
       continue;
     }
     const std::size_t length = utf8_length(text);
-    const bool is_c1_control = length == 2 && text < "\xc2\xa0";
-    add_character(length == 0 || is_c1_control ? "\xef\xbf\xbd" : text.substr(0, length), out);
+    const std::string_view character = text.substr(0, length);
+    const bool replaced = length == 0 || (length > 1 && is_control(character));
+    add_character(replaced ? kReplacementCharacter : character, out);
     text.remove_prefix(std::max<std::size_t>(length, 1));
   }
 }

@@ -12,7 +12,8 @@ namespace baton::commands {
 // Turns what a program wrote into text that cannot control a terminal.
 //
 // Colour sequences are kept or dropped; other complete CSI sequences are dropped. A carriage return
-// ends the line. Other control characters except tab become ^X, and invalid UTF-8 becomes U+FFFD.
+// ends the line. Other ASCII controls except tab become ^X. The remaining controls and invalid
+// UTF-8 become U+FFFD.
 class HarmlessText {
  public:
   explicit HarmlessText(bool colours) : colours_(colours) {}

@@ -6,6 +6,9 @@
 #include <ctime>
 #include <utility>
 
+#include "common/base/text/utf8.h"
+#include "common/base/text/visible.h"
+
 namespace baton::commands {
 namespace {
 
@@ -17,6 +20,8 @@ void append_padded(std::string& line, const std::string& text, std::size_t width
 }
 
 }  // namespace
+
+bool Output::write_line(std::string_view text) { return write(visible(text) + "\n"); }
 
 bool Output::write(std::string_view bytes) {
   if (ok_ && std::fwrite(bytes.data(), 1, bytes.size(), file_) != bytes.size()) ok_ = false;
@@ -78,7 +83,7 @@ bool RowWriter::print_table() {
     for (std::size_t i = 0; i < cells.size(); ++i) {
       append_padded(line, cells[i], widths_[i], i + 1 == cells.size());
     }
-    output_.write(line + "\n");
+    output_.write_line(line);
   }
   cells_.clear();
   return output_.ok();
@@ -94,7 +99,7 @@ bool print_object(Output& output, OutputFormat format, const Json& object) {
   for (const auto& [key, value] : object.items()) {
     std::string line;
     append_padded(line, key, width, false);
-    output.write(line + visible(plain_text(value)) + "\n");
+    output.write_line(line + plain_text(value));
   }
   return output.flush();
 }
@@ -112,13 +117,6 @@ std::string plain_text(const Json& value) {
     return text.empty() ? "-" : text;
   }
   return json_text(value);
-}
-
-std::string visible(std::string text) {
-  for (char& c : text) {
-    if (static_cast<unsigned char>(c) < 0x20 || c == 0x7f) c = ' ';
-  }
-  return text;
 }
 
 std::string one_line(std::string_view bytes) {
@@ -143,7 +141,20 @@ std::string one_line(std::string_view bytes) {
 }
 
 std::string json_text(const Json& value, int indent) {
-  return value.dump(indent, ' ', false, Json::error_handler_t::replace);
+  const std::string dumped = value.dump(indent, ' ', false, Json::error_handler_t::replace);
+  // The library escapes only the controls below the blank. The others occur only inside strings.
+  std::string text;
+  for (std::string_view rest = dumped; !rest.empty();) {
+    const auto* const plain_end =
+        std::ranges::find_if(rest, [](unsigned char c) { return c >= 0x7f; });
+    text.append(rest.begin(), plain_end);
+    rest = {plain_end, rest.end()};
+    if (rest.empty()) break;
+    const std::string_view character = rest.substr(0, utf8_length(rest));
+    text += is_control(character) ? json_escape(character) : std::string(character);
+    rest.remove_prefix(character.size());
+  }
+  return text;
 }
 
 }  // namespace baton::commands

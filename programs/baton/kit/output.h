@@ -19,7 +19,10 @@ class Output {
  public:
   explicit Output(std::FILE* file) : file_(file) {}
 
-  // Both return false once any write has failed. Nothing is written after that.
+  // All return false once any write has failed. Nothing is written after that.
+  // Prints text for people, through visible().
+  bool write_line(std::string_view text);
+  // Only for json_text(), and for payloads, results and output that were asked for.
   bool write(std::string_view bytes);
   bool flush();
   [[nodiscard]] bool ok() const { return ok_; }
@@ -62,14 +65,11 @@ bool print_object(Output& output, OutputFormat format, const Json& object);
 // Formats a value for people: unquoted text, yes or no, comma-separated lists, and "-" if empty.
 std::string plain_text(const Json& value);
 
-// Blanks control characters, so that a name or reason cannot move the terminal's cursor.
-std::string visible(std::string text);
-
 // Formats bytes as one field of a line: drops a trailing newline and escapes newlines, tabs and
 // backslashes.
 std::string one_line(std::string_view bytes);
 
-// Serializes `value`. Replaces invalid UTF-8 instead of throwing.
+// Serializes `value`. Escapes all controls, and replaces invalid UTF-8 instead of throwing.
 std::string json_text(const Json& value, int indent = -1);
 
 }  // namespace baton::commands

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "common/base/limits.h"
+#include "common/base/messages.h"
 #include "common/base/text/suggest.h"
 #include "common/daemon/arguments.h"
 #include "common/daemon/flags.h"
@@ -312,8 +313,8 @@ int Program::run(int argc, char** argv) {
 }
 
 int Program::usage_error(const std::string& what, const CLI::App& where) const {
-  std::fprintf(stderr, "error: %s\n  `%s --help` shows how it is used\n", what.c_str(),
-               path_of(where).c_str());
+  print_message("error: " + what);
+  print_message("  `" + path_of(where) + " --help` shows how it is used");
   return kUsageError;
 }
 

@@ -5,6 +5,7 @@
 #include <cstdio>
 #include <utility>
 
+#include "common/base/messages.h"
 #include "programs/baton/kit/runtime.h"
 
 namespace baton::commands {
@@ -23,11 +24,11 @@ Progress::Progress(Loop& loop, bool enabled, std::string what, std::uint64_t tot
 Progress::~Progress() {
   if (timer_ == 0) return;
   loop_.cancel(timer_);
-  std::fputs("\r\033[K", stderr);
+  draw_line("");
 }
 
 void Progress::draw() {
-  std::fprintf(stderr, "\r\033[K%s", line().c_str());
+  draw_line(line());
   timer_ = loop_.call_after(kInterval, [this] { draw(); });
 }
 

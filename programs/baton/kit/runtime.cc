@@ -7,6 +7,8 @@
 #include <poll.h>
 #include <unistd.h>
 
+#include "common/base/messages.h"
+
 namespace baton::commands {
 namespace {
 
@@ -106,17 +108,21 @@ void Runtime::fail(const Status& status, bool reached) {
   finish(exit_code_of_request(status));
 }
 
-void print_error(const std::string& text) { std::fprintf(stderr, "error: %s\n", text.c_str()); }
+void print_error(const std::string& text) { print_message("error: " + text); }
 
 void print_error(const Status& status, bool reached) {
   print_error(status.to_string());
-  const std::string_view step = next_step(status.code(), reached);
-  if (!step.empty()) std::fprintf(stderr, "  %.*s\n", static_cast<int>(step.size()), step.data());
+  print_hint(status.code(), reached);
+}
+
+void print_hint(ErrorCode code, bool reached) {
+  const std::string_view step = next_step(code, reached);
+  if (!step.empty()) print_message("  " + std::string(step));
 }
 
 int usage_error(const std::string& command, const std::string& what) {
-  std::fprintf(stderr, "error: %s\n  `baton %s --help` shows how it is used\n", what.c_str(),
-               command.c_str());
+  print_message("error: " + what);
+  print_message("  `baton " + command + " --help` shows how it is used");
   return 2;
 }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <string_view>
 
+#include "common/base/text/visible.h"
 #include "common/daemon/shell/completion_writers.h"
 
 namespace baton::commands {
@@ -16,7 +17,19 @@ std::string shell_word(const std::string& word) {
   constexpr std::string_view kPlain =
       "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_./:,+@%=";
   if (!word.empty() && word.find_first_not_of(kPlain) == std::string::npos) return word;
-  return quoted(word);
+  if (visible(word) == word) return quoted(word);
+  // Printing would alter the word, so spell its bytes out.
+  std::string text = "$'";
+  for (const char c : word) {
+    const auto byte = static_cast<unsigned char>(c);
+    if (kPlain.find(c) != std::string_view::npos) {
+      text += c;
+    } else {
+      text += "\\" + std::to_string(byte / 64) + std::to_string(byte / 8 % 8) +
+              std::to_string(byte % 8);
+    }
+  }
+  return text + "'";
 }
 
 // Returns the flags given to `app`, such as " --queue mail", except --from-line and --to-line.
@@ -72,10 +85,16 @@ bool InputRest::from_one_place_on() const {
          }));
 }
 
-std::string InputRest::advice(const std::optional<InputPlace>& next) const {
+std::string InputRest::advice(const std::optional<InputPlace>& next, bool bad_input) const {
   if (stretches_.empty() && !next) return "";
   if (from_one_place_on()) {
     const InputPlace from = stretches_.empty() ? *next : stretches_.front().first;
+    const bool futile = stretches_.empty()
+                            ? bad_input
+                            : std::ranges::all_of(stretches_, [](const Stretch& stretch) {
+                                return stretch.why == Why::kRefused;
+                              });
+    if (made_ == 0 && futile) return "  nothing was confirmed\n";
     if (made_ == 0) return "  nothing was confirmed: run the same command again\n";
     return "  everything before " + lines_of({from, from, Why::kNotCreated}) +
            " was produced. To continue:" + command(from, std::nullopt) + "\n";
@@ -98,7 +117,7 @@ std::string InputRest::advice_on(const Stretch& stretch) const {
 }
 
 std::string InputRest::lines_of(const Stretch& stretch) const {
-  const std::string file = input_name(input_.paths[stretch.first.file]);
+  const std::string file = visible(input_name(input_.paths[stretch.first.file]));
   if (input_.form == TaskForm::kFiles) return file;
   const std::string first = std::to_string(stretch.first.line);
   if (stretch.first == stretch.last) return "line " + first + " of " + file;

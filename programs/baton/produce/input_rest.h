@@ -31,8 +31,9 @@ class InputRest {
   void missed(const InputPlace& place, Why why);
 
   // Returns instructions for the user, or an empty string if nothing is missing. `next` is where
-  // reading stopped, if it stopped early.
-  [[nodiscard]] std::string advice(const std::optional<InputPlace>& next) const;
+  // reading stopped, if it stopped early. `bad_input` says that it would stop there again.
+  [[nodiscard]] std::string advice(const std::optional<InputPlace>& next,
+                                   bool bad_input = false) const;
 
  private:
   // Consecutive tasks that were missed for the same reason.

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <cstdint>
-#include <cstdio>
 #include <deque>
 #include <limits>
 #include <memory>
@@ -11,6 +10,7 @@
 #include <vector>
 
 #include "common/base/limits.h"
+#include "common/base/messages.h"
 #include "programs/baton/kit/progress.h"
 #include "programs/baton/produce/input_rest.h"
 #include "programs/baton/produce/known_key.h"
@@ -194,7 +194,7 @@ class ProduceCommand {
   void note_duplicate(const client::ProduceOutcome& outcome) {
     ++duplicates_;
     const std::string note = why_nothing_runs(outcome.task, outcome.task_state);
-    if (!note.empty() && ++over_ <= kErrorsShown) std::fputs(note.c_str(), stderr);
+    if (!note.empty() && ++over_ <= kErrorsShown) print_message_lines(note);
   }
 
   [[nodiscard]] std::string confirmed_json(const Slot& slot) const {
@@ -237,32 +237,30 @@ class ProduceCommand {
   int summary() {
     const std::uint64_t missing = failed_ + unknown_;
     if (duplicates_ > 0) {
-      std::fprintf(stderr, "%llu of the tasks already existed with the same key\n",
-                   static_cast<unsigned long long>(duplicates_));
+      print_message(std::to_string(duplicates_) +
+                    " of the tasks already existed with the same key");
     }
     if (over_ > kErrorsShown) {
-      std::fprintf(stderr, "nothing will run for %llu more of the existing tasks\n",
-                   static_cast<unsigned long long>(over_ - kErrorsShown));
+      print_message("nothing will run for " + std::to_string(over_ - kErrorsShown) +
+                    " more of the existing tasks");
     }
     if (missing > kErrorsShown) {
       print_error(std::to_string(missing - kErrorsShown) + " more tasks failed or are unknown");
     }
-    if (!source_.doubt().empty()) std::fprintf(stderr, "%s\n", source_.doubt().c_str());
+    if (!source_.doubt().empty()) print_message(source_.doubt());
     tell_rest();
     if (!input_error_.ok()) return confirmed_ > 0 ? kPartlyDone : exit_code(input_error_.code());
     if (missing == 0) return output_ok_ ? ends_.exit_code() : 1;
-    std::fprintf(stderr, "%llu confirmed, %llu failed, %llu unknown\n",
-                 static_cast<unsigned long long>(confirmed_),
-                 static_cast<unsigned long long>(failed_),
-                 static_cast<unsigned long long>(unknown_));
+    print_message(std::to_string(confirmed_) + " confirmed, " + std::to_string(failed_) +
+                  " failed, " + std::to_string(unknown_) + " unknown");
     if (confirmed_ > 0) return kPartlyDone;
-    print_error(worst_, client_->metrics().connections_opened > 0);
+    print_hint(worst_.code(), client_->metrics().connections_opened > 0);
     return exit_code_of_request(worst_);
   }
 
   void tell_rest() const {
     const bool early = stopped_at_ && stopped_at_->file < options_.input.paths.size();
-    std::fputs(rest_.advice(early ? stopped_at_ : std::nullopt).c_str(), stderr);
+    print_message_lines(rest_.advice(early ? stopped_at_ : std::nullopt, !input_error_.ok()));
   }
 
   // Stops reading and, if a manager was reached, waits briefly for the tasks in flight.
@@ -300,9 +298,8 @@ class ProduceCommand {
                    sent ? InputRest::Why::kUnknown : InputRest::Why::kNotCreated);
     }
     if (!text.empty()) print(std::move(text));
-    std::fprintf(
-        stderr, "stopped: %llu confirmed, %llu without an answer (they may or may not exist)\n",
-        static_cast<unsigned long long>(confirmed_), static_cast<unsigned long long>(maybe));
+    print_message("stopped: " + std::to_string(confirmed_) + " confirmed, " +
+                  std::to_string(maybe) + " without an answer (they may or may not exist)");
     tell_rest();
     finish_if_over();
     // Exit even if nobody reads our output.

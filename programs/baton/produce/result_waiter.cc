@@ -4,6 +4,7 @@
 #include <chrono>
 #include <utility>
 
+#include "common/base/text/visible.h"
 #include "programs/baton/kit/output.h"
 #include "programs/baton/kit/runtime.h"
 
@@ -75,10 +76,10 @@ void ResultWaiter::end(const Done& done, TaskEnd how) {
 }
 
 std::string end_line(const TaskEnd& end) {
-  const std::string& last = end.done()        ? end.result
-                            : end.status.ok() ? end.reason
-                                              : end.status.message();
-  return to_string(end.task) + "\t" + end.outcome + "\t" + one_line(last) + "\n";
+  const std::string last =
+      end.done() ? one_line(end.result)
+                 : visible(one_line(end.status.ok() ? end.reason : end.status.message()));
+  return to_string(end.task) + "\t" + end.outcome + "\t" + last + "\n";
 }
 
 void put_end(Json& object, const TaskEnd& end) {

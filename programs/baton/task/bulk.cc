@@ -1,9 +1,9 @@
 #include "programs/baton/task/bulk.h"
 
 #include <algorithm>
-#include <cstdio>
 #include <utility>
 
+#include "common/base/messages.h"
 #include "programs/baton/kit/info_json.h"
 
 namespace baton::commands {
@@ -27,9 +27,8 @@ void BulkFlags::add_to(CLI::App& command) {
 
 void BulkCounts::print(const char* before, const std::string& what, bool dry_run) const {
   const char* would = dry_run ? "would be " : "";
-  std::fprintf(stderr, "%s%llu %s%s, %llu %srefused\n", before,
-               static_cast<unsigned long long>(done), would, what.c_str(),
-               static_cast<unsigned long long>(refused), would);
+  print_message(before + std::to_string(done) + " " + would + what + ", " +
+                std::to_string(refused) + " " + would + "refused");
 }
 
 BulkAction::BulkAction(Query& query, BulkPlan plan, std::unique_ptr<TaskIds> ids)
@@ -130,7 +129,7 @@ void BulkAction::finish() {
   if (counts_.all() > 0 || broken_.ok()) rows_.finish();
   if (!broken_.ok()) query_.complain(broken_);
   const bool none = counts_.all() == 0;
-  if (none && broken_.ok()) std::fprintf(stderr, "no matching tasks\n");
+  if (none && broken_.ok()) print_message("no matching tasks");
   if (!none && (counts_.refused > 0 || !broken_.ok())) counts_.print("", plan_.done, plan_.dry_run);
   if (counts_.refused == 0 && broken_.ok()) return query_.finish(0);
   if (counts_.done > 0) return query_.finish(kPartlyDone);
@@ -141,8 +140,8 @@ void BulkAction::interrupt(int signal) {
   rows_.finish();
   counts_.print("interrupted: ", plan_.done, plan_.dry_run);
   if (asked_ > 0) {
-    std::fprintf(stderr, "  %zu more were requested and may have been %s as well\n", asked_,
-                 plan_.done.c_str());
+    print_message("  " + std::to_string(asked_) + " more were requested and may have been " +
+                  plan_.done + " as well");
   }
   query_.finish(128 + signal);
 }

@@ -95,7 +95,7 @@ class DeadShow {
   void print_tables() {
     print_object(query_.out(), query_.format(), shown_);
     if (attempts_.attempts().empty()) return query_.finish();
-    query_.out().write("\n");
+    query_.out().write_line("");
     RowWriter rows(query_.out(), query_.format(),
                    {{"attempt", "ATTEMPT"},
                     {"outcome", "OUTCOME"},

@@ -75,7 +75,7 @@ int explain(CommonOptions common, TaskId task) {
       if (query.format() != OutputFormat::kTable) {
         return query.print_and_finish(to_json(why.value()));
       }
-      query.out().write(why.value().sentence + "\n");
+      query.out().write_line(why.value().sentence);
       query.finish();
     });
   });

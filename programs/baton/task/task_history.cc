@@ -3,11 +3,11 @@
 
 #include <algorithm>
 #include <cstdint>
-#include <cstdio>
 #include <memory>
 #include <string>
 #include <utility>
 
+#include "common/base/messages.h"
 #include "programs/baton/kit/info_json.h"
 #include "programs/baton/kit/list_flags.h"
 #include "programs/baton/kit/query.h"
@@ -61,7 +61,7 @@ class HistoryLister {
     const bool more = !page.value().next.empty() && query_.out().ok();
     if (more && listed_ < rows_max_) return next_page(page.value().next);
     rows_.finish();
-    if (more) std::fprintf(stderr, "there is more: --limit N or --all shows it\n");
+    if (more) print_message("there is more: --limit N or --all shows it");
     query_.finish();
   }
 
@@ -69,10 +69,8 @@ class HistoryLister {
     const bool whole = page.kept_from <= 1 || page.events.empty() ||
                        page.events.front().from == client::TaskState::kNone;
     if (!whole) {
-      std::fprintf(
-          stderr,
-          "note: history is kept from ledger entry %llu on; earlier events of the task are gone\n",
-          static_cast<unsigned long long>(page.kept_from));
+      print_message("note: history is kept from ledger entry " + std::to_string(page.kept_from) +
+                    " on; earlier events of the task are gone");
     }
   }
 

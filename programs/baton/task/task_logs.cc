@@ -1,6 +1,5 @@
 #include "programs/baton/task/task_logs.h"
 
-#include <cstdio>
 #include <cstdlib>
 #include <memory>
 #include <string>
@@ -10,6 +9,8 @@
 #include <unistd.h>
 
 #include "client/admin/log_reader.h"
+#include "common/base/messages.h"
+#include "common/base/text/visible.h"
 #include "programs/baton/kit/log_format.h"
 
 namespace baton::commands {
@@ -99,7 +100,7 @@ class LogPrinter {
   void remark(const std::string& sentence, std::string& out) {
     if (flags_.raw) return note(sentence);
     text_.end_line(out);
-    text_.add("--- " + sentence + " ---\n", out);
+    text_.add("--- " + visible(sentence) + " ---\n", out);
   }
 
   void finish(int code) {
@@ -115,7 +116,7 @@ class LogPrinter {
     });
   }
 
-  static void note(const std::string& text) { std::fprintf(stderr, "note: %s\n", text.c_str()); }
+  static void note(const std::string& text) { print_message("note: " + text); }
 
   Runtime& runtime_;
   const TaskLogFlags& flags_;

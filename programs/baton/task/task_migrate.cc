@@ -1,7 +1,6 @@
 #include "programs/baton/task/task_migrate.h"
 
 #include <cctype>
-#include <cstdio>
 #include <memory>
 #include <string>
 #include <utility>
@@ -10,6 +9,7 @@
 
 #include "client/admin/migration.h"
 #include "common/base/agent_rules.h"
+#include "common/base/messages.h"
 #include "common/base/text/duration_text.h"
 #include "common/daemon/flags.h"
 #include "programs/baton/kit/info_json.h"
@@ -68,8 +68,8 @@ class MigrateCommand {
   void on_done(const Status& status) {
     if (!status.ok()) return query_.fail(status);
     if (!migration_->pending() || flags_.wait == Millis(0)) return finish(0);
-    std::fprintf(stderr, "%s has not handed the task over within %s. The request stays open.\n",
-                 migration_->first_holder().c_str(), to_text(flags_.wait).c_str());
+    print_message(migration_->first_holder() + " has not handed the task over within " +
+                  to_text(flags_.wait) + ". The request stays open.");
     const bool in_foreground = ::tcgetpgrp(STDIN_FILENO) == ::getpgrp();
     if (!in_foreground || !stderr_is_terminal()) return name_commands();
     auto opened = InputReader::open(query_.loop(), "-");
@@ -79,8 +79,8 @@ class MigrateCommand {
   }
 
   void ask() {
-    std::fprintf(stderr, "[w]ait longer, [m]ove it now and run it %s, or [q]uit? [W/m/q] ",
-                 restart_point(migration_->task()).c_str());
+    print_question("[w]ait longer, [m]ove it now and run it " + restart_point(migration_->task()) +
+                   ", or [q]uit? [W/m/q]");
     terminal_->read([this](const Result<std::string>& line) {
       on_choice(line.ok() && !line.value().empty() ? line.value() : "q");
     });
@@ -102,9 +102,9 @@ class MigrateCommand {
   void name_commands() {
     std::string command = "baton task migrate " + flags_.id;
     if (!flags_.options.to.empty()) command += " --to " + flags_.options.to;
-    std::fprintf(stderr,
-                 "  `%s --wait 1m` waits longer\n  `%s --now` moves it at once and runs it %s\n",
-                 command.c_str(), command.c_str(), restart_point(migration_->task()).c_str());
+    print_message("  `" + command + " --wait 1m` waits longer");
+    print_message("  `" + command + " --now` moves it at once and runs it " +
+                  restart_point(migration_->task()));
     finish(kTimedOut);
   }
 
@@ -114,7 +114,7 @@ class MigrateCommand {
       json["from"] = migration_->first_holder();
       print_object(query_.out(), query_.format(), json);
     } else if (code == 0) {
-      query_.out().write(visible(where_it_went(*migration_)) + "\n");
+      query_.out().write_line(where_it_went(*migration_));
     }
     query_.finish(code);
   }

@@ -1,12 +1,12 @@
 // baton task retry: copies finished or dead tasks as new tasks with the same payload.
 
 #include <cstdint>
-#include <cstdio>
 #include <memory>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "common/base/messages.h"
 #include "programs/baton/kit/confirm.h"
 #include "programs/baton/kit/info_json.h"
 #include "programs/baton/kit/query.h"
@@ -106,14 +106,14 @@ class RetryCommand {
   void produce(Copy& copy) {
     TaskOptions task = options_.task;
     task.retry_of = copy.from;
-    producer_->produce(
-        copy.queue, "", std::move(task), [this, &copy](const client::ProduceOutcome& outcome) {
-          copy.made = outcome.task;
-          if (outcome.duplicate) {
-            std::fputs(why_nothing_runs(outcome.task, outcome.task_state).c_str(), stderr);
-          }
-          end(copy, outcome.status);
-        });
+    producer_->produce(copy.queue, "", std::move(task),
+                       [this, &copy](const client::ProduceOutcome& outcome) {
+                         copy.made = outcome.task;
+                         if (outcome.duplicate) {
+                           print_message_lines(why_nothing_runs(outcome.task, outcome.task_state));
+                         }
+                         end(copy, outcome.status);
+                       });
   }
 
   void end(Copy& copy, Status status) {
@@ -156,7 +156,8 @@ class RetryCommand {
     rows_.finish();
     counts_.print("interrupted: ", "copied", dry_run());
     if (open_ > 0 && !dry_run())
-      std::fprintf(stderr, "  %zu more were requested and may have been copied as well\n", open_);
+      print_message("  " + std::to_string(open_) +
+                    " more were requested and may have been copied as well");
     query_.finish(128 + signal);
   }
 

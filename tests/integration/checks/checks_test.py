@@ -114,7 +114,8 @@ class Purity(Tree):
 
     def test_randomness_fsync_threads_and_sleeping(self):
         for text, what in (("std::random_device d;", "randomness"), ("fdatasync(fd);", "fsync"),
-                           ("std::thread t;", "threads"), ("usleep(5);", "sleeping")):
+                           ("std::thread t;", "threads"), ("usleep(5);", "sleeping"),
+                           ('std::fprintf(stderr, "%s", name);', "printing")):
             self.write("manager/service/a.cc", text + "\n")
             self.assert_found("purity", f"manager/service/a.cc:1: {what}")
 

@@ -5,6 +5,7 @@ import os
 import re
 import shlex
 import signal
+import socket
 import subprocess
 import sys
 from pathlib import Path
@@ -36,6 +37,27 @@ def an_empty_value_is_refused_by_every_flag_but_a_reason():
                                       timeout=60)
                 expect((str(command), flag, done.returncode), (str(command), flag, 2))
                 assert flag == "--reason" or "the value must not be empty" in done.stderr, f"{command} {flag}=: {done.stderr}"
+
+
+def said(*words, stdin="", managers=None):
+    return subprocess.run(TRIO.command(*words, managers=managers), input=stdin, capture_output=True, text=True, check=False,
+                          timeout=60).stderr
+
+
+def an_error_is_printed_once():
+    expect(said("produce", "-q", "large", stdin="x" * (2 << 20)).count("too_large"), 1)
+    with socket.socket() as closed:
+        closed.bind(("127.0.0.1", 0))
+        nobody = f"127.0.0.1:{closed.getsockname()[1]}"
+        for words in (["produce", "-q", "q"], ["task", "cancel", 1 << 44 | 1], ["events"], ["bench", "single"]):
+            text = said(*words, "--timeout", "100ms", stdin="x\n", managers=nobody)
+            expect((text.count("unavailable"), text.count("is the cluster running?"), text), (1, 1, text))
+
+
+def only_what_may_pass_is_advised_again():
+    for words, stdin in ((["missing.txt"], ""), (["--json-lines"], "{\n"), (["--resume", "run"], "x" * (2 << 20))):
+        text = said("produce", "-q", "futile", *words, stdin=stdin)
+        assert "nothing was confirmed" in text and "again" not in text, text
 
 
 def a_named_run_that_is_killed_goes_on_and_makes_no_line_twice():
@@ -99,7 +121,8 @@ def a_daemon_without_standard_files_keeps_its_log_out_of_its_store():
 
 if __name__ == "__main__":
     with Trio(managers=2) as TRIO:
-        run_cases([an_empty_value_is_refused_by_every_flag_but_a_reason,
+        run_cases([an_empty_value_is_refused_by_every_flag_but_a_reason, an_error_is_printed_once,
+                   only_what_may_pass_is_advised_again,
                    a_named_run_that_is_killed_goes_on_and_makes_no_line_twice,
                    after_ctrl_c_the_printed_command_makes_the_rest,
                    standard_input_that_is_closed_is_an_error_and_hangs_nothing,

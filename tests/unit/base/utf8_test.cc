@@ -4,6 +4,8 @@
 
 #include <catch2/catch.hpp>
 
+#include "common/base/text/visible.h"
+
 using namespace baton;
 using namespace std::string_literals;
 
@@ -39,4 +41,14 @@ TEST_CASE("a character is as long as its first byte says, if all of it is there"
   CHECK(utf8_length("\xe4\xbd\xa0.") == 3);
   CHECK(utf8_length("\xf0\x9f\x98\x80.") == 4);
   CHECK(utf8_length("\xe4\xbd.") == 0);
+}
+
+TEST_CASE("visible text has no controls and no invalid bytes, and keeps their neighbours") {
+  for (const char* control : {"\t", "\x1f", "\x7f", "\u0080", "\u009f", "\u061c", "\u200e",
+                              "\u200f", "\u2028", "\u202c", "\u2069"})
+    CHECK(visible("a"s + control + "b") == "a b");
+  const std::string harmless = " ~\u00a0\u05d0\u200d\u2027\u202f\u2065\U0001f600";
+  CHECK(visible(harmless) == harmless);
+  CHECK(visible("\x9b\xe2\x80") == "\ufffd\ufffd\ufffd");
+  CHECK(json_escape("\x7f") + json_escape("\u2028") == "\\u007f\\u2028");
 }

@@ -30,9 +30,13 @@ TEST_CASE("queue set sends what is named, and says what was set") {
 TEST_CASE("a queue is paused for good or until a time, and resumed") {
   FakeCluster cluster;
   cluster.on_query = [](const v1::Query&) { return v1::Answer(); };
-  CHECK(run_baton({"queue", "pause", "mail"}, &cluster).code == 0);
-  CHECK(run_baton({"queue", "pause", "mail", "--until", "+30m"}, &cluster).code == 0);
-  CHECK(run_baton({"queue", "resume", "mail"}, &cluster).code == 0);
+  const Ran paused = run_baton({"queue", "pause", "mail"}, &cluster);
+  const Ran timed = run_baton({"queue", "pause", "mail", "--until", "+30m"}, &cluster);
+  const Ran resumed = run_baton({"queue", "resume", "mail"}, &cluster);
+  CHECK((paused.code == 0 && timed.code == 0 && resumed.code == 0));
+  CHECK(paused.err == "queue mail is paused until `baton queue resume mail`\n");
+  CHECK(timed.err.starts_with("queue mail is paused until 2"));
+  CHECK(resumed.err == "queue mail is not paused any more\n");
   auto queries = cluster.queries();
   std::erase_if(queries, [](const v1::Query& query) { return !query.has_queue_set(); });
   REQUIRE(queries.size() == 3);
