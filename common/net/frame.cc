@@ -9,6 +9,7 @@
 #include "common/base/bytes.h"
 #include "common/base/check.h"
 #include "common/base/hashes/crc32c.h"
+#include "common/base/text/visible.h"
 
 namespace baton {
 namespace {
@@ -291,7 +292,7 @@ std::string fault_answer(FrameFault fault, const Status& failure, std::size_t fr
 v1::Error to_error(const Status& status) {
   v1::Error error;
   error.set_code(static_cast<v1::ErrorCode>(status.code()));
-  error.set_message(status.message());
+  error.set_message(visible(status.message()));  // It may quote a path that is not UTF-8.
   return error;
 }
 

@@ -6,6 +6,7 @@
 
 #include "common/base/agent_rules.h"
 #include "common/base/limits.h"
+#include "common/base/text/visible.h"
 #include "manager/service/peers/log_fetch.h"
 #include "manager/service/wire.h"
 
@@ -332,7 +333,7 @@ void QueryService::send_result(Question& question, std::uint64_t index,
 void QueryService::fail(Question& question, const Status& status) {
   v1::Answer answer;
   answer.set_code(to_wire(status.code()));
-  answer.set_message(status.message());
+  answer.set_message(visible(status.message()));  // It may quote a path that is not UTF-8.
   send(question, answer);
 }
 

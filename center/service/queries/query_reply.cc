@@ -3,10 +3,33 @@
 #include <algorithm>
 
 #include "center/storage/wire_values.h"
+#include "common/base/text/utf8.h"
+#include "common/base/text/visible.h"
 
 namespace baton::center {
+namespace {
+
+// Sentences may quote a reason or a path, which need not be UTF-8. A manager could not parse such
+// an answer, and would close its channel.
+bool has_valid_sentences(const v1::ChannelAnswer& answer) {
+  return is_utf8(answer.message()) && is_utf8(answer.answer().message()) &&
+         is_utf8(answer.answer().explanation().sentence());
+}
+
+v1::ChannelAnswer with_valid_sentences(v1::ChannelAnswer answer) {
+  answer.set_message(visible(answer.message()));
+  if (!answer.has_answer()) return answer;
+  v1::Answer& inner = *answer.mutable_answer();
+  inner.set_message(visible(inner.message()));
+  if (inner.has_explanation())
+    inner.mutable_explanation()->set_sentence(visible(inner.explanation().sentence()));
+  return answer;
+}
+
+}  // namespace
 
 void QueryReply::operator()(const v1::ChannelAnswer& answer) const {
+  if (!has_valid_sentences(answer)) return (*this)(with_valid_sentences(answer));
   if (answer.ByteSizeLong() <= kChannelFrameBytesMax) return reply_(answer);
   v1::ChannelAnswer refusal;
   set_status(Status(ErrorCode::kTooLarge, "the answer does not fit: ask for less"), &refusal);

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "common/base/text/visible.h"
+
 namespace baton {
 namespace {
 
@@ -34,7 +36,8 @@ bool may_come_back(const DiskFacts& disk, std::uint64_t floor) {
 std::uint64_t stored_enough(std::uint64_t floor) { return floor + kEmptyStore; }
 
 std::string disk_text(const std::string& folder, const DiskFacts& disk, std::uint64_t floor) {
-  return folder + " has " + about(disk.free) + " free and keeps " + about(floor);
+  // Clients get this in a field that must be UTF-8.
+  return visible(folder) + " has " + about(disk.free) + " free and keeps " + about(floor);
 }
 
 }  // namespace baton
