@@ -18,12 +18,18 @@ constexpr std::size_t kConnectionsExpected = 100;
 constexpr std::uint16_t kHttpPort = 8080;
 constexpr std::uint16_t kCenterHttpPort = 8180;
 
-// The center's door uses the same host as the manager's. It takes any free port if the manager's
-// does, or if the two would collide.
+Address manager_http_of(const DevOptions& options) {
+  return options.http.value_or(
+      Address{"127.0.0.1", options.center_port == 0 ? std::uint16_t{0} : kHttpPort});
+}
+
+// The center's door uses the same host as the manager's. It takes any free port if the center or
+// the manager's door does, or if the two would collide.
 Address center_http_of(const DevOptions& options) {
-  if (!options.http) return {"127.0.0.1", kCenterHttpPort};
-  const bool any_port = options.http->port == 0 || options.http->port == kCenterHttpPort;
-  return {options.http->host, any_port ? std::uint16_t{0} : kCenterHttpPort};
+  const Address other = manager_http_of(options);
+  const bool any_port =
+      options.center_port == 0 || other.port == 0 || other.port == kCenterHttpPort;
+  return {other.host, any_port ? std::uint16_t{0} : kCenterHttpPort};
 }
 
 LogOptions log_options(const std::string& name, LogLevel level) {
@@ -124,7 +130,7 @@ Status DevCluster::open_manager(const DevOptions& options, std::size_t number,
   if (options.manager_port == 0) manager.name = name;
   std::optional<DoorFlags> door;
   if (options.serves_http && number == 1) {
-    door = door_at(options.http.value_or(Address{"127.0.0.1", kHttpPort}),
+    door = door_at(manager_http_of(options),
                    /*or_next_port=*/!options.http, /*eighths=*/7);
   }
   auto opened = node::open_manager(context_of(*part), manager, door, on_failed);

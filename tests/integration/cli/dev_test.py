@@ -2,6 +2,7 @@
 """`baton dev` and `baton bench --self` start and stop a cluster and leave nothing behind."""
 import json
 import os
+import re
 import signal
 import subprocess
 import sys
@@ -53,6 +54,7 @@ def a_cluster_in_one_process_works_and_leaves_nothing():
     expect(dev.baton("consume", "-q", "demo", "-n", "2", "--wait", "30s"), "a\nb\n")
     said = dev.stop()
     assert "center lost" not in said, said
+    assert [int(port) > 9000 for port in re.findall(r"http://127.0.0.1:(\d+)/", said)] == [True, True], said
     expect(dev.left_over(), [])
 
 
