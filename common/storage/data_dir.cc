@@ -72,9 +72,11 @@ leveldb::Status create_directories(DurableEnv& env, const std::string& path) {
   return env.CreateDir(path);
 }
 
-// Returns true for entries that a first start can leave before it has written the identity.
-bool is_leftover_of_creation(const std::string& name) {
-  return name == "." || name == ".." || name == kLock || name == kIdentityScratch;
+// Returns true for what a new file system has, and for what a first start can leave before it has
+// written the identity.
+bool may_precede_creation(const std::string& name) {
+  return name == "." || name == ".." || name == "lost+found" || name == kLock ||
+         name == kIdentityScratch;
 }
 
 }  // namespace
@@ -108,9 +110,13 @@ Status DataDir::lock() {
   }
   const bool ours = std::find(names.begin(), names.end(), kIdentity) != names.end() ||
                     std::find(names.begin(), names.end(), kStore) != names.end();
-  if (!ours && !std::all_of(names.begin(), names.end(), is_leftover_of_creation)) {
+  std::erase_if(names, may_precede_creation);
+  if (!ours && !names.empty()) {
+    const std::string more =
+        names.size() == 1 ? "" : " and " + std::to_string(names.size() - 1) + " more";
     return refuse(ErrorCode::kInvalidArgument, path_,
-                  "is not empty and is not a Baton data directory: use an empty or new directory");
+                  "is not empty and is not a Baton data directory: it has '" +
+                      std::ranges::min(names) + "'" + more + "; use an empty or new directory");
   }
   const leveldb::Status locked = env_.LockFile(file(kLock), &lock_);
   if (locked.ok()) return {};

@@ -3,11 +3,12 @@
 import re
 import shutil
 import struct
+import subprocess
 import sys
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
-from trio import Daemon, Trio, await_condition, run_cases  # noqa: E402  (the path must be set first)
+from trio import BIN, Daemon, Trio, await_condition, run_cases  # noqa: E402  (the path must be set first)
 
 
 def check_refused(daemon, pattern, code=1):
@@ -28,6 +29,23 @@ def a_directory_serves_one_process():
             twin.log = trio.folder / f"{daemon.name}-twin.log"
             check_refused(twin, r"(?i)lock|in use")
         check_works(trio)
+
+
+def a_fresh_volume_is_empty_and_a_refusal_names_what_is_there():
+    with Trio(managers=0, start=False) as trio:
+        (trio.center.data / "lost+found").mkdir(parents=True, mode=0)
+        trio.center.start()
+        manager = trio.add_manager("m1")
+        (manager.data / "lost+found").mkdir(parents=True, mode=0)
+        (manager.data / ".hidden").touch()
+        check_refused(manager, r"it has '\.hidden';", code=2)
+        (manager.data / ".hidden").unlink()
+        manager.start()
+        check_works(trio)
+        for daemon in (manager, trio.center):
+            daemon.terminate()
+            subprocess.run([BIN / "baton", "fsck", "--data", daemon.data], check=True, capture_output=True, timeout=60)
+            (daemon.data / "lost+found").rmdir()
 
 
 def check_works(trio, queue="works", **options):
@@ -285,4 +303,4 @@ if __name__ == "__main__":
                a_directory_whose_ids_went_to_other_tasks_serves_only_its_own,
                a_running_copy_of_a_manager_is_refused_while_the_original_lives,
                a_removed_center_directory_is_refused_by_the_managers, an_older_copy_of_the_center_is_refused,
-               wrong_flags_and_taken_ports_are_one_clear_line])
+               a_fresh_volume_is_empty_and_a_refusal_names_what_is_there, wrong_flags_and_taken_ports_are_one_clear_line])
