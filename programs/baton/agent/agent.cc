@@ -102,6 +102,7 @@ void add_profile_flags(CLI::App& verb, AgentFlags& flags) {
   verb.add_option(
           "--work-dir", flags.host.work_directory,
           "this agent's own folder for the tasks' files\n(default: $TMPDIR/baton-agent-UID-NAME)")
+      ->take_last()  // The systemd unit gives one before the operator's flags.
       ->type_name("DIR");
 }
 
@@ -127,6 +128,7 @@ void add_limit_flags(CLI::App& verb, AgentFlags& flags) {
   add_duration_flag(verb, "--drain", flags.drain_value,
                     "on Ctrl-C or SIGTERM, stop and release the tasks that still run after this "
                     "long\n(default: wait for them)")
+      ->take_last()  // As for --work-dir.
       ->default_str("");
 }
 

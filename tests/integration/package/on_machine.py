@@ -26,10 +26,10 @@ def daemons() -> list[str]:
     return [folder.name for folder in Path("/proc").glob("[0-9]*") if (folder / "comm").read_text().startswith("baton")]
 
 
-def command_of(unit: str, instance: str, state: Path) -> tuple[list[str], str]:
+def command_of(unit: str, instance: str, state: Path, **flags: str) -> tuple[list[str], str]:
     """Returns the command that systemd would run, and its user."""
     text = (UNITS / unit).read_text()
-    variables = {"STATE_DIRECTORY": str(state)}
+    variables = {"STATE_DIRECTORY": str(state), **flags}
     for line in re.findall(r"^Environment=(.*)$", text, re.MULTILINE):
         name, _, value = shlex.split(line)[0].partition("=")
         variables[name] = value
@@ -47,6 +47,48 @@ def units_are_valid() -> None:
         assert "baton" not in said, said
     else:
         print("skipped: no systemd-analyze to verify the units")
+
+
+def agents_stop_before_the_daemons() -> None:
+    """systemd stops units in the reverse of their order, and ignores an order that goes through an inactive unit."""
+    def named(unit: str, key: str) -> set[str]:
+        return set(" ".join(re.findall(rf"^{key}=(.*)$", (UNITS / unit).read_text(), re.MULTILINE)).split())
+
+    for daemon in ("baton-center.service", "baton-manager@.service"):
+        between = named(daemon, "Before") & named("baton-agent@.service", "After") & named("baton-agent@.service", "Wants")
+        assert any((UNITS / unit).exists() for unit in between), f"nothing stops the agents before {daemon}"
+    assert named("baton-agent@.service", "TasksMax") == {"infinity"}
+
+
+def an_agent_takes_the_operators_flags() -> None:
+    words, _ = command_of("baton-agent@.service", "one", Path("/nonexistent"), AGENT_FLAGS="--drain 1ms --work-dir /tmp/other")
+    with subprocess.Popen(words, stderr=subprocess.PIPE, text=True) as agent:
+        assert any("work_dir=/tmp/other" in line for line in agent.stderr), "the agent did not start"
+        run("sh", "-c", "echo 'echo begun; sleep 600' | baton produce -q default --type SHELL > /tmp/id")
+        with subprocess.Popen(["baton", "task", "logs", "-f", Path("/tmp/id").read_text().strip()], stdout=subprocess.PIPE) as log:
+            log.stdout.readline()
+            log.kill()
+        agent.terminate()
+        agent.communicate(timeout=60)  # The unit's own --drain is longer.
+
+
+def the_scripts_obey_the_policy() -> None:
+    """A stand-in for systemctl lists one running unit of each kind, and notes what it is told to do."""
+    stand_ins = {Path("/usr/sbin/systemctl"): """case $1 in
+        list-units) for word; do case $word in baton*) echo "$word loaded active" | sed 's/[*]/one/';; esac; done;;
+        daemon-reload) ;;
+        *) echo "$*";;
+    esac""", Path("/usr/sbin/policy-rc.d"): 'exit "$(cat /tmp/policy)"'}
+    for path, script in stand_ins.items():
+        path.write_text(f"#!/bin/sh\n{script}\n")
+        path.chmod(0o755)
+    Path("/run/systemd/system").mkdir(parents=True)
+    for policy, done in ((101, []), (0, ["try-restart baton-center.service baton-manager@one.service", "stop baton-agent@one.service",
+                                         "stop baton-manager@one.service baton-center.service baton-daemons.target"])):
+        Path("/tmp/policy").write_text(str(policy))
+        said = run("/var/lib/dpkg/info/baton.postinst", "configure", "0.2.0") + run("/var/lib/dpkg/info/baton.prerm", "remove")
+        assert re.findall(r"^(?:try-restart|stop) .*", said, re.MULTILINE) == done, said
+    Path("/run/systemd/system").rmdir()
 
 
 def start(unit: str, instance: str = "") -> subprocess.Popen:
@@ -71,6 +113,7 @@ def units_work() -> None:
     manager = start("baton-manager@.service", "one")
     done = run("sh", "-c", "echo hello | baton produce -q mail && baton consume -q mail -n 1")
     assert "hello" in done, done
+    an_agent_takes_the_operators_flags()
     for daemon in (manager, center):
         assert daemon.poll() is None, daemon.communicate()
         daemon.send_signal(signal.SIGTERM)
@@ -83,7 +126,9 @@ def main() -> None:
     run("dpkg", "--install", package)  # fails if a dependency is missing
     assert daemons() == [], "no daemon was started"
     units_are_valid()
+    agents_stop_before_the_daemons()
     units_work()
+    the_scripts_obey_the_policy()
     said = run("/usr/share/doc/baton/examples/main_job.py", "--limit", "40")
     assert "All there, none twice." in said, said
     run("dpkg", "--purge", "baton")
