@@ -62,6 +62,11 @@ struct Event {
   std::uint64_t log_offset = 0;
   std::uint32_t log_length = 0;
   std::vector<LogPiece> log = {};  // Room for that text. Client::read_events() leaves it empty.
+  // These are set if EventBatch::detailed is. Only the event that creates a task has the last two.
+  std::string reason = {};  // as in HistoryEvent
+  std::uint32_t result_bytes = 0;
+  std::string name = {};
+  std::uint32_t priority = 0;
 };
 
 struct EventOptions {
@@ -77,6 +82,7 @@ struct EventOptions {
   std::uint32_t rate_max = 0;
   bool heartbeats = false;  // Also report the heartbeats of agents.
   bool output = false;      // Also report each chunk of a log, with the cause "output".
+  bool details = false;     // Also report reasons, sizes of results, names and priorities.
 };
 
 struct EventBatch {
@@ -92,6 +98,7 @@ struct EventBatch {
   // If not 0, the requested events before this ledger entry are missing because they were removed
   // from the archive.
   std::uint64_t kept_from = 0;
+  bool detailed = false;  // EventOptions::details was set, and the center is new enough for it
 };
 
 // All handlers run on the client's thread. A handler may destroy the reader.

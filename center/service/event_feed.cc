@@ -85,7 +85,7 @@ void EventFeed::add(const AppliedEntry& applied) {
   if (!asked_at_ || !has_events(applied.transitions, applied.facts)) return;
 
   memory_.entries.emplace_back(
-      applied.index, applied.times.calendar, applied.transitions, applied.facts,
+      applied.index, applied.bytes, applied.times.calendar, applied.transitions, applied.facts,
       [this](const SessionId& session) { return archive_.name_of(session); });
   memory_bytes_ += memory_.entries.back().bytes;
   while (memory_bytes_ > memory_bytes_max_) {
@@ -111,6 +111,7 @@ Status EventFeed::follow(Key key, const v1::Follow& request, Asker asker) {
   if (request.has_sample()) filter.sample = request.sample();
   filter.heartbeats = request.heartbeats();
   filter.output = request.output();
+  filter.details = request.details();
   const Place question = due_.insert(due_.end(), {key, std::move(asker), std::move(filter), after,
                                                   WallTime{request.since_wall_ms()}, 0, &due_});
   questions_.emplace(key, question);

@@ -6,6 +6,8 @@
 #include <utility>
 
 #include "center/core/audit/transition_rules.h"
+#include "center/storage/archive/event_details.h"
+#include "center/storage/entry_codec.h"
 #include "center/storage/wire_values.h"
 #include "common/base/wire/wire_agent.h"
 
@@ -47,9 +49,15 @@ class RunWriter {
     weigh(run);
   }
 
-  void add_tasks(const FeedEntry& entry, const TaskEvents& events) {
+  // Adds one run and returns its length, which is less than all events if their details differ.
+  std::uint32_t add_tasks(const FeedEntry& entry, TaskEvents events) {
     const Transition& transition = entry.transitions[events.transition];
+    const EventDetails details = narrow_to_equal_details(entry, events);
     v1::EventRun& run = begin_run(entry, events.n, events.count);
+    if (!details.reason.empty()) run.set_reason(details.reason);
+    if (!details.name.empty()) run.set_name(details.name);
+    run.set_result_bytes(details.result_bytes);
+    run.set_priority(details.priority);
     run.set_cause(std::string(to_string(transition.cause)));
     run.set_task(events.first.value());
     run.set_from(static_cast<v1::TaskState>(transition.from));
@@ -69,9 +77,31 @@ class RunWriter {
       run.set_party(party({{}, {}, manager_of_(events.first.shard())}));
     }
     weigh(run);
+    return events.count;
   }
 
  private:
+  EventDetails narrow_to_equal_details(const FeedEntry& entry, TaskEvents& events) {
+    if (!page_.detailed()) return {};
+    if (decoded_.index != entry.index) {
+      Result<Entry> decoded = decode_entry(entry.index, entry.encoded);
+      page_.set_detailed(decoded.ok());
+      if (!decoded.ok()) return {};
+      decoded_ = std::move(decoded).value();
+    }
+    Transition one = entry.transitions[events.transition];
+    one.count = 1;
+    const auto details_at = [&](std::uint32_t i) {
+      one.first = TaskId(events.first.value() + i);
+      return details_of(decoded_, one);
+    };
+    EventDetails first = details_at(0);
+    std::uint32_t equal = 1;
+    while (equal < events.count && details_at(equal) == first) ++equal;
+    events.count = equal;
+    return first;
+  }
+
   v1::EventRun& begin_run(const FeedEntry& entry, std::uint32_t n, std::uint32_t count) {
     v1::EventRun& run = *page_.add_run();
     run.set_index(entry.index.value());
@@ -114,6 +144,7 @@ class RunWriter {
 
   v1::Events& page_;
   const ManagerOf& manager_of_;
+  Entry decoded_;  // Of the last run with details.
   std::map<EventLabel, std::size_t> labels_;
   std::map<std::tuple<SessionId, std::string, std::string>, std::size_t, std::less<>> parties_;
   std::uint32_t events_ = 0;
@@ -135,6 +166,7 @@ class EventPageMaker {
   }
 
   v1::Events make() {
+    page_.set_detailed(filter_.details);
     if (filter_.sample) count();
     if (filter_.sample && presences_ + tasks_ > *filter_.sample) {
       tell_sample(*filter_.sample);
@@ -194,9 +226,12 @@ class EventPageMaker {
       writer_.room() > 0 ? writer_.add_presence(entry, n) : end_before(n);
     });
     visit_tasks(entry, [&](const TaskEvents& events) {
-      const std::uint32_t fit = std::min(events.count, writer_.room());
-      if (fit > 0) writer_.add_tasks(entry, events.part(0, fit));
-      if (fit < events.count) end_before(events.n + fit);
+      std::uint32_t told = 0;
+      while (told < events.count && writer_.room() > 0) {
+        const std::uint32_t fit = std::min(events.count - told, writer_.room());
+        told += writer_.add_tasks(entry, events.part(told, fit));
+      }
+      if (told < events.count) end_before(events.n + told);
     });
   }
 

@@ -29,6 +29,8 @@ struct EventFilter {
   bool heartbeats = false;
   bool output = false;
 
+  bool details = false;  // Add what event_details.h tells.
+
   [[nodiscard]] bool passes_all() const {
     return label.queue.empty() && label.type.empty() && !task;
   }

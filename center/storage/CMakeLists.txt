@@ -11,6 +11,7 @@ add_library(baton_center_storage STATIC
   command_encode.cc
   entry_codec.cc
   entry_level.cc
+  archive/event_details.cc
   archive/event_facts.cc
   examine_ledger.cc
   archive/feed_entry.cc

@@ -35,6 +35,7 @@ v1::Follow follow_of(const EventOptions& options) {
   follow.set_task(options.task.value());
   follow.set_heartbeats(options.heartbeats);
   follow.set_output(options.output);
+  follow.set_details(options.details);
   return follow;
 }
 
@@ -50,6 +51,10 @@ Event first_event_of(const v1::EventRun& run, const v1::Events& page) {
   event.token = Token(run.token());
   event.log_offset = run.log_offset();
   event.log_length = run.log_length();
+  event.reason = run.reason();
+  event.result_bytes = run.result_bytes();
+  event.name = run.name();
+  event.priority = run.priority();
   if (run.has_load()) event.load = agent_load_from_wire(run.load());
   if (run.label() != 0) {
     const v1::EventLabel& label = page.label(static_cast<int>(run.label() - 1));
@@ -86,6 +91,7 @@ Result<EventBatch> batch_of(const v1::Events& page) {
   batch.cursor = {page.cursor().index(), page.cursor().n()};
   batch.caught_up = page.caught_up();
   batch.kept_from = page.kept_from();
+  batch.detailed = page.detailed();
   return batch;
 }
 

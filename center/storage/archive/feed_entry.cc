@@ -10,9 +10,10 @@ std::size_t counted_at(const Transition& transition) {
   return static_cast<std::size_t>(changes ? transition.to : TaskState::kNone);
 }
 
-FeedEntry::FeedEntry(Lsn entry_index, WallTime calendar, std::vector<Transition> changes,
-                     std::optional<EventFacts> known, const NameOf& name_of)
-    : index(entry_index), transitions(std::move(changes)) {
+FeedEntry::FeedEntry(Lsn entry_index, std::string_view entry_bytes, WallTime calendar,
+                     std::vector<Transition> changes, std::optional<EventFacts> known,
+                     const NameOf& name_of)
+    : index(entry_index), encoded(entry_bytes), transitions(std::move(changes)) {
   if (known) {
     facts = std::move(*known);
   } else {
@@ -28,7 +29,8 @@ FeedEntry::FeedEntry(Lsn entry_index, WallTime calendar, std::vector<Transition>
     if (!names.contains(last)) names.emplace(last, name_of(last));
   }
 
-  bytes = sizeof(FeedEntry) + transitions.size() * (sizeof(Transition) + sizeof(std::uint32_t));
+  bytes = sizeof(FeedEntry) + encoded.size() +
+          transitions.size() * (sizeof(Transition) + sizeof(std::uint32_t));
   for (const EventLabel& label : facts.labels)
     bytes += sizeof(label) + label.queue.size() + label.type.size();
   for (const Presence& presence : facts.presence)

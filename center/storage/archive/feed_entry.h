@@ -11,6 +11,8 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <string>
+#include <string_view>
 #include <vector>
 
 #include "center/core/views.h"
@@ -27,10 +29,12 @@ struct FeedEntry {
   using NameOf = std::function<SessionName(const SessionId&)>;
 
   // Entries of older rules have no `known` facts. They get the calendar time and empty labels.
-  FeedEntry(Lsn entry_index, WallTime calendar, std::vector<Transition> changes,
-            std::optional<EventFacts> known, const NameOf& name_of);
+  FeedEntry(Lsn entry_index, std::string_view entry_bytes, WallTime calendar,
+            std::vector<Transition> changes, std::optional<EventFacts> known,
+            const NameOf& name_of);
 
   Lsn index;
+  std::string encoded;  // The entry itself. It is decoded only for a reader that wants details.
   std::vector<Transition> transitions;
   EventFacts facts;
   std::map<SessionId, SessionName> names;  // Covers all sessions in the transitions.

@@ -139,7 +139,7 @@ struct FeedLookups::Lookup {
     found.stretch.end = record.index.next();
     if (!has_events(record.transitions, record.facts)) return;
     found.stretch.entries.emplace_back(
-        record.index, record.times.calendar, record.transitions, record.facts,
+        record.index, record.entry, record.times.calendar, record.transitions, record.facts,
         [&](const SessionId& session) { return map.name_at(session, record.index); });
   }
 };

@@ -4,6 +4,7 @@
 #include <charconv>
 #include <utility>
 
+#include "center/storage/archive/event_details.h"
 #include "center/storage/entry_codec.h"
 
 namespace baton::center {
@@ -164,11 +165,9 @@ HistoryEvent TaskHistoryReader::event_of(const ArchivedEntry& record, const Entr
   event.uncertain = attempt_end(event.transition, entry) == AttemptEnd::kUncertain;
   if (cursor_.attempt && *cursor_.attempt > 0 && takes_attempt_back(event.transition, entry))
     --*cursor_.attempt;
-  if (const Operation* said = find_operation(entry, event.transition); said != nullptr) {
-    event.reason = said->reason;
-    if (transition.cause == Cause::kAck) event.result_bytes = said->result.bytes;
-  }
-  if (event.reason.empty()) event.reason = act_reason(entry, event.transition);
+  EventDetails details = details_of(entry, event.transition);
+  event.reason = std::move(details.reason);
+  event.result_bytes = details.result_bytes;
   return event;
 }
 

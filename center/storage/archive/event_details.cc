@@ -1,0 +1,50 @@
+#include "center/storage/archive/event_details.h"
+
+#include <variant>
+
+#include "center/core/audit/transition_rules.h"
+
+namespace baton::center {
+namespace {
+
+const CreatedRun* find_run(const Created& report, TaskId task) {
+  if (report.shard != task.shard() || report.from > task.offset()) return nullptr;
+  std::uint64_t before = task.offset().value() - report.from.value();
+  for (const CreatedRun& run : report.runs) {
+    if (before < run.count) return &run;
+    before -= run.count;
+  }
+  return nullptr;
+}
+
+const CreatedRun* find_run(const Entry& entry, TaskId task) {
+  for (const Batch& batch : entry.batches) {
+    for (const Command& command : batch.commands) {
+      const auto* report = std::get_if<Created>(&command);
+      if (const CreatedRun* run = report != nullptr ? find_run(*report, task) : nullptr) return run;
+    }
+  }
+  return nullptr;
+}
+
+}  // namespace
+
+EventDetails details_of(const Entry& entry, const Transition& transition) {
+  EventDetails details;
+  if (transition.cause == Cause::kGranted) return details;
+  if (transition.from == TaskState::kNone && !is_note(transition)) {
+    if (const CreatedRun* run = find_run(entry, transition.first); run != nullptr) {
+      details.name = run->options.name;
+      details.priority = run->priority;
+    }
+    return details;
+  }
+  if (const Operation* said = find_operation(entry, transition); said != nullptr) {
+    details.reason = said->reason;
+    if (transition.cause == Cause::kAck) details.result_bytes = said->result.bytes;
+  }
+  if (details.reason.empty()) details.reason = act_reason(entry, transition);
+  return details;
+}
+
+}  // namespace baton::center
