@@ -174,7 +174,8 @@ class ShardExamination {
   }
 
   void check_result(const ResultRecordId& id) {
-    const Result<ResultContent> result = finder_.read_result(id);
+    RecordFinder::Batches none;
+    const Result<ResultContent> result = finder_.read_result(id, none);
     if (result.ok()) return;
     const bool is_log = id.kind == RecordKind::kOutput;
     Finding found =

@@ -150,6 +150,7 @@ class PayloadLog final : public LogStore {
   Store& store_;
   const Options options_;
   const RecordFinder finder_;
+  RecordFinder::Batches result_batches_;  // used only on the worker
 
   Epoch epoch_;
   Life life_;

@@ -223,7 +223,7 @@ void PayloadLog::read_record(const ResultRecordId& id,
   }
   const auto found =
       std::make_shared<Result<ResultContent>>(Status(ErrorCode::kInternal, "not read"));
-  worker_.run(gate_.job([this, id, found] { *found = finder_.read_result(id); }),
+  worker_.run(gate_.job([this, id, found] { *found = finder_.read_result(id, result_batches_); }),
               gate_.on_loop([this, id, found, done = std::move(done)] {
                 if (found->status().code() != ErrorCode::kNotFound) {
                   done(std::move(*found));

@@ -13,6 +13,7 @@ namespace {
 // Limits the batches that one read keeps, so that reading small payloads from many large batches
 // does not fill memory. Payloads from further batches are copied.
 constexpr std::size_t kBatchesBytesMax = std::size_t{4} << 20;
+constexpr std::size_t kRecentBatchesMax = 4;
 
 bool is_missing(const Status& status) { return status.code() == ErrorCode::kNotFound; }
 
@@ -21,8 +22,10 @@ bool is_damage(const Status& status) {
   return is_missing(status) || status.code() == ErrorCode::kDataLoss;
 }
 
-ResultContent content_of(const TaskBatch::ResultView& view) {
-  return {std::string(view.bytes), std::string(view.content_type)};
+Result<ResultContent> result_in(const TaskBatch& batch, const ResultRecordId& id) {
+  BATON_ASSIGN_OR_RETURN(const TaskBatch::ResultView view,
+                         batch.result(id.task, id.token, id.kind));
+  return ResultContent{std::string(view.bytes), std::string(view.content_type)};
 }
 
 StoredRun unreadable_run(Offset from, Offset end, std::size_t tasks_max) {
@@ -133,21 +136,26 @@ Result<StoredTask> RecordFinder::read_survivor(Offset offset) const {
   return StoredTask(std::move(survivor.payload), std::move(options));
 }
 
-Result<ResultContent> RecordFinder::read_result(const ResultRecordId& id) const {
+Result<ResultContent> RecordFinder::read_result(const ResultRecordId& id, Batches& recent) const {
+  for (const auto& batch : recent) {
+    if (batch->stored().header.lsn == id.lsn) return result_in(*batch, id);
+  }
   Result<std::string> raw = reader_.get_raw(id.lsn);
   if (raw.ok()) {
     const Result<std::shared_ptr<const TaskBatch>> batch =
         TaskBatch::check(shard_, id.lsn, raw.value());
     if (batch.ok()) {
-      BATON_ASSIGN_OR_RETURN(const TaskBatch::ResultView found,
-                             batch.value()->result(id.task, id.token, id.kind));
-      return content_of(found);
+      if (batch.value()->footprint() <= kBatchesBytesMax / kRecentBatchesMax) {
+        if (recent.size() == kRecentBatchesMax) recent.pop_back();
+        recent.push_front(batch.value());
+      }
+      return result_in(*batch.value(), id);
     }
     // Salvaged records have their own checksums. If the result is not among them, report the
     // damage.
-    const auto rest = TaskBatch::salvage(shard_, std::move(raw).value());
-    const Result<TaskBatch::ResultView> saved = rest->result(id.task, id.token, id.kind);
-    return saved.ok() ? Result<ResultContent>(content_of(saved.value())) : batch.status();
+    Result<ResultContent> saved =
+        result_in(*TaskBatch::salvage(shard_, std::move(raw).value()), id);
+    return saved.ok() ? std::move(saved) : batch.status();
   }
   if (!is_missing(raw.status())) return raw.status();
   BATON_ASSIGN_OR_RETURN(const std::string value, store_.get(result_survivor_key(shard_, id)));

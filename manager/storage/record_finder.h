@@ -45,8 +45,9 @@ class RecordFinder {
   // Returns the intact batches of [start, last], up to the one that reaches `bytes_max`.
   [[nodiscard]] Batches read_ahead(Lsn start, Lsn last, std::size_t bytes_max) const;
 
-  // Reads a result, with the same errors as read().
-  Result<ResultContent> read_result(const ResultRecordId& id) const;
+  // Reads a result, with the same errors as read(). Looks in `recent` first, and keeps the last few
+  // batches there, because the results of one batch are often asked for together.
+  Result<ResultContent> read_result(const ResultRecordId& id, Batches& recent) const;
 
   // Returns the runs of up to `tasks_max` tasks from offset `from`, searching batches [start,
   // last]. `end` is the first offset after batch `last`. Handles damage like LogStore::scan.

@@ -54,6 +54,20 @@ TEST_CASE_METHOD(CostRig, "recent tasks are read without the worker, also from c
   for (std::uint64_t offset = 1; offset <= 600; ++offset) REQUIRE_FALSE(waits_for(offset));
 }
 
+TEST_CASE_METHOD(CostRig, "the results of one old batch are read from the disk once") {
+  const auto task = [this](std::uint64_t offset) { return TaskId(shard(), Offset(offset)); };
+  Lsn lsn;
+  for (std::uint64_t i = 1; i <= 20; ++i)
+    lsn = log().append_result({task(i), Token(i), RecordKind::kResult, payload(i, 10)});
+  settle();
+  reopen();
+
+  REQUIRE(read_result(task(20), Token(20), lsn).value() == payload(20, 10));
+  const std::uint64_t reads = env().reads();
+  REQUIRE(read_result(task(19), Token(19), lsn).value() == payload(19, 10));
+  CHECK(env().reads() == reads);
+}
+
 TEST_CASE_METHOD(CostRig, "two backlogs that are drained side by side are both read ahead") {
   store_batches(300);
   reopen();
