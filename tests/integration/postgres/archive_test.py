@@ -174,7 +174,7 @@ def a_result_that_is_gone_differs_from_none() -> None:
         work(trio, "short", 1, "true")
         work(trio, "all", 1, "true")
         assert f"result of task {dropped} in queue short is not kept" in once(trio)
-        expect("SELECT queue FROM baton.tasks WHERE priority = 5", ("all",))
+        expect("SELECT queue FROM baton.tasks WHERE priority = 5 ORDER BY task", ("short",), ("short",), ("all",))
         [lost] = work(trio, "q", 1, managers=trio.managers[1].address)
         trio.managers[1].kill()
         once(trio, "--timeout", "500ms", code=5)
