@@ -10,6 +10,7 @@
 namespace baton::archive {
 namespace {
 
+constexpr std::size_t kPagesAheadMax = 8;
 constexpr Millis kGatherEventsFor{200};
 constexpr Millis kStartAgainAfter{1000};
 constexpr Millis kNoteLossesEvery{60'000};
@@ -36,53 +37,102 @@ void Archiver::start() {
 void Archiver::open() {
   const auto load_cursor = [this] {
     const Result<client::EventCursor> stored = open_database(postgres_, cluster_);
-    if (stored.ok()) batch_.after = stored.value();
+    if (stored.ok()) batch_.cursor = stored.value();
     return stored.status();
   };
-  in_database(load_cursor, [this] { begun_&& end_&& batch_.after >= *end_ ? finish() : read(); });
+  in_database(load_cursor, [this](const Status& opened) {
+    if (!opened.ok()) return on_failure(opened);
+    if (begun_ && end_ && batch_.cursor >= *end_) return finish();
+    read();
+  });
 }
 
 void Archiver::read() {
   if (!std::exchange(begun_, true))
     options_.on_note("archiving cluster " + to_string(cluster_) + " from " +
-                     to_string(batch_.after));
+                     to_string(batch_.cursor));
   const auto on_trouble = [this](const Status& why) {
-    if (why.ok()) return;
-    // Otherwise a batch is under way, and on_written() finds the reader gone.
-    reading_ ? on_failure(why) : reader_.reset();
+    if (!why.ok()) stop_reading(why);
   };
   auto reader = client_.read_events(
-      {.after = batch_.after},
+      {.after = batch_.cursor, .details = true},
       {.on_events = [this](const client::EventBatch& events) { on_events(events); },
        .on_link = on_trouble,
        .on_refused = on_trouble});
   if (!reader.ok()) return on_failure(reader.status());
   reader_ = std::move(reader).value();
-  reading_ = true;
 }
 
 void Archiver::on_events(const client::EventBatch& events) {
-  if (!std::exchange(reading_, false)) return reader_.reset();  // The next reader repeats them.
-  reader_->pause();
-  waiting_.clear();
-  std::ranges::copy_if(events.events, std::back_inserter(waiting_), is_archived);
-  read_to_ = events.cursor;
-  caught_up_ = events.caught_up;
-  batch_.kept_from = events.kept_from;
-  look_up();
+  pages_.push_back({{}, events.cursor, events.kept_from, events.detailed});
+  std::ranges::copy_if(events.events, std::back_inserter(pages_.back().events), is_archived);
+  if (end_ && events.cursor >= *end_) return stop_reading(Status());
+  advance();
+}
+
+void Archiver::stop_reading(const Status& why) {
+  failure_ = why;
+  reader_.reset();
+  advance();
+}
+
+void Archiver::advance() {
+  if (reader_) pages_.size() < kPagesAheadMax ? reader_->resume() : reader_->pause();
+  if (!write_failed_) {
+    const bool may_grow = has_room() && (reader_ || !pages_.empty());
+    if (gathered_ && !writing_ && (gather_timer_ == 0 || !may_grow)) write();
+    if (!looking_up_ && !pages_.empty() && has_room()) return look_up();
+  }
+  if (reader_ || looking_up_ || writing_) return;
+  loop_.cancel(std::exchange(gather_timer_, 0));
+  pages_.clear();
+  gathered_.reset();
+  write_failed_ = false;
+  failure_.ok() ? finish() : on_failure(std::exchange(failure_, Status()));
+}
+
+// A gap can only be at the beginning of a batch.
+bool Archiver::has_room() const {
+  return !gathered_ || (!gathered_->full() && (pages_.empty() || pages_.front().kept_from == 0));
 }
 
 void Archiver::look_up() {
-  lookup_.take(waiting_, [this](Result<std::vector<DetailedEvent>> events) {
-    events.ok() ? write(std::move(events).value()) : on_failure(events.status());
+  looking_up_ = true;
+  lookup_.take(pages_.front(), [this](Result<std::vector<DetailedEvent>> events) {
+    looking_up_ = false;
+    if (events.ok()) return gather(std::move(events).value());
+    pages_.clear();
+    stop_reading(events.status());
   });
 }
 
-void Archiver::write(std::vector<DetailedEvent> events) {
-  batch_.events = std::move(events);
-  batch_.cursor = waiting_.empty() ? read_to_ : batch_.events.back().cursor;
+void Archiver::gather(std::vector<DetailedEvent> events) {
+  Page& page = pages_.front();
+  if (!gathered_)
+    gathered_ = {batch_.cursor, {}, std::exchange(page.kept_from, 0), std::exchange(spare_, {})};
+  gathered_->cursor = page.events.empty() ? page.cursor : events.back().cursor;
+  for (DetailedEvent& event : events) {
+    if (event.result) gathered_->result_bytes += event.result->result.size();
+    gathered_->events.push_back(std::move(event));
+  }
+  if (page.events.empty()) pages_.pop_front();
+  advance();
+}
+
+void Archiver::write() {
+  batch_ = *std::exchange(gathered_, std::nullopt);
+  writing_ = true;
+  loop_.cancel(gather_timer_);
+  gather_timer_ = loop_.call_after(kGatherEventsFor, [this] {
+    gather_timer_ = 0;
+    advance();
+  });
   in_database([this] { return write_batch(postgres_, cluster_, batch_); },
-              [this] { on_written(); });
+              [this](const Status& written) {
+                writing_ = false;
+                write_failed_ = !written.ok();
+                written.ok() ? on_written() : stop_reading(written);
+              });
 }
 
 void Archiver::on_written() {
@@ -90,18 +140,13 @@ void Archiver::on_written() {
   if (!std::exchange(trouble_, {}).empty()) options_.on_note("archiving again");
   note_losses();
   events_written_ += batch_.events.size();
-  batch_ = {batch_.cursor, {}, 0, {}};
-  if (!waiting_.empty()) return look_up();
-  if (end_ && batch_.after >= *end_) return finish();
-  loop_.call_after(caught_up_ ? kGatherEventsFor : Millis(0), [this] {
-    if (!reader_) return start();
-    reading_ = true;
-    reader_->resume();
-  });
+  batch_.events.clear();
+  spare_.swap(batch_.events);
+  advance();
 }
 
 void Archiver::finish() {
-  options_.on_note("caught up at " + to_string(batch_.after) +
+  options_.on_note("caught up at " + to_string(batch_.cursor) +
                    "; events written: " + std::to_string(events_written_) +
                    ", results missing: " + std::to_string(results_missing_));
   options_.on_end(Status());
@@ -123,10 +168,7 @@ void Archiver::note_losses() {
   }
 }
 
-void Archiver::on_failure(const Status& why) {
-  const Status failure = why;  // `why` may belong to the reader.
-  reading_ = false;
-  reader_.reset();
+void Archiver::on_failure(const Status& failure) {
   if (failure == overtaken()) {
     failing_since_.reset();
     if (!std::exchange(rival_noted_, true)) options_.on_note(failure.message());
@@ -142,11 +184,10 @@ void Archiver::on_failure(const Status& why) {
   loop_.call_after(kStartAgainAfter, [this] { start(); });
 }
 
-void Archiver::in_database(std::function<Status()> job, Closure next) {
+void Archiver::in_database(std::function<Status()> job, std::function<void(const Status&)> done) {
   const auto status = std::make_shared<Status>();
-  worker_.run(
-      [status, job = std::move(job)] { *status = job(); },
-      [this, status, next = std::move(next)] { status->ok() ? next() : on_failure(*status); });
+  worker_.run([status, job = std::move(job)] { *status = job(); },
+              [status, done = std::move(done)] { done(*status); });
 }
 
 }  // namespace baton::archive

@@ -1,8 +1,9 @@
-// Archiver: copies the event feed into PostgreSQL, one batch at a time.
+// Archiver: copies the event feed into PostgreSQL.
 //
-// It reads events, looks up their details, and writes the rows together with the cursor. After any
-// failure it forgets what it has read and starts again from the stored cursor, as a new process
-// would. Runs on the loop; only the worker talks to PostgreSQL.
+// Three steps run side by side: reading pages of events, looking up their details, and writing a
+// batch of rows together with the cursor. After a failure it writes what it can, forgets the rest
+// and starts again from the stored cursor, as a new process would. Runs on the loop; only the worker
+// talks to PostgreSQL.
 #pragma once
 
 #include <cstdint>
@@ -42,14 +43,18 @@ class Archiver {
   void open();
   void read();
   void on_events(const client::EventBatch& events);
+  void stop_reading(const Status& why);
+  // Starts every step that can run. Once none does, ends or starts again if there is a reason.
+  void advance();
+  [[nodiscard]] bool has_room() const;
   void look_up();
-  void write(std::vector<DetailedEvent> events);
+  void gather(std::vector<DetailedEvent> events);
+  void write();
   void on_written();
   void finish();
   void note_losses();
-  void on_failure(const Status& why);
-  // Runs `job` on the worker, and then `next` or on_failure().
-  void in_database(std::function<Status()> job, Closure next);
+  void on_failure(const Status& failure);
+  void in_database(std::function<Status()> job, std::function<void(const Status&)> done);
 
   Loop& loop_;
   Worker& worker_;
@@ -58,14 +63,18 @@ class Archiver {
   Postgres postgres_;
   DetailLookup lookup_;
   std::unique_ptr<client::EventReader> reader_;
-  bool reading_ = false;  // The next step is the reader's.
 
   ClusterId cluster_;
   std::optional<client::EventCursor> end_;
-  Batch batch_;  // `after` is the stored cursor.
-  std::deque<client::Event> waiting_;
-  client::EventCursor read_to_;
-  bool caught_up_ = false;
+  std::deque<Page> pages_;            // The lookup works on the first.
+  std::optional<Batch> gathered_;     // The next to be written.
+  Batch batch_;                       // Being written, or written last: then `cursor` is stored.
+  std::vector<DetailedEvent> spare_;  // Empty. Its memory serves the next batch.
+  bool looking_up_ = false;
+  bool writing_ = false;
+  bool write_failed_ = false;
+  Loop::TimerId gather_timer_ = 0;  // While it runs, only a batch that cannot grow is written.
+  Status failure_;                  // Why the reader was stopped.
 
   bool begun_ = false;
   bool rival_noted_ = false;

@@ -24,6 +24,7 @@ constexpr const char* kCreateTables = R"(DO $$ BEGIN
   CREATE TABLE baton.feed (
     version integer NOT NULL, cluster text NOT NULL, cursor text NOT NULL, written_at timestamptz);
   CREATE UNIQUE INDEX feed_has_one_row ON baton.feed ((true));
+  ALTER TABLE baton.feed REPLICA IDENTITY FULL;
   CREATE TABLE baton.gaps (
     after_cursor text PRIMARY KEY, before_entry bigint NOT NULL, noticed_at timestamptz NOT NULL);
   CREATE TABLE baton.tasks (
@@ -43,6 +44,22 @@ constexpr const char* kCreateTables = R"(DO $$ BEGIN
   CREATE TABLE baton.agent_events (
     entry bigint, n bigint, agent text NOT NULL, cause text NOT NULL, time timestamptz,
     PRIMARY KEY (entry, n));
+END $$)";
+
+// Logical replication refuses to update a table that has neither a primary key nor this. Only the
+// owner can set it. It hardly waits for the lock, since readers would queue up behind it.
+constexpr const char* kAllowReplication = R"(DO $$ BEGIN
+  IF EXISTS (SELECT FROM pg_class WHERE oid = 'baton.feed'::regclass AND relreplident = 'd') THEN
+    PERFORM set_config('lock_timeout', '100ms', true);
+    ALTER TABLE baton.feed REPLICA IDENTITY FULL;
+  END IF;
+EXCEPTION WHEN insufficient_privilege OR lock_not_available THEN
+  IF EXISTS (SELECT FROM pg_publication_tables JOIN pg_publication USING (pubname)
+             WHERE schemaname = 'baton' AND tablename = 'feed' AND pubupdate)
+     AND NOT EXISTS (SELECT FROM pg_index WHERE indrelid = 'baton.feed'::regclass AND indisprimary) THEN
+    RAISE 'baton.feed is published and needs ALTER TABLE baton.feed REPLICA IDENTITY FULL: %', SQLERRM
+      USING ERRCODE = SQLSTATE;
+  END IF;
 END $$)";
 
 // One statement, so that an archiver that stalls holds no lock. Every insert joins `advanced`, which
@@ -83,6 +100,7 @@ constexpr const char* kWriteBatch = R"(WITH advanced AS (
 Result<client::EventCursor> open_database(Postgres& postgres, const ClusterId& cluster) {
   const std::string ours = to_string(cluster);
   BATON_RETURN_IF_ERROR(postgres.run(kCreateTables).status());
+  BATON_RETURN_IF_ERROR(postgres.run(kAllowReplication).status());
   BATON_RETURN_IF_ERROR(
       postgres
           .run("INSERT INTO baton.feed VALUES ($1, $2, '0.0') ON CONFLICT DO NOTHING",

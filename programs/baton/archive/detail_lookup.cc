@@ -5,9 +5,9 @@
 namespace baton::archive {
 namespace {
 
+constexpr std::size_t kOpenResultsMax = 128;
+// For queries that may search the center's archive, and for results of unknown size.
 constexpr std::size_t kOpenQueriesMax = 32;
-// The answers to open queries come on top of this.
-constexpr std::size_t kBatchResultBytes = std::size_t{2} << 20;
 
 std::string history_from(const client::Event& event) {
   return "@" + std::to_string(event.cursor.index);
@@ -28,22 +28,24 @@ client::Admin::Callback<T> DetailLookup::answer(Use use) {
   };
 }
 
-void DetailLookup::take(std::deque<client::Event>& events, Done done) {
-  waiting_ = &events;
+void DetailLookup::take(Page& page, Done done) {
+  page_ = &page;
   done_ = std::move(done);
   taken_.clear();
-  taken_.reserve(events.size());
+  taken_.reserve(page.events.size());
   keeps_all_.clear();
+  if (page.kept_from != 0 || !page.detailed) named_from_.clear();
+  open_max_ = page.detailed ? kOpenResultsMax : kOpenQueriesMax;
   result_bytes_ = 0;
   failure_ = Status();
   advance();
 }
 
 void DetailLookup::advance() {
-  while (failure_.ok() && !waiting_->empty() && open_ < kOpenQueriesMax &&
+  while (failure_.ok() && !page_->events.empty() && open_ < open_max_ &&
          result_bytes_ < kBatchResultBytes) {
-    taken_.push_back({std::move(waiting_->front())});
-    waiting_->pop_front();
+    taken_.push_back({std::move(page_->events.front())});
+    page_->events.pop_front();
     ask(taken_.back());
   }
   if (open_ > 0) return;
@@ -53,8 +55,18 @@ void DetailLookup::advance() {
 
 void DetailLookup::ask(DetailedEvent& event) {
   if (event.kind == client::EventKind::kAgent) return ask_profile(event);
-  if (event.cause == "ack") return ask_result(event);
   if (event.cause == "purged") return;  // It leaves neither a reason nor a name.
+  if (!page_->detailed) return ask_older_center(event);
+  if (event.from == client::TaskState::kNone)
+    named_from_.try_emplace(event.task.shard(), event.task);
+  if (event.result_bytes > 0) return ask_result(event);
+  if (!lacks_name(event)) return;
+  if (event.cause == "ack") return ask_name_if_kept(event);
+  if (event.ends_task()) ask_name(event);
+}
+
+void DetailLookup::ask_older_center(DetailedEvent& event) {
+  if (event.cause == "ack") return ask_result(event);
   if (event.ends_attempt() || event.ends_task()) ask_history(event, history_from(event));
   if (event.ends_task()) ask_name(event);
 }
@@ -62,20 +74,27 @@ void DetailLookup::ask(DetailedEvent& event) {
 void DetailLookup::ask_result(DetailedEvent& event) {
   const auto use = [this, &event](Result<client::TaskResult> found) {
     if (found.status().code() == ErrorCode::kNotFound) {
+      event.result_missing = page_->detailed ? "not_kept" : "unknown";
+      if (page_->detailed) return;
       // Only the history knows whether there ever was a result.
-      event.result_missing = "unknown";
       ask_history(event, history_from(event));
       return ask_name_if_kept(event);
     }
     if (found.ok()) {
-      result_bytes_ += found.value().result.size();
+      if (!page_->detailed) result_bytes_ += found.value().result.size();
       event.result = std::move(found).value();
     } else {
       event.result_missing = "lost";
     }
-    ask_name(event);
+    if (lacks_name(event)) ask_name(event);
   };
+  result_bytes_ += event.result_bytes;
   admin_.task_result(event.task, timeout_, answer<client::TaskResult>(use));
+}
+
+bool DetailLookup::lacks_name(const DetailedEvent& event) const {
+  const auto first = named_from_.find(event.task.shard());
+  return first == named_from_.end() || event.task < first->second;
 }
 
 // Asks for one record at a time, because the center would search all later history to fill a page.
@@ -105,6 +124,7 @@ void DetailLookup::ask_name_if_kept(DetailedEvent& event) {
     keeps_all_[event.queue] = queue.ok() && queue.value().settings.keep == KeepFinished::kAll;
     ask_name_if_kept(event);
   };
+  open_max_ = kOpenQueriesMax;
   admin_.show_queue(event.queue, timeout_, answer<client::QueueDetail>(use));
 }
 
@@ -114,6 +134,7 @@ void DetailLookup::ask_name(DetailedEvent& event) {
     event.name = task.value().name;
     event.priority = task.value().priority;
   };
+  open_max_ = kOpenQueriesMax;
   admin_.task(event.task, timeout_, answer<client::TaskInfo>(use));
 }
 

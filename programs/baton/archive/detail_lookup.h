@@ -1,9 +1,9 @@
-// DetailLookup: asks the cluster for what events do not carry: results, reasons, the names of tasks
-// and the profiles of agents. Runs on the loop.
+// DetailLookup: asks the cluster for what events do not carry: results, the profiles of agents, and
+// the names of tasks whose creation it has not seen. An older center also needs a query for each
+// reason. Runs on the loop.
 #pragma once
 
 #include <cstddef>
-#include <deque>
 #include <functional>
 #include <map>
 #include <string>
@@ -20,16 +20,18 @@ class DetailLookup {
 
   DetailLookup(client::Admin& admin, Duration timeout) : admin_(admin), timeout_(timeout) {}
 
-  // Takes events from the front of `events`: all, or fewer if their results are large. Calls `done`
+  // Takes events from the front of `page`: all, or fewer if their results are large. Calls `done`
   // once no query is open, possibly at once. A detail that is gone for good is not an error.
   // REQUIRES: the previous call is done.
-  void take(std::deque<client::Event>& events, Done done);
+  void take(Page& page, Done done);
 
  private:
   void advance();
   void ask(DetailedEvent& event);
+  void ask_older_center(DetailedEvent& event);
   void ask_result(DetailedEvent& event);
   void ask_history(DetailedEvent& event, const std::string& cursor);
+  [[nodiscard]] bool lacks_name(const DetailedEvent& event) const;
   void ask_name_if_kept(DetailedEvent& event);
   void ask_name(DetailedEvent& event);
   void ask_profile(DetailedEvent& event);
@@ -39,11 +41,14 @@ class DetailLookup {
 
   client::Admin& admin_;
   const Duration timeout_;
-  std::deque<client::Event>* waiting_ = nullptr;
+  Page* page_ = nullptr;
   Done done_;
   std::vector<DetailedEvent> taken_;       // Never reallocated while queries refer to it.
   std::map<std::string, bool> keeps_all_;  // By queue.
+  // The feed has told the name of every task of the shard from this one on.
+  std::map<ShardId, TaskId> named_from_;
   std::size_t open_ = 0;
+  std::size_t open_max_ = 0;
   std::size_t result_bytes_ = 0;
   Status failure_;
 };

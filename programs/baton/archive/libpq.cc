@@ -24,6 +24,9 @@ Result<Libpq> open_libpq() {
   find(pq.set_nonblocking, "PQsetnonblocking");
   find(pq.socket, "PQsocket");
   find(pq.send_query, "PQsendQueryParams");
+  find(pq.enter_pipeline, "PQenterPipelineMode");
+  find(pq.send_sync, "PQpipelineSync");
+  find(pq.set_notice_processor, "PQsetNoticeProcessor");
   find(pq.flush, "PQflush");
   find(pq.consume_input, "PQconsumeInput");
   find(pq.is_busy, "PQisBusy");
@@ -37,7 +40,8 @@ Result<Libpq> open_libpq() {
   if (whole) return pq;
   return Status(
       ErrorCode::kInternal,
-      std::string("this command needs PostgreSQL's client library: install the package libpq5 (") +
+      std::string("this command needs PostgreSQL's client library: install the package libpq5, "
+                  "version 14 or later (") +
           ::dlerror() + ")");
 }
 

@@ -18,6 +18,9 @@ struct Libpq {
   decltype(&PQsetnonblocking) set_nonblocking;
   decltype(&PQsocket) socket;
   decltype(&PQsendQueryParams) send_query;
+  decltype(&PQenterPipelineMode) enter_pipeline;
+  decltype(&PQpipelineSync) send_sync;
+  decltype(&PQsetNoticeProcessor) set_notice_processor;
   decltype(&PQflush) flush;
   decltype(&PQconsumeInput) consume_input;
   decltype(&PQisBusy) is_busy;

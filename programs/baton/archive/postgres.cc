@@ -9,6 +9,7 @@
 
 #include <poll.h>
 
+#include "common/base/messages.h"
 #include "programs/baton/archive/libpq.h"
 
 namespace baton::archive {
@@ -21,11 +22,14 @@ int int_ms(Millis time) {
 }
 
 // libpq would take the part of a password after @ or / for the host or the database, and print it.
+// An @ among the parameters is fine: libpq refuses those that it does not know.
 bool has_stray_at_sign(std::string_view url) {
+  constexpr std::size_t kNowhere = std::string_view::npos;
   if (!url.starts_with("postgres")) return false;
   const std::size_t end_of_user = url.find_first_of("@/", url.find("//") + 2);
-  return end_of_user != std::string_view::npos &&
-         url.find('@', end_of_user + 1) != std::string_view::npos;
+  if (end_of_user == kNowhere) return false;
+  const std::size_t at_sign = url.find('@', end_of_user + 1);
+  return at_sign != kNowhere && at_sign < url.find('?', end_of_user);
 }
 
 bool is_well_formed(const std::string& url) {
@@ -44,8 +48,12 @@ bool is_well_formed(const std::string& url) {
   return good;
 }
 
+std::string from_postgres(std::string_view message) {
+  return "PostgreSQL: " + std::string(message.substr(0, message.find('\n')));
+}
+
 Status postgres_error(ErrorCode code, std::string_view message) {
-  return Status(code, "PostgreSQL: " + std::string(message.substr(0, message.find('\n'))));
+  return Status(code, from_postgres(message));
 }
 
 ErrorCode code_of_sqlstate(std::string_view state) {
@@ -84,34 +92,47 @@ Status Postgres::connect() {
                               "client_encoding", nullptr};
   const char* const values[] = {seconds.c_str(), "baton archive", url_.c_str(), "UTF8", nullptr};
   connection_ = libpq().connect(keys, values, 1);
-  if (libpq().status(connection_) != CONNECTION_OK || libpq().set_nonblocking(connection_, 1) != 0)
+  if (libpq().status(connection_) != CONNECTION_OK ||
+      libpq().set_nonblocking(connection_, 1) != 0 || libpq().enter_pipeline(connection_) == 0)
     return connection_error();
-  // Otherwise the statements that we have given up would pile up behind a lock.
-  return exchange("SELECT set_config('statement_timeout', $1, false)",
-                  {std::to_string(int_ms(timeout_))})
-      .status();
+  // A trigger's notice may quote a row.
+  libpq().set_notice_processor(
+      connection_, [](void*, const char* notice) { print_message(from_postgres(notice)); },
+      nullptr);
+  return Status();
 }
 
 void Postgres::close() {
   if (connection_ != nullptr) libpq().finish(std::exchange(connection_, nullptr));
 }
 
-Result<Postgres::Row> Postgres::exchange(const char* statement,
-                                         const std::vector<std::string>& parameters) {
-  const Libpq& pq = libpq();
+Status Postgres::send(const char* statement, const std::vector<std::string>& parameters) {
   std::vector<const char*> values;
   values.reserve(parameters.size());
   for (const std::string& parameter : parameters) values.push_back(parameter.c_str());
-  if (pq.send_query(connection_, statement, static_cast<int>(values.size()), nullptr, values.data(),
-                    nullptr, nullptr, 0) == 0)
-    return connection_error();
+  const int sent = libpq().send_query(connection_, statement, static_cast<int>(values.size()),
+                                      nullptr, values.data(), nullptr, nullptr, 0);
+  return sent == 0 ? connection_error() : Status();
+}
+
+// Everything up to the sync is one transaction, which ends without waiting for this process.
+Result<Postgres::Row> Postgres::exchange(const char* statement,
+                                         const std::vector<std::string>& parameters) {
+  const Libpq& pq = libpq();
+  // Otherwise the statements that we have given up would pile up behind a lock.
+  BATON_RETURN_IF_ERROR(send("SELECT FROM set_config('statement_timeout', $1, true)",
+                             {std::to_string(int_ms(timeout_))}));
+  BATON_RETURN_IF_ERROR(send(statement, parameters));
+  if (pq.send_sync(connection_) == 0) return connection_error();
   // Read to the end: the commit can still fail after the rows have arrived.
   for (Row row;;) {
     BATON_RETURN_IF_ERROR(await_result());
     const std::unique_ptr<PGresult, decltype(pq.clear)> result(pq.get_result(connection_),
                                                                pq.clear);
-    if (!result) return row;
+    if (!result && pq.status(connection_) != CONNECTION_OK) return connection_error();
+    if (!result) continue;  // The end of one statement's results.
     const ExecStatusType status = pq.result_status(result.get());
+    if (status == PGRES_PIPELINE_SYNC) return row;
     if (status != PGRES_TUPLES_OK && status != PGRES_COMMAND_OK) {
       const char* const state = pq.error_field(result.get(), PG_DIAG_SQLSTATE);
       const char* const message = pq.error_field(result.get(), PG_DIAG_MESSAGE_PRIMARY);

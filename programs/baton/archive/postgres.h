@@ -1,5 +1,6 @@
 // Postgres: one connection to PostgreSQL. Its calls block, but not on a server that stays silent
-// for longer than the timeout. No error message contains the password.
+// for longer than the timeout. It leaves nothing in the session, which a pooler may hand to someone
+// else. No error message contains the password.
 #pragma once
 
 #include <string>
@@ -36,6 +37,7 @@ class Postgres {
   Status connect();
   void close();
   Result<Row> exchange(const char* statement, const std::vector<std::string>& parameters);
+  Status send(const char* statement, const std::vector<std::string>& parameters);
   Status await_result();
   [[nodiscard]] Status connection_error() const;
 

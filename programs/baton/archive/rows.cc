@@ -1,38 +1,45 @@
 #include "programs/baton/archive/rows.h"
 
-#include <map>
+#include <algorithm>
+#include <functional>
+#include <span>
 #include <string_view>
 #include <utility>
 
-#include <nlohmann/json.hpp>
-
-#include "common/base/text/time_text.h"
 #include "common/base/text/utf8.h"
+#include "programs/baton/archive/json_rows.h"
 
 namespace baton::archive {
 namespace {
 
-using Json = nlohmann::json;
-using Table = std::map<std::string, Json>;  // Rows by primary key.
+using Events = std::vector<const DetailedEvent*>;
+using RowEvents = std::span<const DetailedEvent* const>;  // Those of one row, oldest first.
 
-// PostgreSQL's text has no NUL. It becomes U+FFFD, as invalid UTF-8 does in array_of().
-std::string without_nul(std::string text) {
-  for (char& byte : text) {
-    if (byte == '\0') byte = '\xff';
+// Writes one row for the events with the same key.
+template <class Key>
+std::string table_of(Events events, Key key, void (*write_row)(JsonRows&, RowEvents)) {
+  // The events are in one array, so their addresses keep them in order.
+  std::ranges::sort(events, {}, [&](const DetailedEvent* event) {
+    return std::pair(std::invoke(key, event), event);
+  });
+  JsonRows rows;
+  for (auto first = events.begin(); first != events.end();) {
+    const auto end = std::find_if(first, events.end(), [&](const DetailedEvent* event) {
+      return std::invoke(key, event) != std::invoke(key, *first);
+    });
+    rows.begin_row();
+    write_row(rows, {first, end});
+    first = end;
   }
-  return text;
+  return std::move(rows).finish();
 }
 
-Json text_or_null(const std::string& text) {
-  return text.empty() ? Json() : Json(without_nul(text));
-}
-
-Json time_or_null(WallTime time) { return time.ms > 0 ? Json(rfc3339(time.ms)) : Json(); }
-
-Json text_array(const std::vector<std::string>& texts) {
-  Json array = Json::array();
-  for (const std::string& text : texts) array.push_back(without_nul(text));
-  return array;
+// Returns the last value that is set, or else an unset one.
+template <class Value, class Owner>
+const Value& latest(RowEvents events, Value Owner::* field) {
+  while (events.size() > 1 && events.back()->*field == Value())
+    events = events.first(events.size() - 1);
+  return events.back()->*field;
 }
 
 std::string bytea(std::string_view bytes) {
@@ -45,68 +52,69 @@ std::string bytea(std::string_view bytes) {
   return hex;
 }
 
-std::string dump(const Json& value) {
-  return value.dump(-1, ' ', false, Json::error_handler_t::replace);
+void write_task(JsonRows& row, RowEvents events) {
+  const DetailedEvent& last = *events.back();
+  row.number("task", last.task.value());
+  row.text("queue", latest(events, &DetailedEvent::queue));
+  row.text("type", latest(events, &DetailedEvent::type));
+  row.text("name", latest(events, &DetailedEvent::name));
+  if (const auto priority = latest(events, &DetailedEvent::priority); priority != 0)
+    row.number("priority", priority);
+  row.text("state", to_string(last.to));
+  row.text("cause", last.cause);
+  row.text("reason", last.reason);
+  if (events.front()->from == client::TaskState::kNone)
+    row.time("created_at", events.front()->time);
+  if (last.ends_task()) row.time("ended_at", last.time);
 }
 
-std::string array_of(Table table) {
-  Json array = Json::array();
-  for (auto& [key, row] : table) array.push_back(std::move(row));
-  return dump(array);
+void write_attempt(JsonRows& row, RowEvents events) {
+  const DetailedEvent& first = *events.front();
+  const DetailedEvent& last = *events.back();
+  row.number("task", first.task.value());
+  row.number("token", first.token.value());
+  row.text("consumer", first.consumer);
+  row.text("manager", first.manager);
+  if (first.begins_attempt()) row.time("started_at", first.time);
+  if (!last.ends_attempt()) return;
+  row.time("ended_at", last.time);
+  row.text("cause", last.cause);
+  row.text("reason", last.reason);
 }
 
-void update_task(Json& row, const DetailedEvent& event) {
-  row["task"] = event.task.value();
-  row["state"] = to_string(event.to);
-  row["cause"] = event.cause;
-  row["reason"] = text_or_null(event.reason);
-  row["ended_at"] = event.ends_task() ? time_or_null(event.time) : Json();
-  if (event.from == client::TaskState::kNone) row["created_at"] = time_or_null(event.time);
-  if (!event.queue.empty()) row["queue"] = event.queue;
-  if (!event.type.empty()) row["type"] = without_nul(event.type);
-  if (!event.name.empty()) row["name"] = without_nul(event.name);
-  if (event.priority != 0) row["priority"] = event.priority;
-}
-
-void update_attempt(Json& row, const DetailedEvent& event) {
-  if (row.is_null()) {
-    row["token"] = event.token.value();
-    row["task"] = event.task.value();
-    row["consumer"] = text_or_null(event.consumer);
-    row["manager"] = text_or_null(event.manager);
-  }
-  row[event.begins_attempt() ? "started_at" : "ended_at"] = time_or_null(event.time);
-  if (event.begins_attempt()) return;
-  row["cause"] = event.cause;
-  row["reason"] = text_or_null(event.reason);
-}
-
-void update_result(Json& row, const DetailedEvent& event) {
-  row["task"] = event.task.value();
-  row["missing"] = text_or_null(event.result_missing);
+void write_result(JsonRows& row, RowEvents events) {
+  const DetailedEvent& event = *events.back();
+  row.number("task", event.task.value());
+  row.text("missing", event.result_missing);
   if (!event.result) return;
-  row["content_type"] = text_or_null(event.result->content_type);
+  row.text("content_type", event.result->content_type);
   const std::string& bytes = event.result->result;
-  const bool is_text = is_utf8(bytes) && bytes.find('\0') == std::string::npos;
-  row[is_text ? "text" : "bytes"] = is_text ? bytes : bytea(bytes);
+  if (bytes.find('\0') == std::string::npos && is_utf8(bytes)) return row.text("text", bytes);
+  row.text("bytes", bytea(bytes));
 }
 
-void update_agent(Json& row, const DetailedEvent& event) {
-  row["agent"] = without_nul(event.consumer);
-  row["state"] = event.cause == "recovered" ? "up" : event.cause;
-  row["since"] = time_or_null(event.time);
-  if (!event.profile) return;
-  row["slots"] = event.profile->slots;
-  row["types"] = text_array(event.profile->types);
-  row["labels"] = text_array(event.profile->labels);
+void write_agent(JsonRows& row, RowEvents events) {
+  const DetailedEvent& last = *events.back();
+  row.text("agent", last.consumer);
+  row.text("state", last.cause == "recovered" ? "up" : last.cause);
+  row.time("since", last.time);
+  const auto known = std::find_if(events.rbegin(), events.rend(), [](const DetailedEvent* event) {
+    return event->profile.has_value();
+  });
+  if (known == events.rend()) return;
+  const AgentProfile profile = (*known)->profile.value_or(AgentProfile());
+  row.number("slots", profile.slots);
+  row.texts("types", profile.types);
+  row.texts("labels", profile.labels);
 }
 
-Json agent_event_row(const DetailedEvent& event) {
-  return {{"entry", event.cursor.index},
-          {"n", event.cursor.n},
-          {"agent", without_nul(event.consumer)},
-          {"cause", event.cause},
-          {"time", time_or_null(event.time)}};
+void write_agent_event(JsonRows& row, RowEvents events) {
+  const DetailedEvent& event = *events.front();
+  row.number("entry", event.cursor.index);
+  row.number("n", event.cursor.n);
+  row.text("agent", event.consumer);
+  row.text("cause", event.cause);
+  row.time("time", event.time);
 }
 
 }  // namespace
@@ -119,25 +127,20 @@ bool is_archived(const client::Event& event) {
 }
 
 Rows rows_of(const std::vector<DetailedEvent>& events) {
-  Table tasks;
-  Table attempts;
-  Table results;
-  Table agents;
-  Table agent_events;
+  Events tasks;
+  Events attempts;
+  Events results;
+  Events agents;
   for (const DetailedEvent& event : events) {
-    if (event.kind == client::EventKind::kAgent) {
-      update_agent(agents[dump(without_nul(event.consumer))], event);
-      agent_events[to_string(event.cursor)] = agent_event_row(event);
-      continue;
-    }
-    update_task(tasks[to_string(event.task)], event);
-    if (event.begins_attempt() || event.ends_attempt())
-      update_attempt(attempts[std::to_string(event.token.value())], event);
-    if (event.result || !event.result_missing.empty())
-      update_result(results[to_string(event.task)], event);
+    (event.kind == client::EventKind::kAgent ? agents : tasks).push_back(&event);
+    if (event.begins_attempt() || event.ends_attempt()) attempts.push_back(&event);
+    if (event.result || !event.result_missing.empty()) results.push_back(&event);
   }
-  return {array_of(std::move(tasks)), array_of(std::move(attempts)), array_of(std::move(results)),
-          array_of(std::move(agents)), array_of(std::move(agent_events))};
+  return {table_of(std::move(tasks), &DetailedEvent::task, write_task),
+          table_of(std::move(attempts), &DetailedEvent::token, write_attempt),
+          table_of(std::move(results), &DetailedEvent::task, write_result),
+          table_of(agents, &DetailedEvent::consumer, write_agent),
+          table_of(agents, &DetailedEvent::cursor, write_agent_event)};
 }
 
 }  // namespace baton::archive

@@ -9,6 +9,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 from agent_process import AgentProcess
+from older_feed import older_feed
 from postgres_server import PostgresServer
 from trio import BIN, Trio, await_condition, run_cases
 from watched import Watched
@@ -134,7 +135,7 @@ def nothing_is_missed_or_doubled_whatever_is_killed() -> None:
             SERVER.crash()
             rounds = [work(trio, "q", 5)]
             await_note(trio, "still trying")
-            SERVER.start()
+            SERVER.start("--wal_level=logical")
             for daemon in trio.daemons():
                 await_rows("SELECT count(*) FROM baton.results", (5 * len(rounds),))
                 daemon.restart()
@@ -217,6 +218,102 @@ def agents_are_recorded() -> None:
                ("up",), ("overloaded",), ("recovered",), ("down",))
 
 
+def names_are_there_before_a_task_ends_and_after_it_is_forgotten() -> None:
+    with fresh() as trio:
+        lines = "".join(f'{{"payload": "", "name": "{number:0200}", "priority": {1 + number % 10}}}\n' for number in range(400))
+        trio.baton("produce", "-q", "q", "--json-lines", stdin=lines)  # More than a page of the feed.
+        rows = [(f"{number:0200}", 1 + number % 10) for number in range(400)]
+        trio.consume("q", 200)
+        once(trio)
+        expect("SELECT name, priority FROM baton.tasks ORDER BY task", *rows)
+        expect("SELECT state, count(*) FROM baton.tasks GROUP BY 1 ORDER BY 1", ("done", 200), ("ready", 200))
+        SERVER.run("UPDATE baton.tasks SET name = NULL, priority = NULL WHERE state = 'ready'")  # As 0.2.0 left them.
+        trio.baton("queue", "set", "q", "--keep", "all")
+        trio.consume("q", 200)
+        once(trio)
+        expect("SELECT name, priority FROM baton.tasks ORDER BY task", *rows)
+
+
+def an_older_center_gives_the_same_rows_but_for_early_names() -> None:
+    with fresh() as trio, older_feed(trio.addresses()) as proxy:
+        trio.baton("queue", "set", "short", "--keep", "none")
+        trio.baton("produce", "-q", "q", "--name", "n", "--max-attempts", 1, stdin="0\n1\n2\n3\n")
+        trio.consume("q", 2, "--exec", "read code; echo out; exit $code")
+        trio.baton("task", "cancel", *trio.produce("other", "ab"), "--reason", "not needed", "--yes")
+        work(trio, "short", 1)
+        work(trio, "short", 1, "true")
+        trio.baton("queue", "set", "all", "--keep", "all")
+        work(trio, "all", 1, "true")
+        everything = """SELECT task, state, t.cause, t.reason, a.cause AS ended, a.reason AS why, text, missing FROM baton.tasks t
+                        LEFT JOIN baton.attempts a USING (task) LEFT JOIN baton.results USING (task) ORDER BY task"""
+        once(trio)
+        rows = SERVER.rows(everything)
+        assert {row[3] for row in rows} == {None, "exit code 1", "not needed"} and "not_kept" in (row[-1] for row in rows), rows
+        SERVER.run("SET client_min_messages = error; DROP SCHEMA baton CASCADE")
+        trio.baton("archive", "--once", managers=proxy)
+        expect(everything, *rows)
+        expect("SELECT name FROM baton.tasks WHERE queue = 'q' ORDER BY task", ("n",), ("n",), (None,), (None,))
+        expect("SELECT queue FROM baton.tasks WHERE priority = 5 AND queue IN ('short', 'all')", ("all",))
+
+
+def published_tables_are_written_and_reach_a_subscriber() -> None:
+    with fresh() as trio, contextlib.ExitStack() as undo:
+        SERVER.run("CREATE PUBLICATION everything FOR ALL TABLES")
+        undo.callback(SERVER.run, "DROP PUBLICATION everything")
+        once(trio)
+        SERVER.run("ALTER TABLE baton.feed REPLICA IDENTITY DEFAULT")  # As 0.2.0 made it.
+        SERVER.run("CREATE USER guest PASSWORD 's3cret'; GRANT USAGE ON SCHEMA baton TO guest;"
+                   "GRANT SELECT, INSERT, UPDATE ON ALL TABLES IN SCHEMA baton TO guest")
+        as_guest = ("--postgres", SERVER.url("guest:s3cret"))
+        assert "ALTER TABLE baton.feed REPLICA IDENTITY FULL" in once(trio, *as_guest, code=7)
+        SERVER.run("ALTER PUBLICATION everything SET (publish = insert)")
+        once(trio, *as_guest)
+        SERVER.run("ALTER PUBLICATION everything SET (publish = 'insert, update, delete')")
+        once(trio)
+
+        copy = SERVER.url(database="copy")
+        SERVER.run("CREATE DATABASE copy TEMPLATE postgres")
+        SERVER.run("SELECT FROM pg_create_logical_replication_slot('follower', 'pgoutput')")
+        SERVER.run(f"CREATE SUBSCRIPTION follower CONNECTION '{SERVER.url()}' PUBLICATION everything "
+                   "WITH (create_slot = false, copy_data = false)", copy)
+        undo.callback(SERVER.run, "DROP SUBSCRIPTION follower", copy)
+        trio.produce("q", ["x"])
+        once(trio, *as_guest)
+        trio.consume("q", 1, "--exec", "cat")
+        once(trio, *as_guest)
+        everything = "SELECT * FROM baton.feed, baton.tasks JOIN baton.attempts USING (task) JOIN baton.results USING (task)"
+        assert "done" in SERVER.run(everything)
+        await_condition(lambda: SERVER.run(everything, copy) == SERVER.run(everything), 60, "the subscriber has the rows")
+
+
+def a_pooled_session_is_left_as_it_was() -> None:
+    settings = """SELECT name, setting FROM pg_settings WHERE source <> 'default'
+                  UNION ALL SELECT 'lock', objid::text FROM pg_locks WHERE locktype = 'advisory'
+                  UNION ALL SELECT 'prepared', name FROM pg_prepared_statements"""
+    for mode in ("transaction", "statement"):
+        with fresh() as trio, SERVER.pooler(mode) as url:
+            before = SERVER.run(settings, url)
+            work(trio, "q", 1)
+            once(trio, "--postgres", url)
+            expect("SELECT text FROM baton.results", ("0",))
+            changed = set(SERVER.run(settings, url).splitlines()) - set(before.splitlines())
+            assert not changed, changed
+
+
+def a_write_has_a_timeout_in_the_server_and_its_notices_stay_text() -> None:
+    with fresh() as trio:
+        once(trio)
+        SERVER.run("""CREATE FUNCTION baton.check() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN
+              RAISE NOTICE 'saw %', NEW.type; IF NEW.queue = 'slow' THEN PERFORM pg_sleep(600); END IF; RETURN NEW; END $$;
+            CREATE TRIGGER checked BEFORE INSERT ON baton.tasks FOR EACH ROW EXECUTE FUNCTION baton.check()""")
+        trio.baton("produce", "-q", "q", "--type", "a\x1bb", stdin="x\n")
+        assert "saw a b" in once(trio)
+        trio.produce("slow", ["x"])
+        with running(trio, "archive", "--timeout", "1s"):
+            await_note(trio, "still trying")
+        await_rows("SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'PgSleep'", (0,))
+
+
 def mistakes_are_explained_without_the_password() -> None:
     with fresh() as trio:
         SERVER.run("CREATE USER ann PASSWORD 's3cret'")
@@ -225,9 +322,12 @@ def mistakes_are_explained_without_the_password() -> None:
         once(trio)
         SERVER.run("GRANT USAGE ON SCHEMA baton TO ann; GRANT SELECT, INSERT, UPDATE ON ALL TABLES IN SCHEMA baton TO ann")
         once(trio, "-v", BATON_POSTGRES=f" {url}\r\n")
+        once(trio, "--postgres", url + "&application_name=me@host")
+        once(trio, "--postgres", f"postgresql:///postgres?host={SERVER.folder}&user=admin&application_name=me@host")
         assert "authentication failed" in once(trio, "--postgres", SERVER.url("ann:s3cret2"), code=5)
         assert "No such file" in once(trio, "--postgres", url + "/none", code=5)
         for wrong in (SERVER.url("ann:a@s3cret"), SERVER.url("ann:1/s3cret"), SERVER.url("ann:s3cret%"), url[1:],
+                      SERVER.url("ann:1/s3cret?x"), SERVER.url("ann:a@s3cret?x"),
                       url.replace("@", ""), f"host={SERVER.folder};password=s3cret"):
             assert "malformed" in once(trio, "--postgres", wrong, code=2)
         once(trio, url, code=2)
@@ -251,8 +351,11 @@ if __name__ == "__main__":
     os.environ["BATON_POSTGRES"] = SERVER.url()
     with contextlib.closing(SERVER):
         SERVER.create()
-        SERVER.start()
+        SERVER.start("--wal_level=logical")
         run_cases([a_redriven_task_keeps_its_attempts_and_the_manual_is_true, results_are_stored_byte_for_byte,
                    nothing_is_missed_or_doubled_whatever_is_killed, a_silent_connection_is_given_up,
                    a_result_that_is_gone_differs_from_none, dropped_events_are_recorded_as_a_gap, agents_are_recorded,
+                   names_are_there_before_a_task_ends_and_after_it_is_forgotten,
+                   an_older_center_gives_the_same_rows_but_for_early_names, published_tables_are_written_and_reach_a_subscriber,
+                   a_pooled_session_is_left_as_it_was, a_write_has_a_timeout_in_the_server_and_its_notices_stay_text,
                    mistakes_are_explained_without_the_password])

@@ -1,5 +1,6 @@
 #!/usr/bin/python3
 """A PostgreSQL server for one test, in a temporary folder. It listens only on a socket in that folder."""
+import contextlib
 import json
 import os
 import pwd
@@ -7,6 +8,7 @@ import shutil
 import signal
 import subprocess
 import tempfile
+from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
@@ -33,10 +35,10 @@ class PostgresServer:
                        check=True, stdout=subprocess.DEVNULL, **self.as_owner)
         (self.folder / "data/pg_hba.conf").write_text("local all admin trust\nlocal all all scram-sha-256\n")
 
-    def start(self) -> None:
+    def start(self, *settings: str) -> None:
         self.process = subprocess.Popen(
             [PROGRAMS / "postgres", "-D", "data", "-k", self.folder, "--listen_addresses=", "--fsync=off",
-             "--shared_buffers=16MB", "--log_min_messages=fatal"], **self.as_owner)
+             "--shared_buffers=16MB", "--log_min_messages=fatal", *settings], **self.as_owner)
         ready = [str(PROGRAMS / "pg_isready"), "-q", "-d", self.url()]
         await_condition(lambda: subprocess.call(ready) == 0, 60, "PostgreSQL is ready")
 
@@ -52,8 +54,23 @@ class PostgresServer:
     def url(self, user: str = "admin", database: str = "postgres") -> str:
         return f"postgresql://{user}@/{database}?host={self.folder}"
 
-    def run(self, sql: str) -> str:
-        return subprocess.check_output([PROGRAMS / "psql", "-XqAt", "-c", sql, self.url()], encoding="utf-8", timeout=60)
+    @contextlib.contextmanager
+    def pooler(self, mode: str) -> Iterator[str]:
+        """Runs a PgBouncer whose clients share one session, and yields its URL. The port only names its socket."""
+        (self.folder / "users").write_text('"admin" ""\n')
+        (self.folder / "pooler.ini").write_text(
+            f"[databases]\npostgres = host={self.folder}\n[pgbouncer]\nunix_socket_dir = {self.folder}\nlisten_port = 6432\n"
+            f"auth_type = trust\nauth_file = users\npool_mode = {mode}\ndefault_pool_size = 1\n")
+        url = self.url() + "&port=6432"
+        with subprocess.Popen(["/usr/sbin/pgbouncer", "-q", "pooler.ini"], **self.as_owner) as pooler:
+            try:
+                await_condition(lambda: subprocess.call([PROGRAMS / "pg_isready", "-q", "-d", url]) == 0, 60, "PgBouncer is ready")
+                yield url
+            finally:
+                pooler.terminate()
+
+    def run(self, sql: str, url: str = "") -> str:
+        return subprocess.check_output([PROGRAMS / "psql", "-XqAt", "-c", sql, url or self.url()], encoding="utf-8", timeout=60)
 
     def rows(self, query: str) -> list[tuple[Any, ...]]:
         lines = self.run(f"SELECT row_to_json(q) FROM ({query}) q").split("\n")[:-1]
