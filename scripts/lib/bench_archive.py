@@ -37,9 +37,14 @@ def written(server: PostgresServer) -> int:
     return int(server.run("SELECT count(*) FROM baton.tasks WHERE state = 'done'"))
 
 
+def load(trio: Trio, seconds: int, rate: int, flags: list[str]) -> dict[str, float]:
+    report, = trio.rows("bench", "paced", "-q", "q", "--rate", rate, "--duration", f"{seconds}s", *flags, timeout=3600)
+    return dict(report)
+
+
 def backlog(programs: Path, server: PostgresServer, seconds: int, rate: int, flags: list[str]) -> dict[str, float]:
     with cluster(programs, server) as trio:
-        trio.baton("bench", "paced", "-q", "q", "--rate", 5 * rate, "--duration", f"{200 * seconds}ms", *flags, timeout=3600)
+        load(trio, seconds, rate, flags)
         began = time.monotonic()
         archiver = start_archiver(trio, programs, server, "--once")
         with contextlib.suppress(subprocess.TimeoutExpired):
@@ -53,10 +58,11 @@ def backlog(programs: Path, server: PostgresServer, seconds: int, rate: int, fla
 def live(programs: Path, server: PostgresServer, seconds: int, rate: int, flags: list[str]) -> dict[str, float]:
     with cluster(programs, server) as trio:
         start_archiver(trio, programs, server)
-        load, = trio.rows("bench", "paced", "-q", "q", "--rate", rate, "--duration", f"{seconds}s", *flags, timeout=3600)
-        done = written(server)
-        return {"load_per_second": load["tasks_per_second"], "tasks_per_second": round(done / seconds),
-                "behind": load["completed"] - done}
+        began = time.monotonic()
+        report = load(trio, seconds, rate, flags)
+        took, done = time.monotonic() - began, written(server)
+        return {"load_per_second": report["tasks_per_second"], "tasks_per_second": round(done / took),
+                "behind": report["completed"] - done}
 
 
 def main() -> None:

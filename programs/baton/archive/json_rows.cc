@@ -47,10 +47,13 @@ void JsonRows::begin_column(std::string_view column) {
 }
 
 void JsonRows::quote(std::string_view value) {
-  const auto is_plain = [](unsigned char c) { return c >= ' ' && c < 0x80 && c != '"' && c != '\\'; };
+  const auto is_plain = [](unsigned char c) {
+    return c >= ' ' && c < 0x80 && c != '"' && c != '\\';
+  };
   json_ += '"';
   while (true) {
-    const auto plain = static_cast<std::size_t>(std::ranges::find_if_not(value, is_plain) - value.begin());
+    const auto plain =
+        static_cast<std::size_t>(std::ranges::find_if_not(value, is_plain) - value.begin());
     json_ += value.substr(0, plain);
     value.remove_prefix(plain);
     if (value.empty()) break;
