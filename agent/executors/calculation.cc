@@ -49,7 +49,7 @@ Result<NamedOperation> operation_named(const nlohmann::json& name) {
 Result<Calculation> parse_calculation(std::string_view payload) {
   BATON_ASSIGN_OR_RETURN(const std::string text, plain_text(payload));
   nlohmann::json object = nlohmann::json::parse(text, nullptr, false);
-  if (!object.is_object())
+  if (!object.is_object() || !object.contains("operation"))
     return refusal(R"(the payload must be JSON such as {"operation":"addition","values":[1,2]})");
   Calculation calculation;
   BATON_ASSIGN_OR_RETURN(const NamedOperation named, operation_named(object["operation"]));

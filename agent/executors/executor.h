@@ -18,6 +18,7 @@ struct ProgramPlan {
   std::string input = {};
   std::string script = {};          // If not empty, written to the script file before the start.
   bool in_agent_directory = false;  // Start where the agent runs, not in the task's directory.
+  std::vector<std::string> warnings = {};  // For the task's log.
 };
 
 class Executor {

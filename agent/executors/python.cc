@@ -19,6 +19,14 @@ class PythonExecutor final : public Executor {
   Result<ProgramPlan> plan(const std::string& payload,
                            const std::string& script_file) const override {
     BATON_ASSIGN_OR_RETURN(Script script, parse_script(payload));
+    std::string line;
+    std::getline(std::istringstream(script.text) >> std::ws, line);
+    const bool is_ours = line.ends_with(interpreter_) || line.ends_with("env python3") ||
+                         line.ends_with("env python");
+    if (line.starts_with("#!") && !is_ours) {
+      script.warnings.push_back("the #! line is ignored: PYTHON_SCRIPT runs " + interpreter_ +
+                                ", and SHELL what that line names");
+    }
     return plan_script({interpreter_}, script_file, std::move(script));
   }
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cctype>
+#include <set>
 #include <utility>
 
 #include <nlohmann/json.hpp>
@@ -34,17 +35,46 @@ bool begins_like_object(std::string_view text) {
   return take_sign(text, quote) && take_sign(text, ':');
 }
 
-// Other fields are the producer's business, but a typo would run the script without its input.
-Status check_spelling(const nlohmann::json& object) {
+// Other fields are the producer's business, but a typo would run the script without its input, and
+// some have a meaning for other job runners.
+Status check_fields(const nlohmann::json& object, std::vector<std::string>& warnings) {
+  std::set<std::string> settings{
+      "cwd",     "dir",     "env",         "environment",       "interpreter", "shell",
+      "timeout", "workdir", "working_dir", "working_directory", "workingdir",  "workingdirectory"};
   for (const auto& field : object.items()) {
     std::string name = field.key();
     for (char& c : name) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+    if (settings.erase(name) > 0)
+      warnings.push_back("the field '" + field.key() +
+                         "' is ignored; only 'script', 'args' and 'stdin' count");
     const std::string meant =
         name == "arguments" ? "args" : suggest(name, {"script", "args", "stdin"});
     if (!meant.empty() && !object.contains(meant))
       return refusal("unknown field '" + field.key() + "': did you mean '" + meant + "'?");
   }
   return {};
+}
+
+// Puts the numbers in lists into quotes, since the parser would make 3.1 of 3.10.
+std::string with_quoted_numbers(std::string_view json) {
+  std::string quoted;
+  int lists = 0;
+  while (!json.empty()) {
+    const char first = json.front();
+    const bool is_number = lists > 0 && (first == '-' || (first >= '0' && first <= '9'));
+    std::size_t length = is_number ? json.find_first_not_of("0123456789+-.eE") : 1;
+    if (first == '"') {
+      while (length < json.size() && json[length] != '"') length += json[length] == '\\' ? 2U : 1U;
+      ++length;
+    }
+    if (first == '[') ++lists;
+    if (first == ']') --lists;
+    const std::string_view token = json.substr(0, length);
+    const char* quote = is_number ? "\"" : "";
+    quoted.append(quote).append(token).append(quote);
+    json.remove_prefix(token.size());
+  }
+  return quoted;
 }
 
 Result<std::vector<std::string>> arguments_of(const nlohmann::json& list) {
@@ -63,12 +93,12 @@ Result<std::vector<std::string>> arguments_of(const nlohmann::json& list) {
 }
 
 Result<Script> script_of_object(const std::string& text) {
-  nlohmann::json object = nlohmann::json::parse(text, nullptr, false);
+  nlohmann::json object = nlohmann::json::parse(with_quoted_numbers(text), nullptr, false);
   if (!object.is_object())
     return refusal("the payload begins like an object but is not valid JSON");
-  BATON_RETURN_IF_ERROR(check_spelling(object));
-  if (!object["script"].is_string()) return refusal("the payload needs a text in 'script'");
   Script script;
+  BATON_RETURN_IF_ERROR(check_fields(object, script.warnings));
+  if (!object["script"].is_string()) return refusal("the payload needs a text in 'script'");
   BATON_ASSIGN_OR_RETURN(script.text, plain_text(object["script"].get<std::string>()));
   BATON_ASSIGN_OR_RETURN(script.arguments, arguments_of(object["args"]));
   if (const nlohmann::json& input = object["stdin"]; !input.is_null()) {
@@ -117,6 +147,7 @@ ProgramPlan plan_script(std::vector<std::string> interpreter, const std::string&
                         Script script) {
   ProgramPlan plan{interpreter.front(), std::move(interpreter), std::move(script.input),
                    std::move(script.text)};
+  plan.warnings = std::move(script.warnings);
   plan.arguments.push_back(script_file);
   plan.arguments.insert(plan.arguments.end(), script.arguments.begin(), script.arguments.end());
   return plan;

@@ -13,6 +13,7 @@ struct Script {
   std::string text;
   std::vector<std::string> arguments = {};
   std::string input = {};
+  std::vector<std::string> warnings = {};  // What it seems to ask for and will not get.
 };
 
 // Returns invalid_argument with the cause if `payload` holds no script.

@@ -1,5 +1,6 @@
 // SHELL: runs a script with /bin/sh, or with the interpreter that its "#!" line names.
 
+#include <algorithm>
 #include <iterator>
 #include <sstream>
 #include <utility>
@@ -11,16 +12,59 @@
 namespace baton::agent {
 namespace {
 
-constexpr std::size_t kFirstLineBytesMax = 256;  // As in Linux.
+constexpr std::size_t kFirstLineBytesMax = 4096;
+
+// Linux passes all that follows the interpreter as one argument. `bash -e -u` and `env python3 -u`
+// could only fail that way, so they are split, as macOS does.
+Result<std::vector<std::string>> arguments_after(const std::string& interpreter,
+                                                 const std::string& rest) {
+  std::istringstream list(rest);
+  std::vector<std::string> words(std::istream_iterator<std::string>(list), {});
+  const std::vector<std::string> as_one(rest.empty() ? 0 : 1, rest);
+  const bool is_plain = rest.find_first_of("\"'\\#") == std::string::npos;
+  const auto is_option = [](const std::string& word) { return word.starts_with('-'); };
+  if (interpreter != "env" && !interpreter.ends_with("/env"))
+    return is_plain && std::ranges::any_of(words, is_option) ? words : as_one;
+  if (is_option(rest) && (rest.starts_with("--s") || words[0].find('S') != std::string::npos))
+    return as_one;
+  if (!is_plain) return refusal("the #! line needs `env -S` for quotes or a comment");
+  // Otherwise env would start the script, and the script env, for ever.
+  const bool has_program = std::ranges::any_of(words, [&](const std::string& word) {
+    return !is_option(word) && word.find('=') == std::string::npos;
+  });
+  if (!has_program) return refusal("the #! line names no program after env");
+  return words;
+}
 
 // The script is not executed directly, because the work directory may be mounted noexec.
-std::vector<std::string> interpreter_of(const std::string& text) {
-  if (!text.starts_with("#!")) return {"/bin/sh"};
-  std::istringstream line(text.substr(0, text.find('\n')).substr(2, kFirstLineBytesMax));
+Result<std::vector<std::string>> interpreter_of(const std::string& text) {
+  std::string first_line = text.starts_with("#!") ? text.substr(2, text.find('\n') - 2) : "";
+  if (first_line.size() > kFirstLineBytesMax) return refusal("the #! line is longer than 4 KiB");
+  first_line.resize(first_line.find_last_not_of(" \t") + 1);
+  std::istringstream line(first_line);
+  std::string interpreter;
+  std::string rest;
+  if (!(line >> interpreter)) return std::vector<std::string>{"/bin/sh"};
+  std::getline(line >> std::ws, rest);
   // Through the shell, so that a missing interpreter fails the task with the usual message.
-  std::vector<std::string> words{"/bin/sh", "-c", "exec \"$@\"", "sh"};
-  words.insert(words.end(), std::istream_iterator<std::string>(line), {});
+  std::vector<std::string> words{"/bin/sh", "-c", "exec \"$@\"", "sh", interpreter};
+  BATON_ASSIGN_OR_RETURN(const auto arguments, arguments_after(interpreter, rest));
+  words.insert(words.end(), arguments.begin(), arguments.end());
   return words;
+}
+
+// A multi-line string begins with a line feed, and interpreters too look only at the first line.
+void bring_first_line_up(Script& script) {
+  const std::size_t first = script.text.find_first_not_of(" \t\n\r");
+  if (first != std::string::npos && script.text.compare(first, 2, "#!") == 0) {
+    script.text.erase(0, first);
+    return;
+  }
+  std::istringstream lines(script.text);
+  for (std::string line; std::getline(lines >> std::ws, line) && line.starts_with('#');) {
+    if (line.starts_with("#!/"))
+      return script.warnings.push_back("the #! line is ignored, since a comment comes before it");
+  }
 }
 
 class ShellExecutor final : public Executor {
@@ -28,7 +72,8 @@ class ShellExecutor final : public Executor {
   Result<ProgramPlan> plan(const std::string& payload,
                            const std::string& script_file) const override {
     BATON_ASSIGN_OR_RETURN(Script script, parse_script(payload));
-    std::vector<std::string> interpreter = interpreter_of(script.text);
+    bring_first_line_up(script);
+    BATON_ASSIGN_OR_RETURN(std::vector<std::string> interpreter, interpreter_of(script.text));
     return plan_script(std::move(interpreter), script_file, std::move(script));
   }
 };

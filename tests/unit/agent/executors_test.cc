@@ -21,6 +21,19 @@ std::string calculated(const std::string& operation, const std::string& values) 
   return number_text(result);
 }
 
+Result<ProgramPlan> plan_of(const std::string& payload, const char* type = "SHELL") {
+  return ExecutorTable::make({}, {.search_path = "/usr/bin"})
+      .value()
+      .find(type)
+      ->plan(payload, "f");
+}
+
+// Returns what follows the shell that starts the interpreter.
+Words command_of(const std::string& script) {
+  const Words words = plan_of(script).value().arguments;
+  return words.size() > 4 ? Words(words.begin() + 4, words.end()) : words;
+}
+
 TEST_CASE("an agent serves the types that are allowed and can work") {
   CHECK(ExecutorTable::make({}, {}).value().types() == Words{"COMPUTE", "SHELL"});
   CHECK_FALSE(ExecutorTable::make({"python"}, {}).ok());
@@ -53,6 +66,38 @@ TEST_CASE("a payload without a usable script is refused") {
   }
 }
 
+TEST_CASE("arguments arrive as they were written") {
+  const auto script = parse_script(
+      R"({"script":"echo \"[1.0] \\","args":[3.10,-0,1E3,1e999,123456789012345678901,true,"[2"],"n":1})");
+  CHECK(script.value().text == R"(echo "[1.0] \)");
+  CHECK(script.value().arguments ==
+        Words{"3.10", "-0", "1E3", "1e999", "123456789012345678901", "true", "[2"});
+}
+
+TEST_CASE("a #! line is split only where one argument could not work") {
+  CHECK(command_of("\r\n\t #! /bin/bash\t-e \nls") == Words{"/bin/bash", "-e", "f"});
+  CHECK(plan_of("\n#!/usr/bin/perl\n1").value().script == "#!/usr/bin/perl\n1");
+  CHECK(command_of("#!\nls") == Words{"/bin/sh", "f"});
+  CHECK(command_of("#!/bin/bash -euo pipefail") == Words{"/bin/bash", "-euo", "pipefail", "f"});
+  CHECK(command_of("#!/bin/env A=1 sh -e") == Words{"/bin/env", "A=1", "sh", "-e", "f"});
+  for (const std::string& rest :
+       {R"(-S A="b c" sh)"s, "-iS A=${B} sh"s, "--split-string=sh -e"s, std::string(300, 'a')})
+    CHECK(command_of("#!/usr/bin/env " + rest) == Words{"/usr/bin/env", rest, "f"});
+  for (const std::string& rest : {"a  b"s, "-w # -*- perl -*-"s, "-F' ' -f"s})
+    CHECK(command_of("#!/bin/tool " + rest) == Words{"/bin/tool", rest, "f"});
+  for (const std::string& rest : {""s, "A=1"s, R"(A="b c" sh)"s, std::string(5000, 'a')})
+    CHECK(plan_of("#!/usr/bin/env " + rest).status().code() == ErrorCode::kInvalidArgument);
+}
+
+TEST_CASE("what a script asks for in vain gets a warning") {
+  CHECK(plan_of(R"({"script":"ls","Env":{},"workDir":"/","owner":1})").value().warnings.size() ==
+        2);
+  CHECK(plan_of("# a comment\n\n#!/bin/bash -e\nls").value().warnings.size() == 1);
+  CHECK(plan_of("cat <<E\n#!/bin/bash\nE").value().warnings.empty());
+  CHECK(plan_of("#!/opt/venv/bin/python\n1", "PYTHON_SCRIPT").value().warnings.size() == 1);
+  CHECK(plan_of("#!/usr/bin/env python3\n1", "PYTHON_SCRIPT").value().warnings.empty());
+}
+
 TEST_CASE("a calculation has a result or is refused with the cause") {
   CHECK(calculated("Addition", "[0.1,0.2]") == "0.3");
   CHECK(calculated("subtraction", "[9007199254740995,2]") == "9007199254740993");
@@ -62,6 +107,7 @@ TEST_CASE("a calculation has a result or is refused with the cause") {
   CHECK(calculated("minimum", "[2,1,3]") == "1");
   CHECK(calculated("maximum", "[2,3,1]") == "3");
   CHECK_THAT(calculated("division", "[1,0]"), Catch::Contains("zero"));
+  CHECK_THAT(parse_calculation("{}").status().message(), Catch::Contains(R"("values":[1,2])"));
   CHECK_THAT(calculated("plus", "[1]"), Catch::Contains("addition"));
   CHECK_THAT(calculated("addition", "[]"), Catch::Contains("'values'"));
   CHECK_THAT(calculated("addition", R"([1],"seconds":-1)"), Catch::Contains("'seconds'"));
