@@ -62,6 +62,40 @@ std::string short_text(std::string_view text) {
   return is_utf8(text) ? std::string(text) : "";
 }
 
+// Removes the `characters` at the start of `text`, and returns them.
+std::string_view take_all(std::string_view& text, std::string_view characters) {
+  const std::string_view taken = text.substr(0, text.find_first_not_of(characters));
+  text.remove_prefix(taken.size());
+  return taken;
+}
+
+// Takes "42", " 42.5%" or "42,5 %" from the start of `line`. Rounds down, so that 100 means done.
+std::optional<std::uint32_t> take_percent(std::string_view& line) {
+  constexpr std::string_view kDigits = "0123456789";
+  constexpr std::string_view kBlanks = " \t";
+  std::string_view rest = line;
+  take_all(rest, kBlanks);
+  const std::string_view whole = take_all(rest, kDigits);
+  const std::string_view point = take_all(rest, ".,");
+  const std::string_view fraction = take_all(rest, kDigits);
+  bool apart = !take_all(rest, kBlanks).empty();
+  const bool percent_sign = rest.starts_with('%');
+  if (percent_sign) {
+    rest.remove_prefix(1);
+    apart = !take_all(rest, kBlanks).empty();
+  }
+  // Without the sign, a comma separates thousands. bc prints ".5".
+  const bool is_number =
+      point.empty() ? !whole.empty()
+                    : !fraction.empty() && (point == "." || (point == "," && percent_sign));
+  std::uint32_t percent = 0;
+  const bool fits = std::from_chars(whole.data(), whole.data() + whole.size(), percent).ec !=
+                    std::errc::result_out_of_range;
+  if (!is_number || !fits || percent > 100 || !(apart || rest.empty())) return std::nullopt;
+  line = rest;
+  return percent;
+}
+
 // An environment variable ends at the first NUL.
 std::string without_nul(std::string text) {
   text.resize(std::min(text.find('\0'), text.size()));
@@ -89,16 +123,7 @@ std::vector<std::string> task_variables(const client::Delivery& task,
 client::Progress parse_progress(std::string_view line) {
   line = line.substr(0, line.find_first_of("\r\n"));
   client::Progress progress;
-  std::uint32_t percent = 0;
-  const char* end = line.data() + line.size();
-  auto [stopped, error] = std::from_chars(line.data(), end, percent);
-  const bool percent_sign = error == std::errc() && stopped != end && *stopped == '%';
-  if (percent_sign) ++stopped;
-  if (error == std::errc() && percent <= 100 && (stopped == end || *stopped == ' ')) {
-    progress.percent = percent;
-    line.remove_prefix(static_cast<std::size_t>(stopped - line.data()));
-    line.remove_prefix(std::min(line.find_first_not_of(' '), line.size()));
-  }
+  progress.percent = take_percent(line);
   progress.text = short_text(line);
   return progress;
 }

@@ -80,8 +80,8 @@ std::vector<std::string> task_variables(const client::Delivery& task,
                                         const ChildFiles::Paths& files,
                                         const std::string& managers);
 
-// Parses "40 page 4" as 40 percent and a text. The percentage is optional; text is cut at 200
-// bytes.
+// Parses "40 page 4" as 40 percent and a text. The percentage is optional and may have a fraction;
+// text is cut at 200 bytes.
 client::Progress parse_progress(std::string_view line);
 // The inverse of parse_progress(). Returns an empty string if there is neither percent nor text.
 std::string progress_line(std::optional<std::uint32_t> percent, const std::string& text);

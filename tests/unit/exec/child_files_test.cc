@@ -47,6 +47,17 @@ TEST_CASE("a line of progress is a percentage and a text, or one of them") {
   CHECK_FALSE(parse_progress("101 dalmatians").percent.has_value());
   CHECK(parse_progress("101 dalmatians").text == "101 dalmatians");
   CHECK(parse_progress("4pages").text == "4pages");
+  for (const char* line : {"42.5% a", "42.99 a", " 42%\ta", "42,5 % a", "042 a"}) {
+    CAPTURE(line);
+    CHECK(parse_progress(line).percent == 42U);
+    CHECK(parse_progress(line).text == "a");
+  }
+  CHECK(parse_progress(".5").percent == 0U);
+  for (const char* line : {"1,000 rows", "1.2.3 a", "1. step", "4..5", "%", "99999999999999"}) {
+    CAPTURE(line);
+    CHECK_FALSE(parse_progress(line).percent.has_value());
+    CHECK(parse_progress(line).text == line);
+  }
   CHECK(parse_progress("").text.empty());
   CHECK(parse_progress("\xff\xfe").text.empty());
   // Cutting never splits a character.
