@@ -19,6 +19,8 @@ add_library(baton_agent_host STATIC
   host/host_program.cc
   host/limiter.cc
   host/load_meter.cc
+  host/request_signal.cc
+  host/short_path.cc
   host/small_files.cc
   host/task_environment.cc
   host/work_directory.cc

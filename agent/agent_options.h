@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "agent/exec/run_result.h"
 #include "agent/machine.h"
 #include "client/consumer.h"
 
@@ -18,6 +19,8 @@ struct AgentOptions {
   Millis time_limit{0};            // For one attempt. 0 means no limit.
   std::uint64_t output_limit = 0;  // For stdout and stderr together. 0 means no limit.
   std::string result_type = {};
+  // From SIGTERM to SIGKILL. It is short because another agent may wait for the task, or run it.
+  Millis kill_grace{1000};
 };
 
 // The operation with which the agent ends a claim.
@@ -30,8 +33,9 @@ struct AgentEvents {
   // The cluster has confirmed a save.
   std::function<void(const client::Claim&, const client::Progress&)> on_saved = {};
   // The agent is about to end a claim. `text` is the result of an ack or the reason of a nack. The
-  // returned callback, if any, gets the answer.
-  std::function<client::OperationCallback(const client::Claim&, Ending, const std::string& text)>
+  // RunResult is empty but for an ack. The returned callback, if any, gets the answer.
+  std::function<client::OperationCallback(const client::Claim&, Ending, const std::string& text,
+                                          const exec::RunResult&)>
       on_ending = {};
   // Called last: after drain() or end(), or with an error if the cluster refuses the agent.
   std::function<void(const Status&)> on_end = {};

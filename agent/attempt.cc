@@ -3,14 +3,13 @@
 #include <chrono>
 #include <utility>
 
+#include "agent/exec/claim_words.h"
 #include "agent/exec/command_times.h"
 #include "common/base/text/duration_text.h"
 
 namespace baton::agent {
 namespace {
 
-// From SIGTERM to SIGKILL. It is short because another agent waits for the task, or runs it already.
-constexpr Duration kStopGrace = std::chrono::seconds(1);
 constexpr Duration kSaveAgainAfter = std::chrono::seconds(1);
 
 client::Progress overlaid(client::Progress older, client::Progress newer) {
@@ -36,6 +35,7 @@ void Attempt::start(Machine& machine) {
   events.on_output = guarded([this](LogStream stream, std::string_view bytes, Closure ready) {
     on_output(stream, bytes, std::move(ready));
   });
+  events.on_remark = guarded([this](const std::string& text) { remark(text); });
   events.on_progress = guarded([this](client::Progress made) { on_progress(std::move(made)); });
   events.on_end = guarded([this](const ProgramEnd& end) { on_end(end); });
   auto started = machine.start(claim_.delivery(), std::move(events));
@@ -61,8 +61,14 @@ void Attempt::on_output(LogStream stream, std::string_view bytes, Closure ready)
   if (too_much_output()) return;
   output_bytes_ += bytes.size();
   if (stream == LogStream::kStdout) stdout_.add(bytes);
+  if (!bytes.empty()) mid_line_ = bytes.back() != '\n';
   claim_.write_log(stream, std::string(bytes), std::move(ready));
   if (too_much_output()) stop(Ending::kNack, output_reason());
+}
+
+void Attempt::remark(const std::string& text) {
+  claim_.write_log(LogStream::kStderr,
+                   (std::exchange(mid_line_, false) ? "\n" : "") + exec::log_remark(text));
 }
 
 bool Attempt::too_much_output() const {
@@ -119,7 +125,7 @@ void Attempt::stop(Ending ending, std::string reason) {
   if (!program_ || after_stop_) return;
   after_stop_ = ending;
   stop_reason_ = std::move(reason);
-  program_->stop(kStopGrace);
+  program_->stop(context_.options.kill_grace);
 }
 
 void Attempt::on_end(const ProgramEnd& end) {
@@ -128,7 +134,7 @@ void Attempt::on_end(const ProgramEnd& end) {
   if (too_much_output()) return finish(Ending::kNack, output_reason());
   switch (end.kind) {
     case ProgramEnd::Kind::kSucceeded:
-      return acknowledge();
+      return acknowledge(end.late_writer);
     case ProgramEnd::Kind::kFailed:
       return finish(Ending::kNack, end.reason, end.nack);
     case ProgramEnd::Kind::kStopped:
@@ -140,21 +146,24 @@ void Attempt::on_end(const ProgramEnd& end) {
   }
 }
 
-void Attempt::acknowledge() {
+void Attempt::acknowledge(exec::LateWriter late) {
   unsaved_.reset();
-  if (stdout_.size() == 0) return finish(Ending::kAck);
-  context_.result_limits.with_limit(claim_.delivery().queue, guarded([this](std::size_t bytes_max) {
-                                      finish(Ending::kAck, stdout_.cut(bytes_max).bytes);
-                                    }));
+  const auto ack = [this, late](std::size_t bytes_max) {
+    result_ = exec::result_of(stdout_, bytes_max, late, context_.options.result_type);
+    if (result_.result_cut) remark("the result is cut, since " + result_.cut_note);
+    finish(Ending::kAck, result_.bytes);
+  };
+  if (stdout_.size() == 0) return ack(0);
+  context_.result_limits.with_limit(claim_.delivery().queue, guarded(ack));
 }
 
 void Attempt::finish(Ending ending, std::string text, client::NackOptions nack) {
   save();  // Operations keep their order, so the next attempt gets this.
   client::OperationCallback done;
-  if (context_.events.on_ending) done = context_.events.on_ending(claim_, ending, text);
+  if (context_.events.on_ending) done = context_.events.on_ending(claim_, ending, text, result_);
   switch (ending) {
     case Ending::kAck:
-      claim_.ack(std::move(text), {.content_type = context_.options.result_type}, std::move(done));
+      claim_.ack(std::move(text), result_.ack_options(), std::move(done));
       break;
     case Ending::kNack:
       claim_.nack(std::move(text), nack, std::move(done));

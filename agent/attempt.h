@@ -51,12 +51,13 @@ class Attempt : public std::enable_shared_from_this<Attempt> {
   }
 
   void on_output(LogStream stream, std::string_view bytes, Closure ready);
+  void remark(const std::string& text);
   void on_progress(client::Progress progress);
   void save();
   void on_saved(const client::Progress& saved, bool answers_request, const Status& status);
   void stop(Ending ending, std::string reason = {});
   void on_end(const ProgramEnd& end);
-  void acknowledge();
+  void acknowledge(exec::LateWriter late);
   void finish(Ending ending, std::string text = {}, client::NackOptions nack = {});
   [[nodiscard]] bool too_much_output() const;
   [[nodiscard]] std::string output_reason() const;
@@ -70,6 +71,8 @@ class Attempt : public std::enable_shared_from_this<Attempt> {
   Loop::TimerId time_over_ = 0;
   exec::KeptOutput stdout_;
   std::uint64_t output_bytes_ = 0;
+  bool mid_line_ = false;   // The log does not end with a line feed.
+  exec::RunResult result_;  // Set just before the ack.
 
   // One save is under way at a time, so that an outage does not pile them up.
   bool saving_ = false;

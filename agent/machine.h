@@ -8,6 +8,7 @@
 #include <string>
 #include <string_view>
 
+#include "agent/exec/late_writer.h"
 #include "client/consumer.h"
 #include "common/base/log_values.h"
 #include "common/base/status.h"
@@ -23,14 +24,18 @@ struct ProgramEnd {
     kNotStarted,  // This machine is at fault, not the task.
   };
   Kind kind = Kind::kSucceeded;
-  std::string reason = {};        // For kFailed and kNotStarted.
-  client::NackOptions nack = {};  // For kFailed.
+  std::string reason = {};                                 // For kFailed and kNotStarted.
+  client::NackOptions nack = {};                           // For kFailed.
+  exec::LateWriter late_writer = exec::LateWriter::kNone;  // For kSucceeded.
 };
 
-// None is called inside Machine::start(), after `on_end`, or after the Program was destroyed.
+// Only `on_remark` is called inside Machine::start(), and none after `on_end` or after the Program
+// was destroyed.
 struct ProgramEvents {
   // `ready`, which may be empty, is called when there is room for more.
   std::function<void(LogStream, std::string_view, std::function<void()> ready)> on_output;
+  // The machine has a line for the task's log.
+  std::function<void(const std::string&)> on_remark;
   // The program has written progress, a checkpoint or both. What it wrote earlier may be reported
   // inside a call of Program.
   std::function<void(client::Progress)> on_progress;

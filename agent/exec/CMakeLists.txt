@@ -7,9 +7,11 @@ add_library(baton_exec STATIC
   guardian.cc
   guardian_process.cc
   kept_output.cc
+  last_line.cc
   nack_wish.cc
   output_limits.cc
   process_table.cc
+  run_result.cc
   step_aside.cc
   temporary_folder.cc)
 add_library(baton::exec ALIAS baton_exec)

@@ -88,6 +88,7 @@ Status ChildProcess::begin() {
 void ChildProcess::on_exit(const GuardianReport& report) {
   exited_ = true;
   exit_.interrupted = report.interrupted != 0;
+  exit_.late_writer = static_cast<LateWriter>(report.late_writer);
   if (report.error != 0) {
     const std::string path = spec_.program ? spec_.program->path : "/bin/sh";
     exit_.start = Status(ErrorCode::kUnavailable,
@@ -106,7 +107,10 @@ void ChildProcess::on_exit(const GuardianReport& report) {
   if (output_ended_) return finish_if_over();
   output_timer_ = loop_.call_after(kOutputGrace, [self = shared_from_this()] {
     self->output_timer_ = 0;
-    self->output_ended_ = true;
+    // If we were held up ourselves, the end of the output may be waiting in the pipe.
+    for (int reads = 0; reads <= kReadsOfFullPipe && self->read_output(LogStream::kStdout);)
+      ++reads;
+    if (!std::exchange(self->output_ended_, true)) self->exit_.late_writer = LateWriter::kOfResult;
     self->finish_if_over();
   });
 }

@@ -13,6 +13,7 @@
 
 #include "agent/exec/guardian.h"
 #include "agent/exec/kept_output.h"
+#include "agent/exec/late_writer.h"
 #include "common/base/log_values.h"
 #include "common/base/status.h"
 #include "common/net/asio_loop.h"
@@ -25,6 +26,7 @@ struct ChildExit {
   Status start;    // If not ok, the command never started and the other fields are meaningless.
   KeptOutput output;
   bool interrupted = false;  // terminate() reached the command before it exited.
+  LateWriter late_writer = LateWriter::kNone;
 
   [[nodiscard]] bool ok() const { return code == 0; }
   [[nodiscard]] std::string to_string() const;  // "exit code 3", "killed by signal 15"

@@ -8,6 +8,8 @@ void say(const client::Claim& claim, const std::string& what) {
   std::fprintf(stderr, "task %s: %s\n", to_string(claim.delivery().task).c_str(), what.c_str());
 }
 
+std::string log_remark(const std::string& what) { return "[baton: " + what + "]\n"; }
+
 bool cancelled(const client::Claim& claim) { return claim.lost_cause() == LostCause::kCancelled; }
 
 std::string lost_word(const client::Claim& claim) {

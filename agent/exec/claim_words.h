@@ -9,6 +9,8 @@ namespace baton::exec {
 
 // Prints "task ID: what" to stderr.
 void say(const client::Claim& claim, const std::string& what);
+// Returns `what` as a line of Baton's in a task's log.
+std::string log_remark(const std::string& what);
 
 // Returns true if an operator cancelled the task, which is not a failure of the consumer.
 bool cancelled(const client::Claim& claim);

@@ -13,7 +13,6 @@
 namespace baton::exec {
 namespace {
 
-constexpr Duration kKillAfter = std::chrono::seconds(10);  // SIGTERM to SIGKILL
 // How often to check the commands' files for new progress and checkpoints.
 constexpr Duration kLookAtFilesEvery = std::chrono::seconds(1);
 
@@ -24,6 +23,11 @@ void say_failed(const client::Claim& claim, const ChildExit& exit, const NackWis
   if (wish.options.delay) what += "; retrying in " + to_text(*wish.options.delay);
   if (wish.options.dead) what += "; it is dead";
   say(claim, what);
+}
+
+void say_and_log(const client::Claim& claim, const std::string& what) {
+  say(claim, what);
+  claim.write_log(LogStream::kStderr, log_remark(what));
 }
 
 // Signals wait until it is destroyed.
@@ -147,12 +151,12 @@ void CommandRunner::save_changes(const client::Claim& claim) {
 
 void CommandRunner::lose(const client::Claim& claim) {
   const auto child = children_.find(claim.delivery().token);
-  if (child != children_.end()) child->second.process->terminate(kKillAfter);
+  if (child != children_.end()) child->second.process->terminate(options_.kill_grace);
 }
 
 void CommandRunner::end_all() {
   ending_ = true;
-  for (const auto& [token, child] : children_) child.process->terminate(kKillAfter);
+  for (const auto& [token, child] : children_) child.process->terminate(options_.kill_grace);
 }
 
 void CommandRunner::on_exit(const client::Claim& claim, ChildExit exit) {
@@ -165,7 +169,7 @@ void CommandRunner::on_exit(const client::Claim& claim, ChildExit exit) {
   if (!exit.start.ok()) {
     not_started(claim, exit.start);
   } else if (exit.ok()) {
-    succeed(claim, std::move(exit.output));
+    succeed(claim, std::move(exit.output), exit.late_writer);
   } else if (ending_) {
     release(claim);
   } else {
@@ -189,27 +193,26 @@ void CommandRunner::release(const client::Claim& claim) {
   });
 }
 
-void CommandRunner::succeed(const client::Claim& claim, KeptOutput output) {
-  if (output.size() == 0) return ack(claim, output, 0);
+void CommandRunner::succeed(const client::Claim& claim, KeptOutput output, LateWriter late) {
+  if (late != LateWriter::kNone && !claim.superseded())
+    say_and_log(claim, "a process that outlasted the command was cut off; output may be missing");
+  if (output.size() == 0) return ack(claim, output, 0, late);
   const auto kept = std::make_shared<const KeptOutput>(std::move(output));
-  limits_.with_limit(claim.delivery().queue,
-                     [this, claim, kept](std::size_t bytes_max) { ack(claim, *kept, bytes_max); });
+  limits_.with_limit(claim.delivery().queue, [this, claim, kept, late](std::size_t bytes_max) {
+    ack(claim, *kept, bytes_max, late);
+  });
 }
 
-void CommandRunner::ack(const client::Claim& claim, const KeptOutput& output,
-                        std::size_t bytes_max) {
-  KeptOutput::Cut cut = output.cut(bytes_max);
-  if (cut.left_out > 0 && bytes_max > 0) {  // A limit of 0 discards output on purpose.
-    say(claim, "its output of " + std::to_string(output.size()) + " bytes is more than the " +
-                   std::to_string(bytes_max) +
-                   " that its queue keeps: " + std::to_string(cut.left_out) + " are left out");
-  }
-  const std::string result = cut.bytes;
-  claim.ack(result, {.content_type = options_.result_type},
-            [this, claim, cut = std::move(cut)](const client::OperationResult& answer) {
-              const bool accepted = events_.answered(claim, answer);
-              events_.ended(claim, accepted ? "done" : lost_word(claim),
-                            accepted ? cut : KeptOutput::Cut{});
+void CommandRunner::ack(const client::Claim& claim, const KeptOutput& output, std::size_t bytes_max,
+                        LateWriter late) {
+  const auto result =
+      std::make_shared<const RunResult>(result_of(output, bytes_max, late, options_.result_type));
+  // A limit of 0 discards output on purpose.
+  if (result->result_cut && bytes_max > 0) say_and_log(claim, result->cut_note);
+  claim.ack(result->bytes, result->ack_options(),
+            [this, claim, result](const client::OperationResult& answer) {
+              if (events_.answered(claim, answer)) return events_.ended(claim, "done", *result);
+              events_.ended(claim, lost_word(claim), {});
             });
 }
 

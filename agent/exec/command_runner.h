@@ -17,6 +17,7 @@
 #include "agent/exec/kept_output.h"
 #include "agent/exec/nack_wish.h"
 #include "agent/exec/output_limits.h"
+#include "agent/exec/run_result.h"
 #include "client/client.h"
 #include "client/consumer.h"
 #include "common/net/asio_loop.h"
@@ -39,13 +40,13 @@ class CommandRunner {
     std::string managers;  // The value of BATON_MANAGER.
     std::string result_type;
     ExitCodes dead_on;
+    Duration kill_grace;  // From SIGTERM to SIGKILL.
   };
   struct Events {
     // Called with the answer to an ack, nack or release. Must return true if it was accepted.
     std::function<bool(const client::Claim&, const client::OperationResult&)> answered;
     // Called with the outcome of each task and the part of its output that became the result.
-    std::function<void(const client::Claim&, const std::string& outcome, const KeptOutput::Cut&)>
-        ended;
+    std::function<void(const client::Claim&, const std::string& outcome, const RunResult&)> ended;
     // Called if the guardian was killed. All commands are dead, and no more can be run.
     std::function<void()> broken;
     // Called if a command could not be started. Its task is released.
@@ -75,8 +76,9 @@ class CommandRunner {
   void look_later();
   void save_changes(const client::Claim& claim);
   void release(const client::Claim& claim);
-  void succeed(const client::Claim& claim, KeptOutput output);
-  void ack(const client::Claim& claim, const KeptOutput& output, std::size_t bytes_max);
+  void succeed(const client::Claim& claim, KeptOutput output, LateWriter late);
+  void ack(const client::Claim& claim, const KeptOutput& output, std::size_t bytes_max,
+           LateWriter late);
   void nack(const client::Claim& claim, const ChildExit& exit, NackWish wish);
 
   AsioLoop& loop_;

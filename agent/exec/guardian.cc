@@ -113,9 +113,9 @@ Result<Guardian::Command> Guardian::begin(const std::optional<Invocation>& progr
   std::string text;
   std::uint32_t words = 0;
   if (program) {
-    text = program->directory + '\0' + program->path + '\0';
+    text = program->directory + '\0' + program->cgroup_procs + '\0' + program->path + '\0';
     for (const std::string& argument : program->arguments) text += argument + '\0';
-    words = static_cast<std::uint32_t>(2 + program->arguments.size());
+    words = static_cast<std::uint32_t>(3 + program->arguments.size());
   }
   for (const std::string& variable : environment) text += variable + '\0';
   if (text.size() > kGuardianTextMax) {

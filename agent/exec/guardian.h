@@ -30,6 +30,7 @@ struct Invocation {
   std::string path;
   std::vector<std::string> arguments;  // The first is the program's name.
   std::string directory = {};          // If empty, the guardian's.
+  std::string cgroup_procs = {};       // If set, the program joins a cgroup through this file.
 };
 
 class Guardian {

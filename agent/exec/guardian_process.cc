@@ -20,10 +20,12 @@
 #include <sys/prctl.h>
 #include <sys/signalfd.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "agent/exec/command_times.h"
+#include "agent/exec/late_writer.h"
 #include "agent/exec/process_table.h"
 #include "agent/exec/step_aside.h"
 #include "common/net/asio_loop.h"
@@ -31,8 +33,8 @@
 namespace baton::exec {
 namespace {
 
-// Time from SIGTERM to SIGKILL after the consumer has died, and for what an exclusive command
-// leaves behind. With the shortest lease, the next attempt can start 2 s later.
+// Time from SIGTERM to SIGKILL after the consumer has died. With the shortest lease, the next attempt
+// can start 2 s later.
 constexpr Duration kOrphanGrace = std::chrono::seconds(1);
 // How often to check on terminating commands. The interval grows, since each check reads the whole
 // process table.
@@ -100,7 +102,6 @@ struct Launch {
 Launch launch_of(Order& order, const GuardianSetup& setup) {
   Launch launch;
   std::copy_n(order.files.begin(), std::min(order.files.size(), kFilesMax), launch.streams.begin());
-  launch.cgroup_procs = setup.cgroup_procs.c_str();
   std::vector<char*> strings;
   for (std::size_t at = 0; at < order.text.size(); at = order.text.find('\0', at) + 1) {
     strings.push_back(order.text.data() + at);
@@ -110,8 +111,9 @@ Launch launch_of(Order& order, const GuardianSetup& setup) {
     launch.environment = environment_with(std::move(strings));
   } else {
     launch.directory = strings[0];
-    launch.path = strings[1];
-    launch.arguments.assign(strings.begin() + 2, strings.begin() + order.head.words);
+    launch.cgroup_procs = strings[1];
+    launch.path = strings[2];
+    launch.arguments.assign(strings.begin() + 3, strings.begin() + order.head.words);
     launch.environment.assign(strings.begin() + order.head.words, strings.end());
   }
   launch.arguments.push_back(nullptr);
@@ -173,13 +175,15 @@ class GuardianProcess {
 
  private:
   struct Command {
-    pid_t pid = 0;  // Also its session id.
+    pid_t pid = 0;     // Also its session id.
+    ino_t output = 0;  // The pipe that is its stdout.
     bool exited = false;
     int status = 0;
     bool lingers = false;  // It has exited and left processes behind.
     bool ending = false;
     bool told = false;         // SIGTERM was sent.
     bool interrupted = false;  // It had not exited by then.
+    LateWriter late_writer = LateWriter::kNone;
     MonoTime kill_at{};
     ProcessSet members{};    // Its processes, tracked while `ending`.
     bool group_left = true;  // Its process group still exists, so the id has not been reused.
@@ -219,12 +223,16 @@ class GuardianProcess {
     if (pid < 0) error = errno;
     if (pid > 0 && error != 0) ::waitpid(pid, nullptr, 0);
     if (error != 0) return report(order.head.command, error, 0);
-    commands_[order.head.command] = Command{.pid = pid};
+    struct stat output{};
+    ::fstat(order.files[1], &output);
+    commands_[order.head.command] = Command{.pid = pid, .output = output.st_ino};
     by_pid_[pid] = order.head.command;
   }
 
-  void report(std::uint64_t command, int error, int status, bool interrupted = false) {
-    const GuardianReport report{command, error, status, interrupted ? 1U : 0U};
+  void report(std::uint64_t command, int error, int status, bool interrupted = false,
+              LateWriter late_writer = LateWriter::kNone) {
+    const GuardianReport report{command, error, status, interrupted ? 1U : 0U,
+                                static_cast<std::uint32_t>(late_writer)};
     while (::send(socket_.native_handle(), &report, sizeof report, MSG_NOSIGNAL) < 0) {
       // Blocking is safe because the consumer never waits for us. Other errors mean that it is
       // gone.
@@ -277,7 +285,7 @@ class GuardianProcess {
       if (!std::exchange(command.lingers, true)) end_after_output(id);
       return;
     }
-    report(id, 0, command.status, command.interrupted);
+    report(id, 0, command.status, command.interrupted, command.late_writer);
     commands_.clear();
     if (orphaned_) leave();
   }
@@ -295,7 +303,7 @@ class GuardianProcess {
   void end_after_output(std::uint64_t id) {
     loop_.call_after(kOutputGrace, [this, id] {
       const auto found = commands_.find(id);
-      if (found != commands_.end() && !found->second.ending) end(found->second, kOrphanGrace);
+      if (found != commands_.end() && !found->second.ending) end(found->second, setup_.kill_grace);
     });
   }
 
@@ -339,6 +347,10 @@ class GuardianProcess {
     const MonoTime now = loop_.now();
     if (!std::exchange(command.told, true)) {
       command.interrupted = !command.exited;
+      if (command.exited && !command.members.empty()) {
+        command.late_writer = holds_pipe(command.members, command.output) ? LateWriter::kOfResult
+                                                                          : LateWriter::kElsewhere;
+      }
       signal_all(groups, SIGTERM);
       signal_all(groups, SIGCONT);  // A stopped process only sees SIGTERM once it continues.
     }
@@ -348,7 +360,8 @@ class GuardianProcess {
     const bool any_left = rows.empty() ? command.group_left : !command.members.empty();
     if (!given_up && (!command.exited || any_left || setup_.exclusive)) return false;
     by_pid_.erase(command.pid);
-    report(id, 0, command.exited ? command.status : SIGKILL, command.interrupted);
+    report(id, 0, command.exited ? command.status : SIGKILL, command.interrupted,
+           command.late_writer);
     return true;
   }
 

@@ -1,13 +1,16 @@
 // The main function of the guardian process, and its protocol with the consumer (see guardian.h).
 //
 // Each packet holds one of the structs below. A kBegin order is followed by NUL-terminated strings:
-// the directory, path and arguments of an Invocation, if there is one, then the environment. It
-// carries descriptors for stdin, stdout and optionally stderr.
+// the directory, cgroup, path and arguments of an Invocation, if there is one, then the environment.
+// It carries descriptors for stdin, stdout and optionally stderr.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <string>
 #include <vector>
+
+#include "common/base/time.h"
 
 namespace baton::exec {
 
@@ -24,7 +27,8 @@ struct GuardianReport {
   std::uint64_t command = 0;
   std::int32_t error = 0;         // errno if the command could not be started.
   std::int32_t status = 0;        // From waitpid(2).
-  std::uint64_t interrupted = 0;  // 1 if the command still ran when it was sent SIGTERM.
+  std::uint32_t interrupted = 0;  // 1 if the command still ran when it was sent SIGTERM.
+  std::uint32_t late_writer = 0;  // A LateWriter.
 };
 
 // The maximum size of the strings in one order.
@@ -38,7 +42,7 @@ struct GuardianSetup {
   // The guardian gets one command at a time. Everything below it then belongs to that command,
   // even after setsid and a double fork, and is ended when the command exits.
   bool exclusive = false;
-  std::string cgroup_procs = {};  // If set, each command joins a cgroup through this file.
+  Duration kill_grace = std::chrono::seconds(1);  // From SIGTERM to SIGKILL for those.
 };
 
 // Runs commands until `socket` is closed, then terminates the remaining ones and exits.

@@ -11,6 +11,8 @@
 namespace baton::exec {
 namespace {
 
+constexpr unsigned kForkedWithoutExec = 0x40;  // PF_FORKNOEXEC
+
 // Parses "PID (NAME) STATE PARENT GROUP SESSION ...". Field 22 is the start time. NAME may contain
 // any character, including ")".
 std::optional<ProcessRow> row_of(const std::string& folder, pid_t pid) {
@@ -22,7 +24,10 @@ std::optional<ProcessRow> row_of(const std::string& folder, pid_t pid) {
   char state = 0;
   std::string skipped;
   fields >> state >> row.parent >> row.group >> row.session;
-  for (int field = 7; field < 20; ++field) fields >> skipped;
+  unsigned flags = 0;
+  fields >> skipped >> skipped >> flags;
+  row.forked = (flags & kForkedWithoutExec) != 0;
+  for (int field = 10; field < 20; ++field) fields >> skipped;
   fields >> row.threads >> skipped >> row.began >> skipped >> row.resident_pages;
   // A process whose first thread has ended looks like a zombie.
   if (!fields || (state == 'Z' && row.threads <= 1) || state == 'X') return std::nullopt;
@@ -95,6 +100,20 @@ ProcessSet below(pid_t parent) {
     }
   }
   return found;
+}
+
+bool holds_pipe(const ProcessSet& processes, ino_t pipe) {
+  const std::string name = "pipe:[" + std::to_string(pipe) + "]";
+  for (const auto& [pid, row] : processes) {
+    std::error_code error;
+    for (std::filesystem::directory_iterator file("/proc/" + std::to_string(pid) + "/fd", error),
+         end;
+         !error && file != end; file.increment(error)) {
+      std::error_code closed;
+      if (std::filesystem::read_symlink(file->path(), closed) == name) return true;
+    }
+  }
+  return false;
 }
 
 }  // namespace baton::exec

@@ -19,6 +19,7 @@ struct ProcessRow {
   std::uint64_t began = 0;  // The start time, which tells apart processes with a reused pid.
   std::uint64_t threads = 0;
   std::uint64_t resident_pages = 0;
+  bool forked = false;  // It has not called exec, so it runs its parent's program.
 };
 
 // Returns nullopt if the process is gone or a zombie.
@@ -37,5 +38,8 @@ ProcessSet belonging_to(pid_t session, const ProcessSet& known,
 ProcessSet below(pid_t parent, const std::vector<ProcessRow>& rows);
 // The same, without reading the whole table if the kernel lists the children of a process.
 ProcessSet below(pid_t parent);
+
+// Returns true if one of `processes` has the pipe with this inode open.
+bool holds_pipe(const ProcessSet& processes, ino_t pipe);
 
 }  // namespace baton::exec

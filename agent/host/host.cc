@@ -29,29 +29,32 @@ Result<std::unique_ptr<Host>> Host::open(HostOptions options, Logger& logger) {
   BATON_ASSIGN_OR_RETURN(host->directory_, WorkDirectory::open(host->options_.work_directory));
   if (const std::size_t count = host->directory_->leftovers_killed(); count > 0)
     logger.warn("killed the leftovers of an earlier run", {kv("processes", count)});
-  BATON_RETURN_IF_ERROR(host->make_slots(logger));
+  host->short_path_ = std::make_unique<ShortPath>(host->directory_->path());
+  host->choose_cgroup(logger);
+  BATON_RETURN_IF_ERROR(host->make_slots());
   allow_all_descriptors();
   return host;
 }
 
-Status Host::make_slots(Logger& logger) {
-  Status cgroup = options_.cgroup.empty()
+void Host::choose_cgroup(Logger& logger) {
+  Status usable = options_.cgroup.empty()
                       ? Status(ErrorCode::kUnavailable, "no cgroup v2 was delegated")
                       : divide_cgroup(options_.cgroup);
-  for (std::uint32_t number = 1; number <= options_.slots; ++number) {
-    Slot slot{Limiter(options_.limits)};
-    if (cgroup.ok())
-      cgroup = slot.limiter.use_cgroup(options_.cgroup + "/slot-" + std::to_string(number));
-    exec::GuardianSetup setup;
-    setup.exclusive = true;
-    setup.cgroup_procs = slot.limiter.cgroup_procs();
+  if (usable.ok()) usable = Limiter(options_.limits).use_cgroup(options_.cgroup + "/trial");
+  if (!usable.ok())
+    return logger.info("limits are checked by polling", {kv("reason", usable.message())});
+  cgroup_ = options_.cgroup;
+  logger.info("limits are enforced by the kernel", {kv("cgroup", cgroup_)});
+}
+
+Status Host::make_slots() {
+  exec::GuardianSetup setup;
+  setup.folder = short_path_->folder();
+  setup.exclusive = true;
+  setup.kill_grace = options_.kill_grace;
+  slots_.resize(options_.slots);
+  for (Slot& slot : slots_) {
     BATON_ASSIGN_OR_RETURN(slot.guardian, exec::Guardian::start(setup));
-    slots_.push_back(std::move(slot));
-  }
-  if (cgroup.ok()) {
-    logger.info("limits are enforced by the kernel", {kv("cgroup", options_.cgroup)});
-  } else {
-    logger.info("limits are checked by polling", {kv("reason", cgroup.message())});
   }
   return {};
 }
@@ -59,8 +62,9 @@ Status Host::make_slots(Logger& logger) {
 void Host::attach(AsioLoop& loop, const Closure& on_broken) {
   std::vector<std::string> environment{directory_->mark()};
   for (const auto& [name, value] : options_.environment) environment.push_back(name + "=" + value);
-  support_.reset(new ProgramSupport{loop, *directory_, options_.managers, std::move(environment),
-                                    options_.dead_on});
+  support_.reset(new ProgramSupport{loop, *directory_, *short_path_, options_.managers,
+                                    std::move(environment), options_.dead_on, options_.limits,
+                                    cgroup_});
   for (Slot& slot : slots_) slot.guardian->attach(loop, on_broken);
 }
 

@@ -19,6 +19,7 @@
 
 namespace baton::agent {
 
+class ShortPath;
 struct ProgramSupport;
 struct Slot;
 
@@ -31,6 +32,7 @@ struct HostOptions {
   ResourceLimits limits;
   std::string cgroup;  // From delegated_cgroup().
   exec::ExitCodes dead_on;
+  Duration kill_grace{};  // From SIGTERM to SIGKILL for what a program leaves running.
 };
 
 class Host final : public Machine {
@@ -50,10 +52,13 @@ class Host final : public Machine {
 
  private:
   explicit Host(HostOptions options);
-  Status make_slots(Logger& logger);
+  void choose_cgroup(Logger& logger);
+  Status make_slots();
 
   const HostOptions options_;
   std::unique_ptr<WorkDirectory> directory_;
+  std::unique_ptr<ShortPath> short_path_;
+  std::string cgroup_;  // Empty if limits are checked by polling.
   std::unique_ptr<ProgramSupport> support_;
   std::vector<Slot> slots_;
   LoadMeter meter_;

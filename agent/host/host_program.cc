@@ -1,9 +1,7 @@
 #include "agent/host/host_program.h"
 
 #include <chrono>
-#include <csignal>
 #include <filesystem>
-#include <system_error>
 #include <utility>
 
 #include <sys/stat.h>
@@ -18,26 +16,10 @@ namespace {
 constexpr Duration kCheckLimitsEvery = std::chrono::milliseconds(100);
 constexpr Duration kLookAtFilesEvery = std::chrono::milliseconds(500);
 
-bool catches_request(pid_t pid) {
-  const std::uint64_t caught = number_after(contents_of(pid, "status"), "SigCgt:", 16);
-  const auto catches = [caught](int signal) { return (caught >> (signal - 1) & 1U) != 0; };
-  if (!catches(SIGUSR1)) return false;
-  // With a trap on EXIT, bash catches every fatal signal, only to die of it afterwards. Then its
-  // script, which it keeps open as descriptor 255, must mention the signal.
-  const std::string folder = "/proc/" + std::to_string(pid);
-  std::error_code ignored;
-  const std::string name = std::filesystem::read_symlink(folder + "/exe", ignored).filename();
-  if (!catches(SIGVTALRM) || !name.starts_with("bash")) return true;
-  std::string script = contents_of(pid, "cmdline");
-  if (std::filesystem::is_regular_file(folder + "/fd/255", ignored))
-    script += contents_of(pid, "fd/255");
-  return script.find("USR1") != std::string::npos;
-}
-
 }  // namespace
 
 HostProgram::HostProgram(ProgramSupport& support, Slot& slot, ProgramEvents events)
-    : support_(support), slot_(slot), events_(std::move(events)) {}
+    : support_(support), slot_(slot), events_(std::move(events)), limiter_(support.limits) {}
 
 HostProgram::~HostProgram() {
   *alive_ = false;
@@ -54,7 +36,9 @@ Status HostProgram::start(const client::Delivery& task, const Executor& executor
   token_ = task.token;
   BATON_ASSIGN_OR_RETURN(exec::ChildProcess::Spec spec, prepare(task, executor));
   spec.on_output = [this, alive = alive_](LogStream stream, std::string_view bytes, Closure ready) {
-    if (*alive) events_.on_output(stream, bytes, std::move(ready));
+    if (!*alive) return;
+    if (stream == LogStream::kStderr) last_error_.add(bytes);
+    events_.on_output(stream, bytes, std::move(ready));
   };
   auto done = [this, &slot = slot_, alive = alive_](const exec::ChildExit& exit) {
     slot.busy = false;
@@ -74,7 +58,10 @@ Result<exec::ChildProcess::Spec> HostProgram::prepare(const client::Delivery& ta
   const std::string script = files_->folder() + "/script";
   const std::string directory = files_->folder() + "/work";
   BATON_ASSIGN_OR_RETURN(ProgramPlan plan, executor.plan(task.payload, script));
-  if (!plan.script.empty()) BATON_RETURN_IF_ERROR(put_contents(script, plan.script));
+  if (!plan.script.empty()) {
+    BATON_RETURN_IF_ERROR(put_contents(script, plan.script));
+    ::chmod(script.c_str(), S_IRWXU);  // For a script that starts itself again.
+  }
   if (::mkdir(directory.c_str(), S_IRWXU) != 0) return system_failure("cannot create " + directory);
   std::string complaint;
   const exec::ChildFiles::Paths paths = files_->open(task, complaint);
@@ -82,16 +69,23 @@ Result<exec::ChildProcess::Spec> HostProgram::prepare(const client::Delivery& ta
   if (!complaint.empty())
     return Status(ErrorCode::kUnavailable, "cannot write " + paths.checkpoint);
   checkpoint_file_ = paths.checkpoint;
+  if (!support_.cgroup.empty()) {  // If this fails, the limiter polls.
+    const std::string name = std::filesystem::path(files_->folder()).filename();
+    (void)limiter_.use_cgroup(support_.cgroup + "/" + name);
+  }
+  for (const std::string& warning : plan.warnings) events_.on_remark(warning);
 
   std::vector<std::string> variables = exec::task_variables(task, paths, support_.managers);
-  variables.insert(variables.end(), {"BATON_CHECKPOINT_REQUEST_FILE=" + request_file(),
-                                     "BATON_TASK_DIR=" + directory, "TMPDIR=" + directory});
+  variables.insert(variables.end(),
+                   {"BATON_CHECKPOINT_REQUEST_FILE=" + request_file(),
+                    "BATON_TASK_DIR=" + directory, "TMPDIR=" + support_.short_path.of(directory)});
   variables.insert(variables.end(), support_.environment.begin(), support_.environment.end());
   return exec::ChildProcess::Spec{
       .input = std::move(plan.input),
       .environment = std::move(variables),
-      .program = exec::Invocation{std::move(plan.path), std::move(plan.arguments),
-                                  plan.in_agent_directory ? "" : directory}};
+      .program =
+          exec::Invocation{std::move(plan.path), std::move(plan.arguments),
+                           plan.in_agent_directory ? "" : directory, limiter_.cgroup_procs()}};
 }
 
 // ---- while it runs -----------------------------------------------------------------------------
@@ -102,16 +96,17 @@ void HostProgram::check_later() {
 
 void HostProgram::check() {
   const exec::ProcessSet processes = exec::below(slot_.guardian->pid());
-  breach_ = slot_.limiter.enforce(processes);
+  breach_ = limiter_.enforce(processes);
   if (!breach_.empty()) return process_->terminate(Duration(0));
   check_later();
   if (stopping_) return;
-  if (asked_) signal_request(processes);  // A program that has just started sets its handler late.
   const MonoTime now = support_.loop.now();
+  if (request_) request_->send(processes, now);
   if (now < next_look_) return;
   next_look_ = now + kLookAtFilesEvery;
   (void)support_.work_directory.restore();            // The next start reports a failure.
   (void)note_processes(files_->folder(), processes);  // Without the note there is still the mark.
+  support_.short_path.restore();
   files_->keep_fresh(now);
   // The watch reports the checkpoint when it is whole.
   look_at_files(watch_ == WriteWatch::kNone);
@@ -120,18 +115,19 @@ void HostProgram::check() {
 void HostProgram::look_at_files(bool with_checkpoint) {
   std::string complaint;
   auto change = files_->look(token_, complaint);
-  if (!complaint.empty()) remark(complaint);
+  if (!complaint.empty()) events_.on_remark(complaint);
   if (!change) return;
   // `> FILE` empties the file for a moment, which must not cost a moving task its checkpoint.
   if (!with_checkpoint || ((asked_ || stopping_) && change->checkpoint == ""))
     change->checkpoint.reset();
+  if (change->checkpoint) request_.reset();
   if (change->checkpoint || change->percent || !change->text.empty())
     events_.on_progress(std::move(*change));
 }
 
 void HostProgram::want_checkpoint(bool wanted) {
   asked_ = wanted;
-  signalled_.clear();
+  request_.reset();
   support_.writes.remove(std::exchange(watch_, WriteWatch::kNone));
   if (!wanted) {
     ::unlink(request_file().c_str());
@@ -142,21 +138,10 @@ void HostProgram::want_checkpoint(bool wanted) {
     look_at_files();
   });
   look_at_files();
-  if (const Status put = put_contents(request_file(), ""); !put.ok()) remark(put.message());
-  signal_request(exec::below(slot_.guardian->pid()));
-}
-
-void HostProgram::signal_request(const exec::ProcessSet& processes) {
-  std::erase_if(signalled_, [&](pid_t pid) { return !processes.contains(pid); });
-  for (const auto& [pid, row] : processes) {
-    if (signalled_.contains(pid) || !catches_request(pid)) continue;
-    signalled_.insert(pid);
-    ::kill(pid, SIGUSR1);
-  }
-}
-
-void HostProgram::remark(const std::string& text) const {
-  events_.on_output(LogStream::kStderr, "[baton: " + text + "]\n", {});
+  if (const Status put = put_contents(request_file(), ""); !put.ok())
+    events_.on_remark(put.message());
+  request_.emplace(support_.executables)
+      .send(exec::below(slot_.guardian->pid()), support_.loop.now());
 }
 
 // ---- ending ------------------------------------------------------------------------------------
@@ -172,7 +157,9 @@ void HostProgram::stop(Duration grace) {
 void HostProgram::on_exit(const exec::ChildExit& exit) {
   support_.loop.cancel(next_check_);
   support_.writes.remove(std::exchange(watch_, WriteWatch::kNone));
-  if (std::string late = slot_.limiter.enforce({}); breach_.empty()) breach_ = std::move(late);
+  if (std::string late = limiter_.enforce({}); breach_.empty()) breach_ = std::move(late);
+  if (exit.late_writer != exec::LateWriter::kNone)
+    events_.on_remark("a process that outlasted the program was killed; what it wrote may be cut");
   ProgramEnd end = end_of(exit);
   // If our signal killed it, it may have been in the middle of writing.
   const bool cut_short = exit.interrupted && (exit.signal != 0 || exit.code > 128);
@@ -186,12 +173,15 @@ ProgramEnd HostProgram::end_of(const exec::ChildExit& exit) {
   if (!exit.start.ok()) return {Kind::kNotStarted, exit.start.message()};
   if (!breach_.empty()) return {Kind::kFailed, breach_};
   if (exit.interrupted) return {Kind::kStopped};
-  if (exit.ok()) return {Kind::kSucceeded};
+  if (exit.ok()) return {.kind = Kind::kSucceeded, .late_writer = exit.late_writer};
   if (exit.signal != 0) return {Kind::kFailed, exit.to_string()};
   exec::NackWish wish = files_->nack_wish(token_);
-  for (const std::string& complaint : wish.complaints) remark("BATON_NACK_FILE: " + complaint);
+  for (const std::string& complaint : wish.complaints)
+    events_.on_remark("BATON_NACK_FILE: " + complaint);
   if (support_.dead_on[static_cast<std::size_t>(exit.code)]) wish.options = {.dead = true};
-  return {Kind::kFailed, wish.reason.value_or(exit.to_string()), wish.options};
+  const std::string last_error = last_error_.text();
+  const std::string reason = exit.to_string() + (last_error.empty() ? "" : ": " + last_error);
+  return {Kind::kFailed, wish.reason.value_or(reason), wish.options};
 }
 
 }  // namespace baton::agent

@@ -5,14 +5,17 @@
 #pragma once
 
 #include <memory>
-#include <set>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "agent/exec/child_files.h"
 #include "agent/exec/child_process.h"
+#include "agent/exec/last_line.h"
 #include "agent/executors/executor.h"
 #include "agent/host/limiter.h"
+#include "agent/host/request_signal.h"
+#include "agent/host/short_path.h"
 #include "agent/host/work_directory.h"
 #include "agent/host/write_watch.h"
 #include "agent/machine.h"
@@ -21,7 +24,6 @@ namespace baton::agent {
 
 // A place for one task at a time. Everything below its guardian belongs to that task.
 struct Slot {
-  Limiter limiter;
   std::unique_ptr<exec::Guardian> guardian = {};
   bool busy = false;
 };
@@ -30,9 +32,13 @@ struct Slot {
 struct ProgramSupport {
   AsioLoop& loop;
   WorkDirectory& work_directory;
+  ShortPath& short_path;
   std::string managers;
   std::vector<std::string> environment;
   exec::ExitCodes dead_on;
+  ResourceLimits limits;
+  std::string cgroup;  // The parent of the attempts' cgroups, or empty.
+  KnownExecutables executables = {};
   WriteWatch writes{loop};
   AsioWorker cleaner{loop, "cleaner"};  // Removing a large folder must not delay heartbeats.
 };
@@ -56,11 +62,8 @@ class HostProgram final : public Program {
   void check_later();
   void check();
   void look_at_files(bool with_checkpoint = true);
-  void signal_request(const exec::ProcessSet& processes);
   void on_exit(const exec::ChildExit& exit);
   ProgramEnd end_of(const exec::ChildExit& exit);
-  // Adds a line of the agent's to the task's log.
-  void remark(const std::string& text) const;
   [[nodiscard]] std::string request_file() const {
     return files_->folder() + "/checkpoint-request";
   }
@@ -69,6 +72,8 @@ class HostProgram final : public Program {
   Slot& slot_;
   const ProgramEvents events_;
   Token token_;
+  Limiter limiter_;
+  exec::LastLine last_error_;
   std::shared_ptr<exec::ChildFiles> files_;
   std::string checkpoint_file_;
   std::shared_ptr<exec::ChildProcess> process_;
@@ -76,7 +81,7 @@ class HostProgram final : public Program {
   MonoTime next_look_{};
   bool asked_ = false;
   WriteWatch::Id watch_ = WriteWatch::kNone;
-  std::set<pid_t> signalled_;
+  std::optional<RequestSignal> request_;  // Set while a request is unanswered.
   bool stopping_ = false;
   std::string breach_;  // The limit that it broke, if any.
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);

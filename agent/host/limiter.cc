@@ -1,10 +1,16 @@
 #include "agent/host/limiter.h"
 
+#include <algorithm>
 #include <cerrno>
 #include <csignal>
+#include <filesystem>
+#include <map>
+#include <system_error>
 #include <utility>
+#include <vector>
 
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <sys/xattr.h>
 #include <unistd.h>
 
@@ -21,6 +27,50 @@ Status make_cgroup(const std::string& folder) {
 }
 
 std::string cgroup_value(std::uint64_t limit) { return limit == 0 ? "max" : std::to_string(limit); }
+
+Status set_limits(const std::string& cgroup, const ResourceLimits& limits) {
+  BATON_RETURN_IF_ERROR(put_contents(cgroup + "/memory.max", cgroup_value(limits.memory_bytes)));
+  BATON_RETURN_IF_ERROR(put_contents(cgroup + "/pids.max", cgroup_value(limits.processes)));
+  // The file is missing if the kernel does not count swap.
+  if (limits.memory_bytes > 0) (void)put_contents(cgroup + "/memory.swap.max", "0");
+  return {};
+}
+
+// A task may have made cgroups of its own in it.
+void remove_cgroup(const std::string& cgroup) {
+  std::vector<std::string> folders{cgroup};
+  std::error_code error;
+  for (std::filesystem::recursive_directory_iterator entry(cgroup, error), end;
+       !error && entry != end; entry.increment(error)) {
+    if (entry->is_directory(error)) folders.push_back(entry->path());
+  }
+  for (; !folders.empty(); folders.pop_back()) ::rmdir(folders.back().c_str());
+}
+
+std::uint64_t resident_bytes(const exec::ProcessRow& row) {
+  return row.resident_pages * static_cast<std::uint64_t>(::getpagesize());
+}
+
+// True of the child of a vfork until it calls exec.
+bool shares_memory(const exec::ProcessRow& child, const exec::ProcessSet& processes) {
+  const auto parent = processes.find(child.parent);
+  if (!child.forked || parent == processes.end()) return false;
+  constexpr int kCompareMemory = 1;  // KCMP_VM
+  const auto order = ::syscall(SYS_kcmp, child.pid, child.parent, kCompareMemory, 0, 0);
+  // Containers often forbid that call. A real fork begins without its parent's file pages.
+  return order < 0 ? child.resident_pages == parent->second.resident_pages : order == 0;
+}
+
+// Returns the process's share of the memory that the kernel cannot take back, as it can a file's.
+std::uint64_t held_bytes(pid_t pid) {
+  const std::string shares = contents_of(pid, "smaps_rollup");
+  if (shares.find("Pss_Anon:") != std::string::npos)
+    return (number_after(shares, "Pss_Anon:") + number_after(shares, "Pss_Shmem:")) << 10;
+  // The kernel is older than 5.3, or the process hides its maps.
+  const std::string status = contents_of(pid, "status");
+  const std::uint64_t all = number_after(status, "RssAnon:") + number_after(status, "RssShmem:");
+  return (shares.empty() ? all : std::min(all, number_after(shares, "Pss:"))) << 10;
+}
 
 }  // namespace
 
@@ -48,12 +98,16 @@ Status divide_cgroup(const std::string& cgroup) {
   return put_contents(cgroup + "/cgroup.subtree_control", "+memory +pids");
 }
 
+Limiter::~Limiter() {
+  if (!cgroup_.empty()) remove_cgroup(cgroup_);
+}
+
 Status Limiter::use_cgroup(const std::string& folder) {
   BATON_RETURN_IF_ERROR(make_cgroup(folder));
-  BATON_RETURN_IF_ERROR(put_contents(folder + "/memory.max", cgroup_value(limits_.memory_bytes)));
-  BATON_RETURN_IF_ERROR(put_contents(folder + "/pids.max", cgroup_value(limits_.processes)));
-  // The file is missing if the kernel does not count swap.
-  if (limits_.memory_bytes > 0) (void)put_contents(folder + "/memory.swap.max", "0");
+  if (Status set = set_limits(folder, limits_); !set.ok()) {
+    remove_cgroup(folder);
+    return set;
+  }
   cgroup_ = folder;
   read_counters();
   return {};
@@ -66,36 +120,46 @@ std::string Limiter::enforce(const exec::ProcessSet& processes) {
   for (const auto& [pid, row] : processes) ::kill(pid, SIGKILL);
   if (breach == Breach::kProcesses)
     return "too many processes: the limit is " + std::to_string(limits_.processes);
-  if (limits_.memory_bytes == 0) return "out of memory";
+  if (breach == Breach::kMachineProcesses) return "too many processes on the machine";
+  if (breach == Breach::kMachineMemory) return "out of memory on the machine";
   return "out of memory: the limit is " + bytes_text(limits_.memory_bytes);
 }
 
+// Kills and refused forks are also counted if the machine, or a cgroup above, has run out.
 Limiter::Breach Limiter::read_counters() {
-  const std::uint64_t kills = number_after(contents_of(cgroup_ + "/memory.events"), "oom_kill ");
+  const std::string events = contents_of(cgroup_ + "/memory.events");
+  const std::uint64_t kills = number_after(events, "oom_kill ");
   const std::uint64_t forks = number_after(contents_of(cgroup_ + "/pids.events"), "max ");
   const bool refused = std::exchange(refused_forks_, forks) < forks;
-  if (std::exchange(memory_kills_, kills) < kills) return Breach::kMemory;
-  return refused ? Breach::kProcesses : Breach::kNone;
+  if (std::exchange(memory_kills_, kills) < kills) {
+    const std::uint64_t hits = number_after(events, "oom ");
+    return std::exchange(limit_hits_, hits) < hits ? Breach::kMemory : Breach::kMachineMemory;
+  }
+  if (!refused) return Breach::kNone;
+  const std::uint64_t peak = number_after(contents_of(cgroup_ + "/pids.peak"), "");  // Linux 6.1.
+  const bool below_limit = limits_.processes == 0 || (peak > 0 && peak < limits_.processes);
+  return below_limit ? Breach::kMachineProcesses : Breach::kProcesses;
 }
 
 Limiter::Breach Limiter::add_up(const exec::ProcessSet& processes) const {
-  const auto page_bytes = static_cast<std::uint64_t>(::getpagesize());
   std::uint64_t threads = 0;
   std::uint64_t bytes = 0;
   for (const auto& [pid, row] : processes) {
     threads += row.threads;
-    bytes += row.resident_pages * page_bytes;
+    bytes += resident_bytes(row);
   }
   if (limits_.processes > 0 && threads > limits_.processes) return Breach::kProcesses;
   if (limits_.memory_bytes == 0 || bytes <= limits_.memory_bytes) return Breach::kNone;
-  // That sum counts a shared page once for each process. The exact one is slower to read.
-  bytes = 0;
+  // That sum counts files, and a shared page once for each process. The exact one is slower to read.
+  std::map<pid_t, std::uint64_t> shares;
   for (const auto& [pid, row] : processes) {
-    std::uint64_t share = number_after(contents_of(pid, "smaps_rollup"), "Pss:") << 10;
-    if (share == 0)
-      share = exec::running_process(pid).value_or(exec::ProcessRow()).resident_pages * page_bytes;
-    bytes += share;
+    if (!shares_memory(row, processes)) shares[pid] = held_bytes(pid);
   }
+  // A process that has ended or called exec meanwhile has left its share to those read after it.
+  bytes = 0;
+  for (const auto& [pid, share] : shares)
+    bytes +=
+        std::min(share, resident_bytes(exec::running_process(pid).value_or(exec::ProcessRow())));
   return bytes > limits_.memory_bytes ? Breach::kMemory : Breach::kNone;
 }
 

@@ -1,4 +1,4 @@
-// Limiter: keeps the tasks of one slot within their limits for memory and processes.
+// Limiter: keeps one attempt within its limits for memory and processes.
 //
 // With a cgroup the kernel enforces the limits, and the limiter reads its counters. Without one it
 // adds up what /proc shows, so a task can exceed a limit between two checks. Resource limits would
@@ -28,7 +28,13 @@ Status divide_cgroup(const std::string& cgroup);
 class Limiter {
  public:
   explicit Limiter(ResourceLimits limits) : limits_(limits) {}
+  // Removes the cgroup, unless it still has processes.
+  ~Limiter();
+  Limiter(const Limiter&) = delete;
+  Limiter& operator=(const Limiter&) = delete;
+
   // Creates `folder` as a cgroup with the limits. After a failure the limiter works without one.
+  // No other attempt may use it, since files in /dev/shm count against it until they are deleted.
   Status use_cgroup(const std::string& folder);
   // Returns the file through which a task joins the cgroup, or an empty string.
   [[nodiscard]] std::string cgroup_procs() const {
@@ -40,12 +46,19 @@ class Limiter {
   std::string enforce(const exec::ProcessSet& processes);
 
  private:
-  enum class Breach : std::uint8_t { kNone, kMemory, kProcesses };
+  enum class Breach : std::uint8_t {
+    kNone,
+    kMemory,
+    kProcesses,
+    kMachineMemory,
+    kMachineProcesses
+  };
   Breach read_counters();
   [[nodiscard]] Breach add_up(const exec::ProcessSet& processes) const;
 
   ResourceLimits limits_;
   std::string cgroup_;
+  std::uint64_t limit_hits_ = 0;
   std::uint64_t memory_kills_ = 0;
   std::uint64_t refused_forks_ = 0;
 };

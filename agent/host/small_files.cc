@@ -11,13 +11,12 @@
 
 namespace baton::agent {
 
-std::string contents_of(const std::string& path) {
-  constexpr std::size_t kBytesMax = std::size_t{1} << 20;
+std::string contents_of(const std::string& path, std::size_t bytes_max) {
   const int file = ::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK);
   if (file < 0) return "";
   std::string text;
   std::array<char, 4096> buffer{};
-  while (text.size() < kBytesMax) {
+  while (text.size() < bytes_max) {
     const ssize_t bytes = ::read(file, buffer.data(), buffer.size());
     if (bytes <= 0) break;
     text.append(buffer.data(), static_cast<std::size_t>(bytes));
@@ -27,7 +26,11 @@ std::string contents_of(const std::string& path) {
 }
 
 std::string contents_of(pid_t pid, const char* name) {
-  return contents_of("/proc/" + std::to_string(pid) + "/" + name);
+  return contents_of(process_file(pid, name));
+}
+
+std::string process_file(pid_t pid, const char* name) {
+  return "/proc/" + std::to_string(pid) + "/" + name;
 }
 
 Status put_contents(const std::string& path, std::string_view bytes) {

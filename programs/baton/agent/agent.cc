@@ -58,6 +58,7 @@ Status complete_setup(AgentFlags& flags) {
   if (host.limits.memory_bytes > 0 && host.limits.memory_bytes < (1U << 20))
     return {ErrorCode::kInvalidArgument, "--memory-limit: at least 1MiB; is the unit missing?"};
   if (host.work_directory.empty()) host.work_directory = default_work_directory(flags.name);
+  host.kill_grace = flags.agent.kill_grace;
   host.cgroup = agent::delegated_cgroup();
 
   const auto environment = agent::task_environment(flags.variables);
@@ -109,6 +110,7 @@ void add_limit_flags(CLI::App& verb, AgentFlags& flags) {
   add_duration_flag(verb, "--time-limit", flags.agent.time_limit,
                     "time for one attempt (default: only the attempt timeout of task or queue)")
       ->default_str("");
+  add_kill_grace_flag(verb, flags.agent.kill_grace);
   add_bytes_flag(verb, "--memory-limit", flags.host.limits.memory_bytes,
                  "memory for one task; 0: no limit (default: half of the machine's)")
       ->default_str("");

@@ -43,9 +43,10 @@ class AgentCommand {
     agent::AgentEvents events;
     events.on_ready = [this] { on_ready(); };
     events.on_ending = [this](const client::Claim& claim, agent::Ending ending,
-                              const std::string& text) {
+                              const std::string& text, const exec::RunResult& result) {
+      const std::string reason = ending == agent::Ending::kNack ? text : "";
       return [=, this](const client::OperationResult& answer) {
-        report(claim, ending, text, answer.status);
+        report(claim, ending, reason, result, answer.status);
       };
     };
     events.on_end = [this](const Status& status) { on_end(status); };
@@ -70,18 +71,19 @@ class AgentCommand {
                            kv("work_dir", setup_.host.work_directory)});
   }
 
-  void report(const client::Claim& claim, agent::Ending ending, const std::string& text,
-              const Status& answer) {
+  void report(const client::Claim& claim, agent::Ending ending, const std::string& reason,
+              const exec::RunResult& result, const Status& answer) {
     const std::string outcome = outcome_word(claim, ending, answer);
     std::vector<LogField> fields{kv("task", claim.delivery().task), kv("outcome", outcome)};
-    if (ending == agent::Ending::kNack) fields.push_back(kv("reason", text));
+    if (ending == agent::Ending::kNack) fields.push_back(kv("reason", reason));
     if (!answer.ok()) fields.push_back(kv("error", answer));
     logger_.write(answer.ok() ? LogLevel::kInfo : LogLevel::kWarn, "task ended", fields);
     if (runtime_.options().format == OutputFormat::kTable) return;
     if (unprinted_bytes_ > kUnprintedBytesMax)
       return logger_.warn("row dropped, since nobody reads standard output");
-    std::string row =
-        json_text(outcome_json(claim.delivery(), outcome, outcome == "done" ? text : "")) + "\n";
+    std::string row = json_text(outcome_json(claim.delivery(), outcome,
+                                             outcome == "done" ? result : exec::RunResult())) +
+                      "\n";
     const std::size_t bytes = row.size();
     unprinted_bytes_ += bytes;
     runtime_.async_out().write(std::move(row), [this, bytes](bool) {

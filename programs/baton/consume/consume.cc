@@ -84,6 +84,7 @@ void add_exec_flags(CLI::App& command, const std::shared_ptr<ConsumeFlags>& opti
       command.add_option("--exec", options->exec, "run `sh -c CMD` on each task")->type_name("CMD");
   add_result_type_flag(command, options->result_type)->needs(exec);
   add_dead_on_flag(command, options->dead_on)->needs(exec);
+  add_kill_grace_flag(command, options->kill_grace)->needs(exec);
   command
       .add_option_function<std::string>(
           "--cut-off",

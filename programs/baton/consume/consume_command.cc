@@ -47,10 +47,12 @@ Json task_json(const client::Delivery& task) {
 }  // namespace
 
 Json outcome_json(const client::Delivery& task, const std::string& outcome,
-                  const std::string& result) {
+                  const exec::RunResult& result) {
   Json object = task_json(task);
   object["outcome"] = outcome;
-  put_bytes(object, "result", result);
+  put_bytes(object, "result", result.bytes);
+  if (result.result_cut) object["result_left_out"] = result.left_out;
+  if (result.writer_killed) object["writer_killed"] = true;
   return object;
 }
 
@@ -102,7 +104,8 @@ void ConsumeCommand::start() {
 void ConsumeCommand::start_runner() {
   runner_ = std::make_unique<exec::CommandRunner>(
       runtime_.loop(), client_->admin(), *std::exchange(support_, std::nullopt),
-      exec::CommandRunner::Options{managers(","), options_.result_type, options_.dead_on},
+      exec::CommandRunner::Options{managers(","), options_.result_type, options_.dead_on,
+                                   options_.kill_grace},
       exec::CommandRunner::Events{
           [this](const auto& claim, const auto& answer) { return check_answer(claim, answer); },
           [this](const auto& claim, const auto& outcome, const auto& result) {
@@ -157,15 +160,13 @@ void ConsumeCommand::print(std::string text, std::function<void(bool)> done) {
 }
 
 void ConsumeCommand::report(const client::Claim& claim, const std::string& outcome,
-                            const exec::KeptOutput::Cut& result) {
+                            const exec::RunResult& result) {
   const client::Delivery& task = claim.delivery();
   if (!jsonl()) {
     print(to_string(task.task) + "\t" + outcome + "\t" + one_line(result.bytes) + "\n", {});
     return;
   }
-  Json object = outcome_json(task, outcome, result.bytes);
-  if (result.left_out > 0) object["result_left_out"] = result.left_out;
-  print(json_text(object) + "\n", {});
+  print(json_text(outcome_json(task, outcome, result)) + "\n", {});
 }
 
 // ---- losing a claim ----------------------------------------------------------------------------

@@ -31,12 +31,13 @@ struct ConsumeOptions {
   std::string result_type;
   exec::ExitCodes dead_on;
   Millis drain{0};
+  Millis kill_grace{10'000};
   std::optional<CutOff> cut_off;  // If unset, use the queue's setting.
 };
 
 // Returns the row that `-o jsonl` prints when a command has ended.
 Json outcome_json(const client::Delivery& task, const std::string& outcome,
-                  const std::string& result);
+                  const exec::RunResult& result);
 
 class ConsumeCommand {
  public:
@@ -52,7 +53,7 @@ class ConsumeCommand {
   void print_then_ack(const client::Claim& claim);
   void print(std::string text, std::function<void(bool)> done);
   void report(const client::Claim& claim, const std::string& outcome,
-              const exec::KeptOutput::Cut& result);
+              const exec::RunResult& result);
   void on_superseded(const client::Claim& claim);
   bool check_answer(const client::Claim& claim, const client::OperationResult& result);
   void note_lost(const client::Claim& claim, const std::string& why);

@@ -3,6 +3,8 @@
 import json
 import os
 import re
+import shlex
+import shutil
 import signal
 import subprocess
 from pathlib import Path
@@ -33,6 +35,19 @@ def show(task: str) -> dict:
 
 def ended(task: str) -> dict:
     return await_condition(lambda: (row := show(task))["state"] in ("done", "dead") and row, 60, f"{task} ends")
+
+
+def run_all(queue: str, payloads: list[str], kind: str = "SHELL") -> list[dict]:
+    """Returns the row of each task when it has ended."""
+    files = [TRIO.folder / f"{queue}.{number}" for number in range(len(payloads))]
+    for file, payload in zip(files, payloads):
+        file.write_text(payload)
+    tasks = TRIO.baton("produce", "-q", queue, "--max-attempts", 1, "--type", kind, "--file-per-task", *files).split()
+    return [ended(task) for task in tasks]
+
+
+def log_of(task: str) -> str:
+    return TRIO.baton("task", "logs", task)
 
 
 def pids(task: str, count: int = 1) -> list[int]:
@@ -130,6 +145,153 @@ def a_task_moves_with_the_checkpoint_that_it_was_asked_for() -> None:
                 assert (row.get("result"), row["failures"], row["expiries"]) == ("asked\n", 0, 0), row
 
 
+def catches_usr1(pid: int) -> bool:
+    return bool(int(re.search(r"SigCgt:\s*(\w+)", Path(f"/proc/{pid}/status").read_text())[1], 16) >> signal.SIGUSR1 - 1 & 1)
+
+
+def only_programs_that_asked_get_the_request() -> None:
+    folder = TRIO.folder / "asked"
+    folder.mkdir()
+    node_waits = "setInterval(() => {}, 1000);"
+    files = {
+        "big": "# USR1 BATON_CHECKPOINT_FILE\n" * 100_000,
+        "plain.php": "<?php if (false) posix_kill(1, SIGUSR1); sleep(600);",
+        "own.php": "<?php pcntl_async_signals(true); pcntl_signal(SIGUSR1, fn() => touch('php.got')); touch('php.set');"
+                   "while (true) sleep(1);",
+        "own.js": f"process.chdir('/'); process.on('SIGUSR1', () => require('fs').writeFileSync('{folder}/node.got', ''));"
+                  f"require('fs').writeFileSync('{folder}/node.set', ''); {node_waits}",
+        "library.py": "import signal\nsignal.signal(signal.SIGUSR1, lambda *_: open('python.got', 'w'))",
+        "own.c": '#include <fcntl.h>\n#include <signal.h>\n#include <unistd.h>\nvoid got(int) { creat("compiled.got", 0600); }\n'
+                 "int main() { signal(SIGUSR1, got); for (;;) pause(); }"}
+    for name, text in files.items():
+        (folder / name).write_text(text)
+    subprocess.run(["g++", "-o", "own", "own.c"], cwd=folder, check=True)
+    shutil.copy(shutil.which("dd"), folder)
+    bash = "bash -c " + shlex.quote("trap true EXIT; {}; true")
+    bystanders = ["rsync --bwlimit=1 big copy", "php plain.php big", "php -r 'sleep(600);'", "dd if=fifo", "./dd if=fifo",
+                  f"node --inspect-port=0 -e '{node_waits}'", bash.format("false && kill -USR1 $$; sleep 600"),
+                  bash.format(': "signal.SIGUSR1"; sleep 600'),
+                  bash.format('(trap "touch subshell.got" USR1; touch subshell.set; while :; do sleep 600 & wait; done)')]
+    askers = ["php own.php", "node own.js", "./own", "python3 -c 'import library, time; time.sleep(600)'",
+              "python3 -c 'import os, signal, time; signal.signal(10, lambda *_: child or open(\"forked.got\", \"w\"));"
+              " child = os.fork(); open(\"forked.set\", \"w\"); time.sleep(600)'"]
+    starts = "".join(f"{command} & echo $! >> $SHARED/$BATON_TASK_ID\n" for command in bystanders + askers)
+    script = f"cd {folder}; mkfifo fifo; exec 3<> fifo; trap 'touch shell.got' USR1\n{starts}while :; do wait; done"
+    with agent("asked-1", "--env", f"PATH={os.environ['PATH']}"):
+        task = submit("asked", script)
+        everyone = pids(task, len(bystanders + askers))
+        await_condition(lambda: all(map(catches_usr1, everyone)) and len(list(folder.glob("*.set"))) == 4, 60, "handlers are set")
+        with agent("asked-2"):
+            TRIO.baton("task", "migrate", task, "--to", "asked-2", "--wait", "0s")
+            wanted = {"shell", "php", "node", "python", "compiled", "subshell", "forked"}
+            await_condition(lambda: {file.stem for file in folder.glob("*.got")} == wanted, 60, "all that asked have got it")
+            assert not (dead := [command for command, pid in zip(bystanders + askers, everyone) if not alive(pid)]), dead
+            assert not (said := log_of(task).replace("--- attempt 1 ---\n", "")), said
+            TRIO.baton("task", "cancel", task)
+
+
+def a_pool_moves_with_the_state_of_its_parent() -> None:
+    script = """if 1:
+        import multiprocessing, os, signal, sys, time
+        checkpoint, state = os.environ["BATON_CHECKPOINT_FILE"], "of a worker"
+        if os.path.exists(checkpoint):
+            sys.exit(print(open(checkpoint).read()))
+        def save(*_):
+            print(state)
+            with open(checkpoint, "w") as file:
+                file.write(state)
+        signal.signal(signal.SIGUSR1, save)
+        with multiprocessing.get_context("fork").Pool(3) as pool:
+            state = "of the parent"
+            print(os.getpid(), file=open(os.environ["SHARED"] + "/" + os.environ["BATON_TASK_ID"], "w"), flush=True)
+            while True:
+                time.sleep(0.1)"""
+    with agent("pool-1"):
+        task = submit("pool", script, "PYTHON_SCRIPT")
+        pids(task)
+        with agent("pool-2"):
+            TRIO.baton("task", "migrate", task, "--to", "pool-2", "--wait", "60s")
+            assert (row := ended(task)).get("result") == "of the parent\n", row
+            assert "of a worker" not in (log := log_of(task)), log
+
+
+def a_script_runs_as_it_was_written() -> None:
+    manager = "import multiprocessing, os\nmultiprocessing.Manager()\nprint(os.path.samefile(os.environ['TMPDIR'], '.'))"
+    cases = {"\n  #!/bin/bash -e\nfalse\necho on": "exit code 1", '#!/usr/bin/env -S A="b  c" sh\necho "$A"': "b  c\n",
+             '{"script": "echo $@", "args": [3.10, 1e3]}': "3.10 1e3\n", f"#!/usr/bin/env python3 -B\n{manager}": "True\n",
+             '[ "$1" ] || exec flock "$0" "$0" again; echo $1': "again\n", 'echo "$TMPDIR"; exit 1': "exit code 1",
+             '{"script": "printf a", "env": {"A": 1}, "cwd": "/"}': "a"}
+    with agent("ip-10-0-1-23.eu-west-1.compute.internal") as one:
+        rows = run_all("ip", list(cases))
+        assert [row.get("result") or row.get("reason") for row in rows] == list(cases.values()), rows
+        assert re.search(r"\[baton: the field 'cwd' is ignored.*\n\[baton: the field 'env'", log := log_of(rows[-1]["id"])), log
+        short = Path(log_of(rows[-2]["id"]).split()[-1]).parents[2]
+        assert short.exists()
+        one.kill()
+        await_condition(lambda: not short.exists(), 60, "the link is removed")
+
+
+def memory_that_a_task_does_not_hold_is_not_counted() -> None:
+    os.mkfifo(fifo := TRIO.folder / "vfork")
+    # The child of the vfork shares the 30 MiB for as long as it waits for the pipe.
+    script = f"""if 1:
+        import mmap, os, tempfile
+        held, file = b"x" * (30 << 20), tempfile.TemporaryFile(dir="/var/tmp")
+        file.truncate(64 << 20)
+        (mapped := mmap.mmap(file.fileno(), 0, prot=mmap.PROT_READ))[::4096]
+        print("42.5% mapped", file=open(os.environ["BATON_PROGRESS_FILE"], "w"), flush=True)
+        os.posix_spawn("/bin/true", ["true"], {{}}, file_actions=[(os.POSIX_SPAWN_OPEN, 0, "{fifo}", os.O_RDONLY, 0)])"""
+    with agent("held", "--memory-limit", "56MiB") as one:
+        task = submit("held", script, "PYTHON_SCRIPT")
+        await_condition(lambda: "task ended" in one.said() or any(
+            len(notes.read_text().splitlines()) == 2 for notes in one.work.glob("*/processes")), 60, "both are measured")
+        assert "task ended" not in one.said(), one.said()
+        await_condition(lambda: show(task).get("percent") == 42, 60, "the progress is saved")
+        fifo.write_text("")
+        assert (row := ended(task))["state"] == "done", row
+        shared, = run_all("held", ["import mmap, time\nm = mmap.mmap(-1, 64 << 20)\nm[::4096] = bytes(1 << 14)\ntime.sleep(600)"],
+                          "PYTHON_SCRIPT")
+        assert shared["reason"].startswith("out of memory"), shared
+
+
+def what_was_cut_does_not_look_whole() -> None:
+    # The script, what its log says, and whether its result is still JSON.
+    cases = [("echo 1", None, True), ("printf [; seq -s, 99; printf ]", "is more than the 100", False),
+             ("exec > >(printf [; sleep 600)", "outlasted", False), ("echo 1; exec >&-; seq 3 > >(sleep 600)", "outlasted", True)]
+    TRIO.baton("queue", "set", "cut", "--output-bytes", 100)
+    with agent("cut", "--result-type", "application/json", "-o", "jsonl") as one:
+        rows = run_all("cut", [f"#!/bin/bash\n{script}" for script, *_ in cases])
+        await_condition(lambda: one.said().count('"writer_killed":true') == 2 and '"result_left_out"' in one.said(), 60, "rows")
+    TRIO.produce("cut", [cases[1][0], "printf [; while printf 0,; do sleep 0.1; done &"])
+    printed = TRIO.consume("cut", 2, "--result-type", "application/json", "--exec", 'eval "$(cat)"')
+    assert [row.get("writer_killed") for row in printed] == [None, True], printed
+    for row, (_, words, is_json) in zip(rows + [show(row["id"]) for row in printed], cases + cases[1:3], strict=True):
+        remarks = re.findall(r"^\[baton: .*", log_of(row["id"]), re.MULTILINE)
+        assert [words in remark for remark in remarks] == ([True] if words else []), (row, remarks)
+        assert (row["state"], row.get("content_type")) == ("done", "application/json" if is_json else None), row
+
+
+def a_failed_command_is_known_by_its_last_error() -> None:
+    cases = {"python3 -c 1/0": "exit code 1: ZeroDivisionError: division by zero", "echo fine; exit 1": "exit code 1",
+             "echo retry > $BATON_NACK_FILE; printf 'a\\377\\n\\n' >&2; exit 2": "exit code 2: a\ufffd"}
+    with agent("why"):
+        assert (reasons := [row["reason"] for row in run_all("why", list(cases))]) == list(cases.values()), reasons
+
+
+def a_stopped_program_has_the_kill_grace() -> None:
+    # It notes SIGTERM, and outlasts a second program that only the default grace of 1 s ends.
+    deaf = "trap 'touch $SHARED/$BATON_TASK_ID.told' TERM; " + WAITS
+    with agent("grace", "--kill-grace", "1h"), agent("brisk"):
+        tasks = [submit("grace", deaf), submit("grace", f"sh -c {shlex.quote(deaf)} &"), submit("brisk", deaf)]
+        stopped, left, brisk = (pids(task)[0] for task in tasks)
+        TRIO.baton("task", "cancel", tasks[0])
+        await_condition(lambda: all((TRIO.folder / f"{task}.told").exists() for task in tasks[:2]), 60, "SIGTERM")
+        TRIO.baton("task", "cancel", tasks[2])
+        await_gone([brisk])
+        assert alive(stopped) and alive(left)
+        assert finish(tasks[1])["result"] == "finished\n"
+
+
 def a_signal_drains_and_a_second_one_ends() -> None:
     counts = re.search(r"```sh\n(n=.*?)```", MANUAL.read_text(), re.DOTALL)[1].replace("-lt 100", "-lt 10000")
     with agent("drain-1") as first:
@@ -219,4 +381,7 @@ with Trio(managers=2) as TRIO:
                a_signal_drains_and_a_second_one_ends, mistakes_are_refused_with_their_cause,
                output_that_lags_behind_is_not_lost, a_slip_in_a_script_does_not_pass_for_success,
                a_checkpoint_and_the_agent_outlive_the_work_directory, an_agent_that_lost_its_name_ends_at_the_first_signal,
-               a_task_runs_once_although_manager_and_center_die])
+               only_programs_that_asked_get_the_request, a_pool_moves_with_the_state_of_its_parent,
+               a_script_runs_as_it_was_written, memory_that_a_task_does_not_hold_is_not_counted,
+               what_was_cut_does_not_look_whole, a_failed_command_is_known_by_its_last_error,
+               a_stopped_program_has_the_kill_grace, a_task_runs_once_although_manager_and_center_die])

@@ -46,7 +46,9 @@ void SimAgent::on_start() {
   profile_ = options.profile;
   agent::AgentEvents events;
   events.on_saved = std::bind_front(&SimAgent::on_saved, this);
-  events.on_ending = std::bind_front(&SimAgent::on_ending, this);
+  events.on_ending = [this](const client::Claim& claim, agent::Ending ending,
+                            const std::string& text,
+                            const exec::RunResult&) { return on_ending(claim, ending, text); };
   events.on_end = [this](const Status& status) {
     if (signals_ == 0) return world_.fail(host() + " was refused: " + status.to_string());
     world_.sometimes.happened(signals_ == 1 ? "agent drained by a signal"

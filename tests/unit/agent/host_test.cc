@@ -1,4 +1,6 @@
 // Tests the parts of the host that work with files. Plain folders stand in for /proc and cgroups.
+#include "agent/host/host.h"
+
 #include <csignal>
 #include <filesystem>
 
@@ -10,9 +12,12 @@
 #include "agent/exec/temporary_folder.h"
 #include "agent/host/limiter.h"
 #include "agent/host/load_meter.h"
+#include "agent/host/request_signal.h"
+#include "agent/host/short_path.h"
 #include "agent/host/small_files.h"
 #include "agent/host/work_directory.h"
 #include "common/net/asio_loop.h"
+#include "tests/unit/client/fake_manager.h"
 
 namespace baton::agent {
 namespace {
@@ -23,6 +28,16 @@ struct Scratch {
   }
   [[nodiscard]] std::string get(const std::string& name) const {
     return contents_of(path + "/" + name);
+  }
+  // Returns the name of the one cgroup that is an attempt's.
+  [[nodiscard]] std::string only_attempt() const {
+    std::vector<std::string> names;
+    for (const auto& entry : std::filesystem::directory_iterator(path)) {
+      const std::string name = entry.path().filename();
+      if (name.starts_with(kTaskFolderPrefix)) names.push_back(name);
+    }
+    REQUIRE(names.size() == 1);
+    return names.front();
   }
   std::unique_ptr<exec::TemporaryFolder> folder =
       exec::TemporaryFolder::make("baton-test-").value();
@@ -53,6 +68,101 @@ TEST_CASE_METHOD(Scratch, "a cgroup's counters blame only the task that raised t
   put("pids.events", "max 1\n");
   CHECK(limiter.enforce({}) == "too many processes: the limit is 9");
   CHECK(limiter.enforce({}).empty());
+}
+
+TEST_CASE_METHOD(Scratch, "a machine that runs out is not taken for the task's limit") {
+  Limiter limiter({.memory_bytes = 1 << 20, .processes = 9});
+  REQUIRE(limiter.use_cgroup(path).ok());
+  put("memory.events", "oom 0\noom_kill 1\n");
+  CHECK(limiter.enforce({}) == "out of memory on the machine");
+  put("pids.events", "max 1\n");
+  put("pids.peak", "8\n");
+  CHECK(limiter.enforce({}) == "too many processes on the machine");
+  put("pids.events", "max 2\n");
+  put("pids.peak", "9\n");
+  CHECK(limiter.enforce({}) == "too many processes: the limit is 9");
+}
+
+TEST_CASE_METHOD(Scratch, "each attempt runs in a cgroup of its own, which goes with it") {
+  put("cgroup.controllers", "memory pids\n");
+  put("cgroup.procs", std::to_string(::getpid()) + "\n");
+  HostOptions options;
+  options.work_directory = path + "/work";
+  options.executors = ExecutorTable::make({}, {}).value();
+  options.limits.processes = 9;
+  options.cgroup = path;
+  client::SilentLog logger;
+  AsioLoop loop;
+  const auto host = Host::open(options, logger).value();
+  host->attach(loop, [] {});
+  client::Delivery task;
+  task.options.type = "SHELL";
+  task.payload = "true";
+
+  for (int attempt = 0; attempt < 2; ++attempt) {
+    const auto guardian = exec::below(::getpid()).begin()->first;
+    ::kill(guardian, SIGSTOP);  // Until the files are there that the kernel would create.
+    std::optional<ProgramEnd> end;
+    ProgramEvents events;
+    events.on_end = [&](ProgramEnd given) { end = std::move(given); };
+    auto program = host->start(task, events).value();
+    const std::string cgroup = only_attempt();
+    put(cgroup + "/cgroup.procs", "");
+    ::kill(guardian, SIGCONT);
+    REQUIRE(loop.run_until([&] { return end.has_value(); }, std::chrono::seconds(30)));
+    CHECK(get(cgroup + "/cgroup.procs") == "0");
+    CHECK(get(cgroup + "/pids.max") == "9");
+
+    for (const char* file : {"/cgroup.procs", "/memory.max", "/pids.max"})
+      std::filesystem::remove(path + "/" + cgroup + file);
+    std::filesystem::create_directories(path + "/" + cgroup + "/of/the/task");
+    program.reset();
+    CHECK_FALSE(std::filesystem::exists(path + "/" + cgroup));
+  }
+}
+
+TEST_CASE("a forked child gets the request only if its parent has not answered for 2 s") {
+  // Both keep the signal pending, where it can be seen.
+  sigset_t request;
+  ::sigemptyset(&request);
+  ::sigaddset(&request, SIGUSR1);
+  const pid_t parent = ::fork();
+  if (parent == 0) {
+    ::sigprocmask(SIG_BLOCK, &request, nullptr);
+    std::signal(SIGUSR1, [](int) {});
+    ::setpgid(0, 0);
+    (void)::fork();
+    for (;;) ::pause();
+  }
+  while (exec::below(parent).empty()) REQUIRE(exec::running_process(parent));
+  exec::ProcessSet family = exec::below(parent);
+  const pid_t child = family.begin()->first;
+  family[parent] = exec::ProcessRow{.pid = parent};  // As if it had called exec.
+  const auto got = [](pid_t pid) {
+    return number_after(contents_of(pid, "status"), "ShdPnd:", 16) != 0;
+  };
+
+  KnownExecutables known;
+  RequestSignal signal(known);
+  const MonoTime began{};
+  signal.send(family, began);
+  signal.send(family, began + Millis(1999));
+  CHECK(got(parent));
+  CHECK_FALSE(got(child));
+  signal.send(family, began + Millis(2000));
+  CHECK(got(child));
+  ::kill(-parent, SIGKILL);
+  ::waitpid(parent, nullptr, 0);
+}
+
+TEST_CASE_METHOD(Scratch, "a long work directory gets a short name, also after /tmp was cleared") {
+  CHECK(ShortPath("/tmp/work").of("/tmp/work/a") == "/tmp/work/a");
+  const std::string work = path + "/" + std::string(100, 'w');
+  std::filesystem::create_directories(work + "/a");
+  ShortPath names(work);
+  std::filesystem::remove_all(names.folder());
+  CHECK(names.of(work + "/a").size() < 30);
+  CHECK(std::filesystem::equivalent(names.of(work + "/a"), work + "/a"));
 }
 
 TEST_CASE_METHOD(Scratch, "the load meter reports the time since its last measurement") {

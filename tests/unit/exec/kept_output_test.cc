@@ -5,6 +5,7 @@
 
 #include <catch2/catch.hpp>
 
+#include "agent/exec/last_line.h"
 #include "common/base/text/utf8.h"
 
 using namespace baton;
@@ -75,4 +76,18 @@ TEST_CASE("bytes that are no text are cut where the limit is") {
   CHECK(cut.bytes.size() + 1 >= 200);
   const auto kept = std::count(cut.bytes.begin(), cut.bytes.end(), '\x80');
   CHECK(cut.left_out == 1000 - static_cast<std::uint64_t>(kept));
+}
+
+TEST_CASE("the last line is short, plain UTF-8, however it arrives") {
+  const auto last_of = [](const std::string& text) {
+    LastLine line;
+    for (const char& byte : text) line.add({&byte, 1});
+    return line.text();
+  };
+  CHECK(last_of(" \n\t\r\n").empty());
+  CHECK(last_of("first\n  \xc3\xa4\tb \r\n \n") == "\xc3\xa4 b");
+  CHECK(last_of("10%\r20%\rfailed") == "failed");
+  CHECK(last_of("\x1b[1;31merror\x1b(B:\a\xff\n\x1b[0m") == "error: \xef\xbf\xbd");
+  CHECK(last_of(std::string(252, 'x') + "\xc3\xa4" + std::string(9999, 'y')) ==
+        std::string(252, 'x') + "...");
 }

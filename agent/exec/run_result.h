@@ -1,0 +1,29 @@
+// RunResult: the result of a command that has succeeded, and what is missing from it.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+
+#include "agent/exec/kept_output.h"
+#include "agent/exec/late_writer.h"
+#include "client/consumer.h"
+
+namespace baton::exec {
+
+struct RunResult {
+  std::string bytes;
+  std::string content_type;  // Empty unless `bytes` is known to be all of the output.
+  bool result_cut = false;
+  bool writer_killed = false;
+  std::uint64_t left_out = 0;
+  std::string cut_note;  // With `result_cut`, a sentence for people.
+
+  [[nodiscard]] client::AckOptions ack_options() const { return {.content_type = content_type}; }
+};
+
+// REQUIRES: bytes_max <= kResultBytesMax.
+RunResult result_of(const KeptOutput& output, std::size_t bytes_max, LateWriter late,
+                    const std::string& content_type);
+
+}  // namespace baton::exec
