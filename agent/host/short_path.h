@@ -12,7 +12,8 @@ namespace baton::agent {
 
 class ShortPath {
  public:
-  // Does nothing if the path of `directory` is short already, or no temporary folder is writable.
+  // Removes the link that a killed agent has left. Makes none if the path of `directory` is short
+  // already, or no temporary folder is writable. REQUIRES: we have the directory's lock.
   explicit ShortPath(std::string directory);
 
   // Returns the short name of `path`, which lies in the directory, or `path` if there is none.
@@ -23,7 +24,7 @@ class ShortPath {
   [[nodiscard]] std::string folder() const { return folder_ ? folder_->path() : ""; }
 
  private:
-  [[nodiscard]] std::string link() const { return folder_->path() + "/w"; }
+  [[nodiscard]] std::string link() const;
 
   std::string directory_;
   std::unique_ptr<exec::TemporaryFolder> folder_;

@@ -163,6 +163,9 @@ TEST_CASE_METHOD(Scratch, "a long work directory gets a short name, also after /
   std::filesystem::remove_all(names.folder());
   CHECK(names.of(work + "/a").size() < 30);
   CHECK(std::filesystem::equivalent(names.of(work + "/a"), work + "/a"));
+
+  const ShortPath after_a_crash(work);
+  CHECK_FALSE(std::filesystem::exists(names.folder()));
 }
 
 TEST_CASE_METHOD(Scratch, "the load meter reports the time since its last measurement") {
