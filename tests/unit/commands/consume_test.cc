@@ -248,9 +248,11 @@ TEST_CASE("a command whose output exceeds the result limit still succeeds") {
   const Json row = lines(ran.out).at(0);
   CHECK(row["outcome"] == "done");
   const auto operations = cluster.operations();
-  REQUIRE(operations.size() == 1);
-  CHECK(operations[0].operation.kind() == v1::ACK);
-  const std::string& result = operations[0].bytes;
+  REQUIRE(operations.size() == 2);
+  CHECK(operations[0].operation.kind() == v1::OUTPUT);
+  CHECK(has(operations[0].bytes, "[baton: its output of 1988903 bytes"));
+  CHECK(operations[1].operation.kind() == v1::ACK);
+  const std::string& result = operations[1].bytes;
   CHECK(result.size() <= kResultBytesMax);
   CHECK(result.starts_with("1\n2\n3\n"));
   CHECK(result.ends_with("300000\nthe end\n"));
@@ -270,8 +272,10 @@ TEST_CASE("a queue's output limit is capped at the result limit, for every task"
   const Ran ran = run_baton({"consume", "-q", "mail", "-n", "2", "--exec", "seq 200000"}, &cluster);
   CHECK(ran.code == 0);
   const auto operations = cluster.operations();
-  REQUIRE(operations.size() == 2);
-  for (const auto& [operation, bytes] : operations) {
+  REQUIRE(operations.size() == 4);
+  for (const std::size_t ack : {1U, 3U}) {
+    const auto& [operation, bytes] = operations[ack];
+    CHECK(operations[ack - 1].operation.kind() == v1::OUTPUT);
     CHECK(operation.kind() == v1::ACK);
     CHECK(bytes.size() <= kResultBytesMax);
     CHECK(has(bytes, " bytes left out]\n"));
