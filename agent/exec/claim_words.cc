@@ -8,6 +8,8 @@ void say(const client::Claim& claim, const std::string& what) {
   print_message("task " + to_string(claim.delivery().task) + ": " + what);
 }
 
+std::string log_remark(const std::string& what) { return "[baton: " + what + "]\n"; }
+
 bool cancelled(const client::Claim& claim) { return claim.lost_cause() == LostCause::kCancelled; }
 
 std::string lost_word(const client::Claim& claim) {
