@@ -12,6 +12,7 @@ add_library(baton_http STATIC
   http/request_reader.cc
   http/site.cc
   http/api/input.cc
+  http/api/json_reader.cc
   http/api/acts.cc
   http/api/claims.cc
   http/api/cluster.cc
@@ -28,11 +29,11 @@ add_library(baton_http STATIC
   http/api/tasks.cc
   http/api/workers.cc)
 add_library(baton::http ALIAS baton_http)
-# Use two unity units, so that only the first parses Beast and nlohmann-json.
+# Use two unity units, so that only the first parses Beast.
 set_target_properties(baton_http PROPERTIES UNITY_BUILD_BATCH_SIZE 14)
 target_link_libraries(baton_http
   PUBLIC baton::client
-  PRIVATE baton_page nlohmann_json::nlohmann_json ZLIB::ZLIB baton::warnings)
+  PRIVATE baton_page ZLIB::ZLIB baton::warnings)
 
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS http/openapi.json)
 file(READ http/openapi.json openapi)

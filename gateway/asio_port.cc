@@ -1,7 +1,10 @@
 #include "gateway/asio_port.h"
 
+#include <chrono>
 #include <string>
 #include <utility>
+
+#include <netinet/tcp.h>
 
 #include "common/net/asio_accept.h"
 #include "common/net/asio_reader.h"
@@ -14,6 +17,11 @@ using asio::ip::tcp;
 using boost::system::error_code;
 
 constexpr std::size_t kKeptBufferBytes = std::size_t{16} << 10;
+// Otherwise the kernel takes megabytes, and reports room only after a third of them were read.
+constexpr int kUnsentBytesMax = 32 << 10;
+// A closing socket waits this long for the other end's next bytes, and that long in total.
+constexpr Duration kLingerSilence = std::chrono::seconds(5);
+constexpr Duration kLingerMax = std::chrono::minutes(5);
 
 // Pending Asio handlers keep the socket alive, possibly after its owner has dropped it.
 class Socket final : public ByteStream, public std::enable_shared_from_this<Socket> {
@@ -24,6 +32,8 @@ class Socket final : public ByteStream, public std::enable_shared_from_this<Sock
     error_code ignored;
     socket_.non_blocking(true, ignored);
     socket_.set_option(tcp::no_delay(true), ignored);
+    (void)::setsockopt(socket_.native_handle(), IPPROTO_TCP, TCP_NOTSENT_LOWAT, &kUnsentBytesMax,
+                       sizeof kUnsentBytesMax);
     host_ = socket_.remote_endpoint(ignored).address().to_string();
   }
 
@@ -45,11 +55,10 @@ class Socket final : public ByteStream, public std::enable_shared_from_this<Sock
   }
 
   // Keep reading while closing: unread bytes would reset the connection, and the other end would
-  // lose the last response.
+  // lose the last response. Many clients read it only after they have sent their whole request.
   void close() override {
     if (std::exchange(closing_, true)) return;
-    close_timer_ = shared_->loop.call_after(shared_->options.close_flush,
-                                            [self = shared_from_this()] { self->shut(); });
+    linger(shared_->loop.now() + kLingerMax);
     set_reading(true);
     flush_soon();
   }
@@ -61,6 +70,21 @@ class Socket final : public ByteStream, public std::enable_shared_from_this<Sock
   }
 
  private:
+  void linger(MonoTime until) {
+    heard_ = false;
+    close_timer_ = shared_->loop.call_after(kLingerSilence, [self = shared_from_this(), until] {
+      self->heard_ && self->shared_->loop.now() < until ? self->linger(until) : self->shut();
+    });
+  }
+
+  // No read is pending after the end of the input, so nothing else would notice a reset.
+  void await_reset() {
+    socket_.async_wait(tcp::socket::wait_error,
+                       [self = shared_from_this()](const error_code& waited) {
+                         if (!waited) self->fail();
+                       });
+  }
+
   void await_bytes() {
     if (paused_ || ended_ || !socket_.is_open()) return;
     reader_.await([self = shared_from_this()] { self->read(); });
@@ -72,8 +96,11 @@ class Socket final : public ByteStream, public std::enable_shared_from_this<Sock
     if (bytes.empty()) {
       if (reader_.error() != asio::error::eof) return fail();
       ended_ = true;
-      return closing_ ? flush_soon() : events_.on_end();
+      if (closing_) return flush_soon();
+      await_reset();
+      return events_.on_end();
     }
+    heard_ = true;
     if (!closing_) events_.on_bytes(bytes);
     await_bytes();
   }
@@ -128,6 +155,7 @@ class Socket final : public ByteStream, public std::enable_shared_from_this<Sock
   Loop::TimerId close_timer_ = 0;
   bool flushing_ = false;
   bool paused_ = false;
+  bool heard_ = false;    // bytes came since linger()
   bool ended_ = false;    // the other end has stopped sending
   bool closing_ = false;  // no more callbacks run
 };

@@ -28,7 +28,8 @@ class ByteStream {
   virtual void write(std::string_view bytes) = 0;
   [[nodiscard]] virtual std::size_t bytes_queued() const = 0;
   virtual void set_reading(bool reading) = 0;
-  // Tries briefly to send the queued bytes, then closes. No callback follows.
+  // Tries briefly to send the queued bytes, and closes once the other end stops sending. No callback
+  // follows.
   virtual void close() = 0;
 
   [[nodiscard]] virtual const std::string& remote_host() const = 0;

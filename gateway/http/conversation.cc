@@ -17,6 +17,13 @@ constexpr std::size_t kBodyBytesPerSecond = std::size_t{32} << 10;
 // Longer than the 60 s timeout of most proxies, so that they close first.
 constexpr Duration kIdleTimeout = std::chrono::seconds(75);
 constexpr Duration kUnreadTimeout = std::chrono::seconds(30);
+// The buffers of a proxy and of the network take megabytes at once, and then nothing for long. A
+// caller that reads them at this rate keeps its connection.
+constexpr std::size_t kReadBytesPerSecond = std::size_t{16} << 10;
+constexpr Duration kReadingTimeMax = std::chrono::minutes(5);
+// A half-close follows its request at once. A later end is a hang-up that a proxy passes on.
+constexpr Duration kHalfCloseWithin = std::chrono::milliseconds(500);
+constexpr std::string_view kFirstWord = "HTTP/1.1 ";
 constexpr std::size_t kBacklogBytesMax = std::size_t{64} << 10;  // in each direction
 constexpr std::size_t kAllBodiesBytesMax = std::size_t{256} << 20;
 
@@ -59,13 +66,13 @@ void Conversation::start() {
           },
       .on_end =
           [this] {
-            ended_ = true;
+            ended_ = server_.loop.now();
             advance();
           },
       .on_writable =
           [this] {
             const auto self = shared_from_this();
-            written_at_ = server_.loop.now();
+            note_progress();
             if (!behind()) run_hook(&Exchange::Hooks::on_writable);
             advance();
           },
@@ -79,23 +86,40 @@ void Conversation::advance() {
   if (!stream_ || std::exchange(advancing_, true)) return;
   const auto self = shared_from_this();
   std::string_view bytes = unread_;
-  while (!exchange_ && !last_ && !behind() && read_request(bytes)) {
+  while (!exchange_ && !last_ && !behind() && !bytes.empty() && gets_turn() &&
+         read_request(bytes)) {
     begin_exchange();
     server_.handle(ExchangePtr(exchange_));
     if (winding_up_) run_hook(&Exchange::Hooks::on_closing);
   }
   unread_.erase(0, unread_.size() - bytes.size());
   if (unread_.empty() && !reader_ && unread_.capacity() > kBacklogBytesMax) unread_.shrink_to_fit();
-  if (ended_ && reader_ && !behind())
+  if (ended_ && reader_ && !behind() && !in_line_)
     refuse({wrong("the connection ended in the middle of the request")});
   advancing_ = false;
 
   if (hung_up()) return abort();
-  if ((ended_ || last_) && !exchange_ && stream_->bytes_queued() == 0) {
+  // Only a write tells a half-close from a close: a caller that has left answers with a reset.
+  if (ended_ && exchange_ && exchange_->hooks.brief && !std::exchange(probed_, true))
+    write(kFirstWord);
+  if ((ended_ || last_) && !exchange_ && !in_line_ && stream_->bytes_queued() == 0) {
     stream_->close();
     return abort();
   }
   stream_->set_reading(unread_.size() <= kBacklogBytesMax);
+}
+
+bool Conversation::gets_turn() {
+  if (in_line_) return false;
+  if (server_.share.admits()) return true;
+  in_line_ = true;
+  server_.share.wait([weak = weak_from_this()] {
+    const auto self = weak.lock();
+    if (!self) return;
+    self->in_line_ = false;
+    self->advance();
+  });
+  return false;
 }
 
 // Returns true when a request is complete.
@@ -117,12 +141,13 @@ bool Conversation::read_request(std::string_view& bytes) {
     refuse(*problem);
     return false;
   }
-  if (reader_->done()) return true;
-  if (!had_header && reader_->has_header() &&
-      lower_case(reader_->request().header("expect")) == "100-continue") {
+  // Even without a body: Java 17 waits for it. HTTP/1.0 has no such answer.
+  const Request& request = reader_->request();
+  if (!had_header && reader_->has_header() && !request.old_version &&
+      lower_case(request.header("expect")) == "100-continue") {
     write("HTTP/1.1 100 Continue\r\n\r\n");
   }
-  return false;
+  return reader_->done();
 }
 
 void Conversation::begin_exchange() {
@@ -131,6 +156,7 @@ void Conversation::begin_exchange() {
   exchange_->remote_host = stream_->remote_host();
   if (reader_) exchange_->request = std::move(reader_->request());
   reader_.reset();
+  since_ = server_.loop.now();
 }
 
 void Conversation::count_body(std::size_t bytes) {
@@ -147,8 +173,10 @@ void Conversation::refuse(const Problem& problem) {
 
 void Conversation::respond(Response response) {
   const Request& request = exchange_->request;
-  if (!response.gzipped && response.body.size() >= kGzipBytesMin &&
-      response.content_type != kBytesType && accepts_gzip(request)) {
+  const std::size_t size = response.body.size();
+  if (!response.gzipped && size >= kGzipBytesMin && response.content_type != kBytesType &&
+      size <= (server_.share.spent() ? kGzipBytesMaxIfBusy : kGzipBytesMax) &&
+      accepts_gzip(request)) {
     response.body = gzip(response.body, 1);
     response.gzipped = true;
   }
@@ -166,7 +194,8 @@ void Conversation::write_head(const Response& response, std::optional<std::size_
   const auto line = [&head](std::string_view start, std::string_view rest) {
     head.append(start).append(rest).append("\r\n");
   };
-  line("HTTP/1.1 " + std::to_string(response.status) + " ", reason_phrase(response.status));
+  if (!std::exchange(probed_, false)) head = kFirstWord;
+  line(std::to_string(response.status) + " ", reason_phrase(response.status));
   line("Date: ", date_of(server_));
   if (!response.content_type.empty()) line("Content-Type: ", response.content_type);
   if (response.gzipped) line("Content-Encoding: ", "gzip");
@@ -194,10 +223,23 @@ void Conversation::write_piece(std::string_view piece) {
 
 void Conversation::write(std::string_view bytes) {
   if (stream_->bytes_queued() == 0) written_at_ = server_.loop.now();
+  queued_ += bytes.size();
   stream_->write(bytes);
 }
 
-bool Conversation::hung_up() const { return ended_ && exchange_ && exchange_->hooks.on_gone; }
+void Conversation::note_progress() {
+  const std::size_t left = stream_->bytes_queued();
+  const auto taken = static_cast<double>(std::exchange(queued_, left) - left);
+  const std::chrono::duration<double> reading(taken / kReadBytesPerSecond);
+  written_at_ = server_.loop.now();
+  read_by_ = std::min(std::max(read_by_, written_at_) + std::chrono::ceil<Duration>(reading),
+                      written_at_ + kReadingTimeMax);
+}
+
+bool Conversation::hung_up() const {
+  if (!ended_ || !exchange_ || !exchange_->hooks.on_gone) return false;
+  return !exchange_->hooks.brief || *ended_ - since_ > kHalfCloseWithin;
+}
 
 bool Conversation::behind() const { return stream_->bytes_queued() > kBacklogBytesMax; }
 
@@ -209,11 +251,35 @@ void Conversation::end_exchange() {
 
 Exchange::Hooks Conversation::detach() {
   count_body(0);
+  job_.reset();
+  after_job_ = {};
   const ExchangePtr exchange = std::exchange(exchange_, nullptr);
   if (!exchange) return {};
   exchange->conversation_ = nullptr;
   std::string().swap(exchange->request.body);  // a handler may keep the exchange for a while
   return std::exchange(exchange->hooks, {});
+}
+
+void Conversation::set_aside(Closure job, Closure then) {
+  if (server_.worker == nullptr) {
+    job();
+    return then();
+  }
+  job_ = std::make_shared<Closure>(std::move(job));
+  after_job_ = std::move(then);
+  const std::weak_ptr<Closure> wanted = job_;
+  const auto work = [wanted] {
+    if (const auto kept = wanted.lock()) (*kept)();
+  };
+  server_.worker->run(work, [wanted, weak = weak_from_this()] {
+    const auto self = weak.lock();
+    if (!self || wanted.expired()) return;
+    self->job_.reset();
+    std::exchange(self->after_job_, {})();
+    // The handler may have set its hooks only now.
+    if (self->winding_up_) self->run_hook(&Exchange::Hooks::on_closing);
+    self->advance();
+  });
 }
 
 // Runs a copy, because a hook that ends the exchange destroys the original.
@@ -228,7 +294,7 @@ void Conversation::check_deadlines() {
   if (hung_up()) return abort();  // the caller left before the handler began to wait
   const MonoTime now = server_.loop.now();
   if (stream_->bytes_queued() > 0) {
-    if (now - written_at_ > kUnreadTimeout) abort();
+    if (now - written_at_ > kUnreadTimeout && now > read_by_) abort();
   } else if (reader_) {
     if (now - since_ <= kRequestTimeout + std::chrono::seconds(body_bytes_ / kBodyBytesPerSecond))
       return;
@@ -245,7 +311,7 @@ void Conversation::check_deadlines() {
 void Conversation::wind_up() {
   const auto self = shared_from_this();
   winding_up_ = true;
-  last_ = last_ || !reader_;
+  last_ = last_ || (!reader_ && !in_line_);
   run_hook(&Exchange::Hooks::on_closing);
   advance();
 }
@@ -259,6 +325,10 @@ void Conversation::abort() {
 }
 
 // ---- what a handler sees of it ----------------------------------------------------------------
+
+void Exchange::set_aside(Closure job, Closure then) {
+  conversation_->set_aside(std::move(job), std::move(then));
+}
 
 void Exchange::respond(Response response) {
   if (!over()) conversation_->respond(std::move(response));

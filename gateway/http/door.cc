@@ -30,7 +30,7 @@ Door::Door(Loop& loop, Logger& logger, const DoorOptions& options, std::unique_p
       connections_max_(options.connections_max),
       site_(std::move(site)),
       server_{loop, body_bytes_max_of(options),
-              [this](const ExchangePtr& exchange) { serve(exchange); }} {}
+              [this](const ExchangePtr& exchange) { serve(exchange); }, options.worker} {}
 
 Door::~Door() {
   server_.loop.cancel(deadline_timer_);

@@ -1,7 +1,7 @@
 // Door: the HTTP side of one daemon, from the bytes of its connections to the client library.
 //
 // It uses no sockets (asio_port.h has them), so the simulation can run it unchanged. Everything
-// runs on the node's loop.
+// runs on the node's loop, except for the parsing and writing of large JSON.
 #pragma once
 
 #include <cstddef>

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "common/base/limits.h"
+#include "common/base/loop.h"
 #include "common/net/transport.h"
 
 namespace baton::http {
@@ -34,6 +35,7 @@ struct DoorOptions {
   std::function<std::vector<ReadyCheck>()> checks = {};  // the door adds "draining" itself
   std::function<std::string()> metrics = {};             // in the text format of Prometheus
   std::optional<OwnManager> manager = {};                // if unset, only health and metrics
+  Worker* worker = nullptr;  // parses and writes large JSON; must outlive the door
 };
 
 }  // namespace baton::http

@@ -1,9 +1,12 @@
 // Exchange: one request, and the way back for its answer. A handler keeps it until it has answered.
 #pragma once
 
+#include <cstddef>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "common/base/loop.h"
 #include "gateway/http/message.h"
@@ -13,6 +16,9 @@ namespace baton::http {
 
 class Conversation;
 
+// The most text of one request or response that the loop parses or escapes itself.
+inline constexpr std::size_t kLoopBytesMax = std::size_t{64} << 10;
+
 class Exchange {
  public:
   // For handlers that wait long. All are dropped when the exchange is over.
@@ -21,6 +27,8 @@ class Exchange {
     Closure on_gone = {};
     Closure on_closing = {};   // the door closes: answer now
     Closure on_writable = {};  // the caller is not behind()
+    // The answer is due at once, so a caller that half-closes after its request has not hung up.
+    bool brief = false;
   };
 
   Request request;
@@ -31,6 +39,17 @@ class Exchange {
   // True once the response is sent or the caller is gone. The calls below then do nothing, and the
   // door may have been destroyed.
   [[nodiscard]] bool over() const { return conversation_ == nullptr; }
+
+  // Calls `then(make())`, unless the exchange is over first. For more than kLoopBytesMax `bytes` of
+  // text, `make` runs on the door's worker, so it must own all that it uses. One call at a time.
+  template <class Make, class Then>
+  void aside(std::size_t bytes, Make make, Then then) {
+    if (over()) return;
+    if (bytes <= kLoopBytesMax) return then(make());
+    const auto made = std::make_shared<std::optional<decltype(make())>>();
+    set_aside([made, make = std::move(make)]() mutable { made->emplace(make()); },
+              [made, then = std::move(then)] { then(std::move(made->value())); });
+  }
 
   void respond(Response response);
   void refuse(const Problem& problem) { respond(problem.response()); }
@@ -43,6 +62,8 @@ class Exchange {
 
  private:
   friend class Conversation;
+  void set_aside(Closure job, Closure then);
+
   Conversation* conversation_ = nullptr;
 };
 using ExchangePtr = std::shared_ptr<Exchange>;

@@ -11,6 +11,10 @@ namespace baton::http {
 
 // Less than this fits a packet or two anyway.
 inline constexpr std::size_t kGzipBytesMin = 2048;
+// Compressing holds the loop for about 30 ms per MiB. Beyond the first size it is done only while
+// the loop has time, and beyond the second never.
+inline constexpr std::size_t kGzipBytesMaxIfBusy = std::size_t{128} << 10;
+inline constexpr std::size_t kGzipBytesMax = std::size_t{2} << 20;
 
 bool accepts_gzip(const Request& request);
 // `level`: 1 is quick, 9 is small.

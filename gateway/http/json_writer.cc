@@ -1,24 +1,71 @@
 #include "gateway/http/json_writer.h"
 
-#include <algorithm>
+#include <array>
 #include <cstdlib>
 #include <utility>
-
-#include <nlohmann/json.hpp>
 
 #include "common/base/text/base64.h"
 #include "common/base/text/time_text.h"
 #include "common/base/text/utf8.h"
 
 namespace baton::http {
+namespace {
+
+// The bytes that one U+FFFD stands for: the start of a character that was cut, or else one.
+std::size_t invalid_length(std::string_view text) {
+  for (std::size_t length = 3; length > 1; --length) {
+    std::array<char, 4> completed = {'\x80', '\x80', '\x80', '\x80'};
+    if (text.copy(completed.data(), length) == length &&
+        utf8_length({completed.data(), completed.size()}) > length)
+      return length;
+  }
+  return 1;
+}
+
+}  // namespace
+
+std::size_t unescaped_length(std::string_view text) {
+  std::size_t at = 0;
+  while (at < text.size()) {
+    const auto byte = static_cast<unsigned char>(text[at]);
+    if (byte < ' ' || byte == '"' || byte == '\\') break;
+    const std::size_t length = byte < 0x80 ? 1 : utf8_length(text.substr(at));
+    if (length == 0) break;
+    at += length;
+  }
+  return at;
+}
+
+void append_json_ascii(std::string& out, char c) {
+  constexpr std::string_view kLetters = "uuuuuuuubtnufruuuuuuuuuuuuuuuuuu";  // by control character
+  constexpr std::string_view kDigits = "0123456789abcdef";
+  const auto byte = static_cast<unsigned char>(c);
+  if (byte >= ' ') {
+    if (c == '"' || c == '\\') out += '\\';
+    out += c;
+    return;
+  }
+  const std::array<char, 6> escape = {'\\', kLetters[byte],     '0',
+                                      '0',  kDigits[byte / 16], kDigits[byte % 16]};
+  out.append(escape.data(), kLetters[byte] == 'u' ? escape.size() : 2);
+}
 
 void append_json_string(std::string& out, std::string_view text) {
-  const auto plain = [](char c) { return c >= ' ' && c <= '~' && c != '"' && c != '\\'; };
-  if (std::ranges::all_of(text, plain)) {
-    ((out += '"') += text) += '"';
-  } else {
-    out += nlohmann::json(text).dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
+  out += '"';
+  while (!text.empty()) {
+    std::size_t length = unescaped_length(text);
+    if (length > 0) {
+      out += text.substr(0, length);
+    } else if (static_cast<unsigned char>(text.front()) < 0x80) {
+      length = 1;
+      append_json_ascii(out, text.front());
+    } else {
+      length = invalid_length(text);
+      out += kReplacement;
+    }
+    text.remove_prefix(length);
   }
+  out += '"';
 }
 
 std::string& JsonWriter::begin(Key key) {

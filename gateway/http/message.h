@@ -1,6 +1,7 @@
 // Requests and responses as values, with a few text helpers.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -16,6 +17,8 @@ struct Request {
   std::string body;
   bool keep_alive = false;
   bool old_version = false;  // HTTP/1.0
+  // What a proxy has cut from the front of the path, if it says so: "/baton", or empty.
+  std::optional<std::string> prefix;
 
   // Null when there is none.
   [[nodiscard]] const std::string* find_header(std::string_view name) const;

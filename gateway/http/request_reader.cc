@@ -13,6 +13,26 @@ namespace baton::http {
 
 namespace beast = boost::beast;
 
+namespace {
+
+// Reads X-Forwarded-Prefix, to which each proxy adds its part. The result goes into links, so
+// anything but a plain path is ignored: "//other.example" would name another host.
+std::optional<std::string> prefix_in(std::string_view header) {
+  constexpr std::size_t kPrefixBytesMax = 200;
+  constexpr std::string_view kPathBytes = "abcdefghijklmnopqrstuvwxyz0123456789/-._~%+:@=";
+  std::string prefix;
+  while (!header.empty()) {
+    const std::string_view part = trimmed(take_until(header, ','));
+    if (!part.starts_with('/')) return std::nullopt;
+    prefix += part.substr(0, part.find_last_not_of('/') + 1);
+  }
+  const bool plain = prefix.size() <= kPrefixBytesMax && !prefix.starts_with("//") &&
+                     lower_case(prefix).find_first_not_of(kPathBytes) == std::string::npos;
+  return plain ? std::optional(prefix) : std::nullopt;
+}
+
+}  // namespace
+
 class RequestReader::Parser final : public beast::http::basic_parser<true> {
  public:
   Request request;
@@ -21,14 +41,21 @@ class RequestReader::Parser final : public beast::http::basic_parser<true> {
   using Text = beast::string_view;
   using Error = beast::error_code;
   static constexpr std::size_t kHeadersMax = 128;
+  bool absolute_ = false;
 
   void on_request_impl(beast::http::verb, Text method, Text whole, int version, Error&) override {
     std::string_view target = whole;
-    // Requests to proxies use the absolute form: http://host/path.
-    if (target.starts_with("http://"))
-      target.remove_prefix(std::min(target.find('/', 7), target.size()));
     request.method = method;
-    request.path = take_until(target, '?');
+    std::string_view path = take_until(target, '?');
+    // In the absolute form, http://host/path, the host takes the place of Host (RFC 9112, 3.2.2).
+    const std::string scheme = lower_case(path.substr(0, path.find('/') + 2));
+    if (scheme == "http://" || scheme == "https://") {
+      path.remove_prefix(scheme.size());
+      request.headers.emplace_back("host", take_until(path, '/'));
+      request.path = "/";
+      absolute_ = true;
+    }
+    request.path += path;
     request.query = target;
     request.old_version = version < 11;
   }
@@ -36,6 +63,7 @@ class RequestReader::Parser final : public beast::http::basic_parser<true> {
   void on_field_impl(beast::http::field, Text name, Text value, Error& error) override {
     if (is_header_done()) return;  // ignore trailers
     std::string lower = lower_case(name);
+    if (absolute_ && lower == "host") return;
     for (auto& [known, values] : request.headers) {
       if (known != lower) continue;
       values.append(", ").append(value);
@@ -50,6 +78,8 @@ class RequestReader::Parser final : public beast::http::basic_parser<true> {
     const std::string* encoding = request.find_header("transfer-encoding");
     if (encoding != nullptr && lower_case(*encoding) != "chunked")
       error = beast::http::error::bad_transfer_encoding;
+    if (const std::string* prefix = request.find_header("x-forwarded-prefix"))
+      request.prefix = prefix_in(*prefix);
   }
 
   std::size_t on_body_impl(Text body, Error&) override {

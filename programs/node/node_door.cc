@@ -39,6 +39,7 @@ Status NodeDoor::open_door(Logger& logger, const DoorFlags& flags) {
                             .checks = node_.checks,
                             .metrics = [this] { return scrape(); },
                             .manager = node_.manager};
+  if (node_.manager) options.worker = &worker_.emplace(*flags.loop, "http");
   BATON_ASSIGN_OR_RETURN(door_, http::Door::open(loop_, logger, std::move(options)));
   return {};
 }

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "common/daemon/daemon.h"
+#include "common/net/asio_loop.h"
 #include "gateway/http/door.h"
 #include "programs/node/metric_list.h"
 
@@ -45,6 +46,7 @@ class NodeDoor {
   bool draining_ = false;
   std::string scraped_;
   MonoTime scrape_again_at_{};
+  std::optional<AsioWorker> worker_;  // only at a manager
   std::unique_ptr<http::Door> door_;
   std::unique_ptr<Listener> port_;  // declared last, because it calls the door
 };

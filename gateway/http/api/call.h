@@ -38,6 +38,13 @@ struct Reply {
     };
   }
 
+  // Responds with what `make` returns; see Exchange::aside().
+  template <class Make>
+  void aside(std::size_t bytes, Make make) const {
+    exchange->aside(bytes, std::move(make),
+                    [to = exchange](Response made) { to->respond(std::move(made)); });
+  }
+
   [[nodiscard]] std::function<void(const Status&)> with_nothing() const {
     return [reply = *this](const Status& status) {
       if (reply.passes(status)) reply.exchange->respond({204});
@@ -61,6 +68,7 @@ struct Call {
   Reply reply;
   Fields fields = {};
   std::optional<std::vector<std::vector<Field>>> list = {};  // the body, where a route takes a list
+  bool has_body = false;
   // From the path.
   TaskId task = {};
   Token token = {};

@@ -9,13 +9,14 @@
 namespace baton::http {
 namespace {
 
-void write_claims(JsonWriter& json, const std::vector<client::Delivery>& deliveries) {
+void write_claims(JsonWriter& json, const std::vector<client::Delivery>& deliveries,
+                  const std::optional<std::string>& prefix) {
   json.list("claims");
   for (const client::Delivery& claim : deliveries) {
     json.object()
         .id("taskId", claim.task.value())
         .id("token", claim.token.value())
-        .text("url", path_of(claim.task) + "/claims/" + std::to_string(claim.token.value()))
+        .text("url", path_of(claim.task, prefix) + "/claims/" + std::to_string(claim.token.value()))
         .text("queue", claim.queue)
         .number("attempt", claim.attempt)
         .number("expiries", claim.expiries)
@@ -74,6 +75,29 @@ client::ClaimWish read_wish(Call& call, std::string queue) {
 
 using Deliveries = std::vector<client::Delivery>;
 
+void release_unseen(client::BearerClaims& claims, const Deliveries& deliveries) {
+  for (const client::Delivery& unseen : deliveries) {
+    claims.release({unseen.task, unseen.token}, /*started=*/false,
+                   [](const client::OperationResult&) {});
+  }
+}
+
+// `json` may have other members already.
+void reply_with_claims(const Reply& reply, JsonWriter json, Deliveries deliveries) {
+  std::size_t bytes = 0;
+  for (const client::Delivery& claim : deliveries)
+    bytes += claim.payload.size() + claim.checkpoint.size();
+  const auto kept = std::make_shared<const Deliveries>(std::move(deliveries));
+  reply.exchange->hooks.on_gone = [&claims = *reply.cluster.claims, kept] {
+    release_unseen(claims, *kept);
+  };
+  reply.aside(bytes,
+              [json = std::move(json), kept, prefix = reply.exchange->request.prefix]() mutable {
+                write_claims(json, *kept, prefix);
+                return json.response();
+              });
+}
+
 // A completion and the next claim in one request. Both travel at once, so they share a ledger entry.
 class Handover : public std::enable_shared_from_this<Handover> {
  public:
@@ -82,6 +106,7 @@ class Handover : public std::enable_shared_from_this<Handover> {
 
   void start(std::string result, client::AckOptions options, client::ClaimWish wish) {
     const auto self = shared_from_this();
+    const bool brief = wish.wait == Duration(0);
     claims_.ack(
         claim_, std::move(result), std::move(options),
         [self](const client::OperationResult& done) { self->on_completed(verdict_of(done)); });
@@ -91,7 +116,8 @@ class Handover : public std::enable_shared_from_this<Handover> {
       self->answer_if_whole();
     });
     reply_.exchange->hooks = {.on_gone = [self] { self->give_back(); },
-                              .on_closing = [self] { self->claims_.end_waits(); }};
+                              .on_closing = [self] { self->claims_.end_waits(); },
+                              .brief = brief};
   }
 
  private:
@@ -104,19 +130,11 @@ class Handover : public std::enable_shared_from_this<Handover> {
   }
 
   void answer_if_whole() {
-    if (!completed_ || !next_) return;
-    JsonWriter json = confirmed(claim_);
-    write_claims(json, *next_);
-    reply_.exchange->respond(json.response());
+    if (!completed_ || !next_ || reply_.exchange->over()) return;
+    reply_with_claims(reply_, confirmed(claim_), std::move(*next_));
   }
 
-  void give_back() {
-    if (!next_) return claims_.withdraw(wish_);
-    for (const client::Delivery& unseen : *next_) {
-      claims_.release({unseen.task, unseen.token}, /*started=*/false,
-                      [](const client::OperationResult&) {});
-    }
-  }
+  void give_back() { next_ ? release_unseen(claims_, *next_) : claims_.withdraw(wish_); }
 
   const Reply reply_;
   client::BearerClaims& claims_;
@@ -132,9 +150,13 @@ Status claim_tasks(Call& call) {
   client::ClaimWish wish = read_wish(call, call.name);
   BATON_RETURN_IF_ERROR(call.fields.check());
   client::BearerClaims& claims = claims_of(call);
-  const auto id = claims.take(std::move(wish), call.reply.with(write_claims));
+  const bool brief = wish.wait == Duration(0);
+  const auto id = claims.take(std::move(wish), [reply = call.reply](Result<Deliveries> taken) {
+    if (reply.passes(taken.status())) reply_with_claims(reply, {}, std::move(taken).value());
+  });
   call.reply.exchange->hooks = {.on_gone = [&claims, id] { claims.withdraw(id); },
-                                .on_closing = [&claims] { claims.end_waits(); }};
+                                .on_closing = [&claims] { claims.end_waits(); },
+                                .brief = brief};
   return {};
 }
 

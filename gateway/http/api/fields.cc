@@ -54,7 +54,15 @@ std::string in_our_words(const std::string& plain) {
 
 }  // namespace
 
+std::optional<std::uint64_t> parse_typed_count(std::string_view text) {
+  if (const auto exact = whole_number(text)) return exact;
+  const auto real = real_number(text, 1e15);  // a double has all whole numbers up to here
+  if (!real || *real > std::floor(*real)) return std::nullopt;
+  return static_cast<std::uint64_t>(*real);
+}
+
 Result<Millis> parse_typed_duration(std::string_view text) {
+  if (trimmed(text).size() > kTaskTextBytesMax) return wrong("it is too long for a duration");
   if (const auto seconds = real_number(text, 1e12)) {
     // Never round down to 0, which means "none".
     return Millis(std::max(std::llround(*seconds * 1000), *seconds > 0 ? 1LL : 0LL));
@@ -96,12 +104,13 @@ Result<Token> parse_token(std::string_view text) {
   return token ? Result(token) : wrong(in_quotes(text) + " is not a token");
 }
 
-Field* Fields::find(Name name) {
+Field* Fields::find(Name name, bool as_list) {
   known_.at(known_count_++) = name;
   Field* found = nullptr;
   for (Field& field : fields_) {
     if (field.name != name) continue;
     if (found != nullptr) judge(name, wrong("it is given twice"));
+    if (field.listed && !as_list) judge(name, wrong("it is given twice, or as a list"));
     field.asked = true;
     found = &field;
   }
@@ -136,7 +145,7 @@ std::optional<std::string> Fields::bytes(Name name, Name base64_name) {
 std::optional<std::uint32_t> Fields::number(Name name, std::uint32_t min, std::uint32_t max) {
   const auto given = word(name);
   if (!given) return std::nullopt;
-  const auto value = whole_number(*given);
+  const auto value = parse_typed_count(*given);
   if (value && *value >= min && *value <= max) return static_cast<std::uint32_t>(*value);
   judge(name, wrong(in_quotes(*given) + " is not a whole number from " + std::to_string(min) +
                     " to " + std::to_string(max)));
@@ -185,7 +194,7 @@ std::optional<std::size_t> Fields::choice(Name name, std::span<const std::string
 
 std::vector<std::string> Fields::list(Name name, std::size_t max) {
   std::vector<std::string> items;
-  Field* field = find(name);
+  Field* field = find(name, /*as_list=*/true);
   if (field == nullptr) return items;
   if (field->text.empty()) judge(name, wrong("it is empty: give a value, or leave it out"));
   if (field->text.find("\"\"") != std::string::npos) judge(name, wrong("an item is empty"));

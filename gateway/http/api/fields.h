@@ -26,8 +26,11 @@ struct Field {
   std::string text;   // the content of a string, or the JSON of any other value
   bool json = false;  // the value was not a string
   bool asked = false;
+  bool listed = false;  // a form had the name several times, or with an index
 };
 
+// "3", and what languages with only floats make of whole numbers: "3.0", "1.0E7".
+std::optional<std::uint64_t> parse_typed_count(std::string_view text);
 // "30", "1.5" (seconds), "30s", "2 H".
 Result<Millis> parse_typed_duration(std::string_view text);
 // Parses RFC 3339. Also accepts spaces, missing seconds, "UTC" and "+0100". A zone is required.
@@ -42,7 +45,7 @@ class Fields {
   explicit Fields(std::vector<Field> fields) : fields_(std::move(fields)) {}
 
   // These return null or nullopt if the field is missing or null.
-  Field* find(Name name);
+  Field* find(Name name, bool as_list = false);
   std::optional<std::string> text(Name name);
   // Refuses an empty value: it usually comes from an unset variable and must not mean "all" or
   // "none".

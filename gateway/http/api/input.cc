@@ -1,12 +1,12 @@
 #include "gateway/http/api/input.h"
 
+#include <algorithm>
 #include <string>
 #include <utility>
 
-#include <nlohmann/json.hpp>
-
 #include "common/base/limits.h"
 #include "common/base/text/text_decoder.h"
+#include "gateway/http/api/json_reader.h"
 #include "gateway/http/problem.h"
 
 namespace baton::http {
@@ -17,135 +17,75 @@ Status too_many_fields() {
                " fields: your own data belongs in 'payload'");
 }
 
+// PHP, jQuery and axios write the items of a list as "name[]" or "name[0]".
+bool remove_index(std::string& name) {
+  const std::size_t open = name.rfind('[');
+  const bool indexed = open != std::string::npos && name.ends_with(']') &&
+                       name.find_first_not_of("0123456789", open + 1) == name.size() - 1;
+  if (indexed) name.resize(open);
+  return indexed;
+}
+
+// The values of a name that is repeated become one list.
 Status read_form(std::string_view text, std::vector<Field>& fields) {
-  while (!text.empty()) {
+  const auto others = static_cast<std::ptrdiff_t>(fields.size());
+  for (std::size_t pairs = 0; !text.empty();) {
     std::string_view pair = take_until(text, '&');
     if (pair.empty()) continue;
-    if (fields.size() >= Fields::kMax) return too_many_fields();
+    if (++pairs > Fields::kMax + kBatchItemsMax) return too_many_fields();
     const bool bare = pair.find('=') == std::string_view::npos;  // "?dryRun"
     std::string name = percent_decoded(take_until(pair, '='), true);
-    fields.push_back({std::move(name), bare ? "true" : percent_decoded(pair, true)});
+    const bool indexed = remove_index(name);
+    std::string value = bare ? "true" : percent_decoded(pair, true);
+    const auto same = std::ranges::find(fields.begin() + others, fields.end(), name, &Field::name);
+    if (same != fields.end()) {
+      same->text.append(",").append(value);
+      same->listed = true;
+    } else if (fields.size() < Fields::kMax) {
+      fields.push_back({.name = std::move(name), .text = std::move(value), .listed = indexed});
+    } else {
+      return too_many_fields();
+    }
   }
   return {};
 }
 
-// Receives the parser's events and turns nested values straight back into text. That way nesting
-// uses no stack, keys keep their order, and numbers keep every digit.
-class FieldCollector {
- public:
-  explicit FieldCollector(Input& input) : input_(input), fields_(&input.fields) {}
-
-  bool null() { return value("null"); }
-  bool boolean(bool is) { return value(is ? "true" : "false"); }
-  bool number_integer(std::int64_t number) { return value(std::to_string(number)); }
-  bool number_unsigned(std::uint64_t number) { return value(std::to_string(number)); }
-  bool number_float(double, const std::string& digits) { return value(digits); }
-  bool binary(nlohmann::json::binary_t&) { return false; }
-
-  bool string(std::string& text) {
-    if (!in_object_) return misplaced();
-    if (depth_ == 0) {
-      fields_->back().text = text;
-    } else {
-      append_json_string(next_piece(), text);
-    }
-    return true;
+// PHP writes an object without fields as [].
+Status read_object(JsonReader& json, std::vector<Field>& fields) {
+  if (!json.take('{')) {
+    std::string other;
+    if (!json.read_value(other)) return json.error();
+    if (other == "[]" || other == "null") return {};
+    return wrong("the body must be an object such as {\"payload\": ...}, or a list of objects");
   }
-
-  bool key(std::string& name) {
-    if (depth_ > 0) {
-      append_json_string(next_piece(), name);
-      fields_->back().text += ':';
-      return true;
-    }
-    if (fields_->size() >= Fields::kMax) return fail(too_many_fields());
-    fields_->push_back({name, ""});
-    return true;
+  if (json.take('}')) return {};
+  for (bool more = true; more; more = json.take(',')) {
+    if (fields.size() >= Fields::kMax) return too_many_fields();
+    Field& field = fields.emplace_back();
+    if (!json.read_string(field.name) || !json.expect(':', "':'")) return json.error();
+    field.json = json.peek() != '"';
+    if (!(field.json ? json.read_value(field.text) : json.read_string(field.text)))
+      return json.error();
   }
+  return json.expect('}', "',' or '}'") ? Status() : json.error();
+}
 
-  bool start_object(std::size_t) {
-    if (std::exchange(in_object_, true)) return open("{");
-    if (!input_.list) return true;
-    if (input_.list->size() == kBatchItemsMax)
-      return fail({ErrorCode::kTooLarge, "the list has more than 1,024 items"});
-    const std::size_t usual = fields_->size();
-    fields_ = &input_.list->emplace_back();
-    fields_->reserve(usual);
-    return true;
+Status read_list(JsonReader& json, std::vector<std::vector<Field>>& list) {
+  if (json.take(']')) return {};
+  for (bool more = true; more; more = json.take(',')) {
+    if (list.size() == kBatchItemsMax)
+      return {ErrorCode::kTooLarge, "the list has more than 1,024 items"};
+    const std::size_t usual = list.empty() ? 0 : list.back().size();
+    list.emplace_back().reserve(usual);
+    BATON_RETURN_IF_ERROR(read_object(json, list.back()));
   }
-
-  bool start_array(std::size_t) {
-    if (in_object_) return open("[");
-    if (input_.list) return misplaced();
-    input_.list.emplace();
-    return true;
-  }
-
-  bool end_object() { return close('}'); }
-  bool end_array() { return close(']'); }
-
-  bool parse_error(std::size_t, const std::string&, const nlohmann::json::exception& error) {
-    std::string_view what = error.what();
-    take_until(what, ' ');  // drop the library's error number
-    std::string sentence = "the body is not JSON: " + std::string(what.substr(0, 240));
-    if (what.find("unexpected '}'") != what.npos || what.find("unexpected ']'") != what.npos)
-      sentence += ". Is there a comma before it?";
-    if (what.ends_with("expected end of input"))
-      sentence += ". Several objects go into one list: [{...}, {...}]";
-    return fail(wrong(std::move(sentence)));
-  }
-
-  [[nodiscard]] const Status& status() const { return status_; }
-
- private:
-  std::string& next_piece() {
-    Field& field = fields_->back();
-    field.json = true;
-    if (!field.text.empty() &&
-        std::string_view("{[:").find(field.text.back()) == std::string_view::npos)
-      field.text += ',';
-    return field.text;
-  }
-
-  bool value(std::string_view json) {
-    if (!in_object_) return misplaced();
-    next_piece() += json;
-    return true;
-  }
-
-  bool open(std::string_view bracket) {
-    ++depth_;
-    return value(bracket);
-  }
-
-  bool close(char bracket) {
-    if (depth_ == 0) {
-      in_object_ = false;
-    } else {
-      --depth_;
-      fields_->back().text += bracket;
-    }
-    return true;
-  }
-
-  bool misplaced() {
-    return fail(
-        wrong("the body must be an object such as {\"payload\": ...}, or a list of objects"));
-  }
-  bool fail(Status status) {
-    status_ = std::move(status);
-    return false;
-  }
-
-  Input& input_;
-  std::vector<Field>* fields_;
-  bool in_object_ = false;
-  std::size_t depth_ = 0;  // nesting depth inside a field's value
-  Status status_;
-};
+  return json.expect(']', "',' or ']'") ? Status() : json.error();
+}
 
 bool is_form(const Request& request, std::string_view body) {
-  return body.find('=') < body.find_first_of("{[\"") &&
+  if (body.starts_with('{') || body.starts_with('[')) return false;
+  const std::size_t equals = body.find('=');
+  return equals < body.find('{') && equals < body.find('"') &&
          lower_case(request.header("content-type"))
              .starts_with("application/x-www-form-urlencoded");
 }
@@ -167,17 +107,19 @@ Result<Input> read_input(const Request& request) {
   TextDecoder decoder;
   BATON_RETURN_IF_ERROR(decoder.add(request.body, text));
   BATON_RETURN_IF_ERROR(decoder.end(text));
-  // The parser would take a zero byte for the end.
   if (text.find('\0') != std::string::npos)
     return wrong("the body has zero bytes, as UTF-16 without a byte order mark does: send UTF-8");
-  if (trimmed(text).empty()) return input;
-  if (is_form(request, text)) {
-    BATON_RETURN_IF_ERROR(read_form(trimmed(text), input.fields));
+  const std::string_view content = trimmed(text);
+  if (content.empty() || content == "null") return input;
+  input.has_body = true;
+  if (is_form(request, content)) {
+    BATON_RETURN_IF_ERROR(read_form(content, input.fields));
     return input;
   }
-  FieldCollector collector(input);
-  nlohmann::json::sax_parse(text, &collector);
-  BATON_RETURN_IF_ERROR(collector.status());
+  JsonReader json(text);
+  BATON_RETURN_IF_ERROR(json.take('[') ? read_list(json, input.list.emplace())
+                                       : read_object(json, input.fields));
+  if (!json.expect_end()) return json.error();
   return input;
 }
 

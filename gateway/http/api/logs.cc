@@ -12,6 +12,8 @@ namespace baton::http {
 namespace {
 
 constexpr std::uint32_t kLastLinesBytesMax = 64 * 1024;
+// Follows the cursor in the id of the event `end`.
+constexpr std::string_view kEndMark = ".end";
 
 std::string log_cursor_text(LogCursor cursor) {
   return std::to_string(cursor.token.value()) + "." + std::to_string(cursor.offset);
@@ -22,6 +24,7 @@ Result<LogCursor> parse_log_cursor(std::string_view text) {
     const auto [end, error] = std::from_chars(digits.begin(), digits.end(), number);
     return error == std::errc() && end == digits.end();
   };
+  if (text.ends_with(kEndMark)) text.remove_suffix(kEndMark.size());
   std::uint64_t token = 0;
   std::uint64_t offset = 0;
   if (text.empty() || (parse(take_until(text, '.'), token) && parse(text, offset)))
@@ -46,7 +49,8 @@ class LogEvents : public std::enable_shared_from_this<LogEvents> {
         exchange_(reply.exchange),
         reader_(std::make_shared<client::LogReader>(
             cluster_.loop, cluster_.contents->admin(),
-            client::LogReader::Options{task, from, true, kAskTimeout})) {
+            client::LogReader::Options{task, from, true, kAskTimeout})),
+        position_(from) {
     ++cluster_.event_streams;
   }
   ~LogEvents() { --cluster_.event_streams; }
@@ -71,14 +75,19 @@ class LogEvents : public std::enable_shared_from_this<LogEvents> {
   }
 
   void tell(const LogPage& page) {
+    // EventSource reconnects after every stream, until it gets 204.
+    if (!begun_ && page.ended && page.pieces.empty() &&
+        exchange_->request.header("last-event-id").ends_with(kEndMark))
+      return exchange_->respond({204});
     std::string out;
     for (const LogPiece& piece : page.pieces) {
       JsonWriter json;
-      append_event(out, "log", write_log_piece(json, piece), log_cursor_text(piece.end()));
+      position_ = piece.end();
+      append_event(out, "log", write_log_piece(json, piece), log_cursor_text(position_));
     }
     if (page.ended) {
       JsonWriter nothing;
-      append_event(out, "end", nothing);
+      append_event(out, "end", nothing, log_cursor_text(position_).append(kEndMark));
       return end_with(out);
     }
     send(out.empty() ? ":\n\n" : out);  // Proxies close idle connections.
@@ -109,6 +118,7 @@ class LogEvents : public std::enable_shared_from_this<LogEvents> {
   Cluster& cluster_;
   const ExchangePtr exchange_;
   const std::shared_ptr<client::LogReader> reader_;
+  LogCursor position_;
   bool begun_ = false;
   bool paused_ = false;
 };

@@ -35,14 +35,13 @@ Status take_header_key(const Request& request, TaskOptions& options) {
              : wrong("Idempotency-Key and requestId differ: give one of them");
 }
 
-// Reads "Prefer: wait=30" (RFC 7240). Returns 0 if it is absent.
-Result<Millis> preferred_wait_of(const Request& request) {
+// Reads "Prefer: wait=30". Returns 0 if it is absent or malformed: RFC 7240 allows no error.
+Millis preferred_wait_of(const Request& request) {
   for (std::string_view rest = request.header("prefer"); !rest.empty();) {
     std::string_view preference = take_until(rest, ',');
     if (lower_case(trimmed(take_until(preference, '='))) != "wait") continue;
     const auto wait = parse_typed_duration(unquoted(trimmed(take_until(preference, ';'))));
-    if (!wait.ok()) return wrong("Prefer: " + wait.status().message());
-    return std::min(wait.value(), kWaitMax);
+    return wait.ok() ? std::min(wait.value(), kWaitMax) : Millis(0);
   }
   return Millis(0);
 }
@@ -108,7 +107,8 @@ void produce_one(const Reply& reply, NewTask task, JsonWriter::Key id_key, Milli
       std::move(task), [reply, id_key, wait, first](const ProduceOutcome& outcome) {
         if (!outcome.confirmed()) reply.exchange->refuse(problem_of(outcome));
         if (reply.exchange->over()) return;
-        add_header(reply.exchange->headers, "Location", path_of(outcome.task));
+        add_header(reply.exchange->headers, "Location",
+                   path_of(outcome.task, reply.exchange->request.prefix));
         JsonWriter json;
         Response made =
             write_made(json, id_key, outcome, first).response(outcome.duplicate ? 200 : 201);
@@ -178,11 +178,10 @@ Status create_tasks(Call& call) {
   if (call.list) return create_batch(call);
   BATON_ASSIGN_OR_RETURN(NewTask task, read_new_task(call.fields, "default"));
   // `curl -d "$UNSET"` sends an empty body.
-  if (task.payload.empty() && trimmed(call.request().body).empty())
+  if (task.payload.empty() && !call.has_body)
     return wrong("the body is empty: send an object such as {\"payload\": \"hello\"}");
   BATON_RETURN_IF_ERROR(take_header_key(call.request(), task.options));
-  BATON_ASSIGN_OR_RETURN(const Millis wait, preferred_wait_of(call.request()));
-  produce_one(call.reply, std::move(task), "taskId", wait);
+  produce_one(call.reply, std::move(task), "taskId", preferred_wait_of(call.request()));
   return {};
 }
 

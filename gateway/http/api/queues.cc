@@ -48,6 +48,8 @@ Status read_setting(const Setting& setting, std::string_view given, WallTime now
   } else if (text != "default" && setting.is_time) {
     BATON_ASSIGN_OR_RETURN(const WallTime time, parse_typed_time(given));
     text = rfc3339(time.ms);
+  } else if (const auto count = parse_typed_count(given)) {
+    text = std::to_string(*count);
   } else if (text != "default" && setting.name.ends_with("_bytes")) {
     text = trimmed(given);  // "64MiB" keeps its capitals
   }
@@ -93,7 +95,7 @@ void write_queue_detail(JsonWriter& json, const client::QueueDetail& queue) {
     } else if constexpr (std::is_enum_v<T>) {
       json.text(key, setting_text(all, name));
     } else {
-      json.number(key, value);
+      json.number(key, std::min<std::uint64_t>(value, INT64_MAX));  // the API's integers are signed
     }
   });
 }

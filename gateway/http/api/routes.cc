@@ -1,5 +1,7 @@
 #include "gateway/http/api/routes.h"
 
+#include <algorithm>
+#include <cstdint>
 #include <string>
 #include <utility>
 
@@ -16,7 +18,9 @@ Status list_routes(Call& call);
 
 Status show_document(Call& call) {
   BATON_RETURN_IF_ERROR(call.fields.check());
-  call.reply.exchange->respond({200, kJsonType, kOpenApi});
+  std::string document = kOpenApi;
+  document.insert(document.find(R"(/api/v1")"), call.request().prefix.value_or(""));  // "servers"
+  call.reply.exchange->respond({200, kJsonType, std::move(document)});
   return {};
 }
 
@@ -107,22 +111,52 @@ Status list_routes(Call& call) {
   return {};
 }
 
+// A proxy may have decoded the %2F in the name of a queue or a manager.
+enum class Names : std::uint8_t { kOneSegment, kWithSlashes };
+
+// Removes and returns the part of `path` that stands for `wanted`. In a pattern, at most one segment
+// follows a name.
+std::string_view take_part(std::string_view& path, std::string_view wanted, bool is_last,
+                           Names names) {
+  if (names == Names::kOneSegment || (wanted != "{queue}" && wanted != "{name}"))
+    return take_until(path, '/');
+  if (path.ends_with('/')) path.remove_suffix(1);
+  const std::string_view name = is_last ? path : path.substr(0, path.rfind('/'));
+  path.remove_prefix(std::min(name.size() + 1, path.size()));
+  return name;
+}
+
 // A "/" at the end makes no difference.
-bool matches(std::string_view pattern, std::string_view path) {
+bool matches(std::string_view pattern, std::string_view path, Names names) {
   while (!pattern.empty() || !path.empty()) {
     const std::string_view wanted = take_until(pattern, '/');
-    const std::string_view given = take_until(path, '/');
+    const std::string_view given = take_part(path, wanted, pattern.empty(), names);
     if (wanted.starts_with('{') ? given.empty() : wanted != given) return false;
   }
   return true;
 }
 
-Status read_path(std::string_view pattern, std::string_view path, Call& call) {
+// "GET /queues/mail/pause" is the wrong method, unless a proxy says that it has rewritten the path.
+Names names_in(std::string_view path, const Request& request) {
+  const auto fits = [&](const Route& route) {
+    return matches(route.pattern, path, Names::kOneSegment);
+  };
+  return !request.prefix && std::ranges::any_of(kRoutes, fits) ? Names::kOneSegment
+                                                               : Names::kWithSlashes;
+}
+
+Result<TaskId> task_in_path(std::string_view given) {
+  Result<TaskId> task = parse_task_id(given);
+  if (task.ok() || given.find_first_not_of("0123456789") != std::string_view::npos) return task;
+  return Status(ErrorCode::kNotFound, "no task has this id");
+}
+
+Status read_path(std::string_view pattern, std::string_view path, Names names, Call& call) {
   while (!pattern.empty()) {
     const std::string_view wanted = take_until(pattern, '/');
-    const std::string_view given = take_until(path, '/');
+    const std::string_view given = take_part(path, wanted, pattern.empty(), names);
     if (wanted == "{id}") {
-      BATON_ASSIGN_OR_RETURN(call.task, parse_task_id(given));
+      BATON_ASSIGN_OR_RETURN(call.task, task_in_path(given));
     } else if (wanted == "{token}") {
       BATON_ASSIGN_OR_RETURN(call.token, parse_token(given));
     } else if (wanted == "{agent}") {
@@ -137,13 +171,38 @@ Status read_path(std::string_view pattern, std::string_view path, Call& call) {
   return {};
 }
 
-Status run(const Route& route, std::string_view path, Reply reply) {
-  BATON_ASSIGN_OR_RETURN(Input input, read_input(reply.exchange->request));
-  if (input.list && route.handle != create_tasks)
-    return wrong("the body must be an object, not a list");
-  Call call{std::move(reply), Fields(std::move(input.fields)), std::move(input.list)};
-  BATON_RETURN_IF_ERROR(read_path(route.pattern, path, call));
+// PHP writes an object without fields as []. Where a list may come, only the query can tell.
+bool means_no_fields(const Input& input, bool takes_list) {
+  const auto of_one_task = [](const Field& field) { return field.name != "queue"; };
+  return input.list && input.list->empty() &&
+         (!takes_list || std::ranges::any_of(input.fields, of_one_task));
+}
+
+Status run(const Route& route, std::string_view path, Names names, Reply reply,
+           Result<Input> read) {
+  BATON_ASSIGN_OR_RETURN(Input input, std::move(read));
+  const bool takes_list = route.handle == create_tasks;
+  if (means_no_fields(input, takes_list)) input.list.reset();
+  if (input.list && !takes_list) return wrong("the body must be an object, not a list");
+  Call call{std::move(reply), Fields(std::move(input.fields)), std::move(input.list),
+            input.has_body};
+  BATON_RETURN_IF_ERROR(read_path(route.pattern, path, names, call));
   return route.handle(call);
+}
+
+void read_and_run(const Route& route, std::string_view path, Names names, const Reply& reply) {
+  const auto then = [&route, path, names, reply](Result<Input> read) {
+    if (const Status status = run(route, path, names, reply, std::move(read)); !status.ok())
+      reply.exchange->refuse({status});
+  };
+  Request& request = reply.exchange->request;
+  const std::size_t bytes = request.body.size();
+  if (bytes <= kLoopBytesMax) return then(read_input(request));
+  Request own;
+  own.query = request.query;
+  own.headers = request.headers;
+  own.body = std::move(request.body);
+  reply.exchange->aside(bytes, [own = std::move(own)] { return read_input(own); }, then);
 }
 
 }  // namespace
@@ -154,15 +213,15 @@ bool serve_api(Cluster& cluster, const ExchangePtr& exchange) {
   path.remove_prefix(path.starts_with("/api/v1") ? 7 : 4);
   std::string_view method = exchange->request.method;
   if (method == "HEAD") method = "GET";
+  const Names names = names_in(path, exchange->request);
   for (const Route& route : kRoutes) {
-    if (route.method != method || !matches(route.pattern, path)) continue;
-    if (const Status status = run(route, path, {cluster, exchange}); !status.ok())
-      exchange->refuse({status});
+    if (route.method != method || !matches(route.pattern, path, names)) continue;
+    read_and_run(route, path, names, {cluster, exchange});
     return true;
   }
   std::string allowed;
   for (const Route& route : kRoutes) {
-    if (matches(route.pattern, path))
+    if (matches(route.pattern, path, names))
       allowed.append(route.method).append(route.method == "GET" ? ", HEAD, " : ", ");
   }
   if (!allowed.empty()) exchange->respond(other_method(method, allowed + "OPTIONS"));

@@ -8,7 +8,8 @@ namespace baton::http {
 
 std::string checked_text(Fields& fields, Fields::Name name, std::optional<std::string> value) {
   if (!value) return {};
-  if (value->size() > kTaskTextBytesMax) fields.judge(name, wrong("it has more than 200 bytes"));
+  if (value->size() > kTaskTextBytesMax)
+    fields.judge(name, wrong("it has more than 200 bytes in UTF-8"));
   if (!is_utf8(*value)) fields.judge(name, wrong("it is not UTF-8"));
   return std::move(*value);
 }

@@ -39,7 +39,9 @@ std::string_view word_of(client::TaskState state) {
   return state == client::TaskState::kNone ? std::string_view() : to_string(state);
 }
 
-std::string path_of(TaskId task) { return "/api/v1/tasks/" + to_string(task); }
+std::string path_of(TaskId task, const std::optional<std::string>& prefix) {
+  return prefix.value_or("") + "/api/v1/tasks/" + to_string(task);
+}
 
 JsonWriter& write_state(JsonWriter& json, TaskId task, client::TaskState state) {
   return write_state(json, task, state, status_of(state));

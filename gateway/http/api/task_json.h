@@ -15,7 +15,7 @@ std::string_view status_of(client::TaskState state, bool started = false);
 std::string_view status_of(const client::TaskInfo& task);
 // Empty for kNone.
 std::string_view word_of(client::TaskState state);
-std::string path_of(TaskId task);
+std::string path_of(TaskId task, const std::optional<std::string>& prefix);
 
 // Each writes members into the object that is open.
 JsonWriter& write_state(JsonWriter& json, TaskId task, client::TaskState state);

@@ -1,6 +1,7 @@
 // Handlers that list and show tasks.
 
 #include <algorithm>
+#include <functional>
 #include <utility>
 
 #include "common/base/text/utf8.h"
@@ -126,18 +127,22 @@ void reply_with_result(const Reply& reply, const client::TaskInfo& task, const s
     write_logs(json, log.empty() ? task.reason : log);
     return reply.exchange->respond(json.response());
   }
+  const auto write = [json, log](const Result<client::TaskResult>& found) mutable {
+    std::string_view output;
+    if (found.ok()) {
+      json.bytes("result", found.value().result)
+          .text_if_any("resultType", found.value().content_type);
+      if (is_utf8(found.value().result)) output = found.value().result;
+    } else {  // the result's manager may be down; still report the status
+      Problem{found.status()}.write(json.object("resultError")).end();
+    }
+    write_logs(json, log.empty() ? output : log);
+    return json.response();
+  };
   reply.cluster.contents->admin().task_result(
-      task.task, kAskTimeout, [reply, json, log](const Result<client::TaskResult>& found) mutable {
-        std::string_view output;
-        if (found.ok()) {
-          json.bytes("result", found.value().result)
-              .text_if_any("resultType", found.value().content_type);
-          if (is_utf8(found.value().result)) output = found.value().result;
-        } else {  // the result's manager may be down; still report the status
-          Problem{found.status()}.write(json.object("resultError")).end();
-        }
-        write_logs(json, log.empty() ? output : log);
-        reply.exchange->respond(json.response());
+      task.task, kAskTimeout, [reply, write](Result<client::TaskResult> found) {
+        const std::size_t bytes = found.ok() ? found.value().result.size() : 0;
+        reply.aside(bytes, std::bind_front(write, std::move(found)));
       });
 }
 

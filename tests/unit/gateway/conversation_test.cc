@@ -1,5 +1,8 @@
 #include "gateway/http/conversation.h"
 
+#include <array>
+#include <vector>
+
 #include <catch2/catch.hpp>
 
 #include "tests/support/manual_loop.h"
@@ -12,6 +15,20 @@ using namespace std::chrono_literals;
 using Catch::Contains;
 using Catch::EndsWith;
 using Catch::StartsWith;
+
+// A loop in which time also passes while a closure runs.
+struct WorkingLoop final : Loop {
+  [[nodiscard]] MonoTime now() const override { return manual.now() + worked; }
+  [[nodiscard]] WallTime wall_now() const override { return manual.wall_now(); }
+  void post(Closure closure) override { manual.post(std::move(closure)); }
+  TimerId call_at(MonoTime at, Closure closure) override {
+    return manual.call_at(at - worked, std::move(closure));
+  }
+  void cancel(TimerId timer) override { manual.cancel(timer); }
+
+  testing::ManualLoop manual;
+  Duration worked{};
+};
 
 // Echoes path and body. The test itself answers requests for /later.
 struct Talk {
@@ -108,6 +125,112 @@ TEST_CASE("a body is asked for, and has the more time the more of it comes") {
   CHECK(talk.server.body_bytes == 0);
 }
 
+TEST_CASE("Expect is answered even without a body, but not in HTTP/1.0") {
+  CHECK_THAT(Talk().say(post(0, "Expect: 100-Continue\r\n")),
+             StartsWith("HTTP/1.1 100 Continue\r\n\r\nHTTP/1.1 200"));
+  CHECK(Talk().say("POST / HTTP/1.0\r\nContent-Length: 1\r\nExpect: 100-continue\r\n\r\n").empty());
+}
+
+TEST_CASE("the absolute form names the host and the path") {
+  const auto [target, host, path, query] =
+      GENERATE(table<std::string, std::string, std::string, std::string>({
+          {"HTTP://a:1/b/c?d", "a:1", "/b/c", "d"},
+          {"https://a", "a", "/", ""},
+          {"http://a?b=/c", "a", "/", "b=/c"},
+          {"/b?http://a/", "x", "/b", "http://a/"},
+      }));
+  const std::string all = get(target);
+  std::string_view bytes = all;
+  RequestReader reader(0);
+  CHECK_FALSE(reader.read(bytes));
+  CHECK(reader.request().header("host") == host);
+  CHECK(reader.request().path == path);
+  CHECK(reader.request().query == query);
+}
+
+TEST_CASE("a proxy's prefix is taken only if it is a plain path") {
+  const auto [header, prefix] = GENERATE(table<std::string, std::string>({
+      {"/Baton/", "/Baton"},
+      {"/a/, /b%20c", "/a/b%20c"},
+      {"/", ""},
+      {"//other.example", "none"},
+      {"/\\other.example", "none"},
+      {"https://other.example", "none"},
+      {"/a\"b", "none"},
+      {"/" + std::string(200, 'a'), "none"},
+  }));
+  const std::string all = post(0, "X-Forwarded-Prefix: " + header + "\r\n");
+  std::string_view bytes = all;
+  RequestReader reader(0);
+  CHECK_FALSE(reader.read(bytes));
+  CHECK(reader.request().prefix.value_or("none") == prefix);
+}
+
+TEST_CASE("costly requests take turns, and leave the loop to others in between") {
+  WorkingLoop loop;
+  std::string order;
+  ServerState server{loop, 0, [&](const ExchangePtr& exchange) {
+                       loop.worked += LoopShare::kStretchMax;
+                       order += exchange->request.path;
+                       exchange->respond({204});
+                     }};
+  std::array<testing::MemoryCaller, 2> callers;
+  std::vector<std::shared_ptr<Conversation>> conversations;
+  for (testing::MemoryCaller& caller : callers) {
+    conversations.push_back(std::make_shared<Conversation>(server, caller.stream(), [] {}));
+    conversations.back()->start();
+  }
+  callers[0].send(get("/a") + get("/a") + get("/a"));
+  callers[1].send(get("/b") + get("/b"));
+  callers[1].stop_sending();
+  do {
+    order += ' ';
+  } while (loop.manual.run_one());
+  CHECK(trimmed(order) == "/a /a /b /a /b");
+  callers[1].receive();
+  CHECK(callers[1].closed());
+}
+
+TEST_CASE("large texts are left to the worker") {
+  Talk talk;
+  testing::ManualWorker worker(talk.loop);
+  talk.server.worker = &worker;
+  talk.say(get("/later"));
+  std::string steps;
+  const auto text = std::make_shared<char>();
+  const auto set_aside = [&](std::size_t bytes) {
+    talk.waiting->aside(
+        bytes, [&steps, text] { return steps += "make "; },
+        [&](const std::string& made) {
+          steps = made + "then ";
+          talk.waiting->hooks = {.on_gone = [&] { steps += "gone"; },
+                                 .on_closing = [&] { steps += "closing"; }};
+        });
+  };
+  set_aside(kLoopBytesMax);
+  CHECK(std::exchange(steps, "") == "make then ");
+  talk.waiting->hooks = {};
+  set_aside(kLoopBytesMax + 1);
+  CHECK(steps.empty());
+  std::string wanted = "make then ";
+  SECTION("and the handler goes on afterwards") {}
+  SECTION("and the handler then learns that its caller has hung up") {
+    talk.caller.stop_sending();
+    wanted += "gone";
+  }
+  SECTION("or that the door closes") {
+    talk.conversation->wind_up();
+    wanted += "closing";
+  }
+  SECTION("and are freed at once when the connection breaks") {
+    talk.caller.break_off();
+    CHECK(text.use_count() == 1);
+    wanted = "";
+  }
+  testing::run_until_idle(talk.loop, worker);
+  CHECK(steps == wanted);
+}
+
 TEST_CASE("a header that trickles in gains no time") {
   Talk talk;
   for (const char byte : std::string("GET /slowly")) {
@@ -155,6 +278,47 @@ TEST_CASE("a caller who stops sending is answered, unless the handler takes that
   talk.waiting->respond({204});
   CHECK(gone == waits_long);
   CHECK(talk.caller.receive().empty() == waits_long);
+  CHECK(talk.caller.closed());
+}
+
+TEST_CASE("a brief wait is answered after a half-close, but not after a hang-up") {
+  Talk talk;
+  talk.say(get("/later"));
+  bool gone = false;
+  talk.waiting->hooks = {.on_gone = [&] { gone = true; }, .brief = true};
+  SECTION("the end follows the request") {
+    talk.caller.stop_sending();
+    talk.pass(3s);
+    talk.waiting->respond({204});
+    CHECK_THAT(talk.caller.receive(), StartsWith("HTTP/1.1 204 No Content\r\n"));
+    CHECK_FALSE(gone);
+  }
+  SECTION("the first word of the answer meets a reset") {
+    talk.caller.stop_sending();
+    CHECK(talk.caller.receive() == "HTTP/1.1 ");
+    talk.caller.break_off();
+    CHECK(gone);
+  }
+  SECTION("the end comes later") {
+    talk.pass(1s);
+    talk.caller.stop_sending();
+    CHECK(gone);
+  }
+  CHECK(talk.caller.closed());
+}
+
+TEST_CASE("a caller has time to read what the buffers on the way have taken") {
+  const auto [taken, time] =
+      GENERATE(table<std::size_t, Duration>({{100 << 10, 30s}, {2 << 20, 128s}, {8 << 20, 5min}}));
+  Talk talk;
+  talk.say(get("/later"));
+  talk.waiting->begin_stream({200, kTextType});
+  talk.waiting->write(std::string(taken, 'x'));
+  talk.caller.receive();
+  talk.waiting->write("more");
+  talk.pass(time - 1s);
+  CHECK_FALSE(talk.caller.closed());
+  talk.pass(2s);
   CHECK(talk.caller.closed());
 }
 
