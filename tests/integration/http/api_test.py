@@ -3,6 +3,7 @@
 import gzip
 import json
 import re
+import unittest
 from typing import Any
 
 from agent_process import AgentProcess
@@ -278,7 +279,9 @@ def a_log_is_read_in_pages_and_as_events() -> None:
         (cursor, data), = re.findall(r"id: (.*)\nevent: log\ndata: (.*)", api(log, Accept="text/event-stream").decode())
         expect(json.loads(data), piece | {"text": "1\n2\n3\n4\n5\n6\n7\n8\n9\n"})
         expect(events.until(cause="output")[-1]["pieces"], [json.loads(data)])
-        expect(api(log, Accept="text/event-stream", Last_Event_ID=cursor), b"retry: 1000\n\nevent: end\ndata: {}\n\n")
+        end = api(log, Accept="text/event-stream", Last_Event_ID=cursor).decode()
+        expect(end, f"retry: 1000\n\nid: {cursor}.end\nevent: end\ndata: {{}}\n\n")
+        api(log, status=204, Accept="text/event-stream", Last_Event_ID=f"{cursor}.end")
         kept = [piece | {"text": "1\n2\n3"}, {"attempt": 1, "omittedBytes": 8}, piece | {"text": "\n8\n9\n"}]
         expect(api(log), {"pieces": kept, "cursor": cursor, "more": False, "ended": True})
         expect(api(f"{log}?cursor={cursor}"), {"pieces": [], "cursor": cursor})
@@ -286,6 +289,24 @@ def a_log_is_read_in_pages_and_as_events() -> None:
         expect(api(f"GET /tasks/{task}"), {"logs": ["8", "9"]})
         trio.managers[0].kill()
         expect(api(log)["pieces"][0], {"unavailableBytes": 5, "manager": "m1"})
+
+
+def an_event_source_stops_after_a_log_without_output() -> None:
+    task = A.make("default")
+    A(f"POST /tasks/{task}/cancel")
+    last, = re.findall(r"id: (.*)", A(f"GET /tasks/{task}/logs", Accept="text/event-stream").decode())
+    B(f"GET /tasks/{task}/logs", status=204, Accept="text/event-stream", Last_Event_ID=last)
+
+
+def integers_and_lengths_are_described_as_they_are() -> None:
+    for schema in re.findall(r"{[^{}]*}", json.dumps(DOCUMENT)):
+        assert '"type": "integer"' not in schema or '"format": "int64"' in schema, schema
+        assert '"maxLength"' not in schema or '"x-maxBytes"' in schema, schema
+    A("PATCH /queues/huge", {"maxBytes": 2**64 - 1})
+    for name, field in DOCUMENT["components"]["schemas"]["NewTask"]["properties"].items():
+        if "x-maxBytes" in field:
+            A.make("huge", **{name: "é" * (field["x-maxBytes"] // 2)})
+            assert "bytes" in A("POST /tasks", {name: "é" * (field["x-maxBytes"] // 2) + "e"}, 400)["detail"]
 
 
 def other_sites_are_kept_out() -> None:
@@ -338,6 +359,12 @@ def the_check_notices_a_field_too_many_too_few_or_of_another_type() -> None:
         raise AssertionError(f"{value} passed")
 
 
+def the_check_notices_an_answer_that_fits_two_choices() -> None:
+    choices = [{"properties": {"a": {}}}, {"properties": {"a": {}, "b": {}}}]
+    with unittest.TestCase().assertRaisesRegex(AssertionError, "valid under each of"):
+        check({"oneOf": choices}, "", {"a": 1, "b": 2})
+
+
 with Trio(managers=2, http=True) as TRIO:
     A, B = (Api(manager.http) for manager in TRIO.managers)
     run_cases([
@@ -356,8 +383,11 @@ with Trio(managers=2, http=True) as TRIO:
         agents_are_shown_and_steered_and_their_tasks_migrate,
         the_cluster_is_shown_and_a_lost_manager_removed,
         a_log_is_read_in_pages_and_as_events,
+        an_event_source_stops_after_a_log_without_output,
+        integers_and_lengths_are_described_as_they_are,
         other_sites_are_kept_out,
         the_server_has_the_paths_methods_and_fields_of_the_document,
         every_status_and_field_of_the_document_was_seen,
         the_check_notices_a_field_too_many_too_few_or_of_another_type,
+        the_check_notices_an_answer_that_fits_two_choices,
     ])

@@ -3,6 +3,7 @@ import http.client
 import json
 import re
 from collections.abc import Iterator
+from datetime import datetime
 from pathlib import Path
 from typing import Any
 
@@ -10,29 +11,38 @@ import jsonschema
 
 ROOT = Path(__file__).resolve().parents[3]
 DOCUMENT = json.loads((ROOT / "gateway/http/openapi.json").read_text())
+FORMATS = jsonschema.FormatChecker(())
+FORMATS.checks("int64")(lambda value: not isinstance(value, int) or -2**63 <= value < 2**63)
+FORMATS.checks("date-time", ValueError)(lambda value: not isinstance(value, str) or datetime.fromisoformat(value).tzinfo)
 
 
-def resolved(node: Any, document: Any, closed: bool) -> Any:
-    """Returns the schema with references resolved and, if `closed`, additional fields forbidden."""
+def resolved(node: Any, document: Any) -> Any:
+    """Returns the schema with its references resolved, and nothing else changed."""
     if isinstance(node, list):
-        return [resolved(item, document, closed) for item in node]
+        return [resolved(item, document) for item in node]
     if not isinstance(node, dict):
         return node
     if "$ref" in node:
         *_, kind, name = node["$ref"].split("/")
-        return {**resolved(document["components"][kind][name], document, closed), "$comment": name}
-    if not closed and "oneOf" in node:  # Only closed choices exclude each other.
-        node = {"anyOf" if key == "oneOf" else key: value for key, value in node.items()}
-    no_more = {"additionalProperties": False} if closed and "properties" in node else {}
-    return {key: resolved(value, document, closed) for key, value in node.items()} | no_more
+        return {**resolved(document["components"][kind][name], document), "$comment": name}
+    return {key: resolved(value, document) for key, value in node.items()}
 
 
-def operations_of(document: Any, closed: bool) -> dict[str, Any]:
-    return {f"{method.upper()} {path}": operation for path, methods in resolved(document["paths"], document, closed).items()
+def operations_of(document: Any) -> dict[str, Any]:
+    return {f"{method.upper()} {path}": operation for path, methods in resolved(document["paths"], document).items()
             for method, operation in methods.items()}
 
 
-OPERATIONS = operations_of(DOCUMENT, closed=True)
+def closed(node: Any) -> Any:
+    """Returns the schema with additional fields forbidden."""
+    if isinstance(node, list):
+        return [closed(item) for item in node]
+    if not isinstance(node, dict):
+        return node
+    return {key: closed(value) for key, value in node.items()} | ({"additionalProperties": False} if "properties" in node else {})
+
+
+OPERATIONS = operations_of(DOCUMENT)
 SEEN: set[str] = set()  # "GET /tasks 200", "Task.queue"
 
 
@@ -51,9 +61,11 @@ def fields_of(schema: Any, owner: str, value: Any = None) -> Iterator[str]:
             yield from fields_of(inner, f"{owner}.{name}", value and value[name])
 
 
-def check(schema: Any, owner: str, value: Any) -> None:
-    for error in jsonschema.Draft202012Validator(schema).iter_errors(value):
-        raise AssertionError(f"{owner}: {list(error.path)}: {error.message[:500]}")
+def check(schema: Any, owner: str, value: Any, complete: bool = True) -> None:
+    """The value must fit the schema as it is. If that is `complete`, it must also describe every field."""
+    for form in [schema, closed(schema)] if complete else [schema]:
+        for error in jsonschema.Draft202012Validator(form, format_checker=FORMATS).iter_errors(value):
+            raise AssertionError(f"{owner}: {list(error.path)}: {error.message[:500]}")
     SEEN.update(fields_of(schema, owner, value))
 
 
@@ -68,6 +80,7 @@ class Api:
     def __init__(self, address: str, operations: dict[str, Any] = OPERATIONS) -> None:
         self.address = address
         self.operations = operations
+        self.complete = operations is OPERATIONS  # An earlier release's document lacks the newer fields.
         self.headers = http.client.HTTPMessage()  # of the last answer
 
     def send(self, request: str, body: Any = None, **headers: str) -> http.client.HTTPConnection:
@@ -94,7 +107,7 @@ class Api:
         schema = None if status == 204 else described["content"][self.headers.get_content_type()].get("schema")
         if schema is None:
             return data
-        check(schema, name, json.loads(data))
+        check(schema, name, json.loads(data), self.complete)
         return json.loads(data)
 
     def __call__(self, request: str, body: Any = None, status: int = 200, **headers: str) -> Any:
@@ -114,6 +127,7 @@ class Events:
 
     def __init__(self, api: Api, query: str = "", **headers: str) -> None:
         self._schemas = api.operations["GET /events"]["responses"]["200"]["content"]["text/event-stream"]["x-events"]
+        self._complete = api.complete
         self._connection = api.send(f"GET /events?{query}", **headers)
         self._response = self._connection.getresponse()
         expect(self._response.status, 200)
@@ -133,7 +147,7 @@ class Events:
             lines[key] = value
         self.last_id = lines.get("id", self.last_id)
         data = json.loads(lines["data"])
-        check(self._schemas[lines["event"]], lines["event"], data)
+        check(self._schemas[lines["event"]], lines["event"], data, self._complete)
         return {"event": lines["event"], **data}
 
     def until(self, **wanted: str) -> list[Any]:

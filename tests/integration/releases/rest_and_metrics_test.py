@@ -56,15 +56,18 @@ def breaks(was: Any, now: Any, path: str, in_request: bool = False) -> Iterator[
 
 def all_that_was_described_still_is() -> None:
     with Trio(managers=1, http=True) as trio:
-        today = operations_of(json.loads(ask(trio.managers[0].http, "/api/v1/openapi.json")[1]), closed=False)
+        today = operations_of(json.loads(ask(trio.managers[0].http, "/api/v1/openapi.json")[1]))
     for release in recorded("rest"):
-        found = list(breaks(operations_of(json.loads((release / "openapi.json").read_text()), closed=False), today, release.name))
+        found = list(breaks(operations_of(json.loads((release / "openapi.json").read_text())), today, release.name))
         assert not found, "\n".join(found)
 
 
 def every_request_is_answered_as_it_was() -> None:
     for release in recorded("rest"):
-        operations = operations_of(json.loads((release / "openapi.json").read_text()), closed=False)
+        operations = operations_of(json.loads((release / "openapi.json").read_text()))
+        if release.name == "rest_0_2_0":  # Its own answer to `Prefer: wait` matched two of these choices.
+            choices = operations["POST /tasks"]["responses"]["200"]["content"]["application/json"]["schema"]
+            choices["anyOf"] = choices.pop("oneOf")
         SEEN.clear()
         flags = ("--label", "gpu", "--allow", "shell")
         with Trio(managers=2, http=True) as trio, AgentProcess(trio, "ada", *flags), AgentProcess(trio, "bob", *flags):
