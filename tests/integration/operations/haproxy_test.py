@@ -8,7 +8,7 @@ from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
-from operator_tools import DEPLOY, PATIENCE, ask_on, connect, expect, metrics, post, running
+from operator_tools import DEPLOY, PATIENCE, ask, ask_on, connect, expect, hang_up_while_waiting, metrics, post, running
 from proxy import HAPROXY, proxy_for
 from trio import Trio, await_condition, run_cases
 
@@ -94,6 +94,12 @@ def without_a_center_tasks_are_still_taken() -> None:
         expect(sorted(row["id"] for row in trio.consume("q", 2, managers=proxy.frames)), sorted(ids))
 
 
+def hang_ups_and_large_headers_are_passed_on() -> None:
+    with Trio(managers=1, http=True) as trio, proxy_for(trio) as proxy:
+        hang_up_while_waiting(proxy.http)
+        expect(ask(proxy.http, "/api/v1/info", **{f"X-{number}": "x" * 245 for number in range(126)})[0], 200)
+
+
 if __name__ == "__main__":
     run_cases([haproxy_accepts_the_file_without_a_warning, a_manager_drains_and_comes_back_without_a_failed_request,
-               without_a_center_tasks_are_still_taken])
+               without_a_center_tasks_are_still_taken, hang_ups_and_large_headers_are_passed_on])

@@ -48,6 +48,21 @@ def post(address: str, path: str, body: object) -> Any:
     return json.loads(text)
 
 
+def hang_up_while_waiting(address: str, prefix: str = "") -> None:
+    """Shows that a worker that has left gets no task."""
+    queue = f"{prefix}/api/v1/queues/left"
+
+    def await_waiting(workers: int) -> None:
+        await_condition(lambda: json.loads(ask(address, queue)[1]).get("waitingWorkers", 0) == workers, PATIENCE, f"{workers} wait")
+
+    with contextlib.closing(connect(address)) as worker:
+        worker.request("POST", f"{queue}/claims?wait=5m&lease=1h")
+        await_waiting(1)
+    await_waiting(0)
+    expect(ask(address, f"{prefix}/api/v1/tasks", {"queue": "left"})[0], 201)
+    expect([claim["attempt"] for claim in json.loads(ask(address, f"{queue}/claims?wait=50", {})[1])["claims"]], [1])
+
+
 def failed_checks(daemon: Daemon) -> set[str]:
     status, text = ask(daemon.http, "/readyz?verbose")
     failed = set(re.findall(r"^\[-\](\w+)", text, re.M))

@@ -1,0 +1,28 @@
+"""The example of docs/operations.md in a real nginx, in front of a trio."""
+import contextlib
+import re
+import socket
+from collections.abc import Iterator
+
+from operator_tools import DEPLOY, PATIENCE, await_ready, program, running
+from trio import Trio, await_condition
+
+EXAMPLE = re.findall(r"```nginx\n(.*?)```", (DEPLOY.parent / "docs/operations.md").read_text(), re.S)[0]
+FOLDERS = "".join(f"{kind}_temp_path .; " for kind in ("client_body", "proxy", "fastcgi", "uwsgi", "scgi"))
+
+
+@contextlib.contextmanager
+def nginx_for(trio: Trio, example: str = EXAMPLE) -> Iterator[str]:
+    """Yields its address. A socket that is bound but does not listen keeps other processes from taking the port."""
+    await_ready(*trio.daemons())
+    with socket.socket() as front:
+        front.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+        front.bind(("127.0.0.1", 0))
+        ours = {"8000": f"127.0.0.1:{front.getsockname()[1]}", "8080": trio.managers[0].http, "8081": trio.managers[-1].http}
+        block = re.sub(r"127\.0\.0\.1:(\d+)", lambda found: ours[found[1]], example)
+        (trio.folder / "nginx.pid").unlink(missing_ok=True)
+        (trio.folder / "nginx.conf").write_text(
+            f"daemon off; master_process off; pid nginx.pid; events {{}} http {{ access_log off; {FOLDERS}\n{block} }}")
+        with running([program("nginx"), "-p", str(trio.folder), "-c", "nginx.conf", "-e", "stderr"], trio.folder / "nginx.log"):
+            await_condition((trio.folder / "nginx.pid").exists, PATIENCE, "nginx listens")
+            yield ours["8000"]
