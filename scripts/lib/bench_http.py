@@ -12,6 +12,7 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
+from bench_stalls import stalls
 from operator_tools import ask, await_ready, connect, program, running
 from proxy import proxy_for
 from trio import Trio, await_condition
@@ -125,7 +126,7 @@ def watched(seconds: int) -> Iterator[Figure]:
 
 
 def main() -> None:
-    parts = {part.__name__: part for part in (direct, proxy, reads, watched)}
+    parts = {part.__name__: part for part in (direct, proxy, reads, watched, stalls)}
     parser = argparse.ArgumentParser("scripts/bench_http.sh")
     parser.add_argument("--runs", type=int, default=5)
     parser.add_argument("--seconds", type=int, default=3)
