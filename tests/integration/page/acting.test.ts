@@ -1,6 +1,7 @@
 // Actions on the page show their count first, and then change exactly those tasks.
 import assert from "node:assert/strict";
 import type { Page } from "playwright-core";
+import { until } from "./cluster";
 import { cluster, open, press, region, row, sees, stateIs, suite, test } from "./suite";
 
 const answer = (page: Page, question: string, button: string) =>
@@ -131,6 +132,14 @@ suite("acting on the page", () => {
     await isTold(page, "119 tasks cancelled. Not confirmed for 1 task.");
     assert.equal((await cluster.queue("bulk")).ready, 1);
   });
+
+  test("below a path of nginx, a queue with a slash is shown and paused", (page) =>
+    cluster.behindNginx(async () => {
+      await cluster.create("team/mail");
+      await open(page, "queues/team%2Fmail");
+      await press(page, "Pause team/mail");
+      await until("it is paused", async () => (await cluster.queue("team/mail")).paused);
+    }));
 
   test("the keyboard is enough", async (page) => {
     await cluster.create("keys", 3);

@@ -44,6 +44,16 @@ export class Cluster {
     await this.answer();
   }
 
+  /** While `body` runs, everything goes through the nginx of docs/operations.md. */
+  async behindNginx(body: () => Promise<void>): Promise<void> {
+    const direct = this.address;
+    this.daemons.stdin.write('["nginx"]\n');
+    this.address = await this.answer();
+    await body().finally(() => {
+      this.address = direct;
+    });
+  }
+
   private async answer(): Promise<string> {
     const { done, value } = await this.lines.next();
     assert.ok(!done, "daemons.py has ended");

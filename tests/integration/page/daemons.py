@@ -3,18 +3,23 @@
 
 Prints the HTTP address of m1. Then takes one order a line, as a JSON list, and answers each with a line:
 ["kill", NAME], ["start", NAME] of a daemon, ["baton", NAME, MANAGER, ARGUMENT...] in the background,
-["agent", NAME, MANAGER, FLAG...] likewise.
+["agent", NAME, MANAGER, FLAG...] likewise. ["nginx"] is answered with the page's address behind that proxy.
 """
+import contextlib
 import json
 import os
 import subprocess
 import sys
+from pathlib import Path
 
 from trio import Trio, await_condition
 from watched import Watched
 
+sys.path.append(str(Path(__file__).resolve().parents[1] / "operations"))
+from nginx import nginx_for  # noqa: E402  (the path must be set first)
 
-def serve(trio: Trio) -> None:
+
+def serve(trio: Trio, proxies: contextlib.ExitStack) -> None:
     daemons = {daemon.name: daemon for daemon in trio.daemons()}
     programs: dict[str, Watched] = {}
 
@@ -37,6 +42,9 @@ def serve(trio: Trio) -> None:
             case ["agent", name, manager, *flags]:
                 launch(name, manager, "agent", "--name", name, "--work-dir", str(trio.folder / name),
                        "--log-level", "error", *flags)
+            case ["nginx"]:
+                print(f"http://{proxies.enter_context(nginx_for(trio))}/baton", flush=True)
+                continue
             case order:
                 raise ValueError(f"no such order: {order}")
         print("done", flush=True)
@@ -45,5 +53,5 @@ def serve(trio: Trio) -> None:
 
 
 if __name__ == "__main__":
-    with Trio(http=True) as TRIO:
-        serve(TRIO)
+    with Trio(http=True) as TRIO, contextlib.ExitStack() as PROXIES:
+        serve(TRIO, PROXIES)
