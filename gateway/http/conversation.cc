@@ -271,7 +271,7 @@ void Conversation::set_aside(Closure job, Closure then) {
   const auto work = [wanted] {
     if (const auto kept = wanted.lock()) (*kept)();
   };
-  server_.worker->run(work, [wanted, weak = weak_from_this()] {
+  const auto go_on = [wanted, weak = weak_from_this()] {
     const auto self = weak.lock();
     if (!self || wanted.expired()) return;
     self->job_.reset();
@@ -279,6 +279,11 @@ void Conversation::set_aside(Closure job, Closure then) {
     // The handler may have set its hooks only now.
     if (self->winding_up_) self->run_hook(&Exchange::Hooks::on_closing);
     self->advance();
+  };
+  // Many jobs may have ended while the loop was busy, so what follows them takes turns too.
+  server_.worker->run(work, [go_on, weak = weak_from_this()] {
+    if (const auto self = weak.lock())
+      self->server_.share.admits() ? go_on() : self->server_.share.wait(go_on);
   });
 }
 
