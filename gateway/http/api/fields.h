@@ -26,7 +26,8 @@ struct Field {
   std::string text;   // the content of a string, or the JSON of any other value
   bool json = false;  // the value was not a string
   bool asked = false;
-  bool listed = false;  // a form had the name several times, or with an index
+  bool listed = false;    // a form had the name several times, or with an index
+  bool replaced = false;  // half of a surrogate pair became U+FFFD
 };
 
 // "3", and what languages with only floats make of whole numbers: "3.0", "1.0E7".

@@ -39,6 +39,8 @@ Status read_form(std::string_view text, std::vector<Field>& fields) {
     std::string value = bare ? "true" : percent_decoded(pair, true);
     const auto same = std::ranges::find(fields.begin() + others, fields.end(), name, &Field::name);
     if (same != fields.end()) {
+      if (same->text.empty() || value.empty())
+        return wrong(in_quotes(name) + " is given twice, and once empty");
       same->text.append(",").append(value);
       same->listed = true;
     } else if (fields.size() < Fields::kMax) {
@@ -64,8 +66,10 @@ Status read_object(JsonReader& json, std::vector<Field>& fields) {
     Field& field = fields.emplace_back();
     if (!json.read_string(field.name) || !json.expect(':', "':'")) return json.error();
     field.json = json.peek() != '"';
+    const std::size_t replaced = json.replaced();
     if (!(field.json ? json.read_value(field.text) : json.read_string(field.text)))
       return json.error();
+    field.replaced = json.replaced() > replaced;
   }
   return json.expect('}', "',' or '}'") ? Status() : json.error();
 }

@@ -128,6 +128,7 @@ bool JsonReader::copy_escape(std::string& out, bool as_json) {
     const std::uint32_t low = escaped_unit().value_or(0) - kSecondHalves;
     if (high >= kHalves || low >= kHalves) {
       out += as_json ? text_.substr(at_ - kUnitEscapeBytes, kUnitEscapeBytes) : kReplacement;
+      if (!as_json) ++replaced_;
       return true;
     }
     character = 0x10000 + (high * kHalves) + low;

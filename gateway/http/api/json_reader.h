@@ -32,6 +32,8 @@ class JsonReader {
   // stays an escape.
   bool read_value(std::string& out);
 
+  // How many halves read_string() has replaced so far.
+  [[nodiscard]] std::size_t replaced() const { return replaced_; }
   // Says what was expected, and where.
   [[nodiscard]] Status error() const;
 
@@ -49,6 +51,7 @@ class JsonReader {
 
   const std::string_view text_;
   std::size_t at_ = 0;
+  std::size_t replaced_ = 0;
   std::string_view wanted_;
 };
 

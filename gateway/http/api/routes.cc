@@ -171,18 +171,23 @@ Status read_path(std::string_view pattern, std::string_view path, Names names, C
   return {};
 }
 
-// PHP writes an object without fields as []. Where a list may come, only the query can tell.
-bool means_no_fields(const Input& input, bool takes_list) {
+// PHP writes an object without fields as []. Where a list may come, only the query can tell. Where
+// no fields mean all tasks, it is more likely a list of ids that came out empty.
+bool means_no_fields(const Input& input, const Route& route) {
+  if (!input.list || !input.list->empty()) return false;
+  if (route.pattern.starts_with("/dead/") || route.handle == purge_queue) return false;
   const auto of_one_task = [](const Field& field) { return field.name != "queue"; };
-  return input.list && input.list->empty() &&
-         (!takes_list || std::ranges::any_of(input.fields, of_one_task));
+  return route.handle != create_tasks || std::ranges::any_of(input.fields, of_one_task);
 }
 
 Status run(const Route& route, std::string_view path, Names names, Reply reply,
            Result<Input> read) {
   BATON_ASSIGN_OR_RETURN(Input input, std::move(read));
   const bool takes_list = route.handle == create_tasks;
-  if (means_no_fields(input, takes_list)) input.list.reset();
+  if (means_no_fields(input, route)) {
+    input.list.reset();
+    input.has_body = false;
+  }
   if (input.list && !takes_list) return wrong("the body must be an object, not a list");
   Call call{std::move(reply), Fields(std::move(input.fields)), std::move(input.list),
             input.has_body};

@@ -45,6 +45,8 @@ def text_that_was_cut_inside_an_emoji_and_huge_numbers_are_taken() -> None:
     expect(claim, {"payload": payload, "taskName": "\ufffd"})
     API(f"POST {claim['url']}/fail", {"reason": "no \ud83e", "dead": True})
     expect(API(f"GET /tasks/{task}"), {"status": "FAILED", "reason": "no \ufffd"})
+    for key in ("requestId", "orderKey", "fairKey"):
+        ask("POST /tasks", r'{"queue": "cut", "payload": "x", "%s": "f\udce4"}' % key, 400)
 
 
 def an_empty_list_and_null_have_no_fields() -> None:
@@ -56,6 +58,8 @@ def an_empty_list_and_null_have_no_fields() -> None:
     expect(["error" in one for one in ask("POST /tasks?queue=php", '[[], {"payload": []}]')["tasks"]], [True, False])
     ask("POST /tasks?queue=php", "null", 400)
     ask("POST /queues/php/claims", "[{}]", 400)
+    for path in ("/dead/discard", "/dead/redrive", "/queues/php/purge", "/tasks?queue=php&priority=5"):
+        ask(f"POST {path}", "[]", 400)
 
 
 def a_list_may_repeat_its_name() -> None:
@@ -66,6 +70,7 @@ def a_list_may_repeat_its_name() -> None:
     acted = ask("POST /actions", "".join(f"taskIds[]={task}&" for task in tasks) + "action=cancel")["tasks"]
     expect([one["state"] for one in acted], ["cancelled"] * 100)
     API("GET /tasks?queue=lists&queue=other", status=400)
+    ask("POST /tasks?queue=lists&payload=x&labels=gpu&labels=", "", 400)
 
 
 def whole_numbers_may_be_written_as_floats() -> None:
