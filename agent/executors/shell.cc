@@ -14,8 +14,8 @@ namespace {
 
 constexpr std::size_t kFirstLineBytesMax = 4096;
 
-// Linux passes all that follows the interpreter as one argument. `bash -e -u` and `env python3 -u`
-// could only fail that way, so they are split, as macOS does.
+// Linux passes all that follows the interpreter as one argument. `bash -e -u`, `timeout 60 bash` and
+// `env python3 -u` would fail that way, so plain words are split, as macOS does.
 Result<std::vector<std::string>> arguments_after(const std::string& interpreter,
                                                  const std::string& rest) {
   std::istringstream list(rest);
@@ -23,10 +23,11 @@ Result<std::vector<std::string>> arguments_after(const std::string& interpreter,
   const std::vector<std::string> as_one(rest.empty() ? 0 : 1, rest);
   const bool is_plain = rest.find_first_of("\"'\\#") == std::string::npos;
   const auto is_option = [](const std::string& word) { return word.starts_with('-'); };
-  if (interpreter != "env" && !interpreter.ends_with("/env"))
-    return is_plain && std::ranges::any_of(words, is_option) ? words : as_one;
-  if (is_option(rest) && (rest.starts_with("--s") || words[0].find('S') != std::string::npos))
-    return as_one;
+  if (interpreter != "env" && !interpreter.ends_with("/env")) return is_plain ? words : as_one;
+  // In -uPS1 the letter belongs to the value of another option.
+  const bool splits = is_option(rest) && rest.find('S') != std::string::npos &&
+                      rest.find('S') == rest.find_first_not_of("iv0", 1);
+  if (splits || rest.starts_with("--s")) return as_one;
   if (!is_plain) return refusal("the #! line needs `env -S` for quotes or a comment");
   // Otherwise env would start the script, and the script env, for ever.
   const bool has_program = std::ranges::any_of(words, [&](const std::string& word) {

@@ -83,7 +83,9 @@ TEST_CASE("a #! line is split only where one argument could not work") {
   for (const std::string& rest :
        {R"(-S A="b c" sh)"s, "-iS A=${B} sh"s, "--split-string=sh -e"s, std::string(300, 'a')})
     CHECK(command_of("#!/usr/bin/env " + rest) == Words{"/usr/bin/env", rest, "f"});
-  for (const std::string& rest : {"a  b"s, "-w # -*- perl -*-"s, "-F' ' -f"s})
+  CHECK(command_of("#!/bin/timeout 60  bash") == Words{"/bin/timeout", "60", "bash", "f"});
+  CHECK(command_of("#!/bin/env -uPS1 bash") == Words{"/bin/env", "-uPS1", "bash", "f"});
+  for (const std::string& rest : {"-w # -*- perl -*-"s, "-F' ' -f"s})
     CHECK(command_of("#!/bin/tool " + rest) == Words{"/bin/tool", rest, "f"});
   for (const std::string& rest : {""s, "A=1"s, R"(A="b c" sh)"s, std::string(5000, 'a')})
     CHECK(plan_of("#!/usr/bin/env " + rest).status().code() == ErrorCode::kInvalidArgument);
