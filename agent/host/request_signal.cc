@@ -111,6 +111,19 @@ bool is_word_character(char c) {
   return std::isalnum(static_cast<unsigned char>(c)) != 0 || c == '_';
 }
 
+// Judges the last line of `script`. The action of a trap may begin lines before its signals.
+bool is_trap_or_comment(std::string_view script) {
+  constexpr std::size_t kLineBytesMax = 1024;
+  script.remove_prefix(script.size() - std::min(script.size(), kLineBytesMax));
+  const std::string_view line = script.substr(script.rfind('\n') + 1);
+  const auto leaves_quotes = [&](char quote) {
+    return std::ranges::count(line, quote) % 2 == 1 &&
+           line.substr(line.rfind(quote) + 1).starts_with(' ');
+  };
+  return line.find("trap ") != std::string_view::npos ||
+         line.find("# ") != std::string_view::npos || leaves_quotes('\'') || leaves_quotes('"');
+}
+
 // To send the signal is not to name it. A shell must have it as a word of its own, as `trap` takes
 // it, because its script may hold another language's.
 bool names_signal(std::string_view script, bool is_shell) {
@@ -124,8 +137,9 @@ bool names_signal(std::string_view script, bool is_shell) {
     if (before.ends_with('"') || before.ends_with('\'')) before.remove_suffix(1);
     if (before.empty() || (!after.empty() && is_word_character(after.front()))) continue;
     if (is_shell) {
-      if ((before.ends_with(' ') || before.ends_with('\t')) && !before.ends_with(" -s "))
-        return true;
+      const bool own_word =
+          (before.ends_with(' ') || before.ends_with('\t')) && !before.ends_with(" -s ");
+      if (own_word && is_trap_or_comment(script.substr(0, at))) return true;
       continue;
     }
     const std::string_view statement = before.substr(before.find_last_of(";\n") + 1);
