@@ -373,7 +373,9 @@ class GuardianProcess {
 
   void leave() {
     std::error_code ignored;
-    if (!setup_.folder.empty()) std::filesystem::remove_all(setup_.folder, ignored);
+    struct stat found{};
+    if (::lstat(setup_.folder.c_str(), &found) == 0 && found.st_uid == ::geteuid())
+      std::filesystem::remove_all(setup_.folder, ignored);
     ::_exit(0);
   }
 

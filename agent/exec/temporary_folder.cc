@@ -27,8 +27,13 @@ Result<std::unique_ptr<TemporaryFolder>> TemporaryFolder::make(const std::string
 }
 
 TemporaryFolder::~TemporaryFolder() {
+  // Once the folder was removed, another user may have taken its name.
   std::error_code ignored;
-  std::filesystem::remove_all(path_, ignored);
+  struct stat found{};
+  struct stat held{};
+  const bool same = ::lstat(path_.c_str(), &found) == 0 && ::fstat(lock_, &held) == 0 &&
+                    found.st_dev == held.st_dev && found.st_ino == held.st_ino;
+  if (same || found.st_uid == ::geteuid()) std::filesystem::remove_all(path_, ignored);
   unlock();
 }
 
