@@ -134,7 +134,8 @@ TEST_CASE_METHOD(ServiceBench, "the peer service defers payloads that do not fit
   const std::string_view payloads[] = {"first", "second"};
   log.when_durable(log.append_tasks(attributes, payloads).lsn, [](const Status&) {});
   settle();
-  PeerService service(context, *logs, kFrameMetadataBytesMax + 8);
+  const Members members;
+  PeerService service(context, *logs, members, kFrameMetadataBytesMax + 8);
   v1::PeerFetch fetch;
   fetch.add_task(NodeWorld::task(1).value());
   fetch.add_task(NodeWorld::task(2).value());
