@@ -52,7 +52,7 @@ def the_example_passes_on_hang_ups_events_and_large_requests() -> None:
 
 
 def a_proxy_may_decode_the_slashes_of_a_name() -> None:
-    with nginx_for(TRIO, EXAMPLE.replace("baton$baton_uri", "baton/")) as front:
+    with nginx_for(TRIO, EXAMPLE.replace("baton$below_prefix", "baton/")) as front:
         work_through(front, "team/post", "a/b/c", "insurance/claims")
     direct = TRIO.managers[0].http
     expect(post(direct, "/queues/team/post/pause", {})["name"], "team/post")
