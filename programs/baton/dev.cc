@@ -86,10 +86,9 @@ class DevCommand {
     runtime_.out().flush();
     print_message("Baton runs: center " + cluster_->center().to_string() + ", managers " +
                   managers);
-    if (cluster_->http()) {
-      print_message("Page and REST API: " + url_of(*cluster_->http()));
-      print_message("Metrics of the cluster: " + url_of(*cluster_->center_http()) + "metrics");
-    }
+    if (const auto door = cluster_->http()) print_message("Page and REST API: " + url_of(*door));
+    if (const auto center = cluster_->center_http())
+      print_message("Metrics of the cluster: " + url_of(*center) + "metrics");
     print_message("Data: " + flags_.cluster.data + (temporary_ ? " (removed at the end)" : "") +
                   ". Ctrl-C stops it.");
     const bool usual = cluster_->managers().front().port == kManagerPortDefault;

@@ -120,7 +120,9 @@ void Archiver::gather(std::vector<DetailedEvent> events) {
 }
 
 void Archiver::write() {
-  batch_ = *std::exchange(gathered_, std::nullopt);
+  if (!gathered_) return;
+  batch_ = std::move(*gathered_);
+  gathered_.reset();
   writing_ = true;
   loop_.cancel(gather_timer_);
   gather_timer_ = loop_.call_after(kGatherEventsFor, [this] {
