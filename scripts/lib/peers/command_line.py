@@ -1,11 +1,12 @@
 """Types of flags, and the frame that turns errors and signals into an orderly end."""
+import os
 import signal
 import sys
 from argparse import ArgumentTypeError
 from collections.abc import Callable, Iterable
 from contextlib import suppress
 
-from peers.server import BenchError
+from peers.server import BenchError, family_of
 
 
 def count(text: str) -> int:
@@ -34,6 +35,14 @@ def chosen(what: str, text: str | None, names: Iterable[str]) -> list[str]:
     return [name for name in names if name in found]
 
 
+def end_strays() -> None:
+    """A signal that arrives inside Popen() leaves a process that nobody has a handle of."""
+    for pid in family_of(os.getpid())[1:]:
+        with suppress(OSError):
+            os.kill(pid, signal.SIGKILL)
+            os.waitpid(pid, 0)
+
+
 def run(main: Callable[[], int]) -> None:
     for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
         if signal.getsignal(number) != signal.SIG_IGN:
@@ -44,5 +53,6 @@ def run(main: Callable[[], int]) -> None:
         print(f"error: {error}", file=sys.stderr)
         sys.exit(2 if isinstance(error, ArgumentTypeError) else 1)
     except KeyboardInterrupt:
+        end_strays()
         print("interrupted", file=sys.stderr)
         sys.exit(130)

@@ -75,6 +75,13 @@ class Scripts(unittest.TestCase):
         self.assertEqual([pid for pid, birth in births.items() if birth_of(pid) == birth], [])
         self.assertIn("single", json.loads((self.folder / "out/peers.json").read_text())["runs"])
 
+    def test_a_signal_ends_a_process_whose_start_it_interrupted(self) -> None:
+        program = ("import os, subprocess; from peers.command_line import run\n"
+                   "run(lambda: (print(subprocess.Popen(['sleep', '60'], stdout=-3, stderr=-3).pid), os.kill(os.getpid(), 15)))")
+        done = subprocess.run([sys.executable, "-c", program], cwd=SCRIPTS / "lib", capture_output=True, text=True, check=False)
+        self.assertEqual(done.returncode, 130, done.stderr)
+        self.assertFalse(birth_of(int(done.stdout)))
+
     def test_every_part_of_the_scale_runs(self) -> None:
         out = self.call("scale --backlogs 300 --runs 1 --seconds 0.2 --rate 100 --consumers 8 --queues 8 --idle-seconds 0.01")
         _, drain, steady, crowd = map(json.loads, out.splitlines())
