@@ -11,6 +11,7 @@ from hashlib import sha256
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
+from crc32c import crc32c  # noqa: E402
 from trio import BIN, Trio, await_condition, run_cases  # noqa: E402  (the path must be set first)
 
 HEADER_BYTES = 52  # center/storage/archive/archive_segment.h
@@ -101,15 +102,6 @@ def records(data):
         length, = struct.unpack_from("<I", data, at)
         yield at, data[at + 4:at + 4 + length], data[at + 4 + length:at + 36 + length]
         at += 36 + length
-
-
-def crc32c(data):
-    crc = 0xffffffff
-    for byte in data:
-        crc ^= byte
-        for _ in range(8):
-            crc = (crc >> 1) ^ (0x82f63b78 if crc & 1 else 0)
-    return crc ^ 0xffffffff
 
 
 def forge(path, at, change):

@@ -6,18 +6,11 @@ import struct
 import threading
 from collections.abc import Iterator
 
+from crc32c import crc32c
+
 FOLLOW = 42
 DETAILS = b"\x88\x01\x01"  # field 17 is true
 HEADER = struct.Struct("<4xH10xII4x")  # the type and the two lengths
-
-
-def crc32c(data: bytes) -> int:
-    crc = 0xFFFFFFFF
-    for byte in data:
-        crc ^= byte
-        for _ in range(8):
-            crc = (crc >> 1) ^ (0x82F63B78 if crc & 1 else 0)
-    return crc ^ 0xFFFFFFFF
 
 
 def without_details(frame: bytes) -> bytes:

@@ -8,6 +8,7 @@ import sys
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
+from crc32c import crc32c  # noqa: E402
 from trio import BIN, Daemon, Trio, await_condition, run_cases  # noqa: E402  (the path must be set first)
 
 
@@ -63,15 +64,6 @@ def a_center_does_not_start_on_a_managers_directory_nor_the_reverse():
         shutil.move(trio.folder / "aside", center.data)
         check_refused(center, r"(?i)manager")
         check_refused(manager, r"(?i)center")
-
-
-def crc32c(data):
-    crc = 0xFFFFFFFF
-    for byte in data:
-        crc ^= byte
-        for _ in range(8):
-            crc = (crc >> 1) ^ (0x82F63B78 if crc & 1 else 0)
-    return crc ^ 0xFFFFFFFF
 
 
 def identity_of(daemon):
