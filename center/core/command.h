@@ -106,12 +106,15 @@ struct TermStart {
   Uuid boot{};
   Millis clock{0};
   WallTime wall{};
+  Generation generation{};  // If above the ledger's, the ledger was restored from a backup.
 };
 
 struct Tick {
   Millis elapsed{0};
   WallTime wall;      // The median of all wall clocks.
   Millis own_off{0};  // How far the center's clock is ahead of the median.
+  // The agents whose heartbeats the service has answered itself, by IdleAgent::serial, sorted.
+  std::vector<std::uint64_t> heard{};
 };
 
 struct Remove {

@@ -15,6 +15,7 @@ void Effects::clear() {
   wakes.clear();
   outputs.clear();
   calendar_jumped = false;
+  future_token = {};
 }
 
 std::string_view to_string(Cause cause) {
@@ -103,6 +104,8 @@ std::string_view to_string(Cause cause) {
       return "migration_forced";
     case Cause::kOutput:
       return "output";
+    case Cause::kRestored:
+      return "restored";
   }
   return "unknown";
 }

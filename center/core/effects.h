@@ -126,6 +126,7 @@ enum class Cause : std::uint8_t {
   kMigrated = 40,         // its holder has handed it over
   kMigrationForced = 41,  // an operator migrated it without waiting for its holder
   kOutput = 42,           // no change: a chunk was added to its log
+  kRestored = 43,         // the claim was open in the backup from which the ledger was restored
 };
 std::string_view to_string(Cause cause);
 
@@ -209,6 +210,8 @@ struct Effects {
   std::vector<Transition> transitions;
   // The wall clock jumped by more than 60 s between two ticks. The service raises an alarm.
   bool calendar_jumped = false;
+  // A worker presented this token, which the ledger has not granted yet. Likewise.
+  Token future_token{};
 
   // The next four are empty before Rules::k5.
   std::vector<std::string> types{};  // the distinct task types in `transitions`

@@ -32,7 +32,7 @@ class Dispatcher {
   Outcome operator()(const Enroll& command) { return apply_enroll(work_, command); }
   Outcome operator()(const Register& command) { return apply_register(work_, command); }
   Outcome operator()(const Report& command) { return apply_report(work_, command); }
-  Outcome operator()(const Seal& command) { return apply_seal(work_, command); }
+  Outcome operator()(const Seal& command) { return apply_seal(work_, sender_, command); }
 
   Outcome operator()(const ShardOffline& command) {
     return of_center([&] { return apply_shard_offline(work_, command); });
@@ -197,11 +197,16 @@ Lsn Ledger::index() const { return tables_->counters.index; }
 Rules Ledger::rules() const { return tables_->counters.rules; }
 ClusterId Ledger::cluster() const { return tables_->counters.cluster; }
 Generation Ledger::generation() const { return tables_->counters.generation; }
+const Lineage& Ledger::lineage() const { return tables_->counters.lineage; }
 std::uint64_t Ledger::state_hash() const { return tables_->counters.state_hash; }
 
 Millis Ledger::clock() const { return Millis(tables_->counters.clock_ms); }
 TickPlan Ledger::tick_plan() const { return plan_ticks(*tables_); }
 bool Ledger::wants_continue() const { return has_work_left(*tables_); }
+
+std::optional<IdleAgent> Ledger::idle_agent(const SessionHeartbeat& heartbeat) const {
+  return find_idle_agent(*tables_, heartbeat);
+}
 
 std::unique_ptr<LedgerSnapshot> Ledger::snapshot() const {
   return std::make_unique<LedgerSnapshot>(*tables_);

@@ -20,6 +20,7 @@
 #include "center/core/command.h"
 #include "center/core/effects.h"
 #include "center/core/ledger_snapshot.h"
+#include "center/core/lineage.h"
 #include "center/core/views.h"
 #include "common/base/limits.h"
 #include "common/base/record_kind.h"
@@ -46,6 +47,7 @@ class Ledger {
   [[nodiscard]] Rules rules() const;
   [[nodiscard]] ClusterId cluster() const;  // unset before the first TermStart
   [[nodiscard]] Generation generation() const;
+  [[nodiscard]] const Lineage& lineage() const;
   [[nodiscard]] std::uint64_t state_hash() const;  // a rolling hash of indexes and transitions
 
   // Returns the center's last monotonic clock reading, or 0 if no entry had one.
@@ -53,6 +55,8 @@ class Ledger {
   [[nodiscard]] TickPlan tick_plan() const;
   // Returns true if work is left over, so that the service must propose a Continue.
   [[nodiscard]] bool wants_continue() const;
+  // Returns the agent if the heartbeat only says that it is alive, so that a tick can stand for it.
+  [[nodiscard]] std::optional<IdleAgent> idle_agent(const SessionHeartbeat& heartbeat) const;
 
   // Starts a snapshot of the current state. Entries may be applied while it is being read.
   [[nodiscard]] std::unique_ptr<LedgerSnapshot> snapshot() const;
@@ -110,6 +114,10 @@ class Ledger {
   // `acked` is true for a parent that was acked.
   using VisitRow = std::function<void(TaskId, TaskState, Token, bool acked)>;
   void visit_rows(const VisitRow& visit) const;
+  // Visits the ready tasks from which QueueView::oldest_ready is taken, with their ages.
+  using VisitReady = std::function<void(TaskId, Millis age)>;
+  void visit_oldest_ready(QueueId queue, const VisitReady& visit) const;
+  [[nodiscard]] std::vector<ShardId> shards() const;  // also removed ones, in order
   // Returns the name of the shard's manager, even a removed one; empty if there is no such shard.
   [[nodiscard]] std::string manager_of(ShardId shard) const;
 

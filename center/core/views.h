@@ -41,6 +41,7 @@ struct LogView {
 struct QueueView : client::QueueInfo {
   QueueId id;
   std::uint64_t died = 0;  // Total since the queue was created.
+  Millis longest_wait{0};  // The ledger leaves it unset: see ReadyTimes in the service.
 
   // Returns `oldest_ready` as of `later` after the last entry.
   [[nodiscard]] Millis oldest_ready_after(Millis later) const {
@@ -108,6 +109,12 @@ struct SessionView {
   GrantNumber grants;  // grants made since attach
   std::uint64_t credit_total = 0;
   std::vector<Grant> claims;  // the claims with a number above the requested one
+};
+
+// An agent without claims, and the answer to its heartbeat.
+struct IdleAgent {
+  std::uint64_t serial = 0;
+  AgentOrders orders;
 };
 
 struct ConsumerTotals {

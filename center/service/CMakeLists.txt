@@ -9,6 +9,8 @@ add_library(baton_center_service STATIC
   channel_server.cc
   channel_service.cc
   time/clock_watch.cc
+  time/idle_heartbeats.cc
+  ready_times.cc
   command_queue.cc
   command_service.cc
   entry_proposer.cc

@@ -5,6 +5,7 @@
 
 #include "center/service/channel_server.h"
 #include "center/service/ledger_host.h"
+#include "center/service/ready_times.h"
 #include "common/base/random.h"
 #include "common/log/local_log.h"
 #include "common/storage/data_dir.h"
@@ -31,7 +32,8 @@ CenterNode::CenterNode(NodeContext context, CenterOptions options,
       options_(std::move(options)),
       on_failed_(std::move(on_failed)),
       random_(context.seed),
-      env_(std::make_unique<DurableEnv>(context.env)) {}
+      env_(std::make_unique<DurableEnv>(context.env)),
+      ready_(std::make_unique<ReadyTimes>()) {}
 
 CenterNode::~CenterNode() { context_.loop.cancel(disk_timer_); }
 
@@ -49,8 +51,8 @@ Result<std::unique_ptr<CenterNode>> CenterNode::open(NodeContext context, Center
 Address CenterNode::address() const { return channels_->address(); }
 
 CenterState CenterNode::state() const {
-  return {host_->serving(),     disk_low_,       host_->ledger(),
-          host_->since_entry(), store_->syncs(), times_};
+  return {host_->serving(), disk_low_, host_->ledger(), host_->since_entry(),
+          store_->syncs(),  times_,    *ready_};
 }
 
 void CenterNode::drain(std::function<void()> done) { channels_->drain(std::move(done)); }
@@ -92,6 +94,7 @@ Status CenterNode::open_ledger() {
   options.cluster = directory_->identity().cluster;
   options.boot = context_.boot;
   options.first_level = options_.first_level;
+  options.restored = options_.restored;
   if (options_.finalize) options.level_min = kFeatureLevelNewest;
   BATON_ASSIGN_OR_RETURN(host_,
                          LedgerHost::open(context_.loop, context_.worker, *env_, context_.logger,
@@ -125,6 +128,7 @@ void CenterNode::start() {
           [this](const Effects& effects) {
             if (const Status level = follow_level(); !level.ok()) return fail(level);
             times_.add(effects.waited, effects.ran);
+            ready_->add(effects.transitions, context_.loop.now());
             channels_->service().on_applied(effects);
           },
       .on_failed = [this](const Status& status) { fail(status); },
@@ -138,6 +142,7 @@ void CenterNode::on_serving() {
     context_.logger.warn("upgrade is not final", {kv("feature_level", level_number(host_->level())),
                                                   kv("hint", kFinalizeAdvice)});
   }
+  ready_->start(context_.loop.now());
   channels_->start();
 }
 

@@ -11,6 +11,7 @@
 
 #include "center/service/center_metrics.h"
 #include "common/base/containers/histogram.h"
+#include "common/base/generations.h"
 #include "common/base/job_gate.h"
 #include "common/base/limits.h"
 #include "common/base/random.h"
@@ -31,6 +32,7 @@ namespace baton::center {
 class ChannelServer;
 class Ledger;
 class LedgerHost;
+class ReadyTimes;
 
 struct CenterOptions {
   Address listen{"127.0.0.1", kCenterPortDefault};
@@ -46,6 +48,7 @@ struct CenterOptions {
   SyncMode sync_mode = SyncMode::kAdaptive;  // The simulator forces the other modes.
   Duration manager_dead_after = kConnectionDeadAfter;
   bool finalize = false;  // Raise an existing cluster to the newest feature level at once.
+  Generation restored;    // Begin this generation, unless the ledger has reached it.
   FeatureLevel first_level = kFeatureLevelNewest;  // Of a new cluster. Tests start lower.
 };
 
@@ -57,6 +60,7 @@ struct CenterState {
   Millis since_entry{0};  // Time since the last entry. Valid only while serving.
   const Histogram& syncs;
   const TaskTimes& times;
+  const ReadyTimes& ready;  // Valid only while serving.
 };
 
 class CenterNode {
@@ -98,6 +102,7 @@ class CenterNode {
   std::unique_ptr<LedgerHost> host_;
   std::unique_ptr<ChannelServer> channels_;
   TaskTimes times_;
+  const std::unique_ptr<ReadyTimes> ready_;
   bool failed_ = false;
   bool disk_low_ = false;
   Loop::TimerId disk_timer_ = 0;

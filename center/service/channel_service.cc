@@ -36,8 +36,9 @@ ChannelService::ChannelService(Loop& loop, Logger& logger, LedgerHost& host, Out
           loop, host,
           [this](const v1::Register& request) { return timekeeper_.before_register(request); },
           std::bind_front(&ChannelService::answer_entry, this)),
-      commands_(host.ledger(), connections_, proposer_, order_, pushes_, metrics_),
-      timekeeper_(loop, logger, host.ledger(), liveness_, connections_, proposer_, metrics_),
+      idle_(host),
+      commands_(host.ledger(), connections_, proposer_, order_, idle_, pushes_, metrics_),
+      timekeeper_(loop, logger, host.ledger(), liveness_, idle_, connections_, proposer_, metrics_),
       finalizer_(host, proposer_, timekeeper_, connections_, outbox),
       queries_(loop, host, proposer_, order_, finalizer_,
                ListQueries(loop, host, liveness_, std::move(address)),
@@ -64,9 +65,18 @@ void ChannelService::stop() {
 }
 
 void ChannelService::on_applied(const Effects& effects) {
+  if (effects.future_token)
+    tell_went_back("a worker has the token " + std::to_string(effects.future_token.value()));
   timekeeper_.on_applied(effects);
   queries_.on_applied(effects);
   proposer_.continue_jobs();
+}
+
+// Clients may be mistaken, so this refuses nothing. The logger limits how often it is said.
+void ChannelService::tell_went_back(const std::string& sign) {
+  logger_.error(
+      "the ledger may have gone back",
+      {kv("sign", sign + ", which this ledger has not given out"), kv("hint", kRestoreAdvice)});
 }
 
 void ChannelService::answer_entry(const MergedEntry& merged, Lsn index, const Effects& effects) {
@@ -84,7 +94,13 @@ Result<v1::HelloOk> ChannelService::on_hello(ConnectionId id, const v1::Hello& h
   const StoreId store(from_wire(hello.store()));
   LedgerPosition known = position;
   if (!greeted_.contains(store)) known.index = recovered_;
+  // Whoever has seen a generation that began only now has seen another restore with that number.
+  const Lsn began = host_.ledger().lineage().start_of(position.index).first;
+  if (!greeted_.contains(store) && began > recovered_) known.index = Lsn();
   Status status = check_hello(hello, known);
+  // The generation is certain only after the replay and the first entry of the term.
+  if (status.code() == ErrorCode::kDataLoss && !host_.serving())
+    status = Status(ErrorCode::kUnavailable, "this center is not serving yet");
   if (status.code() == ErrorCode::kConflict || status.code() == ErrorCode::kDataLoss) {
     logger_.error("manager refused", {kv("manager", hello.name()), kv("reason", status)});
   }
@@ -154,6 +170,8 @@ void ChannelService::on_follow(const v1::Follow& follow, Reply<v1::Events> reply
     reply(events.value());
   };
   const auto has_room = [this, id] { return outbox_.bytes_queued(id) < kEventsQueuedMax; };
+  if (follow.has_after() && host_.feed().is_beyond(follow.after()))
+    tell_went_back("a reader of events has the cursor " + std::to_string(follow.after().index()));
   // A client's invalid request is answered normally and does not count against its manager.
   const Status taken = host_.feed().follow({id, reply.request()}, follow, {answer, has_room});
   if (!taken.ok()) reply.fail(taken);

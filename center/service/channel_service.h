@@ -69,6 +69,7 @@ class ChannelService {
  private:
   void on_bound(Incarnation manager);
   void answer_entry(const MergedEntry& merged, Lsn index, const Effects& effects);
+  void tell_went_back(const std::string& sign);
   void check_drained();
 
   Loop& loop_;
@@ -85,6 +86,7 @@ class ChannelService {
   Pushes pushes_;
   EntryProposer proposer_;
   ChangeOrder order_;
+  IdleHeartbeats idle_;
   CommandService commands_;
   Timekeeper timekeeper_;
   Finalizer finalizer_;

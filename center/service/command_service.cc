@@ -52,6 +52,10 @@ void CommandService::on_commands(v1::ChannelCommands&& request, std::size_t byte
       encode_refusal(command, admitted, outcome);
       continue;
     }
+    if (const auto idle = idle_.answer(command)) {
+      encode_outcome(*idle, outcome);
+      continue;
+    }
     commands->slots.push_back(commands->answer.outcome_size() - 1);
     commands->ends_wait |= command.has_end_wait();
     *commands->commands.Add() = std::move(command);

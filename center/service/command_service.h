@@ -13,6 +13,7 @@
 #include "center/service/entry_proposer.h"
 #include "center/service/manager_connections.h"
 #include "center/service/pushes.h"
+#include "center/service/time/idle_heartbeats.h"
 #include "common/net/reply.h"
 
 namespace baton::center {
@@ -24,11 +25,12 @@ class CommandService {
 
   // The referenced objects must outlive this one.
   CommandService(const Ledger& ledger, ManagerConnections& connections, EntryProposer& proposer,
-                 ChangeOrder& order, Pushes& pushes, CenterMetrics& metrics)
+                 ChangeOrder& order, IdleHeartbeats& idle, Pushes& pushes, CenterMetrics& metrics)
       : ledger_(ledger),
         connections_(connections),
         proposer_(proposer),
         order_(order),
+        idle_(idle),
         pushes_(pushes),
         metrics_(metrics) {}
 
@@ -54,6 +56,7 @@ class CommandService {
   ManagerConnections& connections_;
   EntryProposer& proposer_;
   ChangeOrder& order_;
+  IdleHeartbeats& idle_;
   Pushes& pushes_;
   CenterMetrics& metrics_;
   std::string disk_low_;

@@ -101,7 +101,8 @@ void EventFeed::add(const AppliedEntry& applied) {
 
 Status EventFeed::follow(Key key, const v1::Follow& request, Asker asker) {
   BATON_RETURN_IF_ERROR(check_event_filter(request));
-  BATON_ASSIGN_OR_RETURN(const FeedCursor after, start_of(request));
+  BATON_ASSIGN_OR_RETURN(const Start start, start_of(request));
+  const FeedCursor after = start.after;
   if (questions_.contains(key))
     return Status(ErrorCode::kInvalidArgument, "a FOLLOW with this request id is not answered yet");
   if (questions_.size() >= kQuestionsMax)
@@ -112,11 +113,15 @@ Status EventFeed::follow(Key key, const v1::Follow& request, Asker asker) {
   filter.heartbeats = request.heartbeats();
   filter.output = request.output();
   filter.details = request.details();
-  const Place question = due_.insert(due_.end(), {key, std::move(asker), std::move(filter), after,
-                                                  WallTime{request.since_wall_ms()}, 0, &due_});
+  const Place question =
+      due_.insert(due_.end(), {key, std::move(asker), std::move(filter), after,
+                               WallTime{request.since_wall_ms()}, 0, &due_, start.after_gap});
   questions_.emplace(key, question);
   asked_at_ = loop_.now();
-  if (request.wait_ms() > 0) {
+  if (request.heartbeats()) heartbeats_until_ = loop_.now() + 2 * kWaitMax;
+  // A waiting request moves on unanswered, which would hide a gap.
+  const bool meets_gap = start.after_gap || lineage_.end_of(after.index) != Lineage::kNoEnd;
+  if (request.wait_ms() > 0 && !meets_gap) {
     question->wait =
         loop_.call_after(std::min(Millis(request.wait_ms()), kWaitMax), [this, question] {
           question->wait = 0;
@@ -133,16 +138,23 @@ Status EventFeed::follow(Key key, const v1::Follow& request, Asker asker) {
   return Status();
 }
 
-Result<FeedCursor> EventFeed::start_of(const v1::Follow& request) const {
-  const FeedCursor now{memory_.end, 0};
-  if (request.has_since_wall_ms()) return FeedCursor();
-  if (!request.has_after()) return now;
-  const FeedCursor after{Lsn(request.after().index()), request.after().n()};
-  if (after <= now) return std::max(after, FeedCursor{Lsn(1), 0});
-  return Status(ErrorCode::kInvalidArgument, "the cursor " + std::to_string(after.index.value()) +
-                                                 "." + std::to_string(after.n) +
-                                                 " is beyond this ledger, whose last entry is " +
-                                                 std::to_string(memory_.end.value() - 1));
+bool EventFeed::is_beyond(const v1::EventCursor& cursor) const {
+  return FeedCursor{Lsn(cursor.index()), cursor.n()} >
+         FeedCursor{Lsn(lineage_.publish(memory_.end)), 0};
+}
+
+Result<EventFeed::Start> EventFeed::start_of(const v1::Follow& request) const {
+  if (request.has_since_wall_ms()) return Start();
+  if (!request.has_after()) return Start{{memory_.end, 0}};
+  const v1::EventCursor& after = request.after();
+  if (const auto place = lineage_.find(after.index()); place && !is_beyond(after)) {
+    const bool within = !place->after_gap && after.index() != 0;
+    return Start{{place->index, within ? after.n() : 0}, place->after_gap};
+  }
+  return Status(ErrorCode::kInvalidArgument,
+                "the cursor " + std::to_string(after.index()) + "." + std::to_string(after.n()) +
+                    " is beyond this ledger, whose last entry is " +
+                    std::to_string(lineage_.publish(memory_.end) - 1) + "; " + kRestoreAdvice);
 }
 
 void EventFeed::cancel(Key key) {
@@ -222,10 +234,12 @@ void EventFeed::serve() {
 
 // ---- pages ----
 
-v1::Events EventFeed::page_of(const FeedStretch& stretch, const Question& question) const {
+v1::Events EventFeed::page_of(const FeedStretch& stretch, const Question& question,
+                              bool gap) const {
   const FeedCursor after = std::max(question.after, FeedCursor{stretch.first, 0});
-  v1::Events page = make_event_page(stretch, after, question.filter, manager_of_);
-  page.set_caught_up(Lsn(page.cursor().index()) == memory_.end);
+  v1::Events page = make_event_page(stretch, after, question.filter, manager_of_, lineage_);
+  page.set_caught_up(page.cursor().index() == lineage_.publish(memory_.end));
+  if (gap || question.after_gap) page.set_kept_from(lineage_.publish(after.index));
   return page;
 }
 
@@ -257,9 +271,8 @@ void EventFeed::on_found(const Result<FeedLookups::Found>& found) {
   if (reading_.empty()) return;  // The request was cancelled.
   const Place question = reading_.begin();
   if (!found.ok()) return answer(question, found.status());
-  v1::Events page = page_of(found.value().stretch, *question);
+  v1::Events page = page_of(found.value().stretch, *question, found.value().gap);
   page.set_from_archive(true);
-  if (found.value().gap) page.set_kept_from(found.value().stretch.first.value());
   answer(question, std::move(page));
 }
 

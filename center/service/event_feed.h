@@ -40,6 +40,8 @@ class EventFeed {
             std::size_t memory_bytes_max = kMemoryBytes);
   ~EventFeed();
 
+  // Call this before serving. A reader is told of a gap at each restore that it passes.
+  void set_lineage(Lineage lineage) { lineage_ = std::move(lineage); }
   // Call this for every entry, right after appending it to the archive.
   void add(const AppliedEntry& applied);
 
@@ -49,6 +51,11 @@ class EventFeed {
   Status follow(Key key, const v1::Follow& request, Asker asker);
   void cancel(Key key);
   void cancel_all(ConnectionId connection);
+
+  // Returns true if the ledger has not come as far as the cursor.
+  [[nodiscard]] bool is_beyond(const v1::EventCursor& cursor) const;
+  // Returns true if a reader has recently asked for the heartbeats of agents.
+  [[nodiscard]] bool wants_heartbeats() const { return loop_.now() < heartbeats_until_; }
 
   [[nodiscard]] std::size_t questions() const { return questions_.size(); }
   [[nodiscard]] std::size_t memory_bytes() const { return memory_bytes_; }
@@ -65,9 +72,15 @@ class EventFeed {
     WallTime since;
     Loop::TimerId wait = 0;  // Nonzero while the request may still wait for events.
     List* list = nullptr;    // The list that contains the request.
+    bool after_gap = false;  // A restore has lost the entries between its cursor and `after`.
   };
 
-  [[nodiscard]] Result<FeedCursor> start_of(const v1::Follow& request) const;
+  struct Start {
+    FeedCursor after;
+    bool after_gap = false;
+  };
+
+  [[nodiscard]] Result<Start> start_of(const v1::Follow& request) const;
   void move(Place question, List& to);
   void schedule();
   void wake();
@@ -75,7 +88,8 @@ class EventFeed {
   void serve_from_memory(Place question);
   void read_archive();
   void on_found(const Result<FeedLookups::Found>& found);
-  [[nodiscard]] v1::Events page_of(const FeedStretch& stretch, const Question& question) const;
+  [[nodiscard]] v1::Events page_of(const FeedStretch& stretch, const Question& question,
+                                   bool gap = false) const;
   void answer(Place question, const Result<v1::Events>& page);
 
   Loop& loop_;
@@ -83,6 +97,8 @@ class EventFeed {
   const ManagerOf manager_of_;
   const std::size_t memory_bytes_max_;
   FeedLookups lookups_;
+  Lineage lineage_;
+  MonoTime heartbeats_until_{};
 
   FeedStretch memory_;  // Ends with the last applied entry.
   std::size_t memory_bytes_ = 0;

@@ -154,15 +154,16 @@ class RunWriter {
 class EventPageMaker {
  public:
   EventPageMaker(const FeedStretch& stretch, FeedCursor after, const EventFilter& filter,
-                 const ManagerOf& manager_of)
+                 const ManagerOf& manager_of, Lsn until)
       : after_(after),
         filter_(filter),
         writer_(page_, manager_of),
         begin_(stretch.from(after.index)),
         end_(begin_) {
-    for (std::size_t seen = 0; end_ != stretch.entries.end() && seen < kPageTransitionsMax; ++end_)
+    const auto last = stretch.from(until);
+    for (std::size_t seen = 0; end_ != last && seen < kPageTransitionsMax; ++end_)
       seen += end_->transitions.size() + end_->facts.presence.size();
-    cursor_ = {end_ == stretch.entries.end() ? stretch.end : end_->index, 0};
+    cursor_ = {end_ == last ? std::min(stretch.end, until) : end_->index, 0};
   }
 
   v1::Events make() {
@@ -312,8 +313,13 @@ class EventPageMaker {
 }  // namespace
 
 v1::Events make_event_page(const FeedStretch& stretch, FeedCursor after, const EventFilter& filter,
-                           const ManagerOf& manager_of) {
-  return EventPageMaker(stretch, after, filter, manager_of).make();
+                           const ManagerOf& manager_of, const Lineage& lineage) {
+  v1::Events page =
+      EventPageMaker(stretch, after, filter, manager_of, lineage.end_of(after.index)).make();
+  const std::uint64_t jump = lineage.publish(after.index) - after.index.value();
+  for (v1::EventRun& run : *page.mutable_run()) run.set_index(run.index() + jump);
+  page.mutable_cursor()->set_index(page.cursor().index() + jump);
+  return page;
 }
 
 }  // namespace baton::center

@@ -10,6 +10,7 @@
 
 #include "proto/events.pb.h"
 
+#include "center/core/lineage.h"
 #include "center/storage/archive/feed_entry.h"
 
 namespace baton::center {
@@ -49,8 +50,9 @@ using ManagerOf = std::function<std::string(ShardId)>;
 // Returns the events that follow `after`, and the next cursor. The work is bounded, so the cursor
 // may stop before the end of the stretch even if the page is empty. A sample takes presence events
 // first and spreads the remainder evenly over task events.
+// The page has public indexes, and ends with the generation in which it begins.
 // REQUIRES: `after` is not before the stretch.
 v1::Events make_event_page(const FeedStretch& stretch, FeedCursor after, const EventFilter& filter,
-                           const ManagerOf& manager_of);
+                           const ManagerOf& manager_of, const Lineage& lineage);
 
 }  // namespace baton::center

@@ -38,7 +38,10 @@ Status check_hello(const v1::Hello& hello, const LedgerPosition& ledger) {
   return Status(ErrorCode::kDataLoss,
                 "ledger went back: manager " + hello.name() + " has seen index " +
                     position(hello.index_seen(), seen, tell) + ", this center has " +
-                    position(ledger.index.value(), generation, tell));
+                    (tell || ledger.index ? position(ledger.index.value(), generation, tell)
+                                          : "none of that generation") +
+                    "; to accept the loss, start the center with --restored " +
+                    std::to_string(seen + 1) + ", or higher if an earlier restore had that number");
 }
 
 }  // namespace baton::center

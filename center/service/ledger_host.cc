@@ -7,6 +7,7 @@
 #include "center/storage/entry_codec.h"
 #include "center/storage/entry_level.h"
 #include "center/storage/snapshot_pages.h"
+#include "common/compat/needs.h"
 
 namespace baton::center {
 
@@ -75,17 +76,36 @@ Millis LedgerHost::clock() const {
 void LedgerHost::lead(Term term) {
   if (failed_) return;
   level_ = std::max(ledger_.index() ? ledger_.rules() : options_.first_level, options_.level_min);
+  const Generation begins =
+      options_.restored > ledger_.generation() ? options_.restored : Generation();
+  if (begins && !needs::kRestore.is_met_at(level_)) {
+    return fail({ErrorCode::kUnsupportedVersion,
+                 "--restored needs feature level 6, and this ledger has level " +
+                     std::to_string(level_number(level_)) +
+                     ": add --finalize, after which older versions of Baton refuse the data"});
+  }
   v1::LedgerEntry entry;
   const ClusterId cluster = ledger_.cluster() ? ledger_.cluster() : options_.cluster;
-  encode_command(TermStart{term, cluster, options_.boot, clock(), loop_.wall_now()},
+  encode_command(TermStart{term, cluster, options_.boot, clock(), loop_.wall_now(), begins},
                  entry.add_batch()->add_command());
   log_->propose(encode_at_level(entry, level_, loop_.wall_now()), 1,
                 [this, term](ProposalFate fate, Lsn index) {
                   if (fate != ProposalFate::kApplied || failed_) return;
+                  tell_generation(index);
                   serving_ = true;
                   logger_.info("serving", {kv("term", term), kv("index", index)});
                   events_.on_serving();
                 });
+}
+
+void LedgerHost::tell_generation(Lsn index) {
+  feed_.set_lineage(ledger_.lineage());
+  if (!options_.restored) return;
+  const LogField generation = kv("generation", ledger_.generation());
+  if (ledger_.lineage().start_of(index).first == index)
+    return logger_.warn("restored: all claims end and all shards are sealed", {generation});
+  logger_.warn("--restored does nothing",
+               {generation, kv("hint", "each restore needs a higher number")});
 }
 
 void LedgerHost::propose(v1::LedgerEntry entry, Applied done, std::uint32_t work) {
@@ -113,11 +133,19 @@ void LedgerHost::apply(Lsn index, Term term, std::string_view bytes) {
 void LedgerHost::look_up(TaskId task, std::string_view cursor, std::size_t limit,
                          HistoryLookups::Done done) {
   recorder_->catch_up();
-  lookups_->look_up(task, cursor, limit,
+  // "@INDEX" names a public index. The cursors that pages return have that of the log.
+  std::string from(cursor);
+  if (const auto at = HistoryCursor::parse(cursor); at.ok() && cursor.starts_with('@')) {
+    const auto place = ledger_.lineage().find(at.value().index.value());
+    if (place) from = "@" + std::to_string(place->index.value());
+  }
+  lookups_->look_up(task, from, limit,
                     [this, task, done = std::move(done)](const Result<HistoryPage>& found) {
                       if (!found.ok()) return done(found);
                       HistoryPage page = found.value();
+                      page.kept_from = Lsn(ledger_.lineage().publish(page.kept_from));
                       for (HistoryEvent& event : page.events) {
+                        event.index = Lsn(ledger_.lineage().publish(event.index));
                         const bool of_shard = event.transition.from == TaskState::kNone &&
                                               !is_note(event.transition) && event.manager.empty();
                         if (of_shard) event.manager = ledger_.manager_of(task.shard());

@@ -37,6 +37,7 @@ class LedgerHost {
     // The level of a new ledger, and the level to which an existing one is raised when it starts.
     Rules first_level = kRulesNewest;
     Rules level_min = Rules::k1;
+    Generation restored{};  // See CenterOptions.
   };
   struct Events {
     // The first entry of our term was applied. The center serves until on_stopped.
@@ -69,7 +70,7 @@ class LedgerHost {
   // that point is linearizable.
   void barrier(std::function<void(Status)> done) { log_->barrier(std::move(done)); }
 
-  // Like HistoryLookups::look_up, but also fills in the manager of the creation event.
+  // Like HistoryLookups::look_up, but with public indexes, and the manager of the creation event.
   void look_up(TaskId task, std::string_view cursor, std::size_t limit, HistoryLookups::Done done);
 
   [[nodiscard]] EventFeed& feed() {
@@ -109,6 +110,7 @@ class LedgerHost {
 
   [[nodiscard]] Millis clock() const;
   void lead(Term term);
+  void tell_generation(Lsn index);
   void apply(Lsn index, Term term, std::string_view bytes);
   void save_snapshot_if_due();
   void fail(const Status& status);

@@ -5,6 +5,7 @@
 #include "center/storage/command_codec.h"
 #include "center/storage/wire_values.h"
 #include "common/base/agent_rules.h"
+#include "common/base/generations.h"
 #include "common/base/limits.h"
 #include "common/base/wire/wire_ledger.h"
 #include "common/base/wire/wire_options.h"
@@ -268,15 +269,19 @@ Result<Command> decode(const v1::Seal& wire) {
 
 Result<Command> decode(const v1::TermStart& wire) {
   BATON_RETURN_IF_ERROR(check(wire.term() >= 1, "term_start: no term"));
+  BATON_RETURN_IF_ERROR(
+      check(wire.generation() <= kGenerationMax.value(), "term_start: generation out of range"));
   return Command(TermStart{Term(wire.term()), ClusterId(from_wire(wire.cluster())),
                            from_wire(wire.boot()), millis_from_wire(wire.clock_ms()),
-                           WallTime{wire.wall_ms()}});
+                           WallTime{wire.wall_ms()}, Generation(wire.generation())});
 }
 
 Result<Command> decode(const v1::Tick& wire) {
   BATON_RETURN_IF_ERROR(check(Millis(wire.elapsed_ms()) <= kTickCap, "tick: longer than the cap"));
-  return Command(
-      Tick{Millis(wire.elapsed_ms()), WallTime{wire.wall_ms()}, Millis(wire.own_off_ms())});
+  return Command(Tick{Millis(wire.elapsed_ms()),
+                      WallTime{wire.wall_ms()},
+                      Millis(wire.own_off_ms()),
+                      {wire.heard().begin(), wire.heard().end()}});
 }
 
 Result<Command> decode(const v1::Remove& wire) {

@@ -101,12 +101,14 @@ void encode(const TermStart& command, v1::Command* out) {
   if (command.boot) to_wire(command.boot, out->mutable_term_start()->mutable_boot());
   out->mutable_term_start()->set_clock_ms(static_cast<std::uint64_t>(command.clock.count()));
   out->mutable_term_start()->set_wall_ms(command.wall.ms);
+  out->mutable_term_start()->set_generation(command.generation.value());
 }
 
 void encode(const Tick& command, v1::Command* out) {
   out->mutable_tick()->set_elapsed_ms(wire_ms(command.elapsed));
   out->mutable_tick()->set_wall_ms(command.wall.ms);
   out->mutable_tick()->set_own_off_ms(command.own_off.count());
+  out->mutable_tick()->mutable_heard()->Add(command.heard.begin(), command.heard.end());
 }
 
 void encode(const Remove& command, v1::Command* out) {

@@ -23,7 +23,7 @@ namespace {
 constexpr std::uint32_t kLedgerLog = 0;
 constexpr char kAdviceRefused[] =
     "the center refuses to start. Restore the directory from an up-to-date copy: the managers "
-    "refuse a ledger that is older than what they have seen";
+    "refuse a ledger that is older than what they have seen, unless it starts with --restored";
 constexpr char kAdviceArchive[] =
     "the center refuses to start until the archive is restored from a copy or moved away. "
     "If you move it away, the history starts over, and no task is lost";

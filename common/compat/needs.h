@@ -62,6 +62,8 @@ inline constexpr Need kOutput          {"OUTPUT",                               
 inline constexpr Need kMigrations      {"migrations",                            k5, kAgents};
 inline constexpr Need kListsByType     {"lists by type",                         k5, kTaskSearch};
 inline constexpr Need kFilteredEvents  {"events by queue or type",               k5, kEventFeed};
+
+inline constexpr Need kRestore         {"--restored",                            k6};
 // clang-format on
 
 // Every feature that the list above names.

@@ -52,6 +52,8 @@ template <class Command>
 void clear_fields_of_level_6(Command& command) {
   if (command.has_register_()) command.mutable_register_()->clear_written_epoch();
   if (command.has_seal()) command.mutable_seal()->clear_others_from();
+  if (command.has_term_start()) command.mutable_term_start()->clear_generation();
+  if (command.has_tick()) command.mutable_tick()->clear_heard();
 }
 
 // Clears every field of a v1::LedgerEntry that came after `level`.

@@ -56,11 +56,11 @@ groups:
           summary: "Tasks of queue {{ $labels.queue }} wait for a decision"
           description: "baton task ls --state held names them."
       - alert: BatonQueueBehind
-        expr: baton_queue_oldest_ready_age_seconds > 900 unless baton_queue_paused == 1
+        expr: baton_queue_ready_wait_seconds > 900 unless baton_queue_paused == 1
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "Queue {{ $labels.queue }} has a ready task older than 15 minutes"
+          summary: "Queue {{ $labels.queue }} has a task that has been ready for over 15 minutes"
           description: "baton task explain says what a task waits for. Often workers are missing."
       - alert: BatonTasksDying
         expr: >-

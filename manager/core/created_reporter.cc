@@ -118,7 +118,7 @@ void CreatedReporter::scanned(std::vector<ReportRun> runs) {
   if (std::exchange(scan_is_stale_, false)) return;
   for (ReportRun& run : runs) {
     if (run.first != memory_end()) return;  // The scan does not fit; it will be repeated.
-    run.is_void = run.waits && run.first < life_start_;
+    run.is_void |= run.waits && run.first < life_start_ && !options_.ledger_forgot;
     append(std::move(run));
   }
 }

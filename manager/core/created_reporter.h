@@ -64,6 +64,8 @@ class CreatedReporter {
     std::size_t batches_in_flight_max = 4;
     std::size_t batch_tasks_max = kCreatedTasksMax;
     std::size_t batch_runs_max = 1024;  // Keeps a frame below its size limit.
+    // The ledger was restored, and may have confirmed waiting records before. They are not void.
+    bool ledger_forgot = false;
   };
 
   // `life_start` is the shard's next_offset when this process opened it. Older records that waited

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "common/base/agent_rules.h"
+#include "common/base/generations.h"
 #include "common/base/limits.h"
 #include "common/base/text/visible.h"
 #include "manager/service/peers/log_fetch.h"
@@ -234,7 +235,7 @@ void QueryService::on_answer(const QuestionPtr& question, const Status& status,
     return fail(*question, Status(ErrorCode::kNotFound,
                                   "the payload is gone: its shard was sealed without it"));
   }
-  send(*question, completed);
+  send(*question, std::move(completed));
 }
 
 void QueryService::ask_again(const QuestionPtr& question, const Status& why) {
@@ -337,12 +338,14 @@ void QueryService::fail(Question& question, const Status& status) {
   send(question, answer);
 }
 
-void QueryService::send(Question& question, const v1::Answer& answer, std::string_view payload) {
+void QueryService::send(Question& question, v1::Answer answer, std::string_view payload) {
   if (std::exchange(question.answered, true)) return;
   if (const auto open = open_.find(question.reply.connection());
       question.counted && --open->second == 0)
     open_.erase(open);
   context_.loop.cancel(std::exchange(question.timer, 0));
+  if (answer.index() != 0)
+    answer.set_index(public_index(link_.generation_seen(), Lsn(answer.index())));
   if (payload.empty()) return question.reply(answer);
   question.reply(answer, {&payload, 1});
 }

@@ -63,7 +63,7 @@ class QueryService {
   void limit_fetch(const QuestionPtr& question);
   void fail(Question& question, const Status& status);
   // Does nothing if the question has already been answered.
-  void send(Question& question, const v1::Answer& answer, std::string_view payload = {});
+  void send(Question& question, v1::Answer answer, std::string_view payload = {});
 
   ServiceContext& context_;
   ShardLogs& logs_;

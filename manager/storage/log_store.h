@@ -51,6 +51,7 @@ struct StoredRun {
   std::uint32_t crc_last = 0;               // record CRC32C of the last task
   WallTime stored_at;
   bool unreadable = false;  // damaged, so only the offsets are known
+  bool dropped = false;     // finished and collected, so only the offsets are known
 };
 
 struct ResultRecord {
@@ -136,6 +137,10 @@ class LogStore {
   // that the ledger already knew it.
   virtual void scan(Offset from, std::size_t tasks_max,
                     std::function<void(Result<std::vector<StoredRun>>)> done) = 0;
+  // Like scan(), for the first tasks of [from, to), which were collected. A ledger that was restored
+  // has forgotten them. Their runs have no `stored_at`.
+  virtual void scan_collected(Offset from, Offset to,
+                              std::function<void(Result<std::vector<StoredRun>>)> done) = 0;
   // Reads the record CRC32C of a stored task.
   virtual void record_crc(Offset offset, std::function<void(Result<std::uint32_t>)> done) = 0;
 

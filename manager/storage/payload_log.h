@@ -77,6 +77,8 @@ class PayloadLog final : public LogStore {
                    std::function<void(Result<ResultContent>)> done) override;
   void scan(Offset from, std::size_t tasks_max,
             std::function<void(Result<std::vector<StoredRun>>)> done) override;
+  void scan_collected(Offset from, Offset to,
+                      std::function<void(Result<std::vector<StoredRun>>)> done) override;
   void record_crc(Offset offset, std::function<void(Result<std::uint32_t>)> done) override;
   Status recent_runs(std::function<void(const StoredRun&)> visit) override;
   std::vector<Offset> take_damaged() override { return std::exchange(damaged_, {}); }

@@ -59,6 +59,13 @@ void PayloadLog::scan(Offset from, std::size_t tasks_max,
               }));
 }
 
+void PayloadLog::scan_collected(Offset from, Offset to,
+                                std::function<void(Result<std::vector<StoredRun>>)> done) {
+  const auto runs = std::make_shared<Result<std::vector<StoredRun>>>(std::vector<StoredRun>());
+  worker_.run(gate_.job([this, from, to, runs] { *runs = finder_.scan_survivors(from, to); }),
+              gate_.on_loop([runs, done = std::move(done)] { done(std::move(*runs)); }));
+}
+
 Status PayloadLog::recent_runs(std::function<void(const StoredRun&)> visit) {
   recent_dedup_.clear();
   old_dedup_.clear();

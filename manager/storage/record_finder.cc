@@ -4,6 +4,7 @@
 #include <optional>
 #include <utility>
 
+#include "common/base/hashes/content_hash.h"
 #include "manager/storage/records/payload_keys.h"
 #include "manager/storage/records/survivor.h"
 
@@ -34,6 +35,19 @@ StoredRun unreadable_run(Offset from, Offset end, std::size_t tasks_max) {
   run.count =
       static_cast<std::uint32_t>(std::min<std::uint64_t>(end.value() - from.value(), tasks_max));
   run.unreadable = true;
+  return run;
+}
+
+Result<StoredRun> run_of_survivor(ShardId shard, Offset offset, std::string_view value) {
+  BATON_ASSIGN_OR_RETURN(const Survivor survivor, decode_survivor(shard, offset, value));
+  StoredRun run;
+  run.first = offset;
+  run.count = 1;
+  BATON_ASSIGN_OR_RETURN(run.attributes, decode_attributes(survivor.attributes));
+  if (run.attributes.producer)
+    run.attributes.seq = ProducerSeq(run.attributes.seq.value() + survivor.place_in_run);
+  run.content_hash = {content_hash(survivor.header.payload_crc, survivor.header.length)};
+  run.crc_last = survivor.header.record_crc;
   return run;
 }
 
@@ -195,6 +209,30 @@ Result<std::vector<StoredRun>> RecordFinder::scan(Offset from, Lsn start, Lsn la
     }
   }
   if (runs.empty() && next < end) runs.push_back(unreadable_run(next, end, tasks_max));
+  return runs;
+}
+
+Result<std::vector<StoredRun>> RecordFinder::scan_survivors(Offset from, Offset to) const {
+  std::vector<StoredRun> runs;
+  std::size_t bytes = 0;
+  const auto drop_until = [&](Offset end) {
+    if (from >= end) return;
+    StoredRun& run = runs.emplace_back();
+    run.first = from;
+    run.count = static_cast<std::uint32_t>(end.value() - from.value());
+    run.dropped = true;
+  };
+  const auto take = [&](std::string_view key, std::string_view value) {
+    const Offset offset(number_of_key(key));
+    drop_until(offset);
+    from = offset.next();
+    Result<StoredRun> run = run_of_survivor(shard_, offset, value);
+    runs.push_back(run.ok() ? std::move(run).value() : unreadable_run(offset, from, 1));
+    bytes += value.size();
+    return bytes < kBatchesBytesMax;
+  };
+  BATON_RETURN_IF_ERROR(store_.scan(survivor_key(shard_, from), survivor_key(shard_, to), take));
+  if (bytes < kBatchesBytesMax) drop_until(to);
   return runs;
 }
 

@@ -53,6 +53,8 @@ class RecordFinder {
   // last]. `end` is the first offset after batch `last`. Handles damage like LogStore::scan.
   Result<std::vector<StoredRun>> scan(Offset from, Lsn start, Lsn last, Offset end,
                                       std::size_t tasks_max) const;
+  // Returns the runs of collected offsets from `from` on. Stops before `to` after a few MiB.
+  [[nodiscard]] Result<std::vector<StoredRun>> scan_survivors(Offset from, Offset to) const;
 
  private:
   Result<std::shared_ptr<const TaskBatch>> find_batch(const ReadPlace& place,

@@ -10,6 +10,7 @@ int main(int argc, char** argv) {
   baton::center::CenterOptions options;
   std::uint64_t disk_free_min = 0;
   std::uint64_t archive_max = 0;
+  std::uint32_t restored = 0;
   CLI::Option* disk_free_min_flag = nullptr;
   CLI::Option* archive_max_flag = nullptr;
 
@@ -38,12 +39,19 @@ int main(int argc, char** argv) {
     app.add_flag("--finalize", options.finalize,
                  "Finish an upgrade at start, like `baton center finalize`; older versions of "
                  "Baton then refuse the cluster's data");
+    app.add_option("--restored", restored,
+                   "The data comes from a backup: end all claims, seal all shards and begin "
+                   "generation N, unless the ledger has reached it. Each restore needs a higher N")
+        ->type_name("N")
+        ->default_str("")
+        ->check(CLI::Range(2U, baton::kGenerationMax.value()));
   };
   spec.open = [&](baton::NodeContext context, const baton::DaemonFlags& flags,
                   std::function<void(const baton::Status&)> on_failed)
       -> baton::Result<baton::RunningNode> {
     options.listen = flags.listen;
     options.data = flags.data;
+    options.restored = baton::Generation(restored);
     if (disk_free_min_flag->count() > 0) options.disk_free_min = disk_free_min;
     if (archive_max_flag->count() > 0) options.archive_bytes_max = archive_max;
     options.connections_max = flags.connections_max;

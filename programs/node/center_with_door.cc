@@ -25,7 +25,7 @@ void add_center_metrics(MetricList& list, CenterParts& parts, MonoTime now) {
   const center::CenterState state = parts.node->state();
   const center::CenterMetrics counts = parts.node->metrics();
   // During replay the counts are old, and Prometheus would treat the drop as a counter reset.
-  if (state.serving) parts.ledger_metrics.add(list, state.ledger, state.since_entry, now);
+  if (state.serving) parts.ledger_metrics.add(list, state, now);
   list.counter("baton_audit_violations_total", "Violations of guarantees found by the auditor.",
                counts.audit_violations);
   list.counter("baton_ledger_entries_total", "Entries applied, replay included.", counts.entries);

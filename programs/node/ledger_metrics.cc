@@ -6,6 +6,7 @@
 #include <string>
 #include <utility>
 
+#include "center/service/ready_times.h"
 #include "common/base/agent_rules.h"
 
 namespace baton::node {
@@ -73,6 +74,9 @@ void add_queue(MetricList& list, const center::QueueView& queue, Millis since_en
   }
   list.gauge("baton_queue_oldest_ready_age_seconds", "Age of the queue's oldest ready task.",
              std::chrono::duration<double>(queue.oldest_ready_after(since_entry)).count(), {name});
+  list.gauge("baton_queue_ready_wait_seconds",
+             "Time for which the queue's oldest ready task has been ready.",
+             std::chrono::duration<double>(queue.longest_wait).count(), {name});
   list.gauge("baton_queue_payload_bytes", "Total payload size of the queue's unfinished tasks.",
              queue.bytes, {name});
   list.gauge("baton_queue_paused", "1 while the queue is paused.", queue.paused, {name});
@@ -80,15 +84,17 @@ void add_queue(MetricList& list, const center::QueueView& queue, Millis since_en
 
 }  // namespace
 
-void LedgerMetrics::add(MetricList& list, const center::Ledger& ledger, Millis since_entry,
-                        MonoTime now) {
+void LedgerMetrics::add(MetricList& list, const center::CenterState& state, MonoTime now) {
+  const center::Ledger& ledger = state.ledger;
   add_totals(list, ledger);
   add_members(list, ledger);
   center::QueuePage all = ledger.list_queues("", "", std::numeric_limits<std::size_t>::max());
   list.gauge("baton_queues", "Number of queues, including those without metrics of their own.",
              all.queues.size());
+  for (center::QueueView& queue : all.queues)
+    queue.longest_wait = state.ready.longest_wait(ledger, queue.id, state.since_entry, now);
   for (const center::QueueView& queue : top_.choose(std::move(all.queues), now)) {
-    add_queue(list, queue, since_entry);
+    add_queue(list, queue, state.since_entry);
   }
 }
 

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "center/core/ledger.h"
+#include "center/service/center_node.h"
 #include "programs/node/metric_list.h"
 #include "programs/node/top_queues.h"
 
@@ -11,7 +12,7 @@ namespace baton::node {
 class LedgerMetrics {
  public:
   // Looks at every queue and every session.
-  void add(MetricList& list, const center::Ledger& ledger, Millis since_entry, MonoTime now);
+  void add(MetricList& list, const center::CenterState& state, MonoTime now);
 
  private:
   static constexpr std::size_t kNamedQueues = 100;

@@ -54,6 +54,7 @@ void TopQueues::add_to_others(const QueueView& queue, QueueView& others) {
     others.*count += queue.*count;
   }
   others.oldest_ready = std::max(others.oldest_ready, queue.oldest_ready);
+  others.longest_wait = std::max(others.longest_wait, queue.longest_wait);
 }
 
 std::vector<QueueView> TopQueues::choose(std::vector<QueueView> queues, MonoTime now) {

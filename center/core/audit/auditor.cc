@@ -70,8 +70,8 @@ void Auditor::begin_at(const Ledger& ledger) {
   for (RowMap& rows : rows_) rows.clear();
   newest_ = Token((std::uint64_t{ledger.generation().value()} << 52) | ledger.totals().grants);
   begun_late_ = false;
-  for (ShardId id(1); !ledger.manager_of(id).empty(); id = id.next()) {
-    Shard& known = shard(id);
+  for (const ShardId id : ledger.shards()) {
+    Shard& known = shards_[id];
     known.adopted = true;
     const LiveOffsets live = ledger.live(id, Offset(1), Offset(kOffsetMax));
     known.created_hi = known.known_from = live.created_hi;
@@ -83,7 +83,7 @@ void Auditor::begin_at(const Ledger& ledger) {
     if (live.created_hi.value() > at) known.finished.push_back(at, live.created_hi.value() - at);
   }
   ledger.visit_rows([this](TaskId task, TaskState state, Token token, bool acked) {
-    Shard& in = shard(task.shard());
+    Shard& in = shards_[task.shard()];
     if (is_final(state)) {
       in.finished.insert(task.offset().value());
     } else {
@@ -97,15 +97,10 @@ void Auditor::begin_anywhere() {
   begun_late_ = true;
 }
 
-Auditor::Shard& Auditor::shard(ShardId id) {
-  if (id.value() > shards_.size()) shards_.resize(id.value());
-  return shards_[id.value() - 1];
-}
-
 TaskState Auditor::state_of(TaskId task) const {
-  const std::uint32_t number = task.shard().value();
-  if (!task.valid() || number > shards_.size()) return TaskState::kNone;
-  const Shard& in = shards_[number - 1];
+  const auto found = shards_.find(task.shard());
+  if (!task.valid() || found == shards_.end()) return TaskState::kNone;
+  const Shard& in = found->second;
   if (task.offset() >= in.created_hi) return TaskState::kNone;
   return state_in(in, task.offset(), rows_[map_of(task)].find(task));
 }
@@ -121,9 +116,9 @@ TaskState Auditor::state_in(const Shard& in, Offset offset, const RowMap::Row* r
 }
 
 std::size_t Auditor::memory_bytes() const {
-  std::size_t bytes = shards_.capacity() * sizeof(Shard);
+  std::size_t bytes = shards_.size() * sizeof(Shard);
   for (const RowMap& rows : rows_) bytes += rows.memory_bytes();
-  for (const Shard& in : shards_) {
+  for (const auto& [id, in] : shards_) {
     bytes += in.finished.memory_bytes() + in.quarantined.memory_bytes() +
              in.delayed.memory_bytes() + in.blocked.memory_bytes();
   }
@@ -132,13 +127,13 @@ std::size_t Auditor::memory_bytes() const {
 
 std::uint64_t Auditor::known_tasks() const {
   std::uint64_t tasks = 0;
-  for (const Shard& in : shards_) tasks += in.created_hi.value() - 1;
+  for (const auto& [id, in] : shards_) tasks += in.created_hi.value() - 1;
   return tasks;
 }
 
 std::uint64_t Auditor::finished_tasks() const {
   std::uint64_t tasks = 0;
-  for (const Shard& in : shards_) tasks += in.finished.size();
+  for (const auto& [id, in] : shards_) tasks += in.finished.size();
   return tasks;
 }
 
@@ -158,15 +153,14 @@ std::vector<RunSet::Run> Auditor::joined(const RunSet& set) {
 std::string Auditor::disagreement(const Ledger& ledger) const {
   Auditor other;
   other.begin_at(ledger);
-  const auto name = [](std::size_t shard, std::uint64_t offset) {
-    return "task " +
-           to_string(TaskId(ShardId(static_cast<std::uint32_t>(shard + 1)), Offset(offset)));
+  const auto name = [](ShardId id, std::uint64_t offset) {
+    return "task " + to_string(TaskId(id, Offset(offset)));
   };
-  for (std::size_t i = 0; i < std::max(shards_.size(), other.shards_.size()); ++i) {
-    const Shard ours = i < shards_.size() ? shards_[i] : Shard();
-    const Shard theirs = i < other.shards_.size() ? other.shards_[i] : Shard();
+  for (const auto& [id, ours] : shards_) other.shards_.try_emplace(id);
+  for (const auto& [id, theirs] : other.shards_) {
+    const Shard ours = shards_.contains(id) ? shards_.at(id) : Shard();
     if (ours.created_hi != theirs.created_hi) {
-      return name(i, std::min(ours.created_hi, theirs.created_hi).value()) +
+      return name(id, std::min(ours.created_hi, theirs.created_hi).value()) +
              ": the ledger and the transitions disagree on whether it exists";
     }
     const std::vector<RunSet::Run> a = joined(ours.finished);
@@ -179,7 +173,7 @@ std::string Auditor::disagreement(const Ledger& ledger) const {
                                : a[k].first != b[k].first
                                    ? std::min(a[k].first, b[k].first)
                                    : a[k].first + std::min(a[k].count, b[k].count);
-      return name(i, at) + ": the ledger and the transitions disagree on whether it is finished";
+      return name(id, at) + ": the ledger and the transitions disagree on whether it is finished";
     }
   }
   std::string found;
@@ -213,9 +207,9 @@ TaskId Auditor::first_unknown_to(const Auditor& other) const {
       if (row.state != TaskState::kReady) look(row.task);
     });
   }
-  for (std::size_t i = 0; i < shards_.size(); ++i) {
-    const ShardId id(static_cast<std::uint32_t>(i + 1));
-    for (const RunSet* set : {&shards_[i].delayed, &shards_[i].blocked}) {
+  for (const auto& [shard, in] : shards_) {
+    const ShardId id = shard;
+    for (const RunSet* set : {&in.delayed, &in.blocked}) {
       set->for_each_run([&](const RunSet::Run& run) {
         for (std::uint64_t at = run.first; at < run.first + run.count; ++at)
           look(TaskId(id, Offset(at)));
@@ -253,7 +247,7 @@ std::uint64_t Auditor::check(Lsn index, const std::vector<Transition>& transitio
 
 void Auditor::check_created(const Transition& transition) {
   const TaskId first = transition.first;
-  Shard& in = shard(first.shard());
+  Shard& in = shards_[first.shard()];
   if (begun_late_ && !in.adopted && first.offset() >= in.created_hi) {
     in.created_hi = in.known_from = first.offset();
   }
@@ -278,7 +272,7 @@ void Auditor::check_created(const Transition& transition) {
 }
 
 void Auditor::check_moved(TaskId task, const Transition& transition) {
-  Shard& in = shard(task.shard());
+  Shard& in = shards_[task.shard()];
   if (task.offset() >= in.created_hi) {
     if (!begun_late_ || in.adopted) violated(transition, task, "it was never created");
     in.created_hi = in.known_from = task.offset().next();

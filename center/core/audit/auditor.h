@@ -18,6 +18,7 @@
 
 #include <array>
 #include <cstdint>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -128,7 +129,6 @@ class Auditor {
   };
 
   static std::vector<RunSet::Run> joined(const RunSet& set);
-  Shard& shard(ShardId id);
   void check_created(const Transition& transition);
   void check_moved(TaskId task, const Transition& transition);
   void check_token(const Transition& transition, const RowMap::Row* row);
@@ -139,7 +139,7 @@ class Auditor {
   [[nodiscard]] TaskId first_unknown_to(const Auditor& other) const;
   void violated(const Transition& transition, TaskId task, std::string what);
 
-  std::vector<Shard> shards_;  // indexed by id - 1
+  std::map<ShardId, Shard> shards_;
   // Several tables take turns by offset, so that growing one is a short pause.
   static constexpr std::size_t kRowMaps = 16;
   static std::size_t map_of(TaskId task) { return task.value() / 4096 % kRowMaps; }

@@ -50,6 +50,8 @@ constexpr Rule kRules[] = {
     {Cause::kMigrated, kClaimed, kReady},
     {Cause::kMigrationForced, kClaimed, kReady},
     {Cause::kMigrationForced, kClaimed, kHeld},
+    {Cause::kRestored, kClaimed, kReady},
+    {Cause::kRestored, kClaimed, kHeld},
 
     {Cause::kCreated, kNone, kDelayed},
     {Cause::kCreated, kNone, kBlocked},
@@ -164,6 +166,7 @@ constexpr EndRule kEnds[] = {
     {Cause::kKilled, Ended::kTold},
     {Cause::kMigrated, Ended::kTold},
     {Cause::kMigrationForced, Ended::kCutOff},
+    {Cause::kRestored, Ended::kCutOff},
 };
 
 Ended ended_by(Cause cause) {

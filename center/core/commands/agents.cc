@@ -65,6 +65,16 @@ void take_agent_name(Work& work, std::uint32_t session, const AttachSession& com
   tables.sessions.edit(session).agent = tables.agents.add(std::move(fresh));
 }
 
+// The load of an idle machine wavers by a few percent.
+bool is_about(AgentLoad load, const AgentLoad& known) {
+  constexpr std::uint32_t kPercentApartMax = 5;
+  for (const auto percent : {&AgentLoad::cpu_percent, &AgentLoad::memory_percent}) {
+    const auto [low, high] = std::minmax(load.*percent, known.*percent);
+    if (high - low <= kPercentApartMax) load.*percent = known.*percent;
+  }
+  return load == known;
+}
+
 // Like leases, agents get time to find a center that has just started.
 std::int64_t silence_end_ms(const Tables& tables) {
   return std::max(tables.agents.deadlines().top().deadline, tables.counters.grace_until_ms);
@@ -125,6 +135,28 @@ AgentOrders hear_agent(Work& work, std::uint32_t session, const std::optional<Ag
     if (tables.migrations.find(tables.rows[row].task) != nullptr) orders.hand_over.push_back(token);
   });
   return orders;
+}
+
+std::optional<IdleAgent> find_idle_agent(const Tables& tables, const SessionHeartbeat& heartbeat) {
+  const std::uint32_t slot = tables.sessions.find(heartbeat.session);
+  if (tables.counters.rules < Rules::k6 || slot == kNoSlot || !heartbeat.tokens.empty()) return {};
+  const Agent* agent = tables.agents.of(tables.sessions[slot]);
+  if (agent == nullptr || !agent->online || !tables.sessions[slot].claims.empty()) return {};
+  if (heartbeat.load && !is_about(*heartbeat.load, agent->load)) return {};
+  return IdleAgent{agent->serial, {agent->drained_by_hand, agent->overloaded_by_hand}};
+}
+
+void hear_idle_agents(Work& work, const std::vector<std::uint64_t>& serials) {
+  if (serials.empty()) return;
+  const AgentTable& agents = work.tables.agents;
+  for (auto at = agents.by_name().begin(); !at.done(); ++at) {
+    const Agent& known = agents[at->second];
+    if (known.has_left || !std::ranges::binary_search(serials, known.serial)) continue;
+    change_agent(work, at->second, [&](Agent& agent) {
+      agent.heard_ms = work.now_ms();
+      agent.online = true;
+    });
+  }
 }
 
 SimpleOutcome apply_set_agent(Work& work, const SetAgent& command) {

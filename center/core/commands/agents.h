@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <vector>
 
 #include "center/core/tables/work.h"
 
@@ -19,6 +20,9 @@ void attach_agent(Work& work, std::uint32_t session, const AttachSession& comman
 
 // Records a heartbeat. REQUIRES: the session has an agent.
 AgentOrders hear_agent(Work& work, std::uint32_t session, const std::optional<AgentLoad>& load);
+// See Ledger::idle_agent() and Tick::heard.
+std::optional<IdleAgent> find_idle_agent(const Tables& tables, const SessionHeartbeat& heartbeat);
+void hear_idle_agents(Work& work, const std::vector<std::uint64_t>& serials);
 
 SimpleOutcome apply_set_agent(Work& work, const SetAgent& command);
 

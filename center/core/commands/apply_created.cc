@@ -194,9 +194,12 @@ class RunApplier {
   // Returns the task that already has this producer number, or an error, or neither if it is new.
   ProducerTable::Answer by_number(const CreatedRun& run, std::uint32_t i) {
     if (!run.producer) return {true, TaskId(), ErrorCode::kOk};
-    return work_.tables.producers.find_moved(run.producer, ProducerSeq(run.seq.value() + i),
-                                             run.content_hash[i], run.maybe_at, run.only_waits,
-                                             work_.index(), shards());
+    const ProducerTable::Answer known = work_.tables.producers.find_moved(
+        run.producer, ProducerSeq(run.seq.value() + i), run.content_hash[i], run.maybe_at,
+        run.only_waits, work_.index(), shards());
+    // The producer may have resolved the number because it was given this very task.
+    const bool forgotten = known.code == ErrorCode::kNotFound && is_from_before(shard_.id);
+    return forgotten ? ProducerTable::Answer{true, TaskId(), ErrorCode::kOk} : known;
   }
 
   KeyTable::Known by_key(const CreatedRun& run, std::uint32_t i) {
@@ -207,7 +210,7 @@ class RunApplier {
   // A dependency may be reported after its dependent, unless its shard can never report it.
   bool may_exist(TaskId other) const {
     const Shard* shard = work_.tables.members.find_shard(other.shard());
-    if (shard == nullptr) return false;
+    if (shard == nullptr) return is_from_before(shard_.id) && is_from_before(other.shard());
     if (other.offset() < shard->created_hi()) return true;
     return !shard->removed && (!shard->sealed || other.offset() < shard->missing_from);
   }
@@ -256,8 +259,10 @@ class RunApplier {
     outcome_.winners.push_back({offset, TaskId(), code, false, TaskState::kNone});
   }
 
-  [[nodiscard]] std::uint32_t shards() const {
-    return static_cast<std::uint32_t>(work_.tables.members.shards().size());
+  [[nodiscard]] std::uint32_t shards() const { return work_.tables.members.last_shard().value(); }
+  // Before a restore, the ledger may have confirmed the records of such a shard.
+  [[nodiscard]] bool is_from_before(ShardId shard) const {
+    return predates(shard, work_.tables.counters.generation);
   }
 
   Work& work_;
@@ -311,7 +316,7 @@ CreatedOutcome apply_created(Work& work, Sender sender, const Created& command) 
 
 SimpleOutcome apply_producer_done(Work& work, const ProducerDone& command) {
   if (!command.producer) return {{ErrorCode::kInvalidArgument, "no producer id"}};
-  const auto shards = static_cast<std::uint32_t>(work.tables.members.shards().size());
+  const std::uint32_t shards = work.tables.members.last_shard().value();
   work.tables.producers.seen(command.producer, command.resolved_below, work.now_ms(), work.index(),
                              shards);
   return {};

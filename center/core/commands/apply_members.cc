@@ -2,11 +2,13 @@
 
 #include <algorithm>
 #include <string>
+#include <tuple>
 #include <utility>
 
 #include "center/core/commands/presence.h"
 #include "center/core/commands/void_credit.h"
 #include "center/core/decisions/grant_matching.h"
+#include "center/core/decisions/task_claims.h"
 #include "center/core/decisions/task_moves.h"
 #include "center/core/tasks/family_notices.h"
 
@@ -18,9 +20,21 @@ Status not_found(std::string text) { return {ErrorCode::kNotFound, std::move(tex
 
 // ---- enroll ----
 
+ShardId next_shard(const Tables& tables) {
+  return std::max(tables.members.last_shard().next(), first_shard_of(tables.counters.generation));
+}
+
+bool is_full(const Tables& tables) {
+  const Counters& now = tables.counters;
+  return tables.members.full() ||
+         (now.rules >= Rules::k6 && !predates(next_shard(tables), now.generation.next()));
+}
+
 Status check_enroll(const Tables& tables, const Enroll& command) {
   if (Status valid = validate_manager_name(command.name); !valid.ok()) return valid;
   if (!command.store) return {ErrorCode::kInvalidArgument, "an enrolment without a store id"};
+  // While no manager is up, nobody can use the old claims, and no new ones get among them.
+  if (has_old_claims(tables)) return {ErrorCode::kRetryLater, "the restore is still ending claims"};
   const std::uint32_t of_name = tables.members.find_by_name(command.name);
   if (of_name != MemberTable::kNoManager &&
       tables.members.manager(of_name).store != command.store) {
@@ -28,7 +42,7 @@ Status check_enroll(const Tables& tables, const Enroll& command) {
   }
   const std::uint32_t of_store = tables.members.find_by_store(command.store);
   if (of_store == MemberTable::kNoManager) {
-    if (tables.members.full())
+    if (is_full(tables))
       return {ErrorCode::kRetryLater, "the cluster has too many managers or shards"};
     return {};
   }
@@ -101,6 +115,13 @@ RegisterResult judge(const Shard& shard, const Register& command) {
                                                        : RegisterResult::kExpected;
 }
 
+// The lost ledger may have given out any further offset of the shard, so no store may append to it.
+// Only the store knows where it ends, and says so in the seal that this answer calls for.
+RegisterOutcome refuse_after_restore(const Tables& tables, Shard& shard, const Register& command) {
+  if (!shard.epoch) std::tie(shard.epoch, shard.life) = std::tie(command.epoch, command.life);
+  return answer(RegisterResult::kBehind, tables, shard);
+}
+
 void set_online(Work& work, Shard& shard, bool online) {
   Manager& manager = work.tables.members.manager(shard.manager);
   shard.online = online;
@@ -154,15 +175,15 @@ EnrollOutcome apply_enroll(Work& work, const Enroll& command) {
     manager.store = command.store;
     manager.since = tables.counters.calendar;
     slot = tables.members.add_manager(std::move(manager));
-    return enrolled(tables, tables.members.add_shard(slot));
+    return enrolled(tables, tables.members.add_shard(slot, next_shard(tables)));
   }
   const Shard& current = tables.members.current_shard(tables.members.manager(slot));
   const bool wants_new = command.sealed == current.id && current.sealed;
   if (!wants_new) return enrolled(tables, current);
-  if (tables.members.full()) {
+  if (is_full(tables)) {
     return {{ErrorCode::kRetryLater, "the cluster has too many shards"}, {}, {}, {}, {}};
   }
-  return enrolled(tables, tables.members.add_shard(slot));
+  return enrolled(tables, tables.members.add_shard(slot, next_shard(tables)));
 }
 
 RegisterOutcome apply_register(Work& work, const Register& command) {
@@ -171,6 +192,8 @@ RegisterOutcome apply_register(Work& work, const Register& command) {
   if (shard == nullptr || shard->removed || shard->store != command.store) return {};  // unknown
   if (!command.epoch || !command.life || command.next_offset.value() > kOffsetMax + 1)
     return {};  // invalid values
+  if (!shard->sealed && predates(shard->id, tables.counters.generation))
+    return refuse_after_restore(tables, *shard, command);
   const RegisterResult result = judge(*shard, command);
   if (result != RegisterResult::kRegistered) return answer(result, tables, *shard);
   const bool same_life = command.epoch == shard->epoch && command.life == shard->life;
@@ -202,9 +225,15 @@ SimpleOutcome apply_shard_offline(Work& work, const ShardOffline& command) {
   return {};
 }
 
-SimpleOutcome apply_seal(Work& work, const Seal& command) {
+SimpleOutcome apply_seal(Work& work, Sender sender, const Seal& command) {
   Tables& tables = work.tables;
   Shard* shard = tables.members.find_shard(command.shard);
+  // The shard was assigned after the backup. Its manager will report all of it.
+  if (shard == nullptr && sender.is_manager() &&
+      predates(command.shard, tables.counters.generation)) {
+    shard = &tables.members.add_shard(sender.manager, command.shard);
+    std::tie(shard->epoch, shard->life) = std::tie(command.epoch, command.life);
+  }
   if (shard == nullptr || shard->removed) return {not_found("no such shard")};
   if (shard->epoch != command.epoch || shard->life != command.life)
     return {conflict("another life is registered")};
@@ -235,6 +264,27 @@ void continue_seals(Work& work) {
     if (!std::exchange(shard.sealing, false)) continue;
     if (work.tables.members.is_available(shard)) offer_shard(work, shard.id);
   }
+}
+
+void begin_generation(Work& work, Generation generation) {
+  Tables& tables = work.tables;
+  tables.counters.generation = generation;
+  tables.counters.lineage.restores.push_back({generation, work.index()});
+  for (std::uint32_t slot = 0; slot < tables.members.managers().size(); ++slot) {
+    set_online(work, tables.members.current_shard(tables.members.manager(slot)), false);
+    end_connections(work, slot);
+  }
+  end_old_claims(work);
+}
+
+bool has_old_claims(const Tables& tables) {
+  return !tables.lease_ends.empty() &&
+         predates(tables.rows[tables.lease_ends.top().id].token, tables.counters.generation);
+}
+
+void end_old_claims(Work& work) {
+  while (has_old_claims(work.tables) && work.spend())
+    end_restored_claim(work, work.tables.lease_ends.top().id);
 }
 
 SimpleOutcome apply_remove(Work& work, const Remove& command) {

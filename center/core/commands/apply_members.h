@@ -9,12 +9,19 @@ EnrollOutcome apply_enroll(Work& work, const Enroll& command);
 RegisterOutcome apply_register(Work& work, const Register& command);
 SimpleOutcome apply_report(Work& work, const Report& command);
 SimpleOutcome apply_shard_offline(Work& work, const ShardOffline& command);
-SimpleOutcome apply_seal(Work& work, const Seal& command);
+SimpleOutcome apply_seal(Work& work, Sender sender, const Seal& command);
 SimpleOutcome apply_remove(Work& work, const Remove& command);
 SimpleOutcome apply_quarantine(Work& work, Sender sender, const Quarantine& command);
 
 // Continues to quarantine the missing tasks of sealed and removed shards, within the budget.
 void continue_seals(Work& work);
+
+// Takes every manager offline and begins to end all claims. A manager comes back with a new shard.
+void begin_generation(Work& work, Generation generation);
+// Returns true while claims of an earlier generation are left. Then there are no others.
+bool has_old_claims(const Tables& tables);
+// Continues to end those claims, within the budget.
+void end_old_claims(Work& work);
 
 // Checks whether the shard has reported everything it had when it last registered. If so, forgets
 // the moved producer numbers that no shard can report again.

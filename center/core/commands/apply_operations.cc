@@ -22,13 +22,17 @@ struct Found {
   Verdict verdict = Verdict::kOk;  // kOk if the task is claimed with this token
   std::uint32_t row = kNoSlot;
   bool finished = false;
+  bool known = true;  // the ledger knows the task
 };
 
 Found find_claim(const Tables& tables, TaskId task, Token token) {
   const Shard* shard = task.valid() ? tables.members.find_shard(task.shard()) : nullptr;
-  if (shard == nullptr) return {Verdict::kNotFound};
-  // The task was never granted, but its manager may still report it.
-  if (task.offset() >= shard->created_hi()) return {Verdict::kUnknownYet};
+  if (shard == nullptr || task.offset() >= shard->created_hi()) {
+    // If the shard exists, its manager may still report the task.
+    const Verdict unknown = shard == nullptr ? Verdict::kNotFound : Verdict::kUnknownYet;
+    const bool lost_in_restore = predates(token, tables.counters.generation);
+    return {.verdict = lost_in_restore ? Verdict::kSuperseded : unknown, .known = false};
+  }
   const TaskFacts facts = facts_of(tables, task);
   const bool acked = facts.row != kNoSlot && tables.rows[facts.row].acked;
   // For its holder an acked parent is finished, whatever happens to its children.
@@ -150,8 +154,7 @@ Verdict execute(Work& work, std::uint32_t session, const Operation& operation) {
   // No token was ever issued for this task, so the bearer's caller has probably mistyped the id.
   if (found.verdict == Verdict::kUnknownYet && work.tables.sessions[session].bearer)
     return Verdict::kNotFound;
-  if (found.verdict == Verdict::kNotFound || found.verdict == Verdict::kUnknownYet)
-    return found.verdict;
+  if (!found.known) return found.verdict;
   const bool ack = operation.kind == OperationKind::kAck;
   if (ack && found.finished && work.tables.completions.has(operation.task, operation.token))
     return Verdict::kOk;
@@ -162,8 +165,7 @@ Verdict execute(Work& work, std::uint32_t session, const Operation& operation) {
 // An unknown session holds no claims, but it can still learn how a claim ended.
 Verdict execute_without_session(Work& work, const SessionId& session, const Operation& operation) {
   const Found found = find_claim(work.tables, operation.task, operation.token);
-  if (found.verdict == Verdict::kNotFound || found.verdict == Verdict::kUnknownYet)
-    return found.verdict;
+  if (!found.known) return found.verdict;
   if (found.finished) {
     const bool known = work.tables.completions.has(operation.task, operation.token);
     return known && operation.kind == OperationKind::kAck ? Verdict::kOk
@@ -212,6 +214,7 @@ OperationsOutcome apply_operations(Work& work, const SessionOperations& command)
   }
   outcome.outcomes.reserve(command.operations.size());
   for (const Operation& operation : command.operations) {
+    work.see_token(operation.token);
     if (too_many) {
       outcome.outcomes.push_back(to_outcome(operation.seq, Verdict::kTooMany));
     } else if (slot != kNoSlot) {

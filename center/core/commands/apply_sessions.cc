@@ -149,6 +149,7 @@ void remove_line(Tables& tables, std::uint32_t session, std::uint32_t line) {
 
 AttachOutcome apply_attach(Work& work, Sender sender, const AttachSession& command) {
   Tables& tables = work.tables;
+  for (const Token token : command.held) work.see_token(token);
   Status status = check_attach(tables, sender, command);
   if (status.ok()) status = check_agent(tables, command);
   if (!status.ok()) {
@@ -225,6 +226,7 @@ SimpleOutcome apply_closed(Work& work, Sender sender, const SessionClosed& comma
 
 HeartbeatOutcome apply_heartbeat(Work& work, const SessionHeartbeat& command) {
   Tables& tables = work.tables;
+  for (const Token token : command.tokens) work.see_token(token);
   const std::uint32_t slot = tables.sessions.find(command.session);
   if (slot == kNoSlot)
     return {{ErrorCode::kNotFound, "no such session: attach again"}, command.tokens};

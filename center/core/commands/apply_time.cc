@@ -74,6 +74,7 @@ void end_waiting(Work& work) {
 // Runs all due deadlines and unfinished jobs, within the budget.
 void do_due(Work& work) {
   Tables& tables = work.tables;
+  end_old_claims(work);
   expire_agents(work);
   while (lease_is_due(tables) && work.spend()) expire_claim(work, tables.lease_ends.top().id);
   while (backoff_is_due(tables) && work.spend())
@@ -86,7 +87,7 @@ void do_due(Work& work) {
   continue_forgetting(work);
   trim_logs(work);
   while (work.budget > 0 && drop_idle_session(work)) work.spend();
-  const auto shards = static_cast<std::uint32_t>(tables.members.shards().size());
+  const std::uint32_t shards = tables.members.last_shard().value();
   while (work.budget > 0 && tables.producers.drop_idle(work.now_ms(), work.index(), shards))
     work.spend();
   for (const ShardId shard : tables.bars.expire(work.now_ms())) offer_shard(work, shard);
@@ -141,17 +142,21 @@ SimpleOutcome apply_term_start(Work& work, const TermStart& command) {
   if (!counters.cluster) counters.cluster = command.cluster;
   counters.term = std::max(counters.term, command.term);
   counters.grace_until_ms = counters.lease_ms + kGraceAfterTermStart.count();
-  if (command.clock == Millis(0)) return {};  // entries of 0.1.0 have no clock reading
-  const std::int64_t away = std::max<std::int64_t>(0, away_ms(counters, command));
-  counters.real_ms += away;
-  counters.away_ms += away;
-  counters.boot = command.boot;
-  counters.clock_ms = command.clock.count();
+  if (command.clock != Millis(0)) {  // entries of 0.1.0 have no clock reading
+    const std::int64_t away = std::max<std::int64_t>(0, away_ms(counters, command));
+    counters.real_ms += away;
+    counters.away_ms += away;
+    counters.boot = command.boot;
+    counters.clock_ms = command.clock.count();
+  }
+  if (work.since(Rules::k6) && command.generation > counters.generation)
+    begin_generation(work, command.generation);
   return {};
 }
 
 SimpleOutcome apply_tick(Work& work, const Tick& command) {
   const std::int64_t elapsed = std::clamp(command.elapsed, Millis(0), kTickCap).count();
+  hear_idle_agents(work, command.heard);
   work.tables.counters.lease_ms += elapsed;
   if (!work.is_timed) work.tables.counters.real_ms += elapsed;
   set_calendar(work, command);
@@ -170,9 +175,9 @@ bool has_work_left(const Tables& tables) {
   const DeadlineHeap& idle = tables.sessions.idle();
   const std::int64_t producers = tables.producers.next_idle_ms();
   const std::optional<std::int64_t> agents = next_agent_deadline(tables);
-  return !tables.jobs.empty() || lease_is_due(tables) || backoff_is_due(tables) ||
-         finished_row_is_due(tables) || log_trim_is_due(tables) || not_before_is_due(tables) ||
-         delay_is_due(tables) || waiting_is_over(tables) ||
+  return !tables.jobs.empty() || has_old_claims(tables) || lease_is_due(tables) ||
+         backoff_is_due(tables) || finished_row_is_due(tables) || log_trim_is_due(tables) ||
+         not_before_is_due(tables) || delay_is_due(tables) || waiting_is_over(tables) ||
          (!idle.empty() && idle.top().deadline <= now) || (producers != 0 && producers <= now) ||
          (agents && *agents <= now);
 }

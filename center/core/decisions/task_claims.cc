@@ -113,6 +113,12 @@ void take_claim_away(Work& work, std::uint32_t slot) {
     requeue_migrating(work, slot, Cause::kMigrationForced);
 }
 
+void end_restored_claim(Work& work, std::uint32_t slot) {
+  ++work.tables.counters.outcomes.uncertain;
+  if (!hold_if_wanted(work, work.tables.rows[slot], Cause::kRestored))
+    requeue(work, slot, Cause::kRestored);
+}
+
 void take_back_unreachable(Work& work, std::uint32_t slot, std::uint32_t manager) {
   Tables& tables = work.tables;
   const TaskId task = tables.rows[slot].task;

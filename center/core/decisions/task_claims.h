@@ -31,6 +31,10 @@ void requeue_migrating(Work& work, std::uint32_t slot, Cause cause);
 // just as uncertain, so the task is requeued or held.
 void take_claim_away(Work& work, std::uint32_t slot);
 
+// Ends a claim that was open in the backup from which the ledger was restored. Nobody knows what
+// became of it, so the task is requeued or held. That is no expiry either.
+void end_restored_claim(Work& work, std::uint32_t slot);
+
 // Ends a claim whose payload or checkpoint `manager` could not fetch. The attempt does not count.
 void take_back_unreachable(Work& work, std::uint32_t slot, std::uint32_t manager);
 

@@ -31,8 +31,9 @@ class TaskLister {
       : tables_(tables), sieve_(tables, queue, state, filter), limit_(limit) {}
 
   TaskPage list(TaskId from) {
-    for (ShardId id = from.shard(); tables_.members.find_shard(id) != nullptr; id = id.next()) {
-      const Shard& shard = tables_.members.shard(id);
+    for (const Shard& shard : tables_.members.shards()) {
+      const ShardId id = shard.id;
+      if (id < from.shard()) continue;
       const Offset stopped = list_shard(shard, id == from.shard() ? from.offset() : Offset(1));
       if (stopped >= shard.created_hi()) continue;
       page_.next = to_string(TaskId(id, stopped));
@@ -70,13 +71,13 @@ class TaskLister {
 constexpr std::size_t kLanesLookedAtMax = 256;
 
 // Within a lane the first task of each shard is its oldest.
-Millis oldest_ready(const Tables& tables, const Queue& queue) {
-  if (queue.ready == 0) return Millis(0);
-  Millis oldest(1);
+void visit_oldest(const Tables& tables, const Queue& queue, const Ledger::VisitReady& visit) {
+  if (queue.ready == 0) return;
   const auto look_at = [&](const Lane& lane) {
     for (const ReadyShard& ready : lane.shards) {
       if (ready.offsets.empty()) continue;
-      oldest = std::max(oldest, age_of(tables, TaskId(ready.shard, Offset(ready.offsets.front()))));
+      const TaskId task(ready.shard, Offset(ready.offsets.front()));
+      visit(task, age_of(tables, task));
     }
   };
   for (const Level& level : queue.levels) {
@@ -91,6 +92,11 @@ Millis oldest_ready(const Tables& tables, const Queue& queue) {
         look_at(level.lane(at->second));
     }
   }
+}
+
+Millis oldest_ready(const Tables& tables, const Queue& queue) {
+  Millis oldest(queue.ready == 0 ? 0 : 1);
+  visit_oldest(tables, queue, [&](TaskId, Millis age) { oldest = std::max(oldest, age); });
   return oldest;
 }
 
@@ -122,11 +128,15 @@ QueueView view_of(const Tables& tables, const Queue& queue) {
 
 }  // namespace
 
+void Ledger::visit_oldest_ready(QueueId queue, const VisitReady& visit) const {
+  visit_oldest(*tables_, tables_->queues[queue], visit);
+}
+
 TaskPage Ledger::list_tasks(std::string_view queue, TaskState state, const TaskFilter& filter,
                             std::string_view cursor, std::size_t limit) const {
   const QueueId id = tables_->queues.find(queue);
   const std::optional<TaskId> from = parse_cursor(cursor);
-  if (!id || !from || limit == 0) return {};
+  if (!id || !from || !from->shard() || limit == 0) return {};
   return TaskLister(*tables_, id, state, filter, limit).list(*from);
 }
 

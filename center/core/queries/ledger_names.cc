@@ -50,6 +50,12 @@ SessionName Ledger::session_name(const SessionId& id) const {
   return {id, session.consumer, tables.members.manager(session.manager).name};
 }
 
+std::vector<ShardId> Ledger::shards() const {
+  std::vector<ShardId> ids;
+  for (const Shard& shard : tables_->members.shards()) ids.push_back(shard.id);
+  return ids;
+}
+
 std::string Ledger::manager_of(ShardId id) const {
   const MemberTable& members = tables_->members;
   const Shard* shard = members.find_shard(id);

@@ -22,8 +22,9 @@ ManagerView view_of(const Tables& tables, const Manager& manager) {
   view.since = manager.since;
   for (const ShardId id : manager.shards) {
     const Shard& shard = tables.members.shard(id);
+    const bool sealed = shard.sealed || predates(id, tables.counters.generation);
     view.shards.push_back({id, shard.epoch, shard.life, shard.created_hi(), shard.durable_end,
-                           shard.online, shard.sealed, shard.removed, shard.waiting});
+                           shard.online, sealed, shard.removed, shard.waiting});
   }
   return view;
 }

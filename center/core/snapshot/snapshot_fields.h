@@ -26,6 +26,9 @@ void fields(Archive& ar, Counters& c) {
   ar(c.clock_ms);
   OutcomeTotals& o = c.outcomes;
   ar(o.created), ar(o.done), ar(o.dead), ar(o.cancelled), ar(o.quarantined), ar(o.uncertain);
+  if (!ar.since(Rules::k6)) return;
+  ar.list(c.lineage.restores,
+          [](auto& a, Lineage::Start& start) { a(start.generation), a(start.first); });
 }
 
 template <class Archive>

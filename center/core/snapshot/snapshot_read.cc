@@ -139,8 +139,9 @@ class SnapshotLoader {
     Shard shard;
     Offset end;
     fields(ar, shard, end);
-    const bool sound = ar.ok() && shard.id.value() == t_.members.shards().size() + 1 && end &&
-                       end.value() <= kOffsetMax && shard.manager < t_.members.managers().size();
+    const bool sound = ar.ok() && shard.id > t_.members.last_shard() &&
+                       shard.id.value() <= kShardIdMax && end && end.value() <= kOffsetMax &&
+                       shard.manager < t_.members.managers().size();
     if (!sound) return false;
     shard.tasks.restore_end(end);
     t_.members.restore_shard(std::move(shard));

@@ -28,12 +28,13 @@ std::uint32_t MemberTable::add_manager(Manager manager) {
   return static_cast<std::uint32_t>(managers_.size() - 1);
 }
 
-Shard& MemberTable::add_shard(std::uint32_t manager) {
-  Shard& shard = shards_.emplace_back();
-  shard.id = ShardId(static_cast<std::uint32_t>(shards_.size()));
+Shard& MemberTable::add_shard(std::uint32_t manager, ShardId id) {
+  Shard& shard = *shards_.emplace(shards_.begin() + static_cast<std::ptrdiff_t>(place_of(id)));
+  shard.id = id;
   shard.manager = manager;
   shard.store = managers_[manager].store;
-  managers_[manager].shards.push_back(shard.id);
+  std::vector<ShardId>& ids = managers_[manager].shards;
+  ids.insert(std::ranges::upper_bound(ids, id), id);
   return shard;
 }
 

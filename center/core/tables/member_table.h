@@ -1,6 +1,7 @@
 // MemberTable: the managers and shards of the cluster, with the tasks of each shard.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <string>
 #include <vector>
@@ -65,15 +66,21 @@ class MemberTable {
 
   // Returns null if there is no such shard.
   [[nodiscard]] const Shard* find_shard(ShardId id) const {
-    return id && id.value() <= shards_.size() ? &shards_[id.value() - 1] : nullptr;
+    const std::size_t at = place_of(id);
+    return at < shards_.size() && shards_[at].id == id ? &shards_[at] : nullptr;
   }
   [[nodiscard]] Shard* find_shard(ShardId id) {
-    return id && id.value() <= shards_.size() ? &shards_[id.value() - 1] : nullptr;
+    const std::size_t at = place_of(id);
+    return at < shards_.size() && shards_[at].id == id ? &shards_[at] : nullptr;
   }
   // REQUIRES: the shard exists.
-  [[nodiscard]] const Shard& shard(ShardId id) const { return shards_[id.value() - 1]; }
-  [[nodiscard]] Shard& shard(ShardId id) { return shards_[id.value() - 1]; }
+  [[nodiscard]] const Shard& shard(ShardId id) const { return shards_[place_of(id)]; }
+  [[nodiscard]] Shard& shard(ShardId id) { return shards_[place_of(id)]; }
   [[nodiscard]] const std::vector<Shard>& shards() const { return shards_; }
+  // Returns the highest id, or 0.
+  [[nodiscard]] ShardId last_shard() const {
+    return shards_.empty() ? ShardId() : shards_.back().id;
+  }
 
   [[nodiscard]] const std::vector<Manager>& managers() const { return managers_; }
   [[nodiscard]] const Manager& manager(std::uint32_t slot) const { return managers_[slot]; }
@@ -85,8 +92,8 @@ class MemberTable {
   [[nodiscard]] std::uint32_t find_by_incarnation(Incarnation incarnation) const;
 
   std::uint32_t add_manager(Manager manager);
-  // Adds a shard and makes it the manager's current one.
-  Shard& add_shard(std::uint32_t manager);
+  // The manager's highest shard is its current one. REQUIRES: no shard has this id.
+  Shard& add_shard(std::uint32_t manager, ShardId id);
   [[nodiscard]] bool full() const {
     return managers_.size() >= kManagersMax || shards_.size() >= kShardIdMax;
   }
@@ -112,8 +119,16 @@ class MemberTable {
   [[nodiscard]] std::size_t memory_bytes() const;
 
  private:
+  // Returns where the shard is, or belongs. Until the first restore, ids have no gaps.
+  [[nodiscard]] std::size_t place_of(ShardId id) const {
+    const std::size_t usual = id.value() - 1;
+    if (usual < shards_.size() && shards_[usual].id == id) return usual;
+    return static_cast<std::size_t>(std::ranges::lower_bound(shards_, id, {}, &Shard::id) -
+                                    shards_.begin());
+  }
+
   std::vector<Manager> managers_;                        // indexed by slot
-  std::vector<Shard> shards_;                            // indexed by id - 1
+  std::vector<Shard> shards_;                            // sorted by id
   PagedMap<Incarnation, std::uint32_t> by_incarnation_;  // current incarnations only
   Incarnation last_incarnation_;
 };

@@ -20,10 +20,9 @@ bool cannot_come_again(const MovedNumber& number, const MemberTable& members) {
     return std::all_of(number.maybe_at.begin(), number.maybe_at.end(),
                        [&](ShardId id) { return cannot_come_again(number, members, id); });
   }
-  for (std::uint32_t id = 1; id <= number.shards_then; ++id) {
-    if (!cannot_come_again(number, members, ShardId(id))) return false;
-  }
-  return true;
+  return std::ranges::all_of(members.shards(), [&](const Shard& shard) {
+    return shard.id.value() > number.shards_then || cannot_come_again(number, members, shard.id);
+  });
 }
 
 void add_places(MovedNumber& number, const std::vector<ShardId>& maybe_at, bool only_waits) {

@@ -48,7 +48,7 @@ struct MovedNumber {
   bool has_hash = false;  // the winner waited for the ledger, so its content hash is known
   std::uint64_t content_hash = 0;
   Lsn resolved_at;                // the entry in which resolved_below passed it, if any
-  std::uint32_t shards_then = 0;  // the number of shards at resolved_at
+  std::uint32_t shards_then = 0;  // the highest shard id at resolved_at
   std::vector<ShardId> maybe_at;  // the shards that may have another occurrence, sorted
   bool anywhere = false;          // any shard may have one
   bool moved = false;             // an occurrence was moved, so plain records may exist

@@ -7,6 +7,7 @@
 #include <string>
 #include <utility>
 
+#include "center/core/lineage.h"
 #include "center/core/tables/agent_table.h"
 #include "center/core/tables/bar_table.h"
 #include "center/core/tables/completion_ring.h"
@@ -39,6 +40,7 @@ struct Counters {
   Lsn index;
   ClusterId cluster;
   Generation generation{1};
+  Lineage lineage;
   Term term;
   std::uint64_t grants = 0;  // total; also the counter part of tokens
   std::uint64_t completions = 0;

@@ -38,6 +38,11 @@ struct Work {
   // Returns true if the entry uses these rules or newer ones.
   [[nodiscard]] bool since(Rules rules) const { return tables.counters.rules >= rules; }
 
+  // Call this for each token that a worker presents.
+  void see_token(Token token) {
+    if (token > tables.counters.newest_token()) effects.future_token = token;
+  }
+
   // Takes one task from the budget. Returns false if the budget is used up.
   bool spend() {
     if (budget == 0) return false;

@@ -122,7 +122,7 @@ void ListQueries::center_status(v1::Answer& answer) const {
   v1::CenterInfo* info = answer.mutable_center();
   to_wire(ledger().cluster(), info->mutable_cluster());
   info->set_generation(ledger().generation().value());
-  info->set_index(ledger().index().value());
+  info->set_index(ledger().lineage().publish(ledger().index()));
   info->set_term(host_.log().term().value());
   info->set_leader(host_.serving());
   info->set_lease_time_ms(static_cast<std::uint64_t>(totals.lease_time.count()));
@@ -133,7 +133,7 @@ void ListQueries::center_status(v1::Answer& answer) const {
   info->set_tasks_dead(stuck.dead);
   info->set_sessions(totals.sessions);
   info->set_memory_bytes(totals.memory_bytes);
-  info->set_snapshot_index(host_.snapshot_index().value());
+  info->set_snapshot_index(ledger().lineage().publish(host_.snapshot_index()));
   info->set_state_hash(ledger().state_hash());
   info->set_address(address_());
   info->set_version(kVersion);

@@ -5,12 +5,13 @@
 namespace baton::center {
 
 Timekeeper::Timekeeper(Loop& loop, Logger& logger, const Ledger& ledger, ManagerLiveness& liveness,
-                       ManagerConnections& connections, EntryProposer& proposer,
-                       CenterMetrics& metrics)
+                       IdleHeartbeats& idle, ManagerConnections& connections,
+                       EntryProposer& proposer, CenterMetrics& metrics)
     : loop_(loop),
       logger_(logger),
       ledger_(ledger),
       liveness_(liveness),
+      idle_(idle),
       connections_(connections),
       proposer_(proposer),
       metrics_(metrics),
@@ -34,7 +35,8 @@ void Timekeeper::on_applied(const Effects& effects) {
 
 void Timekeeper::propose_tick(Tick tick, std::function<void()> done) {
   ++metrics_.ticks;
-  proposer_.push_own(with_own_clock(tick),
+  tick.heard = idle_.take_heard();
+  proposer_.push_own(with_own_clock(std::move(tick)),
                      [done = std::move(done)](Lsn, const Outcome*) { done(); });
 }
 

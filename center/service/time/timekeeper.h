@@ -15,6 +15,7 @@
 #include "center/service/entry_proposer.h"
 #include "center/service/manager_connections.h"
 #include "center/service/time/clock_watch.h"
+#include "center/service/time/idle_heartbeats.h"
 #include "center/service/time/manager_liveness.h"
 #include "center/service/time/tick_proposer.h"
 #include "common/base/job_gate.h"
@@ -26,7 +27,8 @@ class Timekeeper {
  public:
   // The referenced objects must outlive this one.
   Timekeeper(Loop& loop, Logger& logger, const Ledger& ledger, ManagerLiveness& liveness,
-             ManagerConnections& connections, EntryProposer& proposer, CenterMetrics& metrics);
+             IdleHeartbeats& idle, ManagerConnections& connections, EntryProposer& proposer,
+             CenterMetrics& metrics);
   ~Timekeeper() { stop_liveness_checks(); }
 
   void start();
@@ -51,6 +53,7 @@ class Timekeeper {
   Logger& logger_;
   const Ledger& ledger_;
   ManagerLiveness& liveness_;
+  IdleHeartbeats& idle_;
   ManagerConnections& connections_;
   EntryProposer& proposer_;
   CenterMetrics& metrics_;

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "common/base/features.h"
+#include "common/base/generations.h"
 #include "common/compat/formats.h"
 #include "common/net/frame.h"
 #include "manager/service/wire.h"
@@ -95,7 +96,7 @@ Status CenterLink::on_hello_ok(const v1::HelloOk& hello) {
   if (identity.cluster && std::tie(generation, index) < std::tie(generation_, index_)) {
     return Status(ErrorCode::kDataLoss, "ledger went back: this manager has seen position " +
                                             position(generation_, index_) + ", the center is at " +
-                                            position(generation, index));
+                                            position(generation, index) + "; " + kRestoreAdvice);
   }
   if (Status status = logs_.set_cluster(cluster); !status.ok()) return status;
   note_position(generation, index);

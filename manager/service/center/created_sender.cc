@@ -15,11 +15,12 @@ constexpr Duration kPauseAfterRefusal = std::chrono::milliseconds(200);
 constexpr Duration kPauseAfterReadError = std::chrono::seconds(1);
 
 ReportRun to_report(const StoredRun& run) {
-  if (run.unreadable) {
+  if (run.unreadable || run.dropped) {
     ReportRun report;
     report.first = run.first;
     report.count = run.count;
-    report.unreadable = true;
+    report.unreadable = run.unreadable;
+    report.is_void = run.dropped;
     report.queue = kLostAndFoundQueue;
     return report;
   }
@@ -43,11 +44,14 @@ void drop_titles(CreatedBatch& batch) {
 CreatedSender::CreatedSender(ServiceContext& context, CenterLink& link, Events events)
     : context_(context), link_(link), events_(std::move(events)) {}
 
-void CreatedSender::open(LogStore& log, Epoch epoch) {
+void CreatedSender::open(LogStore& log, Epoch epoch, bool ledger_forgot) {
   ++turn_;
+  ++opens_;
+  ledger_forgot_ = ledger_forgot;
   log_ = &log;
   epoch_ = epoch;
-  reporter_ = std::make_unique<CreatedReporter>(log.next_offset());
+  reporter_ = std::make_unique<CreatedReporter>(
+      log.next_offset(), CreatedReporter::Options{.ledger_forgot = ledger_forgot});
 }
 
 void CreatedSender::registered(Offset created_hi) {
@@ -138,11 +142,14 @@ void CreatedSender::on_created(std::uint64_t batch, const v1::CreatedOutcome& ou
 void CreatedSender::scan() {
   const auto wanted = reporter_->next_scan();
   if (!wanted) return;
-  log_->scan(wanted->from, wanted->tasks_max,
-             context_.guarded(
-                 [this, log = log_, from = wanted->from](Result<std::vector<StoredRun>> found) {
-                   if (log == log_) on_scanned(from, std::move(found));
-                 }));
+  const Offset from = wanted->from;
+  auto done = context_.guarded([this, opens = opens_, from](Result<std::vector<StoredRun>> found) {
+    if (opens == opens_) on_scanned(from, std::move(found));
+  });
+  const auto dropped = ledger_forgot_ ? log_->next_dropped(from) : std::nullopt;
+  if (!dropped || dropped->from > from) return log_->scan(from, wanted->tasks_max, std::move(done));
+  log_->scan_collected(from, std::min(dropped->to, Offset(from.value() + wanted->tasks_max)),
+                       std::move(done));
 }
 
 void CreatedSender::on_scanned(Offset from, Result<std::vector<StoredRun>> found) {
@@ -153,12 +160,14 @@ void CreatedSender::on_scanned(Offset from, Result<std::vector<StoredRun>> found
   if (status.ok()) {
     for (StoredRun& run : found.value()) {
       if (run.unreadable && run.first >= reporter_->created_hi()) alarm_unreadable(run);
+      if (ledger_forgot_ && run.stored_at == WallTime()) run.stored_at = context_.loop.wall_now();
       runs.push_back(to_report(run));
     }
   }
   reporter_->scanned(std::move(runs));
   // If the ledger acknowledged these tasks during the scan, a failed scan loses nothing.
   if (status.ok() || from < reporter_->created_hi()) return pump();
+  if (ledger_forgot_ && status.code() == ErrorCode::kConflict) return pump();  // Just collected.
   if (status.code() == ErrorCode::kUnavailable) {
     context_.logger.warn("log cannot be read now", {kv("status", status)});
     context_.call_after(kPauseAfterReadError, [this] { pump(); });

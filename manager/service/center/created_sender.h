@@ -39,9 +39,10 @@ class CreatedSender {
 
   // Switches to reporting the tasks of `log`. REQUIRES: nothing was appended since `log` was
   // opened.
-  void open(LogStore& log) { open(log, log.epoch()); }
+  void open(LogStore& log) { open(log, log.epoch(), false); }
   // Like open(log), for a sealed shard, which is reported under the epoch that the ledger knows.
-  void open(LogStore& log, Epoch epoch);
+  // `ledger_forgot` says that the ledger was restored since the shard was assigned.
+  void open(LogStore& log, Epoch epoch, bool ledger_forgot);
   void registered(Offset created_hi);
   void channel_closed();
 
@@ -74,7 +75,9 @@ class CreatedSender {
   Events events_;
   LogStore* log_ = nullptr;
   Epoch epoch_;
+  bool ledger_forgot_ = false;
   std::unique_ptr<CreatedReporter> reporter_;
+  std::uint64_t opens_ = 0;       // Incremented to invalidate a pending scan.
   std::uint64_t turn_ = 0;        // Incremented to invalidate pending callbacks.
   bool postponed_ = false;        // Whether the center is postponing reports (logged once).
   v1::ChannelCommands commands_;  // Reused to avoid allocations.

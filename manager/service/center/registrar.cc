@@ -4,6 +4,7 @@
 #include <utility>
 #include <variant>
 
+#include "common/base/generations.h"
 #include "manager/service/wire.h"
 
 namespace baton::manager {
@@ -12,14 +13,13 @@ Registrar::Registrar(ServiceContext& context, CenterLink& link, ShardLogs& logs,
     : context_(context), link_(link), logs_(logs), events_(std::move(events)), machine_(facts()) {}
 
 ShardFacts Registrar::facts() const {
-  LogStore* log = logs_.active();
-  if (log == nullptr) return {};
-  return {log->shard(), log->epoch(), log->life(), log->next_offset()};
+  if (log() == nullptr) return {};
+  return {log()->shard(), log()->epoch(), log()->life(), log()->next_offset()};
 }
 
 void Registrar::channel_open() {
   ++attempt_;
-  if (LogStore* log = logs_.active(); log != nullptr) machine_.set_next_offset(log->next_offset());
+  machine_.set_next_offset(facts().next_offset);
   run(machine_.connected());
 }
 
@@ -47,10 +47,17 @@ void Registrar::act(const Registration::SendEnroll& step) {
 }
 
 void Registrar::act(const Registration::OpenShard& step) {
+  may_append_ = false;
+  const Generation generation = link_.generation_seen();
+  earlier_ = predates(step.shard, generation) ? logs_.find(step.shard) : nullptr;
+  if (earlier_ != nullptr) return run(machine_.opened(facts()));
   Result<LogStore*> opened = logs_.open_shard(step.shard);
   if (!opened.ok()) return events_.on_failed(opened.status());
-  may_append_ = false;
-  if (step.sealed) {
+  if (predates(step.sealed, generation)) {
+    context_.logger.warn(
+        "ledger restored, shard sealed",
+        {kv("generation", generation), kv("shard", step.sealed), kv("new_shard", step.shard)});
+  } else if (step.sealed) {
     context_.logger.error("shard sealed", {kv("shard", step.sealed), kv("new_shard", step.shard)});
   } else {
     context_.logger.info("shard given", {kv("shard", step.shard)});
@@ -60,7 +67,7 @@ void Registrar::act(const Registration::OpenShard& step) {
 }
 
 void Registrar::act(const Registration::ReadCrc& step) {
-  logs_.active()->record_crc(
+  log()->record_crc(
       step.offset, context_.guarded([this, attempt = attempt_](Result<std::uint32_t> crc) {
         if (attempt != attempt_) return;
         if (!crc.ok())
@@ -82,35 +89,32 @@ void Registrar::act(const Registration::SendRegister& step) {
   request.set_created_hi_seen(step.created_hi_seen.value());
   request.set_crc_below(step.crc_below);
   request.set_address(address_);
-  if (!may_append_) request.set_written_epoch(logs_.active()->written_epoch().value());
+  if (!may_append_) request.set_written_epoch(log()->written_epoch().value());
   send(commands, [this](const v1::Outcome& outcome) { on_register_outcome(outcome.register_()); });
 }
 
 void Registrar::on_register_outcome(const v1::RegisterOutcome& outcome) {
   RegisterAnswer answer = from_wire(outcome);
   if (!outcome.start().empty()) {
-    const auto later = std::ranges::upper_bound(
-        outcome.start(), logs_.active()->written_epoch().value(), {}, &v1::LifeStart::epoch);
+    const auto later = std::ranges::upper_bound(outcome.start(), log()->written_epoch().value(), {},
+                                                &v1::LifeStart::epoch);
     if (later != outcome.start().end()) answer.others_from = Offset(later->from());
   }
   if (answer.verdict != RegisterResult::kRegistered &&
       answer.verdict != RegisterResult::kExpected) {
     // This store may not own the shard, so stop confirming tasks.
     may_append_ = false;
-    context_.logger.warn("registration refused", {kv("verdict", to_string(answer.verdict)),
-                                                  kv("shard", logs_.active()->shard())});
+    // The seal must cover what was confirmed while the request was on its way.
+    machine_.set_next_offset(log()->next_offset());
+    context_.logger.warn("registration refused",
+                         {kv("verdict", to_string(answer.verdict)), kv("shard", log()->shard())});
   }
   run(machine_.answered(answer, context_.loop.now()));
 }
 
 void Registrar::act(const Registration::SendSeal& step) {
   v1::ChannelCommands commands;
-  v1::Seal& seal = *commands.add_command()->mutable_seal();
-  seal.set_shard(step.shard.value());
-  seal.set_epoch(step.epoch.value());
-  to_wire(step.life, seal.mutable_life());
-  seal.set_next_offset(step.next_offset.value());
-  seal.set_others_from(step.others_from.value());
+  to_wire(step, *commands.add_command()->mutable_seal());
   send(commands, [this](const v1::Outcome& outcome) {
     const v1::SimpleOutcome& sealed = outcome.simple();
     run(machine_.seal_answered(status_from_wire(sealed), context_.loop.now()));

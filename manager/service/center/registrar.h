@@ -53,6 +53,8 @@ class Registrar {
   void on_register_outcome(const v1::RegisterOutcome& outcome);
   // Sends one command. `done` is not called if the channel has changed in the meantime.
   void send(v1::ChannelCommands& commands, std::function<void(const v1::Outcome&)> done);
+  // Returns the log that is being registered, or null before the first enrollment.
+  [[nodiscard]] LogStore* log() const { return earlier_ != nullptr ? earlier_ : logs_.active(); }
   [[nodiscard]] ShardFacts facts() const;
 
   ServiceContext& context_;
@@ -60,6 +62,8 @@ class Registrar {
   ShardLogs& logs_;
   std::string address_;
   Events events_;
+  // A shard that is sealed here, but not yet in a restored ledger. Registering it leads to its seal.
+  LogStore* earlier_ = nullptr;
   Registration machine_;
   bool may_append_ = false;
   std::uint64_t attempt_ = 0;  // Incremented to invalidate pending callbacks.

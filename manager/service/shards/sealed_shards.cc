@@ -2,6 +2,9 @@
 
 #include <utility>
 
+#include "common/base/generations.h"
+#include "manager/service/wire.h"
+
 namespace baton::manager {
 namespace {
 
@@ -40,13 +43,33 @@ void SealedShards::ask(LogStore& log) {
         if (status.ok() && answer.code() == v1::OK) {
           return on_known(log, Offset(answer.live().created_hi()), Epoch(answer.live().epoch()));
         }
-        context_.call_after(kSealedAskAgain, [this, &log, channel] {
-          if (channel == channel_) ask(log);
-        });
+        ask_again(log);
       });
 }
 
+void SealedShards::ask_again(LogStore& log) {
+  context_.call_after(kSealedAskAgain, [this, &log, channel = channel_] {
+    if (channel == channel_) ask(log);
+  });
+}
+
+void SealedShards::introduce(LogStore& log) {
+  v1::ChannelCommands commands;
+  to_wire(Registration::SendSeal{log.shard(), log.epoch(), log.life(), log.next_offset(), {}},
+          *commands.add_command()->mutable_seal());
+  link_.send(commands, [this, &log, channel = channel_](const Status& status,
+                                                        const v1::ChannelOutcomes& outcomes) {
+    if (channel != channel_) return;
+    if (!status.ok() || outcomes.outcome_size() != 1) return ask_again(log);
+    const Status sealed = status_from_wire(outcomes.outcome(0).simple());
+    if (sealed.ok()) return ask(log);
+    context_.logger.error("the ledger does not take a shard from before its restore",
+                          {kv("shard", log.shard()), kv("status", sealed)});
+  });
+}
+
 void SealedShards::on_known(LogStore& log, Offset created_hi, Epoch epoch) {
+  if (!epoch && predates(log.shard(), link_.generation_seen())) return introduce(log);
   if (!epoch) return;  // The ledger does not know the shard.
   epochs_[log.shard()] = epoch;
   if (created_hi >= log.next_offset()) return;
@@ -58,16 +81,18 @@ void SealedShards::on_known(LogStore& log, Offset created_hi, Epoch epoch) {
 
 CreatedSender& SealedShards::open_sender(LogStore& log, Epoch epoch) {
   std::unique_ptr<CreatedSender>& sender = senders_[log.shard()];
-  if (sender != nullptr) return *sender;
-  CreatedSender::Events events;
-  events.on_reported = [](ShardId, Offset, const std::vector<LedgerVerdict>&) {};
-  // The ledger refuses these tasks if the shard was sealed at a lower offset.
-  events.on_stuck = [this, &log] {
-    give_up(log, Status(ErrorCode::kConflict, "the center refuses these tasks"));
-  };
-  events.on_failed = [this, &log](const Status& status) { give_up(log, status); };
-  sender = std::make_unique<CreatedSender>(context_, link_, std::move(events));
-  sender->open(log, epoch);
+  if (sender == nullptr) {
+    CreatedSender::Events events;
+    events.on_reported = [](ShardId, Offset, const std::vector<LedgerVerdict>&) {};
+    // The ledger refuses these tasks if the shard was sealed at a lower offset.
+    events.on_stuck = [this, &log] {
+      give_up(log, Status(ErrorCode::kConflict, "the center refuses these tasks"));
+    };
+    events.on_failed = [this, &log](const Status& status) { give_up(log, status); };
+    sender = std::make_unique<CreatedSender>(context_, link_, std::move(events));
+  }
+  // Start afresh, because what an earlier channel learned may have been lost in a restore.
+  sender->open(log, epoch, predates(log.shard(), link_.generation_seen()));
   return *sender;
 }
 

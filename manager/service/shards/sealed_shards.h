@@ -2,7 +2,8 @@
 //
 // When a store was rolled back, its shard is sealed. The tail may contain tasks that are confirmed
 // and durable but unreported. After each registration this class asks the ledger for the created_hi
-// and epoch of every sealed shard, and reports the rest under that epoch.
+// and epoch of every sealed shard, and reports the rest under that epoch. A ledger that was restored
+// may not know a shard at all, and is first told of it.
 #pragma once
 
 #include <cstdint>
@@ -31,6 +32,8 @@ class SealedShards {
 
  private:
   void ask(LogStore& log);
+  void ask_again(LogStore& log);
+  void introduce(LogStore& log);
   void on_known(LogStore& log, Offset created_hi, Epoch epoch);
   CreatedSender& open_sender(LogStore& log, Epoch epoch);
   void give_up(LogStore& log, const Status& why);

@@ -41,8 +41,8 @@ Result<Survivor> decode_survivor(ShardId shard, Offset offset, std::string_view 
                                      "the kept record of task " + to_string(task)));
   ByteReader in(body);
   in.bytes(kBatchHeaderBytes);
-  in.varint();
   Survivor survivor;
+  survivor.place_in_run = in.varint();
   survivor.attributes = in.sized();
   survivor.header = RecordHeader::read(in);
   const std::string_view payload = in.bytes(survivor.header.length);

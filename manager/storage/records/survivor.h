@@ -2,6 +2,7 @@
 // with its original batch header and checksum.
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <string_view>
 
@@ -18,6 +19,7 @@ struct Survivor {
   RecordHeader header;
   std::string payload;
   std::string attributes;  // the attribute block of its run
+  std::uint64_t place_in_run = 0;
 };
 // Returns data_loss unless `value` is the intact record of this task.
 Result<Survivor> decode_survivor(ShardId shard, Offset offset, std::string_view value);

@@ -3,6 +3,7 @@
 #include <string>
 #include <utility>
 
+#include "common/base/generations.h"
 #include "programs/baton/archive/rows.h"
 
 namespace baton::archive {
@@ -81,9 +82,13 @@ constexpr const char* kWriteBatch = R"(WITH advanced AS (
   SELECT r.* FROM advanced, json_populate_recordset(NULL::baton.attempts, $6) r
   ON CONFLICT (task, token) DO UPDATE SET
     ended_at = excluded.ended_at, cause = excluded.cause, reason = excluded.reason
+  WHERE excluded.started_at IS NULL RETURNING 1
 ), results AS (
   INSERT INTO baton.results
   SELECT r.* FROM advanced, json_populate_recordset(NULL::baton.results, $7) r
+  ON CONFLICT (task) DO UPDATE SET  -- After a restore, a task may run again.
+    content_type = excluded.content_type, text = excluded.text, bytes = excluded.bytes,
+    missing = excluded.missing
 ), agents AS (
   INSERT INTO baton.agents AS stored
   SELECT r.* FROM advanced, json_populate_recordset(NULL::baton.agents, $8) r
@@ -93,7 +98,7 @@ constexpr const char* kWriteBatch = R"(WITH advanced AS (
 ), agent_events AS (
   INSERT INTO baton.agent_events
   SELECT r.* FROM advanced, json_populate_recordset(NULL::baton.agent_events, $9) r
-) SELECT * FROM advanced)";
+) SELECT (SELECT count(*) FROM attempts) < json_array_length($6) AS granted_twice FROM advanced)";
 
 }  // namespace
 
@@ -125,8 +130,12 @@ Status write_batch(Postgres& postgres, const ClusterId& cluster, const Batch& ba
       {to_string(cluster), to_string(batch.after), to_string(batch.cursor),
        std::to_string(batch.kept_from), std::move(rows.tasks), std::move(rows.attempts),
        std::move(rows.results), std::move(rows.agents), std::move(rows.agent_events)});
-  if (!advanced.ok() || !advanced.value().empty()) return advanced.status();
-  return overtaken();
+  if (!advanced.ok()) return advanced.status();
+  if (advanced.value().empty()) return overtaken();
+  if (advanced.value()[0] != "t") return {};
+  return {ErrorCode::kDataLoss,
+          std::string("a token was granted twice, so the rows of different tasks may be mixed; ") +
+              kRestoreAdvice};
 }
 
 Status overtaken() {

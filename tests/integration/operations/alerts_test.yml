@@ -13,9 +13,10 @@ tests:
       - {series: 'baton_tasks{state="quarantined"}', values: '0x30 1x40'}
       - {series: 'baton_dropped_writes', values: '0x30 1x34 0x5'}
       - {series: 'baton_tasks{state="held"}', values: '0x30 1x40'}
-      - {series: 'baton_queue_oldest_ready_age_seconds{queue="a"}', values: '5x30 1000x40'}
+      - {series: 'baton_queue_ready_wait_seconds{queue="a"}', values: '5x30 1000x40'}
+      - {series: 'baton_queue_oldest_ready_age_seconds{queue="a"}', values: '1000x70'}  # its tasks had a delay
       - {series: 'baton_queue_paused{queue="a"}', values: '0x70'}
-      - {series: 'baton_queue_oldest_ready_age_seconds{queue="paused"}', values: '1000x70'}
+      - {series: 'baton_queue_ready_wait_seconds{queue="paused"}', values: '1000x70'}
       - {series: 'baton_queue_paused{queue="paused"}', values: '1x70'}
       - {series: 'baton_queue_finished_total{queue="a",outcome="done"}', values: '0+100x70'}
       - {series: 'baton_queue_finished_total{queue="a",outcome="dead"}', values: '0+1x30 40+10x40'}

@@ -70,6 +70,20 @@ def the_center_counts_what_became_of_tasks() -> None:
                                               'baton_manager_up{manager="m1"}': 1, 'baton_manager_up{manager="m2"}': 0})
 
 
+def a_delay_does_not_count_as_waiting() -> None:
+    with Trio(managers=1, http=True) as trio:
+        await_ready(*trio.daemons())
+        post(trio.managers[0].http, "/tasks", [{"queue": "late", "payload": "x", "delay": "1s"}, {"queue": "now", "payload": "x"}])
+        await_metrics(trio.center, {'baton_tasks{queue="late",state="ready"}': 1})
+        await_condition(lambda: metrics(trio.center.http)['baton_queue_ready_wait_seconds{queue="late"}'], PATIENCE, "it waits")
+        found = metrics(trio.center.http)
+        for queue, has_delay in (("late", True), ("now", False)):
+            age, wait = (found[f'baton_queue_{name}_seconds{{queue="{queue}"}}'] for name in ("oldest_ready_age", "ready_wait"))
+            assert (age - wait > 0.5) == has_delay, (queue, age, wait)
+        trio.consume("late", 1)
+        await_metrics(trio.center, {'baton_queue_ready_wait_seconds{queue="late"}': 0})
+
+
 def agents_are_counted_by_state_and_their_history_replays() -> None:
     with Trio(managers=1, http=True) as trio, AgentProcess(trio, "w1") as agent:
         post(trio.managers[0].http, "/workers/w1/drain", {})
@@ -149,7 +163,8 @@ def every_query_of_the_dashboard_has_data_in_prometheus() -> None:
 
 
 if __name__ == "__main__":
-    run_cases([the_center_counts_what_became_of_tasks, of_many_queues_the_busiest_are_named_and_the_rest_summed,
+    run_cases([the_center_counts_what_became_of_tasks, a_delay_does_not_count_as_waiting,
+               of_many_queues_the_busiest_are_named_and_the_rest_summed,
                agents_are_counted_by_state_and_their_history_replays,
                promtool_accepts_metrics_and_rules_and_the_manual_names_each,
                every_query_of_the_dashboard_has_data_in_prometheus])

@@ -9,6 +9,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 from agent_process import AgentProcess
+from backups import back_up, restore
 from older_feed import older_feed
 from postgres_server import PostgresServer
 from trio import BIN, Trio, await_condition, run_cases
@@ -185,6 +186,30 @@ def a_result_that_is_gone_differs_from_none() -> None:
         expect("SELECT task::text, missing FROM baton.results ORDER BY 1", (dropped, "not_kept"), (lost, "lost"))
 
 
+def a_restore_is_a_gap_and_one_without_the_flag_is_noticed() -> None:
+    with fresh() as trio:
+        [again] = trio.produce("again", ["x"])
+        back_up(trio)
+        trio.consume("again", 1, "--exec", "echo first")
+        [lost] = work(trio, "q", 1, "echo lost")
+        once(trio)
+        [(cursor,)] = SERVER.rows("SELECT cursor FROM baton.feed")
+        restore(trio, 2)
+        trio.consume("again", 1, "--exec", "echo second")
+        [new] = work(trio, "q", 1, "echo new")
+        trio.baton("task", "cancel", *trio.produce("q", ["x"]), "--reason", "not needed")
+        assert f"the events between {cursor} and ledger entry" in once(trio)
+        expect("SELECT after_cursor FROM baton.gaps", (cursor,))
+        expect("SELECT task::text, text FROM baton.results r ORDER BY r.task", (again, "second\n"), (lost, "lost\n"), (new, "new\n"))
+        expect("SELECT reason FROM baton.tasks WHERE state = 'cancelled'", ("not needed",))
+
+        restore(trio, None)
+        assert "--restored" in once(trio, code=2)
+        trio.consume("again", 1, "--exec", "echo third")
+        SERVER.run("UPDATE baton.feed SET cursor = '1.0'")  # As if the ledger had grown past the cursor.
+        assert "granted twice" in once(trio, code=1)
+
+
 def dropped_events_are_recorded_as_a_gap() -> None:
     with fresh(1, "--snapshot-log-bytes", "4KiB", "--archive-max", "8KiB") as trio:
         once(trio)
@@ -358,4 +383,5 @@ if __name__ == "__main__":
                    names_are_there_before_a_task_ends_and_after_it_is_forgotten,
                    an_older_center_gives_the_same_rows_but_for_early_names, published_tables_are_written_and_reach_a_subscriber,
                    a_pooled_session_is_left_as_it_was, a_write_has_a_timeout_in_the_server_and_its_notices_stay_text,
+                   a_restore_is_a_gap_and_one_without_the_flag_is_noticed,
                    mistakes_are_explained_without_the_password])

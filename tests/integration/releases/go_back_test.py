@@ -8,13 +8,16 @@ import re
 import subprocess
 import sys
 from collections.abc import Sequence
+from contextlib import closing
 from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE.parent))
-from cases import skip  # noqa: E402  (the path must be set first)
+sys.path[:0] = [str(HERE.parent), str(HERE.parent / "postgres")]
+from backups import back_up, restore  # noqa: E402  (the paths must be set first)
+from cases import skip  # noqa: E402
 from directories import (DIRECTORIES, SNAPSHOTS, answer, check_tasks, identity_version, opened,  # noqa: E402
                          stop_and_check, up, work)
+from postgres_server import PostgresServer  # noqa: E402
 from trio import BIN, Daemon, StartError, Trio, await_condition, run_cases  # noqa: E402
 
 if not os.environ.get("BATON_OLD_BIN"):
@@ -88,4 +91,29 @@ def older_programs_take_their_recorded_directories_back() -> None:
             stop_and_check(trio, OLD)
 
 
-run_cases([older_programs_take_the_data_back_until_finalize, older_programs_take_their_recorded_directories_back])
+def an_older_manager_and_archiver_go_on_after_a_restore() -> None:
+    with Trio(managers=0) as trio, closing(PostgresServer()) as server:
+        server.create()
+        server.start()
+
+        def work_and_archive(result: str) -> None:
+            trio.produce("q", [result])
+            trio.consume("q", 1, "--exec", "cat")
+            programs = BIN if VERSION == "0.1.0" else OLD  # It had no archiver, and its manager no feed.
+            subprocess.run([programs / "baton", "archive", "--once", "--postgres", server.url(), "--manager",
+                            trio.managers[1].address], check=True, timeout=60)
+
+        switch([trio.add_manager("m1")], OLD)
+        trio.add_manager("m2")
+        work_and_archive("before")
+        back_up(trio)
+        work_and_archive("lost")
+        restore(trio, 2)
+        work_and_archive("after")
+        assert server.rows("SELECT count(*) FROM baton.gaps") == [(1,)]
+        assert sorted(server.rows("SELECT text FROM baton.results")) == [("after",), ("before",), ("lost",)]
+        await_condition(lambda: up(trio) == {"m1", "m2"}, 60, "both managers have a new shard")
+
+
+run_cases([older_programs_take_the_data_back_until_finalize, older_programs_take_their_recorded_directories_back,
+           an_older_manager_and_archiver_go_on_after_a_restore])

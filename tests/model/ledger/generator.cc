@@ -40,10 +40,11 @@ Entry Generator::term_start(Lsn index) {
     clock_ = 1 + roll(5000);
   }
   const WallTime wall{1'000'000 + oracle_.now + away - (chance(20) ? roll(40'000) : 0)};
-  return {.index = index,
-          .batches = {
-              {Incarnation(),
-               {TermStart{Term(1), ClusterId(uuid(1, 1)), uuid(7, boot_), Millis(clock_), wall}}}}};
+  TermStart start{Term(1), ClusterId(uuid(1, 1)), uuid(7, boot_), Millis(clock_), wall};
+  if (restores_ && chance(50))
+    start.generation =
+        Generation(oracle_.generation + static_cast<std::uint32_t>(random_.below(3)));
+  return {.index = index, .batches = {{Incarnation(), {start}}}};
 }
 
 void Generator::learn(const Effects& effects) {
@@ -85,6 +86,7 @@ Command Generator::center_command() {
 }
 
 Command Generator::member_command() {
+  if (const auto step = restores_ && chance(70) ? step_of_restore() : std::nullopt) return *step;
   const ShardId shard = any_shard();
   const std::uint64_t dice = random_.below(100);
   if (!shard || dice < 12) {
@@ -106,6 +108,32 @@ Command Generator::member_command() {
   }
   if (wishes_.removes) return Remove{known.manager};
   return Report{shard, Offset(known.created_hi)};
+}
+
+// Brings a manager back after a restore, which would take very long by chance.
+std::optional<Command> Generator::step_of_restore() {
+  for (const auto& [name, manager] : oracle_.managers) {
+    const ShardId id = manager.shards.back();
+    const OracleShard& shard = oracle_.shards.at(id);
+    if (manager.removed || shard.online) continue;
+    if (shard.sealed) return Enroll{manager.store, name, "h:1", id};
+    const Offset end(std::max(shard.created_hi, shard.durable_end) + random_.below(30));
+    if (shard.epoch && id.value() < oracle_.first_shard())
+      return Seal{id, shard.epoch, shard.life, end};
+    return Register{id,
+                    manager.store,
+                    shard.epoch.next(),
+                    Life(uuid(3, ++lives_)),
+                    end,
+                    Offset(shard.created_hi),
+                    shard.crc,
+                    ""};
+  }
+  // A shard that was assigned after the backup.
+  const ShardId lost(std::max(2U, oracle_.first_shard()) -
+                     static_cast<std::uint32_t>(random_.below(2)));
+  return chance(50) ? std::optional<Command>(Seal{lost, Epoch(1), Life(uuid(3, 1)), Offset(40)})
+                    : std::nullopt;
 }
 
 // Usually registers the shard's next life, and sometimes a repeated, late, copied or rolled-back
@@ -343,7 +371,7 @@ SessionId Generator::any_session() { return SessionId(uuid(4, 1 + random_.below(
 
 ShardId Generator::any_shard() {
   if (oracle_.shards.empty()) return {};
-  return ShardId(static_cast<std::uint32_t>(1 + random_.below(oracle_.shards.size())));
+  return std::next(oracle_.shards.begin(), roll(oracle_.shards.size()))->first;
 }
 
 // One queue is used so rarely that it is sometimes empty.

@@ -49,6 +49,7 @@ class Generator {
     wishes_.agents = agents;
     wishes_.routing = false;
   }
+  void use_restores() { restores_ = true; }
   // Remembers the granted tokens, for later valid and invalid operations.
   void learn(const Effects& effects);
 
@@ -67,6 +68,7 @@ class Generator {
   Command heartbeat();
   Command give_back();
   Command shard_register();
+  std::optional<Command> step_of_restore();
   Operation operation(const SessionId& session);
 
   // generator_wishes.cc
@@ -115,6 +117,7 @@ class Generator {
   std::uint64_t boot_ = 1;          // the boot id of the center's machine
   std::int64_t clock_ = 3'600'000;  // its monotonic clock
   int fills_left_ = 0;
+  bool restores_ = false;
 };
 
 }  // namespace baton::center::model

@@ -76,12 +76,13 @@ class CrashingLedger {
 };
 
 // Runs one seed and returns the first complaint, if any. It is finalized after two thirds.
-Complaint run(std::uint64_t seed, std::uint64_t entries, Rules first) {
+Complaint run(std::uint64_t seed, std::uint64_t entries, Rules first, bool restores) {
   Random random(seed);
   Oracle oracle;
   Generator generator(random.next(), oracle);
   const bool fills_pages = seed % 4 == 0;
   if (fills_pages) generator.fill_pages(5);
+  if (restores) generator.use_restores();
   CrashingLedger real(random.fork());
   InvariantChecker checker;
   // One auditor sees everything; the other restarts from each restored ledger.
@@ -115,13 +116,13 @@ Complaint run(std::uint64_t seed, std::uint64_t entries, Rules first) {
   return {};
 }
 
-void check_runs(Rules rules, std::uint64_t usual_runs) {
+void check_runs(Rules rules, std::uint64_t usual_runs, bool restores = false) {
   const std::uint64_t first = testing::number_from_environment("BATON_SEED", 1);
   const std::uint64_t runs = testing::number_from_environment("BATON_SEED", 0) != 0
                                  ? 1
                                  : testing::number_from_environment("BATON_MODEL_RUNS", usual_runs);
   for (std::uint64_t seed = first; seed < first + runs; ++seed) {
-    const Complaint complaint = run(seed, 400, rules);
+    const Complaint complaint = run(seed, 400, rules, restores);
     INFO("BATON_SEED=" << seed);
     CHECK(complaint.value_or("") == "");
     if (complaint) break;
@@ -132,6 +133,10 @@ TEST_CASE("the ledger does what the oracle does, through crashes") { check_runs(
 
 TEST_CASE("the ledger does what the oracle does, at an older level and after finalize") {
   check_runs(GENERATE(Rules::k1, Rules::k5), 3);
+}
+
+TEST_CASE("the ledger does what the oracle does, through restores") {
+  check_runs(kRulesNewest, 3, true);
 }
 
 // Returns true if the invariants alone detect the planted mistake.

@@ -109,7 +109,7 @@ Outcome Oracle::apply_command(const std::string& from, const Command& command) {
   if (const auto* c = std::get_if<Enroll>(&command)) return enroll(*c);
   if (const auto* c = std::get_if<Register>(&command)) return register_shard(*c);
   if (const auto* c = std::get_if<Report>(&command)) return simple(report(*c));
-  if (const auto* c = std::get_if<Seal>(&command)) return simple(seal(*c));
+  if (const auto* c = std::get_if<Seal>(&command)) return simple(seal(from, *c));
   if (const auto* c = std::get_if<SetQueue>(&command)) return simple(set_queue(*c));
   if (const auto* c = std::get_if<ActOn>(&command)) return act_on(*c);
   if (const auto* c = std::get_if<Purge>(&command)) return purge(*c);

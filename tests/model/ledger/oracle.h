@@ -130,6 +130,13 @@ class Oracle {
   // Converts real time to calendar time.
   [[nodiscard]] std::int64_t calendar_at(std::int64_t at) const { return calendar + at - wall_at_; }
   std::uint64_t superseded = 0;  // operations executed and refused for their token
+  std::uint32_t generation = 1;
+  [[nodiscard]] std::uint32_t first_shard() const {
+    return generation == 1 ? 1 : 14'000 + 1000 * (generation - 2);
+  }
+  [[nodiscard]] std::uint32_t last_shard() const {
+    return shards.empty() ? 0 : shards.rbegin()->first.value();
+  }
 
   [[nodiscard]] bool is_online(const std::string& manager) const;
   // Returns the visible state, in which a forgotten task is done.
@@ -163,7 +170,8 @@ class Oracle {
   RegisterOutcome register_shard(const Register& c);
   RegisterResult judge(const OracleShard& shard, const Register& c) const;
   Status shard_offline(const ShardOffline& c);
-  Status seal(const Seal& c);
+  Status seal(const std::string& from, const Seal& c);
+  void restore(Generation next);
   Status remove(const Remove& c);
   Status report(const Report& c);
   Status quarantine(const std::string& from, const Quarantine& c);

@@ -67,7 +67,7 @@ void Oracle::grant(TaskId id, const SessionId& session_id, LineId line_id) {
   if (attempt != 0 && session.bearer) lease = std::min(lease, attempt);
   had_turn(task);
   task.started = false;
-  task.token = Token((std::uint64_t{1} << 52) | ++counter_);
+  task.token = Token((std::uint64_t{generation} << 52) | ++counter_);
   task.session = session_id;
   task.number = GrantNumber(++session.grants);
   task.line = line_id;

@@ -30,7 +30,7 @@ EnrollOutcome Oracle::enroll(const Enroll& c) {
   const bool replaces = !is_new && c.sealed == manager.shards.back() && shards[c.sealed].sealed;
   if (is_new) manager.address = c.address;
   if (is_new || replaces) {
-    const ShardId id(static_cast<std::uint32_t>(shards.size() + 1));
+    const ShardId id(std::max(last_shard() + 1, first_shard()));
     shards[id].manager = c.name;
     shards[id].store = c.store;
     manager.shards.push_back(id);
@@ -65,7 +65,9 @@ RegisterOutcome Oracle::register_shard(const Register& c) {
   if (found == shards.end() || found->second.removed || found->second.store != c.store) return {};
   if (!c.epoch || !c.life || c.next_offset.value() > kOffsetMax + 1) return {};
   OracleShard& shard = found->second;
-  const RegisterResult result = judge(shard, c);
+  const bool must_seal = !shard.sealed && c.shard.value() < first_shard();
+  if (must_seal && !shard.epoch) std::tie(shard.epoch, shard.life) = std::tie(c.epoch, c.life);
+  const RegisterResult result = must_seal ? RegisterResult::kBehind : judge(shard, c);
   OracleManager& manager = managers[shard.manager];
   if (result == RegisterResult::kRegistered) {
     const bool same = c.epoch == shard.epoch && c.life == shard.life;
@@ -157,7 +159,32 @@ Status Oracle::shard_offline(const ShardOffline& c) {
   return {};
 }
 
-Status Oracle::seal(const Seal& c) {
+void Oracle::restore(Generation next) {
+  generation = next.value();
+  for (auto& [id, shard] : shards) shard.online = false;
+  for (const auto& [name, manager] : managers) void_credit(name, true);
+  std::map<std::pair<std::int64_t, Token>, TaskId> claims;
+  for (const TaskId id : claimed_) claims[{tasks[id].deadline, tasks[id].token}] = id;
+  for (const auto& [end, id] : claims) {
+    OracleTask& task = tasks[id];
+    if (queue_of(task).settings.on_uncertain == OnUncertain::kHold && !is_gone(id)) {
+      task.reason.reset();
+      move(id, TaskState::kHeld, Cause::kRestored, task.token, task.session);
+    } else {
+      come_back(id, Cause::kRestored, task.token, task.session);
+    }
+  }
+}
+
+Status Oracle::seal(const std::string& from, const Seal& c) {
+  if (!from.empty() && c.shard && c.shard.value() < first_shard() && !shards.contains(c.shard)) {
+    OracleManager& manager = managers[from];
+    shards[c.shard].manager = from;
+    shards[c.shard].store = manager.store;
+    std::tie(shards[c.shard].epoch, shards[c.shard].life) = std::tie(c.epoch, c.life);
+    manager.shards.push_back(c.shard);
+    std::ranges::sort(manager.shards);
+  }
   const auto found = shards.find(c.shard);
   if (found == shards.end() || found->second.removed) return not_found();
   OracleShard& shard = found->second;
@@ -257,8 +284,8 @@ void Oracle::sweep() {
     std::erase_if(producer.numbers, [&](const auto& entry) {
       const OracleNumber& number = entry.second;
       if (!number.moved || number.resolved_at == 0) return false;
-      for (std::uint32_t s = 1; s <= number.shards_then && number.anywhere; ++s) {
-        if (!gone(number, ShardId(s))) return false;
+      for (const auto& [s, shard] : shards) {
+        if (number.anywhere && s.value() <= number.shards_then && !gone(number, s)) return false;
       }
       return number.anywhere || std::all_of(number.maybe_at.begin(), number.maybe_at.end(),
                                             [&](ShardId s) { return gone(number, s); });

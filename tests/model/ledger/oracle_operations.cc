@@ -60,6 +60,9 @@ OperationsOutcome Oracle::operations(const SessionOperations& c) {
 }
 
 OperationOutcome Oracle::execute(const SessionId& session, const Operation& op) {
+  const std::uint64_t of_generation = op.token.value() >> 52;
+  if (!tasks.contains(op.task) && of_generation != 0 && of_generation < generation)
+    return outcome_of(op, ErrorCode::kClaimSuperseded);
   const auto shard = shards.find(op.task.shard());
   if (!op.task.valid() || shard == shards.end()) return outcome_of(op, ErrorCode::kNotFound);
   const auto found = tasks.find(op.task);

@@ -235,7 +235,7 @@ void Oracle::see_producer(ProducerId id, std::uint64_t resolved_below) {
 
 void Oracle::linger(OracleNumber& number) {
   number.resolved_at = index_;
-  number.shards_then = static_cast<std::uint32_t>(shards.size());
+  number.shards_then = last_shard();
 }
 
 bool Oracle::admit_plain(const CreatedRun& run, std::uint64_t seq, TaskId task) {
@@ -265,7 +265,8 @@ std::optional<Winner> Oracle::known_number(const Arrival& arrival) {
   const Offset offset = arrival.task.offset();
   const auto found = producer.numbers.find(seq);
   if (found == producer.numbers.end()) {
-    if (seq >= producer.resolved_below) return std::nullopt;
+    if (seq >= producer.resolved_below || arrival.task.shard().value() < first_shard())
+      return std::nullopt;
     return Winner{offset, TaskId(), ErrorCode::kNotFound};
   }
   OracleNumber& number = found->second;
@@ -347,6 +348,8 @@ Winner Oracle::answer_again(const Arrival& arrival) {
 ErrorCode Oracle::check_links(TaskId id, const TaskOptions& options) const {
   for (const TaskId other : options.after) {
     const auto shard = shards.find(other.shard());
+    const bool may_come = std::max(id.shard(), other.shard()).value() < first_shard();
+    if (shard == shards.end() && may_come) continue;
     if (shard == shards.end() || other == id) return ErrorCode::kNotFound;
     if (tasks.contains(other)) continue;
     const bool ended =

@@ -39,6 +39,7 @@ void Oracle::begin_term(const TermStart& c) {
   if (away > 0 && !has(Mistake::kAwayIsNothing)) real += away;
   boot_ = c.boot;
   clock_ = c.clock.count();
+  if (since(Rules::k6) && c.generation.value() > generation) restore(c.generation);
 }
 
 // Returns true if the task's delay or not_before has not passed yet.

@@ -19,6 +19,7 @@ baton_add_test(NAME ledger_test KIND unit
     produce_test.cc
     queue_removal_test.cc
     queues_test.cc
+    restore_test.cc
     routing_test.cc
     runs_test.cc
     real_time_test.cc

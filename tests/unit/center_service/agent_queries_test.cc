@@ -62,4 +62,44 @@ TEST_CASE("an overloaded agent is woken, and the history tells where its task we
         v1::AGENT_BUSY);
 }
 
+TEST_CASE("the heartbeats of an idle agent get no entries, and keep it online all the same") {
+  CenterWorld world;
+  REQUIRE(world.start_center().ok());
+  TestManager& manager = world.join_manager("m1");
+  const Ledger& ledger = world.center->state().ledger;
+  const auto send = [&](const Command& command) {
+    v1::Command wire;
+    encode_command(command, &wire);
+    return manager.send({wire}).outcome(0);
+  };
+  const auto beat = [&](std::uint32_t cpu_percent) {
+    const SessionHeartbeat heartbeat{kSession, {}, AgentLoad{cpu_percent, 0, 0, 2}};
+    return send(heartbeat).heartbeat().orders();
+  };
+  const auto agent = [&] { return ledger.list_agents("w1", "", 1).consumers.at(0).agent.value(); };
+  send(AttachSession{kSession, ConnEpoch(1), {}, "w1", false, AgentProfile{2, {""}}});
+  const Lsn before = ledger.index();
+  for (std::uint32_t i = 0; i < 60; ++i) {
+    world.run(500ms);
+    beat(i % 4);
+  }
+  CHECK(ledger.index().value() - before.value() <= 32);  // the ticks
+  CHECK(agent().state == AgentState::kIdle);
+
+  beat(50);
+  CHECK(agent().load.cpu_percent == 50);
+  v1::Query query;
+  query.mutable_agent_set()->set_name("w1");
+  query.mutable_agent_set()->set_action(v1::AGENT_DRAIN);
+  manager.ask_client(query);
+  world.run(3s);
+  CHECK(beat(50).draining());
+  world.run(4900ms);
+  CHECK(agent().state == AgentState::kDraining);
+  world.run(1200ms);
+  CHECK(agent().state == AgentState::kOffline);
+  beat(50);
+  CHECK(agent().state == AgentState::kDraining);
+}
+
 }  // namespace agent_queries_test

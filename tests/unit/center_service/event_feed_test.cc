@@ -455,6 +455,43 @@ TEST_CASE("heartbeats and output come only on request, and the other events keep
   CHECK(bench.page(follow).run(0).load().cpu_percent() == 93);
 }
 
+TEST_CASE("a reader meets a gap at each restore, and the cursors after it are higher") {
+  Bench bench(GENERATE(as<std::size_t>(), 0, EventFeed::kMemoryBytes));
+  bench.feed->set_lineage({{{Generation(2), Lsn(3)}, {Generation(5), Lsn(4)}}});
+  for (std::uint64_t offset = 1; offset <= 5; ++offset) {
+    bench.create(offset, 1);
+    bench.apply();
+  }
+  const auto at = [](std::uint32_t generation, std::uint64_t index) {
+    return public_index(Generation(generation), Lsn(index));
+  };
+  // Returns the entries that a reader gets, with a gap as the entry at which it ends.
+  const auto read = [&](const v1::Follow& follow) {
+    std::vector<std::uint64_t> indexes;
+    bench.read(follow);
+    for (const v1::Events& page : bench.pages) {
+      if (page.kept_from() != 0) indexes.push_back(page.kept_from());
+      for (const v1::EventRun& run : page.run()) indexes.push_back(run.index());
+    }
+    return indexes;
+  };
+  using Indexes = std::vector<std::uint64_t>;
+  const Indexes last{at(5, 4), at(5, 4), at(5, 5)};
+  CHECK(read(after(2)) == Indexes{2, at(2, 3), at(2, 3), at(5, 4), at(5, 4), at(5, 5)});
+  CHECK(read(after(4, 7)) == Indexes{at(2, 3), at(2, 3), at(5, 4), at(5, 4), at(5, 5)});
+  CHECK(read(after(at(2, 900))) == last);
+  CHECK(read(after(at(3, 1))) == last);
+  CHECK(read(after(at(5, 4), 1)) == Indexes{at(5, 5)});
+  CHECK(bench.page({}).cursor().index() == at(5, 6));
+
+  v1::Follow nothing = after(1);
+  nothing.set_queue("other");
+  nothing.set_wait_ms(10'000);
+  CHECK(read(nothing) == Indexes{at(2, 3), at(5, 4)});
+  for (const std::uint64_t beyond : {at(5, 7), at(6, 1), std::uint64_t{UINT64_MAX}})
+    CHECK_THAT(bench.answer_to(after(beyond)).status().message(), Catch::Contains("--restored"));
+}
+
 TEST_CASE("runs in the archive are read as single events, a bounded number at a time") {
   Bench bench(0, 1 << 20);
   bench.come("w");

@@ -170,11 +170,17 @@ Command RandomCommands::make(int kind) {
     case 13:
       return Seal{shard(), Epoch(number(1'000'000)), Life(random_.uuid()), offset(), offset()};
     case 14:
-      return TermStart{Term(number(1'000'000)), ClusterId(random_.uuid()), random_.uuid(), lease(),
-                       WallTime{1'790'000'000'000}};
+      return TermStart{Term(number(1'000'000)),
+                       ClusterId(random_.uuid()),
+                       random_.uuid(),
+                       lease(),
+                       WallTime{1'790'000'000'000},
+                       Generation(511)};
     case 15:
-      return Tick{Millis(static_cast<std::int64_t>(number(1000))), WallTime{1'790'000'000'000},
-                  -lease()};
+      return Tick{Millis(static_cast<std::int64_t>(number(1000))),
+                  WallTime{1'790'000'000'000},
+                  -lease(),
+                  {3, 700}};
     case 16:
       return Remove{name()};
     case 17:

@@ -416,6 +416,7 @@ export const de: Words = {
     migration_asked: "Verschieben angefordert",
     migrated: "verschoben",
     migration_forced: "ohne Warten verschoben",
+    restored: "Ledger wiederhergestellt",
   },
   because: {
     finished: "Die Aufgabe ist beendet.",

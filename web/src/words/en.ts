@@ -419,6 +419,7 @@ export const en = {
     migration_asked: "migration requested",
     migrated: "migrated",
     migration_forced: "migrated without waiting",
+    restored: "ledger restored",
   },
   /** By the `because` of an explanation. For all others the server's own sentence is shown, which says more. */
   because: {

@@ -414,6 +414,7 @@ export const zh: Words = {
     migration_asked: "已请求迁移",
     migrated: "已迁移",
     migration_forced: "已强制迁移",
+    restored: "账本已恢复",
   },
   because: {
     finished: "任务已结束。",
