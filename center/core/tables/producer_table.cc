@@ -138,8 +138,11 @@ ProducerTable::Answer ProducerTable::find_moved(ProducerId id, ProducerSeq seq,
   Producer& producer = edit(id);
   const std::size_t at = place_moved(producer, seq.value());
   if (at < producer.moved.size() && producer.moved[at].seq == seq.value()) {
-    add_places(producer.moved[at], maybe_at, only_waits);
-    return answer_of(producer.moved[at], content_hash);
+    MovedNumber& number = producer.moved[at];
+    add_places(number, maybe_at, only_waits);
+    if (number.moved && !number.resolved_at && number.seq < producer.resolved_below)
+      linger(producer, number, index, shards);
+    return answer_of(number, content_hash);
   }
   if (const PlainNumbers* plain = find_plain(producer, seq.value())) {
     MovedNumber number;
@@ -169,7 +172,8 @@ void ProducerTable::admit_moved(ProducerId id, ProducerSeq seq, TaskId task,
 
 void ProducerTable::add_moved(Producer& producer, MovedNumber number, Lsn index,
                               std::uint32_t shards) {
-  if (number.seq < producer.resolved_below) linger(producer, number, index, shards);
+  // After a restore a resolved number may come that was not moved. resolve() drops it unannounced.
+  if (number.moved && number.seq < producer.resolved_below) linger(producer, number, index, shards);
   if (producer.moved.size() >= kMovedPerProducerMax) forget_moved(producer, 0);
   const std::size_t at = place_moved(producer, number.seq);
   producer.moved.insert(producer.moved.begin() + static_cast<std::ptrdiff_t>(at),

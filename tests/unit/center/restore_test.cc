@@ -163,6 +163,7 @@ TEST_CASE("a store that is newer reports the tasks that the lost ledger confirme
   run.content_hash = {7};
   CHECK(w.create(old, {run}).winners.at(0).task == TaskId(old.shard, Offset(1)));
   CHECK(w.create(w.m, {run}).winners.at(0).task == TaskId(old.shard, Offset(1)));
+  REQUIRE(w.tell(w.m.incarnation, ProducerDone{producer_of(1), ProducerSeq(10)}).ok());
 
   // It runs after a task whose shard the ledger does not know yet.
   TestManager late = w.m;
