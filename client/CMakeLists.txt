@@ -32,6 +32,7 @@ add_library(baton_client STATIC
   producer/producer_sending.cc
   admin/query_engine.cc
   producer/queue_producers.cc
+  admin/reason_groups.cc
   consumer/session.cc
   consumer/session_attach.cc
   consumer/session_claims.cc

@@ -27,6 +27,7 @@ struct TaskResult {
   Token token;
   std::string result;
   std::string content_type;  // empty if the ack gave none
+  bool cut = false;          // The result was shortened.
 };
 
 // The outcome of Admin::act() for one task.
@@ -122,9 +123,11 @@ struct HistoryEvent {
   std::string manager;  // the manager that sent the change; for a new task, the one that stores it
   std::string consumer;
   SessionId session;
-  std::string reason;              // the reason given with a nack
+  std::string reason;              // of a nack, an operator's action or a timeout
   bool from_checkpoint = false;    // A grant that came with the checkpoint of an earlier attempt.
   std::uint32_t result_bytes = 0;  // The size of an ack's result, even if it is not kept.
+  bool result_cut = false;         // As in AckOptions.
+  bool writer_killed = false;      // As in AckOptions.
 };
 
 struct HistoryPage {

@@ -44,6 +44,10 @@ struct Delivery {
   std::string checkpoint;
   std::optional<std::uint32_t> percent;
   std::string progress;
+  // How long the attempt may run: its attempt timeout, or the rest of the total timeout if that is
+  // less. The cluster ends the claim a second or more later; to keep the limit exactly, stop the
+  // work and call Claim::time_out(). 0 if the cluster is below feature level 6.
+  Millis time_limit{0};
 };
 
 // Options for Claim::nack(). By default the task is retried after the queue's backoff.
@@ -56,6 +60,9 @@ struct AckOptions {
   std::string content_type = {};  // the type of the result; UTF-8, at most 200 bytes
   // What happens to this task if one of its children fails. kDefault uses the task's own policy.
   FailurePolicy on_failed_child = FailurePolicy::kDefault;
+  // These two mark the task as not whole. A cluster below feature level 6 ignores the marks.
+  bool result_cut = false;     // The result was shortened, so `content_type` is dropped.
+  bool writer_killed = false;  // A process that was still at work was killed at the end.
 };
 
 // The data that Claim::save() stores with a running task.
@@ -117,6 +124,9 @@ class Claim {
   // the task may come back with a new token. For a consumer that is no agent, this is
   // release(true).
   void hand_over(OperationCallback done = {}) const;
+  // Ends the claim as an expiry with the reason "timeout after 2 s", once `limit` has passed. Stop
+  // the work first. Needs feature level 6.
+  void time_out(Millis limit, OperationCallback done = {}) const;
   // Appends to the task's log. The text is sent in batches, and always before the claim ends. It is
   // dropped if the claim has ended or is lost, or if the cluster is too old.
   //

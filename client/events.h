@@ -65,6 +65,8 @@ struct Event {
   // These are set if EventBatch::detailed is. Only the event that creates a task has the last two.
   std::string reason = {};  // as in HistoryEvent
   std::uint32_t result_bytes = 0;
+  bool result_cut = false;
+  bool writer_killed = false;
   std::string name = {};
   std::uint32_t priority = 0;
 };

@@ -14,6 +14,7 @@ void Effects::clear() {
   ran.clear();
   wakes.clear();
   outputs.clear();
+  timeouts.clear();
   calendar_jumped = false;
   future_token = {};
 }

@@ -202,6 +202,13 @@ struct NewOutput {
   friend bool operator==(const NewOutput&, const NewOutput&) = default;
 };
 
+// A claim that ended at its time limit.
+struct TimedOut {
+  Token token;
+  Millis limit{0};
+  friend bool operator==(const TimedOut&, const TimedOut&) = default;
+};
+
 struct Effects {
   std::vector<BatchEffects> batches;  // one per batch of the entry, in order
   std::vector<Grant> grants;
@@ -222,6 +229,8 @@ struct Effects {
   std::vector<Wake> wakes{};
 
   std::vector<NewOutput> outputs{};  // in order
+
+  std::vector<TimedOut> timeouts{};  // empty before Rules::k6
 
   // Empties all fields but keeps their memory.
   void clear();

@@ -20,8 +20,8 @@ using client::ConsumerPage;
 using client::ExplainCode;
 using client::TaskFilter;
 
-// A task as of the last entry, however old that is. The ledger leaves `manager`, `has_result`,
-// `result_bytes` and `uncertain` unset; the service fills them in when it answers a client.
+// A task as of the last entry, however old that is. The ledger leaves `manager`, `has_result`
+// and `result_bytes` unset; the service fills them in when it answers a client.
 struct TaskView : client::TaskInfo {
   ResultPlace result;
 
@@ -128,7 +128,7 @@ struct OutcomeTotals {
   std::uint64_t created = 0;  // excludes tasks that are void from the start
   std::uint64_t done = 0;
   std::uint64_t dead = 0;       // a redriven task may die again
-  std::uint64_t cancelled = 0;  // excludes discarded tasks, which count as dead or quarantined
+  std::uint64_t cancelled = 0;  // includes discarded tasks since Rules::k6
   std::uint64_t quarantined = 0;
   std::uint64_t uncertain = 0;  // attempts that were cut off
 

@@ -57,6 +57,8 @@ class RunWriter {
     if (!details.reason.empty()) run.set_reason(details.reason);
     if (!details.name.empty()) run.set_name(details.name);
     run.set_result_bytes(details.result_bytes);
+    run.set_result_cut(details.result_cut);
+    run.set_writer_killed(details.writer_killed);
     run.set_priority(details.priority);
     run.set_cause(std::string(to_string(transition.cause)));
     run.set_task(events.first.value());
@@ -93,7 +95,7 @@ class RunWriter {
     one.count = 1;
     const auto details_at = [&](std::uint32_t i) {
       one.first = TaskId(events.first.value() + i);
-      return details_of(decoded_, one);
+      return details_of(decoded_, one, &entry.facts);
     };
     EventDetails first = details_at(0);
     std::uint32_t equal = 1;

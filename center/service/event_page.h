@@ -12,6 +12,7 @@
 
 #include "center/core/lineage.h"
 #include "center/storage/archive/feed_entry.h"
+#include "common/base/labels.h"
 
 namespace baton::center {
 
@@ -37,7 +38,7 @@ struct EventFilter {
   }
   [[nodiscard]] bool passes(const EventLabel& other) const {
     return (label.queue.empty() || label.queue == other.queue) &&
-           (label.type.empty() || label.type == other.type);
+           (label.type.empty() || same_ignoring_case(label.type, other.type));
   }
 };
 

@@ -193,7 +193,7 @@ Result<Command> decode(const v1::SessionClosed& wire) {
 Status check_operation(const v1::LedgerOperation& wire) {
   BATON_RETURN_IF_ERROR(check(wire.seq() >= 1, "operation: no seq"));
   BATON_RETURN_IF_ERROR(
-      check(wire.kind() >= v1::ACK && wire.kind() <= v1::OUTPUT, "operation: unknown kind"));
+      check(wire.kind() >= v1::ACK && wire.kind() <= v1::TIME_OUT, "operation: unknown kind"));
   BATON_RETURN_IF_ERROR(check(is_task(wire.task()), "operation: no such task id"));
   BATON_RETURN_IF_ERROR(
       check(wire.reason().size() <= kReasonBytesMax, "operation: reason too long"));
@@ -206,6 +206,8 @@ Status check_operation(const v1::LedgerOperation& wire) {
   }
   const Millis delay = millis_from_wire(wire.delay_ms());
   BATON_RETURN_IF_ERROR(check(delay <= kTaskSpanMax, "operation: delay too long"));
+  BATON_RETURN_IF_ERROR(check(millis_from_wire(wire.time_limit_ms()) <= kTaskSpanMax,
+                              "operation: time limit too long"));
   BATON_RETURN_IF_ERROR(
       check(wire.on_failed_child() <= v1::WAIT, "operation: unknown on_failed_child"));
   BATON_RETURN_IF_ERROR(check(wire.percent() <= 100, "operation: percent over 100"));

@@ -46,6 +46,8 @@ HistoryEvent read_history_event(const v1::HistoryEvent& from) {
   event.attempt = from.attempt();
   event.uncertain = from.uncertain();
   event.result_bytes = from.result_bytes();
+  event.result_cut = from.result_cut();
+  event.writer_killed = from.writer_killed();
   event.manager = from.manager();
   event.consumer = from.consumer();
   event.session = SessionId(from_wire(from.session()));
@@ -129,7 +131,8 @@ AuditInfo read_audit(const v1::AuditInfo& from) {
 }
 
 TaskResult read_task_result(const v1::ResultInfo& from, std::string_view payload) {
-  return {TaskId(from.task()), Token(from.token()), std::string(payload), from.content_type()};
+  return {TaskId(from.task()), Token(from.token()), std::string(payload), from.content_type(),
+          from.cut()};
 }
 
 TaskPage read_task_page(const v1::Answer& answer) {

@@ -4,6 +4,7 @@
 
 #include "client/admin/admin_answers.h"
 #include "client/admin/migration.h"
+#include "client/admin/reason_groups.h"
 #include "common/base/agent_rules.h"
 #include "common/base/limits.h"
 #include "common/base/text/utf8.h"
@@ -186,7 +187,11 @@ void AdminFacade::list_tasks(std::string queue, TaskState state, TaskFilter filt
   list.set_cursor(std::move(cursor));
   baton::to_wire(filter, &list);
   ask<TaskPage>(std::move(query), timeout, std::move(done),
-                [](const v1::Answer& answer, std::string_view) { return read_task_page(answer); });
+                [like = std::move(filter.reason_like)](const v1::Answer& answer, std::string_view) {
+                  TaskPage page = read_task_page(answer);
+                  if (like) keep_similar(page.tasks, *like);
+                  return page;
+                });
 }
 
 void AdminFacade::list_queues(std::string prefix, std::uint32_t limit, std::string cursor,

@@ -70,6 +70,11 @@ void Claim::hand_over(OperationCallback done) const {
   state_->operate(PendingOperation{{.kind = OperationKind::kHandOver}, std::move(done)});
 }
 
+void Claim::time_out(Millis limit, OperationCallback done) const {
+  state_->operate(
+      PendingOperation{{.kind = OperationKind::kTimeOut, .time_limit = limit}, std::move(done)});
+}
+
 void Claim::write_log(LogStream stream, std::string bytes, std::function<void()> ready) const {
   PendingOperation text{{.kind = OperationKind::kOutput}, {}, std::move(bytes)};
   text.stream = stream;

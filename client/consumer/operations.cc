@@ -24,7 +24,11 @@ Status check_text(const char* what, const std::string& text) {
 
 PendingOperation ack_operation(std::string&& result, AckOptions&& options,
                                OperationCallback&& done) {
-  return {{.kind = OperationKind::kAck, .on_failed_child = options.on_failed_child},
+  if (options.result_cut) options.content_type.clear();
+  return {{.kind = OperationKind::kAck,
+           .on_failed_child = options.on_failed_child,
+           .result_cut = options.result_cut,
+           .writer_killed = options.writer_killed},
           std::move(done),
           std::move(result),
           std::move(options.content_type)};
@@ -66,6 +70,9 @@ Status check_operation(const PendingOperation& operation) {
       if (operation.percent.value_or(0) > 100)
         return Status(ErrorCode::kInvalidArgument, "progress is outside 0 to 100 percent");
       return check_text("progress", operation.progress);
+    case OperationKind::kTimeOut:
+      if (operation.time_limit > Millis(0) && operation.time_limit <= kTaskSpanMax) return Status();
+      return Status(ErrorCode::kInvalidArgument, "the time limit is outside 1 ms to 10 years");
     case OperationKind::kOutput:
     case OperationKind::kRelease:
     case OperationKind::kRenew:

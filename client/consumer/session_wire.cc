@@ -43,7 +43,8 @@ Delivery read_delivery(const v1::Delivery& from, std::uint32_t index, const std:
                     .expiries = from.expiries(),
                     .checkpoint = {},
                     .percent = {},
-                    .progress = {}};
+                    .progress = {},
+                    .time_limit = millis_from_wire(from.time_limit_ms())};
   if (from.checkpoint_length() > 0)
     delivery.checkpoint = payload.substr(length, from.checkpoint_length());
   payload.remove_prefix(length + from.checkpoint_length());

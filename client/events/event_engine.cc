@@ -53,6 +53,8 @@ Event first_event_of(const v1::EventRun& run, const v1::Events& page) {
   event.log_length = run.log_length();
   event.reason = run.reason();
   event.result_bytes = run.result_bytes();
+  event.result_cut = run.result_cut();
+  event.writer_killed = run.writer_killed();
   event.name = run.name();
   event.priority = run.priority();
   if (run.has_load()) event.load = agent_load_from_wire(run.load());

@@ -19,6 +19,9 @@ Status validate_label(std::string_view label);
 // Also returns invalid_argument if there are more than `count_max`.
 Status validate_labels(const std::vector<std::string>& labels, std::size_t count_max);
 
+// Compares two labels, or two task types.
+bool same_ignoring_case(std::string_view a, std::string_view b);
+
 // Returns "gpu, zone=eu".
 std::string labels_text(const std::vector<std::string>& labels);
 

@@ -16,6 +16,7 @@ enum class OperationKind : std::uint8_t {
   kRenew = 6,     // reports that work has started and restarts the lease
   kHandOver = 7,  // Another agent continues from the last checkpoint.
   kOutput = 8,    // Adds a chunk to the task's log.
+  kTimeOut = 9,   // The work was stopped at its time limit, which makes it an expiry.
 };
 
 // Why a manager could not deliver a grant.

@@ -120,6 +120,8 @@ struct Grant {
   Token checkpoint_token{};  // The claim that saved the checkpoint.
   std::uint32_t percent = 0;
   std::string progress{};
+
+  Millis time_limit{0};  // How long the attempt may run. 0 before Rules::k6.
 };
 
 // A claim that was taken away from its session.

@@ -31,6 +31,12 @@ Status validate_queue_name(std::string_view name) {
   return validate_name("queue name", name, kQueueNameBytesMax);
 }
 
+Status validate_new_queue_name(std::string_view name) {
+  if (name != "." && name != "..") return validate_queue_name(name);
+  return {ErrorCode::kInvalidArgument,
+          "a new queue cannot be called . or .., which no URL can name"};
+}
+
 Status validate_manager_name(std::string_view name) {
   return validate_name("manager name", name, kManagerNameBytesMax);
 }

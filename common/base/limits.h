@@ -100,6 +100,8 @@ inline constexpr Millis kPeerDeadAfter = kConnectionDeadAfter;  // Its name in 0
 
 // Returns invalid_argument unless the name is 1 to 200 bytes of A-Z a-z 0-9 - _ . : / +
 Status validate_queue_name(std::string_view name);
+// Also refuses "." and "..", which no URL can name. Older queues with these names go on working.
+Status validate_new_queue_name(std::string_view name);
 // Applies the same rule, which admits a manager's default name: its listen address.
 Status validate_manager_name(std::string_view name);
 // Returns invalid_argument unless [seq, seq + count) lies within [1, kProducerSeqEnd).

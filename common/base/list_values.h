@@ -46,7 +46,7 @@ struct TaskInfo {
   TaskId retry_of;
   std::uint32_t blocked_on = 0;  // Unfinished tasks that it runs after.
   Millis expires_in{0};          // Time until a timeout or its time to live ends it; 0 if never.
-  bool payload_kept = false;     // The payload is kept as long as the task's details are.
+  bool payload_kept = false;     // The payload exists, and is kept as long as the task's details.
   std::string type = {};
   std::string name = {};
   bool started = false;  // The claim's holder has reported that work began.
@@ -55,6 +55,9 @@ struct TaskInfo {
   std::string migrating_to = {};
   bool recovering = false;  // Its agent was lost, and no later attempt has reported progress.
   std::uint64_t log_bytes = 0;
+  Millis time_limit{0};        // If claimed: as in Delivery, but by the queue's current settings.
+  bool result_cut = false;     // As in AckOptions.
+  bool writer_killed = false;  // As in AckOptions.
 };
 
 // Selects the tasks of a list. A field that is empty or 0 matches every task.
@@ -66,11 +69,14 @@ struct TaskFilter {
   std::string fair_key;
   bool newest_first = false;           // If set, an empty queue name means all queues.
   std::vector<TaskState> states = {};  // Matches any of these.
-  std::string type = {};
+  std::string type = {};               // ASCII case is ignored.
   std::string name_has = {};
   WallTime created_after = {};
   TaskId parent = {};
   std::optional<bool> started = {};  // Applies to claimed tasks only.
+  // Matches a last reason that differs from this one only in numbers other than exit codes and
+  // signals. The library applies it to each page, which can leave the page short or empty.
+  std::optional<std::string> reason_like = {};
 };
 
 // Why a task is in its state. The numbers match ExplainCode in proto/broker.proto.

@@ -33,6 +33,7 @@ struct LogRequest {
   Millis wait{0};     // The longest wait for new text or the task's end. It may end sooner.
   std::uint32_t bytes_max = kLogPageBytesMax;
   bool last = false;  // Read the last `bytes_max` bytes of the last attempt. Overrides `from`.
+  bool all_attempts = false;  // With `last`: fill up with the ends of earlier attempts.
 };
 
 struct LogPiece {

@@ -49,9 +49,14 @@ struct Operation {
   std::uint32_t log_length = 0;
   std::uint64_t log_offset = 0;
 
+  Millis time_limit{0};        // Time out: the limit that has passed.
+  bool result_cut = false;     // Ack.
+  bool writer_killed = false;  // Ack.
+
   [[nodiscard]] bool ends_claim() const {
     return kind == OperationKind::kAck || kind == OperationKind::kNack ||
-           kind == OperationKind::kRelease || kind == OperationKind::kHandOver;
+           kind == OperationKind::kRelease || kind == OperationKind::kHandOver ||
+           kind == OperationKind::kTimeOut;
   }
   // Returns the kind of the record that `result` points to.
   [[nodiscard]] RecordKind record_kind() const {
@@ -62,7 +67,11 @@ struct Operation {
   // kind, so it must not forward the others.
   void clear_unused_options() {
     if (!ends_claim()) wants_next = false;
-    if (kind != OperationKind::kAck) on_failed_child = FailurePolicy::kDefault;
+    if (kind != OperationKind::kAck) {
+      on_failed_child = FailurePolicy::kDefault;
+      result_cut = writer_killed = false;
+    }
+    if (kind != OperationKind::kTimeOut) time_limit = Millis(0);
     if (kind != OperationKind::kNack) {
       delay.reset();
       dead = false;

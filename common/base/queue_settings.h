@@ -122,7 +122,7 @@ struct QueueChange {
   std::optional<CutOff> cut_off = {};
   std::optional<FailedKeys> failed_keys = {};
   // Pauses the queue for this long, starting when the ledger applies the change. It overrides
-  // paused_until and is not a setting itself.
+  // paused_until and is not a setting itself. Either implies `paused`, unless that is given.
   std::optional<Millis> paused_for = {};
   std::optional<Strategy> strategy = {};
   std::optional<std::uint64_t> log_bytes = {};

@@ -64,6 +64,7 @@ inline constexpr Need kListsByType     {"lists by type",                        
 inline constexpr Need kFilteredEvents  {"events by queue or type",               k5, kEventFeed};
 
 inline constexpr Need kRestore         {"--restored",                            k6};
+inline constexpr Need kTimeOut         {"TIME_OUT",                              k6};
 // clang-format on
 
 // Every feature that the list above names.
@@ -113,6 +114,7 @@ inline const Need& need_of(const TaskOptions& options) {
 inline const Need& need_of(OperationKind kind) {
   if (kind == OperationKind::kRenew) return needs::kRenew;
   if (kind == OperationKind::kHandOver) return needs::kHandOver;
+  if (kind == OperationKind::kTimeOut) return needs::kTimeOut;
   return kind == OperationKind::kOutput ? needs::kOutput : needs::kNothing;
 }
 

@@ -50,6 +50,13 @@ void clear_fields_of_level_5(Command& command) {
 
 template <class Command>
 void clear_fields_of_level_6(Command& command) {
+  if (command.has_operations()) {
+    for (auto& operation : *command.mutable_operations()->mutable_operation()) {
+      operation.clear_time_limit_ms();
+      operation.clear_result_cut();
+      operation.clear_writer_killed();
+    }
+  }
   if (command.has_register_()) command.mutable_register_()->clear_written_epoch();
   if (command.has_seal()) command.mutable_seal()->clear_others_from();
   if (command.has_term_start()) command.mutable_term_start()->clear_generation();

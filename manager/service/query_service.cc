@@ -218,7 +218,7 @@ void QueryService::on_answer(const QuestionPtr& question, const Status& status,
   }
   if (!outcome.ok()) return fail(*question, outcome);
   if (answer.what_case() == v1::ChannelAnswer::kResult) {
-    return fetch_result(question, answer.index(), answer.result());
+    return fetch_result(question, answer);
   }
   if (answer.has_log()) {
     limit_fetch(question);
@@ -229,11 +229,10 @@ void QueryService::on_answer(const QuestionPtr& question, const Status& status,
   }
   v1::Answer completed = answer.answer();
   if (completed.index() == 0) completed.set_index(answer.index());
-  complete(completed);
+  if (!answer.manager_removed()) complete(completed);
   if (question->query.has_task_payload() && completed.has_task()) {
-    if (!answer.payload_missing()) return fetch_payload(question, std::move(completed));
-    return fail(*question, Status(ErrorCode::kNotFound,
-                                  "the payload is gone: its shard was sealed without it"));
+    if (const Status gone = check_payload_exists(answer); !gone.ok()) return fail(*question, gone);
+    return fetch_payload(question, std::move(completed));
   }
   send(*question, std::move(completed));
 }
@@ -271,8 +270,8 @@ void QueryService::complete(v1::TaskInfo& task) const {
   }
 }
 
-void QueryService::fetch_result(const QuestionPtr& question, std::uint64_t index,
-                                const v1::ResultPlace& place) {
+void QueryService::fetch_result(const QuestionPtr& question, const v1::ChannelAnswer& located) {
+  const v1::ResultPlace& place = located.result();
   const ShardId shard(place.shard());
   const ResultRecordId id{TaskId(place.task()), Token(place.token()), from_wire(place.kind()),
                           Lsn(place.lsn())};
@@ -280,10 +279,9 @@ void QueryService::fetch_result(const QuestionPtr& question, std::uint64_t index
     return fail(*question,
                 Status(ErrorCode::kNotFound, "task " + to_string(id.task) + " has no result"));
   }
-  records_.fetch_result(shard, id,
-                        [this, question, index, place](const Result<ResultContent>& found) {
-                          send_result(*question, index, place, found);
-                        });
+  records_.fetch_result(shard, id, [this, question, located](const Result<ResultContent>& found) {
+    send_result(*question, located, found);
+  });
   limit_fetch(question);
 }
 
@@ -312,8 +310,8 @@ void QueryService::fetch_payload(const QuestionPtr& question, v1::Answer answer)
   limit_fetch(question);
 }
 
-void QueryService::send_result(Question& question, std::uint64_t index,
-                               const v1::ResultPlace& place, const Result<ResultContent>& found) {
+void QueryService::send_result(Question& question, const v1::ChannelAnswer& located,
+                               const Result<ResultContent>& found) {
   if (!found.ok()) {
     // The ledger points to this record, so a missing record means data loss.
     const bool missing = found.status().code() == ErrorCode::kNotFound;
@@ -322,10 +320,11 @@ void QueryService::send_result(Question& question, std::uint64_t index,
   }
   const std::string& bytes = found.value().bytes;
   v1::Answer answer;
-  answer.set_index(index);
+  answer.set_index(located.index());
   v1::ResultInfo& result = *answer.mutable_result();
-  result.set_task(place.task());
-  result.set_token(place.token());
+  result.set_task(located.result().task());
+  result.set_token(located.result().token());
+  result.set_cut(located.result_cut());
   result.set_length(static_cast<std::uint32_t>(bytes.size()));
   result.set_content_type(found.value().content_type);
   send(question, answer, bytes);

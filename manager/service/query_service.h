@@ -56,8 +56,8 @@ class QueryService {
   void complete(v1::Answer& answer) const;
   void complete(v1::TaskInfo& task) const;
   void complete(v1::CenterInfo& center) const;
-  void fetch_result(const QuestionPtr& question, std::uint64_t index, const v1::ResultPlace& place);
-  void send_result(Question& question, std::uint64_t index, const v1::ResultPlace& place,
+  void fetch_result(const QuestionPtr& question, const v1::ChannelAnswer& located);
+  void send_result(Question& question, const v1::ChannelAnswer& located,
                    const Result<ResultContent>& found);
   void fetch_payload(const QuestionPtr& question, v1::Answer answer);
   void limit_fetch(const QuestionPtr& question);

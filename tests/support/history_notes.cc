@@ -39,6 +39,7 @@ check::Action action_of(OperationKind kind) {
       return check::Action::kNack;
     case OperationKind::kRelease:
     case OperationKind::kHandOver:
+    case OperationKind::kTimeOut:
       return check::Action::kRelease;
     case OperationKind::kExtend:
     case OperationKind::kRenew:

@@ -247,8 +247,9 @@ AttemptEnd attempt_end(const Transition& transition, const Entry& entry) {
     case Ended::kSeeTheEntry:
       break;
   }
+  const Operation* said = find_operation(entry, transition);
   const bool told =
-      find_operation(entry, transition) != nullptr || was_given_back(entry, transition);
+      said != nullptr ? said->kind != OperationKind::kTimeOut : was_given_back(entry, transition);
   return told ? AttemptEnd::kTold : AttemptEnd::kUncertain;
 }
 

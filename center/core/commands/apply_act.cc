@@ -50,6 +50,7 @@ void redrive(Work& work, TaskId task, const TaskFacts& facts) {
   Tables& tables = work.tables;
   TaskRow& row = tables.rows.edit(facts.row);
   row.attempt = row.failures = row.expiries = 0;
+  row.taken_away = 0;
   forget_reason(tables, task);
   if (facts.options != kNoSlot) {
     // The original deadlines do not apply after a redrive.

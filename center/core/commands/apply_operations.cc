@@ -104,7 +104,7 @@ void take_output(Work& work, std::uint32_t slot, const Operation& operation) {
 Verdict execute_on_claim(Work& work, std::uint32_t slot, const Operation& operation) {
   switch (operation.kind) {
     case OperationKind::kAck:
-      complete(work, slot, operation.result, operation.on_failed_child);
+      complete(work, slot, operation);
       return Verdict::kOk;
     case OperationKind::kNack:
       nack(work, slot, operation);
@@ -115,6 +115,10 @@ Verdict execute_on_claim(Work& work, std::uint32_t slot, const Operation& operat
       return Verdict::kOk;
     case OperationKind::kHandOver:
       hand_over(work, slot);
+      return Verdict::kOk;
+    case OperationKind::kTimeOut:
+      if (!work.since(Rules::k6) || operation.time_limit <= Millis(0)) break;
+      time_out_claim(work, slot, operation.time_limit);
       return Verdict::kOk;
     case OperationKind::kRenew:
       if (!work.since(Rules::k5)) break;

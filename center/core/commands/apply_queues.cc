@@ -125,7 +125,7 @@ QueueRule rule_of(const Queue& queue) {
 
 SimpleOutcome apply_set_queue(Work& work, const SetQueue& command) {
   Tables& tables = work.tables;
-  if (Status valid = validate_queue_name(command.queue); !valid.ok()) return {valid};
+  if (Status valid = check_queue_name(work, command.queue); !valid.ok()) return {valid};
   const QueueId known = tables.queues.find(command.queue);
   if (Status valid = validate_pause(command.change); !valid.ok()) return {valid};
   QueueSettings wanted = changed(

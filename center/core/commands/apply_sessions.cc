@@ -124,6 +124,7 @@ Status open_line(Work& work, std::uint32_t slot, const SessionDemand& command) {
   if (command.line <= session.last_line) return {ErrorCode::kNotFound, "the line has ended"};
   if (session.lines.size() >= kSessionLinesMax)
     return {ErrorCode::kRetryLater, "too many lines in this session"};
+  if (Status valid = check_queue_name(work, command.queue); !valid.ok()) return valid;
   // A consumer's mistyped names must not use up the ids that producers need.
   const bool room = tables.queues.by_name().size() < kQueuesByDemandMax;
   const QueueId queue =

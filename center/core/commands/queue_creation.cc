@@ -11,6 +11,11 @@ QueueSettings first_settings(const Work& work, std::string_view name) {
   return settings;
 }
 
+Status check_queue_name(const Work& work, const std::string& name) {
+  const bool is_new = work.since(Rules::k6) && !work.tables.queues.find(name);
+  return is_new ? validate_new_queue_name(name) : validate_queue_name(name);
+}
+
 QueueId find_or_make_queue(Work& work, const std::string& name) {
   QueueTable& queues = work.tables.queues;
   if (const QueueId known = queues.find(name)) return known;

@@ -17,6 +17,9 @@ inline constexpr std::string_view kKeepingQueue = "default";
 // Returns the initial settings for a queue with this name.
 QueueSettings first_settings(const Work& work, std::string_view name);
 
+// Returns invalid_argument unless a queue has this name or a new one may have it.
+Status check_queue_name(const Work& work, const std::string& name);
+
 // Returns an unset id if there are too many queues.
 QueueId find_or_make_queue(Work& work, const std::string& name);
 

@@ -1,11 +1,15 @@
 #include "center/core/decisions/task_claims.h"
 
+#include <algorithm>
+#include <string>
+
 #include "center/core/decisions/family.h"
 #include "center/core/decisions/task_moves.h"
 #include "center/core/tasks/leases.h"
 #include "center/core/tasks/task_facts.h"
 #include "center/core/tasks/task_records.h"
 #include "center/core/tasks/transition.h"
+#include "common/base/text/duration_text.h"
 
 namespace baton::center {
 namespace {
@@ -36,13 +40,33 @@ void count_cut_off(Work& work, TaskRow& row) {
 }
 
 // Holds a task whose attempt was cut off, if its queue wants that. Returns true if it did.
-bool hold_if_wanted(Work& work, const TaskRow& row, Cause cause) {
+bool hold_if_wanted(Work& work, const TaskRow& row, Cause cause, std::string_view reason = {}) {
   const QueueSettings& settings = work.tables.queues[row.queue].settings;
   // A task without a payload cannot run again, so there is nothing for a person to decide.
   if (settings.on_uncertain != OnUncertain::kHold || is_gone(work.tables, row)) return false;
-  set_reason(work, row.task, "an attempt was cut off: nobody knows what it did");
+  set_reason(work, row.task,
+             reason.empty() ? "an attempt was cut off: nobody knows what it did" : reason);
   transition(work, row.task, TaskState::kHeld, cause);
   return true;
+}
+
+// Counts an expiry and decides the task's next state. `limit` is the time limit that ended the attempt,
+// or 0.
+void end_as_expiry(Work& work, std::uint32_t slot, bool total_over, Cause cause, Millis limit) {
+  Tables& tables = work.tables;
+  TaskRow& row = tables.rows.edit(slot);
+  count_cut_off(work, row);
+  if (total_over) return kill(work, row.task, Cause::kTotalTimeout, kTotalTimeoutReason);
+  const std::string reason = limit > Millis(0) ? timeout_reason(limit) : "";
+  if (!reason.empty()) work.effects.timeouts.push_back({row.token, limit});
+  if (hold_if_wanted(work, row, Cause::kUncertain, reason)) return;
+  if (is_spent(tables, row, row.expiries, &OptionsRow::max_expiries,
+               tables.queues[row.queue].settings.max_expiries)) {
+    return kill(work, row.task, Cause::kExpiriesSpent,
+                reason.empty() ? "too many attempts were cut off" : reason);
+  }
+  set_reason(work, row.task, reason);
+  requeue(work, slot, cause);
 }
 
 }  // namespace
@@ -54,19 +78,21 @@ void start_claim(Work& work, std::uint32_t slot) {
   transition(work, row.task, TaskState::kClaimed, Cause::kStarted);
 }
 
-void complete(Work& work, std::uint32_t slot, const ResultPlace& result, FailurePolicy policy) {
+void complete(Work& work, std::uint32_t slot, const Operation& ack) {
   Tables& tables = work.tables;
   TaskRow& row = tables.rows.edit(slot);
   const TaskId task = row.task;
+  row.result_cut = ack.result_cut;
+  row.writer_killed = ack.writer_killed;
   ++tables.counters.completions;
   tables.completions.add(task, row.token);
   Family* family = tables.families.families.edit(task);
   if (family == nullptr)
-    return transition(work, task, TaskState::kDone, Cause::kAck, {.result = result});
+    return transition(work, task, TaskState::kDone, Cause::kAck, {.result = ack.result});
 
-  if (policy != FailurePolicy::kDefault) family->policy = policy;
+  if (ack.on_failed_child != FailurePolicy::kDefault) family->policy = ack.on_failed_child;
   row.acked = true;
-  row.set_result(result);
+  row.set_result(ack.result);
   // The task was claimed in time, so its time to live does not limit the wait for its children.
   if (row.options != kNoSlot) tables.task_options.edit(row.options).time_to_live_at_ms = 0;
   transition(work, task, TaskState::kBlocked, Cause::kAck);
@@ -85,18 +111,23 @@ void delay_claim(Work& work, std::uint32_t slot, std::int64_t ready_at_ms) {
 }
 
 void expire_claim(Work& work, std::uint32_t slot) {
-  Tables& tables = work.tables;
-  TaskRow& row = tables.rows.edit(slot);
-  const QueueSettings& settings = tables.queues[row.queue].settings;
-  count_cut_off(work, row);
+  const Tables& tables = work.tables;
+  const TaskRow& row = tables.rows[slot];
   const bool total_over = total_is_over(tables, facts_of(tables, row.task));
   tell_lost(work, slot, total_over ? LostCause::kTimeout : LostCause::kLease);
-  if (total_over) return kill(work, row.task, Cause::kTotalTimeout, kTotalTimeoutReason);
-  if (hold_if_wanted(work, row, Cause::kUncertain)) return;
-  if (is_spent(tables, row, row.expiries, &OptionsRow::max_expiries, settings.max_expiries))
-    return kill(work, row.task, Cause::kExpiriesSpent, "too many attempts were cut off");
   const bool timed_out = row.deadline_ms >= attempt_end_ms(tables, row) + kTickCap.count();
-  requeue(work, slot, timed_out ? Cause::kAttemptTimeout : Cause::kExpired);
+  end_as_expiry(work, slot, total_over, timed_out ? Cause::kAttemptTimeout : Cause::kExpired,
+                timed_out ? time_limit_of(tables, row) : Millis(0));
+}
+
+void time_out_claim(Work& work, std::uint32_t slot, Millis limit) {
+  const TaskRow& row = work.tables.rows[slot];
+  const OptionsRow* options = options_of(work.tables, facts_of(work.tables, row.task));
+  const std::int64_t total_at = options == nullptr ? 0 : options->total_at_ms;
+  // Lease time is up to a tick behind the holder's clock, and no further attempt should get that rest.
+  const std::int64_t reached = std::clamp(row.claimed_at_ms + limit.count(), work.now_ms(),
+                                          work.now_ms() + kTickCap.count());
+  end_as_expiry(work, slot, total_at != 0 && total_at <= reached, Cause::kAttemptTimeout, limit);
 }
 
 void requeue_migrating(Work& work, std::uint32_t slot, Cause cause) {
@@ -109,7 +140,9 @@ void requeue_migrating(Work& work, std::uint32_t slot, Cause cause) {
 void take_claim_away(Work& work, std::uint32_t slot) {
   tell_lost(work, slot, LostCause::kMigrated);
   ++work.tables.counters.outcomes.uncertain;
-  if (!hold_if_wanted(work, work.tables.rows[slot], Cause::kMigrationForced))
+  TaskRow& row = work.tables.rows.edit(slot);
+  if (work.since(Rules::k6) && row.taken_away < TaskRow::kTakenAwayMax) ++row.taken_away;
+  if (!hold_if_wanted(work, row, Cause::kMigrationForced))
     requeue_migrating(work, slot, Cause::kMigrationForced);
 }
 

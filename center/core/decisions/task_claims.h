@@ -12,7 +12,7 @@ namespace baton::center {
 void start_claim(Work& work, std::uint32_t slot);
 
 // Acks the task. It becomes done, or blocked until its children have ended.
-void complete(Work& work, std::uint32_t slot, const ResultPlace& result, FailurePolicy policy);
+void complete(Work& work, std::uint32_t slot, const Operation& ack);
 
 // Returns true if the task has used up its failures, including the one just counted.
 bool failures_are_spent(const Tables& tables, const TaskRow& row);
@@ -23,6 +23,8 @@ void delay_claim(Work& work, std::uint32_t slot, std::int64_t ready_at_ms);
 // Ends a claim whose time has run out, and notifies its session. The task is requeued, held or dead,
 // depending on its limits and its queue's settings.
 void expire_claim(Work& work, std::uint32_t slot);
+// The same for a claim whose holder has stopped the work after `limit`.
+void time_out_claim(Work& work, std::uint32_t slot, Millis limit);
 
 // Ends the claim of a task that is to go on at another agent.
 void requeue_migrating(Work& work, std::uint32_t slot, Cause cause);

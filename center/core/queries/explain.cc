@@ -53,7 +53,8 @@ class Explainer {
         return {ExplainCode::kDead,
                 "it is dead after " + count_of(view_.failures, "failure", "failures") + " and " +
                     count_of(view_.expiries, "lost attempt", "lost attempts") + because() +
-                    "; it stays until it is redriven or discarded",
+                    (view_.payload_kept ? "; it stays until it is redriven or discarded"
+                                        : "; its payload is gone, so it can only be discarded"),
                 {}};
       case TaskState::kQuarantined:
         return {ExplainCode::kQuarantined, "its payload cannot be served" + because(), {}};
@@ -121,7 +122,7 @@ class Explainer {
     if (family != nullptr && family->failed > 0) {
       return {ExplainCode::kDecision,
               "its own work is done, but " + count_of(family->failed, "child", "children") +
-                  " failed: redrive them, or resume, complete or kill it",
+                  " failed: redrive those that are dead, or resume, complete or kill it",
               {}};
     }
     return {
@@ -135,8 +136,11 @@ class Explainer {
     const TaskId other = first_dependency();
     if (options != nullptr && options->after_failed > 0 &&
         options->after_failed == options->after_open) {
+      const bool may_redrive = is_known(other) && state_of(tables_, other) == TaskState::kDead &&
+                               task_view(tables_, other).payload_kept;
       return {ExplainCode::kDecision,
-              "a task that it runs after failed: redrive that task, or resume or kill this one",
+              std::string("a task that it runs after failed: ") +
+                  (may_redrive ? "redrive that task, or " : "") + "resume or kill this one",
               other};
     }
     std::string sentence =
@@ -145,10 +149,13 @@ class Explainer {
     return {ExplainCode::kAfter, std::move(sentence), other};
   }
 
+  [[nodiscard]] bool is_known(TaskId other) const {
+    const Shard* shard = other ? tables_.members.find_shard(other.shard()) : nullptr;
+    return shard != nullptr && other.offset() < shard->created_hi();
+  }
+
   std::string standing(TaskId other) const {
-    const Shard* shard = tables_.members.find_shard(other.shard());
-    if (shard == nullptr || other.offset() >= shard->created_hi())
-      return ", which the ledger does not know yet";
+    if (!is_known(other)) return ", which the ledger does not know yet";
     return ", which is " + std::string(to_string(state_of(tables_, other)));
   }
 

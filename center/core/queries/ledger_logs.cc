@@ -55,14 +55,21 @@ class LogViewMaker {
   LogView view_;
 };
 
+// Returns where the last `bytes_max` bytes begin.
+LogCursor start_of_end(const TaskLog& log, const LogRequest& request) {
+  std::uint64_t left = request.bytes_max;
+  auto at = log.attempts.end() - 1;
+  for (; request.all_attempts && at != log.attempts.begin() && at->end < left; --at)
+    left -= at->end;
+  return {at->token, at->end - std::min(at->end, left)};
+}
+
 }  // namespace
 
 LogView Ledger::locate_log(const LogRequest& request) const {
   const TaskLog* log = tables_->logs.find(request.task);
   if (log == nullptr || (log->forgotten && !request.live)) return {};
-  LogCursor from = request.from;
-  if (const AttemptLog& last = log->attempts.back(); request.last)
-    from = {last.token, last.end - std::min<std::uint64_t>(last.end, request.bytes_max)};
+  const LogCursor from = request.last ? start_of_end(*log, request) : request.from;
   LogViewMaker maker(request);
   for (const AttemptLog& attempt : log->attempts) {
     if (attempt.token >= from.token)

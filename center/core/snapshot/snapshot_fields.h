@@ -223,6 +223,16 @@ void fields(Archive& ar, std::uint32_t& slot, TaskRow& r) {
   ar(r.priority), ar(r.state), ar(r.damaged);
   ar(r.options), ar(r.order_key), ar(r.fair_key), ar(r.acked), ar(r.keeps_payload), ar(r.place);
   if (ar.since(Rules::k5)) ar(r.claimed_real_ms), ar(r.started), ar(r.last_end);
+  if (!ar.since(Rules::k6)) return;
+  std::uint8_t taken_away = r.taken_away;
+  bool result_cut = r.result_cut;
+  bool writer_killed = r.writer_killed;
+  ar(taken_away), ar(result_cut), ar(writer_killed);
+  if constexpr (Archive::kReads) {
+    r.taken_away = taken_away & TaskRow::kTakenAwayMax;
+    r.result_cut = result_cut;
+    r.writer_killed = writer_killed;
+  }
 }
 
 template <class Archive>

@@ -51,6 +51,11 @@ struct TaskRow {
   bool keeps_payload = false;  // the finished task can still be retried
   bool started = false;        // the holder has reported that the work began
   LastEnd last_end = LastEnd::kOther;
+  // Since Rules::k6. They share the last byte of the row's 128.
+  static constexpr std::uint8_t kTakenAwayMax = 63;
+  std::uint8_t taken_away : 6 = 0;  // attempts that a forced migration cut off
+  bool result_cut : 1 = false;      // as in the ack
+  bool writer_killed : 1 = false;   // as in the ack
 
   [[nodiscard]] bool in_use() const { return static_cast<bool>(task); }
   [[nodiscard]] ResultPlace result() const { return {result_shard, result_lsn, result_bytes}; }

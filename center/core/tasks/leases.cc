@@ -50,6 +50,11 @@ std::int64_t attempt_end_ms(const Tables& tables, const TaskRow& row) {
   return std::min(has_own ? kNoEnd : of_queue, own_end_ms(tables, row));
 }
 
+Millis time_limit_of(const Tables& tables, const TaskRow& row) {
+  if (tables.counters.rules < Rules::k6) return Millis(0);
+  return Millis(std::max<std::int64_t>(1, attempt_end_ms(tables, row) - row.claimed_at_ms));
+}
+
 void extend_claim(Work& work, std::uint32_t slot, Millis asked) {
   const Millis lease = cut_for_bearer(work.tables, work.tables.rows[slot], asked);
   set_lease_end(work, slot, work.now_ms() + lease.count() + kTickCap.count());

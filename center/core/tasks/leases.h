@@ -16,6 +16,8 @@ Millis lease_of(const Tables& tables, const TaskRow& row, Millis asked);
 
 // Returns the lease time past which heartbeats do not renew the claim, without kTickCap.
 std::int64_t attempt_end_ms(const Tables& tables, const TaskRow& row);
+// Returns the time from the grant to that end, or 0 before Rules::k6.
+Millis time_limit_of(const Tables& tables, const TaskRow& row);
 
 // Makes the claim last for at least `asked` from now. A bearer's claim never outlasts the task's own
 // attempt timeout.

@@ -32,14 +32,16 @@ void keep_origin(Work& work, TaskId task, const TaskFacts& facts) {
     work.tables.origins.insert(task, {options->parent, options->retry_of});
 }
 
-void keep_finished_row(Work& work, std::uint32_t slot, TaskState state, const ResultPlace& result) {
+void keep_finished_row(Work& work, std::uint32_t slot, TaskState state, Cause cause,
+                       const ResultPlace& result) {
   Tables& tables = work.tables;
   TaskRow& row = tables.rows.edit(slot);
   const TaskFacts facts = facts_of(tables, row.task);
   row.state = state;
   row.deadline_ms = work.now_ms();
   row.set_result(result);
-  row.keeps_payload = tables.queues[facts.queue].settings.keep == KeepFinished::kAll;
+  row.keeps_payload = tables.queues[facts.queue].settings.keep == KeepFinished::kAll ||
+                      (work.since(Rules::k6) && cause == Cause::kCancelled);  // to be retried
   keep_origin(work, row.task, facts);
   forget_options(work, facts);
   row.options = row.order_key = row.fair_key = kNoSlot;
@@ -52,9 +54,11 @@ void keep_finished_row(Work& work, std::uint32_t slot, TaskState state, const Re
 void end_for_good(Work& work, TaskId task, const TaskFacts& facts, TaskState state, Cause cause,
                   const ResultPlace& result) {
   forget_life(work.tables, task);
-  const bool has_result = result || work.tables.logs.kept_bytes(task) > 0;
+  // A task that is forgotten looks whole, so the mark of a killed writer counts as a result.
+  const bool has_result = result || work.tables.logs.kept_bytes(task) > 0 ||
+                          (facts.row != kNoSlot && work.tables.rows[facts.row].writer_killed);
   if (keeps_row(work.tables.queues[facts.queue].settings, cause, has_result))
-    return keep_finished_row(work, make_row(work, task, facts), state, result);
+    return keep_finished_row(work, make_row(work, task, facts), state, cause, result);
   forget_task(work, task, facts.row, state);
   forget_options(work, facts);
 }

@@ -1,6 +1,7 @@
 #include "center/core/tasks/task_sieve.h"
 
 #include "center/core/tasks/task_view.h"
+#include "common/base/labels.h"
 
 namespace baton::center {
 namespace {
@@ -44,7 +45,7 @@ bool TaskSieve::fits_numbers(TaskId task, const TaskFacts& facts) const {
 
 bool TaskSieve::fits_texts(TaskId task, const TaskFacts& facts) const {
   const Title& title = title_of(tables_, task);
-  if (!filter_.type.empty() && title.type != filter_.type) return false;
+  if (!filter_.type.empty() && !same_ignoring_case(title.type, filter_.type)) return false;
   if (title.name.find(filter_.name_has) == std::string::npos) return false;
   if (!is_key(tables_.order_keys, facts.order_key, filter_.order_key)) return false;
   if (!is_key(tables_.fair_keys, facts.fair_key, filter_.fair_key)) return false;

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "center/core/tasks/leases.h"
+
 namespace baton::center {
 namespace {
 
@@ -19,12 +21,16 @@ void add_row(const Tables& tables, const TaskRow& row, TaskView& view) {
   view.attempt = row.attempt;
   view.failures = row.failures;
   view.expiries = row.expiries;
+  view.uncertain = row.expiries + row.taken_away;
+  view.result_cut = row.result_cut;
+  view.writer_killed = row.writer_killed;
   view.token = row.token;
   if (row.state == TaskState::kClaimed) {
     view.session = tables.sessions[row.session].id;
     view.consumer = tables.sessions[row.session].consumer;
     view.lease_left = Millis(std::max<std::int64_t>(0, left));
     view.started = row.started;
+    view.time_limit = time_limit_of(tables, row);
   }
   const bool goes_on = row.state == TaskState::kReady || row.state == TaskState::kClaimed;
   // A redrive resets the expiries.
@@ -110,6 +116,7 @@ Grant grant_of(const Tables& tables, const Session& session, const TaskRow& row)
   grant.attempt = row.attempt;
   grant.lease = Millis(row.lease_ms);
   grant.expiries = row.expiries;
+  grant.time_limit = time_limit_of(tables, row);
   if (tables.checkpoints.empty() && tables.progress.empty()) return grant;
   if (const Checkpoint* saved = tables.checkpoints.find(row.task); saved != nullptr) {
     grant.checkpoint = saved->place;
@@ -141,7 +148,8 @@ TaskView task_view(const Tables& tables, TaskId task) {
   const Origin origin = origin_of(tables, task, facts);
   view.parent = origin.parent;
   view.retry_of = origin.retry_of;
-  view.payload_kept = needs_payload(tables, shard.tasks.get(task.offset()));
+  view.payload_kept =
+      needs_payload(tables, shard.tasks.get(task.offset())) && !shard.is_gone(task.offset());
   if (facts.row != kNoSlot) add_row(tables, tables.rows[facts.row], view);
   add_options(tables, facts, view);
   add_sides(tables, task, view);

@@ -67,7 +67,8 @@ void count_outcome(Tables& tables, const Transition& step) {
   if (step.from == TaskState::kNone) totals.created += count;
   if (to == TaskState::kDone) totals.done += count;
   if (to == TaskState::kQuarantined) totals.quarantined += count;
-  if (to == TaskState::kCancelled && step.cause != Cause::kDiscarded) totals.cancelled += count;
+  const bool counts = step.cause != Cause::kDiscarded || tables.counters.rules >= Rules::k6;
+  if (to == TaskState::kCancelled && counts) totals.cancelled += count;
   if (to == TaskState::kDead) {
     totals.dead += count;
     tables.queues.edit(step.queue).died += count;

@@ -20,7 +20,6 @@ void encode_view(TaskView view, const std::string& manager, v1::TaskInfo* wire) 
   view.manager = manager;
   view.has_result = static_cast<bool>(view.result);
   view.result_bytes = view.result.bytes;
-  view.uncertain = view.expiries;
   baton::to_wire(view, wire);
 }
 
@@ -80,6 +79,8 @@ void encode_view(const HistoryPage& page, v1::HistoryPage* wire) {
     item->set_attempt(event.attempt);
     item->set_uncertain(event.uncertain);
     item->set_result_bytes(event.result_bytes);
+    item->set_result_cut(event.result_cut);
+    item->set_writer_killed(event.writer_killed);
     item->set_manager(event.manager);
     item->set_consumer(event.consumer);
     if (transition.session) to_wire(transition.session, item->mutable_session());

@@ -32,8 +32,10 @@ std::string reason_of(Cause cause) {
 
 void ForgottenEnds::applied(const Effects& effects) {
   for (const Transition& transition : effects.transitions) {
-    // Only the archive has the reason that an operator gave for cancelling.
-    const bool known = is_final(transition.to) && transition.cause != Cause::kCancelled;
+    // Only the archive has the reason that an operator gave.
+    const Cause cause = transition.cause;
+    const bool known = is_final(transition.to) && cause != Cause::kCancelled &&
+                       cause != Cause::kDiscarded && cause != Cause::kCompleted;
     if (!known || transition.count != 1) continue;
     if (!recent_.empty()) {
       Remembered& run = recent_.front();

@@ -59,7 +59,10 @@ v1::Command requested_change(const v1::Query& query) {
   if (query.has_agent_set()) *wire.mutable_set_agent() = query.agent_set();
   if (query.has_queue_set()) {
     wire.mutable_set_queue()->set_queue(query.queue_set().queue());
-    *wire.mutable_set_queue()->mutable_settings() = query.queue_set().settings();
+    v1::QueueSettings& change = *wire.mutable_set_queue()->mutable_settings();
+    change = query.queue_set().settings();
+    const bool has_end = change.has_paused_for_ms() || change.paused_until_wall_ms() != 0;
+    if (has_end && !change.has_paused()) change.set_paused(true);
   }
   return wire;
 }

@@ -39,6 +39,7 @@ void locate_result(const TaskView& task, const std::vector<ManagerView>& manager
   place->set_kind(v1::RECORD_RESULT);
   place->set_lsn(task.result.lsn.value());
   place->set_length(task.result.bytes);
+  answer.set_result_cut(task.result_cut);
 }
 
 }  // namespace
@@ -91,8 +92,9 @@ bool TaskQueries::try_answer(const TaskQuestion& question) {
   } else if (question.query.has_task_explain()) {
     explain(question, *answer.mutable_answer());
   } else {
-    encode_view(TaskView(found.value()).after(host_.since_entry()),
-                manager_of(question.task, ledger().managers()),
+    const std::string manager = manager_of(question.task, ledger().managers());
+    answer.set_manager_removed(manager.empty());
+    encode_view(TaskView(found.value()).after(host_.since_entry()), manager,
                 answer.mutable_answer()->mutable_task());
   }
   if (answer.has_answer()) answer.mutable_answer()->set_index(answer.index());
@@ -162,7 +164,9 @@ void TaskQueries::answer_forgotten(const TaskQuestion& question, TaskState ended
   view.reason = reason;
   const bool explains = question.query.has_task_explain();
   v1::Explanation* explained = explains ? answer.mutable_answer()->mutable_explanation() : nullptr;
-  encode_view(view, manager_of(question.task, ledger().managers()),
+  const std::string manager = manager_of(question.task, ledger().managers());
+  answer.set_manager_removed(manager.empty());
+  encode_view(view, manager,
               explains ? explained->mutable_task() : answer.mutable_answer()->mutable_task());
   if (explains) {
     explained->set_because(v1::EXPLAIN_FINISHED);

@@ -1,8 +1,10 @@
 #include "center/storage/archive/event_details.h"
 
+#include <algorithm>
 #include <variant>
 
 #include "center/core/audit/transition_rules.h"
+#include "common/base/text/duration_text.h"
 
 namespace baton::center {
 namespace {
@@ -29,7 +31,7 @@ const CreatedRun* find_run(const Entry& entry, TaskId task) {
 
 }  // namespace
 
-EventDetails details_of(const Entry& entry, const Transition& transition) {
+EventDetails details_of(const Entry& entry, const Transition& transition, const EventFacts* facts) {
   EventDetails details;
   if (transition.cause == Cause::kGranted) return details;
   if (transition.from == TaskState::kNone && !is_note(transition)) {
@@ -41,7 +43,16 @@ EventDetails details_of(const Entry& entry, const Transition& transition) {
   }
   if (const Operation* said = find_operation(entry, transition); said != nullptr) {
     details.reason = said->reason;
-    if (transition.cause == Cause::kAck) details.result_bytes = said->result.bytes;
+    if (transition.cause == Cause::kAck) {
+      details.result_bytes = said->result.bytes;
+      details.result_cut = said->result_cut;
+      details.writer_killed = said->writer_killed;
+    }
+  }
+  if (facts != nullptr && !facts->timeouts.empty() &&
+      attempt_end(transition, entry) == AttemptEnd::kUncertain) {
+    const auto timeout = std::ranges::find(facts->timeouts, transition.token, &TimedOut::token);
+    if (timeout != facts->timeouts.end()) details.reason = timeout_reason(timeout->limit);
   }
   if (details.reason.empty()) details.reason = act_reason(entry, transition);
   return details;

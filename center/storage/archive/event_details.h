@@ -7,18 +7,22 @@
 
 #include "center/core/command.h"
 #include "center/core/effects.h"
+#include "center/storage/archive/event_facts.h"
 
 namespace baton::center {
 
 struct EventDetails {
-  std::string reason;              // Given with a nack or an operator's action.
-  std::uint32_t result_bytes = 0;  // Of an ack.
-  std::string name;                // Of a new task.
-  std::uint32_t priority = 0;      // Of a new task; 0 if no manager has reported it.
+  std::string reason;              // Of a nack, an operator's action or a timeout.
+  std::uint32_t result_bytes = 0;  // Of an ack, like the next two.
+  bool result_cut = false;
+  bool writer_killed = false;
+  std::string name;            // Of a new task.
+  std::uint32_t priority = 0;  // Of a new task; 0 if no manager has reported it.
   friend bool operator==(const EventDetails&, const EventDetails&) = default;
 };
 
-// REQUIRES: `entry` caused the transition, which is narrowed to one task.
-EventDetails details_of(const Entry& entry, const Transition& transition);
+// REQUIRES: `entry` caused the transition, which is narrowed to one task. `facts` is null for
+// an entry that has none.
+EventDetails details_of(const Entry& entry, const Transition& transition, const EventFacts* facts);
 
 }  // namespace baton::center

@@ -52,7 +52,8 @@ std::optional<EventFacts> event_facts(const Entry& entry, const Effects& effects
 std::optional<EventFacts> event_facts(const Entry& entry, const Effects& effects,
                                       const Ledger& ledger, WallTime time) {
   if (entry.rules < Rules::k5) return std::nullopt;
-  EventFacts facts{time_of_entry(entry, time), {}, {}, effects.presence, effects.outputs};
+  EventFacts facts{
+      time_of_entry(entry, time), {}, {}, effects.presence, effects.outputs, effects.timeouts};
   facts.label_of.reserve(effects.transitions.size());
   std::map<std::pair<QueueId, std::uint32_t>, std::uint32_t> places;
   const auto end = effects.transitions.end();
@@ -94,11 +95,16 @@ void write_event_facts(ByteWriter& out, const EventFacts& facts) {
     out.sized(presence.manager);
     if (presence.who == Presence::Who::kAgent) write_agent_news(out, presence);
   }
-  if (!facts.outputs.empty()) out.varint(facts.outputs.size());
+  if (!facts.outputs.empty() || !facts.timeouts.empty()) out.varint(facts.outputs.size());
   for (const NewOutput& output : facts.outputs) {
     out.varint(output.transition);
     out.varint(output.offset);
     out.varint(output.length);
+  }
+  if (!facts.timeouts.empty()) out.varint(facts.timeouts.size());
+  for (const TimedOut& timeout : facts.timeouts) {
+    out.varint(timeout.token.value());
+    out.varint(static_cast<std::uint64_t>(timeout.limit.count()));
   }
 }
 
@@ -132,6 +138,11 @@ EventFacts read_event_facts(ByteReader& in, std::size_t transitions) {
     output.transition = in.varint();
     output.offset = in.varint();
     output.length = static_cast<std::uint32_t>(in.varint_max(UINT32_MAX));
+  }
+  for (std::uint64_t left = in.remaining() > 0 ? in.varint() : 0; left > 0 && in.ok(); --left) {
+    TimedOut& timeout = facts.timeouts.emplace_back();
+    timeout.token = Token(in.varint());
+    timeout.limit = Millis(static_cast<std::int64_t>(in.varint_max(INT64_MAX)));
   }
   return facts;
 }

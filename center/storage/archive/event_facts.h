@@ -4,12 +4,14 @@
 //   facts     time u64, ms since 1970 | labels varint | labels |
 //             for each transition the number of its label, from 0: varint; as runs, each
 //             number is followed by how many more transitions have it: varint |
-//             presences varint | presences | if there are any: outputs varint | outputs
+//             presences varint | presences | if any of these follow: outputs varint | outputs |
+//             if there are any, which needs Rules::k6: timeouts varint | timeouts
 //   label     queue sized | type sized
 //   presence  who u8 | up u8 | session, 16 bytes | consumer sized | manager sized |
 //             for an agent: news u8 | for its heartbeat: load
 //   load      cpu, memory, running, free slots: varint each | overloaded u8 | draining u8
 //   output    transition, offset, length: varint each
+//   timeout   token, limit in ms: varint each
 #pragma once
 
 #include <compare>
@@ -38,6 +40,7 @@ struct EventFacts {
   std::vector<std::uint32_t> label_of;  // For each transition, an index into `labels`.
   std::vector<Presence> presence;
   std::vector<NewOutput> outputs{};
+  std::vector<TimedOut> timeouts{};
   friend bool operator==(const EventFacts&, const EventFacts&) = default;
 };
 

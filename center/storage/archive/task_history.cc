@@ -165,9 +165,12 @@ HistoryEvent TaskHistoryReader::event_of(const ArchivedEntry& record, const Entr
   event.uncertain = attempt_end(event.transition, entry) == AttemptEnd::kUncertain;
   if (cursor_.attempt && *cursor_.attempt > 0 && takes_attempt_back(event.transition, entry))
     --*cursor_.attempt;
-  EventDetails details = details_of(entry, event.transition);
+  EventDetails details =
+      details_of(entry, event.transition, record.facts ? &*record.facts : nullptr);
   event.reason = std::move(details.reason);
   event.result_bytes = details.result_bytes;
+  event.result_cut = details.result_cut;
+  event.writer_killed = details.writer_killed;
   return event;
 }
 

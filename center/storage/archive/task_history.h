@@ -23,8 +23,10 @@ struct HistoryEvent {
   bool uncertain = false;  // The attempt was cut off, and its holder may still have been working.
   std::string consumer;
   std::string manager;
-  std::string reason;              // The reason given with a nack or an operator's action.
+  std::string reason;              // Of a nack, an operator's action or a timeout.
   std::uint32_t result_bytes = 0;  // The size of an ack's result.
+  bool result_cut = false;
+  bool writer_killed = false;
 };
 
 struct HistoryPage {

@@ -87,6 +87,12 @@ std::string to_text(Millis duration) {
   return text;
 }
 
+std::string timeout_reason(Millis limit) {
+  std::string fraction = "." + std::to_string(1000 + limit.count() % 1000).substr(1);
+  fraction.erase(fraction.find_last_not_of("0.") + 1);
+  return "timeout after " + std::to_string(limit.count() / 1000) + fraction + " s";
+}
+
 Result<std::uint64_t> parse_bytes(std::string_view text) {
   const std::string_view number = text.substr(0, count_leading(text, "0123456789"));
   const std::uint64_t unit = byte_unit(text.substr(number.size()));

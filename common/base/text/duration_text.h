@@ -15,6 +15,8 @@ namespace baton {
 Result<Millis> parse_duration(std::string_view text);
 // Returns the shortest exact form: "1h30m", "250ms", "0s".
 std::string to_text(Millis duration);
+// Returns the reason of an attempt that reached its time limit: "timeout after 1.5 s".
+std::string timeout_reason(Millis limit);
 
 // Parses a whole number with an optional unit: KiB, MiB, GiB, TiB, or K, M, G, T for short.
 Result<std::uint64_t> parse_bytes(std::string_view text);

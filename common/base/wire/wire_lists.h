@@ -90,6 +90,9 @@ client::TaskInfo task_info_from_wire(const Message& wire) {
   info.migrating_to = wire.migrating_to();
   info.recovering = wire.recovering();
   info.log_bytes = wire.log_bytes();
+  info.time_limit = millis_from_wire(wire.time_limit_ms());
+  info.result_cut = wire.result_cut();
+  info.writer_killed = wire.writer_killed();
   return info;
 }
 
@@ -135,6 +138,9 @@ void to_wire(const client::TaskInfo& info, Message* out) {
   out->set_migrating_to(info.migrating_to);
   out->set_recovering(info.recovering);
   out->set_log_bytes(info.log_bytes);
+  out->set_time_limit_ms(static_cast<std::uint64_t>(info.time_limit.count()));
+  out->set_result_cut(info.result_cut);
+  out->set_writer_killed(info.writer_killed);
 }
 
 template <class Message>

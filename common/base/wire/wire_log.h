@@ -21,6 +21,7 @@ void to_wire(const LogRequest& request, Message* out) {
       static_cast<std::uint32_t>(std::clamp<std::int64_t>(request.wait.count(), 0, UINT32_MAX)));
   out->set_bytes_max(request.bytes_max);
   out->set_last(request.last);
+  out->set_all_attempts(request.all_attempts);
 }
 
 template <class Message>
@@ -31,7 +32,8 @@ LogRequest log_request_from_wire(const Message& wire) {
           .live = wire.live(),
           .wait = Millis(wire.wait_ms()),
           .bytes_max = bytes == 0 ? kLogPageBytesMax : std::min(bytes, kLogPageBytesMax),
-          .last = wire.last()};
+          .last = wire.last(),
+          .all_attempts = wire.all_attempts()};
 }
 
 // The text of the pieces is not written: it belongs in the frame's payload.

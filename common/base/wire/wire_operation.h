@@ -37,6 +37,9 @@ Operation operation_from_wire(const Message& wire) {
   operation.checkpoint = wire.checkpoint();
   operation.log_offset = wire.log_offset();
   operation.log_length = wire.log_length();
+  operation.time_limit = millis_from_wire(wire.time_limit_ms());
+  operation.result_cut = wire.result_cut();
+  operation.writer_killed = wire.writer_killed();
   if constexpr (LedgerOperationMessage<Message>) {
     if (wire.result_lsn() != 0)
       operation.result = {ShardId(wire.result_shard()), Lsn(wire.result_lsn()),
@@ -65,6 +68,9 @@ void to_wire(const Operation& operation, Message* out) {
   out->set_checkpoint(operation.checkpoint);
   out->set_log_offset(operation.log_offset);
   out->set_log_length(operation.log_length);
+  out->set_time_limit_ms(static_cast<std::uint64_t>(operation.time_limit.count()));
+  out->set_result_cut(operation.result_cut);
+  out->set_writer_killed(operation.writer_killed);
   if constexpr (LedgerOperationMessage<Message>) {
     out->set_result_shard(operation.result.shard.value());
     out->set_result_lsn(operation.result.lsn.value());
@@ -95,7 +101,8 @@ inline bool continues_run(const Operation& last, const Operation& next) {
          !next.result && id_follows(last.seq, next.seq) && id_follows(last.task, next.task) &&
          id_follows(last.token, next.token) && last.wants_next == next.wants_next &&
          last.on_failed_child == next.on_failed_child && last.started == next.started &&
-         last.lease == next.lease;
+         last.lease == next.lease && last.result_cut == next.result_cut &&
+         last.writer_killed == next.writer_killed;
 }
 
 inline bool continues_run(const OperationOutcome& last, const OperationOutcome& next) {

@@ -103,6 +103,11 @@ Status check_operation(const v1::Operation& operation) {
       return {ErrorCode::kTooLarge, "the chunk is over 1 MiB"};
     case v1::EXTEND:
       return validate_lease(Millis(operation.lease_ms()));
+    case v1::TIME_OUT: {
+      const Millis limit = millis_from_wire(operation.time_limit_ms());
+      if (limit > Millis(0) && limit <= kTaskSpanMax) return {};
+      return bad_request("the time limit is outside 1 ms to 10 years");
+    }
     case v1::RELEASE:
     case v1::RENEW:
     case v1::HAND_OVER:

@@ -15,6 +15,13 @@ Result<Record> without_retry_later(Result<Record> record) {
 
 }  // namespace
 
+Status check_payload_exists(const v1::ChannelAnswer& shown) {
+  if (shown.manager_removed())
+    return {ErrorCode::kDataLoss, "the manager that stored the payload was removed"};
+  if (!shown.payload_missing()) return {};
+  return {ErrorCode::kNotFound, "the payload is gone: its shard was sealed without it"};
+}
+
 void RecordSource::fetch_task(TaskId task, TaskDone done) {
   const auto hand_on = [done = std::move(done)](LogStore::Tasks tasks) {
     if (tasks.front().ok()) return done(tasks.front().value().detached());

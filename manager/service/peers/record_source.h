@@ -6,11 +6,16 @@
 
 #include <functional>
 
+#include "proto/center.pb.h"
+
 #include "manager/service/peers/peer_links.h"
 #include "manager/service/service_context.h"
 #include "manager/service/shard_logs.h"
 
 namespace baton::manager {
+
+// Returns data_loss or not_found if the center's answer to task_show says that the payload is gone.
+Status check_payload_exists(const v1::ChannelAnswer& shown);
 
 class RecordSource {
  public:

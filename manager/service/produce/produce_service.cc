@@ -135,6 +135,11 @@ ProduceOutcome ProduceService::refusal(const ProduceRequest& request) {
             .message = "this manager does not know the rules of the queues yet",
             .retry_after_ms = kProduceRetryAfterMs / 10};
   }
+  if (const Status name = rules_.check_name(request.queue); !name.ok()) {
+    return {.code = name.code(),
+            .message = name.message(),
+            .retry_after_ms = is_retriable(name.code()) ? kProduceRetryAfterMs / 10 : 0};
+  }
   std::size_t waits = 0;
   if (!request.is_plain()) {
     for (std::size_t item = 0; item < request.payloads.size(); ++item) {

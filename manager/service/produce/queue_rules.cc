@@ -64,6 +64,32 @@ void QueueRules::on_page(const v1::QueueRulesAnswer& page) {
   borrow();
 }
 
+Status QueueRules::check_name(const std::string& queue) {
+  Status as_new = queue.starts_with('.') ? validate_new_queue_name(queue) : Status();
+  if (as_new.ok()) return {};
+  const auto [known, is_first] = old_names_.try_emplace(queue);
+  if (const std::optional<bool> exists = known->second) return *exists ? Status() : as_new;
+  if (is_first) ask_whether_exists(queue);
+  return {ErrorCode::kRetryLater, "this manager does not know yet whether the queue exists"};
+}
+
+void QueueRules::ask_whether_exists(const std::string& queue) {
+  v1::ChannelQuery query;
+  query.mutable_query()->mutable_queue_show()->set_queue(queue);
+  link_.query(query, kQueryTimeout,
+              [this, queue](const Status& status, const v1::ChannelAnswer& answer) {
+                const auto code = answer.code() == v1::OK ? answer.answer().code() : answer.code();
+                if (status.ok() && (code == v1::OK || code == v1::NOT_FOUND)) {
+                  old_names_[queue] = code == v1::OK;
+                  // Below level 6 it can still be created.
+                  if (code != v1::OK)
+                    context_.call_after(kQueryTimeout, [this, queue] { old_names_.erase(queue); });
+                } else {
+                  old_names_.erase(queue);
+                }
+              });
+}
+
 // ---- credit -------------------------------------------------------------------------------------
 
 bool QueueRules::take(std::string_view queue, std::uint64_t payload_bytes) {

@@ -6,6 +6,8 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
+#include <optional>
 #include <span>
 #include <string>
 
@@ -34,6 +36,9 @@ class QueueRules {
   [[nodiscard]] const QueueRule* find(std::string_view queue) const {
     return credit_.find_rule(queue);
   }
+  // Returns invalid_argument if no queue of that name exists and no new one may have it, or
+  // retry_later while the center is asked about that.
+  Status check_name(const std::string& queue);
   // See QueueCredit::take() and stored(). If take() finds too little credit, it borrows more.
   bool take(std::string_view queue, std::uint64_t payload_bytes);
   // Takes credit for these tasks in order, as far as it goes, and returns for how many.
@@ -52,6 +57,7 @@ class QueueRules {
  private:
   void ask_page(const std::string& cursor);
   void on_page(const v1::QueueRulesAnswer& page);
+  void ask_whether_exists(const std::string& queue);
   void borrow();
   void on_borrowed(const std::vector<std::string>& queues, const Status& status,
                    const v1::ChannelOutcomes& outcomes);
@@ -59,6 +65,8 @@ class QueueRules {
   ServiceContext& context_;
   CenterLink& link_;
   QueueCredit credit_;
+  // Whether the names that only older queues may have exist. Unset while the center is asked.
+  std::map<std::string, std::optional<bool>> old_names_;
   bool known_ = false;
   bool registered_ = false;  // Applies to the current channel.
   bool borrowing_planned_ = false;

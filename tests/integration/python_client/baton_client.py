@@ -380,6 +380,9 @@ class Consumer:
     def release(self, claim, started=False):
         return self._operate(broker.RELEASE, claim, started=started)
 
+    def time_out(self, claim, time_limit_ms):
+        return self._operate(broker.TIME_OUT, claim, time_limit_ms=time_limit_ms)
+
     def extend(self, claim, lease_ms):
         return self._operate(broker.EXTEND, claim, lease_ms=lease_ms)
 

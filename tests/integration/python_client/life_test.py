@@ -341,6 +341,27 @@ def B():
     return connect(TRIO.managers[1])
 
 
+def the_end_of_a_pause_implies_the_pause():
+    connection = connect(TRIO.managers[0])
+    for queue, end in (("for", {"paused_for_ms": HOUR_MS}), ("until", {"paused_until_wall_ms": 4102444800000})):
+        change = broker.QueueSet(queue=f"pause-{queue}", settings=broker.QueueSettings(**end))
+        settings = connection.query(queue_set=change)[0].queue.settings
+        assert settings.paused and settings.paused_until_wall_ms > 0, settings
+
+
+def a_holder_says_what_it_cut_and_when_time_was_over():
+    connection = connect(TRIO.managers[0])
+    task, = Producer(connection).produce("marks", [b"x"])
+    consumer = consumer_of("marks", connect(TRIO.managers[1]))
+    claim = consumer.claim()
+    consumer.time_out(claim, 2000)
+    assert task_of(connection, task).reason == b"timeout after 2 s"
+    assert refusal(consumer.time_out, claim, 0) == "INVALID_ARGUMENT"
+    consumer.ack(consumer.claim(), writer_killed=True)
+    shown = task_of(connection, task)
+    assert (shown.writer_killed, shown.result_cut, shown.expiries) == (True, False, 1), shown
+
+
 if __name__ == "__main__":
     with Trio(managers=2) as TRIO:
         run_cases([
@@ -351,4 +372,5 @@ if __name__ == "__main__":
             acting_on_tasks_answers_each_and_tells_the_holder, children_of_a_claim_and_tasks_after_others,
             a_finished_task_is_copied_while_its_payload_is_kept, who_waits_is_told_of_an_end_of_which_nothing_is_kept,
             settings_of_a_queue_are_checked_as_a_whole, a_changed_setting_counts_for_the_tasks_that_docs_queues_says,
+            the_end_of_a_pause_implies_the_pause, a_holder_says_what_it_cut_and_when_time_was_over,
             a_redriven_task_begins_a_second_life, the_page_lists_every_cause_and_every_explanation])

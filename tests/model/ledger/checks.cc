@@ -144,6 +144,7 @@ Complaint same(const Grant& a, const Grant& b) {
   BATON_SAME("attempt", a.attempt, b.attempt);
   BATON_SAME("lease", a.lease, b.lease);
   BATON_SAME("granted expiries", a.expiries, b.expiries);
+  BATON_SAME("time limit", a.time_limit, b.time_limit);
   BATON_SAME("checkpoint", a.checkpoint, b.checkpoint);
   BATON_SAME("checkpoint's token", a.checkpoint_token, b.checkpoint_token);
   BATON_SAME("percent", a.percent, b.percent);
@@ -264,6 +265,9 @@ Complaint same_task(const TaskView& view, TaskId id, const OracleTask& task,
   BATON_SAME("attempt", view.attempt, task.attempt);
   BATON_SAME("failures", view.failures, task.failures);
   BATON_SAME("expiries", view.expiries, task.expiries);
+  BATON_SAME("uncertain", view.uncertain, task.expiries + task.taken_away);
+  BATON_SAME("result cut", view.result_cut, task.result_cut);
+  BATON_SAME("writer killed", view.writer_killed, task.writer_killed);
   if (!task.reason && view.reason.empty()) return complain("no reason is told");
   if (task.reason && task.state != TaskState::kQuarantined)
     BATON_SAME("reason", view.reason, *task.reason);
@@ -427,6 +431,7 @@ Complaint compare_effects(const Effects& real, const Effects& expected, Rules ru
     return c;
   if (const Complaint c = same_lost(real.lost, expected.lost)) return c;
   BATON_SAME("presence", presence_of(real), presence_of(expected));
+  if (real.timeouts != expected.timeouts) return complain("the timeouts differ");
   if (real.wakes != expected.wakes) return complain("the wakes differ");
   return same_rules(real.rules, expected.rules);
 }

@@ -374,8 +374,9 @@ ShardId Generator::any_shard() {
   return std::next(oracle_.shards.begin(), roll(oracle_.shards.size()))->first;
 }
 
-// One queue is used so rarely that it is sometimes empty.
+// One queue is used so rarely that it is sometimes empty, and one only older levels may create.
 std::string Generator::any_queue() {
+  if (random_.one_in(200)) return "..";
   return chance(4) ? "default" : "q" + std::to_string(1 + random_.below(3));
 }
 

@@ -146,6 +146,12 @@ void Generator::add_wishes(Operation& op) {
     if (chance(50)) op.progress = "p" + std::to_string(random_.below(10));
   }
   if (wishes_.family) op.on_failed_child = policy();
+  op.result_cut = chance(10);
+  op.writer_killed = chance(10);
+  if (wishes_.times && op.kind == OperationKind::kRelease && chance(50)) {
+    op.kind = OperationKind::kTimeOut;
+    op.time_limit = Millis(chance(5) ? 0 : random_.below(20'000));
+  }
   if (!wishes_.times || op.kind != OperationKind::kNack) return;
   if (chance(30)) op.delay = Millis(random_.below(5'000));
   op.dead = chance(15);

@@ -227,6 +227,7 @@ class Oracle {
   OracleTask* find_claim(const SessionId& session, Token token, TaskId* id = nullptr);
   void extend(OracleTask& task, std::int64_t until);
   [[nodiscard]] std::int64_t attempt_end(const OracleTask& task) const;
+  [[nodiscard]] std::int64_t time_limit(const OracleTask& task) const;
 
   // oracle_agents.cc
   [[nodiscard]] std::size_t slots_taken(const SessionId& id, TaskId except) const;
@@ -272,6 +273,7 @@ class Oracle {
   [[nodiscard]] bool is_early(const OracleTask& task) const;
   void do_due();
   void expire(TaskId id);
+  void cut_off(TaskId id, bool total, Cause cause, std::int64_t limit);
   void end_wait(TaskId id);
   void drop_idle_sessions();
   void drop_idle_producers();
@@ -288,6 +290,7 @@ class Oracle {
   void cancel(TaskId id, Cause cause, const std::string& reason);
 
   // oracle_queues.cc
+  [[nodiscard]] bool is_refused_name(const std::string& queue) const;
   Status set_queue(const SetQueue& c);
   PurgeOutcome purge(const Purge& c);
   Status remove_queue(const RemoveQueue& c);

@@ -81,7 +81,7 @@ Status Oracle::redrive(TaskId id) {
   if (task.acked && children_with(id, Bond::kFailed) > 0 && policy_of(task) == FailurePolicy::kFail)
     return conflict();
   if (!has(Mistake::kRedriveRemembers)) task.attempt = 0;
-  task.expiries = 0;
+  task.expiries = task.taken_away = 0;
   task.failures = 0;
   task.reason = "";
   task.redriven = true;

@@ -234,6 +234,7 @@ Status Oracle::migrate(TaskId id, const ActOn& c) {
   if (lacks_only_checkpoint(id) && !shards[task.checkpoint.shard].removed)
     return {ErrorCode::kConflict, ""};
   lose(id, LostCause::kMigrated);
+  if (since(Rules::k6)) ++task.taken_away;
   if (queue_of(task).settings.on_uncertain == OnUncertain::kHold &&
       !has(Mistake::kMoveNeverHolds)) {
     task.reason.reset();

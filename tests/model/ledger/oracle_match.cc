@@ -89,6 +89,7 @@ void Oracle::grant(TaskId id, const SessionId& session_id, LineId line_id) {
   grant.attempt = task.attempt;
   grant.lease = Millis(lease);
   grant.expiries = task.expiries;
+  grant.time_limit = Millis(time_limit(task));
   grant.percent = task.percent;
   grant.progress = task.progress;
   if (task.checkpoint) {

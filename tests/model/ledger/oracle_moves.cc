@@ -87,8 +87,9 @@ void Oracle::remember(TaskId id, Cause cause) {
   OracleQueue& queue = queue_of(task);
   const KeepFinished keep = queue.settings.keep;
   const bool by_choice = cause == Cause::kPurged || cause == Cause::kDiscarded;
-  const bool wanted = keep == KeepFinished::kAll || (keep == KeepFinished::kResults &&
-                                                     (task.result || cause == Cause::kCancelled));
+  const bool wanted = keep == KeepFinished::kAll ||
+                      (keep == KeepFinished::kResults &&
+                       (task.result || task.writer_killed || cause == Cause::kCancelled));
   if (by_choice || !wanted) {
     task.forgotten_at_level_1 = !since(Rules::k5);
     task.reason = "";
@@ -96,7 +97,8 @@ void Oracle::remember(TaskId id, Cause cause) {
   }
   task.kept = true;
   if (since(Rules::k5)) task.kept_parent = task.options.parent;
-  task.keeps_payload = keep == KeepFinished::kAll;
+  task.keeps_payload =
+      keep == KeepFinished::kAll || (since(Rules::k6) && cause == Cause::kCancelled);
   task.deadline = now;
   queue.finished.push_back(id);
   forget_surplus(task.queue);

@@ -108,6 +108,14 @@ OperationOutcome Oracle::execute_claim(OracleTask& task, TaskId id, const Operat
     case OperationKind::kHandOver:
       move_claim(id, target_of(id, ""), Cause::kMigrated);
       break;
+    case OperationKind::kTimeOut: {
+      if (op.time_limit <= Millis(0)) return outcome_of(op, ErrorCode::kInvalidArgument);
+      const std::int64_t limit = op.time_limit.count();
+      const bool nearly = task.total_at <= now + 1000 && task.total_at <= task.claimed_at + limit;
+      cut_off(id, task.total_at != 0 && (task.total_at <= now || nearly), Cause::kAttemptTimeout,
+              limit);
+      break;
+    }
     case OperationKind::kRenew:
       start(task, id);
       extend(task, std::min(now + task.lease, attempt_end(task)));
@@ -149,6 +157,8 @@ void Oracle::ack(OracleTask& task, TaskId id, const Operation& op) {
   const SessionId session = task.session;
   task.completed_by.insert(op.token);
   task.result = op.result;
+  task.result_cut = op.result_cut;
+  task.writer_killed = op.writer_killed;
   if (!task.is_parent) return end(id, TaskState::kDone, Cause::kAck, op.token, session);
   task.acked = true;
   task.policy = op.on_failed_child == FailurePolicy::kDefault ? task.policy : op.on_failed_child;

@@ -19,8 +19,13 @@ QueueRule Oracle::rule_of(const std::string& queue) const {
   return {queue, settings.ordered, settings.max_tasks > 0, settings.max_bytes};
 }
 
+bool Oracle::is_refused_name(const std::string& queue) const {
+  return since(Rules::k6) && (queue == "." || queue == "..") && !of_queue.contains(queue);
+}
+
 Status Oracle::set_queue(const SetQueue& c) {
-  if (!validate_queue_name(c.queue).ok()) return {ErrorCode::kInvalidArgument, ""};
+  if (!validate_queue_name(c.queue).ok() || is_refused_name(c.queue))
+    return {ErrorCode::kInvalidArgument, ""};
   const auto known = of_queue.find(c.queue);
   QueueSettings wanted =
       changed(known == of_queue.end() ? first_settings(c.queue) : known->second.settings, c.change);

@@ -91,6 +91,7 @@ Status Oracle::demand(const std::string& from, const SessionDemand& c) {
   session.seen = now;
   if (!session.lines.contains(c.line)) {
     if (c.line <= session.last_line) return {ErrorCode::kNotFound, ""};
+    if (is_refused_name(c.queue)) return {ErrorCode::kInvalidArgument, ""};
     session.last_line = c.line;
     session.lines[c.line] = {c.queue, 0, c.task, 0};
     intern(c.queue);

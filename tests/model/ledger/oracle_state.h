@@ -32,6 +32,9 @@ struct OracleTask {
   std::uint32_t attempt = 0;
   std::uint32_t failures = 0;
   std::uint32_t expiries = 0;
+  std::uint32_t taken_away = 0;
+  bool result_cut = false;
+  bool writer_killed = false;
   std::set<Token> completed_by;
   ResultPlace result;
   bool damaged = false;

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <limits>
 
+#include "common/base/text/duration_text.h"
 #include "tests/model/ledger/oracle.h"
 
 namespace baton::center::model {
@@ -130,27 +131,42 @@ void Oracle::do_due() {
   open_bars();
 }
 
+std::int64_t Oracle::time_limit(const OracleTask& task) const {
+  return since(Rules::k6) ? std::max<std::int64_t>(1, attempt_end(task) - task.claimed_at) : 0;
+}
+
 // Ends a claim whose time has run out.
 void Oracle::expire(TaskId id) {
-  OracleTask& task = tasks[id];
-  const QueueSettings& settings = queue_of(task).settings;
-  ++(has(Mistake::kExpiryCounts) ? task.failures : task.expiries);
+  const OracleTask& task = tasks[id];
   const bool total = task.total_at != 0 && task.total_at <= now;
   const bool attempt = task.deadline >= attempt_end(task) + 1000;
   lose(id, total ? LostCause::kTimeout : LostCause::kLease);
+  cut_off(id, total, attempt ? Cause::kAttemptTimeout : Cause::kExpired,
+          attempt ? time_limit(task) : 0);
+}
+
+// Counts an expiry. If `limit` is not 0, the reason names it.
+void Oracle::cut_off(TaskId id, bool total, Cause cause, std::int64_t limit) {
+  OracleTask& task = tasks[id];
+  const QueueSettings& settings = queue_of(task).settings;
+  ++(has(Mistake::kExpiryCounts) ? task.failures : task.expiries);
   if (total) {
     task.reason.reset();
     return end(id, TaskState::kDead, Cause::kTotalTimeout, task.token, task.session);
   }
+  if (limit != 0) {
+    task.reason = timeout_reason(Millis(limit));
+    effects_.timeouts.push_back({task.token, Millis(limit)});
+  }
   if (settings.on_uncertain == OnUncertain::kHold && !is_gone(id) && !has(Mistake::kNeverHolds)) {
-    task.reason.reset();
+    if (limit == 0) task.reason.reset();
     return move(id, TaskState::kHeld, Cause::kUncertain, task.token, task.session);
   }
   if (is_spent(task, task.expiries, task.options.max_expiries, settings.max_expiries)) {
-    task.reason.reset();
+    if (limit == 0) task.reason.reset();
     return end(id, TaskState::kDead, Cause::kExpiriesSpent, task.token, task.session);
   }
-  come_back(id, attempt ? Cause::kAttemptTimeout : Cause::kExpired, task.token, task.session);
+  come_back(id, cause, task.token, task.session);
 }
 
 // Ends a task that has waited too long.

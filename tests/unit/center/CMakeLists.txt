@@ -26,6 +26,6 @@ baton_add_test(NAME ledger_test KIND unit
     sessions_test.cc
     snapshot_test.cc
     task_pages_test.cc
-    time_test.cc
+    time_limits_test.cc time_test.cc
     waiting_test.cc
   LIBRARIES baton::center_core)

@@ -291,4 +291,38 @@ TEST_CASE("explain names the limit that a ready task waits for") {
   CHECK(w.why(task) == ExplainCode::kInFlightLimit);
 }
 
+TEST_CASE(
+    "from level 6 on, a cancel keeps the payload within the limits, and a discard is counted") {
+  const Rules rules = GENERATE(Rules::k5, Rules::k6);
+  LedgerDriver ledger(rules);
+  const TestManager m = ledger.manager(1);
+  REQUIRE(ledger.set({.keep_bytes = 15}).ok());
+  const TaskId first = ledger.add(m);
+  const TaskId second = ledger.add(m);
+  const TaskId dead = ledger.add(m);
+  const TaskId purged = ledger.add(m);
+  ledger.act(TaskAction::kCancel, first);
+  ledger.act(TaskAction::kCancel, second);
+  ledger.act(TaskAction::kKill, dead);
+  ledger.act(TaskAction::kDiscard, dead);
+  ledger.send(Incarnation(), Purge{"q"});
+  ledger.restart();
+  for (const TaskId task : {first, second, dead, purged})
+    CHECK(ledger.view(task).payload_kept == (rules == Rules::k6 && task == second));
+  CHECK(ledger.ledger().find_queue("q").value().queue.cancelled == 4);
+  CHECK(ledger.ledger().outcome_totals().cancelled == (rules == Rules::k6 ? 4 : 3));
+}
+
+TEST_CASE("an explanation advises a redrive only of a task that can be redriven") {
+  LedgerDriver ledger;
+  const TestManager m = ledger.manager(1);
+  const TaskId first = ledger.add(m);
+  const TaskId behind = ledger.add(m, {.after = {first}, .on_failed = FailurePolicy::kWait});
+  const TaskAction action = GENERATE(TaskAction::kKill, TaskAction::kCancel);
+  ledger.act(action, first);
+  const std::string sentence = ledger.ledger().explain(behind).value().sentence;
+  CHECK(sentence.ends_with("resume or kill this one"));
+  CHECK((sentence.find("redrive") != std::string::npos) == (action == TaskAction::kKill));
+}
+
 }  // namespace act_test

@@ -106,7 +106,8 @@ TEST_CASE("total attempts count failures and expiries together, whatever the que
   CHECK(w.state(task) == TaskState::kDead);
   REQUIRE(w.act(TaskAction::kDiscard, task).status.ok());
   CHECK(w.ledger().find_queue("q").value().queue.died == 1);
-  CHECK(w.ledger().outcome_totals() == OutcomeTotals{.created = 1, .dead = 1, .uncertain = 2});
+  CHECK(w.ledger().outcome_totals() ==
+        OutcomeTotals{.created = 1, .dead = 1, .cancelled = 1, .uncertain = 2});
 }
 
 TEST_CASE("presence is reported only when it changes") {

@@ -115,6 +115,10 @@ TEST_CASE("a dead task keeps the logs of its attempts until it is discarded") {
   t.end(OperationKind::kNack, true);
   t.pass(kLogSurplusStays);
   CHECK(t.read() == "0-10@1 0-3@2 ");
+  CHECK(t.read({.last = true}) == "0-3@2 ");
+  CHECK(t.read({.bytes_max = 3, .last = true, .all_attempts = true}) == "0-3@2 ");
+  CHECK(t.read({.bytes_max = 7, .last = true, .all_attempts = true}) == "6-10@1 0-3@2 ");
+  CHECK(t.read({.last = true, .all_attempts = true}) == "0-10@1 0-3@2 ");
   CHECK(t.ledger().locate_log({t.task, {t.grant.token}}).page.pieces.at(0).attempt == 2);
   t.act(TaskAction::kDiscard, t.task);
   CHECK(t.verdict(2) == SettleVerdict::kDrop);

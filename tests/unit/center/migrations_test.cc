@@ -44,6 +44,15 @@ TEST_CASE("a hand-over moves claim and checkpoint in one step, and fences the ol
   CHECK(w.act_as_holder(OperationKind::kAck, w.claim) == ErrorCode::kClaimSuperseded);
 }
 
+TEST_CASE("a forced migration is an uncertain attempt but no expiry") {
+  Migrating w;
+  REQUIRE(w.migrate(w.claim.task, "w2", TaskAction::kMigrateNow).ok());
+  CHECK(w.end_of_attempt() == AttemptEnd::kUncertain);
+  w.restart();
+  CHECK(w.view(w.claim.task).uncertain == 1);
+  CHECK(w.view(w.claim.task).expiries == 0);
+}
+
 TEST_CASE("the target keeps a slot free, but not for good") {
   Migrating w;
   REQUIRE(w.migrate(w.claim.task, "w3").ok());

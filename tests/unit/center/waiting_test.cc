@@ -263,7 +263,7 @@ TEST_CASE("a task's own max_expiries overrides the queue's") {
   w.claim(1);
   w.world.pass(10s);
   CHECK(w.world.state(task) == TaskState::kDead);
-  CHECK(w.world.view(task).reason == "too many attempts were cut off");
+  CHECK(w.world.view(task).reason == "timeout after 5 s");
 }
 
 TEST_CASE("a claim that expires after its manager was removed is not held") {

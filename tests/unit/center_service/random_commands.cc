@@ -96,7 +96,7 @@ Created RandomCommands::created() {
 Operation RandomCommands::operation() {
   Operation operation;
   operation.seq = OpSeq(number(UINT64_MAX - 1));
-  operation.kind = static_cast<OperationKind>(number(7));
+  operation.kind = static_cast<OperationKind>(number(9));
   operation.task = task();
   operation.token = token();
   operation.log_offset = number(1000);
@@ -113,6 +113,8 @@ Operation RandomCommands::operation() {
   operation.percent = static_cast<std::uint32_t>(number(100));
   operation.progress = name();
   operation.checkpoint = true;
+  operation.time_limit = lease();
+  operation.result_cut = operation.writer_killed = true;
   return operation;
 }
 

@@ -61,6 +61,7 @@ struct Task {
   std::uint64_t token;
   std::string payload = "work";
   std::uint32_t line = 1;
+  std::uint64_t time_limit_ms = 0;
 };
 
 inline void deliver(const Received& to, std::uint64_t conn_epoch, const std::vector<Task>& tasks,
@@ -75,6 +76,7 @@ inline void deliver(const Received& to, std::uint64_t conn_epoch, const std::vec
     delivery.set_task(1000 + task.token);
     delivery.set_token(task.token);
     delivery.set_attempt(1);
+    delivery.set_time_limit_ms(task.time_limit_ms);
     delivery.set_lease_ms(static_cast<std::uint32_t>(lease.count()));
     delivery.set_length(static_cast<std::uint32_t>(task.payload.size()));
     payload += task.payload;

@@ -1,0 +1,44 @@
+// ReasonGroups: counts tasks by queue and reason, where the same error with other numbers is one.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "common/base/list_values.h"
+
+namespace baton::client {
+
+// Returns what similar reasons have in common. Numbers, also decimal and hexadecimal ones, times and
+// UUIDs become '#', except for exit codes and signals.
+std::string reason_pattern(std::string_view reason);
+
+// Removes the tasks whose reason has another pattern than `reason`.
+void keep_similar(std::vector<TaskInfo>& tasks, std::string_view reason);
+
+class ReasonGroups {
+ public:
+  struct Group {
+    std::string queue;
+    std::string reason;  // That of `example`, the first task added.
+    TaskId example;
+    std::uint64_t count = 0;
+    bool varies = false;  // Some tasks have other numbers in their reason.
+  };
+
+  // Tasks of one queue with the same `key`, such as the pattern of their reason, form a group.
+  void add(const TaskInfo& task, std::string key);
+  [[nodiscard]] std::size_t size() const { return groups_.size(); }
+  // Returns up to `count` groups: the largest first, and equal ones in the order of adding.
+  [[nodiscard]] std::vector<Group> largest(std::size_t count) const;
+
+ private:
+  std::vector<Group> groups_;
+  std::map<std::pair<std::string, std::string>, std::size_t> places_;
+};
+
+}  // namespace baton::client
