@@ -74,9 +74,10 @@ void Agent::end() {
 void Agent::on_task(client::Claim claim) {
   if (stopping_ || claim.superseded()) return claim.release(false);
   const Token token = claim.delivery().token;
-  const auto attempt = std::make_shared<Attempt>(
-      Attempt::Context{context_.loop, context_.logger, options_, events_, result_limits_},
-      std::move(claim), [this, token] { attempts_.erase(token); });
+  const auto attempt =
+      std::make_shared<Attempt>(Attempt::Context{context_.loop, context_.logger, options_, events_,
+                                                 result_limits_, context_.client.admin()},
+                                std::move(claim), [this, token] { attempts_.erase(token); });
   attempts_.emplace(token, attempt);
   attempt->start(context_.machine);
 }

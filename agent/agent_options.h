@@ -24,7 +24,7 @@ struct AgentOptions {
 };
 
 // The operation with which the agent ends a claim.
-enum class Ending : std::uint8_t { kAck, kNack, kRelease, kReleaseUnstarted, kHandOver };
+enum class Ending : std::uint8_t { kAck, kNack, kRelease, kReleaseUnstarted, kHandOver, kTimeOut };
 
 // All are optional, and none may destroy the agent.
 struct AgentEvents {
@@ -32,8 +32,8 @@ struct AgentEvents {
   std::function<void()> on_ready = {};
   // The cluster has confirmed a save.
   std::function<void(const client::Claim&, const client::Progress&)> on_saved = {};
-  // The agent is about to end a claim. `text` is the result of an ack or the reason of a nack. The
-  // RunResult is empty but for an ack. The returned callback, if any, gets the answer.
+  // The agent is about to end a claim. `text` is the result of an ack or the reason of a nack or
+  // timeout. The RunResult is empty but for an ack. The returned callback, if any, gets the answer.
   std::function<client::OperationCallback(const client::Claim&, Ending, const std::string& text,
                                           const exec::RunResult&)>
       on_ending = {};

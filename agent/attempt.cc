@@ -49,6 +49,8 @@ void Attempt::start(Machine& machine) {
   start_report_ = context_.loop.call_after(exec::kReportStartAfter, [this] {
     if (program_) claim_.report_start();
   });
+  time_limit_.emplace(context_.loop, context_.admin, claim_, context_.options.kill_grace,
+                      [this] { stop(Ending::kTimeOut, timeout_reason(time_limit_->limit())); });
   if (const Millis limit = context_.options.time_limit; limit > Millis(0)) {
     time_over_ = context_.loop.call_after(
         limit, [this, limit] { stop(Ending::kNack, "time over: the limit is " + to_text(limit)); });
@@ -171,6 +173,9 @@ void Attempt::finish(Ending ending, std::string text, client::NackOptions nack) 
     case Ending::kRelease:
     case Ending::kReleaseUnstarted:
       claim_.release(ending == Ending::kRelease, std::move(done));
+      break;
+    case Ending::kTimeOut:
+      if (time_limit_) claim_.time_out(time_limit_->limit(), std::move(done));
       break;
     case Ending::kHandOver:
       claim_.hand_over(std::move(done));

@@ -13,6 +13,7 @@
 #include "agent/agent_options.h"
 #include "agent/exec/kept_output.h"
 #include "agent/exec/output_limits.h"
+#include "agent/exec/time_limit.h"
 #include "agent/machine.h"
 #include "common/base/logger.h"
 #include "common/base/loop.h"
@@ -28,6 +29,7 @@ class Attempt : public std::enable_shared_from_this<Attempt> {
     const AgentOptions& options;
     const AgentEvents& events;
     exec::OutputLimits& result_limits;
+    client::Admin& admin;
   };
   // Calls `on_over` when it has ended the claim, possibly inside start().
   Attempt(Context context, client::Claim claim, Closure on_over);
@@ -69,6 +71,7 @@ class Attempt : public std::enable_shared_from_this<Attempt> {
   std::unique_ptr<Program> program_;  // Null once it has ended.
   Loop::TimerId start_report_ = 0;
   Loop::TimerId time_over_ = 0;
+  std::optional<exec::TimeLimit> time_limit_;  // The task's own, unlike `time_over_`.
   exec::KeptOutput stdout_;
   std::uint64_t output_bytes_ = 0;
   bool mid_line_ = false;   // The log does not end with a line feed.

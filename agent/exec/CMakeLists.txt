@@ -13,7 +13,8 @@ add_library(baton_exec STATIC
   process_table.cc
   run_result.cc
   step_aside.cc
-  temporary_folder.cc)
+  temporary_folder.cc
+  time_limit.cc)
 add_library(baton::exec ALIAS baton_exec)
 target_link_libraries(baton_exec PUBLIC baton::client PRIVATE baton::warnings)
 set_target_properties(baton_exec PROPERTIES UNITY_BUILD_BATCH_SIZE 0)  # one unit, so that Asio is parsed once

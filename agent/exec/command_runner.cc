@@ -67,6 +67,7 @@ Result<CommandSupport> CommandSupport::make(const std::string& command) {
 CommandRunner::CommandRunner(AsioLoop& loop, client::Admin& admin, CommandSupport support,
                              Options options, Events events)
     : loop_(loop),
+      admin_(admin),
       options_(std::move(options)),
       events_(std::move(events)),
       support_(std::move(support)),
@@ -89,7 +90,10 @@ void CommandRunner::run(client::Claim claim) {
                            .environment = task_variables(task, files_of(claim), options_.managers)},
                           [this, claim](ChildExit exit) { on_exit(claim, std::move(exit)); });
   if (child.ok()) {
-    children_.insert_or_assign(task.token, Child{claim, std::move(child).value()});
+    auto limit = std::make_unique<TimeLimit>(loop_, admin_, claim, options_.kill_grace,
+                                             [this, claim] { lose(claim); });
+    children_.insert_or_assign(task.token,
+                               Child{claim, std::move(child).value(), std::move(limit)});
     report_start_later(task.token);
     return look_later();
   }
@@ -160,13 +164,15 @@ void CommandRunner::end_all() {
 
 void CommandRunner::on_exit(const client::Claim& claim, ChildExit exit) {
   const Token token = claim.delivery().token;
-  children_.erase(token);
+  const auto child = children_.extract(token);
   // Save before the nack ends the claim.
   if (exit.start.ok() && !exit.ok() && !claim.superseded()) save_changes(claim);
   NackWish wish = wish_of(claim, exit);
   if (support_.files) support_.files->close(token);
   if (!exit.start.ok()) {
     not_started(claim, exit.start);
+  } else if (child && child.mapped().time_limit->has_passed() && exit.interrupted) {
+    time_out(claim, child.mapped().time_limit->limit());
   } else if (exit.ok()) {
     succeed(claim, std::move(exit.output), exit.late_writer);
   } else if (ending_) {
@@ -189,6 +195,15 @@ NackWish CommandRunner::wish_of(const client::Claim& claim, const ChildExit& exi
 void CommandRunner::release(const client::Claim& claim) {
   claim.release(true, [this, claim](const client::OperationResult& result) {
     events_.ended(claim, events_.answered(claim, result) ? "released" : lost_word(claim), {});
+  });
+}
+
+// To the user this is a lost claim, as it is if the ledger comes first.
+void CommandRunner::time_out(const client::Claim& claim, Millis limit) {
+  claim.time_out(limit, [this, claim, limit](client::OperationResult result) {
+    if (result.status.ok()) result.status = {ErrorCode::kClaimSuperseded, timeout_reason(limit)};
+    events_.answered(claim, result);
+    events_.ended(claim, lost_word(claim), {});
   });
 }
 

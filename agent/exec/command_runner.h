@@ -1,7 +1,8 @@
 // CommandRunner: runs a shell command for each claim, and acks or nacks by its exit status.
 //
 // Exit code 0 always acks, even if the output, progress or checkpoint cannot be saved. A command
-// that end_all() terminated has neither succeeded nor failed, so its task is released.
+// that end_all() terminated has neither succeeded nor failed, so its task is released. One that
+// was terminated at its time limit ends as an expiry.
 #pragma once
 
 #include <cstddef>
@@ -18,6 +19,7 @@
 #include "agent/exec/nack_wish.h"
 #include "agent/exec/output_limits.h"
 #include "agent/exec/run_result.h"
+#include "agent/exec/time_limit.h"
 #include "client/client.h"
 #include "client/consumer.h"
 #include "common/net/asio_loop.h"
@@ -66,6 +68,7 @@ class CommandRunner {
   struct Child {
     client::Claim claim;
     std::shared_ptr<ChildProcess> process;
+    std::unique_ptr<TimeLimit> time_limit;
   };
 
   ChildFiles::Paths files_of(const client::Claim& claim);
@@ -76,12 +79,14 @@ class CommandRunner {
   void look_later();
   void save_changes(const client::Claim& claim);
   void release(const client::Claim& claim);
+  void time_out(const client::Claim& claim, Millis limit);
   void succeed(const client::Claim& claim, KeptOutput output, LateWriter late);
   void ack(const client::Claim& claim, const KeptOutput& output, std::size_t bytes_max,
            LateWriter late);
   void nack(const client::Claim& claim, const ChildExit& exit, NackWish wish);
 
   AsioLoop& loop_;
+  client::Admin& admin_;
   const Options options_;
   const Events events_;
   CommandSupport support_;

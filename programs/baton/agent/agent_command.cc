@@ -22,6 +22,7 @@ std::string outcome_word(const client::Claim& claim, agent::Ending ending, const
   if (!answer.ok()) return "unknown";
   if (ending == agent::Ending::kAck) return "done";
   if (ending == agent::Ending::kNack) return "nacked";
+  if (ending == agent::Ending::kTimeOut) return "timed_out";
   return ending == agent::Ending::kHandOver ? "migrated" : "released";
 }
 
@@ -44,7 +45,7 @@ class AgentCommand {
     events.on_ready = [this] { on_ready(); };
     events.on_ending = [this](const client::Claim& claim, agent::Ending ending,
                               const std::string& text, const exec::RunResult& result) {
-      const std::string reason = ending == agent::Ending::kNack ? text : "";
+      const std::string reason = ending == agent::Ending::kAck ? "" : text;
       return [=, this](const client::OperationResult& answer) {
         report(claim, ending, reason, result, answer.status);
       };
@@ -75,7 +76,8 @@ class AgentCommand {
               const exec::RunResult& result, const Status& answer) {
     const std::string outcome = outcome_word(claim, ending, answer);
     std::vector<LogField> fields{kv("task", claim.delivery().task), kv("outcome", outcome)};
-    if (ending == agent::Ending::kNack) fields.push_back(kv("reason", reason));
+    if (ending == agent::Ending::kNack || ending == agent::Ending::kTimeOut)
+      fields.push_back(kv("reason", reason));
     if (!answer.ok()) fields.push_back(kv("error", answer));
     logger_.write(answer.ok() ? LogLevel::kInfo : LogLevel::kWarn, "task ended", fields);
     if (runtime_.options().format == OutputFormat::kTable) return;

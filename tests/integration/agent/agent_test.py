@@ -96,6 +96,28 @@ def each_failure_has_its_reason() -> None:
         assert "time over" in TRIO.baton("task", "history", task)
 
 
+def a_time_limit_is_kept_and_named() -> None:
+    """The script would end within the shortest lease, so only a timer beside it can stop it."""
+    def limited(queue: str, *flags: object) -> str:
+        return TRIO.baton("produce", "-q", queue, "--type", "SHELL", *flags, stdin="trap 'exit 0' TERM; sleep 3 & wait").strip()
+
+    TRIO.baton("queue", "set", "careful", "--on-uncertain", "hold", "--attempt-timeout", "200ms")
+    twice = ["--attempt-timeout", "200ms", "--max-expiries", 2]
+    by_command = limited("command", *twice)
+    TRIO.consume("command", 2, "--exec", "sh", code=4)
+    with agent("limit", "-q", "careful") as one:
+        by_agent, held, total = limited("limit", *twice), limited("careful"), limited("limit", "--total-timeout", "900ms")
+        for task in (by_agent, by_command):
+            row = ended(task)
+            assert (row.get("reason"), row["expiries"], row["failures"]) == ("timeout after 0.2 s", 2, 0), row
+            attempts = TRIO.rows("dead", "show", task)[0]["attempts"]
+            assert [(one["outcome"], one["reason"]) for one in attempts] == [("expired", "timeout after 0.2 s")] * 2, attempts
+        row = await_condition(lambda: (row := show(held))["state"] in ("held", "done") and row, 60, "it is held")
+        assert (row["state"], row.get("reason")) == ("held", "timeout after 0.2 s"), row
+        assert ended(total).get("reason", "").startswith("total timeout")
+        await_condition(lambda: 'outcome=timed_out reason="timeout after 0.2 s"' in one.said(), 60, "the agent logs it")
+
+
 def nothing_outlives_its_task_its_claim_or_its_agent() -> None:
     leaves = "(trap '' TERM; setsid env -i sleep 600 & echo $! >> $SHARED/$BATON_TASK_ID); "
     with agent("left") as one:
@@ -376,7 +398,8 @@ def a_task_runs_once_although_manager_and_center_die() -> None:
 
 
 with Trio(managers=2) as TRIO:
-    run_cases([every_executor_runs_its_tasks, each_failure_has_its_reason, nothing_outlives_its_task_its_claim_or_its_agent,
+    run_cases([every_executor_runs_its_tasks, each_failure_has_its_reason, a_time_limit_is_kept_and_named,
+               nothing_outlives_its_task_its_claim_or_its_agent,
                a_restarted_agent_kills_its_leftovers_and_no_stranger, a_task_moves_with_the_checkpoint_that_it_was_asked_for,
                a_signal_drains_and_a_second_one_ends, mistakes_are_refused_with_their_cause,
                output_that_lags_behind_is_not_lost, a_slip_in_a_script_does_not_pass_for_success,

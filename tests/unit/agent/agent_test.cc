@@ -33,13 +33,14 @@ struct ScriptedMachine : Machine {
 
 // An agent that was given the claim with token 71.
 struct OneAgent : client::ClientWorld {
-  explicit OneAgent(const Status& failure = {}) {
+  explicit OneAgent(const Status& failure = {}, std::uint64_t time_limit_ms = 0) {
     machine.failure = failure;
     manager().announce(kAgents);
     REQUIRE(agent.start().ok());
     const Received greeted = client::attach(manager());
     manager().expect(v1::DEMAND);
-    client::deliver(greeted, 1, {{1, 71}}, kAgentLease);
+    client::deliver(greeted, 1, {{.number = 1, .token = 71, .time_limit_ms = time_limit_ms}},
+                    kAgentLease);
     run_for(50ms);
   }
   void answer_heartbeats(Duration length, v1::ErrorCode code) {
@@ -85,6 +86,36 @@ TEST_CASE("an agent stops a program after the confirm, and hands over after its 
       {finished_first ? ProgramEnd::Kind::kSucceeded : ProgramEnd::Kind::kStopped});
   CHECK(answer_operation(world.manager()).kind() == (finished_first ? v1::ACK : v1::HAND_OVER));
   CHECK(world.agent.running() == 0);
+}
+
+TEST_CASE("an agent stops a program at its time limit, and keeps the claim until it is gone") {
+  OneAgent world({}, 200);
+  world.run_for(100ms);
+  CHECK_FALSE(world.machine.stopped);
+  world.run_for(100ms);
+  CHECK(world.machine.stopped);
+  v1::Operation next = answer_operation(world.manager());
+  CHECK(next.kind() == v1::EXTEND);
+  world.machine.events.on_end({ProgramEnd::Kind::kStopped});
+  next = answer_operation(world.manager());
+  CHECK(next.kind() == v1::TIME_OUT);
+  CHECK(next.time_limit_ms() == 200);
+}
+
+TEST_CASE("an agent goes by a time limit that was raised while the program ran") {
+  OneAgent world({}, 1500);
+  const MonoTime began = world.now() - 50ms;
+  world.run_for(600ms);
+  Received asked = world.manager().expect(v1::QUERY);
+  while (!asked.as<v1::Query>().has_task_show()) asked = world.manager().expect(v1::QUERY);
+  v1::Answer answer;
+  answer.mutable_task()->set_token(71);
+  answer.mutable_task()->set_time_limit_ms(2500);
+  asked.answer(v1::ANSWER, answer);
+  world.run_for(began + 2450ms - world.now());
+  CHECK_FALSE(world.machine.stopped);
+  world.run_for(100ms);
+  CHECK(world.machine.stopped);
 }
 
 TEST_CASE("an agent lets a program run on without a wanted and confirmed checkpoint") {
