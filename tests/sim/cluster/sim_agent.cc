@@ -124,6 +124,12 @@ client::OperationCallback SimAgent::on_ending(const client::Claim& claim, agent:
     world_.sometimes.happened("program stopped for a lost claim");
     return {};
   }
+  if (ending == kTimeOut) {  // To the history it is an expiry.
+    run.timed_out = true;
+    if (run.stopped_after < claim.delivery().time_limit)
+      world_.fail(host() + " stopped a program before its time limit", run.task);
+    return {};
+  }
   const check::Action action = ending == kAck    ? check::Action::kAck
                                : ending == kNack ? check::Action::kNack
                                                  : check::Action::kRelease;

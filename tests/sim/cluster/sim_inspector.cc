@@ -160,7 +160,12 @@ void SimInspector::look_at_attempts(TaskId task) {
           if (event.cause == "granted") began[event.token] = event.lease_time;
           if (event.cause != "attempt_timeout" || !began.contains(event.token)) continue;
           world_.sometimes.happened("attempt timed out");
-          world_.tasks.book.timed_out(task, event.token, event.lease_time - began[event.token]);
+          const auto run = world_.agents.runs.find(event.token);
+          const bool by_agent = run != world_.agents.runs.end() && run->second.timed_out;
+          world_.tasks.book.timed_out(
+              task, event.token,
+              by_agent ? run->second.stopped_after : event.lease_time - began[event.token],
+              by_agent);
         }
       });
 }

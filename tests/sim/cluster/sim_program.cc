@@ -47,6 +47,7 @@ void SimProgram::want_checkpoint(bool wanted) {
 // Until it is gone, the program goes on working and may even finish.
 void SimProgram::stop(Duration grace) {
   run_.told_to_stop = world_.agents.stamp();
+  run_.stopped_after = std::chrono::duration_cast<Millis>(loop_.now() - began_);
   stop_timer_ = loop_.call_after(up_to(random_, random_.one_in(3) ? grace : 5ms),
                                  [this] { end(agent::ProgramEnd::Kind::kStopped); });
 }

@@ -51,6 +51,7 @@ class SimProgram final : public agent::Program {
   check::ProgramRun& run_;
   const bool saves_;
   std::uint64_t steps_left_;
+  const MonoTime began_ = loop_.now();
   bool asked_ = false;
   Loop::TimerId step_timer_ = 0;
   Loop::TimerId answer_timer_ = 0;

@@ -32,6 +32,8 @@ struct ProgramRun {
   bool accepted = false;               // The ledger accepted it.
   std::uint32_t steps_after_loss = 0;  // Its agent knew that the claim was lost, and let it work.
   std::string output{};                // Capital letters went to standard error.
+  Millis stopped_after{0};             // By its agent's clock.
+  bool timed_out = false;              // The agent ended the claim for its time limit.
 };
 
 // An operator's request to migrate a claim, whatever the answer was.

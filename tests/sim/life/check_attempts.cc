@@ -10,6 +10,10 @@ std::vector<Violation> check_attempts(const LifeTasks& tasks) {
     if (task == nullptr || task->wish == nullptr || task->wish->options.retry_of) continue;
     const Millis timeout = task->wish->options.attempt_timeout;
     if (timeout != Millis(0) && attempt.lasted >= timeout) continue;
+    // An agent keeps the total timeout too, and its clock does not stand while the center is down.
+    const bool has_total = task->wish->options.total_timeout != Millis(0) ||
+                           tasks.was_ever(QueueNote::Kind::kTotalTimeout, task->wish->queue);
+    if (attempt.by_agent && has_total) continue;
     found.push_back(
         {"L18",
          "the attempt with token " + std::to_string(attempt.token.value()) + " of task " +

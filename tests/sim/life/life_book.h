@@ -95,6 +95,7 @@ struct TimedOut {
   TaskId task;
   Token token;
   Millis lasted{0};
+  bool by_agent = false;  // Then `lasted` is by the agent's clock.
 };
 
 // A lookup that found no result for a task that was acked with one.
@@ -137,8 +138,8 @@ class LifeBook {
   void told_end(TaskId task, FinalState state, Duration time) {
     told_ends_.push_back({task, state, now(), time});
   }
-  void timed_out(TaskId task, Token token, Millis lasted) {
-    timed_out_.push_back({task, token, lasted});
+  void timed_out(TaskId task, Token token, Millis lasted, bool by_agent = false) {
+    timed_out_.push_back({task, token, lasted, by_agent});
   }
   void lost_result(TaskId task) { lost_results_.push_back({task, now()}); }
   void acked(std::uint64_t operation, FailurePolicy policy) { policies_[operation] = policy; }

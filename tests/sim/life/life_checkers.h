@@ -80,7 +80,8 @@ std::vector<Violation> check_holds(const LifeTasks& tasks);
 // task, and lease time leads world time by at most the center's clock error plus one tick.
 std::vector<Violation> check_early_ends(const LifeTasks& tasks);
 
-// L18 attempts: an attempt that timed out had a timeout and lasted that long by the ledger's clock.
+// L18 attempts: an attempt that timed out had a timeout and lasted that long by the clock of whoever
+// ended it.
 std::vector<Violation> check_attempts(const LifeTasks& tasks);
 
 // L19 retention: a result is kept until enough later tasks may have ended to reach the queue's
