@@ -35,10 +35,11 @@ void Archiver::start() {
 }
 
 void Archiver::open() {
-  const auto load_cursor = [this] {
-    const Result<client::EventCursor> stored = open_database(postgres_, cluster_);
-    if (stored.ok()) batch_.cursor = stored.value();
-    return stored.status();
+  const auto load_cursor = [this]() -> Status {
+    BATON_ASSIGN_OR_RETURN(const Tables tables, open_database(postgres_, cluster_));
+    batch_.cursor = tables.cursor;
+    has_marks_ = tables.has_marks;
+    return Status();
   };
   in_database(load_cursor, [this](const Status& opened) {
     if (!opened.ok()) return on_failure(opened);
@@ -129,7 +130,7 @@ void Archiver::write() {
     gather_timer_ = 0;
     advance();
   });
-  in_database([this] { return write_batch(postgres_, cluster_, batch_); },
+  in_database([this] { return write_batch(postgres_, cluster_, batch_, has_marks_); },
               [this](const Status& written) {
                 writing_ = false;
                 write_failed_ = !written.ok();

@@ -69,6 +69,7 @@ class Archiver {
   std::deque<Page> pages_;            // The lookup works on the first.
   std::optional<Batch> gathered_;     // The next to be written.
   Batch batch_;                       // Being written, or written last: then `cursor` is stored.
+  bool has_marks_ = false;            // See Tables.
   std::vector<DetailedEvent> spare_;  // Empty. Its memory serves the next batch.
   bool looking_up_ = false;
   bool writing_ = false;

@@ -38,7 +38,8 @@ constexpr const char* kCreateTables = R"(DO $$ BEGIN
     started_at timestamptz, ended_at timestamptz, cause text, reason text,
     PRIMARY KEY (task, token));
   CREATE TABLE baton.results (
-    task bigint PRIMARY KEY, content_type text, text text, bytes bytea, missing text);
+    task bigint PRIMARY KEY, content_type text, text text, bytes bytea, missing text,
+    result_cut boolean, writer_killed boolean);
   CREATE TABLE baton.agents (
     agent text PRIMARY KEY, state text NOT NULL, since timestamptz,
     slots integer, types text[], labels text[]);
@@ -83,12 +84,6 @@ constexpr const char* kWriteBatch = R"(WITH advanced AS (
   ON CONFLICT (task, token) DO UPDATE SET
     ended_at = excluded.ended_at, cause = excluded.cause, reason = excluded.reason
   WHERE excluded.started_at IS NULL RETURNING 1
-), results AS (
-  INSERT INTO baton.results
-  SELECT r.* FROM advanced, json_populate_recordset(NULL::baton.results, $7) r
-  ON CONFLICT (task) DO UPDATE SET  -- After a restore, a task may run again.
-    content_type = excluded.content_type, text = excluded.text, bytes = excluded.bytes,
-    missing = excluded.missing
 ), agents AS (
   INSERT INTO baton.agents AS stored
   SELECT r.* FROM advanced, json_populate_recordset(NULL::baton.agents, $8) r
@@ -98,11 +93,35 @@ constexpr const char* kWriteBatch = R"(WITH advanced AS (
 ), agent_events AS (
   INSERT INTO baton.agent_events
   SELECT r.* FROM advanced, json_populate_recordset(NULL::baton.agent_events, $9) r
+), results AS (
+  INSERT INTO baton.results
+  SELECT r.* FROM advanced, json_populate_recordset(NULL::baton.results, $7) r
+  ON CONFLICT (task) DO UPDATE SET  -- After a restore, a task may run again.
+    content_type = excluded.content_type, text = excluded.text, bytes = excluded.bytes,
+    missing = excluded.missing)";
+constexpr const char* kSetMarks =
+    ", result_cut = excluded.result_cut, writer_killed = excluded.writer_killed";
+constexpr const char* kEndOfBatch = R"(
 ) SELECT (SELECT count(*) FROM attempts) < json_array_length($6) AS granted_twice FROM advanced)";
+
+// Adds the columns that 0.2.0 lacked. Batches are written without them as well, so this gives way to
+// missing rights, to readers, and to subscribers, which would stop at a column that they do not have.
+constexpr const char* kAddColumns = R"(DO $$ BEGIN
+  IF NOT EXISTS (SELECT FROM pg_attribute
+                 WHERE attrelid = 'baton.results'::regclass AND attname = 'result_cut')
+     AND NOT EXISTS (SELECT FROM pg_publication_tables
+                     WHERE schemaname = 'baton' AND tablename = 'results') THEN
+    PERFORM set_config('lock_timeout', '100ms', true);
+    ALTER TABLE baton.results ADD IF NOT EXISTS result_cut boolean, ADD IF NOT EXISTS writer_killed boolean;
+  END IF;
+EXCEPTION WHEN insufficient_privilege OR lock_not_available THEN
+END $$)";
+constexpr const char* kCountMarks = R"(SELECT count(*) FROM pg_attribute
+  WHERE attrelid = 'baton.results'::regclass AND attname IN ('result_cut', 'writer_killed'))";
 
 }  // namespace
 
-Result<client::EventCursor> open_database(Postgres& postgres, const ClusterId& cluster) {
+Result<Tables> open_database(Postgres& postgres, const ClusterId& cluster) {
   const std::string ours = to_string(cluster);
   BATON_RETURN_IF_ERROR(postgres.run(kCreateTables).status());
   BATON_RETURN_IF_ERROR(postgres.run(kAllowReplication).status());
@@ -120,13 +139,19 @@ Result<client::EventCursor> open_database(Postgres& postgres, const ClusterId& c
                                             ", but this is cluster " + ours +
                                             ": use another database, or rename the schema baton");
   }
-  return client::parse_event_cursor(feed[2]);
+  BATON_RETURN_IF_ERROR(postgres.run(kAddColumns).status());
+  BATON_ASSIGN_OR_RETURN(const Postgres::Row marks, postgres.run(kCountMarks));
+  BATON_ASSIGN_OR_RETURN(const client::EventCursor cursor, client::parse_event_cursor(feed[2]));
+  return Tables{cursor, marks == Postgres::Row{"2"}};
 }
 
-Status write_batch(Postgres& postgres, const ClusterId& cluster, const Batch& batch) {
+Status write_batch(Postgres& postgres, const ClusterId& cluster, const Batch& batch,
+                   bool has_marks) {
+  const std::string statement =
+      std::string(kWriteBatch) + (has_marks ? kSetMarks : "") + kEndOfBatch;
   Rows rows = rows_of(batch.events);
   const Result<Postgres::Row> advanced = postgres.run(
-      kWriteBatch,
+      statement.c_str(),
       {to_string(cluster), to_string(batch.after), to_string(batch.cursor),
        std::to_string(batch.kept_from), std::move(rows.tasks), std::move(rows.attempts),
        std::move(rows.results), std::move(rows.agents), std::move(rows.agent_events)});

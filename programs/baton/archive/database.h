@@ -6,13 +6,18 @@
 
 namespace baton::archive {
 
-// Creates the tables if necessary and returns the stored cursor. Fails with conflict if they belong
-// to another cluster.
-Result<client::EventCursor> open_database(Postgres& postgres, const ClusterId& cluster);
+struct Tables {
+  client::EventCursor cursor;
+  bool has_marks = false;  // baton.results has result_cut and writer_killed, which 0.2.0's lacks.
+};
+
+// Creates the tables if necessary. Fails with conflict if they belong to another cluster.
+Result<Tables> open_database(Postgres& postgres, const ClusterId& cluster);
 
 // Writes the rows and the new cursor, or nothing. Fails with overtaken() if the stored cursor is not
 // `batch.after`, so no batch is ever written twice.
-Status write_batch(Postgres& postgres, const ClusterId& cluster, const Batch& batch);
+Status write_batch(Postgres& postgres, const ClusterId& cluster, const Batch& batch,
+                   bool has_marks);
 Status overtaken();
 
 }  // namespace baton::archive

@@ -86,6 +86,8 @@ void write_result(JsonRows& row, RowEvents events) {
   const DetailedEvent& event = *events.back();
   row.number("task", event.task.value());
   row.text("missing", event.result_missing);
+  row.text("result_cut", event.result_cut ? "true" : "false");
+  row.text("writer_killed", event.writer_killed ? "true" : "false");
   if (!event.result) return;
   row.text("content_type", event.result->content_type);
   const std::string& bytes = event.result->result;
@@ -134,7 +136,8 @@ Rows rows_of(const std::vector<DetailedEvent>& events) {
   for (const DetailedEvent& event : events) {
     (event.kind == client::EventKind::kAgent ? agents : tasks).push_back(&event);
     if (event.begins_attempt() || event.ends_attempt()) attempts.push_back(&event);
-    if (event.result || !event.result_missing.empty()) results.push_back(&event);
+    if (event.result || !event.result_missing.empty() || event.result_cut || event.writer_killed)
+      results.push_back(&event);
   }
   return {table_of(std::move(tasks), &DetailedEvent::task, write_task),
           table_of(std::move(attempts), &DetailedEvent::token, write_attempt),

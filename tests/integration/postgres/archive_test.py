@@ -1,12 +1,15 @@
 #!/usr/bin/python3
 """`baton archive` with real daemons and a real PostgreSQL."""
 import contextlib
+import json
 import os
 import re
 import signal
 import subprocess
+import urllib.request
 from collections.abc import Iterator
 from pathlib import Path
+from typing import Any
 
 from agent_process import AgentProcess
 from backups import back_up, restore
@@ -21,9 +24,9 @@ NOTES_READ: dict[Trio, int] = {}
 
 
 @contextlib.contextmanager
-def fresh(managers: int = 1, *center_arguments: str) -> Iterator[Trio]:
+def fresh(managers: int = 1, *center_arguments: str, http: bool = False) -> Iterator[Trio]:
     SERVER.run("SET client_min_messages = error; DROP SCHEMA IF EXISTS baton CASCADE")
-    with Trio(managers=managers, center_arguments=center_arguments) as trio:
+    with Trio(managers=managers, center_arguments=center_arguments, http=http) as trio:
         yield trio
 
 
@@ -190,7 +193,7 @@ def a_restore_is_a_gap_and_one_without_the_flag_is_noticed() -> None:
     with fresh() as trio:
         [again] = trio.produce("again", ["x"])
         back_up(trio)
-        trio.consume("again", 1, "--exec", "echo first")
+        trio.consume("again", 1, "--exec", "head -c 2000000 /dev/zero")
         [lost] = work(trio, "q", 1, "echo lost")
         once(trio)
         [(cursor,)] = SERVER.rows("SELECT cursor FROM baton.feed")
@@ -201,6 +204,7 @@ def a_restore_is_a_gap_and_one_without_the_flag_is_noticed() -> None:
         assert f"the events between {cursor} and ledger entry" in once(trio)
         expect("SELECT after_cursor FROM baton.gaps", (cursor,))
         expect("SELECT task::text, text FROM baton.results r ORDER BY r.task", (again, "second\n"), (lost, "lost\n"), (new, "new\n"))
+        expect("SELECT count(*) FROM baton.results WHERE result_cut", (0,))
         expect("SELECT reason FROM baton.tasks WHERE state = 'cancelled'", ("not needed",))
 
         restore(trio, None)
@@ -208,6 +212,30 @@ def a_restore_is_a_gap_and_one_without_the_flag_is_noticed() -> None:
         trio.consume("again", 1, "--exec", "echo third")
         SERVER.run("UPDATE baton.feed SET cursor = '1.0'")  # As if the ledger had grown past the cursor.
         assert "granted twice" in once(trio, code=1)
+
+
+def timeouts_and_cut_results_are_recorded() -> None:
+    with fresh(http=True) as trio:
+        once(trio)
+        SERVER.run("ALTER TABLE baton.results DROP result_cut, DROP writer_killed")  # As 0.2.0 made it.
+
+        def post(path: str, **fields: object) -> Any:
+            with urllib.request.urlopen(f"http://{trio.managers[0].http}{path}", json.dumps(fields).encode(), 60) as answer:
+                return json.load(answer)
+
+        trio.baton("queue", "set", "none", "--keep", "none")
+        for queue, cut in (("q", True), ("q", False), ("none", True)):
+            trio.produce(queue, ["x"])
+            post(post(f"/api/queues/{queue}/claims", wait=50)["claims"][0]["url"] + "/complete", result=[1], resultCut=cut)
+        trio.produce("q", ["x"])
+        post(post("/api/queues/q/claims", wait=50)["claims"][0]["url"] + "/complete", writerKilled=True)
+        post("/api/tasks", queue="slow", executionTimeout=0.1, retryCount=0)
+        trio.consume("slow", 1, "--exec", "sleep 600", code=4)
+        once(trio)
+        expect("SELECT content_type, result_cut, writer_killed FROM baton.results ORDER BY task",
+               (None, True, False), ("application/json", False, False), (None, True, False), (None, False, True))
+        expect("SELECT t.reason, a.reason FROM baton.tasks t JOIN baton.attempts a USING (task) WHERE queue = 'slow'",
+               ("timeout after 0.1 s", "timeout after 0.1 s"))
 
 
 def dropped_events_are_recorded_as_a_gap() -> None:
@@ -383,5 +411,5 @@ if __name__ == "__main__":
                    names_are_there_before_a_task_ends_and_after_it_is_forgotten,
                    an_older_center_gives_the_same_rows_but_for_early_names, published_tables_are_written_and_reach_a_subscriber,
                    a_pooled_session_is_left_as_it_was, a_write_has_a_timeout_in_the_server_and_its_notices_stay_text,
-                   a_restore_is_a_gap_and_one_without_the_flag_is_noticed,
+                   a_restore_is_a_gap_and_one_without_the_flag_is_noticed, timeouts_and_cut_results_are_recorded,
                    mistakes_are_explained_without_the_password])
