@@ -44,6 +44,9 @@ void put_more(Json& json, const client::TaskInfo& task) {
   put_if(json, "started", task.started);
   put_if(json, "status", std::string(client::migration_status(task)));
   put_if(json, "migrating_to", task.migrating_to);
+  put_if(json, "time_limit_ms", task.time_limit.count());
+  put_if(json, "result_cut", task.result_cut);
+  put_if(json, "writer_killed", task.writer_killed);
 }
 
 }  // namespace
@@ -174,6 +177,8 @@ Json to_json(const client::HistoryEvent& event) {
             {"reason", text_or_null(event.reason)},
             {"term", event.term}};
   put_if(json, "from_checkpoint", event.from_checkpoint);
+  put_if(json, "result_cut", event.result_cut);
+  put_if(json, "writer_killed", event.writer_killed);
   return json;
 }
 

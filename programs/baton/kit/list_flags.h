@@ -1,4 +1,4 @@
-// Flags that select tasks of a queue, shared by `baton task ls` and the verbs of `baton dead`.
+// Flags that select tasks, shared by `baton task ls` and the verbs of `baton dead`.
 #pragma once
 
 #include <cstdint>
@@ -17,11 +17,16 @@ struct ListFlags {
   std::uint32_t min_attempts = 0;
   std::string order_key;
   std::string fair_key;
+  std::string type;
+  std::string name;
+  std::string reason_like;
 
+  enum class Use : std::uint8_t { kList, kAction };
   // Adds -q and the filters.
-  void add_to(CLI::App& command, bool queue_required);
-  // Returns true if any of these flags was given.
+  void add_to(CLI::App& command, Use use);
+  // Returns true if any of these flags but --reason was given.
   [[nodiscard]] bool given() const;
+  // Without a queue, the listing is of all queues, newest first.
   [[nodiscard]] TaskListing listing(client::TaskState state, WallTime now) const;
 };
 
@@ -36,6 +41,8 @@ struct PageFlags {
 // Prints the matching tasks and finishes the query. Fails with not_found if the queue does not
 // exist.
 void list_tasks(Query& query, const TaskListing& listing, const PageFlags& pages);
+// Prints how many of the matching tasks have each reason, and finishes the query like list_tasks().
+void list_reasons(Query& query, const TaskListing& listing, const PageFlags& pages);
 // Prints one task with its result, and finishes the query.
 void show_task(Query& query, TaskId task);
 

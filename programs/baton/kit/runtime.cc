@@ -37,7 +37,7 @@ std::string_view next_step(ErrorCode code, bool reached) {
     case ErrorCode::kUnsupportedVersion:
       return "compare `baton --version` with `baton center status`";
     case ErrorCode::kDataLoss:
-      return "look at the manager's log: it names the damaged record";
+      return "if a record is damaged, its manager's log names it";
     case ErrorCode::kOk:
     case ErrorCode::kInvalidArgument:
     case ErrorCode::kNotFound:

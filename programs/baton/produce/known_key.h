@@ -2,14 +2,18 @@
 // waiting for it.
 #pragma once
 
-#include <string>
-
-#include "client/task_state.h"
-#include "common/base/ids.h"
+#include "client/admin.h"
+#include "client/producer.h"
+#include "common/base/loop.h"
 
 namespace baton::commands {
 
-// Returns the warning, or an empty string if the task will run, is running or is done.
-std::string why_nothing_runs(TaskId task, client::TaskState state);
+// Returns false if a task in this state will run, is running or is done.
+bool will_not_run(client::TaskState state);
+
+// Prints the warning for a duplicate, and then calls `done`. It names a command only if the cluster
+// would accept it now.
+void warn_nothing_runs(Loop& loop, client::Admin& admin, const client::ProduceOutcome& duplicate,
+                       Closure done);
 
 }  // namespace baton::commands

@@ -193,8 +193,12 @@ class ProduceCommand {
 
   void note_duplicate(const client::ProduceOutcome& outcome) {
     ++duplicates_;
-    const std::string note = why_nothing_runs(outcome.task, outcome.task_state);
-    if (!note.empty() && ++over_ <= kErrorsShown) print_message_lines(note);
+    if (!will_not_run(outcome.task_state) || ++over_ > kErrorsShown) return;
+    ++prints_;
+    warn_nothing_runs(runtime_.loop(), client_->admin(), outcome, [this] {
+      --prints_;
+      finish_if_over();
+    });
   }
 
   [[nodiscard]] std::string confirmed_json(const Slot& slot) const {

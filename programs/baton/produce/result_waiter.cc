@@ -4,6 +4,7 @@
 #include <chrono>
 #include <utility>
 
+#include "common/base/messages.h"
 #include "common/base/text/visible.h"
 #include "programs/baton/kit/output.h"
 #include "programs/baton/kit/runtime.h"
@@ -17,6 +18,10 @@ constexpr Duration kPatienceMin = std::chrono::milliseconds(500);
 constexpr Duration kFetchPatience = std::chrono::seconds(10);
 
 }  // namespace
+
+void warn_of_cut_result(TaskId task) {
+  print_message("task " + to_string(task) + ": its result was cut and is not whole");
+}
 
 void ResultWaiter::wait(TaskId task, Done done) {
   wanted_.push_back({task, loop_.now() + patience_, std::move(done)});
@@ -51,6 +56,11 @@ void ResultWaiter::on_finished(const Result<client::TaskInfo>& info, TaskId task
   }
   how.outcome = client::to_string(info.value().state);
   if (!how.done()) how.reason = info.value().reason;
+  how.result_cut = info.value().result_cut;
+  how.writer_killed = info.value().writer_killed;
+  if (how.result_cut) warn_of_cut_result(task);
+  if (how.writer_killed)
+    print_message("task " + to_string(task) + ": a process was killed at its end");
   // A task that died because of its children has a result, but the cluster does not return it.
   if (how.done() && info.value().has_result) return fetch(std::move(how), done);
   end(done, std::move(how));
@@ -86,6 +96,8 @@ void put_end(Json& object, const TaskEnd& end) {
   object["outcome"] = end.outcome;
   if (end.done()) put_bytes(object, "result", end.result);
   if (!end.content_type.empty()) object["content_type"] = end.content_type;
+  if (end.result_cut) object["result_cut"] = true;
+  if (end.writer_killed) object["writer_killed"] = true;
   if (!end.reason.empty()) put_bytes(object, "reason", end.reason);
   if (!end.status.ok()) object["error"] = end.status.to_string();
 }

@@ -22,9 +22,14 @@ struct TaskEnd {
   std::string result;
   std::string content_type;
   std::string reason;  // Set only if the task is not done.
+  bool result_cut = false;
+  bool writer_killed = false;
 
   [[nodiscard]] bool done() const { return outcome == "done"; }
 };
+
+// Says so on stderr, since the printed result does not show it.
+void warn_of_cut_result(TaskId task);
 
 class ResultWaiter {
  public:

@@ -19,7 +19,7 @@ struct Attempt {
   WallTime began;  // 0 if it is older than the retained history.
   WallTime ended;  // 0 if unknown.
   std::string cause;
-  std::string reason;  // The reason given in a nack.
+  std::string reason;  // Of a nack or a timeout.
 };
 
 // Maps the cause that ended an attempt to "acked", "failed", "expired", "released" and so on.
@@ -34,7 +34,7 @@ class AttemptList {
 
   [[nodiscard]] const std::deque<Attempt>& attempts() const { return attempts_; }  // Oldest first.
   [[nodiscard]] std::uint64_t left_out() const { return left_out_; }
-  // Returns the reason of the last nack that had one.
+  // Returns the reason of the last attempt that had one.
   [[nodiscard]] const std::string& last_error() const { return last_error_; }
   [[nodiscard]] const std::string& death_cause() const { return death_cause_; }
   [[nodiscard]] WallTime died() const { return died_; }

@@ -27,8 +27,9 @@ int act(CommonOptions common, const std::string& noun, const ListedAction& spec,
   const bool listed = options.ids.empty();
   if (listed && options.flags.queue.empty())
     return usage_error(command, "give task ids, or a queue with -q");
-  if (!listed && options.flags.given())
-    return usage_error(command, "ids cannot be combined with -q or filters");
+  const bool filters =
+      options.flags.given() || (!options.flags.reason.empty() && !spec.stores_reason);
+  if (!listed && filters) return usage_error(command, "ids cannot be combined with -q or filters");
   const bool ask = (listed || names_many(options.ids)) && !options.bulk.dry_run;
   const std::string which = listed ? "the " + std::string(client::to_string(spec.state)) +
                                          " tasks of queue '" + options.flags.queue +
@@ -40,6 +41,7 @@ int act(CommonOptions common, const std::string& noun, const ListedAction& spec,
     BulkPlan plan;
     plan.action = spec.action;
     plan.done = spec.done;
+    if (!listed) plan.reason = options.flags.reason;
     plan.limit = options.limit;
     if (options.rate > 0) plan.rate = options.rate;
     plan.dry_run = options.bulk.dry_run;
@@ -64,7 +66,11 @@ void add_listed_action(Program& program, CLI::App& noun, const Program::CommandS
       .add_option("ID", options->ids,
                   "the tasks; - reads ids from standard input; omit to select with -q")
       ->check(check_id_word);
-  options->flags.add_to(command, false);
+  options->flags.add_to(command, ListFlags::Use::kAction);
+  if (action.stores_reason) {
+    CLI::Option* reason = command.get_option("--reason");
+    reason->description("with ids, the reason to store; with -q, " + reason->get_description());
+  }
   command.add_option("--rate", options->rate, "at most this many tasks per second")
       ->check(CLI::Range(1U, 1'000'000U));
   command.add_option("--limit", options->limit, "at most this many tasks in total")

@@ -13,7 +13,8 @@ struct ListedAction {
   client::TaskState state;  // The state of the tasks that -q selects.
   TaskAction action;
   std::string verb;
-  std::string done;  // The outcome to print, such as "redriven".
+  std::string done;            // The outcome to print, such as "redriven".
+  bool stores_reason = false;  // With ids, --reason is stored instead of being refused as a filter.
 };
 
 // Adds a command that takes ids or -q with filters, and the bulk flags.

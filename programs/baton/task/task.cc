@@ -54,6 +54,8 @@ int print_result(CommonOptions common, TaskId task) {
       const client::TaskResult& found = result.value();
       Json json{{"id", to_string(found.task)}, {"token", std::to_string(found.token.value())}};
       if (!found.content_type.empty()) json["content_type"] = found.content_type;
+      if (found.cut) json["result_cut"] = true;
+      if (found.cut) warn_of_cut_result(found.task);
       print_bytes(query, found.result, json, "result");
     });
   });
@@ -199,9 +201,12 @@ void add_list(Program& program, CLI::App& noun) {
   CLI::App& command = program.add_command(
       noun,
       {.name = "ls",
-       .summary = "List a queue's unfinished tasks and the finished ones that it keeps.",
+       .summary = "List the unfinished tasks and the finished ones that are kept. Without -q, "
+                  "those of all "
+                  "queues, newest first.",
        .examples = "  baton task ls -q mail --state dead\n"
                    "  baton task ls -q mail --state claimed --older-than 1h\n"
+                   "  baton task ls --type shell --name backup\n"
                    "  baton task ls -q mail --all -o jsonl | jq -r .id"},
       [options](CommonOptions common) {
         return run_query(std::move(common), [&](Query& query) {
@@ -209,7 +214,7 @@ void add_list(Program& program, CLI::App& noun) {
                      options->pages);
         });
       });
-  options->flags.add_to(command, true);
+  options->flags.add_to(command, ListFlags::Use::kList);
   command
       .add_option_function<std::string>(
           "--state",

@@ -89,10 +89,10 @@ void add_task_actions(Program& program, CLI::App& noun) {
        .summary = "Permanently drop quarantined tasks, whose payload is damaged or was lost with "
                   "its manager.\n"
                   "Also accepts the ids of dead tasks.",
-       .examples = "  baton task discard 17592186044417\n"
+       .examples = "  baton task discard 17592186044417 --reason obsolete\n"
                    "  baton task discard -q mail --dry-run\n"
                    "  baton task discard -q mail --reason 'manager was removed' --yes"},
-      {client::TaskState::kQuarantined, TaskAction::kDiscard, "discard", "dropped"});
+      {client::TaskState::kQuarantined, TaskAction::kDiscard, "discard", "dropped", true});
 }
 
 }  // namespace baton::commands

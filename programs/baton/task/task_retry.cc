@@ -32,12 +32,13 @@ struct RetryOptions {
 Status check_copyable(const client::TaskInfo& task) {
   using client::TaskState;
   if (task.queue.empty()) return {ErrorCode::kNotFound, "this task is no longer kept"};
+  if (task.manager.empty() && !task.payload_kept && task.state != TaskState::kClaimed)
+    return {ErrorCode::kDataLoss, "the manager that stored the payload was removed"};
   const bool ended = task.state == TaskState::kDone || task.state == TaskState::kDead ||
                      task.state == TaskState::kCancelled;
   if (ended && !task.payload_kept) {
-    return {ErrorCode::kNotFound,
-            "its payload is not kept: queue " + task.queue +
-                " keeps the payloads of finished tasks only if it is set to keep all"};
+    return {ErrorCode::kNotFound, "its payload is not kept: it is gone, or queue " + task.queue +
+                                      " was not set to keep all"};
   }
   if (ended) return {};
   return {ErrorCode::kConflict, "only a task that has ended can be copied; this one is " +
@@ -109,10 +110,10 @@ class RetryCommand {
     producer_->produce(copy.queue, "", std::move(task),
                        [this, &copy](const client::ProduceOutcome& outcome) {
                          copy.made = outcome.task;
-                         if (outcome.duplicate) {
-                           print_message_lines(why_nothing_runs(outcome.task, outcome.task_state));
-                         }
-                         end(copy, outcome.status);
+                         if (!outcome.duplicate || !will_not_run(outcome.task_state))
+                           return end(copy, outcome.status);
+                         warn_nothing_runs(query_.loop(), query_.admin(), outcome,
+                                           [this, &copy] { end(copy, {}); });
                        });
   }
 
@@ -195,9 +196,9 @@ void add_task_retry(Program& program, CLI::App& noun) {
       noun,
       {.name = "retry",
        .summary =
-           "Copy finished or dead tasks as new tasks with the same payload and options. Flags "
-           "override\n"
-           "the options. Finished tasks must have been kept: `baton queue set Q --keep all`.",
+           "Copy done, cancelled or dead tasks as new tasks with the same payload and options.\n"
+           "Flags override the options.\n"
+           "The payload of a done task is kept only with `baton queue set Q --keep all`.",
        .examples = "  baton task retry 17592186044417\n"
                    "  baton task retry 17592186044417 -q mail/slow --priority 9 --delay 10m\n"
                    "  baton dead ls -q mail -o jsonl | jq -r .id | baton task retry - --dry-run"},

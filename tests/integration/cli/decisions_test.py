@@ -1,5 +1,6 @@
 #!/usr/bin/python3
 """Tests operator actions across kill -9: dead and held tasks, cancelling and retrying."""
+import re
 import signal
 import subprocess
 import sys
@@ -112,6 +113,7 @@ def held_and_cut_off_tasks_are_decided_and_a_checkpoint_goes_to_the_next_attempt
     TRIO.baton("consume", "-q", "pay", "--wait", "300ms", code=6)
     expect(outcomes(TRIO.rows("task", "resume", pays[0])), [(pays[0], "resumed", "ready")])
     expect(outcomes(TRIO.rows("task", "complete", pays[1], "--reason", "seen")), [(pays[1], "completed", "done")])
+    expect(show(pays[1]).get("reason"), "seen")
     expect(outcomes(TRIO.rows("task", "kill", pays[2])), [(pays[2], "killed", "dead")])
     expect(outcomes(TRIO.rows("task", "cancel", pays[3])), [(pays[3], "cancelled", "cancelled")])
     expect([row["id"] for row in TRIO.rows("consume", "-q", "pay", "--wait", "300ms")], [pays[0]])
@@ -132,9 +134,56 @@ def a_finished_or_dead_task_is_tried_again_as_a_copy():
     expect((run("task", "retry", gone)[0], run("task", "retry", waits)[0]), (3, 4))
 
 
+def a_cancelled_task_is_retried_and_no_hint_names_a_refused_command():
+    TRIO.baton("queue", "set", "nothing", "--keep", "none")
+    for queue, end, hinted in (("cancel", "cancel", "task retry"), ("nothing", "cancel", None), ("purge", "purge", None),
+                               ("kill", "kill", "dead redrive")):
+        produce = ["produce", "-q", queue, "--key", "k"]
+        task = TRIO.baton(*produce, stdin="again\n").strip()
+        TRIO.baton(*(["queue", "purge", queue, "--yes"] if end == "purge" else ["task", end, task]))
+        warning = run(*produce, stdin="again\n")[2]
+        assert "nothing will run" in warning, warning
+        expect(re.findall(r"`baton (.*?)`", warning), [f"{hinted} {task}"] if hinted else [])
+        if hinted:
+            TRIO.baton(*hinted.split(), task)
+            expect(TRIO.consume(queue, 1)[0]["payload"], "again")
+        else:
+            TRIO.baton("task", "retry", task, code=3)
+
+
+def the_same_error_with_other_numbers_is_one_group():
+    reasons = ["exit code 1: no row 7", "exit code 1: no row 12", "exit code 2: no row 7"]
+    tasks = TRIO.produce("groups", reasons)
+    for task, reason in zip(tasks, reasons):
+        TRIO.baton("task", "kill", task, "--reason", reason)
+    groups = [(row["count"], row["reason"], row["varies"]) for row in TRIO.rows("dead", "reasons") if row["queue"] == "groups"]
+    expect(groups, [(2, reasons[1], True), (1, reasons[2], False)])
+    redriven = TRIO.rows("dead", "redrive", "-q", "groups", "--reason-like", reasons[1], "--yes")
+    expect([row["id"] for row in redriven], tasks[:2])
+
+
+def a_discard_by_id_stores_its_reason():
+    task, = TRIO.produce("reasoned", ["x"])
+    TRIO.baton("task", "kill", task)
+    TRIO.baton("task", "discard", task, "--reason", "a duplicate")
+    expect((show(task)["state"], show(task)["reason"]), ("cancelled", "a duplicate"))
+
+
+def tasks_of_all_queues_are_listed_newest_first():
+    tasks = [TRIO.baton("produce", "-q", queue, "--type", "Letter2", "--name", f"to {queue}", stdin="x\n").strip()
+             for queue in ("north", "south")]
+    expect([row["id"] for row in TRIO.rows("task", "ls", "--type", "letter2")], tasks[::-1])
+    head, row = TRIO.baton("task", "ls", "--name", "to nor").splitlines()
+    expect([head.split()[:2], row.split()[:2]], [["ID", "QUEUE"], [tasks[0], "north"]])
+    expect(TRIO.rows("dead", "ls", "--name", "to nor"), [])
+    expect([event["task"] for event in TRIO.rows("events", "--type", "LETTER2")], tasks)
+
+
 if __name__ == "__main__":
     with Trio(managers=2) as TRIO:
         run_cases([
             dead_tasks_are_listed_by_filters_and_brought_back_or_dropped, cancelling_ends_what_waits_and_stops_what_runs,
             held_and_cut_off_tasks_are_decided_and_a_checkpoint_goes_to_the_next_attempt,
-            a_finished_or_dead_task_is_tried_again_as_a_copy])
+            a_finished_or_dead_task_is_tried_again_as_a_copy, a_cancelled_task_is_retried_and_no_hint_names_a_refused_command,
+            the_same_error_with_other_numbers_is_one_group, a_discard_by_id_stores_its_reason,
+            tasks_of_all_queues_are_listed_newest_first])

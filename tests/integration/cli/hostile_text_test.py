@@ -80,6 +80,7 @@ def every_verb_prints_text() -> None:
             "task show": [claimed], "task explain": [unserved], "task history": [dead], "task logs": [failed],
             "task wait": [dead], "task ls": ["-q", "r"], "task result": [BYTES], "task payload": [BYTES],
             "task migrate": [claimed], "dead ls": ["-q", "r"], "dead show": [dead], "events": ["--logs"],
+            "dead reasons": ["-q", "r"],
             "queue set": ["q", "--keep", BYTES], "queue pause": ["q", "--until", BYTES], "queue resume": ["q", BYTES],
             "manager remove": ["x", BYTES], "archive": [BYTES], "dev": ["--http", BYTES], "bench": [BYTES],
             "fsck": ["--data", folder], "audit verify": ["--data", folder], "fence": [f"none/{BYTES}", 1], "completion": [BYTES]}

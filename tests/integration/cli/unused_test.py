@@ -7,8 +7,9 @@ import sys
 from pathlib import Path
 from typing import Any
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
-from trio import Trio, await_condition, run_cases  # noqa: E402  (the path must be set first)
+sys.path[:0] = [str(Path(__file__).resolve().parents[1] / folder) for folder in ("", "releases")]
+from directories import DIRECTORIES, opened  # noqa: E402  (the paths must be set first)
+from trio import Trio, await_condition, run_cases  # noqa: E402
 
 
 def expect(actual: Any, wanted: Any) -> None:
@@ -85,6 +86,8 @@ def a_queue_is_removed_when_nothing_is_in_it() -> None:
 def tasks_of_a_removed_manager_are_discarded() -> None:
     with Trio(managers=2) as trio:
         lost = trio.produce("lost", ["a", "b", "c"], managers=trio.addresses(0))
+        dead, = trio.produce("grave", ["x"], managers=trio.addresses(0))
+        trio.baton("task", "kill", dead)
         kept = trio.produce("lost", ["d"], managers=trio.addresses(1))
         trio.managers[0].kill()
         other = trio.addresses(1)
@@ -94,12 +97,32 @@ def tasks_of_a_removed_manager_are_discarded() -> None:
             return subprocess.run(command, capture_output=True, timeout=60, check=False).returncode == 0
 
         await_condition(remove, 30, "the manager is down")
+        for task in (lost[0], dead):
+            for verb in (["payload"], ["retry"], ["retry", "--dry-run"]):  # None may wait for its timeout.
+                told = subprocess.run(trio.command("task", *verb, task, "--timeout", "1h", managers=other),
+                                      capture_output=True, text=True, timeout=60, check=False)
+                assert "data_loss" in told.stdout + told.stderr and told.returncode == 1, told
+        assert "redriven" not in trio.baton("task", "explain", dead, managers=other)
         foreseen = trio.baton("task", "discard", "-q", "lost", "--dry-run", "-o", "jsonl", managers=other).splitlines()
         expect([json.loads(row)["outcome"] for row in foreseen], ["would be dropped"] * 3)
         trio.baton("task", "discard", lost[0], managers=other)
         trio.baton("task", "discard", "-q", "lost", "--yes", managers=other)
         queue = json.loads(trio.baton("queue", "show", "lost", "-o", "json", managers=other))
         expect((queue["quarantined"], queue["ready"], queue["cancelled"]), (0, len(kept), 3))
+
+
+def no_new_queue_gets_a_name_that_urls_lack() -> None:
+    for name in (".", ".."):
+        for verb in (["produce", "-q", name], ["queue", "set", name, "--weight", 2], ["consume", "-q", name, "--wait", "5s"]):
+            code, _, err = run(*verb, stdin="x\n")
+            assert code == 2 and "no URL" in err, (verb, code, err)
+        expect(TRIO.queue(name), None)
+    TRIO.produce("...", ["x"])
+    with opened(DIRECTORIES / "0.2.0") as (trio, _):
+        trio.baton("queue", "set", ".", "--weight", 2)  # Feature level 5 still allows it.
+        trio.baton("center", "finalize", "--yes")
+        task, = trio.produce(".", ["x"])
+        expect(trio.consume(".", 1)[0]["id"], task)
 
 
 if __name__ == "__main__":
@@ -110,4 +133,5 @@ if __name__ == "__main__":
             a_redriven_task_counts_its_attempts_anew_for_everybody,
             a_queue_is_removed_when_nothing_is_in_it,
             tasks_of_a_removed_manager_are_discarded,
+            no_new_queue_gets_a_name_that_urls_lack,
         ])

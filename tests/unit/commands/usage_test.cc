@@ -34,7 +34,6 @@ TEST_CASE("wrong usage is exit code 2, says why, and asks nobody") {
       {"task", "retry", kTask, "--priority", "0"},
       {"task", "retry", kTask, "--with-completion"},
       {"task", "retry", kTask, "17592186044418", "--key", "k", "--yes"},
-      {"task", "ls"},
       {"task", "ls", "-q", "mail", "--state", "redy"},
       {"task", "ls", "-q", "mail", "--limit", "0"},
       {"task", "ls", "-q", "mail", "--limit", "5", "--all"},
