@@ -28,7 +28,7 @@ std::string_view without_port(std::string_view host) {
 void allow_origin(Exchange& exchange, std::string_view origin) {
   add_header(exchange.headers, "Access-Control-Allow-Origin", origin);
   add_header(exchange.headers, "Access-Control-Expose-Headers",
-             "Location, Retry-After, Preference-Applied");
+             "Location, Retry-After, Preference-Applied, Baton-Result-Cut");
   if (exchange.request.method != "OPTIONS") return;
   add_header(exchange.headers, "Access-Control-Allow-Methods", "GET, POST, PATCH, DELETE");
   add_header(exchange.headers, "Access-Control-Allow-Headers",

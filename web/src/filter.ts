@@ -14,6 +14,7 @@ const PARAMETERS = new Map([
   ["type:", "type"],
   ["name:", "name"],
   ["reason:", "reason"],
+  ["like:", "reasonLike"],
   ["age>", "olderThan"],
   ["age<", "newerThan"],
   ["attempts>", "minAttempts"],

@@ -24,6 +24,7 @@ void write_claims(JsonWriter& json, const std::vector<client::Delivery>& deliver
         .text_if_any("taskName", claim.options.name)
         .text_if_any("taskType", claim.options.type)
         .bytes("payload", claim.payload);
+    if (claim.time_limit > Millis(0)) json.seconds("timeLimit", claim.time_limit);
     if (!claim.checkpoint.empty()) json.bytes("checkpoint", claim.checkpoint);
     write_progress(json, claim.percent.value_or(0), claim.progress).end();
   }
@@ -188,6 +189,8 @@ Status complete_claim(Call& call) {
   std::string result = fields.bytes("result", "resultBase64").value_or("");
   client::AckOptions options{checked_text(fields, "resultType", fields.text("resultType")),
                              read_policy(fields, "onFailedChild")};
+  options.result_cut = fields.flag("resultCut").value_or(false);
+  options.writer_killed = fields.flag("writerKilled").value_or(false);
   client::ClaimWish next = read_wish(call, fields.queue("next").value_or(""));
   BATON_RETURN_IF_ERROR(fields.check());
   if (options.content_type.empty() && !result.empty() && fields.came_as_json("result"))

@@ -1,9 +1,9 @@
 // Handlers that list, count, redrive and discard dead tasks in bulk.
 
 #include <algorithm>
-#include <map>
 #include <memory>
 
+#include "client/admin/reason_groups.h"
 #include "gateway/http/api/call.h"
 #include "gateway/http/api/task_json.h"
 
@@ -64,46 +64,35 @@ std::string as_shown(std::string_view reason) {
 
 class ReasonCount final : public DeadWalk {
  public:
-  using DeadWalk::DeadWalk;
+  explicit ReasonCount(Call& call)
+      : DeadWalk(call), similar_(call.fields.flag("similar").value_or(false)) {}
 
  private:
   static constexpr std::size_t kGroupsMax = 200;
-  struct Group {
-    std::string queue;
-    std::string reason;
-    TaskId example;
-    std::uint64_t count = 0;
-  };
 
   void visit(const std::vector<client::TaskInfo>& tasks) override {
-    for (const client::TaskInfo& task : tasks) {
-      const auto [place, is_new] =
-          places_.emplace(task.queue + as_shown(task.reason), groups_.size());
-      if (is_new) groups_.push_back({task.queue, task.reason, task.task});
-      ++groups_[place->second].count;
-    }
+    for (const client::TaskInfo& task : tasks)
+      groups_.add(task, similar_ ? client::reason_pattern(task.reason) : as_shown(task.reason));
     go_on();
   }
 
   Response summary() override {
-    std::multimap<std::uint64_t, const Group*, std::greater<>> largest;
-    for (const Group& group : groups_) largest.emplace(group.count, &group);
-    while (largest.size() > kGroupsMax) largest.erase(std::prev(largest.end()));
     JsonWriter json;
     json.list("reasons");
-    for (const auto& [count, group] : largest) {
+    for (const client::ReasonGroups::Group& group : groups_.largest(kGroupsMax)) {
       json.object()
-          .text("queue", group->queue)
-          .text("reason", group->reason)
-          .number("count", count)
-          .id("example", group->example.value())
-          .end();
+          .text("queue", group.queue)
+          .text("reason", group.reason)
+          .number("count", group.count)
+          .id("example", group.example.value());
+      if (similar_) json.flag("varies", group.varies);
+      json.end();
     }
     return json.end().flag("more", !cursor_.empty() || groups_.size() > kGroupsMax).response();
   }
 
-  std::vector<Group> groups_;
-  std::map<std::string, std::size_t> places_;
+  const bool similar_;
+  client::ReasonGroups groups_;
 };
 
 class DeadAction final : public DeadWalk {

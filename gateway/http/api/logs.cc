@@ -126,28 +126,31 @@ class LogEvents : public std::enable_shared_from_this<LogEvents> {
 // Returns the text at the page's end, without a line whose beginning is missing.
 std::string last_lines_of(const LogPage& page) {
   std::string text;
+  bool lacks_beginning = false;
   for (const LogPiece& piece : page.pieces) {
     if (!piece.has_text()) text.clear();
+    if (text.empty()) lacks_beginning = piece.at.offset > 0;
+    const bool begins_attempt = piece.at.offset == 0 && !text.empty();
+    if (begins_attempt && !text.ends_with('\n')) text += '\n';
     text += piece.text;
   }
   const std::size_t line_end = text.find('\n');
-  if (line_end != std::string::npos && line_end + 1 < text.size() &&
-      page.pieces.back().end().offset > text.size())
+  if (line_end != std::string::npos && line_end + 1 < text.size() && lacks_beginning)
     text.erase(0, line_end + 1);
   return text;
 }
 
 void read_last_bytes(const Reply& reply, TaskId task, std::uint32_t bytes,
                      const std::function<void(std::string)>& done) {
-  reply.cluster.contents->admin().task_log({.task = task, .bytes_max = bytes, .last = true},
-                                           kAskTimeout, [=](const Result<LogPage>& page) {
-                                             if (reply.exchange->over()) return;
-                                             if (!page.ok()) return done("");
-                                             // Text that changes streams very often takes more than one page.
-                                             if (page.value().more && bytes >= 4)
-                                               return read_last_bytes(reply, task, bytes / 4, done);
-                                             done(last_lines_of(page.value()));
-                                           });
+  reply.cluster.contents->admin().task_log(
+      {.task = task, .bytes_max = bytes, .last = true, .all_attempts = true}, kAskTimeout,
+      [=](const Result<LogPage>& page) {
+        if (reply.exchange->over()) return;
+        if (!page.ok()) return done("");
+        // Text that changes streams very often takes more than one page.
+        if (page.value().more && bytes >= 4) return read_last_bytes(reply, task, bytes / 4, done);
+        done(last_lines_of(page.value()));
+      });
 }
 
 }  // namespace

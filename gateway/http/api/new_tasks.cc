@@ -196,9 +196,9 @@ Status retry_task(Call& call) {
         if (!reply.passes(task.status())) return;
         if (copy.queue.empty()) copy.queue = task.value().queue;
         if (copy.queue.empty())
-          return reply.exchange->refuse(
-              {{ErrorCode::kNotFound, "this task was not kept"},
-               "Set its queue to keep 'all', so that finished tasks can be retried."});
+          return reply.exchange->refuse({{ErrorCode::kNotFound, "this task was not kept"},
+                                         "Create the task anew. A queue's 'keep' settings decide "
+                                         "which tasks can be retried."});
         produce_one(reply, std::move(copy), "newTaskId", Millis(0));
       });
   return {};

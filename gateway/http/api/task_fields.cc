@@ -42,6 +42,10 @@ TaskOptions read_task_options(Fields& fields) {
     // Set all three limits, or a lower limit of the queue would end the task sooner.
     options.max_total_attempts = options.max_attempts = options.max_expiries = *retries + 1;
   }
+  for (const auto& [name, limit] : {std::pair("maxAttempts", &options.max_attempts),
+                                    std::pair("maxExpiries", &options.max_expiries),
+                                    std::pair("maxTotalAttempts", &options.max_total_attempts)})
+    *limit = fields.number(name, 1, kMaxAttemptsMax).value_or(*limit);
   options.delay = span("delay");
   options.not_before = fields.time("runAt").value_or(WallTime());
   if (options.delay > Millis(0) && options.not_before.ms != 0)

@@ -99,6 +99,9 @@ JsonWriter& write_task(JsonWriter& json, const client::TaskInfo& task) {
   if (task.state == client::TaskState::kClaimed) json.seconds("leaseLeft", task.lease_left);
   if (task.expires_in > Millis(0)) json.seconds("expiresIn", task.expires_in);
   if (task.has_result) json.number("resultBytes", task.result_bytes);
+  if (task.time_limit > Millis(0)) json.seconds("timeLimit", task.time_limit);
+  if (task.result_cut) json.flag("resultCut", true);
+  if (task.writer_killed) json.flag("writerKilled", true);
   if (task.checkpoint_bytes > 0) json.number("checkpointBytes", task.checkpoint_bytes);
   write_worker(json, task.consumer, task.session);
   return write_progress(json, task.percent, task.progress);

@@ -164,6 +164,7 @@ client::TaskFilter read_filter(Call& call) {
   filter.reason_has = fields.word("reason").value_or("");
   if (filter.reason_has.size() > kReasonBytesMax)
     fields.judge("reason", wrong("it has more than 1,024 bytes"));
+  filter.reason_like = fields.text("reasonLike");
   filter.created_before = ago("olderThan");
   filter.created_after = ago("newerThan");
   filter.attempts_min = fields.number("minAttempts", 0, UINT32_MAX).value_or(0);
@@ -220,9 +221,10 @@ Status show_result(Call& call) {
   BATON_RETURN_IF_ERROR(call.fields.check());
   call.reply.cluster.contents->admin().task_result(
       call.task, kAskTimeout, [reply = call.reply](Result<client::TaskResult> found) {
-        if (reply.passes(found.status()))
-          reply.exchange->respond(
-              raw_response(std::move(found.value().result), found.value().content_type));
+        if (!reply.passes(found.status())) return;
+        if (found.value().cut) add_header(reply.exchange->headers, "Baton-Result-Cut", "true");
+        reply.exchange->respond(
+            raw_response(std::move(found.value().result), found.value().content_type));
       });
   return {};
 }

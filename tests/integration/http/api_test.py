@@ -68,6 +68,55 @@ def what_was_cancelled_or_had_no_output_can_be_retried() -> None:
         task = copy
 
 
+def a_cancelled_task_is_retried_on_a_queue_that_keeps_only_results() -> None:
+    task = A.make("again", payload="x")
+    A(f"DELETE /tasks/{task}", status=202)
+    copy = B(f"POST /tasks/{task}/retry", status=201)["newTaskId"]
+    expect(B(f"GET /tasks/{copy}/payload"), b"x")
+
+
+def a_cut_result_says_so_and_has_no_type() -> None:
+    task = A.make("short")
+    A(f"POST {A.claim('short')['url']}/complete", {"result": "[1, 2", "resultType": "application/json", "resultCut": True})
+    expect(B(f"GET /tasks/{task}"), {"resultCut": True, "resultType": None, "writerKilled": None})
+    B(f"GET /tasks/{task}/result")
+    expect([B.headers["Baton-Result-Cut"], B.headers.get_content_type()], ["true", "text/plain"])
+    for verb in ("show", "result", "wait", "history"):
+        expect(TRIO.rows("task", verb, task)[-1], {"result_cut": True})
+    task = A.make("short")
+    A(f"POST {A.claim('short')['url']}/complete", {"writerKilled": True})
+    expect(B(f"GET /tasks/{task}"), {"resultCut": None, "writerKilled": True})
+    expect(TRIO.rows("task", "show", task)[0], {"writer_killed": True})
+
+
+def a_task_has_the_attempt_limits_of_the_manual() -> None:
+    for limit in ("maxAttempts", "maxTotalAttempts"):
+        task = A.make("limits", **{limit: 1})
+        A(f"POST {A.claim('limits')['url']}/fail")
+        expect(A(f"GET /tasks/{task}"), {"state": "dead"})
+    A("POST /tasks", {"maxExpiries": 0}, 400)
+    task = A.make("limits", maxExpiries=1, executionTimeout=0.5)
+    expect(A.claim("limits"), {"timeLimit": 0.5})
+    expect(await_state(task, "dead"), {"reason": "timeout after 0.5 s"})
+    expect(B(f"GET /tasks/{task}/history")["events"][-1], {"reason": "timeout after 0.5 s", "uncertain": True})
+    expect(A("POST /dead/discard?queue=limits&reason=timeout"), {"changed": 1})
+    A("POST /dead/discard?queue=limits")
+
+
+def reasons_are_exact_unless_similar_ones_are_asked_for() -> None:
+    reasons = ["no row 7", "no row 12", "exit code 1", "exit code 2"]
+    tasks = [A.make("similar") for _ in reasons]
+    for task, reason in zip(tasks, reasons):
+        A(f"POST /tasks/{task}/kill", {"reason": reason})
+    expect(len(A("GET /dead/reasons?queue=similar")["reasons"]), 4)
+    groups = A("GET /dead/reasons?queue=similar&similar=true")["reasons"]
+    expect([(one["count"], one["varies"]) for one in groups], [(2, True), (1, False), (1, False)])
+    expect(listed("queue=similar&reasonLike=no+row+1"), tasks[1::-1])
+    expect(A("POST /dead/discard?queue=similar", {"exactReason": "no row 1"}), {"changed": 0})
+    expect(A("POST /dead/discard?queue=similar", {"reasonLike": groups[0]["reason"]}), {"changed": 2})
+    A("POST /dead/discard?queue=similar")
+
+
 def a_key_makes_one_task_and_a_list_has_one_outcome_each() -> None:
     task = A.make("keys", payload="x", requestId="k")
     expect(B("POST /tasks", {"queue": "keys", "payload": "x"}, Idempotency_Key='"k"'),
@@ -123,7 +172,7 @@ def options_reach_the_ledger_and_lists_find_them() -> None:
     expect(A(f"GET /tasks/{first}"), {"priority": 9, "childrenOpen": 1})
     expect(A(f"GET /tasks/{later}"), {"status": "SCHEDULED", "runAt": "2100-01-01T00:00:00.000Z"})
     expect(A(f"GET /tasks/{behind}/explain"), {"waitsFor": first})
-    for query, wanted in {"orderKey=o": [first], "fairKey=f": [first], "type=t": [first], "minAttempts=1": [first],
+    for query, wanted in {"orderKey=o": [first], "fairKey=f": [first], "type=T": [first], "minAttempts=1": [first],
                           "name=w+y": [later], f"parent={first}": [child], "status=SCHEDULED": [behind, later],
                           "state=ready,claimed&newerThan=1h": [child, first], "olderThan=1h": []}.items():
         expect(listed(f"queue=opts&{query}"), wanted)
@@ -287,6 +336,10 @@ def a_log_is_read_in_pages_and_as_events() -> None:
         expect(api(f"{log}?cursor={cursor}"), {"pieces": [], "cursor": cursor})
         api(f"{log}?cursor=7", status=400)
         expect(api(f"GET /tasks/{task}"), {"logs": ["8", "9"]})
+        twice = api.make("default", taskType="SHELL", retryCount=1,
+                         payload='printf "try $BATON_ATTEMPT" >&2; echo delay 0s > "$BATON_NACK_FILE"; false')
+        trio.baton("task", "wait", twice, code=1)
+        expect(api(f"GET /tasks/{twice}"), {"logs": ["try 1", "try 2"]})
         trio.managers[0].kill()
         expect(api(log)["pieces"][0], {"unavailableBytes": 5, "manager": "m1"})
 
@@ -370,6 +423,7 @@ with Trio(managers=2, http=True) as TRIO:
     run_cases([
         a_task_goes_through_its_statuses_at_any_manager,
         what_was_cancelled_or_had_no_output_can_be_retried,
+        a_cancelled_task_is_retried_on_a_queue_that_keeps_only_results,
         a_key_makes_one_task_and_a_list_has_one_outcome_each,
         a_completion_claims_the_next_task_unless_it_is_refused,
         prefer_wait_answers_with_the_result,
@@ -378,6 +432,9 @@ with Trio(managers=2, http=True) as TRIO:
         dead_tasks_are_grouped_redriven_and_discarded,
         more_dead_tasks_than_one_request_takes_have_a_cursor,
         queues_are_set_paused_purged_and_removed,
+        a_cut_result_says_so_and_has_no_type,
+        a_task_has_the_attempt_limits_of_the_manual,
+        reasons_are_exact_unless_similar_ones_are_asked_for,
         events_go_on_without_a_gap_at_another_manager,
         attempts_that_fail_or_are_cut_off_count_together,
         agents_are_shown_and_steered_and_their_tasks_migrate,

@@ -85,11 +85,13 @@ suite("acting on the page", () => {
     await stateIs(page.locator("h1"), "ready");
   });
 
-  test("dead tasks are redriven and discarded by their exact reason", async (page) => {
-    await cluster.createDead("grave", 3, "timeout");
+  test("dead tasks are redriven and discarded by their reason, whatever its numbers", async (page) => {
+    await cluster.createDead("grave", 2, "timeout after 2 s");
+    await cluster.createDead("grave", 1, "timeout after 30 s");
     await cluster.createDead("grave", 2, "timeout of the database");
     await open(page, "dead");
     const timeouts = row(page, "timeout").filter({ hasNotText: "database" });
+    await sees(timeouts, "also with other numbers");
     await press(timeouts, "Redrive");
     await answer(page, "Run 3 dead tasks again?", "Yes, redrive");
     await timeouts.waitFor({ state: "detached" });

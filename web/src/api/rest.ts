@@ -86,7 +86,7 @@ export const api = {
   migrate: (id: string, how: { to?: string; token?: string; now?: boolean }) => post<Task>(`${task(id)}/migrate`, how),
   logs: (id: string, cursor?: string) => get<LogPage>(`${task(id)}/logs`, { cursor }),
 
-  deadGroups: () => get<{ reasons: DeadGroup[]; more: boolean }>("/dead/reasons"),
+  deadGroups: () => get<{ reasons: DeadGroup[]; more: boolean }>("/dead/reasons", { similar: "true" }),
 };
 
 /** Up to `wanted` tasks. The server may answer with short pages; at most `requests` of them are joined. */
@@ -115,7 +115,7 @@ export async function* actOnTasks(action: Action, ids: string[], dryRun: boolean
 export async function* actOnDead(action: "redrive" | "discard", group: DeadGroup, dryRun: boolean) {
   let cursor: string | undefined;
   do {
-    const body = { queue: group.queue, exactReason: group.reason, dryRun, cursor };
+    const body = { queue: group.queue, reasonLike: group.reason, dryRun, cursor };
     const part = await post<{ matched: number; changed: number; next?: string }>(`/dead/${action}`, body);
     yield part;
     cursor = part.next;

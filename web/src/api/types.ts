@@ -41,7 +41,10 @@ export interface Task {
   manager?: string;
   reason?: string;
   progress?: { percent: number; text: string };
+  payloadKept?: boolean;
   resultBytes?: number;
+  resultCut?: boolean;
+  writerKilled?: boolean;
   orderKey?: string;
   fairKey?: string;
   parent?: string;
@@ -107,6 +110,8 @@ export interface DeadGroup {
   reason: string;
   count: number;
   example: string;
+  /** Some of the tasks have other numbers in their reason. */
+  varies: boolean;
 }
 
 export interface Queue {

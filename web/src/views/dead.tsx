@@ -1,4 +1,4 @@
-// Dead tasks, grouped by queue and reason, to be redriven or discarded a group at a time.
+// Dead tasks, grouped by queue and similar reasons, to be redriven or discarded a group at a time.
 import { actOnGroup } from "../actions";
 import type { DeadGroup } from "../api/types";
 import { term } from "../filter";
@@ -11,7 +11,7 @@ import { number } from "../words/format";
 
 function groupColumns(): Column<DeadGroup>[] {
   const { actions, dead, labels, views } = words();
-  const tasksOf = (group: DeadGroup) => toTasks("state:dead", term("queue", group.queue), term("reason", group.reason));
+  const tasksOf = (group: DeadGroup) => toTasks("state:dead", term("queue", group.queue), term("like", group.reason));
   return [
     {
       head: views.tasks,
@@ -24,7 +24,12 @@ function groupColumns(): Column<DeadGroup>[] {
     },
     {
       head: labels.reason,
-      cell: ({ reason }) => (reason ? <bdi>{reason}</bdi> : <span class="muted">{dead.noReason}</span>),
+      cell: ({ reason, varies }) => (
+        <>
+          {reason ? <bdi>{reason}</bdi> : <span class="muted">{dead.noReason}</span>}
+          {varies && <span class="muted"> ({dead.varies})</span>}
+        </>
+      ),
     },
     { head: labels.queue, look: "w-m", cell: (group) => <QueueLink name={group.queue} /> },
     { head: dead.example, look: "w-id wide", cell: (group) => <TaskLink id={group.example} /> },

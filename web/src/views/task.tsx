@@ -52,6 +52,10 @@ function TaskFacts({ task, waitsFor }: { task: Task; waitsFor?: string }) {
           ),
         ],
         [labels.reason, task.reason],
+        [
+          names.notWhole,
+          [task.resultCut && names.resultCut, task.writerKilled && names.writerKilled].filter(Boolean).join(" "),
+        ],
         [names.waitsFor, link(waitsFor)],
         [labels.age, task.createdAt && <Age since={task.createdAt} />],
         [labels.priority, task.priority],
@@ -110,7 +114,7 @@ function Buttons({ task }: { task: Task }) {
           {actions[action].label}
         </button>
       ))}
-      {MAY_RETRY.includes(state) && (
+      {MAY_RETRY.includes(state) && task.payloadKept && (
         <button type="button" onClick={() => retry(taskId)}>
           {names.retry}
         </button>

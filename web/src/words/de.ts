@@ -172,6 +172,9 @@ export const de: Words = {
     beginning: (size) => `Dies sind die ersten ${size}.`,
     retry: "Als neue Aufgabe wiederholen",
     retried: "Dies ist die neue Aufgabe.",
+    notWhole: "Unvollständig",
+    resultCut: "Das Ergebnis wurde gekürzt.",
+    writerKilled: "Ein Prozess, der noch arbeitete, wurde am Ende abgebrochen.",
     checkpoint: "Zwischenstand",
     fromCheckpoint: "weiter ab dem Zwischenstand",
     migratingTo: "Zieht um zu",
@@ -225,6 +228,7 @@ export const de: Words = {
   },
   dead: {
     none: "Keine toten Aufgaben.",
+    varies: "auch mit anderen Zahlen",
     noReason: "ohne Angabe eines Grundes",
     example: "Beispiel",
     asList: "Als Liste zeigen",

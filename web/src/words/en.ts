@@ -171,6 +171,9 @@ export const en = {
     beginning: (size: string) => `The first ${size} are shown.`,
     retry: "Retry as a new task",
     retried: "This is the new task.",
+    notWhole: "Not whole",
+    resultCut: "The result was shortened.",
+    writerKilled: "A process that was still at work was killed at the end.",
     checkpoint: "Checkpoint",
     fromCheckpoint: "continues from its checkpoint",
     migratingTo: "Migrating to",
@@ -224,6 +227,7 @@ export const en = {
   },
   dead: {
     none: "No dead tasks.",
+    varies: "also with other numbers",
     noReason: "no reason given",
     example: "Example",
     asList: "Show as a list",

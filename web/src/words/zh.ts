@@ -170,6 +170,9 @@ export const zh: Words = {
     beginning: (size) => `仅显示前 ${size}。`,
     retry: "作为新任务重试",
     retried: "这是新建的任务。",
+    notWhole: "不完整",
+    resultCut: "结果已被截短。",
+    writerKilled: "结束时仍在运行的进程已被终止。",
     checkpoint: "检查点",
     fromCheckpoint: "从检查点继续",
     migratingTo: "迁移目标",
@@ -223,6 +226,7 @@ export const zh: Words = {
   },
   dead: {
     none: "没有死信任务。",
+    varies: "也包括数字不同的原因",
     noReason: "未说明原因",
     example: "示例",
     asList: "以列表显示",
