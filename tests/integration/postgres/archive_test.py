@@ -234,7 +234,7 @@ def timeouts_and_cut_results_are_recorded() -> None:
         once(trio)
         expect("SELECT content_type, result_cut, writer_killed FROM baton.results ORDER BY task",
                (None, True, False), ("application/json", False, False), (None, True, False), (None, False, True))
-        expect("SELECT t.reason, a.reason FROM baton.tasks t JOIN baton.attempts a USING (task) WHERE queue = 'slow'",
+        expect("SELECT t.reason, a.reason AS its FROM baton.tasks t JOIN baton.attempts a USING (task) WHERE queue = 'slow'",
                ("timeout after 0.1 s", "timeout after 0.1 s"))
 
 
