@@ -152,7 +152,7 @@ void Attempt::acknowledge(exec::LateWriter late) {
   unsaved_.reset();
   const auto ack = [this, late](std::size_t bytes_max) {
     result_ = exec::result_of(stdout_, bytes_max, late, context_.options.result_type);
-    if (result_.result_cut && bytes_max > 0) remark("the result is cut, since " + result_.cut_note);
+    if (!result_.cut_note.empty()) remark("the result is cut, since " + result_.cut_note);
     finish(Ending::kAck, result_.bytes);
   };
   if (stdout_.size() == 0) return ack(0);

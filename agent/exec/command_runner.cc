@@ -221,8 +221,7 @@ void CommandRunner::ack(const client::Claim& claim, const KeptOutput& output, st
                         LateWriter late) {
   const auto result =
       std::make_shared<const RunResult>(result_of(output, bytes_max, late, options_.result_type));
-  // A limit of 0 discards output on purpose.
-  if (result->result_cut && bytes_max > 0) say_and_log(claim, result->cut_note);
+  if (!result->cut_note.empty()) say_and_log(claim, result->cut_note);
   claim.ack(result->bytes, result->ack_options(),
             [this, claim, result](const client::OperationResult& answer) {
               if (events_.answered(claim, answer)) return events_.ended(claim, "done", *result);

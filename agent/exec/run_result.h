@@ -17,9 +17,15 @@ struct RunResult {
   bool result_cut = false;
   bool writer_killed = false;
   std::uint64_t left_out = 0;
-  std::string cut_note;  // With `result_cut`, a sentence for people.
+  // With `result_cut`, a sentence for people. A limit of 0 discards output on purpose, so then this
+  // is empty, and the task is not marked.
+  std::string cut_note;
 
-  [[nodiscard]] client::AckOptions ack_options() const { return {.content_type = content_type}; }
+  [[nodiscard]] client::AckOptions ack_options() const {
+    return {.content_type = content_type,
+            .result_cut = !cut_note.empty(),
+            .writer_killed = writer_killed};
+  }
 };
 
 // REQUIRES: bytes_max <= kResultBytesMax.
