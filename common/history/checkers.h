@@ -62,8 +62,10 @@ struct Linearizability {
 };
 Linearizability check_linearizability(const History& history, LinearizabilityOptions options = {});
 
-// C6 produced once: (producer, number) pairs and tasks correspond one to one.
-std::vector<Violation> check_identity(const History& history);
+// C6 produced once: (producer, number) pairs and tasks correspond one to one. It ignores the
+// deliveries for which `revived` is true.
+using Revived = std::function<bool(const Event& delivery)>;
+std::vector<Violation> check_identity(const History& history, const Revived& revived = {});
 
 // C7 payloads arrive as they were produced.
 std::vector<Violation> check_payloads(const History& history);

@@ -5,7 +5,7 @@
 
 namespace baton::check {
 
-std::vector<Violation> check_identity(const History& history) {
+std::vector<Violation> check_identity(const History& history, const Revived& revived) {
   std::unordered_map<Item, TaskId, ItemHash> task_of;
   std::unordered_map<TaskId, Item> item_of_task;
   std::vector<Violation> found;
@@ -14,7 +14,7 @@ std::vector<Violation> check_identity(const History& history) {
         event.outcome == Outcome::kOk &&
         (event.action == Action::kProduce || event.action == Action::kDelivery) &&
         event.producer != 0;
-    if (!names_both) continue;
+    if (!names_both || (event.action == Action::kDelivery && revived && revived(event))) continue;
     const Item item = item_of(event);
     const auto [task, first_task] = task_of.try_emplace(item, event.task);
     if (!first_task && task->second != event.task) {

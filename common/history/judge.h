@@ -19,6 +19,7 @@ struct JudgeOptions {
   bool healed = false;                        // consumers had time after the last fault (C8)
   Explained explained = {};                   // final states that C1 and C8 accept
   std::function<bool(TaskId)> redriven = {};  // tasks whose attempts may restart (C2)
+  Revived revived = {};                       // lost payloads that a restore brought back (C6)
   LinearizabilityOptions order{};             // C5
 };
 

@@ -211,6 +211,17 @@ TEST_CASE("C6 finds a task that two items were told") {
              Contains("C6: task 12 is both item 1/2 and item 1/3"));
 }
 
+TEST_CASE("C6 excuses a revived delivery, and neither another one nor a confirmation") {
+  const Revived revived = [](const Event& event) { return event.task == TaskId(12); };
+  Story story = good_run();
+  story.delivered(12, 9, 201, 1, 3);
+  CHECK(check_identity(story.history(), revived).empty());
+
+  story.delivered(44, 10, 201, 1, 2);
+  CHECK_THAT(only(check_identity(story.history(), revived)),
+             Contains("C6: item 1/2 is both task 12 and task 44"));
+}
+
 TEST_CASE("C6 finds two tasks of an item whose outcome stayed unknown") {
   Story story;
   story.ended(story.produce(1, 7), Outcome::kUnknown);

@@ -249,6 +249,7 @@ void SimDaemon::excuse_dropped_tasks() {
   if (!tasks) return;
   world_.trace(host_ + " has dropped and kept a damaged commit");
   world_.sometimes.happened("damaged commit dropped and kept");
+  if (!world_.finalized) dropped_before_final_.insert(tasks->begin(), tasks->end());
   world_.dropped.merge(*tasks);
 }
 
@@ -301,6 +302,7 @@ void SimDaemon::bury(bool power_cut, Duration back_after) {
     world_.make_uncertain(good_until_, world_.scheduler.now());
     set_disk(*std::exchange(good_disk_, std::nullopt));
     flipped_.reset();
+    world_.revived.merge(std::exchange(dropped_before_final_, {}));
   }
   was_cut_ = was_cut_ || power_cut;
   start_later(back_after);

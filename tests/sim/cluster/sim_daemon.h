@@ -8,6 +8,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -111,6 +112,7 @@ class SimDaemon {
   std::optional<PayloadBit> flipped_;  // since the last start
   std::optional<SimDisk> good_disk_;   // as it was before it was damaged
   SimTime good_until_{0};
+  std::set<StoredPayload> dropped_before_final_;  // since then
   bool restore_good_disk_ = false;
   SimTime slow_until_{0};
   Duration slow_sync_max_{};

@@ -158,6 +158,9 @@ void judge_run(const SimWorld& world, const check::History& history, SimVerdict&
                               .twice_allowed = world.copy_took_over,
                               .dead_allowed = true,
                               .healed = true};
+  options.revived = [&world](const check::Event& delivery) {
+    return world.revived.contains({delivery.task, delivery.content});
+  };
   if (world.plan.life.on) {
     options.explained = [&life](TaskId task, check::FinalState state) {
       return life.explains(task, state);

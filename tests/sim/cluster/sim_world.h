@@ -85,6 +85,10 @@ struct SimWorld {
   std::vector<SimFailure> failures;
   std::vector<std::pair<SimTime, SimTime>> uncertain;
   std::set<StoredPayload> dropped;  // in a damaged commit that its manager has kept in a file
+  // Those that were dropped below level 6, and then came back with an older disk. Their ids may
+  // belong to other tasks by then, which then get these payloads (docs/guarantees.md).
+  std::set<StoredPayload> revived;
+  bool finalized = plan.first_level == kFeatureLevelNewest;
   // A copy of a directory registered while the original was cut off. Tasks that the original had
   // stored but not reported may since have been stored elsewhere (docs/internals/models, "What the
   // rules do not promise").
