@@ -22,6 +22,7 @@ BootOptions boot_options(const SimPlan& plan) {
 
 SimCluster::SimCluster(SimWorld& world) : world_(world) {
   center_ = std::make_unique<SimDaemon>(world, "center", boot_center(boot_options(world.plan)));
+  center_->when_logged("upgrade is final", [&world] { world.finalized = true; });
   std::vector<std::string> addresses;
   for (std::size_t i = 0; i < world.plan.managers; i++) {
     const std::string host = manager_host(i);
