@@ -33,9 +33,11 @@ void TimeLimit::aim_at(Millis limit) {
                                           : loop_.call_at(end, [this] { pass(); });
 }
 
-// An operator may have raised the queue's attempt timeout to save this very task.
 void TimeLimit::ask_again() {
   timer_ = loop_.call_at(began_ + limit_, [this] { pass(); });
+  // The ledger dates a claim by its last tick, so it may end this one as early as at the limit.
+  claim_.extend(kLeaseMin);
+  // An operator may have raised the queue's attempt timeout to save this very task.
   admin_.task(claim_.delivery().task, kAskBefore,
               [this, alive = std::weak_ptr(alive_)](const Result<client::TaskInfo>& task) {
                 if (alive.expired() || has_passed_ || !task.ok()) return;

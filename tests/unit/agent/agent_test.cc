@@ -102,6 +102,13 @@ TEST_CASE("an agent stops a program at its time limit, and keeps the claim until
   CHECK(next.time_limit_ms() == 200);
 }
 
+TEST_CASE("an agent extends a claim before its time limit, at which the ledger might end it") {
+  OneAgent world({}, 1500);
+  world.run_for(600ms);
+  CHECK(answer_operation(world.manager()).kind() == v1::EXTEND);
+  CHECK_FALSE(world.machine.stopped);
+}
+
 TEST_CASE("an agent goes by a time limit that was raised while the program ran") {
   OneAgent world({}, 1500);
   const MonoTime began = world.now() - 50ms;
