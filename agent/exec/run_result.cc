@@ -17,6 +17,7 @@ RunResult result_of(const KeptOutput& output, std::size_t bytes_max, LateWriter 
                       " bytes is more than the " + std::to_string(bytes_max) +
                       " that its queue keeps: " + std::to_string(cut.left_out) + " are left out";
   }
+  result.marked_cut = result.result_cut ? bytes_max > 0 : late == LateWriter::kOfResult;
   if (!result.result_cut && late != LateWriter::kOfResult) result.content_type = content_type;
   return result;
 }

@@ -17,14 +17,12 @@ struct RunResult {
   bool result_cut = false;
   bool writer_killed = false;
   std::uint64_t left_out = 0;
-  // With `result_cut`, a sentence for people. A limit of 0 discards output on purpose, so then this
-  // is empty, and the task is not marked.
+  // With `result_cut`, a sentence for people, unless the limit is 0 and discards output on purpose.
   std::string cut_note;
+  bool marked_cut = false;  // There is such a note, or the killed writer still had the output.
 
   [[nodiscard]] client::AckOptions ack_options() const {
-    return {.content_type = content_type,
-            .result_cut = !cut_note.empty(),
-            .writer_killed = writer_killed};
+    return {.content_type = content_type, .result_cut = marked_cut, .writer_killed = writer_killed};
   }
 };
 

@@ -291,7 +291,7 @@ def what_was_cut_does_not_look_whole() -> None:
         remarks = re.findall(r"^\[baton: .*", log_of(row["id"]), re.MULTILINE)
         assert [words in remark for remark in remarks] == ([True] if words else []), (row, remarks)
         assert (row["state"], row.get("content_type")) == ("done", "application/json" if is_json else None), row
-        assert (row.get("result_cut", False), row.get("writer_killed", False)) == (words == cases[1][1], words == "outlasted"), row
+        assert (row.get("result_cut", False), row.get("writer_killed", False)) == (not is_json, words == "outlasted"), row
     # Such a queue discards output on purpose.
     TRIO.baton("queue", "set", "mute", "--output-bytes", 0, "--keep", "all")
     with agent("mute"):
