@@ -19,7 +19,6 @@ bool is_refusal(ErrorCode code) {
     case ErrorCode::kNotFound:
     case ErrorCode::kConflict:
     case ErrorCode::kClaimSuperseded:
-    case ErrorCode::kDataLoss:  // the original of a copy
     case ErrorCode::kDenied:
     case ErrorCode::kUnauthenticated:
     case ErrorCode::kTooLarge:

@@ -27,7 +27,9 @@ Status verdict(const Status& status, const v1::ChannelAnswer& answer) {
     case v1::DONE:
     case v1::DEAD:
     case v1::CANCELLED:
-      BATON_RETURN_IF_ERROR(check_payload_exists(answer));
+      // Not data_loss, which producers repeat until their timeout.
+      if (const Status gone = check_payload_exists(answer); !gone.ok())
+        return Status(ErrorCode::kNotFound, gone.message());
       // Follow the ledger even if the record still exists, so that the outcome does not depend on
       // when garbage is collected.
       if (task.payload_kept()) return {};
@@ -38,7 +40,6 @@ Status verdict(const Status& status, const v1::ChannelAnswer& answer) {
               : "the payload is not kept: queue " + task.queue() +
                     " keeps the payloads of finished tasks only if it is set to keep all");
     case v1::QUARANTINED:
-      if (answer.manager_removed()) return check_payload_exists(answer);
       return Status(ErrorCode::kConflict, "the task is quarantined: its payload cannot be read");
     case v1::VOID:
       return Status(ErrorCode::kNotFound, "the task is void: it was never created");

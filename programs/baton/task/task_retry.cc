@@ -32,8 +32,6 @@ struct RetryOptions {
 Status check_copyable(const client::TaskInfo& task) {
   using client::TaskState;
   if (task.queue.empty()) return {ErrorCode::kNotFound, "this task is no longer kept"};
-  if (task.manager.empty() && !task.payload_kept && task.state != TaskState::kClaimed)
-    return {ErrorCode::kDataLoss, "the manager that stored the payload was removed"};
   const bool ended = task.state == TaskState::kDone || task.state == TaskState::kDead ||
                      task.state == TaskState::kCancelled;
   if (ended && !task.payload_kept) {

@@ -97,11 +97,11 @@ def tasks_of_a_removed_manager_are_discarded() -> None:
             return subprocess.run(command, capture_output=True, timeout=60, check=False).returncode == 0
 
         await_condition(remove, 30, "the manager is down")
-        for task in (lost[0], dead):
-            for verb in (["payload"], ["retry"], ["retry", "--dry-run"]):  # None may wait for its timeout.
+        for task, of_copy in ((lost[0], ("conflict", 4)), (dead, ("not_found", 3))):
+            for verb, (code, status) in ((["payload"], ("data_loss", 1)), (["retry"], of_copy), (["retry", "--dry-run"], of_copy)):
                 told = subprocess.run(trio.command("task", *verb, task, "--timeout", "1h", managers=other),
-                                      capture_output=True, text=True, timeout=60, check=False)
-                assert "data_loss" in told.stdout + told.stderr and told.returncode == 1, told
+                                      capture_output=True, text=True, timeout=60, check=False)  # None may wait.
+                assert code in told.stdout + told.stderr and told.returncode == status, told
         assert "redriven" not in trio.baton("task", "explain", dead, managers=other)
         foreseen = trio.baton("task", "discard", "-q", "lost", "--dry-run", "-o", "jsonl", managers=other).splitlines()
         expect([json.loads(row)["outcome"] for row in foreseen], ["would be dropped"] * 3)

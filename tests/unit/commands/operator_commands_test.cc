@@ -193,7 +193,6 @@ TEST_CASE("a dry run of retry makes nothing, and tells which tasks could be copi
     const std::uint64_t task = query.task_show().task();
     v1::TaskInfo info = task_of(task, task == kOther + 1 ? v1::CLAIMED : v1::DONE);
     info.set_payload_kept(task == FakeCluster::kFirstTask);
-    info.set_manager("m1");
     return answer_with(info);
   };
   const Ran ran = run_baton({"task", "retry", kTask, "17592186044418", "17592186044419",
