@@ -40,8 +40,14 @@ void keep_finished_row(Work& work, std::uint32_t slot, TaskState state, Cause ca
   row.state = state;
   row.deadline_ms = work.now_ms();
   row.set_result(result);
-  row.keeps_payload = tables.queues[facts.queue].settings.keep == KeepFinished::kAll ||
-                      (work.since(Rules::k6) && cause == Cause::kCancelled);  // to be retried
+  const QueueSettings& settings = tables.queues[facts.queue].settings;
+  row.keeps_payload = settings.keep == KeepFinished::kAll;
+  if (!row.keeps_payload && work.since(Rules::k6) && cause == Cause::kCancelled) {
+    // For a retry. A payload that can never fit would only push out every result.
+    row.keeps_payload = true;
+    if (settings.keep_bytes > 0 && finished_bytes(tables, slot) > settings.keep_bytes)
+      row.keeps_payload = false;
+  }
   keep_origin(work, row.task, facts);
   forget_options(work, facts);
   row.options = row.order_key = row.fair_key = kNoSlot;

@@ -97,8 +97,10 @@ void Oracle::remember(TaskId id, Cause cause) {
   }
   task.kept = true;
   if (since(Rules::k5)) task.kept_parent = task.options.parent;
+  const std::uint64_t room = queue.settings.keep_bytes;
+  const bool fits = room == 0 || std::uint64_t{task.bytes} + task.result.bytes <= room;
   task.keeps_payload =
-      keep == KeepFinished::kAll || (since(Rules::k6) && cause == Cause::kCancelled);
+      keep == KeepFinished::kAll || (since(Rules::k6) && cause == Cause::kCancelled && fits);
   task.deadline = now;
   queue.finished.push_back(id);
   forget_surplus(task.queue);

@@ -313,6 +313,20 @@ TEST_CASE(
   CHECK(ledger.ledger().outcome_totals().cancelled == (rules == Rules::k6 ? 4 : 3));
 }
 
+TEST_CASE("a cancelled payload that exceeds keep_bytes pushes nothing out") {
+  LedgerDriver ledger;
+  const TestManager m = ledger.manager(1);
+  REQUIRE(ledger.set({.keep_bytes = 5}).ok());
+  const TaskId first = ledger.add(m);
+  const TaskId second = ledger.add(m);
+  ledger.act(TaskAction::kCancel, first);
+  ledger.act(TaskAction::kCancel, second);
+  for (const TaskId task : {first, second}) {
+    CHECK(ledger.view(task).queue == "q");
+    CHECK_FALSE(ledger.view(task).payload_kept);
+  }
+}
+
 TEST_CASE("an explanation advises a redrive only of a task that can be redriven") {
   LedgerDriver ledger;
   const TestManager m = ledger.manager(1);
