@@ -39,6 +39,14 @@ void count_cut_off(Work& work, TaskRow& row) {
   if (work.since(Rules::k5)) ++work.tables.counters.outcomes.uncertain;
 }
 
+// The same for an attempt that an operator ended, which uses up none of the task's expiries.
+const TaskRow& count_taken_away(Work& work, std::uint32_t slot) {
+  ++work.tables.counters.outcomes.uncertain;
+  TaskRow& row = work.tables.rows.edit(slot);
+  if (work.since(Rules::k6) && row.taken_away < TaskRow::kTakenAwayMax) ++row.taken_away;
+  return row;
+}
+
 // Holds a task whose attempt was cut off, if its queue wants that. Returns true if it did.
 bool hold_if_wanted(Work& work, const TaskRow& row, Cause cause, std::string_view reason = {}) {
   const QueueSettings& settings = work.tables.queues[row.queue].settings;
@@ -139,16 +147,12 @@ void requeue_migrating(Work& work, std::uint32_t slot, Cause cause) {
 
 void take_claim_away(Work& work, std::uint32_t slot) {
   tell_lost(work, slot, LostCause::kMigrated);
-  ++work.tables.counters.outcomes.uncertain;
-  TaskRow& row = work.tables.rows.edit(slot);
-  if (work.since(Rules::k6) && row.taken_away < TaskRow::kTakenAwayMax) ++row.taken_away;
-  if (!hold_if_wanted(work, row, Cause::kMigrationForced))
+  if (!hold_if_wanted(work, count_taken_away(work, slot), Cause::kMigrationForced))
     requeue_migrating(work, slot, Cause::kMigrationForced);
 }
 
 void end_restored_claim(Work& work, std::uint32_t slot) {
-  ++work.tables.counters.outcomes.uncertain;
-  if (!hold_if_wanted(work, work.tables.rows[slot], Cause::kRestored))
+  if (!hold_if_wanted(work, count_taken_away(work, slot), Cause::kRestored))
     requeue(work, slot, Cause::kRestored);
 }
 

@@ -167,6 +167,7 @@ void Oracle::restore(Generation next) {
   for (const TaskId id : claimed_) claims[{tasks[id].deadline, tasks[id].token}] = id;
   for (const auto& [end, id] : claims) {
     OracleTask& task = tasks[id];
+    ++task.taken_away;
     if (queue_of(task).settings.on_uncertain == OnUncertain::kHold && !is_gone(id)) {
       task.reason.reset();
       move(id, TaskState::kHeld, Cause::kRestored, task.token, task.session);

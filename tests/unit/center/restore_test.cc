@@ -53,6 +53,7 @@ TEST_CASE("a restore ends all claims, and gives higher tokens and shard ids than
   CHECK(w.effects().transitions.at(0).cause == Cause::kRestored);
   CHECK(w.state(plain.task) == TaskState::kReady);
   CHECK(w.view(plain.task).expiries == 0);
+  CHECK(w.view(plain.task).uncertain == 1);
   CHECK(w.state(careful.task) == TaskState::kHeld);
   CHECK(w.ledger().outcome_totals().uncertain == 2);
   CHECK(w.ledger().online().empty());
