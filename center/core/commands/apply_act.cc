@@ -68,17 +68,7 @@ void redrive(Work& work, TaskId task, const TaskFacts& facts) {
 
 Status act_redrive(Work& work, TaskId task, const TaskFacts& facts) {
   if (facts.state != TaskState::kDead) return conflict(facts, "not dead");
-  const Shard& shard = work.tables.members.shard(task.shard());
-  if (shard.is_gone(task.offset())) return {ErrorCode::kDataLoss, "its payload is gone"};
-  const OptionsRow* options = options_of(work.tables, facts);
-  if (options != nullptr && options->unborn)
-    return {ErrorCode::kConflict, "it waits for the ack of its parent, which is still running"};
-  const Family* family = work.tables.families.families.find(task);
-  if (is_acked(work.tables, facts) && family != nullptr && family->failed > 0 &&
-      policy_of_parent(work.tables, task, facts) == FailurePolicy::kFail) {
-    return {ErrorCode::kConflict,
-            "it is dead because of its children: redrive those first, or copy it"};
-  }
+  BATON_RETURN_IF_ERROR(may_redrive(work.tables, task, facts));
   redrive(work, task, facts);
   return {};
 }
@@ -173,6 +163,21 @@ ActedItem act_on(Work& work, TaskId task, const ActOn& command) {
 }
 
 }  // namespace
+
+Status may_redrive(const Tables& tables, TaskId task, const TaskFacts& facts) {
+  const Shard& shard = tables.members.shard(task.shard());
+  if (shard.is_gone(task.offset())) return {ErrorCode::kDataLoss, "its payload is gone"};
+  const OptionsRow* options = options_of(tables, facts);
+  if (options != nullptr && options->unborn)
+    return {ErrorCode::kConflict, "it waits for the ack of its parent, which is still running"};
+  const Family* family = tables.families.families.find(task);
+  if (is_acked(tables, facts) && family != nullptr && family->failed > 0 &&
+      policy_of_parent(tables, task, facts) == FailurePolicy::kFail) {
+    return {ErrorCode::kConflict,
+            "it is dead because of its children: redrive those first, or copy it"};
+  }
+  return {};
+}
 
 ActOutcome apply_act(Work& work, const ActOn& command) {
   ActOutcome outcome;

@@ -2,8 +2,12 @@
 #pragma once
 
 #include "center/core/tables/work.h"
+#include "center/core/tasks/task_facts.h"
 
 namespace baton::center {
+
+// Returns why a dead task cannot be redriven now, or ok.
+Status may_redrive(const Tables& tables, TaskId task, const TaskFacts& facts);
 
 // Returns one outcome per task: ok, not_found, unavailable (its manager has not reported it yet) or
 // conflict (its state does not allow the action). Cancelling a cancelled task that is still kept,

@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "center/core/commands/apply_act.h"
 #include "center/core/commands/apply_queues.h"
 #include "center/core/ledger.h"
 #include "center/core/queries/explain_routing.h"
@@ -53,8 +54,7 @@ class Explainer {
         return {ExplainCode::kDead,
                 "it is dead after " + count_of(view_.failures, "failure", "failures") + " and " +
                     count_of(view_.expiries, "lost attempt", "lost attempts") + because() +
-                    (view_.payload_kept ? "; it stays until it is redriven or discarded"
-                                        : "; its payload is gone, so it can only be discarded"),
+                    way_out_of_death(),
                 {}};
       case TaskState::kQuarantined:
         return {ExplainCode::kQuarantined, "its payload cannot be served" + because(), {}};
@@ -79,6 +79,12 @@ class Explainer {
   }
 
  private:
+  std::string way_out_of_death() const {
+    if (!view_.payload_kept) return "; its payload is gone, so it can only be discarded";
+    const Status may = may_redrive(tables_, task_, facts_);
+    return may.ok() ? "; it stays until it is redriven or discarded" : "; " + may.message();
+  }
+
   std::string because() const { return view_.reason.empty() ? "" : " (" + view_.reason + ")"; }
 
   std::string migration() const {
@@ -136,11 +142,11 @@ class Explainer {
     const TaskId other = first_dependency();
     if (options != nullptr && options->after_failed > 0 &&
         options->after_failed == options->after_open) {
-      const bool may_redrive = is_known(other) && state_of(tables_, other) == TaskState::kDead &&
-                               task_view(tables_, other).payload_kept;
+      const bool may = is_known(other) && state_of(tables_, other) == TaskState::kDead &&
+                       may_redrive(tables_, other, facts_of(tables_, other)).ok();
       return {ExplainCode::kDecision,
               std::string("a task that it runs after failed: ") +
-                  (may_redrive ? "redrive that task, or " : "") + "resume or kill this one",
+                  (may ? "redrive that task, or " : "") + "resume or kill this one",
               other};
     }
     std::string sentence =

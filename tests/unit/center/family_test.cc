@@ -134,6 +134,8 @@ TEST_CASE("the parent's policy decides what a failed child means") {
     w.kill(first);
     CHECK(w.state(w.parent.task) == TaskState::kDead);
     CHECK(w.world.act(TaskAction::kRedrive, w.parent.task).status.code() == ErrorCode::kConflict);
+    CHECK_THAT(w.world.ledger().explain(w.parent.task).value().sentence,
+               Catch::Contains("redrive those first"));
     REQUIRE(w.world.act(TaskAction::kRedrive, first.task).status.ok());
     REQUIRE(w.world.act(TaskAction::kRedrive, w.parent.task).status.ok());
     // The parent was acked, so it waits for its children and is never granted again.

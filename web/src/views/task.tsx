@@ -106,10 +106,11 @@ function MigrateButton({ task, holder }: { task: Task; holder: string }) {
 function Buttons({ task }: { task: Task }) {
   const { taskId, state, worker } = task;
   const { actions, task: names } = words();
+  const offered = actionsFor([state]).filter((action) => action !== "redrive" || task.payloadKept);
   return (
     <div class="buttons">
       {state === "claimed" && worker && <MigrateButton task={task} holder={worker} />}
-      {actionsFor([state]).map((action) => (
+      {offered.map((action) => (
         <button key={action} type="button" onClick={() => actOnChosen(action, [taskId])}>
           {actions[action].label}
         </button>
