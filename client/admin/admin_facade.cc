@@ -185,11 +185,16 @@ void AdminFacade::list_tasks(std::string queue, TaskState state, TaskFilter filt
   list.set_state(static_cast<v1::TaskState>(state));
   list.set_limit(limit);
   list.set_cursor(std::move(cursor));
+  std::optional<std::string> pattern;
+  if (filter.reason_like) pattern = reason_pattern(*filter.reason_like);
+  if (pattern && filter.reason_has.empty()) filter.reason_has = common_text(*pattern);
   baton::to_wire(filter, &list);
   ask<TaskPage>(std::move(query), timeout, std::move(done),
-                [like = std::move(filter.reason_like)](const v1::Answer& answer, std::string_view) {
+                [pattern = std::move(pattern)](const v1::Answer& answer, std::string_view) {
                   TaskPage page = read_task_page(answer);
-                  if (like) keep_similar(page.tasks, *like);
+                  std::erase_if(page.tasks, [&](const TaskInfo& task) {
+                    return pattern && reason_pattern(task.reason) != *pattern;
+                  });
                   return page;
                 });
 }

@@ -4,6 +4,7 @@
 #include <array>
 #include <functional>
 
+#include "common/base/limits.h"
 #include "common/base/text/utf8.h"
 
 namespace baton::client {
@@ -67,8 +68,10 @@ std::string reason_pattern(std::string_view reason) {
     } else if (reason.substr(0, length).find_first_of(kDigits) != std::string_view::npos) {
       add_number(pattern);
     } else if (character != 0 && !reason.starts_with(kReplacement)) {
-      // JSON shows invalid bytes as U+FFFD, and a caller must be able to name a reason as shown.
       pattern += reason.substr(0, length);
+    } else if (!pattern.ends_with(kReplacement)) {
+      // JSON shows invalid bytes as U+FFFD, and a caller must be able to name a reason as shown.
+      pattern += kReplacement;
     }
     in_word = is_letter_or_digit(reason[length - 1]);
     reason.remove_prefix(length);
@@ -76,9 +79,16 @@ std::string reason_pattern(std::string_view reason) {
   return pattern;
 }
 
-void keep_similar(std::vector<TaskInfo>& tasks, std::string_view reason) {
-  const std::string wanted = reason_pattern(reason);
-  std::erase_if(tasks, [&](const TaskInfo& task) { return reason_pattern(task.reason) != wanted; });
+std::string common_text(std::string_view pattern) {
+  std::string_view longest;
+  while (!pattern.empty()) {
+    const std::string_view part =
+        pattern.substr(0, std::min(pattern.find('#'), pattern.find(kReplacement)));
+    if (part.size() > longest.size()) longest = part;
+    pattern.remove_prefix(part.size());
+    if (!pattern.empty()) pattern.remove_prefix(utf8_length(pattern));
+  }
+  return std::string(longest.size() <= kReasonBytesMax ? longest : "");
 }
 
 void ReasonGroups::add(const TaskInfo& task, std::string key) {

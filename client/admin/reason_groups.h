@@ -17,8 +17,8 @@ namespace baton::client {
 // UUIDs become '#', except for exit codes and signals.
 std::string reason_pattern(std::string_view reason);
 
-// Removes the tasks whose reason has another pattern than `reason`.
-void keep_similar(std::vector<TaskInfo>& tasks, std::string_view reason);
+// Returns a text that every reason with this pattern contains, by which the center can filter.
+std::string common_text(std::string_view pattern);
 
 class ReasonGroups {
  public:

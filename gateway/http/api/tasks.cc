@@ -165,6 +165,8 @@ client::TaskFilter read_filter(Call& call) {
   if (filter.reason_has.size() > kReasonBytesMax)
     fields.judge("reason", wrong("it has more than 1,024 bytes"));
   filter.reason_like = fields.text("reasonLike");
+  if (filter.reason_like && filter.reason_like->size() > 3 * kReasonBytesMax)  // U+FFFD for a byte
+    fields.judge("reasonLike", wrong("it is longer than any reason"));
   filter.created_before = ago("olderThan");
   filter.created_after = ago("newerThan");
   filter.attempts_min = fields.number("minAttempts", 0, UINT32_MAX).value_or(0);

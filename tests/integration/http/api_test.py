@@ -112,6 +112,8 @@ def reasons_are_exact_unless_similar_ones_are_asked_for() -> None:
     groups = A("GET /dead/reasons?queue=similar&similar=true")["reasons"]
     expect([(one["count"], one["varies"]) for one in groups], [(2, True), (1, False), (1, False)])
     expect(listed("queue=similar&reasonLike=no+row+1"), tasks[1::-1])
+    expect([task["taskId"] for task in A("GET /tasks?queue=similar&reasonLike=no+row+1&limit=1")["tasks"]], [tasks[1]])
+    A("POST /dead/discard?queue=similar", {"reasonLike": "x" * 4000}, 400)
     expect(A("POST /dead/discard?queue=similar", {"exactReason": "no row 1"}), {"changed": 0})
     expect(A("POST /dead/discard?queue=similar", {"reasonLike": groups[0]["reason"]}), {"changed": 2})
     A("POST /dead/discard?queue=similar")

@@ -17,8 +17,14 @@ TEST_CASE("reasons that differ only in numbers have one pattern") {
              {"10.0.0.1:80 refused.", "192.168.7.20:5432 refused."},
              {"no 123e4567-e89b-12d3-a456-426614174000", "no abcdefab-cafe-4bad-beef-00000000000f"},
              {"at 2026-12-24T18:00:00Z", "at 2027-01-02T03:04:05.678Z"},
-             {"caf\xe9 1", "caf\xef\xbf\xbd 2"}})
+             {"caf\xe9 1", "caf\xef\xbf\xbd 2"},
+             {"a\xf0\x9f long end", "a\xef\xbf\xbd long end"}}) {
     CHECK(reason_pattern(a) == reason_pattern(b));
+    const std::string common = common_text(reason_pattern(a));
+    CHECK_FALSE(common.empty());
+    CHECK_THAT(a, Catch::Contains(common));
+    CHECK_THAT(b, Catch::Contains(common));
+  }
 }
 
 TEST_CASE("exit codes, signals and words keep reasons apart") {
