@@ -126,7 +126,7 @@ enum class Cause : std::uint8_t {
   kMigrated = 40,         // its holder has handed it over
   kMigrationForced = 41,  // an operator migrated it without waiting for its holder
   kOutput = 42,           // no change: a chunk was added to its log
-  kRestored = 43,         // the claim was open in the backup from which the ledger was restored
+  kRestored = 43,         // the claim was open in the backup, or another task has the key now
 };
 std::string_view to_string(Cause cause);
 

@@ -52,6 +52,9 @@ constexpr Rule kRules[] = {
     {Cause::kMigrationForced, kClaimed, kHeld},
     {Cause::kRestored, kClaimed, kReady},
     {Cause::kRestored, kClaimed, kHeld},
+    {Cause::kRestored, kReady, kDead},
+    {Cause::kRestored, kDelayed, kDead},
+    {Cause::kRestored, kBlocked, kDead},
 
     {Cause::kCreated, kNone, kDelayed},
     {Cause::kCreated, kNone, kBlocked},

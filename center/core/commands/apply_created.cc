@@ -7,6 +7,7 @@
 #include "center/core/commands/queue_creation.h"
 #include "center/core/decisions/family.h"
 #include "center/core/decisions/task_creation.h"
+#include "center/core/decisions/task_moves.h"
 #include "center/core/tasks/task_keys.h"
 #include "center/core/tasks/task_view.h"
 
@@ -164,7 +165,10 @@ class RunApplier {
     if (known.code != ErrorCode::kOk || known.task) return refuse(task, known, nullptr);
     const Status possible = check_links(task, run.options);
     if (!possible.ok()) return refuse(task, {false, TaskId(), possible.code()}, nullptr);
-    const KeyTable::Known first = by_key(run, i);
+    KeyTable::Known first = by_key(run, i);
+    // The lost ledger may have confirmed this record, because the key was free again at that time.
+    const TaskId rival =
+        is_from_before(shard_.id) && !run.options.parent ? std::exchange(first, {}).task : TaskId();
     if (first.task && first.content_hash != run.content_hash[i])
       return refuse(task, {false, TaskId(), ErrorCode::kConflict}, &first);
     if (run.producer) {
@@ -173,12 +177,16 @@ class RunApplier {
                                          run.maybe_at, run.only_waits, work_.index(), shards());
     }
     if (first.task) return refuse(task, {false, first.task, ErrorCode::kOk}, &first);
-    if (!run.key_hash.empty() && !run.options.with_completion) {
+    if (!run.key_hash.empty() && !run.options.with_completion && !rival) {
       name_task(work_, queue_of(run), run.key_hash[i], {task, run.content_hash[i]});
     }
     create(run, i, 1);
     if (!run.key_hash.empty() && run.options.with_completion)
       keep_key(work_, task, run.options.parent, run.key_hash[i], run.content_hash[i]);
+    if (rival && facts_of(work_.tables, task).waits()) {
+      kill(work_, task, Cause::kRestored,
+           "it may be a duplicate: after the restore, task " + to_string(rival) + " has its key");
+    }
     outcome_.winners.push_back({task.offset(), task, ErrorCode::kOk, false, TaskState::kNone});
   }
 

@@ -302,6 +302,15 @@ Winner Oracle::admit_waiting(const Arrival& arrival, const std::string& manager)
     return refuse({offset, TaskId(), code});
   const OracleKey* first = find_key(arrival);
   if (first != nullptr && is_free(name_queue(run), first)) first = nullptr;
+  if (first != nullptr && arrival.task.shard().value() < first_shard() && !run.options.parent) {
+    admit_number(arrival, arrival.task);
+    append_task(arrival, manager);
+    if (tasks[arrival.task].waits()) {
+      tasks[arrival.task].reason.reset();
+      end(arrival.task, TaskState::kDead, Cause::kRestored);
+    }
+    return {offset, arrival.task, ErrorCode::kOk};
+  }
   if (first != nullptr && first->content != run.content_hash[arrival.i] &&
       !has(Mistake::kAnyContent))
     return refuse({offset, TaskId(), ErrorCode::kConflict});

@@ -184,6 +184,28 @@ TEST_CASE("a store that is newer reports the tasks that the lost ledger confirme
   CHECK(w.state(second) == TaskState::kReady);
 }
 
+TEST_CASE("a record from the lost time whose key is taken waits for an operator") {
+  Restored w;
+  w.restore(2);
+  const TestManager old = w.come_back(Offset(3));
+  CreatedRun run;
+  run.count = 2;
+  run.queue = "q";
+  run.waits = run.only_waits = true;
+  run.content_hash = {7, GENERATE(7U, 8U)};
+  run.key_hash = {Uuid{1, 2}, Uuid{1, 2}};
+  REQUIRE(w.create(old, {run}).status.ok());
+  const TaskId first(old.shard, Offset(1));
+  const TaskId second(old.shard, Offset(2));
+  CHECK(w.state(first) == TaskState::kReady);
+  CHECK(w.state(second) == TaskState::kDead);
+  CHECK_THAT(w.view(second).reason, Catch::Contains(to_string(first)));
+  CHECK(w.create(w.m, {run}).winners.at(0).task == first);
+  w.restart();
+  REQUIRE(w.act(TaskAction::kRedrive, second).status.ok());
+  CHECK(w.claim(1, 2).size() == 2);
+}
+
 TEST_CASE("a shard that the backup knows only as enrolled can be sealed and reported") {
   Restored w;
   w.m = {"m2", store_of(2), {}, {}, {}, {}};
