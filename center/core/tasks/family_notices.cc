@@ -57,7 +57,7 @@ void announce_redrive(Work& work, TaskId task, const TaskFacts& facts) {
   ++family->open;
 }
 
-void announce_void(Work& work, TaskId first, std::uint64_t count) {
+void announce_void(Work& work, TaskId first, std::uint64_t count, Ending ending) {
   const FamilyTable::Pairs<FamilyTable::Told>& pairs = work.tables.families.dependents;
   if (pairs.empty()) return;
   const TaskId end(first.value() + count);
@@ -65,7 +65,7 @@ void announce_void(Work& work, TaskId first, std::uint64_t count) {
     const auto pair = pairs.lower_bound({at, TaskId()});
     if (pair.done() || pair->first.first >= end) return;
     const TaskId task = pair->first.first;
-    tell_all(work, task, Ending::kFailed, TaskId());
+    tell_all(work, task, ending, TaskId());
     at = TaskId(task.value() + 1);
   }
 }

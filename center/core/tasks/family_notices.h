@@ -14,8 +14,8 @@ namespace baton::center {
 void announce_end(Work& work, TaskId task, const TaskFacts& facts, TaskState state);
 // Announces that a dead task runs again. Tasks that counted it as failed wait for it again.
 void announce_redrive(Work& work, TaskId task, const TaskFacts& facts);
-// Announces that `count` consecutive ids will never be done.
-void announce_void(Work& work, TaskId first, std::uint64_t count);
+// Announces the ending of `count` consecutive ids that will never run.
+void announce_void(Work& work, TaskId first, std::uint64_t count, Ending ending);
 // Announces the same for all offsets of the shard starting at `from`, and advances it. Returns false
 // if the budget ran out.
 bool announce_lost(Work& work, ShardId shard, Offset& from);

@@ -9,6 +9,7 @@
 #include "center/core/tasks/task_ends.h"
 #include "center/core/tasks/task_records.h"
 #include "center/core/tasks/waiting.h"
+#include "common/base/generations.h"
 
 namespace baton::center {
 namespace {
@@ -171,7 +172,12 @@ void enter_ended(Work& work, const Transition& step, const TaskFacts& facts,
 
 // A run starts as ready, void or quarantined.
 void enter_as_run(Work& work, const Transition& step, const TaskFacts& facts) {
-  if (step.to != TaskState::kReady) return announce_void(work, step.first, step.count);
+  if (step.to != TaskState::kReady) {
+    // Such tasks ended in the time that a restore lost. They read as done to a later dependent too.
+    const bool collected = step.to == TaskState::kVoid && step.cause == Cause::kCreated &&
+                           predates(step.first.shard(), work.tables.counters.generation);
+    return announce_void(work, step.first, step.count, collected ? Ending::kDone : Ending::kFailed);
+  }
   Queue& queue = work.tables.queues.edit(facts.queue);
   queue.add_ready(step.first, step.count, facts.priority, route_of(work.tables, step.first));
   offer(work, facts.queue, step.first, step.count);

@@ -129,7 +129,8 @@ void Oracle::append(const Arrival& arrival) {
 void Oracle::append_void(const Arrival& arrival, Cause cause) {
   append(arrival);
   move(arrival.task, TaskState::kVoid, cause, {}, {});
-  tellings_.push_back({arrival.task, true, false});
+  const bool collected = cause == Cause::kCreated && arrival.task.shard().value() < first_shard();
+  tellings_.push_back({arrival.task, !collected, false});
 }
 
 // Admits a record that does not wait for the ledger's verdict.

@@ -206,6 +206,19 @@ TEST_CASE("a record from the lost time whose key is taken waits for an operator"
   CHECK(w.claim(1, 2).size() == 2);
 }
 
+TEST_CASE("a task that ended and was collected in the lost time does not fail its dependent") {
+  Restored w;
+  w.restore(2);
+  const TestManager old = w.come_back(Offset(2));
+  const TaskId dependent = w.add(w.m, {.after = {TaskId(old.shard, Offset(1))}});
+  CreatedRun collected;
+  collected.count = 1;
+  collected.queue = "q";
+  collected.is_void = true;
+  REQUIRE(w.create(old, {collected}).status.ok());
+  CHECK(w.state(dependent) == TaskState::kReady);
+}
+
 TEST_CASE("a shard that the backup knows only as enrolled can be sealed and reported") {
   Restored w;
   w.m = {"m2", store_of(2), {}, {}, {}, {}};
