@@ -96,9 +96,9 @@ void GarbageCollector::ask_next() {
 // created_hi - 1. For a sealed shard, only the center knows created_hi.
 bool GarbageCollector::is_reported(ShardId shard, const Stretch& stretch) const {
   if (stretch.from == stretch.to) return true;
+  if (logs_.find(shard) != logs_.active()) return true;
   const auto known = created_hi_.find(shard);
-  return known == created_hi_.end() ? logs_.find(shard) != logs_.active()
-                                    : stretch.to < known->second;
+  return known != created_hi_.end() && stretch.to < known->second;
 }
 
 void GarbageCollector::ask(const QuestionPtr& question) {

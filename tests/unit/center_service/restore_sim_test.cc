@@ -47,6 +47,10 @@ class Machine {
     env.restart_after_kill();
   }
 
+  [[nodiscard]] std::uint64_t collected() const {
+    return life_->node->metrics().stretches_collected;
+  }
+
   sim::SimEnv env;
   std::optional<sim::SimDisk> backup;
 
@@ -155,6 +159,16 @@ class RestoreWorld : public CenterWorld {
     work(150ms, 1ms);  // Some tasks are stored while their shard is being sealed.
   }
 
+  // Each of these tasks fills a stretch.
+  void produce_large(int count) {
+    for (int i = 0; i < count; ++i) {
+      users_[0].producer->produce("q", std::string(2000, 'x'), {},
+                                  [](const client::ProduceOutcome&) {});
+      run(20ms);
+    }
+  }
+  [[nodiscard]] const Machine& machine(const std::string& name) const { return machines_.at(name); }
+
   [[nodiscard]] bool is_settled() const {
     return gaps > 0 && generation_of(*tokens_.rbegin()) == options.restored &&
            cursor_.index > public_index(options.restored, Lsn()) &&
@@ -233,6 +247,17 @@ TEST_CASE("restores repeat no token or id, and lose no task that a manager still
     CHECK_FALSE(world.logger.contains("gone back"));
   }
   CHECK((only != 0 || collected > 0));
+}
+
+TEST_CASE("a manager that runs through a restore collects what it stored meanwhile") {
+  RestoreWorld world(1);
+  world.run(1s);
+  world.kill_center();
+  world.produce_large(10);
+  world.options.restored = Generation(2);
+  REQUIRE(world.start_center().ok());
+  world.run(70s);
+  CHECK(world.machine("m1").collected() + world.machine("m2").collected() >= 8);
 }
 
 }  // namespace restore_sim_test
