@@ -9,7 +9,6 @@ namespace baton::center {
 void ReadyTimes::start(MonoTime now) {
   started_ = now;
   since_.clear();
-  full_at_.clear();
 }
 
 void ReadyTimes::add(const std::vector<Transition>& transitions, MonoTime now) {
@@ -18,22 +17,19 @@ void ReadyTimes::add(const std::vector<Transition>& transitions, MonoTime now) {
     if (step.from == TaskState::kReady && !since_.empty())
       since_.erase(since_.lower_bound(step.first), since_.lower_bound(TaskId(end)));
     if (step.to != TaskState::kReady || step.from == TaskState::kNone) continue;
-    std::uint64_t task = step.first.value();
-    for (; task < end && since_.size() < kTasksMax; ++task) since_[TaskId(task)] = now;
-    if (task < end) full_at_[step.queue] = now;
+    for (std::uint64_t task = step.first.value(); task < end && since_.size() < kTasksMax; ++task)
+      since_[TaskId(task)] = now;
   }
 }
 
 Millis ReadyTimes::longest_wait(const Ledger& ledger, QueueId queue, Millis since_entry,
                                 MonoTime now) const {
-  const auto full = full_at_.find(queue);
-  const MonoTime known_from = full == full_at_.end() ? started_ : full->second;
   const auto until_now = [now](MonoTime at) { return std::chrono::floor<Millis>(now - at); };
   Millis longest(0);
   ledger.visit_oldest_ready(queue, [&](TaskId task, Millis age) {
     const auto noted = since_.find(task);
     longest =
-        std::max(longest, noted == since_.end() ? std::min(age + since_entry, until_now(known_from))
+        std::max(longest, noted == since_.end() ? std::min(age + since_entry, until_now(started_))
                                                 : until_now(noted->second));
   });
   return longest;

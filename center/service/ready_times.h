@@ -14,6 +14,7 @@ namespace baton::center {
 
 class ReadyTimes {
  public:
+  // Further tasks count from their creation, so an alert may come early, but is never missed.
   static constexpr std::size_t kTasksMax = 65'536;
 
   // Forgets everything: tasks that are ready already count from `now`.
@@ -28,8 +29,6 @@ class ReadyTimes {
  private:
   MonoTime started_{};
   std::map<TaskId, MonoTime> since_;
-  // When a task of the queue last found no room here. Tasks that are not noted count from then on.
-  std::map<QueueId, MonoTime> full_at_;
 };
 
 }  // namespace baton::center
