@@ -81,8 +81,9 @@ constexpr const char* kWriteBatch = R"(WITH advanced AS (
 ), attempts AS (
   INSERT INTO baton.attempts
   SELECT r.* FROM advanced, json_populate_recordset(NULL::baton.attempts, $6) r
-  ON CONFLICT (task, token) DO UPDATE SET
-    ended_at = excluded.ended_at, cause = excluded.cause, reason = excluded.reason
+  ON CONFLICT (task, token) DO UPDATE SET  -- A restore ends claims whose real end is known here.
+    ended_at = coalesce(attempts.ended_at, excluded.ended_at),
+    cause = coalesce(attempts.cause, excluded.cause), reason = coalesce(attempts.reason, excluded.reason)
   WHERE excluded.started_at IS NULL RETURNING 1
 ), agents AS (
   INSERT INTO baton.agents AS stored

@@ -55,6 +55,11 @@ def once(trio: Trio, *words: str, code: int = 0, **variables: str) -> str:
     return done.stderr
 
 
+def post(trio: Trio, path: str, **fields: object) -> Any:
+    with urllib.request.urlopen(f"http://{trio.managers[0].http}{path}", json.dumps(fields).encode(), 60) as answer:
+        return json.load(answer)
+
+
 def expect(query: str, *rows: tuple[object, ...]) -> None:
     found = SERVER.rows(query)
     assert found == list(rows), f"{query}: {str(found)[:2000]}"
@@ -214,22 +219,30 @@ def a_restore_is_a_gap_and_one_without_the_flag_is_noticed() -> None:
         assert "granted twice" in once(trio, code=1)
 
 
+def a_restore_keeps_the_real_end_of_an_attempt() -> None:
+    with fresh(http=True) as trio:
+        trio.produce("q", ["x"])
+        [claim] = post(trio, "/api/queues/q/claims", wait=50, lease=600)["claims"]
+        back_up(trio)
+        post(trio, claim["url"] + "/complete")
+        once(trio)
+        restore(trio, 2)
+        once(trio)
+        expect("SELECT state, a.cause FROM baton.tasks JOIN baton.attempts a USING (task)", ("ready", "ack"))
+
+
 def timeouts_and_cut_results_are_recorded() -> None:
     with fresh(http=True) as trio:
         once(trio)
         SERVER.run("ALTER TABLE baton.results DROP result_cut, DROP writer_killed")  # As 0.2.0 made it.
 
-        def post(path: str, **fields: object) -> Any:
-            with urllib.request.urlopen(f"http://{trio.managers[0].http}{path}", json.dumps(fields).encode(), 60) as answer:
-                return json.load(answer)
-
         trio.baton("queue", "set", "none", "--keep", "none")
         for queue, cut in (("q", True), ("q", False), ("none", True)):
             trio.produce(queue, ["x"])
-            post(post(f"/api/queues/{queue}/claims", wait=50)["claims"][0]["url"] + "/complete", result=[1], resultCut=cut)
+            post(trio, post(trio, f"/api/queues/{queue}/claims", wait=50)["claims"][0]["url"] + "/complete", result=[1], resultCut=cut)
         trio.produce("q", ["x"])
-        post(post("/api/queues/q/claims", wait=50)["claims"][0]["url"] + "/complete", writerKilled=True)
-        post("/api/tasks", queue="slow", executionTimeout=0.1, retryCount=0)
+        post(trio, post(trio, "/api/queues/q/claims", wait=50)["claims"][0]["url"] + "/complete", writerKilled=True)
+        post(trio, "/api/tasks", queue="slow", executionTimeout=0.1, retryCount=0)
         trio.consume("slow", 1, "--exec", "sleep 600", code=4)
         once(trio)
         expect("SELECT content_type, result_cut, writer_killed FROM baton.results ORDER BY task",
@@ -411,5 +424,6 @@ if __name__ == "__main__":
                    names_are_there_before_a_task_ends_and_after_it_is_forgotten,
                    an_older_center_gives_the_same_rows_but_for_early_names, published_tables_are_written_and_reach_a_subscriber,
                    a_pooled_session_is_left_as_it_was, a_write_has_a_timeout_in_the_server_and_its_notices_stay_text,
-                   a_restore_is_a_gap_and_one_without_the_flag_is_noticed, timeouts_and_cut_results_are_recorded,
+                   a_restore_is_a_gap_and_one_without_the_flag_is_noticed, a_restore_keeps_the_real_end_of_an_attempt,
+                   timeouts_and_cut_results_are_recorded,
                    mistakes_are_explained_without_the_password])
