@@ -43,6 +43,11 @@ void Archiver::open() {
   };
   in_database(load_cursor, [this](const Status& opened) {
     if (!opened.ok()) return on_failure(opened);
+    if (!has_marks_ && !begun_) {
+      options_.on_note(
+          "cut results look whole until you run ALTER TABLE baton.results ADD result_cut boolean, "
+          "ADD writer_killed boolean");
+    }
     if (begun_ && end_ && batch_.cursor >= *end_) return finish();
     read();
   });

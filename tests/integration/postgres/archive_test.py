@@ -331,9 +331,10 @@ def published_tables_are_written_and_reach_a_subscriber() -> None:
         SERVER.run("CREATE USER guest PASSWORD 's3cret'; GRANT USAGE ON SCHEMA baton TO guest;"
                    "GRANT SELECT, INSERT, UPDATE ON ALL TABLES IN SCHEMA baton TO guest")
         as_guest = ("--postgres", SERVER.url("guest:s3cret"))
+        SERVER.run("ALTER TABLE baton.results DROP result_cut, DROP writer_killed")
         assert "ALTER TABLE baton.feed REPLICA IDENTITY FULL" in once(trio, *as_guest, code=7)
         SERVER.run("ALTER PUBLICATION everything SET (publish = insert)")
-        once(trio, *as_guest)
+        assert "ADD result_cut" in once(trio, *as_guest)
         SERVER.run("ALTER PUBLICATION everything SET (publish = 'insert, update, delete')")
         once(trio)
 
