@@ -7,6 +7,8 @@
 
 #include "common/base/messages.h"
 #include "programs/baton/archive/archiver.h"
+#include "programs/baton/archive/database.h"
+#include "programs/baton/kit/output.h"
 #include "programs/baton/kit/program.h"
 
 namespace baton::commands {
@@ -51,6 +53,7 @@ int run_archive(CommonOptions common, archive::Archiver::Options options) {
 
 void add_archive(Program& program) {
   auto options = std::make_shared<archive::Archiver::Options>();
+  auto print_schema = std::make_shared<bool>(false);
   CLI::App& command = program.add_command(
       program.app(),
       {.name = "archive",
@@ -59,13 +62,17 @@ void add_archive(Program& program) {
                    "  baton archive --postgres dbname=reports --once",
        .timeout_default = std::chrono::seconds(10),
        .formats = {}},
-      [options](CommonOptions common) { return run_archive(std::move(common), *options); });
+      [options, print_schema](CommonOptions common) {
+        if (*print_schema) return Output(stdout).write(archive::schema_script()) ? 0 : kFailed;
+        return run_archive(std::move(common), *options);
+      });
   command
       .add_option("--postgres", options->url,
                   "the database, as a URL or as key=value pairs (environment: BATON_POSTGRES);\n"
                   "keep a password there, in PGPASSWORD or in ~/.pgpass, where ps does not show it")
       ->type_name("URL");
   command.add_flag("--once", options->once, "exit when everything up to now is written");
+  command.add_flag("--print-schema", *print_schema, "only print the SQL that creates the tables");
 }
 
 }  // namespace baton::commands

@@ -48,6 +48,17 @@ constexpr const char* kCreateTables = R"(DO $$ BEGIN
     PRIMARY KEY (entry, n));
 END $$)";
 
+// A subscriber stops altogether at the first row of a table that it does not have.
+constexpr const char* kSpareSubscribers = R"(DO $$ BEGIN
+  IF NOT EXISTS (SELECT FROM pg_tables WHERE schemaname = 'baton' AND tablename = 'feed')
+     AND EXISTS (SELECT FROM pg_publication WHERE puballtables)
+     AND EXISTS (SELECT FROM pg_replication_slots
+                 WHERE database = current_database() AND plugin = 'pgoutput') THEN
+    RAISE 'this database publishes all tables, and new ones would stop its subscribers: run the '
+      'output of baton archive --print-schema there, and then here';
+  END IF;
+END $$)";
+
 // Logical replication refuses to update a table that has neither a primary key nor this. Only the
 // owner can set it. It hardly waits for the lock, since readers would queue up behind it.
 constexpr const char* kAllowReplication = R"(DO $$ BEGIN
@@ -79,11 +90,11 @@ constexpr const char* kWriteBatch = R"(WITH advanced AS (
     ended_at = excluded.ended_at, name = coalesce(excluded.name, stored.name),
     priority = coalesce(excluded.priority, stored.priority)
 ), attempts AS (
-  INSERT INTO baton.attempts
+  INSERT INTO baton.attempts AS stored
   SELECT r.* FROM advanced, json_populate_recordset(NULL::baton.attempts, $6) r
   ON CONFLICT (task, token) DO UPDATE SET  -- A restore ends claims whose real end is known here.
-    ended_at = coalesce(attempts.ended_at, excluded.ended_at),
-    cause = coalesce(attempts.cause, excluded.cause), reason = coalesce(attempts.reason, excluded.reason)
+    ended_at = coalesce(stored.ended_at, excluded.ended_at),
+    cause = coalesce(stored.cause, excluded.cause), reason = coalesce(stored.reason, excluded.reason)
   WHERE excluded.started_at IS NULL RETURNING 1
 ), agents AS (
   INSERT INTO baton.agents AS stored
@@ -122,8 +133,11 @@ constexpr const char* kCountMarks = R"(SELECT count(*) FROM pg_attribute
 
 }  // namespace
 
+std::string schema_script() { return std::string(kCreateTables) + ";\n"; }
+
 Result<Tables> open_database(Postgres& postgres, const ClusterId& cluster) {
   const std::string ours = to_string(cluster);
+  BATON_RETURN_IF_ERROR(postgres.run(kSpareSubscribers).status());
   BATON_RETURN_IF_ERROR(postgres.run(kCreateTables).status());
   BATON_RETURN_IF_ERROR(postgres.run(kAllowReplication).status());
   BATON_RETURN_IF_ERROR(

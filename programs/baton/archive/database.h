@@ -1,5 +1,7 @@
-// The tables in PostgreSQL (docs/postgres.md), and the two things that the archiver does with them.
+// The tables in PostgreSQL (docs/postgres.md), and what the archiver does with them.
 #pragma once
+
+#include <string>
 
 #include "programs/baton/archive/batch.h"
 #include "programs/baton/archive/postgres.h"
@@ -10,6 +12,9 @@ struct Tables {
   client::EventCursor cursor;
   bool has_marks = false;  // baton.results has result_cut and writer_killed, which 0.2.0's lacks.
 };
+
+// Returns the SQL that creates the tables.
+std::string schema_script();
 
 // Creates the tables if necessary. Fails with conflict if they belong to another cluster.
 Result<Tables> open_database(Postgres& postgres, const ClusterId& cluster);

@@ -326,7 +326,11 @@ def published_tables_are_written_and_reach_a_subscriber() -> None:
     with fresh() as trio, contextlib.ExitStack() as undo:
         SERVER.run("CREATE PUBLICATION everything FOR ALL TABLES")
         undo.callback(SERVER.run, "DROP PUBLICATION everything")
+        SERVER.run("SELECT FROM pg_create_logical_replication_slot('earlier', 'pgoutput')")
+        assert "--print-schema" in once(trio, code=1)
+        SERVER.run(trio.baton("archive", "--print-schema"))
         once(trio)
+        SERVER.run("SELECT FROM pg_drop_replication_slot('earlier')")
         SERVER.run("ALTER TABLE baton.feed REPLICA IDENTITY DEFAULT")  # As 0.2.0 made it.
         SERVER.run("CREATE USER guest PASSWORD 's3cret'; GRANT USAGE ON SCHEMA baton TO guest;"
                    "GRANT SELECT, INSERT, UPDATE ON ALL TABLES IN SCHEMA baton TO guest")
