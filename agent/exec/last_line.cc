@@ -23,6 +23,9 @@ void LastLine::add(std::string_view bytes) {
       in_ = In::kEscape;
     } else if (in_ == In::kEscape) {
       in_ = c == '[' || c == '(' ? In::kSequence : In::kText;
+      if (c == ']' || c == 'P' || c == '_' || c == '^') in_ = In::kString;
+    } else if (in_ == In::kString) {  // Such as a link's address. ESC \ or a bell ends it.
+      if (c == '\a') in_ = In::kText;
     } else if (in_ == In::kSequence) {
       if (c >= '@') in_ = In::kText;
     } else if (byte > ' ' && c != '\x7f') {

@@ -15,7 +15,7 @@ class LastLine {
   [[nodiscard]] std::string text() const;
 
  private:
-  enum class In : std::uint8_t { kText, kEscape, kSequence };
+  enum class In : std::uint8_t { kText, kEscape, kSequence, kString };
   In in_ = In::kText;
   std::string line_;
   bool line_ended_ = false;

@@ -86,6 +86,7 @@ TEST_CASE("the last line is short, plain UTF-8, however it arrives") {
   };
   CHECK(last_of(" \n\t\r\n").empty());
   CHECK(last_of("first\n  \xc3\xa4\tb \r\n \n") == "\xc3\xa4 b");
+  CHECK(last_of("\x1b]8;;file:///a\x1b\\x.c\x1b]8;;\a: error") == "x.c: error");
   CHECK(last_of("10%\r20%\rfailed") == "failed");
   CHECK(last_of("\x1b[1;31merror\x1b(B:\a\xff\n\x1b[0m") == "error: \xef\xbf\xbd");
   CHECK(last_of(std::string(252, 'x') + "\xc3\xa4" + std::string(9999, 'y')) ==
