@@ -27,14 +27,23 @@ Result<std::vector<std::string>> arguments_after(const std::string& interpreter,
   // In -uPS1 the letter belongs to the value of another option.
   const bool splits = is_option(rest) && rest.find('S') != std::string::npos &&
                       rest.find('S') == rest.find_first_not_of("iv0", 1);
-  if (splits || rest.starts_with("--s")) return as_one;
-  if (!is_plain) return refusal("the #! line needs `env -S` for quotes or a comment");
+  const bool env_splits = splits || rest.starts_with("--s");
+  if (!env_splits && !is_plain)
+    return refusal("the #! line needs `env -S` for quotes or a comment");
+  if (env_splits) {
+    const std::size_t option_end = rest.find_first_of(splits ? "S" : "= \t");
+    list = std::istringstream(option_end == std::string::npos ? "" : rest.substr(option_end + 1));
+    words.assign(std::istream_iterator<std::string>(list), {});
+  }
   // Otherwise env would start the script, and the script env, for ever.
-  const bool has_program = std::ranges::any_of(words, [&](const std::string& word) {
-    return !is_option(word) && word.find('=') == std::string::npos;
-  });
-  if (!has_program) return refusal("the #! line names no program after env");
-  return words;
+  for (auto word = words.begin(); word != words.end(); ++word) {
+    if (!is_option(*word) && word->find('=') == std::string::npos)
+      return env_splits ? as_one : words;
+    const bool has_value =
+        *word == "-u" || *word == "-C" || *word == "--unset" || *word == "--chdir";
+    if (has_value && ++word == words.end()) break;
+  }
+  return refusal("the #! line names no program after env");
 }
 
 // The script is not executed directly, because the work directory may be mounted noexec.
