@@ -64,8 +64,11 @@ bool shares_memory(const exec::ProcessRow& child, const exec::ProcessSet& proces
 // Returns the process's share of the memory that the kernel cannot take back, as it can a file's.
 std::uint64_t held_bytes(pid_t pid) {
   const std::string shares = contents_of(pid, "smaps_rollup");
-  if (shares.find("Pss_Anon:") != std::string::npos)
-    return (number_after(shares, "Pss_Anon:") + number_after(shares, "Pss_Shmem:")) << 10;
+  if (shares.find("Pss_Anon:") != std::string::npos) {
+    const std::uint64_t own = number_after(shares, "Pss_Anon:");
+    const std::uint64_t freed = std::min(own, number_after(shares, "LazyFree:"));  // MADV_FREE
+    return (own - freed + number_after(shares, "Pss_Shmem:")) << 10;
+  }
   // The kernel is older than 5.3, or the process hides its maps.
   const std::string status = contents_of(pid, "status");
   const std::uint64_t all = number_after(status, "RssAnon:") + number_after(status, "RssShmem:");

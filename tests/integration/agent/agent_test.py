@@ -258,6 +258,10 @@ def memory_that_a_task_does_not_hold_is_not_counted() -> None:
     # The child of the vfork shares the 30 MiB for as long as it waits for the pipe.
     script = f"""if 1:
         import mmap, os, tempfile
+        freed = [mmap.mmap(-1, 8 << 20, flags=mmap.MAP_PRIVATE) for _ in range(5)]
+        for pages in freed:
+            pages.write(b"x" * len(pages))
+            pages.madvise(mmap.MADV_FREE)
         held, file = b"x" * (30 << 20), tempfile.TemporaryFile(dir="/var/tmp")
         file.truncate(64 << 20)
         (mapped := mmap.mmap(file.fileno(), 0, prot=mmap.PROT_READ))[::4096]
