@@ -111,17 +111,37 @@ bool is_word_character(char c) {
   return std::isalnum(static_cast<unsigned char>(c)) != 0 || c == '_';
 }
 
-// Judges the last line of `script`. The action of a trap may begin lines before its signals.
-bool is_trap_or_comment(std::string_view script) {
+// Returns true if the word that follows `script` is one of a trap's signals, and not in its action.
+// That action may begin lines before.
+bool is_signal_of_trap(std::string_view script) {
   constexpr std::size_t kLineBytesMax = 1024;
   script.remove_prefix(script.size() - std::min(script.size(), kLineBytesMax));
-  const std::string_view line = script.substr(script.rfind('\n') + 1);
-  const auto leaves_quotes = [&](char quote) {
-    return std::ranges::count(line, quote) % 2 == 1 &&
-           line.substr(line.rfind(quote) + 1).starts_with(' ');
-  };
-  return line.find("trap ") != std::string_view::npos ||
-         line.find("# ") != std::string_view::npos || leaves_quotes('\'') || leaves_quotes('"');
+  std::string_view line = script.substr(script.rfind('\n') + 1);
+  const std::size_t trap = line.find("trap ");
+  if (trap == std::string_view::npos) {
+    return std::ranges::any_of(std::string_view("'\""), [&](char quote) {
+      return std::ranges::count(line, quote) % 2 == 1 &&
+             line.substr(line.rfind(quote) + 1).starts_with(' ');
+    });
+  }
+  bool in_trap = false;
+  char open = 0;
+  for (std::size_t at = trap; at < line.size(); ++at) {
+    const char c = line[at];
+    if (c == '\\' && open != '\'') {
+      ++at;
+    } else if (open != 0) {
+      if (c == open) open = 0;
+    } else if (c == '\'' || c == '"') {
+      open = c;
+    } else if (c == ';' || c == '&' || c == '|' || (c == '#' && at > 0 && line[at - 1] == ' ')) {
+      in_trap = false;
+    } else if (line.substr(at).starts_with("trap ") &&
+               (at == 0 || !is_word_character(line[at - 1]))) {
+      in_trap = true;
+    }
+  }
+  return in_trap && open == 0;
 }
 
 // To send the signal is not to name it. A shell must have it as a word of its own, as `trap` takes
@@ -132,14 +152,15 @@ bool names_signal(std::string_view script, bool is_shell) {
   for (std::size_t at = script.find(kName); at != std::string::npos;
        at = script.find(kName, at + 1)) {
     const std::string_view after = script.substr(at + kName.size());
-    std::string_view before = script.substr(at - std::min(at, kLookBack), std::min(at, kLookBack));
+    const std::size_t from = at - std::min(at, kLookBack);
+    std::string_view before = script.substr(from, at - from);
     if (before.ends_with("SIG")) before.remove_suffix(3);
     if (before.ends_with('"') || before.ends_with('\'')) before.remove_suffix(1);
     if (before.empty() || (!after.empty() && is_word_character(after.front()))) continue;
     if (is_shell) {
       const bool own_word =
           (before.ends_with(' ') || before.ends_with('\t')) && !before.ends_with(" -s ");
-      if (own_word && is_trap_or_comment(script.substr(0, at))) return true;
+      if (own_word && is_signal_of_trap(script.substr(0, from + before.size()))) return true;
       continue;
     }
     const std::string_view statement = before.substr(before.find_last_of(";\n") + 1);

@@ -193,6 +193,8 @@ def only_programs_that_asked_get_the_request() -> None:
     bystanders = ["rsync --bwlimit=1 big copy", "php plain.php big", "php -r 'sleep(600);'", "dd if=fifo", "./dd if=fifo",
                   f"node --inspect-port=0 -e '{node_waits}'", bash.format("false && kill -USR1 $$; sleep 600"),
                   bash.format(': "signal.SIGUSR1"; sleep 600'), bash.format(':\n: "sent USR1" --signal USR1; sleep 600'),
+                  bash.format("sleep 600\n: # bootstrap prints on USR1"), bash.format("trap : HUP  # dd reports on USR1\nsleep 600"),
+                  bash.format('trap "false --signal USR1 tool" HUP; sleep 600'),
                   bash.format('(trap "touch subshell.got" USR1; touch subshell.set; while :; do sleep 600 & wait; done)')]
     askers = ["php own.php", "node own.js", "./own", "python3 -c 'import library, time; time.sleep(600)'",
               "python3 -c 'import os, signal, time; signal.signal(10, lambda *_: child or open(\"forked.got\", \"w\"));"
