@@ -243,6 +243,7 @@ def a_script_runs_as_it_was_written() -> None:
     manager = "import multiprocessing, os\nmultiprocessing.Manager()\nprint(os.path.samefile(os.environ['TMPDIR'], '.'))"
     cases = {"\n  #!/bin/bash -e\nfalse\necho on": "exit code 1", '#!/usr/bin/env -S A="b  c" sh\necho "$A"': "b  c\n",
              '{"script": "echo $@", "args": [3.10, 1e3]}': "3.10 1e3\n", f"#!/usr/bin/env python3 -B\n{manager}": "True\n",
+             "exec 2>&1\necho 1; echo 2 >&2; echo 3": "1\n2\n3\n",
              '[ "$1" ] || exec flock "$0" "$0" again; echo $1': "again\n", 'echo "$TMPDIR"; exit 1': "exit code 1",
              '{"script": "printf a", "env": {"A": 1}, "cwd": "/"}': "a"}
     with agent("ip-10-0-1-23.eu-west-1.compute.internal") as one:
@@ -324,6 +325,10 @@ def a_stopped_program_has_the_kill_grace() -> None:
         await_gone([brisk])
         assert alive(stopped) and alive(left)
         assert finish(tasks[1])["result"] == "finished\n"
+    # The default of 10 s would let this command say that it has survived.
+    task = TRIO.baton("produce", "-q", "curt", "--attempt-timeout", "200ms", stdin="trap '' TERM; sleep 8; touch survived").strip()
+    TRIO.consume("curt", 1, "--exec", f"cd {TRIO.folder} && sh", "--kill-grace", "100ms", code=4)
+    assert show(task)["expiries"] == 1 and not (TRIO.folder / "survived").exists()
 
 
 def a_signal_drains_and_a_second_one_ends() -> None:

@@ -310,12 +310,15 @@ def the_cluster_is_shown_and_a_lost_manager_removed() -> None:
     events.until(event="manager", manager="m3", change="up")
     task = A.make("far")
     Api(third.http)(f"POST {A.claim('far')['url']}/complete", {"result": "kept at m3"})
+    stored = Api(third.http).make("far")
+    A(f"GET /tasks/{stored}")
     A("DELETE /managers/m3", status=409)
     third.kill()
     events.until(event="manager", manager="m3", change="down")
     expect([manager["up"] for manager in A("GET /managers")["managers"]], [True, True, False])
     assert A(f"GET /tasks/{task}")["resultError"]["retryable"]
     A("DELETE /managers/m3", status=204)
+    expect(A(f"GET /tasks/{stored}/payload", status=500), {"code": "data_loss"})
     expect([A("GET /center")["auditViolations"], A("GET /audit")["violations"]], [0, 0])
     expect(A("GET /info"), {"payloadBytesMax": 2**20})
 

@@ -85,6 +85,17 @@ suite("acting on the page", () => {
     await stateIs(page.locator("h1"), "ready");
   });
 
+  test("a cut result is named, and a task without its payload offers no retry", async (page) => {
+    const [id] = await cluster.create("shortened");
+    const claim = await cluster.claim("shortened");
+    await cluster.call("PATCH", "/queues/shortened", { keep: "results" });
+    await cluster.report(claim, "complete", { result: "a", resultCut: true });
+    await open(page, "overview");
+    await search(page, id);
+    await sees(page, "The result was shortened.");
+    assert.equal(await page.getByRole("button", { name: "Retry as a new task" }).count(), 0);
+  });
+
   test("dead tasks are redriven and discarded by their reason, whatever its numbers", async (page) => {
     await cluster.createDead("grave", 2, "timeout after 2 s");
     await cluster.createDead("grave", 1, "timeout after 30 s");
