@@ -37,9 +37,14 @@ void LastLine::add(std::string_view bytes) {
   }
 }
 
-std::string LastLine::text() const {
+std::string LastLine::text(const std::vector<std::string>& folders) const {
+  std::string line = line_.substr(0, line_.find_last_not_of(' ') + 1);
+  for (const std::string& folder : folders) {
+    for (std::size_t at = 0; (at = line.find(folder + "/", at)) != std::string::npos;)
+      line.erase(at, folder.size() + 1);
+  }
   std::string text;
-  std::string_view rest = std::string_view(line_).substr(0, line_.find_last_not_of(' ') + 1);
+  std::string_view rest = line;
   while (!rest.empty()) {
     const std::size_t length = utf8_length(rest);
     text += length == 0 ? "\xef\xbf\xbd" : rest.substr(0, length);

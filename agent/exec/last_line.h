@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace baton::exec {
 
@@ -11,8 +12,9 @@ class LastLine {
  public:
   void add(std::string_view bytes);
   // Returns UTF-8 without colours or control characters. A line of more than 256 bytes is cut, and
-  // ends with "...". A carriage return ends a line too, as after a progress bar.
-  [[nodiscard]] std::string text() const;
+  // ends with "...". A carriage return ends a line too, as after a progress bar. The `folders`, which
+  // differ between attempts, are removed from paths.
+  [[nodiscard]] std::string text(const std::vector<std::string>& folders = {}) const;
 
  private:
   enum class In : std::uint8_t { kText, kEscape, kSequence, kString };

@@ -179,7 +179,8 @@ ProgramEnd HostProgram::end_of(const exec::ChildExit& exit) {
   for (const std::string& complaint : wish.complaints)
     events_.on_remark("BATON_NACK_FILE: " + complaint);
   if (support_.dead_on[static_cast<std::size_t>(exit.code)]) wish.options = {.dead = true};
-  const std::string last_error = last_error_.text();
+  const std::string last_error =
+      last_error_.text({files_->folder(), support_.short_path.of(files_->folder())});
   const std::string reason = exit.to_string() + (last_error.empty() ? "" : ": " + last_error);
   return {Kind::kFailed, wish.reason.value_or(reason), wish.options};
 }

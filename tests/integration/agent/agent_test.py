@@ -308,6 +308,7 @@ def what_was_cut_does_not_look_whole() -> None:
 
 def a_failed_command_is_known_by_its_last_error() -> None:
     cases = {"python3 -c 1/0": "exit code 1: ZeroDivisionError: division by zero", "echo fine; exit 1": "exit code 1",
+             'echo "$0 $TMPDIR/a" >&2; exit 3': "exit code 3: script work/a",
              "echo retry > $BATON_NACK_FILE; printf 'a\\377\\n\\n' >&2; exit 2": "exit code 2: a\ufffd"}
     with agent("why"):
         assert (reasons := [row["reason"] for row in run_all("why", list(cases))]) == list(cases.values()), reasons
