@@ -146,6 +146,9 @@ HistoryEvent TaskHistoryReader::event_of(const ArchivedEntry& record, const Entr
   event.transition = transition;
   event.transition.first = task_;
   event.transition.count = 1;
+  // The last tick of a restored ledger is as old as its backup.
+  if (transition.cause == Cause::kRestored && record.facts)
+    event.times.calendar = std::max(event.times.calendar, record.facts->time);
   if (transition.from == TaskState::kNone) {
     event.times.calendar.ms = std::max(event.times.calendar.ms, stored_ms(entry, task_.shard()));
   }

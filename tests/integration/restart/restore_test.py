@@ -39,7 +39,9 @@ def a_worker_from_the_lost_time_completes_nothing() -> None:
                 expect([complete(trio, *old) for old in seen], [409] * len(seen))
                 expect(answer(trio, "center", "status")["generation"], generation)
             seen.append((task, token))
-        expect([row["cause"] for row in trio.rows("task", "history", was_open[0])][:3], ["created", "granted", "restored"])
+        history = trio.rows("task", "history", was_open[0])
+        expect([row["cause"] for row in history][:3], ["created", "granted", "restored"])
+        expect(history[2]["time"], next(row["time"] for row in trio.rows("events", "--task", was_open[0]) if row["cause"] == "restored"))
         expect(claim(trio, "open")[0], was_open[0])
 
         # The flag may stay.
