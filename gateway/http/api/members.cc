@@ -43,6 +43,7 @@ void write_center(JsonWriter& json, const client::CenterInfo& center) {
       .number("auditViolations", center.audit_violations)
       .number("memoryBytes", center.memory_bytes)
       .seconds("clockOff", center.clock_off);
+  if (center.generation) json.number("generation", center.generation.value());
   if (center.feature_level == 0) return;
   json.number("featureLevel", center.feature_level)
       .flag("final", center.feature_level == center.feature_level_max);

@@ -320,6 +320,7 @@ def the_cluster_is_shown_and_a_lost_manager_removed() -> None:
     A("DELETE /managers/m3", status=204)
     expect(A(f"GET /tasks/{stored}/payload", status=500), {"code": "data_loss"})
     expect([A("GET /center")["auditViolations"], A("GET /audit")["violations"]], [0, 0])
+    expect(A("GET /center"), {"generation": 1})
     expect(A("GET /info"), {"payloadBytesMax": 2**20})
 
 
