@@ -315,8 +315,10 @@ void QueryService::send_result(Question& question, const v1::ChannelAnswer& loca
   if (!found.ok()) {
     // The ledger points to this record, so a missing record means data loss.
     const bool missing = found.status().code() == ErrorCode::kNotFound;
-    return fail(question, missing ? Status(ErrorCode::kDataLoss, "the result record is missing")
-                                  : found.status());
+    return fail(question,
+                missing ? Status(ErrorCode::kDataLoss,
+                                 "the result record is missing, as after a restore of its manager")
+                        : found.status());
   }
   const std::string& bytes = found.value().bytes;
   v1::Answer answer;

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "client/events/output_events.h"
+#include "common/base/generations.h"
 #include "common/base/messages.h"
 #include "common/base/text/duration_text.h"
 #include "common/base/text/time_text.h"
@@ -141,7 +142,8 @@ class EventPrinter {
     }
     if (batch.kept_from != 0) {
       note("events before ledger entry " + std::to_string(batch.kept_from) +
-           " are not kept any more");
+           " are not kept any more" +
+           (batch.kept_from >> kIndexBits != 0 ? ", or were lost in a restore" : ""));
     }
     std::string lines;
     const bool for_people = runtime_.options().format == OutputFormat::kTable;
