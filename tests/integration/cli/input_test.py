@@ -32,6 +32,8 @@ def an_empty_value_is_refused_by_every_flag_but_a_reason():
             for flag in command.flags:
                 if not flag.startswith("--") or flag in ("--help", "--version"):
                     continue
+                if flag == "--reason" and command.words[-1] in ("ls", "reasons"):
+                    continue  # It is valid there, and lists all tasks.
                 words = [str(BIN / program), *command.words[1:], f"{flag}="]
                 done = subprocess.run(words, stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False,
                                       timeout=60)
