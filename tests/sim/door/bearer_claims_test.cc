@@ -116,6 +116,10 @@ TEST_CASE_METHOD(BearerWorld, "another manager ends a bearer claim whose own is 
   cluster.manager(0).kill(1h);
   run_for(1s);
   CHECK(ack({task, claim.token.next()}) == ErrorCode::kClaimSuperseded);
+  // To the center, a token that it has not granted yet is a sign of a restore.
+  REQUIRE(world.failures.size() == 1);
+  CHECK_THAT(world.failures.front().what, Catch::Contains("the ledger may have gone back"));
+  world.failures.clear();
   CHECK(ack(claim, "the result") == ErrorCode::kOk);
   CHECK(ack(claim, "a repetition") == ErrorCode::kOk);
   // The stretch of the result is closed, and collected.
