@@ -41,6 +41,7 @@ def a_command_that_goes_on_keeps_its_claim_when_the_center_is_back() -> None:
         trio.baton("queue", "set", "back", "--cut-off", "finish")
         task, = trio.produce("back", ["work"])
         worker = at_work(trio, "back")
+        trio.baton("queue", "show", "back")  # Answered after the worker's own question about the setting.
         trio.center.kill()
         worker.await_said(GOES_ON)
         trio.center.start()
