@@ -10,15 +10,14 @@ RunResult result_of(const KeptOutput& output, std::size_t bytes_max, LateWriter 
   RunResult result;
   result.bytes = std::move(cut.bytes);
   result.left_out = cut.left_out;
-  result.result_cut = cut.left_out > 0;
+  result.result_cut = cut.left_out > 0 ? bytes_max > 0 : late == LateWriter::kOfResult;
   result.writer_killed = late != LateWriter::kNone;
-  if (result.result_cut && bytes_max > 0) {
+  if (cut.left_out > 0 && bytes_max > 0) {
     result.cut_note = "its output of " + std::to_string(output.size()) +
                       " bytes is more than the " + std::to_string(bytes_max) +
                       " that its queue keeps: " + std::to_string(cut.left_out) + " are left out";
   }
-  result.marked_cut = result.result_cut ? bytes_max > 0 : late == LateWriter::kOfResult;
-  if (!result.result_cut && late != LateWriter::kOfResult) result.content_type = content_type;
+  if (cut.left_out == 0 && !result.result_cut) result.content_type = content_type;
   return result;
 }
 

@@ -14,15 +14,15 @@ namespace baton::exec {
 struct RunResult {
   std::string bytes;
   std::string content_type;  // Empty unless `bytes` is known to be all of the output.
+  // Bytes are left out, or a killed writer still had the output. A limit of 0 does not count, since
+  // it discards output on purpose.
   bool result_cut = false;
   bool writer_killed = false;
   std::uint64_t left_out = 0;
-  // With `result_cut`, a sentence for people, unless the limit is 0 and discards output on purpose.
-  std::string cut_note;
-  bool marked_cut = false;  // There is such a note, or the killed writer still had the output.
+  std::string cut_note;  // A sentence for people about the bytes that are left out.
 
   [[nodiscard]] client::AckOptions ack_options() const {
-    return {.content_type = content_type, .result_cut = marked_cut, .writer_killed = writer_killed};
+    return {.content_type = content_type, .result_cut = result_cut, .writer_killed = writer_killed};
   }
 };
 

@@ -51,7 +51,7 @@ Json outcome_json(const client::Delivery& task, const std::string& outcome,
   Json object = task_json(task);
   object["outcome"] = outcome;
   put_bytes(object, "result", result.bytes);
-  if (result.result_cut) object["result_left_out"] = result.left_out;
+  if (result.left_out > 0) object["result_left_out"] = result.left_out;
   if (result.writer_killed) object["writer_killed"] = true;
   return object;
 }
