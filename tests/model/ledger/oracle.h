@@ -270,6 +270,7 @@ class Oracle {
   void tick(const Tick& c);
   void read_clock(const Entry& entry);
   void begin_term(const TermStart& c);
+  void count_time_away(const TermStart& c);
   [[nodiscard]] bool is_early(const OracleTask& task) const;
   void do_due();
   void expire(TaskId id);

@@ -29,7 +29,11 @@ void Oracle::begin_term(const TermStart& c) {
   term_ = std::max(term_, c.term);
   if (!cluster_) cluster_ = c.cluster;
   grace_until_ = has(Mistake::kNoGrace) ? now : now + 10'000;
-  if (c.clock == Millis(0)) return;
+  if (c.clock != Millis(0)) count_time_away(c);
+  if (since(Rules::k6) && c.generation.value() > generation) restore(c.generation);
+}
+
+void Oracle::count_time_away(const TermStart& c) {
   const bool same_boot = c.boot && c.boot == boot_;
   std::int64_t away = 0;
   if (same_boot) {
@@ -40,7 +44,6 @@ void Oracle::begin_term(const TermStart& c) {
   if (away > 0 && !has(Mistake::kAwayIsNothing)) real += away;
   boot_ = c.boot;
   clock_ = c.clock.count();
-  if (since(Rules::k6) && c.generation.value() > generation) restore(c.generation);
 }
 
 // Returns true if the task's delay or not_before has not passed yet.
