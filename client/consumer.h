@@ -45,8 +45,8 @@ struct Delivery {
   std::optional<std::uint32_t> percent;
   std::string progress;
   // How long the attempt may run: its attempt timeout, or the rest of the total timeout if that is
-  // less. The cluster ends the claim a second or more later; to keep the limit exactly, stop the
-  // work and call Claim::time_out(). 0 if the cluster is below feature level 6.
+  // less. The cluster may end the claim from then on. To keep it while the work stops, call extend()
+  // shortly before, and then time_out(). 0 if the cluster is below feature level 6.
   Millis time_limit{0};
 };
 

@@ -53,7 +53,7 @@ struct TaskRow {
   LastEnd last_end = LastEnd::kOther;
   // Since Rules::k6. They share the last byte of the row's 128.
   static constexpr std::uint8_t kTakenAwayMax = 63;
-  std::uint8_t taken_away : 6 = 0;  // attempts that a forced migration cut off
+  std::uint8_t taken_away : 6 = 0;  // attempts that a forced migration or a restore cut off
   bool result_cut : 1 = false;      // as in the ack
   bool writer_killed : 1 = false;   // as in the ack
 
