@@ -48,8 +48,13 @@ function needsByKind(queues: Queue[], managers: Manager[], workers: Worker[], gr
       .filter(({ up }) => !up)
       .map((away) => need("dead", needs.away(away.name, awayFor(away), away.waiting), toView("cluster"))),
     tasksThatAre("quarantined"),
-    groups.map(({ queue, count, reason }) =>
-      need("dead", needs.dead(queue, count), toView("dead"), reason || dead.noReason),
+    groups.map(({ queue, count, reason, varies }) =>
+      need(
+        "dead",
+        needs.dead(queue, count),
+        toView("dead"),
+        varies ? `${reason} (${dead.varies})` : reason || dead.noReason,
+      ),
     ),
     tasksThatAre("held"),
     agentsThatAre("offline"),
