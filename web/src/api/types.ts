@@ -190,6 +190,7 @@ export interface Center {
   address: string;
   version: string;
   cluster: string;
+  generation?: number;
   index: string;
   upSince: string;
   waiting: number;

@@ -37,6 +37,7 @@ function CenterFacts({ data }: { data?: Center }) {
         [views.cluster, <code>{data.cluster}</code>],
         [cluster.version, data.version],
         [cluster.upFor, <Age since={data.upSince} />],
+        [cluster.generation, (data.generation ?? 1) > 1 && data.generation],
         [cluster.index, <code>{data.index}</code>],
         [cluster.grants, number(data.grants)],
         [cluster.completions, number(data.completions)],
