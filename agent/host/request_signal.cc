@@ -117,16 +117,17 @@ bool is_signal_of_trap(std::string_view script) {
   constexpr std::size_t kLineBytesMax = 1024;
   script.remove_prefix(script.size() - std::min(script.size(), kLineBytesMax));
   std::string_view line = script.substr(script.rfind('\n') + 1);
-  const std::size_t trap = line.find("trap ");
-  if (trap == std::string_view::npos) {
-    return std::ranges::any_of(std::string_view("'\""), [&](char quote) {
-      return std::ranges::count(line, quote) % 2 == 1 &&
-             line.substr(line.rfind(quote) + 1).starts_with(' ');
-    });
-  }
+  const auto ends_action = [&](char quote) {
+    if (std::ranges::count(line, quote) % 2 == 0) return false;
+    const std::string_view signals = line.substr(line.rfind(quote) + 1);
+    return signals.starts_with(' ') && std::ranges::all_of(signals, [](unsigned char c) {
+             return c == ' ' || std::isupper(c) != 0 || std::isdigit(c) != 0;
+           });
+  };
+  if (ends_action('\'') || ends_action('"')) return true;
   bool in_trap = false;
   char open = 0;
-  for (std::size_t at = trap; at < line.size(); ++at) {
+  for (std::size_t at = line.find("trap "); at < line.size(); ++at) {
     const char c = line[at];
     if (c == '\\' && open != '\'') {
       ++at;

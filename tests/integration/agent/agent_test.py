@@ -196,7 +196,8 @@ def only_programs_that_asked_get_the_request() -> None:
                   bash.format("sleep 600\n: # bootstrap prints on USR1"), bash.format("trap : HUP  # dd reports on USR1\nsleep 600"),
                   bash.format('trap "false --signal USR1 tool" HUP; sleep 600'),
                   bash.format('(trap "touch subshell.got" USR1; touch subshell.set; while :; do sleep 600 & wait; done)')]
-    askers = ["php own.php", "node own.js", "./own", "python3 -c 'import library, time; time.sleep(600)'",
+    askers = [bash.format('trap "\ntouch lines.got\ntrap - HUP; true" USR1; touch lines.set; while :; do sleep 600 & wait; done'),
+              "php own.php", "node own.js", "./own", "python3 -c 'import library, time; time.sleep(600)'",
               "python3 -c 'import os, signal, time; signal.signal(10, lambda *_: child or open(\"forked.got\", \"w\"));"
               " child = os.fork(); open(\"forked.set\", \"w\"); time.sleep(600)'"]
     starts = "".join(f"{command} & echo $! >> $SHARED/$BATON_TASK_ID\n" for command in bystanders + askers)
@@ -204,10 +205,10 @@ def only_programs_that_asked_get_the_request() -> None:
     with agent("asked-1", "--env", f"PATH={os.environ['PATH']}"):
         task = submit("asked", script)
         everyone = pids(task, len(bystanders + askers))
-        await_condition(lambda: all(map(catches_usr1, everyone)) and len(list(folder.glob("*.set"))) == 4, 60, "handlers are set")
+        await_condition(lambda: all(map(catches_usr1, everyone)) and len(list(folder.glob("*.set"))) == 5, 60, "handlers are set")
         with agent("asked-2"):
             TRIO.baton("task", "migrate", task, "--to", "asked-2", "--wait", "0s")
-            wanted = {"shell", "php", "node", "python", "compiled", "subshell", "forked"}
+            wanted = {"shell", "php", "node", "python", "compiled", "subshell", "forked", "lines"}
             await_condition(lambda: {file.stem for file in folder.glob("*.got")} == wanted, 60, "all that asked have got it")
             assert not (dead := [command for command, pid in zip(bystanders + askers, everyone) if not alive(pid)]), dead
             assert not (said := log_of(task).replace("--- attempt 1 ---\n", "")), said
