@@ -66,7 +66,10 @@ std::uint64_t held_bytes(pid_t pid) {
   const std::string shares = contents_of(pid, "smaps_rollup");
   if (shares.find("Pss_Anon:") != std::string::npos) {
     const std::uint64_t own = number_after(shares, "Pss_Anon:");
-    const std::uint64_t freed = std::min(own, number_after(shares, "LazyFree:"));  // MADV_FREE
+    // Pages given back with MADV_FREE count in full for each process that shares them.
+    const std::uint64_t of_others = std::max(own, number_after(shares, "Anonymous:")) - own;
+    const std::uint64_t lazy = std::max(of_others, number_after(shares, "LazyFree:"));
+    const std::uint64_t freed = std::min(own, lazy - of_others);
     return (own - freed + number_after(shares, "Pss_Shmem:")) << 10;
   }
   // The kernel is older than 5.3, or the process hides its maps.

@@ -86,6 +86,8 @@ def each_failure_has_its_reason() -> None:
     cases = {"exit 3": "exit code 3", "kill -KILL $$": "killed by signal 9", '{"scrpt": "true"}': "refused: ",
              'echo reason my own > "$BATON_NACK_FILE"; false': "my own", "yes": "too much output",
              "for i in $(seq 30); do sleep 600 & done; wait": "too many processes",
+             "python3 -c 'import mmap, os, time; m = mmap.mmap(-1, 24 << 20, mmap.MAP_PRIVATE); m[::4096] = b\"x\" * 6144;"
+             " m.madvise(mmap.MADV_FREE); os.fork(); os.fork(); x = b\"x\" * (12 << 20); time.sleep(600)'": "out of memory",
              "python3 -c 'import time; x = b\"x\" * (64 << 20); time.sleep(600)'": "out of memory"}
     with agent("fail", "--memory-limit", "48MiB", "--process-limit", 20, "--output-limit", "100KiB"), \
             agent("slow", "--time-limit", "200ms"):
