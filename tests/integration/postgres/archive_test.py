@@ -79,7 +79,7 @@ def a_redriven_task_keeps_its_attempts_and_the_manual_is_true() -> None:
     with fresh() as trio:
         name = "Zoë's \"report\"; \\ --"
         task = trio.baton("produce", "-q", "print", "--name", name, "--type", "pdf", "--priority", 7,
-                          "--max-attempts", 1, stdin='{"pages": 3, "title": "\\ud83e"}\n').strip()
+                          "--max-attempts", 1, stdin='{"pages": 3, "title": "\\ud83e", "path": "C:\\\\udf"}\n').strip()
         trio.consume("print", 1, "--exec", 'echo "reason no paper" > "$BATON_NACK_FILE"; exit 1', code=None)
         state = f"SELECT state, reason, ended_at IS NOT NULL FROM baton.tasks WHERE task = {task}"
         once(trio)
