@@ -164,6 +164,8 @@ class RunApplier {
     const auto known = by_number(run, i);
     if (known.code != ErrorCode::kOk || known.task) return refuse(task, known, nullptr);
     const Status possible = check_links(task, run.options);
+    if (possible.code() == ErrorCode::kNotFound && is_from_before(shard_.id) && !run.options.parent)
+      return admit_orphan(run, i);
     if (!possible.ok()) return refuse(task, {false, TaskId(), possible.code()}, nullptr);
     KeyTable::Known first = by_key(run, i);
     // The lost ledger may have confirmed this record, because the key was free again at that time.
@@ -187,6 +189,17 @@ class RunApplier {
       kill(work_, task, Cause::kRestored,
            "it may be a duplicate: after the restore, task " + to_string(rival) + " has its key");
     }
+    outcome_.winners.push_back({task.offset(), task, ErrorCode::kOk, false, TaskState::kNone});
+  }
+
+  // The record may have been confirmed, and runs after a task that a restore has lost. A void record
+  // would read as done to its own dependents.
+  void admit_orphan(CreatedRun run, std::uint32_t i) {
+    const TaskId task(shard_.id, shard_.created_hi());
+    run.options.after.clear();
+    create(run, i, 1);
+    if (facts_of(work_.tables, task).waits())
+      kill(work_, task, Cause::kRestored, "it was to run after a task that a restore has lost");
     outcome_.winners.push_back({task.offset(), task, ErrorCode::kOk, false, TaskState::kNone});
   }
 

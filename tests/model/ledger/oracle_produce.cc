@@ -299,18 +299,26 @@ Winner Oracle::admit_waiting(const Arrival& arrival, const std::string& manager)
   };
   const Offset offset = arrival.task.offset();
   if (const auto known = known_number(arrival)) return refuse(*known);
-  if (const ErrorCode code = check_links(arrival.task, run.options); code != ErrorCode::kOk)
-    return refuse({offset, TaskId(), code});
-  const OracleKey* first = find_key(arrival);
-  if (first != nullptr && is_free(name_queue(run), first)) first = nullptr;
-  if (first != nullptr && arrival.task.shard().value() < first_shard() && !run.options.parent) {
-    admit_number(arrival, arrival.task);
-    append_task(arrival, manager);
+  const bool in_doubt = arrival.task.shard().value() < first_shard() && !run.options.parent;
+  const auto admit_dead = [&](const CreatedRun& as) {
+    append_task({as, arrival.i, arrival.task}, manager);
     if (tasks[arrival.task].waits()) {
       tasks[arrival.task].reason.reset();
       end(arrival.task, TaskState::kDead, Cause::kRestored);
     }
-    return {offset, arrival.task, ErrorCode::kOk};
+    return Winner{offset, arrival.task, ErrorCode::kOk};
+  };
+  if (const ErrorCode code = check_links(arrival.task, run.options); code != ErrorCode::kOk) {
+    if (!in_doubt) return refuse({offset, TaskId(), code});
+    CreatedRun alone = run;
+    alone.options.after.clear();
+    return admit_dead(alone);
+  }
+  const OracleKey* first = find_key(arrival);
+  if (first != nullptr && is_free(name_queue(run), first)) first = nullptr;
+  if (first != nullptr && in_doubt) {
+    admit_number(arrival, arrival.task);
+    return admit_dead(run);
   }
   if (first != nullptr && first->content != run.content_hash[arrival.i] &&
       !has(Mistake::kAnyContent))

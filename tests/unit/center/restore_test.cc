@@ -219,6 +219,16 @@ TEST_CASE("a task that ended and was collected in the lost time does not fail it
   CHECK(w.state(dependent) == TaskState::kReady);
 }
 
+TEST_CASE("a task whose dependency a restore has lost is dead, and so is its own dependent") {
+  Restored w;
+  w.restore(2);
+  const TestManager old = w.come_back(Offset(3));
+  const TaskId orphan = w.add(old, {.after = {TaskId(old.shard, Offset(9))}});
+  const TaskId next = w.add(old, {.after = {orphan}});
+  CHECK(w.state(orphan) == TaskState::kDead);
+  CHECK(w.state(next) == TaskState::kDead);
+}
+
 TEST_CASE("a shard that the backup knows only as enrolled can be sealed and reported") {
   Restored w;
   w.m = {"m2", store_of(2), {}, {}, {}, {}};
