@@ -139,7 +139,8 @@ bool is_signal_of_trap(std::string_view script) {
       in_trap = false;
     } else if (line.substr(at).starts_with("trap ") &&
                (at == 0 || !is_word_character(line[at - 1]))) {
-      in_trap = true;
+      const std::size_t comment = line.find("# ");
+      in_trap = comment > at || comment + 2 == at;
     }
   }
   return in_trap && open == 0;
@@ -237,7 +238,8 @@ void RequestSignal::send(const exec::ProcessSet& processes, MonoTime now) {
     if (inherited && (is_bash || std::ranges::count(kCatchAlways, name) > 0)) continue;
     const auto traps_instead = [&](const auto& other) {
       const exec::ProcessRow& child = processes.at(other.first);
-      return child.parent == row.pid && child.forked && !catches_all(other.second);
+      return child.parent == row.pid && !catches_all(other.second) &&
+             (child.forked || name_without_version(executable_of(child.pid)).ends_with("sh"));
     };
     if (is_bash && std::ranges::any_of(catchers, traps_instead)) continue;
 

@@ -198,6 +198,8 @@ def only_programs_that_asked_get_the_request() -> None:
                   bash.format("sleep 600\n: # bootstrap prints on USR1"), bash.format("trap : HUP  # dd reports on USR1\nsleep 600"),
                   bash.format('trap "false --signal USR1 tool" HUP; sleep 600'),
                   bash.format('(trap "touch subshell.got" USR1; touch subshell.set; while :; do sleep 600 & wait; done)')]
+    bystanders += [bash.format("sleep 600\n: # Python will trap SIGUSR1 and save"),
+                   bash.format('sh -c "\ntrap : USR1\nwhile :; do sleep 600 & wait; done"')]
     askers = [bash.format('trap "\ntouch lines.got\ntrap - HUP; true" USR1; touch lines.set; while :; do sleep 600 & wait; done'),
               "php own.php", "node own.js", "./own", "python3 -c 'import library, time; time.sleep(600)'",
               "python3 -c 'import os, signal, time; signal.signal(10, lambda *_: child or open(\"forked.got\", \"w\"));"
