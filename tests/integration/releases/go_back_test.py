@@ -92,7 +92,7 @@ def older_programs_take_their_recorded_directories_back() -> None:
 
 
 def an_older_manager_and_archiver_go_on_after_a_restore() -> None:
-    with Trio(managers=0) as trio, closing(PostgresServer()) as server:
+    with Trio(managers=0, start=False) as trio, closing(PostgresServer()) as server:
         server.create()
         server.start()
 
@@ -103,8 +103,11 @@ def an_older_manager_and_archiver_go_on_after_a_restore() -> None:
             subprocess.run([programs / "baton", "archive", "--once", "--postgres", server.url(), "--manager",
                             trio.managers[1].address], check=True, timeout=60)
 
-        switch([trio.add_manager("m1")], OLD)
+        trio.center.start()
+        trio.add_manager("m1").program = str(OLD.resolve() / "baton-manager")
         trio.add_manager("m2")
+        for manager in trio.managers:
+            manager.start()
         work_and_archive("before")
         back_up(trio)
         work_and_archive("lost")
