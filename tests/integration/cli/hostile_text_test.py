@@ -71,7 +71,7 @@ def every_verb_prints_text() -> None:
         failed = produce("default", "--type", "SHELL", "--max-attempts", "1", payload=script)
         TRIO.baton("task", "wait", failed, code=1)
         claimed, waiting = produce("q", "--order-key", TEXT), produce("q", "--order-key", TEXT)
-        post("/queues/q/claims", {"worker": TEXT})
+        post("/queues/q/claims", {"worker": TEXT, "lease": "30m"})
         dead, cancelled = produce("r"), produce("r")
         TRIO.baton("task", "kill", dead, "--reason", BYTES)
         shows = {  # These must print the text.
