@@ -8,7 +8,7 @@ namespace baton::exec {
 namespace {
 
 constexpr Duration kAskBefore = std::chrono::seconds(1);
-// Most programs end on SIGTERM before this, and need no longer claim.
+// Most programs end on SIGTERM within this time, which saves the extend.
 constexpr Duration kExtendAfter = std::chrono::milliseconds(300);
 
 }  // namespace
