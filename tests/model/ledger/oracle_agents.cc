@@ -57,7 +57,9 @@ void Oracle::change_agent(const SessionId& id, const std::function<void()>& chan
 
 void Oracle::tell_news(const SessionId& id, AgentNews news) {
   const OracleSession& s = sessions.at(id);
-  effects_.presence.push_back({Presence::Who::kAgent, s.online, id, s.name, s.manager, news});
+  std::string manager = s.manager;  // Once it is removed, its key is "removed:NAME:INDEX".
+  if (manager.starts_with("removed:")) manager = manager.substr(8, manager.rfind(':') - 8);
+  effects_.presence.push_back({Presence::Who::kAgent, s.online, id, s.name, manager, news});
 }
 
 // ---- coming and going ----
