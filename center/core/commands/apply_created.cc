@@ -164,8 +164,6 @@ class RunApplier {
     const auto known = by_number(run, i);
     if (known.code != ErrorCode::kOk || known.task) return refuse(task, known, nullptr);
     const Status possible = check_links(task, run.options);
-    if (possible.code() == ErrorCode::kNotFound && is_from_before(shard_.id) && !run.options.parent)
-      return admit_orphan(run, i);
     if (!possible.ok()) return refuse(task, {false, TaskId(), possible.code()}, nullptr);
     KeyTable::Known first = by_key(run, i);
     // The lost ledger may have confirmed this record, because the key was free again at that time.
@@ -185,21 +183,13 @@ class RunApplier {
     create(run, i, 1);
     if (!run.key_hash.empty() && run.options.with_completion)
       keep_key(work_, task, run.options.parent, run.key_hash[i], run.content_hash[i]);
+    for (const TaskId other : run.options.after) {
+      if (is_lost(other)) tell_lost(work_, task, other);
+    }
     if (rival && facts_of(work_.tables, task).waits()) {
       kill(work_, task, Cause::kRestored,
            "it may be a duplicate: after the restore, task " + to_string(rival) + " has its key");
     }
-    outcome_.winners.push_back({task.offset(), task, ErrorCode::kOk, false, TaskState::kNone});
-  }
-
-  // The record may have been confirmed, and runs after a task that a restore has lost. A void record
-  // would read as done to its own dependents.
-  void admit_orphan(CreatedRun run, std::uint32_t i) {
-    const TaskId task(shard_.id, shard_.created_hi());
-    run.options.after.clear();
-    create(run, i, 1);
-    if (facts_of(work_.tables, task).waits())
-      kill(work_, task, Cause::kRestored, "it was to run after a task that a restore has lost");
     outcome_.winners.push_back({task.offset(), task, ErrorCode::kOk, false, TaskState::kNone});
   }
 
@@ -228,12 +218,18 @@ class RunApplier {
                                 : find_key(work_, queue_of(run), run.key_hash[i]);
   }
 
-  // A dependency may be reported after its dependent, unless its shard can never report it.
-  bool may_exist(TaskId other) const {
+  // Returns true if the task's shard is known, and can never report it.
+  [[nodiscard]] bool is_lost(TaskId other) const {
     const Shard* shard = work_.tables.members.find_shard(other.shard());
-    if (shard == nullptr) return is_from_before(shard_.id) && is_from_before(other.shard());
-    if (other.offset() < shard->created_hi()) return true;
-    return !shard->removed && (!shard->sealed || other.offset() < shard->missing_from);
+    if (shard == nullptr || other.offset() < shard->created_hi()) return false;
+    return shard->removed || (shard->sealed && other.offset() >= shard->missing_from);
+  }
+
+  // A dependency may be reported after its dependent. Before a restore, it may also have existed
+  // when the dependent was confirmed.
+  [[nodiscard]] bool may_run_after(TaskId other) const {
+    if (is_from_before(shard_.id) && is_from_before(other.shard())) return true;
+    return work_.tables.members.find_shard(other.shard()) != nullptr && !is_lost(other);
   }
 
   // Checks that the dependencies can exist, and that the parent is claimed and may have another
@@ -241,7 +237,7 @@ class RunApplier {
   Status check_links(TaskId task, const TaskOptions& options) const {
     const Tables& tables = work_.tables;
     for (const TaskId other : options.after) {
-      if (other == task || !may_exist(other))
+      if (other == task || !may_run_after(other))
         return {ErrorCode::kNotFound, "it runs after a task that does not exist"};
     }
     if (!options.parent) return {};

@@ -232,6 +232,11 @@ void tell_failed(Work& work, TaskId task, const TaskOptions& options) {
   }
 }
 
+void tell_lost(Work& work, TaskId task, TaskId lost) {
+  if (work.tables.families.dependents.find({lost, task}) != nullptr)
+    tell_dependent(work, task, lost, Ending::kFailed);
+}
+
 void keep_key(Work& work, TaskId child, TaskId parent, const Uuid& key,
               std::uint64_t content_hash) {
   Unborn* unborn = work.tables.families.pending.edit({parent, child});

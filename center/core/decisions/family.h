@@ -17,6 +17,8 @@ void continue_telling(Work& work);
 void join_family(Work& work, TaskId task, const TaskOptions& options, OptionsRow& row);
 // Applies a new task's failure policy to the dependencies that have already failed.
 void tell_failed(Work& work, TaskId task, const TaskOptions& options);
+// Applies it to a dependency that will never be reported, unless the task has ended already.
+void tell_lost(Work& work, TaskId task, TaskId lost);
 // Stores a pending child's idempotency key, which the child takes when its parent is acked.
 void keep_key(Work& work, TaskId child, TaskId parent, const Uuid& key, std::uint64_t content_hash);
 

@@ -161,6 +161,10 @@ class Explainer {
   }
 
   std::string standing(TaskId other) const {
+    if (tables_.members.find_shard(other.shard()) == nullptr) {
+      return ", whose shard no manager has brought back since a restore; if none will, kill this "
+             "task, and redrive it if it should run";
+    }
     if (!is_known(other)) return ", which the ledger does not know yet";
     return ", which is " + std::string(to_string(state_of(tables_, other)));
   }

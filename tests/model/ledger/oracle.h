@@ -206,6 +206,7 @@ class Oracle {
   void linger(OracleNumber& number);
   Winner admit_waiting(const Arrival& arrival, const std::string& manager);
   Winner answer_again(const Arrival& arrival);
+  bool will_never_come(TaskId id) const;
   ErrorCode check_links(TaskId id, const TaskOptions& options) const;
   OracleKey* find_key(const std::string& queue, const Uuid& hash);
   [[nodiscard]] bool is_free(const std::string& queue, const OracleKey* key) const;

@@ -215,6 +215,9 @@ void Oracle::begin(TaskId id) {
                         ended == TaskState::kQuarantined;
     if (failed) tell_dependent(id, other, true);
   }
+  for (const TaskId other : task.options.after) {
+    if (will_never_come(other)) tell_dependent(id, other, true);
+  }
 }
 
 // ---- numbers of producers ----
@@ -299,26 +302,18 @@ Winner Oracle::admit_waiting(const Arrival& arrival, const std::string& manager)
   };
   const Offset offset = arrival.task.offset();
   if (const auto known = known_number(arrival)) return refuse(*known);
-  const bool in_doubt = arrival.task.shard().value() < first_shard() && !run.options.parent;
-  const auto admit_dead = [&](const CreatedRun& as) {
-    append_task({as, arrival.i, arrival.task}, manager);
+  if (const ErrorCode code = check_links(arrival.task, run.options); code != ErrorCode::kOk)
+    return refuse({offset, TaskId(), code});
+  const OracleKey* first = find_key(arrival);
+  if (first != nullptr && is_free(name_queue(run), first)) first = nullptr;
+  if (first != nullptr && arrival.task.shard().value() < first_shard() && !run.options.parent) {
+    admit_number(arrival, arrival.task);
+    append_task(arrival, manager);
     if (tasks[arrival.task].waits()) {
       tasks[arrival.task].reason.reset();
       end(arrival.task, TaskState::kDead, Cause::kRestored);
     }
-    return Winner{offset, arrival.task, ErrorCode::kOk};
-  };
-  if (const ErrorCode code = check_links(arrival.task, run.options); code != ErrorCode::kOk) {
-    if (!in_doubt) return refuse({offset, TaskId(), code});
-    CreatedRun alone = run;
-    alone.options.after.clear();
-    return admit_dead(alone);
-  }
-  const OracleKey* first = find_key(arrival);
-  if (first != nullptr && is_free(name_queue(run), first)) first = nullptr;
-  if (first != nullptr && in_doubt) {
-    admit_number(arrival, arrival.task);
-    return admit_dead(run);
+    return {offset, arrival.task, ErrorCode::kOk};
   }
   if (first != nullptr && first->content != run.content_hash[arrival.i] &&
       !has(Mistake::kAnyContent))
@@ -363,17 +358,18 @@ Winner Oracle::answer_again(const Arrival& arrival) {
   return winner;
 }
 
+bool Oracle::will_never_come(TaskId id) const {
+  const auto shard = shards.find(id.shard());
+  if (shard == shards.end() || tasks.contains(id)) return false;
+  return shard->second.removed ||
+         (shard->second.sealed && id.offset().value() >= shard->second.missing_from);
+}
+
 ErrorCode Oracle::check_links(TaskId id, const TaskOptions& options) const {
   for (const TaskId other : options.after) {
-    const auto shard = shards.find(other.shard());
-    const bool may_come = std::max(id.shard(), other.shard()).value() < first_shard();
-    if (shard == shards.end() && may_come) continue;
-    if (shard == shards.end() || other == id) return ErrorCode::kNotFound;
-    if (tasks.contains(other)) continue;
-    const bool ended =
-        shard->second.removed ||
-        (shard->second.sealed && other.offset().value() >= shard->second.missing_from);
-    if (ended) return ErrorCode::kNotFound;
+    const bool in_doubt = std::max(id.shard(), other.shard()).value() < first_shard();
+    const bool missing = !shards.contains(other.shard()) || will_never_come(other);
+    if (other == id || (missing && !in_doubt)) return ErrorCode::kNotFound;
   }
   if (!options.parent || has(Mistake::kAnyParent)) return ErrorCode::kOk;
   const auto parent = tasks.find(options.parent);

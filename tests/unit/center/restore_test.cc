@@ -172,6 +172,7 @@ TEST_CASE("a store that is newer reports the tasks that the lost ledger confirme
   const TaskId first(late.shard, Offset(1));
   const TaskId second = w.add(old, {.after = {first}});
   CHECK(w.state(second) == TaskState::kBlocked);
+  CHECK_THAT(w.ledger().explain(second).value().sentence, Catch::Contains("since a restore"));
   const Seal introduction{late.shard, late.epoch, late.life, Offset(2)};
   CHECK(w.tell(Incarnation(), introduction).code() == ErrorCode::kNotFound);
   CHECK(w.tell(late.incarnation, Seal{w.m.shard.next(), late.epoch, late.life, Offset(2)}).code() ==
@@ -227,6 +228,35 @@ TEST_CASE("a task whose dependency a restore has lost is dead, and so is its own
   const TaskId next = w.add(old, {.after = {orphan}});
   CHECK(w.state(orphan) == TaskState::kDead);
   CHECK(w.state(next) == TaskState::kDead);
+}
+
+TEST_CASE("a lost dependency counts as failed, and its dependent keeps its key and its policy") {
+  Restored w;
+  w.restore(2);
+  const TestManager old = w.come_back(Offset(5));
+  const TaskId lost(old.shard, Offset(9));
+  const TaskId live = w.add(old);
+  const TaskId ignores = w.add(old, {.after = {lost, live}, .on_failed = FailurePolicy::kIgnore});
+  const TaskId waits = w.add(old, {.after = {lost}, .on_failed = FailurePolicy::kWait});
+  CreatedRun keyed;
+  keyed.count = 1;
+  keyed.queue = "q";
+  keyed.waits = keyed.only_waits = true;
+  keyed.content_hash = {7};
+  keyed.key_hash = {Uuid{1, 2}};
+  keyed.options.after = {lost};
+  const TaskId fails = w.create(old, {keyed}).winners.at(0).task;
+  w.restart();
+  CHECK(w.state(fails) == TaskState::kDead);
+  keyed.options.after.clear();
+  CHECK(w.create(w.m, {keyed}).winners.at(0).task == fails);
+
+  CHECK(w.state(ignores) == TaskState::kBlocked);
+  w.operate(w.m, 1, w.operation(1, OperationKind::kAck, w.claim(1, 1).at(0)));
+  CHECK(w.state(ignores) == TaskState::kReady);
+  CHECK(w.state(waits) == TaskState::kBlocked);
+  CHECK(w.act(TaskAction::kResume, waits).status.ok());
+  CHECK(w.state(waits) == TaskState::kReady);
 }
 
 TEST_CASE("a shard that the backup knows only as enrolled can be sealed and reported") {
