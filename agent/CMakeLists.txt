@@ -20,6 +20,7 @@ add_library(baton_agent_host STATIC
   host/limiter.cc
   host/load_meter.cc
   host/request_signal.cc
+  host/shell_traps.cc
   host/short_path.cc
   host/small_files.cc
   host/task_environment.cc

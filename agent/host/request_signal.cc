@@ -14,6 +14,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "agent/host/shell_traps.h"
 #include "agent/host/small_files.h"
 
 namespace baton::agent {
@@ -111,44 +112,18 @@ bool is_word_character(char c) {
   return std::isalnum(static_cast<unsigned char>(c)) != 0 || c == '_';
 }
 
-// Returns true if the word that follows `script` is one of a trap's signals, and not in its action.
-// That action may begin lines before.
-bool is_signal_of_trap(std::string_view script) {
-  constexpr std::size_t kLineBytesMax = 1024;
-  script.remove_prefix(script.size() - std::min(script.size(), kLineBytesMax));
-  std::string_view line = script.substr(script.rfind('\n') + 1);
-  const auto ends_action = [&](char quote) {
-    if (std::ranges::count(line, quote) % 2 == 0) return false;
-    const std::string_view signals = line.substr(line.rfind(quote) + 1);
-    return signals.starts_with(' ') && std::ranges::all_of(signals, [](unsigned char c) {
-             return c == ' ' || std::isupper(c) != 0 || std::isdigit(c) != 0;
-           });
-  };
-  if (ends_action('\'') || ends_action('"')) return true;
-  bool in_trap = false;
-  char open = 0;
-  for (std::size_t at = line.find("trap "); at < line.size(); ++at) {
-    const char c = line[at];
-    if (c == '\\' && open != '\'') {
-      ++at;
-    } else if (open != 0) {
-      if (c == open) open = 0;
-    } else if (c == '\'' || c == '"') {
-      open = c;
-    } else if (c == ';' || c == '&' || c == '|' || (c == '#' && at > 0 && line[at - 1] == ' ')) {
-      in_trap = false;
-    } else if (line.substr(at).starts_with("trap ") &&
-               (at == 0 || !is_word_character(line[at - 1]))) {
-      const std::size_t comment = line.find("# ");
-      in_trap = comment > at || comment + 2 == at;
-    }
+// A shell's script is one of its files, or follows an option such as -c.
+bool shell_traps_signal(const std::string& command_line, const std::vector<std::string>& files) {
+  std::istringstream words(command_line);
+  for (std::string before, word; std::getline(words, word, '\0'); before = word) {
+    if (before.starts_with('-') && traps_request_signal(word)) return true;
   }
-  return in_trap && open == 0;
+  return std::ranges::any_of(
+      files, [](const std::string& file) { return traps_request_signal(contents_of(file)); });
 }
 
-// To send the signal is not to name it. A shell must have it as a word of its own, as `trap` takes
-// it, because its script may hold another language's.
-bool names_signal(std::string_view script, bool is_shell) {
+// To send the signal is not to name it.
+bool names_signal(std::string_view script) {
   constexpr std::string_view kName = "USR1";
   constexpr std::size_t kLookBack = 80;
   for (std::size_t at = script.find(kName); at != std::string::npos;
@@ -159,12 +134,6 @@ bool names_signal(std::string_view script, bool is_shell) {
     if (before.ends_with("SIG")) before.remove_suffix(3);
     if (before.ends_with('"') || before.ends_with('\'')) before.remove_suffix(1);
     if (before.empty() || (!after.empty() && is_word_character(after.front()))) continue;
-    if (is_shell) {
-      const bool own_word =
-          (before.ends_with(' ') || before.ends_with('\t')) && !before.ends_with(" -s ");
-      if (own_word && is_signal_of_trap(script.substr(0, from + before.size()))) return true;
-      continue;
-    }
     const std::string_view statement = before.substr(before.find_last_of(";\n") + 1);
     const bool in_word =
         is_word_character(script[at - 1]) && !script.substr(0, at).ends_with("SIG");
@@ -208,7 +177,10 @@ bool has_asked(pid_t pid, const std::string& executable, const std::string& comm
   for (const std::string& file : files) script += "\n" + contents_of(file);
   const bool is_tool = !files.empty() && lies_in(kCommandFolders, files.front());
   if (is_tool && script.find(kCheckpointWord) == std::string::npos) return false;
-  return (when_told && !catches_all(caught)) || names_signal(script, name.ends_with("sh"));
+  if (when_told && !catches_all(caught)) return true;
+  return name == "bash" || name == "sh" || name.ends_with("ksh")
+             ? shell_traps_signal(command_line, files)
+             : names_signal(script);
 }
 
 }  // namespace
@@ -238,8 +210,7 @@ void RequestSignal::send(const exec::ProcessSet& processes, MonoTime now) {
     if (inherited && (is_bash || std::ranges::count(kCatchAlways, name) > 0)) continue;
     const auto traps_instead = [&](const auto& other) {
       const exec::ProcessRow& child = processes.at(other.first);
-      return child.parent == row.pid && !catches_all(other.second) &&
-             (child.forked || name_without_version(executable_of(child.pid)).ends_with("sh"));
+      return child.parent == row.pid && child.forked && !catches_all(other.second);
     };
     if (is_bash && std::ranges::any_of(catchers, traps_instead)) continue;
 

@@ -13,6 +13,7 @@
 #include "agent/host/limiter.h"
 #include "agent/host/load_meter.h"
 #include "agent/host/request_signal.h"
+#include "agent/host/shell_traps.h"
 #include "agent/host/short_path.h"
 #include "agent/host/small_files.h"
 #include "agent/host/work_directory.h"
@@ -211,6 +212,28 @@ TEST_CASE_METHOD(Scratch, "a marked process is a leftover only of a dead agent o
   ::waitpid(pid, &status, 0);
   CHECK(WTERMSIG(status) == (this_boot && dead ? SIGKILL : SIGTERM));
   CHECK(get("tasks/notes.txt") == "the user's");
+}
+
+TEST_CASE("a trap counts only for the shell that runs it") {
+  for (const char* script :
+       {"trap save USR1", "trap -- 'a # b' INT \"SIGUSR1\"\r\n", "trap save \\\n  USR1",
+        "trap '\nsave\ntrap - HUP\n' USR1", "if [ $# -eq 0 ]; then trap save USR1; fi",
+        "[ ${#a} = 0 ] || trap save USR1", "f() { trap save USR1; }", "# it's\ntrap save USR1",
+        "function f { trap save USR1; }", ". lib.sh  # trap USR1 \n",
+        "cat <<-'A' <<B\n\tit's\n\tA\n\"\nB\ntrap save USR1", "a=$((1 << 2))\ntrap save USR1",
+        "cat <<< it\ntrap save USR1", "echo it\\'s; trap save USR1"}) {
+    CAPTURE(script);
+    CHECK(traps_request_signal(script));
+  }
+  for (const char* script :
+       {"", "# trap save USR1", "#trap save USR1", "trap save HUP # or USR1", "trap - USR1",
+        "trap 'kill -s USR1 $pid' HUP", "trap save HUP; echo a USR1", "echo trap save USR1",
+        "timeout 9 sh -c '\ntrap save USR1\n# trap USR1\n'", "sh -c \"\ntrap \\\"a\\\" USR1\n\"",
+        "bash <<'X'\ntrap save USR1\nX\n", "sh <<X\ntrap save USR1", "trap save USR10", "((", "<<",
+        "'", "\\"}) {
+    CAPTURE(script);
+    CHECK_FALSE(traps_request_signal(script));
+  }
 }
 
 }  // namespace
