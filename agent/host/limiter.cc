@@ -47,8 +47,17 @@ void remove_cgroup(const std::string& cgroup) {
   for (; !folders.empty(); folders.pop_back()) ::rmdir(folders.back().c_str());
 }
 
+// Once the first thread of a process has ended, only the others tell of its memory.
+exec::ProcessRow living_thread(const exec::ProcessRow& row) {
+  if (row.resident_pages > 0 || row.threads <= 1) return row;
+  for (const exec::ProcessRow& thread : exec::running_processes(process_file(row.pid, "task"))) {
+    if (thread.resident_pages > 0) return thread;
+  }
+  return row;
+}
+
 std::uint64_t resident_bytes(const exec::ProcessRow& row) {
-  return row.resident_pages * static_cast<std::uint64_t>(::getpagesize());
+  return living_thread(row).resident_pages * static_cast<std::uint64_t>(::getpagesize());
 }
 
 // True of the child of a vfork until it calls exec.
@@ -66,8 +75,10 @@ std::uint64_t held_bytes(pid_t pid) {
   const std::string shares = contents_of(pid, "smaps_rollup");
   if (shares.find("Pss_Anon:") != std::string::npos) {
     const std::uint64_t own = number_after(shares, "Pss_Anon:");
-    // Pages given back with MADV_FREE count in full for each process that shares them.
-    const std::uint64_t of_others = std::max(own, number_after(shares, "Anonymous:")) - own;
+    // Pages given back with MADV_FREE are clean, and count in full for each process that shares them.
+    const std::uint64_t of_others =
+        std::min(std::max(own, number_after(shares, "Anonymous:")) - own,
+                 number_after(shares, "Shared_Clean:"));
     const std::uint64_t lazy = std::max(of_others, number_after(shares, "LazyFree:"));
     const std::uint64_t freed = std::min(own, lazy - of_others);
     return (own - freed + number_after(shares, "Pss_Shmem:")) << 10;
@@ -159,7 +170,7 @@ Limiter::Breach Limiter::add_up(const exec::ProcessSet& processes) const {
   // That sum counts files, and a shared page once for each process. The exact one is slower to read.
   std::map<pid_t, std::uint64_t> shares;
   for (const auto& [pid, row] : processes) {
-    if (!shares_memory(row, processes)) shares[pid] = held_bytes(pid);
+    if (!shares_memory(row, processes)) shares[pid] = held_bytes(living_thread(row).pid);
   }
   // A process that has ended or called exec meanwhile has left its share to those read after it.
   bytes = 0;

@@ -199,7 +199,8 @@ def only_programs_that_asked_get_the_request() -> None:
                   bash.format('trap "false --signal USR1 tool" HUP; sleep 600'),
                   bash.format('(trap "touch subshell.got" USR1; touch subshell.set; while :; do sleep 600 & wait; done)')]
     bystanders += [bash.format("sleep 600\n: # Python will trap SIGUSR1 and save"),
-                   bash.format('sh -c "\ntrap : USR1\nwhile :; do sleep 600 & wait; done"')]
+                   bash.format('sh -c "\ntrap : USR1\nwhile :; do sleep 600 & wait; done"'),
+                   bash.format("timeout 600 bash <<X\ntrap : USR1\nsleep 600\nX\n:")]
     askers = [bash.format('trap "\ntouch lines.got\ntrap - HUP; true" USR1; touch lines.set; while :; do sleep 600 & wait; done'),
               "php own.php", "node own.js", "./own", "python3 -c 'import library, time; time.sleep(600)'",
               "python3 -c 'import os, signal, time; signal.signal(10, lambda *_: child or open(\"forked.got\", \"w\"));"
@@ -283,9 +284,18 @@ def memory_that_a_task_does_not_hold_is_not_counted() -> None:
         await_condition(lambda: show(task).get("percent") == 42, 60, "the progress is saved")
         fifo.write_text("")
         assert (row := ended(task))["state"] == "done", row
-        shared, = run_all("held", ["import mmap, time\nm = mmap.mmap(-1, 64 << 20)\nm[::4096] = bytes(1 << 14)\ntime.sleep(600)"],
-                          "PYTHON_SCRIPT")
-        assert shared["reason"].startswith("out of memory"), shared
+        shared = "import mmap, time\nm = mmap.mmap(-1, 64 << 20)\nm[::4096] = bytes(1 << 14)\ntime.sleep(600)"
+        headless = """if 1:
+            import ctypes, threading, time
+            def grow():
+                while ") Z " not in open("/proc/self/stat").read():
+                    time.sleep(0.01)
+                held = b"x" * (64 << 20)
+                time.sleep(600)
+            threading.Thread(target=grow).start()
+            ctypes.CDLL(None).pthread_exit(None)"""
+        for row in run_all("held", [shared, headless], "PYTHON_SCRIPT"):
+            assert row["reason"].startswith("out of memory"), row
 
 
 def what_was_cut_does_not_look_whole() -> None:
