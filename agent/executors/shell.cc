@@ -39,8 +39,8 @@ Result<std::vector<std::string>> arguments_after(const std::string& interpreter,
   for (auto word = words.begin(); word != words.end(); ++word) {
     if (!is_option(*word) && word->find('=') == std::string::npos)
       return env_splits ? as_one : words;
-    const bool has_value =
-        *word == "-u" || *word == "-C" || *word == "--unset" || *word == "--chdir";
+    const std::string last = word->substr(std::min(word->find_first_not_of("-iv0"), word->size()));
+    const bool has_value = last == "u" || last == "C" || last == "unset" || last == "chdir";
     if (has_value && ++word == words.end()) break;
   }
   return refusal("the #! line names no program after env");

@@ -88,7 +88,7 @@ TEST_CASE("a #! line is split only where one argument could not work") {
   for (const std::string& rest : {"-w # -*- perl -*-"s, "-F' ' -f"s})
     CHECK(command_of("#!/bin/tool " + rest) == Words{"/bin/tool", rest, "f"});
   for (const std::string& rest : {""s, "A=1"s, "-S"s, "-S A=1"s, "--split-string=A=1"s, "-u FOO"s,
-                                  R"(A="b c" sh)"s, std::string(5000, 'a')})
+                                  "-S -iu FOO"s, R"(A="b c" sh)"s, std::string(5000, 'a')})
     CHECK(plan_of("#!/usr/bin/env " + rest).status().code() == ErrorCode::kInvalidArgument);
 }
 
