@@ -4,6 +4,7 @@
 #include <variant>
 
 #include "center/core/audit/transition_rules.h"
+#include "center/core/decisions/task_moves.h"
 #include "common/base/text/duration_text.h"
 
 namespace baton::center {
@@ -54,6 +55,8 @@ EventDetails details_of(const Entry& entry, const Transition& transition, const 
     const auto timeout = std::ranges::find(facts->timeouts, transition.token, &TimedOut::token);
     if (timeout != facts->timeouts.end()) details.reason = timeout_reason(timeout->limit);
   }
+  if (transition.cause == Cause::kTotalTimeout && details.reason.empty())
+    details.reason = kTotalTimeoutReason;
   if (details.reason.empty()) details.reason = act_reason(entry, transition);
   return details;
 }

@@ -99,6 +99,9 @@ def a_task_has_the_attempt_limits_of_the_manual() -> None:
     expect(A.claim("limits"), {"timeLimit": 0.5})
     expect(await_state(task, "dead"), {"reason": "timeout after 0.5 s"})
     expect(B(f"GET /tasks/{task}/history")["events"][-1], {"reason": "timeout after 0.5 s", "uncertain": True})
+    task = A.make("total", totalTimeout=0.1)
+    reason = await_state(task, "dead")["reason"]
+    expect(B(f"GET /tasks/{task}/history")["events"][-1], {"cause": "total_timeout", "reason": reason})
     expect(A("POST /dead/discard?queue=limits&reason=timeout"), {"changed": 1})
     A("POST /dead/discard?queue=limits")
 
