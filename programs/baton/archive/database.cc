@@ -49,12 +49,17 @@ constexpr const char* kCreateTables = R"(DO $$ BEGIN
 END $$)";
 
 // A subscriber stops altogether at the first row of a table that it does not have.
-constexpr const char* kSpareSubscribers = R"(DO $$ BEGIN
-  IF NOT EXISTS (SELECT FROM pg_tables WHERE schemaname = 'baton' AND tablename = 'feed')
-     AND EXISTS (SELECT FROM pg_publication WHERE puballtables)
+constexpr const char* kSpareSubscribers = R"(DO $$
+DECLARE published boolean := EXISTS (SELECT FROM pg_publication WHERE puballtables);
+BEGIN
+  IF to_regclass('pg_publication_namespace') IS NOT NULL THEN  -- since PostgreSQL 15
+    published := published
+      OR EXISTS (SELECT FROM pg_publication_namespace WHERE pnnspid = to_regnamespace('baton'));
+  END IF;
+  IF published AND NOT EXISTS (SELECT FROM pg_tables WHERE schemaname = 'baton' AND tablename = 'feed')
      AND EXISTS (SELECT FROM pg_replication_slots
                  WHERE database = current_database() AND plugin = 'pgoutput') THEN
-    RAISE 'this database publishes all tables, and new ones would stop its subscribers: run the '
+    RAISE 'this database would publish the new tables, which would stop its subscribers: run the '
       'output of baton archive --print-schema there, and then here';
   END IF;
 END $$)";
@@ -179,7 +184,8 @@ Status write_batch(Postgres& postgres, const ClusterId& cluster, const Batch& ba
 }
 
 Status overtaken() {
-  return Status(ErrorCode::kRetryLater, "another archiver writes to this database");
+  return Status(ErrorCode::kRetryLater,
+                "another archiver writes to this database, or it was restored");
 }
 
 }  // namespace baton::archive

@@ -324,9 +324,11 @@ def an_older_center_gives_the_same_rows_but_for_early_names() -> None:
 
 def published_tables_are_written_and_reach_a_subscriber() -> None:
     with fresh() as trio, contextlib.ExitStack() as undo:
-        SERVER.run("CREATE PUBLICATION everything FOR ALL TABLES")
-        undo.callback(SERVER.run, "DROP PUBLICATION everything")
         SERVER.run("SELECT FROM pg_create_logical_replication_slot('earlier', 'pgoutput')")
+        SERVER.run("CREATE SCHEMA baton; CREATE PUBLICATION ours FOR TABLES IN SCHEMA baton")
+        assert "--print-schema" in once(trio, code=1)
+        SERVER.run("DROP PUBLICATION ours; DROP SCHEMA baton; CREATE PUBLICATION everything FOR ALL TABLES")
+        undo.callback(SERVER.run, "DROP PUBLICATION everything")
         assert "--print-schema" in once(trio, code=1)
         SERVER.run(trio.baton("archive", "--print-schema"))
         once(trio)
