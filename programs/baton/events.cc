@@ -141,9 +141,10 @@ class EventPrinter {
       note("continuing from the archive at " + to_string(*batch.fell_behind));
     }
     if (batch.kept_from != 0) {
-      note("events before ledger entry " + std::to_string(batch.kept_from) +
-           " are not kept any more" +
-           (batch.kept_from >> kIndexBits != 0 ? ", or were lost in a restore" : ""));
+      const bool restored = batch.kept_from >> kIndexBits != 0;
+      note((restored ? "some events" : "events") + std::string(" before ledger entry ") +
+           std::to_string(batch.kept_from) + " are not kept any more" +
+           (restored ? ", or were lost in a restore" : ""));
     }
     std::string lines;
     const bool for_people = runtime_.options().format == OutputFormat::kTable;
