@@ -25,7 +25,8 @@ function attemptsOf(steps: Step[]): Attempt[] {
 
 function took({ grant, end }: Attempt) {
   if (!end) return <Age since={grant.time} />;
-  return grant.time && end.time && duration(Math.max(0, Date.parse(end.time) - Date.parse(grant.time)) / 1000);
+  if (!grant.time || !end.time) return undefined;
+  return duration(Math.round(Math.max(0, Date.parse(end.time) - Date.parse(grant.time)) / 1000));
 }
 
 function attemptColumns(): Column<Attempt>[] {

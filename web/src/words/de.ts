@@ -167,7 +167,7 @@ export const de: Words = {
     waitsFor: "Wartet auf",
     noHistory: "Der Verlauf wird nicht mehr aufbewahrt.",
     firstSteps: "Dies ist nur der Anfang eines langen Verlaufs.",
-    notKept: "Nicht aufbewahrt.",
+    notKept: "Nicht aufbewahrt oder verloren.",
     download: "Herunterladen",
     beginning: (size) => `Dies sind die ersten ${size}.`,
     retry: "Als neue Aufgabe wiederholen",

@@ -166,7 +166,7 @@ export const en = {
     waitsFor: "Waits for",
     noHistory: "Its history is no longer kept.",
     firstSteps: "Only the beginning of a long history is shown.",
-    notKept: "Not kept.",
+    notKept: "Not kept, or lost.",
     download: "Download",
     beginning: (size: string) => `The first ${size} are shown.`,
     retry: "Retry as a new task",

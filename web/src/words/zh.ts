@@ -165,7 +165,7 @@ export const zh: Words = {
     waitsFor: "正在等待",
     noHistory: "历史记录已不再保留。",
     firstSteps: "历史记录较长，仅显示开头部分。",
-    notKept: "未保留。",
+    notKept: "未保留或已丢失。",
     download: "下载",
     beginning: (size) => `仅显示前 ${size}。`,
     retry: "作为新任务重试",
