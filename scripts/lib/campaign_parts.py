@@ -93,6 +93,26 @@ class Simulation(Seeded):
         return f"{done}, seldom events required"
 
 
+class Restores(Seeded):
+    """The simulation's seeds restore no center. The ledger's model and a simulated cluster of its own do."""
+    name, share = "restores", 5
+    PROGRAMS = ("ledger_model_test", "center_service_test")
+    required = len(PROGRAMS)
+
+    def builds(self) -> list[str]:
+        return self.release(*self.PROGRAMS)
+
+    def jobs(self) -> Iterator[Job]:
+        for program, case in itertools.cycle(zip(self.PROGRAMS, ("*through restores", "restores repeat no*"))):
+            yield Job(f"BATON_SEED={self.fresh_seed()} {shlex.quote(str(self.bin / program))} '{case}'")
+
+    def read(self, job: Job, output: str, code: int | None) -> list[Failure]:
+        return self.count("runs", output.count("All tests passed"), job, code) + first_line(".*: FAILED:", job, output, code)
+
+    def conclude(self) -> str:
+        return f"{self.counts['runs']:,} runs"
+
+
 class EveryStep(Seeded):
     """The seed chooses where a stride begins, so fresh seeds reach every operation."""
     name, share = "every-step", 15
@@ -266,4 +286,4 @@ class Gcc(Seeded):
         return "the product from cmake without a preset, with g++ 12; either library with either compiler"
 
 
-PARTS: list[type[Seeded]] = [Simulation, EveryStep, Damage, Fuzz, Planted, GoBack, ThreadSanitizer, Gcc]
+PARTS: list[type[Seeded]] = [Simulation, Restores, EveryStep, Damage, Fuzz, Planted, GoBack, ThreadSanitizer, Gcc]
