@@ -24,19 +24,27 @@ void skip_any(std::string_view& rest, std::string_view characters) {
   rest.remove_prefix(std::min(rest.find_first_not_of(characters), rest.size()));
 }
 
-// Removes a word, and returns it without its quotes.
-std::string take_shell_word(std::string_view& rest) {
+bool begins_substitution(std::string_view rest) {
+  return rest.starts_with("$(") && !rest.starts_with("$((");
+}
+
+// Removes a word, and returns it without its quotes. `open` is the quote that it begins in, or 0. It
+// is also where the word ends, since a $( between double quotes interrupts it.
+std::string take_shell_word(std::string_view& rest, char& open) {
   std::string word;
-  for (char open = 0; !rest.empty(); rest.remove_prefix(1)) {
+  for (bool has_escapes = true; !rest.empty(); rest.remove_prefix(1)) {
     const char c = rest.front();
-    if (c == '\\' && open != '\'' && rest.size() > 1) {
+    if (c == '\\' && (open == 0 || has_escapes) && rest.size() > 1) {
       rest.remove_prefix(1);
       word += rest.front();
     } else if (c == open) {
       open = 0;
-    } else if (open == 0 && (c == '\'' || c == '"')) {
-      open = c;
-    } else if (open == 0 && kBetweenWords.find(c) != std::string_view::npos) {
+    } else if (open == 0 && (c == '\'' || c == '"' || rest.starts_with("$'"))) {
+      if (c == '$') rest.remove_prefix(1);
+      open = rest.front();
+      has_escapes = c != '\'';
+    } else if (open == 0 ? kBetweenWords.find(c) != std::string_view::npos
+                         : open == '"' && begins_substitution(rest)) {
       break;
     } else {
       word += c;
@@ -59,38 +67,82 @@ bool declares_trap(std::string_view comment) {
   return comment.starts_with(kStart) && is_request_signal(comment.substr(kStart.size()));
 }
 
-}  // namespace
+class TrapSearch {
+ public:
+  explicit TrapSearch(std::string_view script) : rest_(script) {}
 
-bool traps_request_signal(std::string_view script) {
-  std::vector<std::string> command;    // Its first two words.
-  std::vector<std::string> documents;  // The last lines of those that begin after this line.
-  while (!script.empty()) {
-    if (script.starts_with('#')) {
-      if (declares_trap(take_before(script, "\n"))) return true;
-    } else if (script.starts_with("((")) {  // Arithmetic, in which << is a shift.
-      take_before(script, ")");
-    } else if (script.starts_with("<<<")) {
-      script.remove_prefix(3);
-    } else if (script.starts_with("<<")) {
-      skip_any(script, "<- \t");
-      documents.push_back(take_shell_word(script));
-    } else if (script.starts_with("\\\n")) {
-      script.remove_prefix(2);
-    } else if (script.starts_with('\n') && !documents.empty()) {
-      for (const std::string& last : std::exchange(documents, {})) skip_here_document(script, last);
-    } else if (kBetweenWords.find(script.front()) != std::string_view::npos) {
-      if (script.front() != ' ' && script.front() != '\t') command.clear();
-      script.remove_prefix(1);
-    } else if (script.starts_with("{ ")) {  // Also after `function NAME`.
-      command.clear();
-      script.remove_prefix(2);
-    } else if (std::string word = take_shell_word(script); command.size() == 2) {
-      if (command[0] == "trap" && command[1] != "-" && is_request_signal(word)) return true;
-    } else if (!command.empty() || std::ranges::count(kBeforeCommand, word) == 0) {
-      command.push_back(std::move(word));
+  bool run() {
+    while (!rest_.empty() && !found_) {
+      if (command_.open != 0 && begins_substitution(rest_)) {
+        rest_.remove_prefix(1);
+        read_separator();
+      } else if (command_.open != 0 || !read_syntax()) {
+        read_word();
+      }
+    }
+    return found_;
+  }
+
+ private:
+  struct Command {
+    std::vector<std::string> words;  // The first two.
+    char open = 0;
+  };
+
+  // Returns false if a word comes next.
+  bool read_syntax() {
+    if (rest_.starts_with('#')) {
+      found_ = declares_trap(take_before(rest_, "\n"));
+    } else if (rest_.starts_with("((")) {  // Arithmetic, in which << is a shift.
+      take_before(rest_, "))");
+      rest_.remove_prefix(std::min<std::size_t>(2, rest_.size()));
+    } else if (rest_.starts_with("<<<")) {
+      rest_.remove_prefix(3);
+    } else if (rest_.starts_with("<<")) {
+      skip_any(rest_, "<- \t");
+      documents_.push_back(take_shell_word(rest_, command_.open));
+    } else if (rest_.starts_with("\\\n")) {
+      rest_.remove_prefix(2);
+    } else if (rest_.starts_with('\n') && !documents_.empty()) {
+      for (const std::string& last : std::exchange(documents_, {})) skip_here_document(rest_, last);
+    } else if (rest_.starts_with("{ ") || kBetweenWords.find(rest_.front()) != std::string::npos) {
+      read_separator();
+    } else {
+      return false;
+    }
+    return true;
+  }
+
+  void read_separator() {
+    const char c = rest_.front();
+    rest_.remove_prefix(1);
+    if (c == ' ' || c == '\t') return;
+    if (c == '(') interrupted_.push_back(std::move(command_));
+    command_ = {};
+    if (c != ')' || interrupted_.empty()) return;
+    if (interrupted_.back().open != 0) command_ = std::move(interrupted_.back());
+    interrupted_.pop_back();
+  }
+
+  void read_word() {
+    std::vector<std::string>& words = command_.words;
+    std::string word = take_shell_word(rest_, command_.open);
+    if (words.size() == 2) {
+      found_ = words[0] == "trap" && words[1] != "-" && is_request_signal(word);
+    } else if (!words.empty() || std::ranges::count(kBeforeCommand, word) == 0) {
+      words.push_back(std::move(word));
     }
   }
-  return false;
-}
+
+  std::string_view rest_;
+  bool found_ = false;
+  Command command_;
+  std::vector<Command> interrupted_;    // One for each open parenthesis.
+  std::vector<std::string> documents_;  // The last lines of those that begin after this line.
+};
+
+}  // namespace
+
+bool traps_request_signal(std::string_view script) { return TrapSearch(script).run(); }
 
 }  // namespace baton::agent

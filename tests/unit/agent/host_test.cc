@@ -225,6 +225,13 @@ TEST_CASE("a trap counts only for the shell that runs it") {
     CAPTURE(script);
     CHECK(traps_request_signal(script));
   }
+  for (const std::string line :
+       {R"sh(v="$(tr -d '"')")sh", R"sh(v="$(echo "it's" $((1 << 2)) (a))")sh", R"sh(v=$'it\'s')sh",
+        "v=\"$(cat <<X\nit's\nX\n)\"", "case a in a) ;; esac", R"sh(v="$((1 << 2))" w='a\')sh"}) {
+    CAPTURE(line);
+    CHECK(traps_request_signal(line + "\ntrap \"kill $(jobs -p)\" USR1"));
+    CHECK_FALSE(traps_request_signal(line + "\nsh -c '\ntrap save USR1\n'"));
+  }
   for (const char* script :
        {"", "# trap save USR1", "#trap save USR1", "trap save HUP # or USR1", "trap - USR1",
         "trap 'kill -s USR1 $pid' HUP", "trap save HUP; echo a USR1", "echo trap save USR1",
