@@ -112,14 +112,20 @@ bool is_word_character(char c) {
   return std::isalnum(static_cast<unsigned char>(c)) != 0 || c == '_';
 }
 
-// A shell's script is one of its files, or follows an option such as -c.
-bool shell_traps_signal(const std::string& command_line, const std::vector<std::string>& files) {
+// A shell's script is the first word after its options, or the file of that name. Later words are
+// arguments, which may hold another shell's script.
+std::string shell_script(const std::string& command_line, const std::vector<std::string>& files) {
   std::istringstream words(command_line);
-  for (std::string before, word; std::getline(words, word, '\0'); before = word) {
-    if (before.starts_with('-') && traps_request_signal(word)) return true;
+  std::string word;
+  std::getline(words, word, '\0');
+  bool is_text = false;
+  while (std::getline(words, word, '\0') && (word.starts_with('-') || word.starts_with('+'))) {
+    if (word.starts_with("--")) continue;
+    is_text |= word.find('c') != std::string::npos;
+    if (word.ends_with('o') || word.ends_with('O')) std::getline(words, word, '\0');
   }
-  return std::ranges::any_of(
-      files, [](const std::string& file) { return traps_request_signal(contents_of(file)); });
+  if (is_text) return word;
+  return files.empty() ? "" : contents_of(files.front());
 }
 
 // To send the signal is not to name it.
@@ -179,7 +185,7 @@ bool has_asked(pid_t pid, const std::string& executable, const std::string& comm
   if (is_tool && script.find(kCheckpointWord) == std::string::npos) return false;
   if (when_told && !catches_all(caught)) return true;
   return name == "bash" || name == "sh" || name.ends_with("ksh")
-             ? shell_traps_signal(command_line, files)
+             ? traps_request_signal(shell_script(command_line, files))
              : names_signal(script);
 }
 
@@ -210,7 +216,8 @@ void RequestSignal::send(const exec::ProcessSet& processes, MonoTime now) {
     if (inherited && (is_bash || std::ranges::count(kCatchAlways, name) > 0)) continue;
     const auto traps_instead = [&](const auto& other) {
       const exec::ProcessRow& child = processes.at(other.first);
-      return child.parent == row.pid && child.forked && !catches_all(other.second);
+      return child.parent == row.pid && !catches_all(other.second) &&
+             executable_of(child.pid) == executable;
     };
     if (is_bash && std::ranges::any_of(catchers, traps_instead)) continue;
 
