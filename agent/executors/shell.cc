@@ -40,7 +40,9 @@ Result<std::vector<std::string>> arguments_after(const std::string& interpreter,
     if (!is_option(*word) && word->find('=') == std::string::npos)
       return env_splits ? as_one : words;
     const std::string last = word->substr(std::min(word->find_first_not_of("-iv0"), word->size()));
-    const bool has_value = last == "u" || last == "C" || last == "unset" || last == "chdir";
+    const bool has_value = last == "u" || last == "C" ||
+                           (word->size() > 2 && (std::string_view("--unset").starts_with(*word) ||
+                                                 std::string_view("--chdir").starts_with(*word)));
     if (has_value && ++word == words.end()) break;
   }
   return refusal("the #! line names no program after env");

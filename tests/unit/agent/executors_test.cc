@@ -87,8 +87,9 @@ TEST_CASE("a #! line is split only where one argument could not work") {
   CHECK(command_of("#!/bin/env -uPS1 bash") == Words{"/bin/env", "-uPS1", "bash", "f"});
   for (const std::string& rest : {"-w # -*- perl -*-"s, "-F' ' -f"s})
     CHECK(command_of("#!/bin/tool " + rest) == Words{"/bin/tool", rest, "f"});
-  for (const std::string& rest : {""s, "A=1"s, "-S"s, "-S A=1"s, "--split-string=A=1"s, "-u FOO"s,
-                                  "-S -iu FOO"s, R"(A="b c" sh)"s, std::string(5000, 'a')})
+  for (const std::string& rest :
+       {""s, "A=1"s, "-S"s, "-S A=1"s, "--split-string=A=1"s, "-u FOO"s, "-S -iu FOO"s,
+        "-S --uns FOO"s, R"(A="b c" sh)"s, std::string(5000, 'a')})
     CHECK(plan_of("#!/usr/bin/env " + rest).status().code() == ErrorCode::kInvalidArgument);
 }
 
