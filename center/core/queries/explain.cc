@@ -161,11 +161,15 @@ class Explainer {
   }
 
   std::string standing(TaskId other) const {
-    if (tables_.members.find_shard(other.shard()) == nullptr) {
+    const Shard* shard = tables_.members.find_shard(other.shard());
+    if (shard == nullptr) {
       return ", whose shard no manager has brought back since a restore; if none will, kill this "
              "task, and redrive it if it should run";
     }
-    if (!is_known(other)) return ", which the ledger does not know yet";
+    if (!is_known(other)) {
+      return shard->removed || shard->all_reported() ? ", which was lost"
+                                                     : ", which the ledger does not know yet";
+    }
     return ", which is " + std::string(to_string(state_of(tables_, other)));
   }
 
