@@ -13,7 +13,7 @@ sys.path.insert(0, str(HERE.parent))
 from installed import build_program, install, run  # noqa: E402  (the path must be set first)
 from trio import Trio  # noqa: E402
 
-VERSION, BUILD, COMPILER, SANITIZERS = sys.argv[1:5]
+VERSION, BUILD, COMPILER, SANITIZERS = [*sys.argv, ""][1:5]  # CMake drops an empty argument.
 RELEASE = VERSION.replace(".", "_")
 
 
