@@ -24,10 +24,6 @@ void skip_any(std::string_view& rest, std::string_view characters) {
   rest.remove_prefix(std::min(rest.find_first_not_of(characters), rest.size()));
 }
 
-bool begins_substitution(std::string_view rest) {
-  return rest.starts_with("$(") && !rest.starts_with("$((");
-}
-
 // Removes a word, and returns it without its quotes. `open` is the quote that it begins in, or 0. It
 // is also where the word ends, since a $( between double quotes interrupts it.
 std::string take_shell_word(std::string_view& rest, char& open) {
@@ -44,7 +40,7 @@ std::string take_shell_word(std::string_view& rest, char& open) {
       open = rest.front();
       has_escapes = c != '\'';
     } else if (open == 0 ? kBetweenWords.find(c) != std::string_view::npos
-                         : open == '"' && begins_substitution(rest)) {
+                         : open == '"' && rest.starts_with("$(")) {
       break;
     } else {
       word += c;
@@ -73,7 +69,7 @@ class TrapSearch {
 
   bool run() {
     while (!rest_.empty() && !found_) {
-      if (command_.open != 0 && begins_substitution(rest_)) {
+      if (command_.open != 0 && rest_.starts_with("$(")) {
         rest_.remove_prefix(1);
         read_separator();
       } else if (command_.open != 0 || !read_syntax()) {
@@ -87,18 +83,20 @@ class TrapSearch {
   struct Command {
     std::vector<std::string> words;  // The first two.
     char open = 0;
+    bool before_arithmetic = false;  // In which << is a shift.
   };
+
+  [[nodiscard]] bool in_arithmetic() const {
+    return !interrupted_.empty() && interrupted_.back().before_arithmetic;
+  }
 
   // Returns false if a word comes next.
   bool read_syntax() {
     if (rest_.starts_with('#')) {
       found_ = declares_trap(take_before(rest_, "\n"));
-    } else if (rest_.starts_with("((")) {  // Arithmetic, in which << is a shift.
-      take_before(rest_, "))");
-      rest_.remove_prefix(std::min<std::size_t>(2, rest_.size()));
     } else if (rest_.starts_with("<<<")) {
       rest_.remove_prefix(3);
-    } else if (rest_.starts_with("<<")) {
+    } else if (rest_.starts_with("<<") && !in_arithmetic()) {
       skip_any(rest_, "<- \t");
       documents_.push_back(take_shell_word(rest_, command_.open));
     } else if (rest_.starts_with("\\\n")) {
@@ -117,7 +115,10 @@ class TrapSearch {
     const char c = rest_.front();
     rest_.remove_prefix(1);
     if (c == ' ' || c == '\t') return;
-    if (c == '(') interrupted_.push_back(std::move(command_));
+    if (c == '(') {
+      command_.before_arithmetic = in_arithmetic() || rest_.starts_with('(');
+      interrupted_.push_back(std::move(command_));
+    }
     command_ = {};
     if (c != ')' || interrupted_.empty()) return;
     if (interrupted_.back().open != 0) command_ = std::move(interrupted_.back());

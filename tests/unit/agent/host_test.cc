@@ -227,7 +227,8 @@ TEST_CASE("a trap counts only for the shell that runs it") {
   }
   for (const std::string line :
        {R"sh(v="$(tr -d '"')")sh", R"sh(v="$(echo "it's" $((1 << 2)) (a))")sh", R"sh(v=$'it\'s')sh",
-        "v=\"$(cat <<X\nit's\nX\n)\"", "case a in a) ;; esac", R"sh(v="$((1 << 2))" w='a\')sh"}) {
+        "v=\"$(cat <<X\nit's\nX\n)\"", "case a in a) ;; esac", "((echo a; echo b) | cat)",
+        "x=$(( (1*(2+3)) << 1 ))", R"sh(v="$((1 << 2))" w='a\')sh"}) {
     CAPTURE(line);
     CHECK(traps_request_signal(line + "\ntrap \"kill $(jobs -p)\" USR1"));
     CHECK_FALSE(traps_request_signal(line + "\nsh -c '\ntrap save USR1\n'"));
