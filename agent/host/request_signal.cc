@@ -114,18 +114,29 @@ bool is_word_character(char c) {
 
 // A shell's script is the first word after its options, or the file of that name. Later words are
 // arguments, which may hold another shell's script.
-std::string shell_script(const std::string& command_line, const std::vector<std::string>& files) {
-  std::istringstream words(command_line);
+std::string shell_script(pid_t pid) {
+  std::istringstream words(contents_of(pid, "cmdline"));
   std::string word;
   std::getline(words, word, '\0');
   bool is_text = false;
   while (std::getline(words, word, '\0') && (word.starts_with('-') || word.starts_with('+'))) {
-    if (word.starts_with("--")) continue;
-    is_text |= word.find('c') != std::string::npos;
-    if (word.ends_with('o') || word.ends_with('O')) std::getline(words, word, '\0');
+    const bool is_long = word.starts_with("--");
+    is_text |= !is_long && word.find('c') != std::string::npos;
+    if (is_long ? word.ends_with("file") : word.find_first_of("oO") != std::string::npos)
+      std::getline(words, word, '\0');  // The option's value.
   }
   if (is_text) return word;
+  const std::vector<std::string> files = script_files(pid, '\0' + word);
   return files.empty() ? "" : contents_of(files.front());
+}
+
+bool descends_from(pid_t ancestor, pid_t pid, const exec::ProcessSet& processes) {
+  // The rows were not read at one instant, so their parents could form a circle.
+  for (std::size_t step = 0; step < processes.size() && processes.contains(pid); ++step) {
+    pid = processes.at(pid).parent;
+    if (pid == ancestor) return true;
+  }
+  return false;
 }
 
 // To send the signal is not to name it.
@@ -185,7 +196,7 @@ bool has_asked(pid_t pid, const std::string& executable, const std::string& comm
   if (is_tool && script.find(kCheckpointWord) == std::string::npos) return false;
   if (when_told && !catches_all(caught)) return true;
   return name == "bash" || name == "sh" || name.ends_with("ksh")
-             ? traps_request_signal(shell_script(command_line, files))
+             ? traps_request_signal(shell_script(pid))
              : names_signal(script);
 }
 
@@ -216,8 +227,10 @@ void RequestSignal::send(const exec::ProcessSet& processes, MonoTime now) {
     if (inherited && (is_bash || std::ranges::count(kCatchAlways, name) > 0)) continue;
     const auto traps_instead = [&](const auto& other) {
       const exec::ProcessRow& child = processes.at(other.first);
-      return child.parent == row.pid && !catches_all(other.second) &&
-             executable_of(child.pid) == executable;
+      if (child.forked) return child.parent == row.pid && !catches_all(other.second);
+      return descends_from(row.pid, child.pid, processes) &&
+             executable_of(child.pid) == executable &&
+             shell_script(child.pid) == shell_script(row.pid);
     };
     if (is_bash && std::ranges::any_of(catchers, traps_instead)) continue;
 

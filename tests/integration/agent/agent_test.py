@@ -184,7 +184,7 @@ def only_programs_that_asked_get_the_request() -> None:
                    "while (true) sleep(1);",
         "own.js": f"process.chdir('/'); process.on('SIGUSR1', () => require('fs').writeFileSync('{folder}/node.got', ''));"
                   f"require('fs').writeFileSync('{folder}/node.set', ''); {node_waits}",
-        "again.sh": 'if [ "$1" ]; then trap : USR1; sleep 600; else trap : EXIT; bash "$0" worker; fi',
+        "again.sh": 'if [ "$1" ]; then trap : USR1 EXIT; sleep 600; else trap : EXIT; timeout 600 bash "$0" worker; fi',
         "library.py": "import signal\nsignal.signal(signal.SIGUSR1, lambda *_: open('python.got', 'w'))",
         "own.c": '#include <fcntl.h>\n#include <signal.h>\n#include <unistd.h>\nvoid got(int) { creat("compiled.got", 0600); }\n'
                  "int main() { signal(SIGUSR1, got); for (;;) pause(); }"}
@@ -203,7 +203,8 @@ def only_programs_that_asked_get_the_request() -> None:
                    bash.format('sh -c "\ntrap : USR1\nwhile :; do sleep 600 & wait; done"'),
                    bash.format("timeout 600 bash <<X\ntrap : USR1\nsleep 600\nX\n:"),
                    bash.format('"$@"') + " entry sh -c 'trap : USR1; sleep 600'", "bash again.sh"]
-    askers = [bash.format('trap "\ntouch lines.got\ntrap - HUP; true" USR1; touch lines.set; while :; do sleep 600 & wait; done'),
+    askers = [bash.format('trap "\ntouch lines.got\ntrap - HUP; true" USR1; bash -c "trap : USR1; touch lines.set; sleep 600" &'
+                          'while :; do sleep 600 & wait; done'),
               "php own.php", "node own.js", "./own", "python3 -c 'import library, time; time.sleep(600)'",
               "python3 -c 'import os, signal, time; signal.signal(10, lambda *_: child or open(\"forked.got\", \"w\"));"
               " child = os.fork(); open(\"forked.set\", \"w\"); time.sleep(600)'"]
