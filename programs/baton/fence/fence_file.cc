@@ -161,7 +161,8 @@ Result<Place> place_of(const std::string& path) {
   const std::string real = real_path(path);
   if (!real.empty()) return Place{real, folder_of(real)};
   if (errno != ENOENT) return failed("cannot open " + path, errno);
-  if (::lstat(path.c_str(), &info) == 0) {
+  // Another caller may have created the file since.
+  if (::lstat(path.c_str(), &info) == 0 && S_ISLNK(info.st_mode)) {
     return Status(ErrorCode::kInvalidArgument, path + " is a link to a missing file");
   }
   const std::string name = path.substr(path.rfind('/') + 1);

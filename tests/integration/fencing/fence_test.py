@@ -214,6 +214,15 @@ def an_error_of_any_call_keeps_the_command_from_running():
                 assert not fence.passes(4) and fence.passes(6)
 
 
+def a_fence_that_another_caller_creates_meanwhile_is_used():
+    if not strace():
+        skip("strace does not work here")
+    with Fence() as fence:
+        assert fence.passes(5)
+        tracer = strace("-P", fence.file, "-e", "inject=readlink,readlinkat:error=ENOENT:when=1")  # The first look misses it.
+        expect([fence.run(token, before=tracer).returncode for token in (4, 6)], [4, 0])
+
+
 def the_command_is_what_ends_and_what_gets_signals():
     with Fence() as fence:
         expect(fence.run(1, "--", "sh", "-c", "exit 17").returncode, 17)
@@ -405,6 +414,7 @@ if __name__ == "__main__":
                a_full_disk_keeps_the_old_token,
                a_crash_at_any_call_keeps_the_larger_token,
                an_error_of_any_call_keeps_the_command_from_running,
+               a_fence_that_another_caller_creates_meanwhile_is_used,
                the_command_is_what_ends_and_what_gets_signals,
                others_wait_until_the_command_and_its_children_have_ended,
                a_command_that_closes_what_it_inherits_holds_the_fence_until_it_ends,
