@@ -122,7 +122,8 @@ std::string shell_script(pid_t pid) {
   while (std::getline(words, word, '\0') && (word.starts_with('-') || word.starts_with('+'))) {
     const bool is_long = word.starts_with("--");
     is_text |= !is_long && word.find('c') != std::string::npos;
-    if (is_long ? word.ends_with("file") : word.find_first_of("oO") != std::string::npos)
+    if (is_long ? word == "--rcfile" || word == "--init-file"
+                : word.find_first_of("oO") != std::string::npos)
       std::getline(words, word, '\0');  // The option's value.
   }
   if (is_text) return word;

@@ -129,7 +129,8 @@ class TrapSearch {
     std::vector<std::string>& words = command_.words;
     std::string word = take_shell_word(rest_, command_.open);
     if (words.size() == 2) {
-      found_ = words[0] == "trap" && words[1] != "-" && is_request_signal(word);
+      found_ =
+          interrupted_.empty() && words[0] == "trap" && words[1] != "-" && is_request_signal(word);
     } else if (!words.empty() || std::ranges::count(kBeforeCommand, word) == 0) {
       words.push_back(std::move(word));
     }

@@ -5,8 +5,8 @@
 
 namespace baton::agent {
 
-// Returns true if the script has such a `trap` command, or the comment "# trap USR1". Quotes and
-// here-documents are passed over, since what they hold is for another shell, if for any.
+// Returns true if the script has such a `trap` command, or the comment "# trap USR1". Quotes, parentheses
+// and here-documents are passed over, since what they hold is for another shell, if for any.
 bool traps_request_signal(std::string_view script);
 
 }  // namespace baton::agent

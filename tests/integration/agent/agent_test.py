@@ -185,6 +185,7 @@ def only_programs_that_asked_get_the_request() -> None:
         "own.js": f"process.chdir('/'); process.on('SIGUSR1', () => require('fs').writeFileSync('{folder}/node.got', ''));"
                   f"require('fs').writeFileSync('{folder}/node.set', ''); {node_waits}",
         "again.sh": 'if [ "$1" ]; then trap : USR1 EXIT; sleep 600; else trap : EXIT; timeout 600 bash "$0" worker; fi',
+        "own.sh": "trap 'touch file.got' USR1; trap : EXIT; touch file.set; while :; do sleep 600 & wait; done",
         "library.py": "import signal\nsignal.signal(signal.SIGUSR1, lambda *_: open('python.got', 'w'))",
         "own.c": '#include <fcntl.h>\n#include <signal.h>\n#include <unistd.h>\nvoid got(int) { creat("compiled.got", 0600); }\n'
                  "int main() { signal(SIGUSR1, got); for (;;) pause(); }"}
@@ -205,7 +206,7 @@ def only_programs_that_asked_get_the_request() -> None:
                    bash.format('"$@"') + " entry sh -c 'trap : USR1; sleep 600'", "bash again.sh"]
     askers = [bash.format('trap "\ntouch lines.got\ntrap - HUP; true" USR1; bash -c "trap : USR1; touch lines.set; sleep 600" &'
                           'while :; do sleep 600 & wait; done'),
-              "php own.php", "node own.js", "./own", "python3 -c 'import library, time; time.sleep(600)'",
+              "bash --noprofile own.sh", "php own.php", "node own.js", "./own", "python3 -c 'import library, time; time.sleep(600)'",
               "python3 -c 'import os, signal, time; signal.signal(10, lambda *_: child or open(\"forked.got\", \"w\"));"
               " child = os.fork(); open(\"forked.set\", \"w\"); time.sleep(600)'"]
     starts = "".join(f"{command} & echo $! >> $SHARED/$BATON_TASK_ID\n" for command in bystanders + askers)
@@ -213,10 +214,10 @@ def only_programs_that_asked_get_the_request() -> None:
     with agent("asked-1", "--env", f"PATH={os.environ['PATH']}"):
         task = submit("asked", script)
         everyone = pids(task, len(bystanders + askers))
-        await_condition(lambda: all(map(catches_usr1, everyone)) and len(list(folder.glob("*.set"))) == 5, 60, "handlers are set")
+        await_condition(lambda: all(map(catches_usr1, everyone)) and len(list(folder.glob("*.set"))) == 6, 60, "handlers are set")
         with agent("asked-2"):
             TRIO.baton("task", "migrate", task, "--to", "asked-2", "--wait", "0s")
-            wanted = {"shell", "php", "node", "python", "compiled", "subshell", "forked", "lines"}
+            wanted = {"shell", "php", "node", "python", "compiled", "subshell", "forked", "lines", "file"}
             await_condition(lambda: {file.stem for file in folder.glob("*.got")} == wanted, 60, "all that asked have got it")
             assert not (dead := [command for command, pid in zip(bystanders + askers, everyone) if not alive(pid)]), dead
             assert not (said := log_of(task).replace("--- attempt 1 ---\n", "")), said
