@@ -28,6 +28,7 @@ void skip_any(std::string_view& rest, std::string_view characters) {
 // is also where the word ends, since a $( between double quotes interrupts it.
 std::string take_shell_word(std::string_view& rest, char& open) {
   std::string word;
+  int braces = 0;
   for (bool has_escapes = true; !rest.empty(); rest.remove_prefix(1)) {
     const char c = rest.front();
     if (c == '\\' && (open == 0 || has_escapes) && rest.size() > 1) {
@@ -35,12 +36,16 @@ std::string take_shell_word(std::string_view& rest, char& open) {
       word += rest.front();
     } else if (c == open) {
       open = 0;
+    } else if (open == 0 && (rest.starts_with("${") || (c == '}' && braces > 0))) {
+      braces += c == '}' ? -1 : 1;
+      word += c;
     } else if (open == 0 && (c == '\'' || c == '"' || rest.starts_with("$'"))) {
       if (c == '$') rest.remove_prefix(1);
       open = rest.front();
       has_escapes = c != '\'';
-    } else if (open == 0 ? kBetweenWords.find(c) != std::string_view::npos
-                         : open == '"' && rest.starts_with("$(")) {
+    } else if (open == 0
+                   ? (braces == 0 || c == '\n') && kBetweenWords.find(c) != std::string_view::npos
+                   : open == '"' && rest.starts_with("$(")) {
       break;
     } else {
       word += c;

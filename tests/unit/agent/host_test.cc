@@ -227,7 +227,9 @@ TEST_CASE("a trap counts only for the shell that runs it") {
   }
   for (const std::string line :
        {R"sh(v="$(tr -d '"')")sh", R"sh(v="$(echo "it's" $((1 << 2)) (a))")sh", R"sh(v=$'it\'s')sh",
-        "v=\"$(cat <<X\nit's\nX\n)\"", "case a in a) ;; esac", "((echo a; echo b) | cat)",
+        "v=\"$(cat <<X\nit's\nX\n)\"", "case a in a) ;; esac", "v=${v%% (*}${w##* #}",
+        R"sh(n=${n:-"${HOME}/x"} j=${1:-'{}'})sh", R"sh(d=${d:-$(dirname "${0}")})sh",
+        R"sh(run ${a[@]+"${a[@]}"})sh", R"sh(d=${d:-"$(pwd)"})sh", "((echo a; echo b) | cat)",
         "x=$(( (1*(2+3)) << 1 ))", R"sh(v="$((1 << 2))" w='a\')sh"}) {
     CAPTURE(line);
     CHECK(traps_request_signal(line + "\ntrap \"kill $(jobs -p)\" USR1"));
@@ -237,7 +239,7 @@ TEST_CASE("a trap counts only for the shell that runs it") {
        {"", "# trap save USR1", "#trap save USR1", "trap save HUP # or USR1", "trap - USR1",
         "trap 'kill -s USR1 $pid' HUP", "trap save HUP; echo a USR1", "echo trap save USR1",
         "timeout 9 sh -c '\ntrap save USR1\n# trap USR1\n'", "sh -c \"\ntrap \\\"a\\\" USR1\n\"",
-        "bash <<'X'\ntrap save USR1\nX\n", "sh <<X\ntrap save USR1", "trap save USR10",
+        "bash <<'X'\ntrap save USR1\nX\n", "sh <<X\ntrap save USR1", "trap save USR10", "${",
         "(trap save USR1; trap : EXIT)", "((", "<<", "'", "\\"}) {
     CAPTURE(script);
     CHECK_FALSE(traps_request_signal(script));
