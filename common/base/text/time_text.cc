@@ -1,5 +1,6 @@
 #include "common/base/text/time_text.h"
 
+#include <algorithm>
 #include <array>
 #include <chrono>
 #include <cstdint>
@@ -72,14 +73,15 @@ Status not_a_time(std::string_view text) {
 }  // namespace
 
 std::string rfc3339(std::int64_t wall_ms) {
-  const std::time_t seconds = wall_ms / 1000;
+  const auto ms = static_cast<int>((wall_ms % 1000 + 1000) % 1000);  // Also before 1970.
+  const std::time_t seconds = wall_ms / 1000 - (wall_ms % 1000 < 0 ? 1 : 0);
   std::tm parts{};
   gmtime_r(&seconds, &parts);
-  std::array<char, 32> text{};
-  const std::size_t length = std::strftime(text.data(), text.size(), "%Y-%m-%dT%H:%M:%S", &parts);
-  std::array<char, 8> millis{};
-  std::snprintf(millis.data(), millis.size(), ".%03dZ", static_cast<int>(wall_ms % 1000));
-  return std::string(text.data(), length) + millis.data();
+  std::array<char, 96> text{};
+  std::snprintf(text.data(), text.size(), "%04d-%02d-%02dT%02d:%02d:%02d.%03dZ",
+                parts.tm_year + 1900, parts.tm_mon + 1, parts.tm_mday, parts.tm_hour, parts.tm_min,
+                parts.tm_sec, ms);
+  return text.data();
 }
 
 Result<WallTime> parse_rfc3339(std::string_view text) {
@@ -115,7 +117,10 @@ Result<WallTime> parse_rfc3339(std::string_view text) {
   }
   const auto since_1970 = sys_days(date).time_since_epoch() + hours(hour) +
                           minutes(minute - offset_minutes) + seconds(second) + milliseconds(ms);
-  return WallTime{duration_cast<milliseconds>(since_1970).count()};
+  // An offset or a leap second can lead out of the years that have four digits.
+  constexpr milliseconds kFirst = sys_days(year{0} / 1 / 1).time_since_epoch();
+  constexpr milliseconds kEnd = sys_days(year{10'000} / 1 / 1).time_since_epoch();
+  return WallTime{std::clamp(milliseconds(since_1970).count(), kFirst.count(), kEnd.count() - 1)};
 }
 
 Result<WallTime> parse_when(std::string_view text, WallTime now) {

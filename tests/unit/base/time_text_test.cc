@@ -25,6 +25,15 @@ TEST_CASE("a malformed time, or one without a zone, is refused") {
   }
 }
 
+TEST_CASE("a time of any year is printed as it was read") {
+  for (const char* text : {"1969-12-31T23:59:59.750Z", "0327-12-24T18:00:00.250Z"})
+    CHECK(rfc3339(parse_rfc3339(text).value().ms) == text);
+  CHECK(rfc3339(parse_rfc3339("0000-01-01T00:00:00+01:00").value().ms) ==
+        "0000-01-01T00:00:00.000Z");
+  CHECK(rfc3339(parse_rfc3339("9999-12-31T23:59:59-05:00").value().ms) ==
+        "9999-12-31T23:59:59.999Z");
+}
+
 TEST_CASE("a time may be given relative to now") {
   const WallTime now{1'000'000};
   CHECK(parse_when("+10m", now).value().ms == 1'600'000);
