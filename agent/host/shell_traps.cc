@@ -24,11 +24,10 @@ void skip_any(std::string_view& rest, std::string_view characters) {
   rest.remove_prefix(std::min(rest.find_first_not_of(characters), rest.size()));
 }
 
-// Removes a word, and returns it without its quotes. `open` is the quote that it begins in, or 0. It
-// is also where the word ends, since a $( between double quotes interrupts it.
-std::string take_shell_word(std::string_view& rest, char& open) {
+// Removes a word, and returns it without its quotes. `open` is the quote that it begins in, or 0, and
+// `braces` counts the open ${. Both outlast the call, since a $( between double quotes interrupts it.
+std::string take_shell_word(std::string_view& rest, char& open, int& braces) {
   std::string word;
-  int braces = 0;
   for (bool has_escapes = true; !rest.empty(); rest.remove_prefix(1)) {
     const char c = rest.front();
     if (c == '\\' && (open == 0 || has_escapes) && rest.size() > 1) {
@@ -88,6 +87,7 @@ class TrapSearch {
   struct Command {
     std::vector<std::string> words;  // The first two.
     char open = 0;
+    int braces = 0;
     bool before_arithmetic = false;  // In which << is a shift.
   };
 
@@ -103,7 +103,7 @@ class TrapSearch {
       rest_.remove_prefix(3);
     } else if (rest_.starts_with("<<") && !in_arithmetic()) {
       skip_any(rest_, "<- \t");
-      documents_.push_back(take_shell_word(rest_, command_.open));
+      documents_.push_back(take_shell_word(rest_, command_.open, command_.braces));
     } else if (rest_.starts_with("\\\n")) {
       rest_.remove_prefix(2);
     } else if (rest_.starts_with('\n') && !documents_.empty()) {
@@ -132,7 +132,7 @@ class TrapSearch {
 
   void read_word() {
     std::vector<std::string>& words = command_.words;
-    std::string word = take_shell_word(rest_, command_.open);
+    std::string word = take_shell_word(rest_, command_.open, command_.braces);
     if (words.size() == 2) {
       found_ =
           interrupted_.empty() && words[0] == "trap" && words[1] != "-" && is_request_signal(word);

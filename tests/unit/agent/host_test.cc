@@ -235,12 +235,26 @@ TEST_CASE("a trap counts only for the shell that runs it") {
     CHECK(traps_request_signal(line + "\ntrap \"kill $(jobs -p)\" USR1"));
     CHECK_FALSE(traps_request_signal(line + "\nsh -c '\ntrap save USR1\n'"));
   }
-  for (const char* script :
-       {"", "# trap save USR1", "#trap save USR1", "trap save HUP # or USR1", "trap - USR1",
-        "trap 'kill -s USR1 $pid' HUP", "trap save HUP; echo a USR1", "echo trap save USR1",
-        "timeout 9 sh -c '\ntrap save USR1\n# trap USR1\n'", "sh -c \"\ntrap \\\"a\\\" USR1\n\"",
-        "bash <<'X'\ntrap save USR1\nX\n", "sh <<X\ntrap save USR1", "trap save USR10", "${",
-        "(trap save USR1; trap : EXIT)", "((", "<<", "'", "\\"}) {
+  for (const char* script : {"",
+                             "# trap save USR1",
+                             "#trap save USR1",
+                             "trap save HUP # or USR1",
+                             "trap - USR1",
+                             "trap 'kill -s USR1 $pid' HUP",
+                             "trap save HUP; echo a USR1",
+                             "echo trap save USR1",
+                             "timeout 9 sh -c '\ntrap save USR1\n# trap USR1\n'",
+                             "sh -c \"\ntrap \\\"a\\\" USR1\n\"",
+                             "bash <<'X'\ntrap save USR1\nX\n",
+                             "sh <<X\ntrap save USR1",
+                             "trap save USR10",
+                             R"sh((d=${d:-$(dirname "$(pwd)")}; trap save USR1))sh",
+                             "${",
+                             "(trap save USR1; trap : EXIT)",
+                             "((",
+                             "<<",
+                             "'",
+                             "\\"}) {
     CAPTURE(script);
     CHECK_FALSE(traps_request_signal(script));
   }
