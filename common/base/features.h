@@ -19,6 +19,8 @@ inline constexpr std::string_view kAgents = "agents";
 inline constexpr std::string_view kFeatureLevels = "feature_levels";
 // The manager passes on the stamp of a change, and the revision of a refusal (wire_changes.h).
 inline constexpr std::string_view kChangeOrder = "change_order";
+// Failure counts, the past, RUN_NOW, lists by consumer and priority, and events backwards or by stream.
+inline constexpr std::string_view kInsight = "insight";
 // The sender can read runs of deliveries, grants, acks, outcomes and payloads (wire_runs.h).
 inline constexpr std::string_view kRuns = "runs";
 

@@ -20,6 +20,7 @@ enum class TaskAction : std::uint8_t {
   kKill = 6,        // marks a held, blocked, ready or delayed task as dead
   kMigrate = 7,     // Asks the agent that runs the task to hand it over.
   kMigrateNow = 8,  // Ends the claim and continues elsewhere from the last checkpoint.
+  kRunNow = 9,      // Ends the delay or backoff of a delayed task.
 };
 
 constexpr bool is_migration(TaskAction action) {

@@ -41,6 +41,9 @@ inline constexpr Need kAgentList       {"lists of agents",                      
 inline constexpr Need kLogs            {"logs",                                  k1, kAgents};
 inline constexpr Need kEvents          {"the event feed",                        k1, kEventFeed};
 inline constexpr Need kAgentEvents     {"heartbeats and logs in the event feed", k1, kAgents};
+inline constexpr Need kPast            {"figures of the past",                   k1, kInsight};
+inline constexpr Need kFinerLists      {"lists by consumer, priority or retry",  k1, kInsight};
+inline constexpr Need kFinerEvents     {"events backwards or by stream",         k1, kInsight};
 
 inline constexpr Need kRealDelays      {"delays that ignore wall clocks",        k5};
 inline constexpr Need kMaxExpiries     {"the option max_expiries",               k5};
@@ -65,11 +68,12 @@ inline constexpr Need kFilteredEvents  {"events by queue or type",              
 
 inline constexpr Need kRestore         {"--restored",                            k6};
 inline constexpr Need kTimeOut         {"TIME_OUT",                              k6};
+inline constexpr Need kRunNow          {"running a delayed task now",            k6, kInsight};
 // clang-format on
 
 // Every feature that the list above names.
-inline constexpr std::array kFeatures{kFeatureLevels, kTaskSearch, kAgents, kEventFeed,
-                                      kBearerClaims};
+inline constexpr std::array kFeatures{kFeatureLevels, kTaskSearch,   kAgents,
+                                      kEventFeed,     kBearerClaims, kInsight};
 
 }  // namespace needs
 
@@ -119,6 +123,7 @@ inline const Need& need_of(OperationKind kind) {
 }
 
 inline const Need& need_of(TaskAction action) {
+  if (action == TaskAction::kRunNow) return needs::kRunNow;
   return is_migration(action) ? needs::kMigrations : needs::kNothing;
 }
 
@@ -139,6 +144,8 @@ const Need& need_of_settings(const Settings& settings) {
 
 template <class List>
 const Need& need_of_task_list(const List& list) {
+  if (!list.consumer().empty() || list.priority() != 0 || list.retrying())
+    return needs::kFinerLists;
   if (!list.type().empty()) return needs::kListsByType;
   const bool searches = list.newest_first() || list.states_size() > 0 || !list.name_has().empty() ||
                         list.created_after_wall_ms() != 0 || list.parent() != 0 ||
@@ -152,6 +159,7 @@ const Need& need_of_query(const Query& query) {
   if (query.has_queue_set()) return need_of_settings(query.queue_set().settings());
   if (query.has_queue_remove()) return needs::kQueueRemoval;
   if (query.has_agent_set()) return needs::kAgentSessions;
+  if (query.has_past_show()) return needs::kPast;
   if (query.has_task_log()) return needs::kLogs;
   if (query.has_consumer_list())
     return query.consumer_list().agents_only() ? needs::kAgentList : needs::kSearch;
@@ -160,6 +168,7 @@ const Need& need_of_query(const Query& query) {
 
 template <class Follow>
 const Need& need_of_follow(const Follow& follow) {
+  if (follow.last() != 0 || follow.stream() != 0) return needs::kFinerEvents;
   if (!follow.queue().empty() || !follow.type().empty()) return needs::kFilteredEvents;
   return follow.heartbeats() || follow.output() ? needs::kAgentEvents : needs::kEvents;
 }
