@@ -124,6 +124,16 @@ struct QueueInfo {
   std::uint64_t acked = 0;  // Blocked tasks that were acked and wait for their children.
   Millis key_window{0};     // How far back idempotency keys reach; shrinks if there are many.
   Millis oldest_ready{0};   // Age of the oldest ready task; 0 if none is ready.
+
+  std::uint64_t retrying = 0;  // Delayed tasks that wait for a retry.
+  // The rest counts from the start of the center.
+  std::uint64_t failed_attempts = 0;     // Attempts that were nacked.
+  std::uint64_t timed_out_attempts = 0;  // Attempts whose time limit or lease ran out.
+  std::uint64_t failures_in_a_row = 0;   // Attempts of both kinds since the last ack.
+  std::string last_failure = {};         // The first 200 bytes of the latest one's reason.
+  Millis last_failure_age{0};
+
+  [[nodiscard]] bool has_failure() const { return failed_attempts + timed_out_attempts > 0; }
 };
 
 struct HeldTask {

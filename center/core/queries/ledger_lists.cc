@@ -106,6 +106,7 @@ QueueView view_of(const Tables& tables, const Queue& queue) {
   view.id = queue.id;
   view.ready = queue.ready;
   view.delayed = queue.delayed;
+  view.retrying = queue.retrying;
   view.claimed = queue.claimed;
   view.dead = queue.dead;
   view.quarantined = queue.quarantined;

@@ -175,6 +175,7 @@ class SnapshotLinker {
                      facts.fair_key == kNoSlot ? nullptr : &t_.fair_keys[facts.fair_key]);
     } else if (facts.state == TaskState::kDelayed) {
       ++queue.delayed;
+      if (is_retrying(t_, facts)) ++queue.retrying;
       if (facts.row == kNoSlot) {
         (facts.has_delay ? t_.delays : t_.not_before).insert({facts.ready_at_ms, task}, {});
       } else {

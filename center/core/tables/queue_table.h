@@ -109,6 +109,7 @@ struct Queue {
   std::string name;
   std::uint64_t ready = 0;
   std::uint64_t delayed = 0;
+  std::uint64_t retrying = 0;  // a part of `delayed`; not in snapshots, but counted on loading
   std::uint64_t claimed = 0;
   std::uint64_t dead = 0;
   std::uint64_t quarantined = 0;

@@ -46,6 +46,18 @@ inline bool is_acked(const Tables& tables, const TaskFacts& facts) {
   return facts.row != kNoSlot && tables.rows[facts.row].acked;
 }
 
+// Returns true if an attempt since the last redrive failed, expired or was cut off.
+inline bool has_lost_attempt(const Tables& tables, const TaskFacts& facts) {
+  if (facts.row == kNoSlot) return false;
+  const TaskRow& row = tables.rows[facts.row];
+  return row.failures != 0 || row.expiries != 0 || row.taken_away != 0;
+}
+
+// Returns true if the task is delayed after such an attempt.
+inline bool is_retrying(const Tables& tables, const TaskFacts& facts) {
+  return facts.state == TaskState::kDelayed && has_lost_attempt(tables, facts);
+}
+
 inline std::uint32_t payload_bytes(const Tables& tables, TaskId task) {
   return tables.members.shard(task.shard()).tasks.payload_bytes(task.offset());
 }

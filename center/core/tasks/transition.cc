@@ -31,6 +31,7 @@ void count_state(Tables& tables, Queue& queue, Shard& shard, const TaskFacts& fa
   switch (state) {
     case TaskState::kDelayed:
       add(queue.delayed);
+      if (has_lost_attempt(tables, facts)) add(queue.retrying);
       [[fallthrough]];
     case TaskState::kReady:  // queue.ready is the size of the ready sets, which maintain it
       add(shard.waiting);

@@ -163,6 +163,12 @@ client::QueueInfo queue_info_from_wire(const Message& wire) {
   info.acked = wire.acked();
   info.key_window = millis_from_wire(wire.key_window_ms());
   info.oldest_ready = millis_from_wire(wire.oldest_ready_ms());
+  info.retrying = wire.retrying();
+  info.failed_attempts = wire.failed_attempts();
+  info.timed_out_attempts = wire.timed_out_attempts();
+  info.failures_in_a_row = wire.failures_in_a_row();
+  info.last_failure = wire.last_failure();
+  info.last_failure_age = millis_from_wire(wire.last_failure_ms());
   return info;
 }
 
@@ -185,6 +191,12 @@ void to_wire(const client::QueueInfo& info, Message* out) {
   out->set_acked(info.acked);
   out->set_key_window_ms(static_cast<std::uint64_t>(info.key_window.count()));
   out->set_oldest_ready_ms(static_cast<std::uint64_t>(info.oldest_ready.count()));
+  out->set_retrying(info.retrying);
+  out->set_failed_attempts(info.failed_attempts);
+  out->set_timed_out_attempts(info.timed_out_attempts);
+  out->set_failures_in_a_row(info.failures_in_a_row);
+  out->set_last_failure(info.last_failure);
+  out->set_last_failure_ms(static_cast<std::uint64_t>(info.last_failure_age.count()));
 }
 
 template <class Message>

@@ -305,13 +305,17 @@ Complaint same_detail(const QueueDetailView& view, const Oracle& expected) {
 Complaint same_queue(const QueueView& view, const Oracle& expected) {
   std::map<TaskState, std::uint64_t> counts;
   std::uint64_t created = 0;
+  std::uint64_t retrying = 0;
   for (const auto& [id, task] : expected.tasks) {
     if (task.queue != view.name) continue;
+    if (task.state == TaskState::kDelayed && task.failures + task.expiries + task.taken_away > 0)
+      ++retrying;
     ++counts[task.state];
     ++created;
   }
   BATON_SAME("ready count", view.ready, counts[TaskState::kReady]);
   BATON_SAME("delayed count", view.delayed, counts[TaskState::kDelayed]);
+  BATON_SAME("retrying count", view.retrying, retrying);
   BATON_SAME("claimed count", view.claimed, counts[TaskState::kClaimed]);
   BATON_SAME("dead count", view.dead, counts[TaskState::kDead]);
   BATON_SAME("quarantined count", view.quarantined, counts[TaskState::kQuarantined]);

@@ -45,6 +45,30 @@ TEST_CASE("a waiting task is cancelled at once, by whoever asks, and stays so") 
   CHECK(w.act(TaskAction::kRedrive, task) == ErrorCode::kConflict);
 }
 
+TEST_CASE("a backoff counts as retrying and a delay does not, at every level and from a snapshot") {
+  LedgerDriver ledger(GENERATE(Rules::k1, Rules::k5, Rules::k6));
+  const TestManager m = ledger.manager(1);
+  const auto counts = [&] {
+    const QueueView queue = ledger.ledger().find_queue("q").value().queue;
+    return std::pair(queue.delayed, queue.retrying);
+  };
+  using Counts = decltype(counts());
+  ledger.add(m, {.not_before = WallTime{ledger.wall().ms + 3'600'000}});
+  ledger.create(m, 2);
+  ledger.attach(m, 1);
+  ledger.demand(m, 1, 2);
+  const std::vector<Grant> claims = ledger.grants();
+  ledger.operate(m, 1, LedgerDriver::operation(1, OperationKind::kNack, claims.at(0)));
+  ledger.operate(m, 1, LedgerDriver::operation(2, OperationKind::kNack, claims.at(1)));
+  CHECK(counts() == Counts(3, 2));
+  ledger.restart();
+  CHECK(counts() == Counts(3, 2));
+  ledger.act(TaskAction::kCancel, claims[0].task);
+  CHECK(counts() == Counts(2, 1));
+  ledger.pass(2s);
+  CHECK(counts() == Counts(1, 0));
+}
+
 TEST_CASE("cancelling a claimed task invalidates its token and notifies its session") {
   World w;
   w.world.add(w.m);
