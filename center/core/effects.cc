@@ -15,6 +15,7 @@ void Effects::clear() {
   wakes.clear();
   outputs.clear();
   timeouts.clear();
+  failures.clear();
   calendar_jumped = false;
   future_token = {};
 }

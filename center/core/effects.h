@@ -209,6 +209,13 @@ struct TimedOut {
   friend bool operator==(const TimedOut&, const TimedOut&) = default;
 };
 
+// An attempt that was nacked, or whose time limit or lease ran out.
+struct FailedAttempt {
+  std::uint64_t transition = 0;  // the index in the entry of the one that ended its claim
+  bool timed_out = false;
+  std::string reason;
+};
+
 struct Effects {
   std::vector<BatchEffects> batches;  // one per batch of the entry, in order
   std::vector<Grant> grants;
@@ -231,6 +238,8 @@ struct Effects {
   std::vector<NewOutput> outputs{};  // in order
 
   std::vector<TimedOut> timeouts{};  // empty before Rules::k6
+
+  std::vector<FailedAttempt> failures{};  // in order; the archive does not keep them
 
   // Empties all fields but keeps their memory.
   void clear();

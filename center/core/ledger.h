@@ -109,6 +109,10 @@ class Ledger {
   [[nodiscard]] WallTime entry_time() const;
   // Also works for a removed queue; empty for an unknown id. Valid until the next apply().
   [[nodiscard]] std::string_view queue_name(QueueId queue) const;
+  // Returns the load of a queue, or for an unset id of the cluster; nothing if there is no such queue.
+  [[nodiscard]] std::optional<QueueLoad> load_of(QueueId queue) const;
+  // Returns an unset id if the task is forgotten. REQUIRES: the task has had a transition.
+  [[nodiscard]] QueueId queue_of(TaskId task) const;
   [[nodiscard]] SessionName session_name(const SessionId& session) const;
   // Visits, in no particular order, every task that has a row or is delayed, blocked or pending.
   // `acked` is true for a parent that was acked.

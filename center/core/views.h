@@ -49,6 +49,11 @@ struct QueueView : client::QueueInfo {
   }
 };
 
+struct QueueLoad {
+  std::uint64_t waiting = 0;  // ready or delayed
+  std::uint64_t claimed = 0;
+};
+
 struct TaskPage {
   std::vector<TaskView> tasks;
   std::string next;  // cursor; empty at the end

@@ -126,7 +126,11 @@ void LedgerHost::apply(Lsn index, Term term, std::string_view bytes) {
   if (!serving_) recorder_->catch_up();
   schedule_.applied(effects_->transitions);
   ++entries_;
-  if (serving_) events_.on_applied(*effects_);
+  if (serving_) {
+    const MonoTime now = loop_.now();
+    failures_.add(ledger_, *effects_, now);
+    events_.on_applied(*effects_);
+  }
   save_snapshot_if_due();
 }
 

@@ -41,7 +41,11 @@ class QueueLister {
                {"quarantined", "QUARANTINED"},
                {"done", "DONE"},
                {"waiting", "WAITING"},
-               {"paused", "PAUSED"}}) {}
+               {"paused", "PAUSED"},
+               {"retrying", "RETRYING"},
+               {"failed_attempts", "FAILED"},
+               {"timed_out_attempts", "TIMED_OUT"},
+               {"last_failure", "LAST_FAILURE", true}}) {}
 
   void next_page(const std::string& cursor) {
     const auto limit =
@@ -82,7 +86,9 @@ void add_list(Program& program, CLI::App& noun) {
       {.name = "ls",
        .summary = "List the queues with their task counts by state. DONE counts all tasks ever "
                   "completed;\n"
-                  "WAITING counts consumers that wait for a task. `queue show` has more detail.",
+                  "WAITING counts consumers that wait for a task. RETRYING is a part of DELAYED. FAILED\n"
+                  "and TIMED_OUT count attempts since the center started. `queue show` has more "
+                  "detail.",
        .examples = "  baton queue ls\n"
                    "  baton queue ls mail/ -o json"},
       [options](CommonOptions common) {

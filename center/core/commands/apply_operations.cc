@@ -107,6 +107,7 @@ Verdict execute_on_claim(Work& work, std::uint32_t slot, const Operation& operat
       complete(work, slot, operation);
       return Verdict::kOk;
     case OperationKind::kNack:
+      work.see_failure(/*timed_out=*/false, operation.reason);
       nack(work, slot, operation);
       return Verdict::kOk;
     case OperationKind::kRelease:

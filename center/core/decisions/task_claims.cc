@@ -64,8 +64,12 @@ void end_as_expiry(Work& work, std::uint32_t slot, bool total_over, Cause cause,
   Tables& tables = work.tables;
   TaskRow& row = tables.rows.edit(slot);
   count_cut_off(work, row);
-  if (total_over) return kill(work, row.task, Cause::kTotalTimeout, kTotalTimeoutReason);
+  if (total_over) {
+    work.see_failure(/*timed_out=*/true, kTotalTimeoutReason);
+    return kill(work, row.task, Cause::kTotalTimeout, kTotalTimeoutReason);
+  }
   const std::string reason = limit > Millis(0) ? timeout_reason(limit) : "";
+  work.see_failure(/*timed_out=*/true, reason.empty() ? "its lease ran out" : reason);
   if (!reason.empty()) work.effects.timeouts.push_back({row.token, limit});
   if (hold_if_wanted(work, row, Cause::kUncertain, reason)) return;
   if (is_spent(tables, row, row.expiries, &OptionsRow::max_expiries,

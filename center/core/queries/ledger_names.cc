@@ -42,6 +42,15 @@ std::string_view Ledger::queue_name(QueueId queue) const {
   return queues.exists(queue) ? queues.name(queue) : std::string_view();
 }
 
+std::optional<QueueLoad> Ledger::load_of(QueueId queue) const {
+  if (!queue) return QueueLoad{tables_->counters.waiting, tables_->counters.claimed};
+  const QueueTable& queues = tables_->queues;
+  if (!queues.exists(queue) || queues[queue].stay != QueueStay::kHere) return std::nullopt;
+  return QueueLoad{queues[queue].ready + queues[queue].delayed, queues[queue].claimed};
+}
+
+QueueId Ledger::queue_of(TaskId task) const { return facts_of(*tables_, task).queue; }
+
 SessionName Ledger::session_name(const SessionId& id) const {
   const Tables& tables = *tables_;
   const std::uint32_t slot = tables.sessions.find(id);

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <map>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "center/core/effects.h"
@@ -41,6 +42,11 @@ struct Work {
   // Call this for each token that a worker presents.
   void see_token(Token token) {
     if (token > tables.counters.newest_token()) effects.future_token = token;
+  }
+
+  // Call this directly before the transition that ends the claim.
+  void see_failure(bool timed_out, std::string_view reason) {
+    effects.failures.push_back({effects.transitions.size(), timed_out, std::string(reason)});
   }
 
   // Takes one task from the budget. Returns false if the budget is used up.

@@ -92,17 +92,20 @@ void ListQueries::show_agent(const std::string& name, v1::Answer& answer) const 
 }
 
 void ListQueries::list_queues(const v1::QueueList& query, v1::Answer& answer) const {
-  const QueuePage page =
-      ledger().list_queues(query.prefix(), query.cursor(), page_limit(query.limit()));
-  for (const QueueView& queue : page.queues)
+  QueuePage page = ledger().list_queues(query.prefix(), query.cursor(), page_limit(query.limit()));
+  for (QueueView& queue : page.queues) {
+    host_.failures().fill(queue, loop_.now());
     encode_view(queue, host_.since_entry(), answer.mutable_queues()->add_queue());
+  }
   answer.mutable_queues()->set_next(page.next);
 }
 
 void ListQueries::show_queue(const std::string& queue, v1::Answer& answer) const {
   const Result<QueueDetailView> found = ledger().find_queue(queue);
   if (!found.ok()) return set_status(found.status(), &answer);
-  encode_view(found.value(), host_.since_entry(), answer.mutable_queue());
+  QueueDetailView detail = found.value();
+  host_.failures().fill(detail.queue, loop_.now());
+  encode_view(detail, host_.since_entry(), answer.mutable_queue());
 }
 
 void ListQueries::list_managers(v1::Answer& answer) const {

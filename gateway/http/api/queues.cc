@@ -57,9 +57,10 @@ Status read_setting(const Setting& setting, std::string_view given, WallTime now
 }
 
 JsonWriter& write_queue(JsonWriter& json, const client::QueueInfo& queue) {
-  return json.text("name", queue.name)
+  json.text("name", queue.name)
       .number("ready", queue.ready)
       .number("delayed", queue.delayed)
+      .number("retrying", queue.retrying)
       .number("claimed", queue.claimed)
       .number("held", queue.held)
       .number("blocked", queue.blocked)
@@ -71,7 +72,15 @@ JsonWriter& write_queue(JsonWriter& json, const client::QueueInfo& queue) {
       .number("bytes", queue.bytes)
       .number("waitingWorkers", queue.waiting)
       .flag("paused", queue.paused)
-      .seconds("oldestReadyAge", queue.oldest_ready);
+      .seconds("oldestReadyAge", queue.oldest_ready)
+      .number("failedAttempts", queue.failed_attempts)
+      .number("timedOutAttempts", queue.timed_out_attempts)
+      .number("failuresInARow", queue.failures_in_a_row);
+  if (!queue.has_failure()) return json;
+  return json.object("lastFailure")
+      .text("reason", queue.last_failure)
+      .seconds("age", queue.last_failure_age)
+      .end();
 }
 
 void write_queue_page(JsonWriter& json, const client::QueuePage& page) {

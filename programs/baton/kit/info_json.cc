@@ -95,7 +95,7 @@ Json to_json(const client::Explanation& explanation) {
 }
 
 Json to_json(const client::QueueInfo& queue) {
-  return {{"name", queue.name},       {"ready", queue.ready},
+  Json json{{"name", queue.name},       {"ready", queue.ready},
           {"delayed", queue.delayed}, {"claimed", queue.claimed},
           {"dead", queue.dead},       {"quarantined", queue.quarantined},
           {"done", queue.done},       {"created", queue.created},
@@ -103,6 +103,15 @@ Json to_json(const client::QueueInfo& queue) {
           {"blocked", queue.blocked}, {"cancelled", queue.cancelled},
           {"bytes", queue.bytes},     {"paused", queue.paused},
           {"acked", queue.acked},     {"keys_reach_back_ms", queue.key_window.count()}};
+  json["retrying"] = queue.retrying;
+  json["failed_attempts"] = queue.failed_attempts;
+  json["timed_out_attempts"] = queue.timed_out_attempts;
+  json["failures_in_a_row"] = queue.failures_in_a_row;
+  if (queue.has_failure()) {
+    json["last_failure"] = queue.last_failure;
+    json["last_failure_age_ms"] = queue.last_failure_age.count();
+  }
+  return json;
 }
 
 Json to_json(const client::QueueDetail& queue) {

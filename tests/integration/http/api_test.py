@@ -262,6 +262,9 @@ def attempts_that_fail_or_are_cut_off_count_together() -> None:
     late = A.claim("cut", lease="1h")
     expect(await_state(task, "dead"), {"attempts": 2, "failures": 1, "expiries": 1})
     expect(B(f"POST {late['url']}/complete", status=409), {"code": "claim_superseded"})
+    queue = B("GET /queues/cut")
+    expect(queue, {"retrying": 0, "failedAttempts": 1, "timedOutAttempts": 1, "failuresInARow": 2})
+    expect(queue["lastFailure"], {"reason": "timeout after 1 s"})
     for one, act, state in zip(held, ("resume", "complete"), ("ready", "done")):
         expect(await_state(one, "held"), {"status": "PENDING"})
         expect(A(f"POST /tasks/{one}/{act}"), {"state": state})

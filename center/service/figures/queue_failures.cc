@@ -1,0 +1,47 @@
+#include "center/service/figures/queue_failures.h"
+
+#include <chrono>
+
+#include "common/base/limits.h"
+#include "common/base/text/utf8.h"
+
+namespace baton::center {
+
+void QueueFailures::add(const Ledger& ledger, const Effects& effects, MonoTime now) {
+  if (queues_.empty() && effects.failures.empty()) return;
+  auto failure = effects.failures.begin();
+  QueueId acked;  // Saves a lookup for each further ack of a run.
+  for (std::size_t i = 0; i < effects.transitions.size(); ++i) {
+    const Transition& step = effects.transitions[i];
+    if (failure != effects.failures.end() && failure->transition == i) {
+      Counts& counts = queues_[step.queue];
+      ++(failure->timed_out ? counts.timed_out : counts.failed);
+      ++counts.in_a_row;
+      // A page of 1,000 queues must fit in a frame.
+      counts.reason = utf8_cut(failure->reason, kTaskTextBytesMax);
+      counts.at = now;
+      acked = QueueId();
+      ++failure;
+    } else if (step.cause == Cause::kAck && step.queue != acked) {
+      acked = step.queue;
+      if (const auto found = queues_.find(acked); found != queues_.end())
+        found->second.in_a_row = 0;
+    }
+  }
+  if (queues_.size() <= 2 * swept_size_) return;
+  std::erase_if(queues_, [&](const auto& queue) { return !ledger.load_of(queue.first); });
+  swept_size_ = queues_.size();
+}
+
+void QueueFailures::fill(QueueView& view, MonoTime now) const {
+  const auto found = queues_.find(view.id);
+  if (found == queues_.end()) return;
+  const Counts& counts = found->second;
+  view.failed_attempts = counts.failed;
+  view.timed_out_attempts = counts.timed_out;
+  view.failures_in_a_row = counts.in_a_row;
+  view.last_failure = counts.reason;
+  view.last_failure_age = std::chrono::floor<Millis>(now - counts.at);
+}
+
+}  // namespace baton::center
