@@ -32,6 +32,7 @@ namespace baton::center {
 class ChannelServer;
 class Ledger;
 class LedgerHost;
+class QueueFailures;
 class ReadyTimes;
 
 struct CenterOptions {
@@ -61,6 +62,7 @@ struct CenterState {
   const Histogram& syncs;
   const TaskTimes& times;
   const ReadyTimes& ready;  // Valid only while serving.
+  const QueueFailures& failures;
 };
 
 class CenterNode {

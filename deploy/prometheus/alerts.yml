@@ -62,6 +62,16 @@ groups:
         annotations:
           summary: "Queue {{ $labels.queue }} has a task that has been ready for over 15 minutes"
           description: "baton task explain says what a task waits for. Often workers are missing."
+      - alert: BatonQueueFailing
+        # The second line holds through backoffs that are longer than the window of the first.
+        expr: >-
+          sum by (queue) (rate(baton_queue_failures_total[10m])) > sum by (queue) (rate(baton_queue_finished_total{outcome="done"}[10m]))
+          or max by (queue) (baton_queue_failures_in_a_row >= 10 and baton_queue_retrying_tasks > 0)
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "Most attempts of queue {{ $labels.queue }} fail or time out"
+          description: "baton queue ls has the latest reason. Pause the queue to save its tasks' attempts."
       - alert: BatonTasksDying
         expr: >-
           sum by (queue) (rate(baton_queue_finished_total{outcome="dead"}[10m]))

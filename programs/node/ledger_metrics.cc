@@ -6,6 +6,7 @@
 #include <string>
 #include <utility>
 
+#include "center/service/figures/queue_failures.h"
 #include "center/service/ready_times.h"
 #include "common/base/agent_rules.h"
 
@@ -72,6 +73,15 @@ void add_queue(MetricList& list, const center::QueueView& queue, Millis since_en
     list.counter("baton_queue_finished_total", "Tasks of the queue that ended.", tasks,
                  {name, {"outcome", outcome}});
   }
+  list.gauge("baton_queue_retrying_tasks", "The queue's delayed tasks that wait for a retry.",
+             queue.retrying, {name});
+  for (const auto& [kind, attempts] :
+       ByWord{{"failed", queue.failed_attempts}, {"timed_out", queue.timed_out_attempts}}) {
+    list.counter("baton_queue_failures_total", "Attempts of the queue that failed or timed out.",
+                 attempts, {name, {"kind", kind}});
+  }
+  list.gauge("baton_queue_failures_in_a_row", "Such attempts since the queue's last ack.",
+             queue.failures_in_a_row, {name});
   list.gauge("baton_queue_oldest_ready_age_seconds", "Age of the queue's oldest ready task.",
              std::chrono::duration<double>(queue.oldest_ready_after(since_entry)).count(), {name});
   list.gauge("baton_queue_ready_wait_seconds",
@@ -91,8 +101,10 @@ void LedgerMetrics::add(MetricList& list, const center::CenterState& state, Mono
   center::QueuePage all = ledger.list_queues("", "", std::numeric_limits<std::size_t>::max());
   list.gauge("baton_queues", "Number of queues, including those without metrics of their own.",
              all.queues.size());
-  for (center::QueueView& queue : all.queues)
+  for (center::QueueView& queue : all.queues) {
     queue.longest_wait = state.ready.longest_wait(ledger, queue.id, state.since_entry, now);
+    state.failures.fill(queue, now);
+  }
   for (const center::QueueView& queue : top_.choose(std::move(all.queues), now)) {
     add_queue(list, queue, state.since_entry);
   }

@@ -28,15 +28,14 @@ void TopQueues::look_at(const std::vector<QueueView>& queues, MonoTime now) {
     const Seen was = id < before.size() ? before[id] : Seen();
     if (id >= seen_.size()) seen_.resize(id + 1);
     Seen& seen = seen_[id];
-    seen.ever = {queue.created, queue.done, queue.died, queue.cancelled};
-    if (!first_call_) {
-      seen.growth = {growth_of(was.ever.created, queue.created),
-                     growth_of(was.ever.done, queue.done), growth_of(was.ever.died, queue.died),
-                     growth_of(was.ever.cancelled, queue.cancelled)};
+    seen.activity = was.activity * left;
+    for (std::size_t i = 0; i < kTotals.size(); ++i) {
+      seen.ever[i] = queue.*kTotals[i];
+      seen.growth[i] = first_call_ ? 0 : growth_of(was.ever[i], seen.ever[i]);
+      seen.activity += static_cast<double>(seen.growth[i]);
     }
-    const auto& [created, done, died, cancelled] = seen.growth;
-    seen.activity = was.activity * left + static_cast<double>(created + done + died + cancelled);
-    const auto there = static_cast<double>(queue.ready + queue.claimed + queue.held);
+    const auto there =
+        static_cast<double>(queue.ready + queue.retrying + queue.claimed + queue.held);
     seen.rank = (1 + seen.activity + there) * (was.named ? kLeadOfNamed : 1);
   }
   first_call_ = false;
@@ -44,15 +43,13 @@ void TopQueues::look_at(const std::vector<QueueView>& queues, MonoTime now) {
 
 void TopQueues::add_to_others(const QueueView& queue, QueueView& others) {
   const Counts& growth = seen_[queue.id.value()].growth;
-  others_.created += growth.created;
-  others_.done += growth.done;
-  others_.died += growth.died;
-  others_.cancelled += growth.cancelled;
+  for (std::size_t i = 0; i < kTotals.size(); ++i) others_[i] += growth[i];
   for (const auto count :
-       {&QueueView::ready, &QueueView::delayed, &QueueView::claimed, &QueueView::held,
+       {&QueueView::ready, &QueueView::delayed, &QueueView::retrying, &QueueView::claimed, &QueueView::held,
         &QueueView::blocked, &QueueView::dead, &QueueView::quarantined, &QueueView::bytes}) {
     others.*count += queue.*count;
   }
+  others.failures_in_a_row = std::max(others.failures_in_a_row, queue.failures_in_a_row);
   others.oldest_ready = std::max(others.oldest_ready, queue.oldest_ready);
   others.longest_wait = std::max(others.longest_wait, queue.longest_wait);
 }
@@ -67,10 +64,7 @@ std::vector<QueueView> TopQueues::choose(std::vector<QueueView> queues, MonoTime
   QueueView others;
   std::for_each(rest, queues.end(), [&](const QueueView& queue) { add_to_others(queue, others); });
   others.name = kOthers;
-  others.created = others_.created;
-  others.done = others_.done;
-  others.died = others_.died;
-  others.cancelled = others_.cancelled;
+  for (std::size_t i = 0; i < kTotals.size(); ++i) others.*kTotals[i] = others_[i];
   queues.erase(rest, queues.end());
   for (const QueueView& queue : queues) seen_[queue.id.value()].named = true;
   queues.push_back(std::move(others));

@@ -1,9 +1,10 @@
 // TopQueues: which queues get metrics of their own, and the sum of the others.
 //
 // There may be any number of queues, and each name costs Prometheus a dozen series. So only the most
-// active ones are named: by tasks that came or ended lately, and tasks that are there.
+// active ones are named: by tasks that came, failed or ended lately, and tasks that are there.
 #pragma once
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <string_view>
@@ -25,15 +26,15 @@ class TopQueues {
   std::vector<center::QueueView> choose(std::vector<center::QueueView> queues, MonoTime now);
 
  private:
-  struct Counts {
-    std::uint64_t created = 0;
-    std::uint64_t done = 0;
-    std::uint64_t died = 0;
-    std::uint64_t cancelled = 0;
-  };
+  using View = center::QueueView;
+  // The fields that only grow.
+  static constexpr std::array<std::uint64_t View::*, 6> kTotals{
+      &View::created,   &View::done,            &View::died,
+      &View::cancelled, &View::failed_attempts, &View::timed_out_attempts};
+  using Counts = std::array<std::uint64_t, kTotals.size()>;
   struct Seen {
-    Counts ever;
-    Counts growth;  // between the last two calls
+    Counts ever{};
+    Counts growth{};  // between the last two calls
     double activity = 0;
     double rank = 0;
     bool named = false;
@@ -44,7 +45,7 @@ class TopQueues {
 
   const std::size_t named_max_;
   std::vector<Seen> seen_;  // by the queue's id
-  Counts others_;
+  Counts others_{};
   bool first_call_ = true;
   MonoTime seen_at_{};
 };

@@ -20,6 +20,12 @@ tests:
       - {series: 'baton_queue_paused{queue="paused"}', values: '1x70'}
       - {series: 'baton_queue_finished_total{queue="a",outcome="done"}', values: '0+100x70'}
       - {series: 'baton_queue_finished_total{queue="a",outcome="dead"}', values: '0+1x30 40+10x40'}
+      - {series: 'baton_queue_failures_total{queue="a",kind="failed"}', values: '0+40x30 1260+60x40'}
+      - {series: 'baton_queue_failures_total{queue="a",kind="timed_out"}', values: '0+40x30 1260+60x40'}
+      - {series: 'baton_queue_failures_in_a_row{queue="backs_off"}', values: '9x30 200x40'}
+      - {series: 'baton_queue_retrying_tasks{queue="backs_off"}', values: '200x70'}
+      - {series: 'baton_queue_failures_in_a_row{queue="emptied"}', values: '200x70'}
+      - {series: 'baton_queue_retrying_tasks{queue="emptied"}', values: '0x70'}
       - {series: 'baton_claims_granted_total', values: '0+100x70'}
       - {series: 'baton_claims_uncertain_total', values: '0+1x30 40+10x40'}
       - {series: 'baton_disk_size_bytes', values: '100x70'}
@@ -33,7 +39,10 @@ tests:
         exp_samples: []
       - expr: count(count by (alertname) (ALERTS{alertstate="firing"}))
         eval_time: 60m
-        exp_samples: [{labels: '{}', value: 13}]
+        exp_samples: [{labels: '{}', value: 14}]
+      - expr: count by (queue) (ALERTS{alertname="BatonQueueFailing",alertstate="firing"})
+        eval_time: 60m
+        exp_samples: [{labels: '{queue="a"}', value: 1}, {labels: '{queue="backs_off"}', value: 1}]
       - expr: ALERTS{alertname="BatonWriteDropped"}  # its file was removed
         eval_time: 68m
         exp_samples: []

@@ -70,6 +70,20 @@ def the_center_counts_what_became_of_tasks() -> None:
                                               'baton_manager_up{manager="m1"}': 1, 'baton_manager_up{manager="m2"}': 0})
 
 
+def failing_work_is_counted_before_it_is_dead() -> None:
+    with Trio(managers=1, http=True) as trio:
+        await_ready(*trio.daemons())
+        door = trio.managers[0].http
+        for _ in range(2):
+            post(door, claimed(door, "mail") + "/fail", {"delay": "1h"})
+        counts = {'baton_queue_retrying_tasks{queue="mail"}': 2, 'baton_tasks{queue="mail",state="delayed"}': 2,
+                  **{f'baton_queue_failures_total{{queue="mail",kind="{kind}"}}': count
+                     for kind, count in (("failed", 2), ("timed_out", 0))}}
+        await_metrics(trio.center, {**counts, 'baton_queue_failures_in_a_row{queue="mail"}': 2})
+        post(door, claimed(door, "mail") + "/complete", {})
+        await_metrics(trio.center, {**counts, 'baton_queue_failures_in_a_row{queue="mail"}': 0})
+
+
 def a_delay_does_not_count_as_waiting() -> None:
     with Trio(managers=1, http=True) as trio:
         await_ready(*trio.daemons())
@@ -163,7 +177,8 @@ def every_query_of_the_dashboard_has_data_in_prometheus() -> None:
 
 
 if __name__ == "__main__":
-    run_cases([the_center_counts_what_became_of_tasks, a_delay_does_not_count_as_waiting,
+    run_cases([the_center_counts_what_became_of_tasks, failing_work_is_counted_before_it_is_dead,
+               a_delay_does_not_count_as_waiting,
                of_many_queues_the_busiest_are_named_and_the_rest_summed,
                agents_are_counted_by_state_and_their_history_replays,
                promtool_accepts_metrics_and_rules_and_the_manual_names_each,

@@ -45,6 +45,19 @@ TEST_CASE_METHOD(ThreeQueues, "the most active queue is named and the others are
   CHECK_FALSE(validate_queue_name(others.name).ok());
 }
 
+TEST_CASE_METHOD(ThreeQueues, "a queue that only fails is active, and the others' failures add up") {
+  queues[0].ready = 20;
+  queues[0].timed_out_attempts = queues[0].failures_in_a_row = 3;
+  queues[1].failed_attempts = 100;
+  queues[2].failed_attempts = queues[2].failures_in_a_row = queues[2].retrying = 2;
+  scrape();
+  CHECK(named == "b");
+  CHECK(others.retrying == 2);
+  CHECK(others.failed_attempts == 2);
+  CHECK(others.timed_out_attempts == 3);
+  CHECK(others.failures_in_a_row == 3);
+}
+
 TEST_CASE_METHOD(ThreeQueues, "a queue keeps its name against its like, but not when long idle") {
   queues[0].done = 100;
   queues[1].done = 120;
