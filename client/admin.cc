@@ -173,6 +173,15 @@ void Admin::task_log(LogRequest, Duration, Callback<LogPage> done) {
   done(Status(ErrorCode::kUnsupportedVersion, "this Admin cannot read logs"));
 }
 
+void Admin::show_past(std::string, PastSpan, Duration, Callback<Past> done) {
+  done(Status(ErrorCode::kUnsupportedVersion, "this Admin cannot show the past"));
+}
+
+Result<Past> Admin::show_past(std::string queue, PastSpan span, Duration timeout) {
+  return wait_for<Past>(
+      [&](auto done) { show_past(std::move(queue), span, timeout, std::move(done)); });
+}
+
 void Admin::finalize(Duration, Callback<CenterInfo> done) {
   done(Status(ErrorCode::kUnsupportedVersion, "this Admin cannot finalize an upgrade"));
 }

@@ -113,6 +113,9 @@ class Admin {
   // Raises the cluster's feature level to the highest that its center knows. Older versions of Baton
   // then refuse its data. Repeating it is safe. Fails with conflict while older managers are up.
   virtual void finalize(Duration timeout, Callback<CenterInfo> done);
+  // Returns the last hour or day of a queue, or of the cluster if `queue` is empty, as far as the center
+  // has seen it since it started. There are no steps for a queue that is not among the 100 most active.
+  virtual void show_past(std::string queue, PastSpan span, Duration timeout, Callback<Past> done);
 
   // Blocking versions of the calls above. Do not use them from a callback.
   Result<TaskInfo> task(TaskId task, Duration timeout);
@@ -145,6 +148,7 @@ class Admin {
   Status migrate(TaskId task, MigrateOptions options, Duration timeout);
   Result<LogPage> task_log(LogRequest request, Duration timeout);
   Result<CenterInfo> finalize(Duration timeout);
+  Result<Past> show_past(std::string queue, PastSpan span, Duration timeout);
 
  protected:
   Admin() = default;

@@ -92,6 +92,7 @@ void LedgerHost::lead(Term term) {
                 [this, term](ProposalFate fate, Lsn index) {
                   if (fate != ProposalFate::kApplied || failed_) return;
                   tell_generation(index);
+                  past_.start(loop_.now());
                   serving_ = true;
                   logger_.info("serving", {kv("term", term), kv("index", index)});
                   events_.on_serving();
@@ -129,6 +130,7 @@ void LedgerHost::apply(Lsn index, Term term, std::string_view bytes) {
   if (serving_) {
     const MonoTime now = loop_.now();
     failures_.add(ledger_, *effects_, now);
+    past_.add(*effects_, now);
     events_.on_applied(*effects_);
   }
   save_snapshot_if_due();

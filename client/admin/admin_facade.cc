@@ -285,6 +285,16 @@ void AdminFacade::task_history(TaskId task, std::uint32_t limit, std::string cur
       [](const v1::Answer& answer, std::string_view) { return read_history_page(answer); });
 }
 
+void AdminFacade::show_past(std::string queue, PastSpan span, Duration timeout,
+                            Callback<Past> done) {
+  v1::Query query;
+  query.mutable_past_show()->set_queue(std::move(queue));
+  query.mutable_past_show()->set_day(span == PastSpan::kDay);
+  ask<Past>(
+      std::move(query), timeout, std::move(done),
+      [](const v1::Answer& answer, std::string_view) { return past_from_wire(answer.past()); });
+}
+
 void AdminFacade::audit_status(Duration timeout, Callback<AuditInfo> done) {
   v1::Query query;
   query.mutable_audit_status();

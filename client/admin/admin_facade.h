@@ -41,6 +41,7 @@ class AdminFacade final : public Admin {
   void finalize(Duration timeout, Callback<CenterInfo> done) override;
   void task_history(TaskId task, std::uint32_t limit, std::string cursor, Duration timeout,
                     Callback<HistoryPage> done) override;
+  void show_past(std::string queue, PastSpan span, Duration timeout, Callback<Past> done) override;
   void audit_status(Duration timeout, Callback<AuditInfo> done) override;
   void list_consumers(std::uint32_t limit, std::string cursor, Duration timeout,
                       Callback<ConsumerPage> done) override;

@@ -136,6 +136,29 @@ struct QueueInfo {
   [[nodiscard]] bool has_failure() const { return failed_attempts + timed_out_attempts > 0; }
 };
 
+// What happened in one step of the past.
+struct PastStep {
+  std::uint64_t created = 0;
+  std::uint64_t done = 0;
+  std::uint64_t failed = 0;   // Attempts that failed or timed out.
+  std::uint64_t waiting = 0;  // Ready and delayed tasks at the end of the step.
+  std::uint64_t running = 0;  // Claimed tasks at the end of the step.
+
+  friend bool operator==(const PastStep&, const PastStep&) = default;
+};
+
+enum class PastSpan : std::uint8_t {
+  kHour,  // in steps of 10 s
+  kDay,   // in steps of 5 min
+};
+
+struct Past {
+  WallTime end;                 // Now, which is where the last step ends.
+  Millis step{0};               // The length of each step but the last.
+  Millis last_step{0};          // How much of the last step has passed; at least 1 ms.
+  std::vector<PastStep> steps;  // Oldest first.
+};
+
 struct HeldTask {
   TaskId task;
   std::string queue;

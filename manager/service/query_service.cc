@@ -151,6 +151,9 @@ Status QueryService::check(const v1::Query& query) {
       return validate_queue_name(query.queue_purge().queue());
     case v1::Query::kQueueRemove:
       return validate_queue_name(query.queue_remove().queue());
+    case v1::Query::kPastShow:
+      return query.past_show().queue().empty() ? Status()
+                                               : validate_queue_name(query.past_show().queue());
     case v1::Query::kQueueList:
       return check_queue_list(query.queue_list());
     case v1::Query::kConsumerList:

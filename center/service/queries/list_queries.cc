@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <vector>
 
 #include "center/service/queries/answers.h"
@@ -45,6 +46,8 @@ void ListQueries::fill(const v1::Query& query, v1::Answer& answer) const {
       return list_queues(query.queue_list(), answer);
     case v1::Query::kConsumerList:
       return list_consumers(query.consumer_list(), answer);
+    case v1::Query::kPastShow:
+      return show_past(query.past_show(), answer);
     case v1::Query::kManagerList:
       return list_managers(answer);
     case v1::Query::kCenterStatus:
@@ -71,6 +74,19 @@ void ListQueries::list_tasks(const v1::TaskList& query, v1::Answer& answer) cons
   fewer.set_limit(static_cast<std::uint32_t>(page.tasks.size() / 2));
   answer.clear_tasks();
   list_tasks(fewer, answer);
+}
+
+void ListQueries::show_past(const v1::PastShow& query, v1::Answer& answer) const {
+  std::optional<QueueId> queue;
+  if (query.queue().empty()) {
+    queue = QueueId();
+  } else if (const Result<QueueDetailView> found = ledger().find_queue(query.queue()); found.ok()) {
+    queue = found.value().queue.id;
+  }
+  const auto span = query.day() ? client::PastSpan::kDay : client::PastSpan::kHour;
+  client::Past past = host_.past().read(queue, span, loop_.now());
+  past.end = loop_.wall_now();
+  baton::to_wire(past, answer.mutable_past());
 }
 
 void ListQueries::list_consumers(const v1::ConsumerList& query, v1::Answer& answer) const {

@@ -34,6 +34,7 @@ class ListQueries {
   void list_tasks(const v1::TaskList& query, v1::Answer& answer) const;
   void list_consumers(const v1::ConsumerList& query, v1::Answer& answer) const;
   void list_queues(const v1::QueueList& query, v1::Answer& answer) const;
+  void show_past(const v1::PastShow& query, v1::Answer& answer) const;
   void list_managers(v1::Answer& answer) const;
   void center_status(v1::Answer& answer) const;
   void audit_status(v1::Answer& answer) const;

@@ -2,6 +2,7 @@
 // The functions are templates so that common/base does not depend on protobuf.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <string>
 
@@ -197,6 +198,33 @@ void to_wire(const client::QueueInfo& info, Message* out) {
   out->set_failures_in_a_row(info.failures_in_a_row);
   out->set_last_failure(info.last_failure);
   out->set_last_failure_ms(static_cast<std::uint64_t>(info.last_failure_age.count()));
+}
+
+template <class Message>
+client::Past past_from_wire(const Message& wire) {
+  client::Past past{
+      WallTime{wire.end_wall_ms()}, Millis(wire.step_ms()), Millis(wire.last_step_ms()), {}};
+  const int steps = std::min({wire.created_size(), wire.done_size(), wire.failed_size(),
+                              wire.waiting_size(), wire.running_size()});
+  for (int i = 0; i < steps; ++i) {
+    past.steps.push_back(
+        {wire.created(i), wire.done(i), wire.failed(i), wire.waiting(i), wire.running(i)});
+  }
+  return past;
+}
+
+template <class Message>
+void to_wire(const client::Past& past, Message* out) {
+  out->set_end_wall_ms(past.end.ms);
+  out->set_step_ms(static_cast<std::uint32_t>(past.step.count()));
+  out->set_last_step_ms(static_cast<std::uint32_t>(past.last_step.count()));
+  for (const client::PastStep& step : past.steps) {
+    out->add_created(step.created);
+    out->add_done(step.done);
+    out->add_failed(step.failed);
+    out->add_waiting(step.waiting);
+    out->add_running(step.running);
+  }
 }
 
 template <class Message>

@@ -125,6 +125,7 @@ Status remove_queue(Call& call);
 Status pause_queue(Call& call);
 Status resume_queue(Call& call);
 Status purge_queue(Call& call);
+Status show_past(Call& call);
 
 // workers.cc
 Status list_workers(Call& call);

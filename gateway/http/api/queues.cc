@@ -1,4 +1,4 @@
-// Queues: their counts and settings, pauses, purges.
+// Queues: their counts, past and settings, pauses, purges.
 
 #include <algorithm>
 #include <type_traits>
@@ -109,6 +109,20 @@ void write_queue_detail(JsonWriter& json, const client::QueueDetail& queue) {
   });
 }
 
+void write_past(JsonWriter& json, const client::Past& past) {
+  json.time("end", past.end).seconds("step", past.step).seconds("lastStep", past.last_step);
+  const auto write = [&](JsonWriter::Key key, std::uint64_t client::PastStep::* figure) {
+    json.list(key);
+    for (const client::PastStep& step : past.steps) json.number({}, step.*figure);
+    json.end();
+  };
+  write("created", &client::PastStep::created);
+  write("done", &client::PastStep::done);
+  write("failed", &client::PastStep::failed);
+  write("waiting", &client::PastStep::waiting);
+  write("running", &client::PastStep::running);
+}
+
 void change_and_show(const Reply& reply, const std::string& queue, const QueueChange& change) {
   reply.cluster.admin().set_queue(queue, change, kAskTimeout, [reply, queue](const Status& status) {
     if (reply.passes(status))
@@ -142,6 +156,15 @@ Status list_queues(Call& call) {
 Status show_queue(Call& call) {
   BATON_RETURN_IF_ERROR(call.fields.check());
   call.admin().show_queue(call.name, kAskTimeout, call.reply.with(write_queue_detail));
+  return {};
+}
+
+Status show_past(Call& call) {
+  constexpr std::string_view kSpans[] = {"hour", "day"};  // In the order of PastSpan.
+  const std::string queue = call.fields.queue().value_or("");
+  const auto span = static_cast<client::PastSpan>(call.fields.choice("span", kSpans).value_or(0));
+  BATON_RETURN_IF_ERROR(call.fields.check());
+  call.admin().show_past(queue, span, kAskTimeout, call.reply.with(write_past));
   return {};
 }
 

@@ -86,6 +86,7 @@ constexpr Route kRoutes[] = {
     {"POST", "/queues/{queue}/pause", pause_queue},
     {"POST", "/queues/{queue}/resume", resume_queue},
     {"POST", "/queues/{queue}/purge", purge_queue},
+    {"GET", "/past", show_past},
 
     {"GET", "/events", stream_events},
     {"GET", "/workers", list_workers},

@@ -220,6 +220,22 @@ def more_dead_tasks_than_one_request_takes_have_a_cursor() -> None:
     expect([len(parts) > 1, sum(part["changed"] for part in parts)], [True, 10240])
 
 
+def the_past_of_a_queue_and_of_the_cluster_is_remembered() -> None:
+    for _ in range(4):
+        A.make("past")
+    A(f"POST {A.claim('past')['url']}/complete")
+    A(f"POST {A.claim('past')['url']}/fail", {"delay": "1h"})
+    A.claim("past")
+    for span, step in (("", 10), ("&span=day", 300)):
+        past = B(f"GET /past?queue=past{span}")
+        expect([sum(past[count]) for count in ("created", "done", "failed")] + [past["waiting"][-1], past["running"][-1]],
+               [4, 1, 1, 2, 1])
+        assert 0 < past["lastStep"] <= past["step"] == step, past
+    assert sum(B("GET /past")["created"]) >= 4
+    expect(B("GET /past?queue=nowhere"), {"created": [], "step": 10})
+    B("GET /past?span=week", status=400)
+
+
 def queues_are_set_paused_purged_and_removed() -> None:
     settings = A("PATCH /queues/q", {"lease": 45, "keepAge": "2h", "keep": "ALL", "maxBytes": "1MiB"})["settings"]
     expect(settings, {"lease": 45, "keepAge": 7200, "keep": "all", "maxBytes": 2**20})
@@ -449,6 +465,7 @@ with Trio(managers=2, http=True) as TRIO:
         reasons_are_exact_unless_similar_ones_are_asked_for,
         events_go_on_without_a_gap_at_another_manager,
         attempts_that_fail_or_are_cut_off_count_together,
+        the_past_of_a_queue_and_of_the_cluster_is_remembered,
         agents_are_shown_and_steered_and_their_tasks_migrate,
         the_cluster_is_shown_and_a_lost_manager_removed,
         a_log_is_read_in_pages_and_as_events,

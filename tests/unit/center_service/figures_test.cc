@@ -1,6 +1,7 @@
 // Tests the figures that the center keeps outside the ledger.
 #include <catch2/catch.hpp>
 
+#include "center/service/figures/past_keeper.h"
 #include "center/service/figures/queue_failures.h"
 #include "tests/unit/center/ledger_driver.h"
 
@@ -9,16 +10,20 @@ namespace figures_test {
 using namespace baton;
 using namespace baton::center;
 using namespace std::chrono_literals;
+using client::PastSpan;
+using Steps = std::vector<client::PastStep>;
 
 // A ledger whose entries the figures see only where a test calls see().
 struct Figures : test::LedgerDriver {
   explicit Figures(Rules rules = kRulesNewest) : LedgerDriver(rules) {
     m = manager(1);
     attach(m, 1);
+    keeper.start(now);
   }
 
   void see() {
     failures.add(ledger(), effects(), now);
+    keeper.add(effects(), now);
   }
   void make(std::uint32_t count, const std::string& queue = "q") {
     create(m, count, queue);
@@ -44,10 +49,25 @@ struct Figures : test::LedgerDriver {
     failures.fill(view, now);
     return view;
   }
+  Steps past(const std::string& queue, PastSpan span = PastSpan::kHour) {
+    return keeper.read(queue.empty() ? QueueId() : shown(queue).id, span, now).steps;
+  }
+  // Creates tasks in the queues PREFIX0, PREFIX1 and so on, in one entry.
+  void make_queues(const std::string& prefix, std::size_t queues, std::uint32_t tasks) {
+    std::vector<CreatedRun> runs(queues);
+    for (std::size_t i = 0; i < queues; ++i) {
+      runs[i].count = tasks;
+      runs[i].priority = 5;
+      runs[i].queue = prefix + std::to_string(i);
+    }
+    REQUIRE(create(m, runs).status.ok());
+    see();
+  }
 
   test::TestManager m;
   MonoTime now{1h};
   QueueFailures failures;
+  PastKeeper keeper{ledger()};
   std::uint64_t seq = 0;
   std::uint64_t credit = 0;
   std::uint32_t lines = 0;
@@ -112,6 +132,89 @@ TEST_CASE("the failures of a removed queue are forgotten, and its name begins ag
     REQUIRE(w.tell(Incarnation(), RemoveQueue{"q"}).ok());
   }
   CHECK(w.failures.size() <= 2);
+}
+
+TEST_CASE("the past has each step's counts, and carries the load through quiet steps") {
+  Figures w(GENERATE(Rules::k1, Rules::k6));
+  w.make_queues("q", 2, 3);  // One transition at level 1.
+  const Grant first = w.claim("q0");
+  w.now += 29s;
+  const Grant second = w.claim("q0");
+  w.end({w.ending(OperationKind::kAck, first), w.ending(OperationKind::kNack, second)});
+  w.now += 5s;
+  CHECK(w.past("") == Steps{{6, 0, 0, 5, 1}, {0, 0, 0, 5, 1}, {0, 1, 1, 5, 0}, {0, 0, 0, 5, 0}});
+  CHECK(w.past("q0") == Steps{{3, 0, 0, 2, 1}, {0, 0, 0, 2, 1}, {0, 1, 1, 2, 0}, {0, 0, 0, 2, 0}});
+  CHECK(w.past("q1", PastSpan::kDay) == Steps{{3, 0, 0, 3, 0}});
+  const client::Past unknown = w.keeper.read(std::nullopt, PastSpan::kHour, w.now);
+  CHECK(unknown.steps.empty());
+  CHECK(unknown.step == 10s);
+  CHECK(unknown.last_step == 4s);
+}
+
+TEST_CASE("the past reaches back an hour and a day, and no further") {
+  Figures w;
+  w.make(2);
+  w.now += 3599s;
+  CHECK(w.past("q").size() == 360);
+  CHECK(w.past("q").front().created == 2);
+  w.now += 1s;
+  CHECK(w.past("q") == Steps(360, {0, 0, 0, 2, 0}));
+  w.now += 23h - 1s;
+  CHECK(w.past("q", PastSpan::kDay).front().created == 2);
+  w.now += 24h * 1000;
+  w.make(1);
+  Steps day(287, {0, 0, 0, 2, 0});
+  day.push_back({1, 0, 0, 3, 0});
+  CHECK(w.past("q", PastSpan::kDay) == day);
+}
+
+TEST_CASE("only a clearly more active queue takes the place of one of the hundred") {
+  Figures w;
+  w.make_queues("q", PastKeeper::kQueuesMax - 1, 20);
+  w.make(10, "weakest");
+  w.make(15, "rival");
+  CHECK(w.past("rival").empty());
+  SECTION("by its own work") {
+    w.make(6, "rival");
+    CHECK(w.past("rival") == Steps{{6, 0, 0, 21, 0}});
+    CHECK(w.past("weakest").empty());
+  }
+  SECTION("when the others have been quiet for long") {
+    w.now += 1h;
+    w.make(1, "rival");
+    CHECK(w.past("rival").size() == 1);
+    CHECK(w.past("weakest").empty());
+  }
+  SECTION("when one was removed") {
+    w.send(Incarnation(), Purge{"q7"});
+    REQUIRE(w.tell(Incarnation(), RemoveQueue{"q7"}).ok());
+    w.now += 10s;
+    w.make(1, "rival");
+    CHECK(w.past("rival").size() == 1);
+    CHECK(w.past("weakest").size() == 2);
+  }
+  CHECK_FALSE(w.past("q0").empty());
+}
+
+TEST_CASE("thousands of queues with little work take bounded memory and nobody's place") {
+  Figures w;
+  w.make_queues("q", PastKeeper::kQueuesMax, 5);
+  w.make(10, "rival");
+  for (const char* prefix : {"a", "b", "c", "d", "e"}) w.make_queues(prefix, 1000, 1);
+  CHECK(w.keeper.rivals() <= PastKeeper::kRivalsMax);
+  CHECK(w.past("q0").size() == 1);
+  CHECK(w.past("").at(0).created == 5510);
+  w.make(1, "rival");
+  CHECK(w.past("rival").size() == 1);
+}
+
+TEST_CASE("after a start, a queue in which nothing moves has a past") {
+  Figures w;
+  w.make(7);
+  w.keeper.start(w.now += 1min);
+  w.now += 10s;
+  CHECK(w.past("q") == Steps(2, {0, 0, 0, 7, 0}));
+  CHECK(w.past("") == w.past("q"));
 }
 
 }  // namespace figures_test
