@@ -108,6 +108,8 @@ std::string_view to_string(Cause cause) {
       return "output";
     case Cause::kRestored:
       return "restored";
+    case Cause::kRunNow:
+      return "run_now";
   }
   return "unknown";
 }

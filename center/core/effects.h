@@ -127,6 +127,7 @@ enum class Cause : std::uint8_t {
   kMigrationForced = 41,  // an operator migrated it without waiting for its holder
   kOutput = 42,           // no change: a chunk was added to its log
   kRestored = 43,         // the claim was open in the backup, or another task has the key now
+  kRunNow = 44,           // an operator ended its delay or backoff
 };
 std::string_view to_string(Cause cause);
 

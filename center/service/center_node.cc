@@ -52,7 +52,7 @@ Address CenterNode::address() const { return channels_->address(); }
 
 CenterState CenterNode::state() const {
   return {host_->serving(), disk_low_, host_->ledger(), host_->since_entry(),
-          store_->syncs(),  times_,    *ready_, host_->failures()};
+          store_->syncs(),  times_,    *ready_,         host_->failures()};
 }
 
 void CenterNode::drain(std::function<void()> done) { channels_->drain(std::move(done)); }

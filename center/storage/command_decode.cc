@@ -314,8 +314,8 @@ Result<Command> decode(const v1::SetQueue& wire) {
 }
 
 Result<Command> decode(const v1::ActOn& wire) {
-  BATON_RETURN_IF_ERROR(check(wire.action() >= v1::CANCEL && wire.action() <= v1::MIGRATE_NOW,
-                              "act_on: unknown action"));
+  BATON_RETURN_IF_ERROR(
+      check(wire.action() >= v1::CANCEL && wire.action() <= v1::RUN_NOW, "act_on: unknown action"));
   BATON_RETURN_IF_ERROR(
       check(wire.task_size() >= 1 && wire.task_size() <= static_cast<int>(kBatchItemsMax),
             "act_on: needs 1 to 1024 tasks"));

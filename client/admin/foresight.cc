@@ -37,6 +37,8 @@ bool allowed(TaskAction action, TaskState state) {
     case TaskAction::kMigrate:
     case TaskAction::kMigrateNow:
       return state == TaskState::kClaimed;
+    case TaskAction::kRunNow:
+      return state == TaskState::kDelayed;
   }
   return false;
 }

@@ -84,11 +84,12 @@ void add_list(Program& program, CLI::App& noun) {
   CLI::App& command = program.add_command(
       noun,
       {.name = "ls",
-       .summary = "List the queues with their task counts by state. DONE counts all tasks ever "
-                  "completed;\n"
-                  "WAITING counts consumers that wait for a task. RETRYING is a part of DELAYED. FAILED\n"
-                  "and TIMED_OUT count attempts since the center started. `queue show` has more "
-                  "detail.",
+       .summary =
+           "List the queues with their task counts by state. DONE counts all tasks ever "
+           "completed;\n"
+           "WAITING counts consumers that wait for a task. RETRYING is a part of DELAYED. FAILED\n"
+           "and TIMED_OUT count attempts since the center started. `queue show` has more "
+           "detail.",
        .examples = "  baton queue ls\n"
                    "  baton queue ls mail/ -o json"},
       [options](CommonOptions common) {

@@ -194,7 +194,7 @@ void client_requests_corpus() {
   std::uint64_t request = 2;
   for (const v1::Act& act : acts()) say(acted, v1::ACT, request++, act);
   v1::Act wrong_act = acts()[0];
-  wrong_act.set_action(static_cast<v1::TaskAction>(9));
+  wrong_act.set_action(static_cast<v1::TaskAction>(99));
   say(acted, v1::ACT, 20, wrong_act);
   wrong_act.clear_task();
   say(acted, v1::ACT, 21, wrong_act), acted.u8(kWait).u8(100);

@@ -119,6 +119,7 @@ constexpr Rule kRules[] = {
     {Cause::kResumed, kBlocked, kReady},
     {Cause::kResumed, kBlocked, kDelayed},
     {Cause::kResumed, kBlocked, kBlocked},
+    {Cause::kRunNow, kDelayed, kReady},
     {Cause::kCompleted, kHeld, kDone},
     {Cause::kCompleted, kBlocked, kDone},
     {Cause::kKilled, kClaimed, kDead},
@@ -263,6 +264,7 @@ std::string_view act_reason(const Entry& entry, const Transition& transition) {
     case Cause::kRedriven:
     case Cause::kDiscarded:
     case Cause::kResumed:
+    case Cause::kRunNow:
     case Cause::kCompleted:
     case Cause::kMigrationAsked:
     case Cause::kMigrationForced:

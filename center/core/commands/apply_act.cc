@@ -113,6 +113,19 @@ Status act_kill(Work& work, TaskId task, const TaskFacts& facts, const std::stri
   return {};
 }
 
+// The task keeps its reason, which says why its last attempt failed.
+Status act_run_now(Work& work, TaskId task, const TaskFacts& facts) {
+  if (facts.state != TaskState::kDelayed) return conflict(facts, "not delayed");
+  if (facts.row != kNoSlot) {
+    requeue(work, facts.row, Cause::kRunNow);
+    return {};
+  }
+  transition(work, task, TaskState::kReady, Cause::kRunNow);
+  // Only now, because the transition finds the task in the index of delays by this time.
+  if (facts.options != kNoSlot) work.tables.task_options.edit(facts.options).ready_at_ms = 0;
+  return {};
+}
+
 Status act(Work& work, TaskId task, const TaskFacts& facts, const ActOn& command) {
   switch (command.action) {
     case TaskAction::kCancel:
@@ -130,6 +143,9 @@ Status act(Work& work, TaskId task, const TaskFacts& facts, const ActOn& command
     case TaskAction::kMigrate:
     case TaskAction::kMigrateNow:
       return act_migrate(work, facts, command);
+    case TaskAction::kRunNow:
+      if (!work.since(Rules::k6)) break;
+      return act_run_now(work, task, facts);
   }
   return {ErrorCode::kInvalidArgument, "no such action"};
 }

@@ -95,15 +95,20 @@ class Explainer {
   }
 
   Explanation delayed() const {
+    std::string hint = tables_.counters.rules >= Rules::k6 ? "; run-now ends the wait" : "";
     if (facts_.row != kNoSlot) {
       std::string why = view_.failures > 0 ? "it failed" + because() + " and" : "it";
       const Shard* absent = absent_checkpoint_shard(tables_, task_);
-      if (absent != nullptr && !absent->removed)
+      if (absent != nullptr && !absent->removed) {
         why = "manager '" + tables_.members.manager(absent->manager).name +
               "', which keeps its checkpoint, is away: it";
-      return {ExplainCode::kBackoff, why + " will be retried in " + in_time(view_.ready_in), {}};
+        hint.clear();
+      }
+      return {
+          ExplainCode::kBackoff, why + " will be retried in " + in_time(view_.ready_in) + hint, {}};
     }
-    return {ExplainCode::kDelayed, "it is delayed for another " + in_time(view_.ready_in), {}};
+    return {
+        ExplainCode::kDelayed, "it is delayed for another " + in_time(view_.ready_in) + hint, {}};
   }
 
   Explanation blocked() const {

@@ -87,17 +87,19 @@ Status act_on_task(Call& call, TaskAction action) {
 }
 
 Status act_on_tasks(Call& call) {
-  // In the order of TaskAction.
-  constexpr std::string_view kActions[] = {"cancel", "redrive",  "discard",
-                                           "resume", "complete", "kill"};
-  const auto chosen = call.fields.choice("action", kActions);
+  using enum TaskAction;
+  constexpr std::string_view kNames[] = {"cancel",   "redrive", "discard", "resume",
+                                         "complete", "kill",    "run-now"};
+  constexpr TaskAction kActions[] = {kCancel,   kRedrive, kDiscard, kResume,
+                                     kComplete, kKill,    kRunNow};
+  const auto chosen = call.fields.choice("action", kNames);
   const std::vector<TaskId> tasks = call.fields.tasks("taskIds", kBatchItemsMax);
   const std::string reason = call.fields.text("reason").value_or("");
   const bool dry_run = call.fields.flag("dryRun").value_or(false);
   BATON_RETURN_IF_ERROR(call.fields.check());
   if (!chosen || tasks.empty())
     return wrong("an action and at least one id in taskIds are required");
-  const auto action = static_cast<TaskAction>(*chosen + 1);
+  const TaskAction action = kActions[*chosen];
   if (dry_run) {
     std::make_shared<DryRun>(call.reply, action, tasks)->start();
   } else {

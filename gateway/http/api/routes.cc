@@ -71,6 +71,7 @@ constexpr Route kRoutes[] = {
     {"POST", "/tasks/{id}/resume", with_action<act_on_task, TaskAction::kResume>},
     {"POST", "/tasks/{id}/complete", with_action<act_on_task, TaskAction::kComplete>},
     {"POST", "/tasks/{id}/kill", with_action<act_on_task, TaskAction::kKill>},
+    {"POST", "/tasks/{id}/run-now", with_action<act_on_task, TaskAction::kRunNow>},
     {"POST", "/tasks/{id}/migrate", migrate_task},
     {"POST", "/actions", act_on_tasks},
 

@@ -96,13 +96,13 @@ Json to_json(const client::Explanation& explanation) {
 
 Json to_json(const client::QueueInfo& queue) {
   Json json{{"name", queue.name},       {"ready", queue.ready},
-          {"delayed", queue.delayed}, {"claimed", queue.claimed},
-          {"dead", queue.dead},       {"quarantined", queue.quarantined},
-          {"done", queue.done},       {"created", queue.created},
-          {"waiting", queue.waiting}, {"held", queue.held},
-          {"blocked", queue.blocked}, {"cancelled", queue.cancelled},
-          {"bytes", queue.bytes},     {"paused", queue.paused},
-          {"acked", queue.acked},     {"keys_reach_back_ms", queue.key_window.count()}};
+            {"delayed", queue.delayed}, {"claimed", queue.claimed},
+            {"dead", queue.dead},       {"quarantined", queue.quarantined},
+            {"done", queue.done},       {"created", queue.created},
+            {"waiting", queue.waiting}, {"held", queue.held},
+            {"blocked", queue.blocked}, {"cancelled", queue.cancelled},
+            {"bytes", queue.bytes},     {"paused", queue.paused},
+            {"acked", queue.acked},     {"keys_reach_back_ms", queue.key_window.count()}};
   json["retrying"] = queue.retrying;
   json["failed_attempts"] = queue.failed_attempts;
   json["timed_out_attempts"] = queue.timed_out_attempts;

@@ -55,7 +55,10 @@ void add_action(Program& program, CLI::App& noun, const ActionSpec& spec) {
   command.add_option("ID", options->ids, "the tasks; - reads ids from standard input")
       ->required()
       ->check(check_id_word);
-  may_be_empty(command.add_option("--reason", options->reason, "the reason, shown by `task show`"))
+  may_be_empty(command.add_option("--reason", options->reason,
+                                  spec.action == TaskAction::kRunNow
+                                      ? "the reason, shown by `task history`"
+                                      : "the reason, shown by `task show`"))
       ->check([](const std::string& text) {
         return text.size() <= kReasonBytesMax ? "" : "at most 1,024 bytes";
       });
@@ -83,6 +86,12 @@ void add_task_actions(Program& program, CLI::App& noun) {
              {TaskAction::kKill, "kill", "killed",
               "Mark held, blocked or waiting tasks as dead. `baton dead redrive` brings them back.",
               "  baton task kill 17592186044417\n"});
+  add_action(program, noun,
+             {TaskAction::kRunNow, "run-now", "made ready",
+              "End the delay or backoff of delayed tasks. Their failures still count.",
+              "  baton task run-now 17592186044417\n"
+              "  baton task ls -q mail --state delayed -o jsonl | jq -r .id | baton task run-now - "
+              "--yes\n"});
   add_listed_action(
       program, noun,
       {.name = "discard",

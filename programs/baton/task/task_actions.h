@@ -1,4 +1,4 @@
-// The verbs of `baton task` that change tasks: cancel, resume, complete, kill, discard and retry.
+// The verbs of `baton task` that change tasks: cancel, resume, complete, kill, run-now, discard and retry.
 #pragma once
 
 #include "programs/baton/kit/program.h"

@@ -179,9 +179,9 @@ def tasks_of_all_queues_are_listed_newest_first():
     expect([event["task"] for event in TRIO.rows("events", "--type", "LETTER2")], tasks)
 
 
-def failing_tasks_are_seen_before_they_die():
+def failing_tasks_are_seen_before_they_die_and_can_be_run_now():
     TRIO.baton("queue", "set", "failing", "--backoff", "1h..1h")
-    TRIO.produce("failing", ["a", "b"])
+    task, _ = TRIO.produce("failing", ["a", "b"])
     TRIO.baton("produce", "-q", "failing", "--delay", "1h", stdin="c\n")
     assert "LAST_FAILURE" not in TRIO.baton("queue", "ls", "failing")
     TRIO.consume("failing", 2, "--exec", "exit 3")
@@ -191,6 +191,10 @@ def failing_tasks_are_seen_before_they_die():
     expect(TRIO.rows("queue", "show", "failing")[0]["failures_in_a_row"], 2)
     TRIO.center.restart()
     expect([TRIO.queue("failing").get(key) for key in ("retrying", "failed_attempts", "last_failure")], [2, 0, None])
+    expect(outcomes(TRIO.rows("task", "run-now", task)), [(task, "made ready", "ready")])
+    TRIO.center.restart()
+    again, = TRIO.consume("failing", 1)
+    expect((again["id"], again["attempt"], TRIO.queue("failing")["retrying"]), (task, 2, 1))
 
 
 if __name__ == "__main__":
@@ -200,4 +204,4 @@ if __name__ == "__main__":
             held_and_cut_off_tasks_are_decided_and_a_checkpoint_goes_to_the_next_attempt,
             a_finished_or_dead_task_is_tried_again_as_a_copy, a_cancelled_task_is_retried_and_no_hint_names_a_refused_command,
             the_same_error_with_other_numbers_is_one_group, a_discard_by_id_stores_its_reason,
-            tasks_of_all_queues_are_listed_newest_first, failing_tasks_are_seen_before_they_die])
+            tasks_of_all_queues_are_listed_newest_first, failing_tasks_are_seen_before_they_die_and_can_be_run_now])

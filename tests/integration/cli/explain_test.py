@@ -44,6 +44,7 @@ def a_task_that_waits_for_a_consumer_its_time_its_queue_or_a_limit():
     rated = produce("rated", *[{"payload": str(n)} for n in range(20)])
     expect_because(nobody, "ready", "no_consumer", "no consumer waits")
     expect_because(later, "delayed", "delayed", "delayed for another ")
+    expect_because(later, "delayed", "delayed", "; run-now ends the wait")
     expect_because(paused, "ready", "paused", "queue 'held' is paused")
     worker = Worker(TRIO, "rated")
     await_condition(lambda: TRIO.queue("rated")["ready"] < 20, 30, "the first is claimed")

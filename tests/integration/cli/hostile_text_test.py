@@ -89,7 +89,7 @@ def every_verb_prints_text() -> None:
             "task kill": [dead], "task discard": [claimed], "task retry": [dead], "dead redrive": [dead, "--dry-run"],
             "dead purge": [dead, "--dry-run"], "queue ls": [], "queue show": ["q"], "queue purge": ["q", "--dry-run"],
             "queue remove": ["q", "--yes"], "manager ls": [], "center status": [], "center finalize": ["--yes"],
-            "audit status": []}
+            "audit status": [], "task run-now": [waiting]}
         verbs = {" ".join(verb.words[1:]) for verb in Command(BIN / "baton", ["baton"]).all() if not verb.verbs}
         assert verbs | {"agent"} == shows.keys() | others.keys(), verbs ^ (shows.keys() | others.keys())
         for verb, words in (shows | others).items():

@@ -236,6 +236,15 @@ def the_past_of_a_queue_and_of_the_cluster_is_remembered() -> None:
     B("GET /past?span=week", status=400)
 
 
+def a_delayed_task_is_run_now() -> None:
+    first, second = (A.make("later", delay="1h") for _ in range(2))
+    expect(B(f"POST /tasks/{first}/run-now", {"reason": "urgent"}), {"state": "ready"})
+    expect(A(f"GET /tasks/{first}/history")["events"][-1], {"cause": "run_now", "reason": "urgent"})
+    for dry_run, state in ((True, "delayed"), (False, "ready")):
+        refused, acted = A("POST /actions", {"action": "run-now", "taskIds": [first, second], "dryRun": dry_run})["tasks"]
+        expect([refused["error"]["code"], "error" in acted, acted["state"]], ["conflict", False, state])
+
+
 def queues_are_set_paused_purged_and_removed() -> None:
     settings = A("PATCH /queues/q", {"lease": 45, "keepAge": "2h", "keep": "ALL", "maxBytes": "1MiB"})["settings"]
     expect(settings, {"lease": 45, "keepAge": 7200, "keep": "all", "maxBytes": 2**20})
@@ -466,6 +475,7 @@ with Trio(managers=2, http=True) as TRIO:
         events_go_on_without_a_gap_at_another_manager,
         attempts_that_fail_or_are_cut_off_count_together,
         the_past_of_a_queue_and_of_the_cluster_is_remembered,
+        a_delayed_task_is_run_now,
         agents_are_shown_and_steered_and_their_tasks_migrate,
         the_cluster_is_shown_and_a_lost_manager_removed,
         a_log_is_read_in_pages_and_as_events,

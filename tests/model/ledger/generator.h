@@ -87,6 +87,7 @@ class Generator {
   Command borrow();
   Command act();
   Command remove_queue();
+  Command run_now();
   TaskId any_task();
   TaskId any_claimed(bool parents);
   Command ack_of(TaskId parent);

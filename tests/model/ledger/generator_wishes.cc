@@ -235,6 +235,7 @@ Command Generator::borrow() {
 Command Generator::act() {
   if (chance(4)) return Purge{chance(95) ? any_queue() : "q99"};
   if (chance(10)) return remove_queue();
+  if (chance(12)) return run_now();
   ActOn c;
   c.action = static_cast<TaskAction>(1 + random_.below(6));
   for (std::uint64_t i = 1 + random_.below(3); i > 0; --i) {
@@ -242,6 +243,16 @@ Command Generator::act() {
   }
   if (chance(50)) c.reason = "r" + std::to_string(random_.below(10));
   return c;
+}
+
+// Usually picks a delayed task, if there is one.
+Command Generator::run_now() {
+  std::vector<TaskId> delayed;
+  for (const auto& [id, task] : oracle_.tasks) {
+    if (task.state == TaskState::kDelayed) delayed.push_back(id);
+  }
+  return ActOn{
+      TaskAction::kRunNow, {delayed.empty() || chance(20) ? any_task() : any(delayed)}, ""};
 }
 
 // Usually picks a queue that can be removed, if there is one.

@@ -85,6 +85,7 @@ enum class Mistake {
   kDelayByLease,       // delays and pauses stand still while nothing ticks
   kFailuresKeepKeys,   // failed_keys=free is ignored
   kKeepsQuarantined,   // a quarantined task cannot be discarded
+  kBackoffIsBinding,   // run-now ends a delay, but no backoff
   kQueueRemembers,     // a recreated queue has the settings of the removed one
   kBearersAlone,       // a bearer session acts on its own claims only
   kBearersTakeAll,     // a bearer session may act on ordinary sessions' claims

@@ -69,6 +69,15 @@ Status Oracle::act(TaskId id, const ActOn& c) {
       if (c.reason.empty()) task.reason.reset();
       end(id, TaskState::kDead, Cause::kKilled);
       return {};
+    case TaskAction::kRunNow:
+      if (!since(Rules::k6)) break;
+      if (task.state != TaskState::kDelayed) return conflict();
+      if (!task.backs_off) {
+        move(id, TaskState::kReady, Cause::kRunNow, {}, {});
+      } else if (!has(Mistake::kBackoffIsBinding)) {
+        come_back(id, Cause::kRunNow, task.token, {});
+      }
+      return {};
   }
   return {ErrorCode::kInvalidArgument, ""};
 }

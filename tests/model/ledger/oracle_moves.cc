@@ -56,7 +56,8 @@ void Oracle::come_back(TaskId id, Cause cause, Token token, SessionId session) {
     end(id, TaskState::kCancelled, Cause::kTimeToLive, token, session);
   } else {
     move(id, TaskState::kReady, cause, token, session);
-    if (task.attempt + task.failures + task.expiries > 0 || cause == Cause::kBackoffOver) return;
+    const bool backed_off = cause == Cause::kBackoffOver || cause == Cause::kRunNow;
+    if (task.attempt + task.failures + task.expiries > 0 || backed_off) return;
     // Treat the task as never claimed.
     task.has_migrated = task.lost_its_agent = false;
     task.token = Token();

@@ -69,6 +69,45 @@ TEST_CASE("a backoff counts as retrying and a delay does not, at every level and
   CHECK(counts() == Counts(1, 0));
 }
 
+TEST_CASE("run-now ends a delay of each kind for good") {
+  World w;
+  const TaskOptions options =
+      GENERATE(TaskOptions{.delay = 5s}, TaskOptions{.not_before = WallTime{1'015'000}},
+               TaskOptions{.delay = 5s, .order_key = "k"});
+  const TaskId task = w.world.add(w.m, options);
+  CHECK(w.world.act(TaskAction::kRunNow, task).state == TaskState::kReady);
+  CHECK(w.world.effects().transitions.at(0).cause == Cause::kRunNow);
+  CHECK(w.world.view(task).not_before == WallTime());
+  CHECK(w.act(TaskAction::kRunNow, task) == ErrorCode::kConflict);
+  w.world.pass(6s);
+  w.world.restart();
+  CHECK(w.claim(1).task == task);
+}
+
+TEST_CASE("run-now ends a backoff, and the task keeps its failure and reason") {
+  World w;
+  const TaskId task = w.world.add(w.m);
+  Operation nack = LedgerDriver::operation(1, OperationKind::kNack, w.claim(1));
+  nack.reason = "refused";
+  w.world.operate(w.m, 1, nack);
+  w.world.demand(w.m, 1, 2);
+  CHECK(w.world.act(TaskAction::kRunNow, task, "mended").status.ok());
+  CHECK(w.world.grants().size() == 1);
+  CHECK(w.world.view(task).failures == 1);
+  CHECK(w.world.view(task).reason == "refused");
+  CHECK(w.world.ledger().find_queue("q").value().queue.retrying == 0);
+}
+
+TEST_CASE("below level 6 run-now does nothing, and no explanation advises it") {
+  const Rules rules = GENERATE(Rules::k5, Rules::k6);
+  LedgerDriver ledger(rules);
+  const TaskId task = ledger.add(ledger.manager(1), {.delay = 1h});
+  CHECK(ledger.ledger().explain(task).value().sentence.ends_with("run-now ends the wait") ==
+        (rules == Rules::k6));
+  CHECK(ledger.act(TaskAction::kRunNow, task).state ==
+        (rules == Rules::k6 ? TaskState::kReady : TaskState::kDelayed));
+}
+
 TEST_CASE("cancelling a claimed task invalidates its token and notifies its session") {
   World w;
   w.world.add(w.m);

@@ -190,7 +190,7 @@ Command RandomCommands::make(int kind) {
     case 19:
       return SetQueue{name(), change_to(QueueSettings())};
     case 20:
-      return ActOn{static_cast<TaskAction>(number(8)), {task(), task()}, name(), name(), token()};
+      return ActOn{static_cast<TaskAction>(number(9)), {task(), task()}, name(), name(), token()};
     case 21:
       return Purge{name()};
     case 22:

@@ -25,9 +25,11 @@ TEST_CASE("each verb is its own action") {
   const std::vector<std::pair<std::vector<std::string>, v1::TaskAction>> verbs = {
       {{"task", "cancel"}, v1::CANCEL},     {{"task", "resume"}, v1::RESUME},
       {{"task", "complete"}, v1::COMPLETE}, {{"task", "kill"}, v1::KILL},
-      {{"dead", "redrive"}, v1::REDRIVE},   {{"dead", "purge"}, v1::DISCARD}};
+      {{"dead", "redrive"}, v1::REDRIVE},   {{"dead", "purge"}, v1::DISCARD},
+      {{"task", "run-now"}, v1::RUN_NOW}};
   for (auto [words, action] : verbs) {
     FakeCluster cluster;
+    cluster.features = {"insight"};
     words.push_back(kTask);
     CHECK(run_baton(words, &cluster).code == 0);
     REQUIRE(cluster.acts().size() == 1);

@@ -45,7 +45,8 @@ TEST_CASE_METHOD(ThreeQueues, "the most active queue is named and the others are
   CHECK_FALSE(validate_queue_name(others.name).ok());
 }
 
-TEST_CASE_METHOD(ThreeQueues, "a queue that only fails is active, and the others' failures add up") {
+TEST_CASE_METHOD(ThreeQueues,
+                 "a queue that only fails is active, and the others' failures add up") {
   queues[0].ready = 20;
   queues[0].timed_out_attempts = queues[0].failures_in_a_row = 3;
   queues[1].failed_attempts = 100;
