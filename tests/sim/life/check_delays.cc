@@ -25,6 +25,7 @@ std::vector<Violation> check_delays(const LifeTasks& tasks) {
     if (!earliest) continue;
     for (const LifeClaim& claim : task.claims) {
       if (claim.time >= *earliest || task.was_acted(TaskAction::kRedrive, claim.at)) continue;
+      if (task.was_acted(TaskAction::kRunNow, claim.at)) continue;
       const auto early = std::chrono::duration_cast<Millis>(*earliest - claim.time);
       found.push_back({"L4",
                        "task " + baton::to_string(id) + " was delivered " +

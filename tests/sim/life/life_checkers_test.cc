@@ -256,6 +256,17 @@ TEST_CASE("L4 allows a delay on wall clocks to be short by their spread, and no 
   CHECK(delivered_after(Millis(950)) == 1);
 }
 
+TEST_CASE("L4 counts no delay that somebody ended, unless that was refused") {
+  LifeStory story;
+  story.task(1, {.delay = Millis(1000)}).acted(TaskAction::kRunNow, 1).done(1, 10);
+  CHECK(silent(story));
+
+  LifeStory refused;
+  refused.task(1, {.delay = Millis(1000)}).acted(TaskAction::kRunNow, 1, ErrorCode::kConflict);
+  refused.done(1, 10);
+  CHECK_FALSE(silent(refused));
+}
+
 TEST_CASE("L4 counts no delay of a task that somebody redrove") {
   LifeStory story;
   story.task(1, {.delay = Millis(1000)}).acted(TaskAction::kKill, 1);
