@@ -42,6 +42,8 @@ const char* name_of(TaskAction action) {
       return "task completed by the operator";
     case TaskAction::kKill:
       return "task killed";
+    case TaskAction::kRunNow:
+      return "task run now";
     case TaskAction::kMigrate:
     case TaskAction::kMigrateNow:
       break;
@@ -128,6 +130,7 @@ void SimOperator::do_something() {
   } else if (falls_on(plan.decisions)) {
     using enum client::TaskState;
     decide(one_of(random_, {kDead, kDead, kHeld, kBlocked}));
+    if (world_.plan.runs_now) decide(kDelayed);
   } else if (falls_on(plan.copies)) {
     copy_one();
   } else if (falls_on(plan.settings)) {
@@ -213,6 +216,8 @@ void SimOperator::decide(client::TaskState state) {
             return act(one_of(random_, {kRedrive, kRedrive, kDiscard}), {task});
           case client::TaskState::kHeld:
             return act(one_of(random_, {kResume, kComplete, kKill, kCancel}), {task});
+          case client::TaskState::kDelayed:
+            return act(kRunNow, {task});
           default:
             return act(one_of(random_, {kResume, kComplete, kCancel}), {task});
         }

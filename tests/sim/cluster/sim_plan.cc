@@ -140,6 +140,7 @@ void LifePlan::draw_more(Random& random) {
 SimPlan SimPlan::draw(std::uint64_t seed) {
   Random random(seed ^ 0x5eedF1a9U);
   SimPlan plan;
+  plan.runs_now = seed % 16 == 12;  // No such run starts at a lower feature level.
   plan.managers = random.one_in(6) ? 2 : 3;
   const bool crowd = random.one_in(10);  // twenty clients
   plan.producers = crowd ? 6 : 1 + random.below(3);

@@ -160,6 +160,7 @@ struct SimPlan {
   AgentPlan agents;
   FeatureLevel first_level = kFeatureLevelNewest;
   Duration finalize_after{};  // if the first level is lower
+  bool runs_now = false;      // with each decision the operator also ends a delay or backoff
   bool paces = false;         // managers allow hardly any surplus
 
   std::uint64_t items_max = 0;  // tasks that all producers together may produce
