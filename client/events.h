@@ -69,6 +69,7 @@ struct Event {
   bool writer_killed = false;
   std::string name = {};
   std::uint32_t priority = 0;
+  bool agent_lost = false;  // The claim of an agent has expired, so the task is recovering.
 };
 
 struct EventOptions {

@@ -16,6 +16,7 @@ void Effects::clear() {
   outputs.clear();
   timeouts.clear();
   failures.clear();
+  agents_lost.clear();
   calendar_jumped = false;
   future_token = {};
 }

@@ -239,6 +239,7 @@ struct Effects {
   std::vector<NewOutput> outputs{};  // in order
 
   std::vector<TimedOut> timeouts{};  // empty before Rules::k6
+  std::vector<Token> agents_lost{};  // likewise: the claims that left their tasks recovering
 
   std::vector<FailedAttempt> failures{};  // in order; the archive does not keep them
 

@@ -27,6 +27,13 @@ std::string_view migration_status(const TaskInfo& task) {
   return task.recovering && goes_on ? "RECOVERING" : "";
 }
 
+std::string_view migration_status(const Event& event) {
+  if (event.agent_lost) return "RECOVERING";
+  const bool moves = event.cause == "migration_asked" || event.cause == "migrated" ||
+                     event.cause == "migration_forced";
+  return moves && event.to != TaskState::kHeld ? "MIGRATING" : "";
+}
+
 void Migration::start(TaskId task, MigrateOptions options, Duration wait) {
   wait_ = wait;
   if (token_) return request(std::move(options));

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "client/admin.h"
+#include "client/events.h"
 #include "common/base/loop.h"
 
 namespace baton::client {
@@ -18,6 +19,8 @@ Result<Token> claim_to_migrate(const TaskInfo& task);
 
 // Returns "MIGRATING" or "RECOVERING" for a task that is between two agents, and otherwise "".
 std::string_view migration_status(const TaskInfo& task);
+// The same for an event that puts a task between two agents, even if only for a moment.
+std::string_view migration_status(const Event& event);
 
 class Migration : public std::enable_shared_from_this<Migration> {
  public:

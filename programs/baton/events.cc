@@ -8,6 +8,7 @@
 #include <string>
 #include <utility>
 
+#include "client/admin/migration.h"
 #include "client/events/output_events.h"
 #include "common/base/generations.h"
 #include "common/base/messages.h"
@@ -63,6 +64,8 @@ Json event_json(const client::Event& event) {
             {"manager", text(event.manager)},
             {"consumer", text(event.consumer)},
             {"session", event.session ? Json(to_string(event.session)) : Json()}};
+  if (const std::string_view status = client::migration_status(event); !status.empty())
+    json["status"] = std::string(status);
   if (event.load) {
     json["cpu_percent"] = event.load->cpu_percent;
     json["memory_percent"] = event.load->memory_percent;
@@ -82,7 +85,7 @@ std::string event_line(const Json& event) {
   if (event["from"] != event["to"])
     line += " " + plain_text(event["from"]) + "->" + plain_text(event["to"]);
   for (const char* key : {"queue", "type", "consumer", "manager", "cpu_percent", "memory_percent",
-                          "running", "free_slots"}) {
+                          "running", "free_slots", "status"}) {
     if (event.contains(key) && !event[key].is_null())
       line += std::string(" ") + key + "=" + plain_text(event[key]);
   }

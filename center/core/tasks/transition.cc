@@ -115,6 +115,8 @@ void leave_claimed(Work& work, const Transition& step, const TaskFacts& facts, A
     TaskRow& row = tables.rows.edit(facts.row);
     work.effects.ran.emplace_back(work.real_ms() - row.claimed_real_ms);
     row.last_end = last_end_of(tables, row, step.cause);
+    if (row.last_end == LastEnd::kAgentLost && work.since(Rules::k6))
+      work.effects.agents_lost.push_back(step.token);
   }
   remove_claim(work, facts.row);
   if (!tables.families.families.empty())

@@ -54,6 +54,7 @@ std::optional<EventFacts> event_facts(const Entry& entry, const Effects& effects
   if (entry.rules < Rules::k5) return std::nullopt;
   EventFacts facts{
       time_of_entry(entry, time), {}, {}, effects.presence, effects.outputs, effects.timeouts};
+  facts.agents_lost = effects.agents_lost;
   facts.label_of.reserve(effects.transitions.size());
   std::map<std::pair<QueueId, std::uint32_t>, std::uint32_t> places;
   const auto end = effects.transitions.end();
@@ -95,17 +96,22 @@ void write_event_facts(ByteWriter& out, const EventFacts& facts) {
     out.sized(presence.manager);
     if (presence.who == Presence::Who::kAgent) write_agent_news(out, presence);
   }
-  if (!facts.outputs.empty() || !facts.timeouts.empty()) out.varint(facts.outputs.size());
+  if (facts.outputs.empty() && facts.timeouts.empty() && facts.agents_lost.empty()) return;
+  out.varint(facts.outputs.size());
   for (const NewOutput& output : facts.outputs) {
     out.varint(output.transition);
     out.varint(output.offset);
     out.varint(output.length);
   }
-  if (!facts.timeouts.empty()) out.varint(facts.timeouts.size());
+  if (facts.timeouts.empty() && facts.agents_lost.empty()) return;
+  out.varint(facts.timeouts.size());
   for (const TimedOut& timeout : facts.timeouts) {
     out.varint(timeout.token.value());
     out.varint(static_cast<std::uint64_t>(timeout.limit.count()));
   }
+  if (facts.agents_lost.empty()) return;
+  out.varint(facts.agents_lost.size());
+  for (const Token token : facts.agents_lost) out.varint(token.value());
 }
 
 EventFacts read_event_facts(ByteReader& in, std::size_t transitions) {
@@ -144,6 +150,8 @@ EventFacts read_event_facts(ByteReader& in, std::size_t transitions) {
     timeout.token = Token(in.varint());
     timeout.limit = Millis(static_cast<std::int64_t>(in.varint_max(INT64_MAX)));
   }
+  for (std::uint64_t left = in.remaining() > 0 ? in.varint() : 0; left > 0 && in.ok(); --left)
+    facts.agents_lost.emplace_back(in.varint());
   return facts;
 }
 

@@ -4,8 +4,10 @@
 //   facts     time u64, ms since 1970 | labels varint | labels |
 //             for each transition the number of its label, from 0: varint; as runs, each
 //             number is followed by how many more transitions have it: varint |
-//             presences varint | presences | if any of these follow: outputs varint | outputs |
-//             if there are any, which needs Rules::k6: timeouts varint | timeouts
+//             presences varint | presences | outputs varint | outputs |
+//             from Rules::k6 on: timeouts varint | timeouts |
+//             claims of lost agents varint | their tokens: varint each
+//             The empty lists at the end, from outputs on, are left out.
 //   label     queue sized | type sized
 //   presence  who u8 | up u8 | session, 16 bytes | consumer sized | manager sized |
 //             for an agent: news u8 | for its heartbeat: load
@@ -41,6 +43,7 @@ struct EventFacts {
   std::vector<Presence> presence;
   std::vector<NewOutput> outputs{};
   std::vector<TimedOut> timeouts{};
+  std::vector<Token> agents_lost{};
   friend bool operator==(const EventFacts&, const EventFacts&) = default;
 };
 

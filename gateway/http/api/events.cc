@@ -5,6 +5,7 @@
 
 #include <memory>
 
+#include "client/admin/migration.h"
 #include "client/events/output_events.h"
 #include "gateway/http/api/call.h"
 #include "gateway/http/api/server_events.h"
@@ -26,10 +27,8 @@ void append_feed_event(std::string& out, const client::Event& event) {
   JsonWriter json;
   json.text("cursor", cursor).time("time", event.time);
   if (event.kind == client::EventKind::kTask) {
-    const std::string_view status =
-        event.cause == "migration_asked"
-            ? "MIGRATING"
-            : status_of(event.to, event.from == client::TaskState::kClaimed);
+    std::string_view status = client::migration_status(event);
+    if (status.empty()) status = status_of(event.to, event.from == client::TaskState::kClaimed);
     write_state(json, event.task, event.to, status)
         .text_if_any("from", word_of(event.from))
         .text("cause", event.cause)

@@ -21,6 +21,10 @@ def shown(task: str) -> Any:
     return TRIO.rows("task", "show", task)[0]
 
 
+def statuses(task: str) -> list[tuple[str, str]]:
+    return [(event["cause"], event["status"]) for event in TRIO.rows("events", "--task", task) if "status" in event]
+
+
 @contextmanager
 def running_task(file: str) -> Iterator[tuple[str, str, str]]:
     """Yields the task, its agent and the other agent. The task saves only if `file` exists in the test's folder."""
@@ -58,6 +62,7 @@ def a_task_migrates_with_its_checkpoint() -> None:
         grants = [row for row in TRIO.rows("task", "history", task) if row["cause"] == "granted"]
         assert [(row["consumer"], row.get("from_checkpoint")) for row in grants] == [(holder, None), (other, True)], grants
         assert "FROM_CHECKPOINT" in TRIO.baton("task", "history", task)
+        assert statuses(task) == [("migration_asked", "MIGRATING"), ("migrated", "MIGRATING")]
     assert "is cancelled" in refusal(4, "task", "migrate", task)
     refusal(3, "task", "migrate", str(int(task) + 1000))
 
@@ -71,6 +76,7 @@ def without_a_terminal_a_silent_holder_leads_to_both_commands() -> None:
         assert (row[1], row[-1]) == ("claimed", "MIGRATING"), row
         moved, = TRIO.rows("task", "migrate", task, "--now")
         assert {"from": holder, "consumer": other, "failures": 0, "expiries": 0}.items() <= moved.items(), moved
+        assert statuses(task)[-1] == ("migration_forced", "MIGRATING")
 
 
 def a_terminal_asks_whether_to_wait_or_to_move() -> None:
@@ -90,6 +96,7 @@ def the_task_of_a_lost_agent_is_recovering() -> None:
         agent.kill()
     await_condition(lambda: shown(task).get("status") == "RECOVERING", 60, "the lease expires")
     assert shown(task)["state"] == "ready"
+    assert statuses(task) == [("expired", "RECOVERING")]
     await_condition(lambda: TRIO.rows("agent", "ls")[0]["state"] == "offline", 60, "the agent is offline")
 
 

@@ -325,6 +325,7 @@ def agents_are_shown_and_steered_and_their_tasks_migrate() -> None:
             moved = B(migrate, {"wait": 50, "token": asked["token"]})
             expect(moved, {"worker": "bob", "workerId": worker("bob")["session"], "failures": 0, "expiries": 0})
             expect(B(migrate, {"now": True, "token": asked["token"]}), {"token": moved["token"]})
+            expect(events.until(taskId=task, cause="migrated")[-1], {"status": "MIGRATING", "state": "ready"})
             grants = [one for one in A(f"GET /tasks/{task}/history")["events"] if one["cause"] == "granted"]
             expect([one.get("fromCheckpoint") for one in grants], [None, True])
             A(f"POST /tasks/{task}/cancel")

@@ -36,6 +36,7 @@ TEST_CASE("a silent agent is offline after 6 s, and its task recovers from its c
   CHECK(next.session == session_of(2));
   CHECK(next.checkpoint_token == claim.token);
   CHECK(w.effects().transitions.back().from_checkpoint);
+  CHECK(w.effects().agents_lost == std::vector{claim.token});
   w.restart();
   CHECK(w.view(claim.task).recovering);
   w.act_as_holder(OperationKind::kSave, next);

@@ -455,6 +455,22 @@ TEST_CASE("heartbeats and output come only on request, and the other events keep
   CHECK(bench.page(follow).run(0).load().cpu_percent() == 93);
 }
 
+TEST_CASE("an expiry says whether it lost an agent") {
+  Bench bench(GENERATE(as<std::size_t>(), 0, EventFeed::kMemoryBytes));
+  for (const std::uint64_t number : {1U, 2U}) {
+    bench.change({task(number), 1, TaskState::kClaimed, TaskState::kReady, Cause::kExpired,
+                  Token(number), bench.session},
+                 {"q", ""}, "");
+  }
+  bench.facts.agents_lost = {Token(2)};
+  bench.apply();
+
+  const v1::Events page = bench.page(after(1));
+  REQUIRE(page.run_size() == 2);
+  CHECK_FALSE(page.run(0).agent_lost());
+  CHECK(page.run(1).agent_lost());
+}
+
 TEST_CASE("a reader meets a gap at each restore, and the cursors after it are higher") {
   Bench bench(GENERATE(as<std::size_t>(), 0, EventFeed::kMemoryBytes));
   bench.feed->set_lineage({{{Generation(2), Lsn(3)}, {Generation(5), Lsn(4)}}});
