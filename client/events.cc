@@ -1,6 +1,9 @@
 #include "client/events.h"
 
 #include <charconv>
+#include <iterator>
+
+#include "common/base/labels.h"
 
 namespace baton::client {
 
@@ -17,6 +20,14 @@ Result<EventCursor> parse_event_cursor(std::string_view text) {
   if (read.ec == std::errc() && read.ptr == end) return cursor;
   return Status(ErrorCode::kInvalidArgument,
                 "'" + std::string(text) + "' is not a cursor such as 1207 or 1207.3");
+}
+
+Result<EventStream> parse_event_stream(std::string_view text) {
+  constexpr std::string_view kNames[] = {"dispatch", "status", "heartbeat", "log"};
+  for (std::size_t i = 0; i < std::size(kNames); ++i) {
+    if (same_ignoring_case(text, kNames[i])) return static_cast<EventStream>(i + 1);
+  }
+  return Status(ErrorCode::kInvalidArgument, "the streams are dispatch, status, heartbeat and log");
 }
 
 }  // namespace baton::client

@@ -41,6 +41,17 @@ enum class EventKind : std::uint8_t {
   kAgent = 4
 };
 
+// A part of the feed that can be read alone.
+enum class EventStream : std::uint8_t {
+  kAll = 0,
+  kDispatch = 1,   // grants
+  kStatus = 2,     // all other changes of a task
+  kHeartbeat = 3,  // the state and load of agents
+  kLog = 4,        // chunks of logs
+};
+// Parses "dispatch", "status", "heartbeat" or "log", in any letter case.
+Result<EventStream> parse_event_stream(std::string_view text);
+
 // A change to one task, or a consumer, manager or center going up or down.
 struct Event {
   EventCursor cursor;
@@ -86,6 +97,7 @@ struct EventOptions {
   bool heartbeats = false;  // Also report the heartbeats of agents.
   bool output = false;      // Also report each chunk of a log, with the cause "output".
   bool details = false;     // Also report reasons, sizes of results, names and priorities.
+  EventStream stream = EventStream::kAll;  // Any other overrides `heartbeats` and `output`.
 };
 
 struct EventBatch {

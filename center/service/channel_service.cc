@@ -163,7 +163,10 @@ void ChannelService::on_query(const v1::ChannelQuery& query, Reply<v1::ChannelAn
 void ChannelService::on_follow(const v1::Follow& follow, Reply<v1::Events> reply) {
   const ConnectionId id = reply.connection();
   if (follow.cancel() != 0) return host_.feed().cancel({id, follow.cancel()});
-  if (const Status possible = check_level(host_.level(), need_of_follow(follow)); !possible.ok())
+  // Only these filters depend on the level, whatever else the request needs of a program.
+  const bool filters = !follow.queue().empty() || !follow.type().empty();
+  const Need& need = filters ? needs::kFilteredEvents : needs::kEvents;
+  if (const Status possible = check_level(host_.level(), need); !possible.ok())
     return reply.fail(possible);
   const auto answer = [reply](const Result<v1::Events>& events) {
     if (!events.ok()) return reply.fail(events.status());

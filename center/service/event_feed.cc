@@ -21,6 +21,8 @@ Status check_event_filter(const v1::Follow& request) {
   if (!request.queue().empty()) BATON_RETURN_IF_ERROR(validate_queue_name(request.queue()));
   if (request.type().size() > kTaskTextBytesMax)
     return Status(ErrorCode::kInvalidArgument, "a type has at most 200 bytes");
+  if (!v1::EventStream_IsValid(request.stream()))
+    return Status(ErrorCode::kInvalidArgument, "this center does not know this stream");
   return Status();
 }
 
@@ -113,12 +115,14 @@ Status EventFeed::follow(Key key, const v1::Follow& request, Asker asker) {
   filter.heartbeats = request.heartbeats();
   filter.output = request.output();
   filter.details = request.details();
+  filter.stream = request.stream();
   const Place question =
       due_.insert(due_.end(), {key, std::move(asker), std::move(filter), after,
                                WallTime{request.since_wall_ms()}, 0, &due_, start.after_gap});
   questions_.emplace(key, question);
   asked_at_ = loop_.now();
-  if (request.heartbeats()) heartbeats_until_ = loop_.now() + 2 * kWaitMax;
+  if (request.heartbeats() || request.stream() == v1::STREAM_HEARTBEAT)
+    heartbeats_until_ = loop_.now() + 2 * kWaitMax;
   // A waiting request moves on unanswered, which would hide a gap.
   const bool meets_gap = start.after_gap || lineage_.end_of(after.index) != Lineage::kNoEnd;
   if (request.wait_ms() > 0 && !meets_gap) {

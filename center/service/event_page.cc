@@ -29,6 +29,38 @@ struct TaskEvents {
   }
 };
 
+// These two visit the entry's events after the first `told` that match the filter.
+template <class Visit>
+void visit_matching_presences(const FeedEntry& entry, std::uint32_t told, const EventFilter& filter,
+                              Visit visit) {
+  if (!filter.passes_all()) return;
+  for (std::uint32_t i = told; i < entry.facts.presence.size(); ++i) {
+    if (filter.passes(entry.facts.presence[i])) visit(i + 1);
+  }
+}
+
+template <class Visit>
+void visit_matching_tasks(const FeedEntry& entry, std::uint32_t told, const EventFilter& filter,
+                          Visit visit) {
+  const EventFacts& facts = entry.facts;
+  const auto passes = [&filter](const EventLabel& label) { return filter.passes(label); };
+  if (std::ranges::none_of(facts.labels, passes)) return;
+  auto last = static_cast<std::uint32_t>(facts.presence.size());
+  for (std::size_t i = 0; i < entry.transitions.size(); ++i) {
+    TaskEvents events{i, last + 1, entry.transitions[i].first, entry.transitions[i].count};
+    last += events.count;
+    if (last <= told || !filter.passes(entry.transitions[i].cause)) continue;
+    if (events.n <= told) events = events.part(told + 1 - events.n, last - told);
+    if (filter.task) {
+      if (filter.task < events.first) continue;
+      const std::uint64_t skip = filter.task.value() - events.first.value();
+      if (skip >= events.count) continue;
+      events = events.part(skip, 1);
+    }
+    if (passes(facts.labels[facts.label_of[i]])) visit(events);
+  }
+}
+
 // Adds runs to a message, storing each label and party only once.
 class RunWriter {
  public:
@@ -189,38 +221,18 @@ class EventPageMaker {
   }
   // If this is true, the entry's counts can be used without scanning its transitions.
   [[nodiscard]] bool wholly_wanted(const FeedEntry& entry) const {
-    return filter_.passes_all() && told_of(entry) == 0 && (filter_.output || !entry.has_output);
+    return filter_.passes_all() && filter_.stream == v1::STREAM_ALL && told_of(entry) == 0 &&
+           (filter_.output || !entry.has_output);
   }
 
   // These two visit the events that follow the cursor and match the filter.
   template <class Visit>
   void visit_presences(const FeedEntry& entry, Visit visit) const {
-    if (!filter_.passes_all()) return;
-    for (std::uint32_t i = told_of(entry); i < entry.facts.presence.size(); ++i) {
-      if (filter_.heartbeats || entry.facts.presence[i].news != AgentNews::kHeartbeat) visit(i + 1);
-    }
+    visit_matching_presences(entry, told_of(entry), filter_, visit);
   }
   template <class Visit>
   void visit_tasks(const FeedEntry& entry, Visit visit) const {
-    const EventFacts& facts = entry.facts;
-    const auto passes = [this](const EventLabel& label) { return filter_.passes(label); };
-    if (std::ranges::none_of(facts.labels, passes)) return;
-    const std::uint32_t told = told_of(entry);
-    auto last = static_cast<std::uint32_t>(facts.presence.size());
-    for (std::size_t i = 0; i < entry.transitions.size() && !full_; ++i) {
-      TaskEvents events{i, last + 1, entry.transitions[i].first, entry.transitions[i].count};
-      last += events.count;
-      if (last <= told) continue;
-      if (!filter_.output && entry.transitions[i].cause == Cause::kOutput) continue;
-      if (events.n <= told) events = events.part(told + 1 - events.n, last - told);
-      if (filter_.task) {
-        if (filter_.task < events.first) continue;
-        const std::uint64_t skip = filter_.task.value() - events.first.value();
-        if (skip >= events.count) continue;
-        events = events.part(skip, 1);
-      }
-      if (passes(facts.labels[facts.label_of[i]])) visit(events);
-    }
+    visit_matching_tasks(entry, told_of(entry), filter_, visit);
   }
 
   void tell_all(const FeedEntry& entry) {
@@ -315,6 +327,17 @@ class EventPageMaker {
 };
 
 }  // namespace
+
+bool EventFilter::passes(const Presence& presence) const {
+  if (stream == v1::STREAM_ALL) return heartbeats || presence.news != AgentNews::kHeartbeat;
+  return stream == v1::STREAM_HEARTBEAT && presence.who == Presence::Who::kAgent;
+}
+
+bool EventFilter::passes(Cause cause) const {
+  if (stream == v1::STREAM_ALL) return output || cause != Cause::kOutput;
+  if (cause == Cause::kOutput) return stream == v1::STREAM_LOG;
+  return stream == (cause == Cause::kGranted ? v1::STREAM_DISPATCH : v1::STREAM_STATUS);
+}
 
 v1::Events make_event_page(const FeedStretch& stretch, FeedCursor after, const EventFilter& filter,
                            const ManagerOf& manager_of, const Lineage& lineage) {

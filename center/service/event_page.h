@@ -33,6 +33,8 @@ struct EventFilter {
 
   bool details = false;  // Add what event_details.h tells.
 
+  v1::EventStream stream = v1::STREAM_ALL;  // Any other overrides `heartbeats` and `output`.
+
   [[nodiscard]] bool passes_all() const {
     return label.queue.empty() && label.type.empty() && !task;
   }
@@ -40,6 +42,8 @@ struct EventFilter {
     return (label.queue.empty() || label.queue == other.queue) &&
            (label.type.empty() || same_ignoring_case(label.type, other.type));
   }
+  [[nodiscard]] bool passes(const Presence& presence) const;
+  [[nodiscard]] bool passes(Cause cause) const;
 };
 
 // The last run of a page may exceed the byte limit. The event limit is strict.

@@ -36,6 +36,7 @@ v1::Follow follow_of(const EventOptions& options) {
   follow.set_heartbeats(options.heartbeats);
   follow.set_output(options.output);
   follow.set_details(options.details);
+  follow.set_stream(static_cast<v1::EventStream>(options.stream));
   return follow;
 }
 

@@ -117,7 +117,8 @@ class TextEventReader final : public EventReader {
 Result<std::unique_ptr<EventReader>> read_events_with_text(Client& client,
                                                            const EventOptions& options,
                                                            EventHandlers handlers) {
-  if (!options.output) return client.read_events(options, std::move(handlers));
+  if (!options.output && options.stream != EventStream::kLog)
+    return client.read_events(options, std::move(handlers));
   auto reader = std::make_unique<TextEventReader>(client);
   BATON_RETURN_IF_ERROR(reader->start(options, std::move(handlers)));
   return std::unique_ptr<EventReader>(std::move(reader));

@@ -28,6 +28,7 @@ struct EventFlags {
   std::string type;
   std::string task;
   std::string from;
+  std::string stream;
   bool follow = false;
   bool heartbeats = false;
   bool logs = false;
@@ -212,6 +213,7 @@ int run_events(CommonOptions common, const EventFlags& flags) {
   options.type = flags.type;
   options.heartbeats = flags.heartbeats;
   options.output = flags.logs;
+  if (!flags.stream.empty()) options.stream = client::parse_event_stream(flags.stream).value();
   if (!flags.task.empty()) options.task = parse_task_id(flags.task).value();
   EventPrinter printer(runtime, std::move(options), flags.follow);
   return runtime.run([&] { printer.start(); });
@@ -228,6 +230,7 @@ void add_events(Program& program) {
                   "ledger order.",
        .examples = "  baton events -f\n"
                    "  baton events -q mail --from 10m\n"
+                   "  baton events -f --stream dispatch\n"
                    "  baton events --from 1207.3 -f -o jsonl | jq .cause",
        .formats = {"table", "jsonl"}},
       [flags](CommonOptions common) { return run_events(std::move(common), *flags); });
@@ -244,6 +247,14 @@ void add_events(Program& program) {
                   "or this long ago (10m); default: the oldest kept event, or now with -f")
       ->type_name("START")
       ->check([](const std::string& text) { return events_from(text, {}).status().message(); });
+  command
+      .add_option("--stream", flags->stream,
+                  "only grants, all other changes of tasks, the state and load of agents, or\n"
+                  "what tasks write")
+      ->type_name("dispatch|status|heartbeat|log")
+      ->check([](const std::string& text) {
+        return client::parse_event_stream(text).status().message();
+      });
   command.add_flag("--heartbeats", flags->heartbeats,
                    "also print the heartbeats of agents, with their load");
   command.add_flag("--logs", flags->logs,

@@ -34,7 +34,10 @@ void append_feed_event(std::string& out, const client::Event& event) {
         .text("cause", event.cause)
         .text_if_any("queue", event.queue)
         .text_if_any("taskType", event.type)
-        .id("token", event.token.value());
+        .id("token", event.token.value())
+        .text_if_any("reason", event.reason)
+        .text_if_any("taskName", event.name);
+    if (event.priority != 0) json.number("priority", event.priority);
   } else {
     json.text("change", event.cause);
   }
@@ -165,17 +168,27 @@ class EventStream : public std::enable_shared_from_this<EventStream> {
   bool paused_ = false;
 };
 
-}  // namespace
-
-Status stream_events(Call& call) {
-  Fields& fields = call.fields;
+client::EventOptions read_event_options(Fields& fields) {
   client::EventOptions options;
   options.queue = fields.queue().value_or("");
   options.type = checked_text(fields, "type", fields.word("type"));
   options.task = fields.task("task");
-  options.rate_max = fields.number("rate", 1, 1'000'000).value_or(0);
+  if (const auto name = fields.word("stream")) {
+    options.stream = fields.judged("stream", client::parse_event_stream(trimmed(*name)))
+                         .value_or(options.stream);
+  }
   options.heartbeats = fields.flag("heartbeats").value_or(false);
   options.output = fields.flag("logs").value_or(false);
+  options.details = fields.flag("details").value_or(false);
+  return options;
+}
+
+}  // namespace
+
+Status stream_events(Call& call) {
+  Fields& fields = call.fields;
+  client::EventOptions options = read_event_options(fields);
+  options.rate_max = fields.number("rate", 1, 1'000'000).value_or(0);
   const auto from = fields.word("from");
   // A browser reconnects with its original URL, so Last-Event-ID overrides the query.
   if (const std::string_view last = call.request().header("last-event-id"); !last.empty()) {

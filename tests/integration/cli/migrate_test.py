@@ -50,6 +50,9 @@ def agents_are_listed_drained_overloaded_and_recovered() -> None:
     causes = [event["cause"] for event in TRIO.rows("events") if (event["kind"], event["consumer"]) == ("agent", "worker-1")]
     assert causes == ["up", "overloaded", "draining", "recovered"], causes
     assert "running=0 free_slots=2" in TRIO.baton("events", "--heartbeats")
+    beats = TRIO.rows("events", "--stream", "heartbeat")
+    assert {event["kind"] for event in beats} == {"agent"} and {"up", "heartbeat"} <= {event["cause"] for event in beats}
+    assert "dispatch, status, heartbeat and log" in refusal(2, "events", "--stream", "all")
 
 
 def a_task_migrates_with_its_checkpoint() -> None:
@@ -63,6 +66,7 @@ def a_task_migrates_with_its_checkpoint() -> None:
         assert [(row["consumer"], row.get("from_checkpoint")) for row in grants] == [(holder, None), (other, True)], grants
         assert "FROM_CHECKPOINT" in TRIO.baton("task", "history", task)
         assert statuses(task) == [("migration_asked", "MIGRATING"), ("migrated", "MIGRATING")]
+        assert [row["consumer"] for row in TRIO.rows("events", "--stream", "dispatch", "--task", task)] == [holder, other]
     assert "is cancelled" in refusal(4, "task", "migrate", task)
     refusal(3, "task", "migrate", str(int(task) + 1000))
 

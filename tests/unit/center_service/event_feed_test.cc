@@ -455,6 +455,42 @@ TEST_CASE("heartbeats and output come only on request, and the other events keep
   CHECK(bench.page(follow).run(0).load().cpu_percent() == 93);
 }
 
+TEST_CASE("each stream has its part of the events, also in a sample") {
+  Bench bench(GENERATE(as<std::size_t>(), 0, EventFeed::kMemoryBytes));
+  bench.come("w");
+  for (const AgentNews news : {AgentNews::kHeartbeat, AgentNews::kOverloaded})
+    bench.facts.presence.push_back({Presence::Who::kAgent, true, bench.session, "w", "A", news});
+  bench.apply();
+  bench.create(1, 1);
+  for (const Cause cause : {Cause::kGranted, Cause::kStarted, Cause::kOutput}) {
+    bench.change(
+        {task(1), 1, TaskState::kClaimed, TaskState::kClaimed, cause, Token(9), bench.session},
+        {"q", ""}, "");
+  }
+  bench.apply();
+  bench.ack(1);
+  bench.apply();
+  v1::Follow follow = after(1);
+  if (GENERATE(false, true)) follow.set_sample(3);
+  const auto told = [&](v1::EventStream stream) {
+    follow.set_stream(stream);
+    const v1::Events page = bench.page(follow);
+    CHECK(page.skipped().empty());
+    std::string text;
+    for (const v1::EventRun& run : page.run()) text += run.cause() + " ";
+    return text;
+  };
+
+  CHECK(told(v1::STREAM_DISPATCH) == "granted ");
+  CHECK(told(v1::STREAM_STATUS) == "created started ack ");
+  CHECK(told(v1::STREAM_LOG) == "output ");
+  CHECK_FALSE(bench.feed->wants_heartbeats());
+  CHECK(told(v1::STREAM_HEARTBEAT) == "heartbeat overloaded ");
+  CHECK(bench.feed->wants_heartbeats());
+  follow.set_stream(static_cast<v1::EventStream>(5));
+  CHECK(bench.answer_to(follow).status().code() == ErrorCode::kInvalidArgument);
+}
+
 TEST_CASE("an expiry says whether it lost an agent") {
   Bench bench(GENERATE(as<std::size_t>(), 0, EventFeed::kMemoryBytes));
   for (const std::uint64_t number : {1U, 2U}) {
