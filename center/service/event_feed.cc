@@ -23,6 +23,8 @@ Status check_event_filter(const v1::Follow& request) {
     return Status(ErrorCode::kInvalidArgument, "a type has at most 200 bytes");
   if (!v1::EventStream_IsValid(request.stream()))
     return Status(ErrorCode::kInvalidArgument, "this center does not know this stream");
+  if (request.last() != 0 && (request.has_since_wall_ms() || request.has_sample()))
+    return Status(ErrorCode::kInvalidArgument, "reading backwards takes no time and no sample");
   return Status();
 }
 
@@ -116,16 +118,16 @@ Status EventFeed::follow(Key key, const v1::Follow& request, Asker asker) {
   filter.output = request.output();
   filter.details = request.details();
   filter.stream = request.stream();
-  const Place question =
-      due_.insert(due_.end(), {key, std::move(asker), std::move(filter), after,
-                               WallTime{request.since_wall_ms()}, 0, &due_, start.after_gap});
+  const Place question = due_.insert(
+      due_.end(), {key, std::move(asker), std::move(filter), after,
+                   WallTime{request.since_wall_ms()}, 0, &due_, start.after_gap, request.last()});
   questions_.emplace(key, question);
   asked_at_ = loop_.now();
   if (request.heartbeats() || request.stream() == v1::STREAM_HEARTBEAT)
     heartbeats_until_ = loop_.now() + 2 * kWaitMax;
   // A waiting request moves on unanswered, which would hide a gap.
   const bool meets_gap = start.after_gap || lineage_.end_of(after.index) != Lineage::kNoEnd;
-  if (request.wait_ms() > 0 && !meets_gap) {
+  if (request.wait_ms() > 0 && !meets_gap && request.last() == 0) {
     question->wait =
         loop_.call_after(std::min(Millis(request.wait_ms()), kWaitMax), [this, question] {
           question->wait = 0;
@@ -183,6 +185,12 @@ void EventFeed::answer(Place question, const Result<v1::Events>& page) {
 
 // ---- scheduling ----
 
+bool EventFeed::is_in_memory(const Question& question) const {
+  if (question.last == 0) return question.after.index >= memory_.first;
+  // The past of one task is found sooner through the archive's indexes.
+  return !question.filter.task && question.after > FeedCursor{memory_.first, 0};
+}
+
 void EventFeed::move(Place question, List& to) {
   to.splice(to.end(), *std::exchange(question->list, &to), question);
 }
@@ -224,7 +232,7 @@ void EventFeed::serve() {
   serve_posted_ = false;
   for (int pages = 0; pages < kPagesPerTurn && !due_.empty();) {
     const Place question = due_.begin();
-    if (question->after.index < memory_.first) {
+    if (!is_in_memory(*question)) {
       move(question, behind_);
     } else if (!question->asker.has_room()) {
       move(question, crowded_);
@@ -240,6 +248,13 @@ void EventFeed::serve() {
 
 v1::Events EventFeed::page_of(const FeedStretch& stretch, const Question& question,
                               bool gap) const {
+  if (question.last != 0) {
+    Lsn oldest = archive_.first_index();
+    // The archive may have dropped what the stretch still has.
+    if (!stretch.entries.empty()) oldest = std::min(oldest, stretch.first);
+    return make_past_page(stretch, question.after, question.last, oldest, question.filter,
+                          manager_of_, lineage_);
+  }
   const FeedCursor after = std::max(question.after, FeedCursor{stretch.first, 0});
   v1::Events page = make_event_page(stretch, after, question.filter, manager_of_, lineage_);
   page.set_caught_up(page.cursor().index() == lineage_.publish(memory_.end));
@@ -263,11 +278,16 @@ void EventFeed::read_archive() {
       continue;
     }
     move(question, reading_);
-    lookups_.look_up({question->after.index, question->since, question->filter.task},
-                     [this](const Result<FeedLookups::Found>& found) {
-                       on_found(found);
-                       schedule();
-                     });
+    const auto done = [this](const Result<FeedLookups::Found>& found) {
+      on_found(found);
+      schedule();
+    };
+    const auto [index, n] = question->after;
+    if (question->last == 0) {
+      lookups_.look_up({index, question->since, question->filter.task}, done);
+    } else {
+      lookups_.look_back(n == 0 ? Lsn(index.value() - 1) : index, question->filter.task, done);
+    }
   }
 }
 

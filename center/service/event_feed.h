@@ -73,6 +73,7 @@ class EventFeed {
     Loop::TimerId wait = 0;  // Nonzero while the request may still wait for events.
     List* list = nullptr;    // The list that contains the request.
     bool after_gap = false;  // A restore has lost the entries between its cursor and `after`.
+    std::uint32_t last = 0;  // If not 0, it asks for this many events up to `after`.
   };
 
   struct Start {
@@ -81,6 +82,7 @@ class EventFeed {
   };
 
   [[nodiscard]] Result<Start> start_of(const v1::Follow& request) const;
+  [[nodiscard]] bool is_in_memory(const Question& question) const;
   void move(Place question, List& to);
   void schedule();
   void wake();

@@ -4,9 +4,11 @@
 #include <map>
 #include <tuple>
 #include <utility>
+#include <vector>
 
 #include "center/core/audit/transition_rules.h"
 #include "center/storage/archive/event_details.h"
+#include "center/storage/archive/task_history.h"
 #include "center/storage/entry_codec.h"
 #include "center/storage/wire_values.h"
 #include "common/base/wire/wire_agent.h"
@@ -326,6 +328,56 @@ class EventPageMaker {
   EventCounts untold_{};
 };
 
+// Adds events to a page from the newest to the oldest.
+class PastWriter {
+ public:
+  PastWriter(v1::Events& page, std::uint32_t count, const EventFilter& filter,
+             const ManagerOf& manager_of)
+      : filter_(filter), writer_(page, manager_of), left_(count) {}
+
+  // Adds the entry's events up to number `last`. Returns the number of the newest that found no room,
+  // or 0.
+  std::uint32_t add(const FeedEntry& entry, std::uint32_t last) {
+    std::vector<TaskEvents> runs;
+    visit_matching_tasks(entry, 0, filter_, [&](const TaskEvents& events) {
+      if (events.n <= last)
+        runs.push_back(events.part(0, std::min(events.count, last - events.n + 1)));
+    });
+    for (; !runs.empty(); runs.pop_back()) {
+      for (TaskEvents& events = runs.back(); events.count > 0;) {
+        if (room() == 0) return events.n + events.count - 1;
+        // Details could cut a longer run short at the wrong end.
+        const std::uint32_t fit = filter_.details ? 1 : std::min(events.count, room());
+        events.count -= fit;
+        left_ -= writer_.add_tasks(entry, events.part(events.count, fit));
+      }
+    }
+    std::vector<std::uint32_t> presences;
+    visit_matching_presences(entry, 0, filter_, [&](std::uint32_t n) {
+      if (n <= last) presences.push_back(n);
+    });
+    for (; !presences.empty(); presences.pop_back(), --left_) {
+      if (room() == 0) return presences.back();
+      writer_.add_presence(entry, presences.back());
+    }
+    return 0;
+  }
+
+ private:
+  [[nodiscard]] std::uint32_t room() const { return std::min(left_, writer_.room()); }
+
+  const EventFilter& filter_;
+  RunWriter writer_;
+  std::uint32_t left_;
+};
+
+bool creates_task(const FeedEntry& entry, TaskId task) {
+  return task && std::ranges::any_of(entry.transitions, [task](const Transition& transition) {
+           return transition.from == TaskState::kNone && !is_note(transition) &&
+                  concerns(transition, task);
+         });
+}
+
 }  // namespace
 
 bool EventFilter::passes(const Presence& presence) const {
@@ -346,6 +398,39 @@ v1::Events make_event_page(const FeedStretch& stretch, FeedCursor after, const E
   const std::uint64_t jump = lineage.publish(after.index) - after.index.value();
   for (v1::EventRun& run : *page.mutable_run()) run.set_index(run.index() + jump);
   page.mutable_cursor()->set_index(page.cursor().index() + jump);
+  return page;
+}
+
+v1::Events make_past_page(const FeedStretch& stretch, FeedCursor upto, std::uint32_t count,
+                          Lsn oldest, const EventFilter& filter, const ManagerOf& manager_of,
+                          const Lineage& lineage) {
+  v1::Events page;
+  page.set_detailed(filter.details);
+  PastWriter writer(page, count, filter, manager_of);
+  FeedCursor cursor = upto;
+  bool created = false;
+  std::size_t seen = 0;
+  auto entry = stretch.from(upto.n == 0 ? upto.index : upto.index.next());
+  bool full = false;
+  while (entry != stretch.entries.begin() && !full && !created && seen < kPageTransitionsMax) {
+    --entry;
+    cursor = {entry->index, writer.add(*entry, entry->index == upto.index ? upto.n : UINT32_MAX)};
+    full = cursor.n != 0;
+    created = !full && creates_task(*entry, filter.task);
+    seen += entry->transitions.size() + entry->facts.presence.size();
+  }
+  if (entry == stretch.entries.begin() && !full)
+    cursor = std::min(cursor, FeedCursor{stretch.first, 0});
+
+  std::reverse(page.mutable_run()->pointer_begin(), page.mutable_run()->pointer_end());
+  for (v1::EventRun& run : *page.mutable_run()) run.set_index(lineage.publish(Lsn(run.index())));
+  const bool at_oldest = cursor <= FeedCursor{oldest, 0};
+  page.set_caught_up(created || at_oldest);
+  if (at_oldest && !created && oldest > Lsn(1)) page.set_kept_from(lineage.publish(oldest));
+  page.mutable_cursor()->set_index(lineage.publish(cursor.index));
+  page.mutable_cursor()->set_n(cursor.n);
+  page.mutable_end()->set_index(lineage.publish(upto.index));
+  page.mutable_end()->set_n(upto.n);
   return page;
 }
 

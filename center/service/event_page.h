@@ -60,4 +60,11 @@ using ManagerOf = std::function<std::string(ShardId)>;
 v1::Events make_event_page(const FeedStretch& stretch, FeedCursor after, const EventFilter& filter,
                            const ManagerOf& manager_of, const Lineage& lineage);
 
+// Returns the last `count` events up to `upto`, oldest first, and the cursor before them. The work is
+// bounded as above. The page has public indexes. It is caught up if it has reached the entry `oldest`,
+// or the creation of the filter's task.
+v1::Events make_past_page(const FeedStretch& stretch, FeedCursor upto, std::uint32_t count,
+                          Lsn oldest, const EventFilter& filter, const ManagerOf& manager_of,
+                          const Lineage& lineage);
+
 }  // namespace baton::center

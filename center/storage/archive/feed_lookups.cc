@@ -1,11 +1,14 @@
 #include "center/storage/archive/feed_lookups.h"
 
 #include <algorithm>
+#include <deque>
 #include <iterator>
 #include <map>
 #include <string>
 #include <utility>
 #include <vector>
+
+#include "center/storage/archive/task_history.h"
 
 namespace baton::center {
 namespace {
@@ -17,6 +20,11 @@ constexpr std::uint64_t kMarkEveryBytes = std::uint64_t{32} << 10;
 constexpr std::size_t kFeedJobTransitions = 8192;
 constexpr std::size_t kMarkEveryTransitions = 1024;
 constexpr std::size_t kMapBytesMax = std::size_t{8} << 20;  // Not counting the map in use.
+// A lookup backwards returns this many whole intervals between marks, which are about one job.
+constexpr std::ptrdiff_t kMarksBack = 4;
+// For one task, it passes at most this many segments and returns at most this many records.
+constexpr std::size_t kSegmentsBack = 64;
+constexpr std::size_t kRecordsBack = 64;
 
 WallTime time_of_record(const ArchivedEntry& record) {
   return record.facts ? record.facts->time : record.times.calendar;
@@ -47,6 +55,39 @@ bool lacks_task(leveldb::Env& env, const SegmentInfo& segment, const std::string
   if (!index.ok()) return false;
   const Result<std::vector<std::uint32_t>> places = index.value().find_task(task);
   return places.ok() && places.value().empty();
+}
+
+// Returns how many of the records at the sorted `places` are entry `last` or earlier.
+Result<std::size_t> count_up_to(const leveldb::RandomAccessFile& file, const SegmentInfo& segment,
+                                const std::vector<std::uint32_t>& places, Lsn last) {
+  std::size_t low = 0;
+  for (std::size_t high = places.size(); low < high;) {
+    const std::size_t middle = (low + high) / 2;
+    BATON_ASSIGN_OR_RETURN(const ArchivedEntry record,
+                           read_archived_entry(file, segment, places[middle]));
+    if (record.index <= last) {
+      low = middle + 1;
+    } else {
+      high = middle;
+    }
+  }
+  return low;
+}
+
+// Only the sessions in the task's own transitions get their names, since each costs a read.
+Result<FeedEntry> read_entry_of_task(const leveldb::RandomAccessFile& file,
+                                     const SegmentInfo& segment, std::uint32_t place, TaskId task,
+                                     const FindSession& find_session) {
+  BATON_ASSIGN_OR_RETURN(const ArchivedEntry record, read_archived_entry(file, segment, place));
+  FeedEntry entry(record.index, record.entry, record.times.calendar, record.transitions,
+                  record.facts, [](const SessionId& id) { return SessionName{id, {}, {}}; });
+  for (const Transition& transition : record.transitions) {
+    if (!transition.session || !concerns(transition, task)) continue;
+    BATON_ASSIGN_OR_RETURN(SessionName name, find_session_name(file, segment, transition.session,
+                                                               record, find_session));
+    entry.names[transition.session] = std::move(name);
+  }
+  return entry;
 }
 
 }  // namespace
@@ -86,6 +127,14 @@ struct FeedLookups::SegmentMap {
     return std::prev(too_far)->place;
   }
 
+  // Returns a mark some way before the entry.
+  [[nodiscard]] SegmentReader::Place place_before(Lsn index) const {
+    const auto too_far =
+        std::partition_point(marks.begin() + 1, marks.end(),
+                             [&](const Mark& mark) { return mark.place.index <= index; });
+    return (too_far - std::min(too_far - marks.begin(), kMarksBack + 1))->place;
+  }
+
   [[nodiscard]] SessionName name_at(const SessionId& session, Lsn index) const {
     const auto behind = names.upper_bound({session, index});
     const bool named = behind != names.begin() && std::prev(behind)->first.first == session;
@@ -103,12 +152,35 @@ struct FeedLookups::SegmentMap {
 
 struct FeedLookups::Lookup {
   Wanted wanted;  // `from` advances past entries older than `since`.
-  Lsn until;      // The archive's head at the time of the request. The search stops there.
+  // Forwards, the archive's head at the time of the request: the search stops there. Backwards, the
+  // newest entry that is still to be searched.
+  Lsn until;
   Done done;
+  bool backwards = false;
+  std::size_t segments_passed = 0;
   Found found{};
   Status status{};  // The result of the last job.
 
   [[nodiscard]] bool has_found() const { return static_cast<bool>(found.stretch.first); }
+
+  static Result<const ArchivedEntry*> next_record(SegmentReader& reader, const SegmentInfo& segment,
+                                                  SegmentMap& map) {
+    BATON_ASSIGN_OR_RETURN(const ArchivedEntry* record, reader.next());
+    if (record == nullptr)
+      return Status(ErrorCode::kDataLoss,
+                    "the archive is damaged: " + segment.path + " is cut off");
+    map.learn(*record, reader.place());
+    return record;
+  }
+
+  static void extend(FeedStretch& stretch, const ArchivedEntry& record, const SegmentMap& map) {
+    if (!stretch.first) stretch.first = record.index;
+    stretch.end = record.index.next();
+    if (!has_events(record.transitions, record.facts)) return;
+    stretch.entries.emplace_back(
+        record.index, record.entry, record.times.calendar, record.transitions, record.facts,
+        [&](const SessionId& session) { return map.name_at(session, record.index); });
+  }
 
   Status read(leveldb::Env& env, const Archive::Located& segment, SegmentMap& map) {
     SegmentReader reader(env, segment.info, SegmentReader::Check::kHashes);
@@ -118,29 +190,71 @@ struct FeedLookups::Lookup {
     std::size_t transitions = 0;
     while (reader.next_index() <= segment.last && reader.position() < stop &&
            transitions < kFeedJobTransitions) {
-      BATON_ASSIGN_OR_RETURN(const ArchivedEntry* record, reader.next());
-      if (record == nullptr) {
-        return Status(ErrorCode::kDataLoss,
-                      "the archive is damaged: " + segment.info.path + " is cut off");
-      }
+      BATON_ASSIGN_OR_RETURN(const ArchivedEntry* record, next_record(reader, segment.info, map));
       transitions += record->transitions.size();
-      map.learn(*record, reader.place());
-      if (record->index >= wanted.from) take(*record, map);
+      if (record->index < wanted.from) continue;
+      if (!has_found() && time_of_record(*record) < wanted.since) {
+        wanted.from = record->index.next();
+      } else {
+        extend(found.stretch, *record, map);
+      }
     }
     return Status();
   }
 
-  void take(const ArchivedEntry& record, const SegmentMap& map) {
-    if (!has_found() && time_of_record(record) < wanted.since) {
-      wanted.from = record.index.next();
-      return;
+  // Records can only be read forwards, so the first jobs extend the map as far as `until`.
+  Status read_back(leveldb::Env& env, const Archive::Located& segment, SegmentMap& map) {
+    if (map.last < until) {
+      wanted.from = segment.last.next();  // So that nothing is taken.
+      return read(env, {segment.info, until, segment.open, {}, {}}, map);
     }
-    if (!has_found()) found.stretch.first = record.index;
-    found.stretch.end = record.index.next();
-    if (!has_events(record.transitions, record.facts)) return;
-    found.stretch.entries.emplace_back(
-        record.index, record.entry, record.times.calendar, record.transitions, record.facts,
-        [&](const SessionId& session) { return map.name_at(session, record.index); });
+    SegmentReader reader(env, segment.info, SegmentReader::Check::kHashes);
+    reader.go_to(map.place_before(until));
+    FeedStretch stretch;
+    while (reader.next_index() <= until) {
+      BATON_ASSIGN_OR_RETURN(const ArchivedEntry* record, next_record(reader, segment.info, map));
+      extend(stretch, *record, map);
+    }
+    found.stretch = std::move(stretch);
+    return Status();
+  }
+
+  Status read_task_back(leveldb::Env& env, const Archive::Located& segment,
+                        const std::string& index_path, SegmentMap& map) {
+    if (segment.open) {
+      const Postings open{{}, segment.sessions};
+      return read_places(env, segment.info, segment.places,
+                         [&](const SessionId& id) { return open.find_session(id); });
+    }
+    // Without its index, which may still be in the making, a segment is read like any other.
+    const Result<SegmentIndex> index = SegmentIndex::open(env, index_path, segment.info);
+    if (!index.ok()) return read_back(env, segment, map);
+    const Result<std::vector<std::uint32_t>> places = index.value().find_task(wanted.task);
+    if (!places.ok()) return read_back(env, segment, map);
+    return read_places(env, segment.info, places.value(),
+                       [&](const SessionId& id) { return index.value().find_session(id); });
+  }
+
+  Status read_places(leveldb::Env& env, const SegmentInfo& segment,
+                     const std::vector<std::uint32_t>& places, const FindSession& find_session) {
+    BATON_ASSIGN_OR_RETURN(const auto file, open_segment_file(env, segment.path));
+    BATON_ASSIGN_OR_RETURN(std::size_t left, count_up_to(*file, segment, places, until));
+    if (left == 0) {
+      until = Lsn(segment.first.value() - 1);
+      ++segments_passed;
+      return Status();
+    }
+    std::deque<FeedEntry> entries;
+    for (std::size_t bytes = 0; left > 0 && bytes < kFeedJobBytes && entries.size() < kRecordsBack;
+         --left) {
+      BATON_ASSIGN_OR_RETURN(FeedEntry entry, read_entry_of_task(*file, segment, places[left - 1],
+                                                                 wanted.task, find_session));
+      bytes += entry.bytes;
+      entries.push_front(std::move(entry));
+    }
+    const Lsn first = left == 0 ? segment.first : entries.front().index;
+    found.stretch = {first, until.next(), std::move(entries)};
+    return Status();
   }
 };
 
@@ -155,9 +269,16 @@ void FeedLookups::look_up(Wanted wanted, Done done) {
   loop_.post(gate_.on_loop([this] { advance(); }));
 }
 
+void FeedLookups::look_back(Lsn last, TaskId task, Done done) {
+  look_up({Lsn(), WallTime(), task}, std::move(done));
+  lookup_->until = last;
+  lookup_->backwards = true;
+}
+
 void FeedLookups::advance() {
   Lookup& lookup = *lookup_;
   if (lookup.has_found()) return finish(Status());
+  if (lookup.backwards) return go_back();
   Lsn& from = lookup.wanted.from;
   if (!from) return find_segment_by_time();
   if (from < archive_.first_index()) {
@@ -178,6 +299,25 @@ void FeedLookups::advance() {
           return lookup.read(env_, at, map);
         lookup.found.stretch = {wanted.from, at.last.next(), {}};
         return Status();
+      });
+}
+
+void FeedLookups::go_back() {
+  Lookup& lookup = *lookup_;
+  const TaskId task = lookup.wanted.task;
+  std::optional<Archive::Located> segment;
+  if (lookup.until >= archive_.first_index() && lookup.segments_passed < kSegmentsBack)
+    segment = task ? archive_.locate(lookup.until, task) : archive_.locate(lookup.until);
+  if (!segment) {
+    lookup.found.stretch = {lookup.until.next(), lookup.until.next(), {}};
+    return finish(Status());
+  }
+  const Lsn first = segment->info.first;
+  SegmentMap& map = map_of(segment->info);
+  run(first,
+      [this, &lookup, &map, at = std::move(*segment), index = archive_.indexes().path_of(first)] {
+        return lookup.wanted.task ? lookup.read_task_back(env_, at, index, map)
+                                  : lookup.read_back(env_, at, map);
       });
 }
 

@@ -35,6 +35,9 @@ class FeedLookups {
   // `done` never runs inside this call. It may get data_loss, naming the segment. REQUIRES:
   // !busy().
   void look_up(Wanted wanted, Done done);
+  // Like look_up(), but the stretch ends with entry `last`. It is empty if that is not kept. With a
+  // task it has only the entries that the indexes name, and so reaches much further back.
+  void look_back(Lsn last, TaskId task, Done done);
   [[nodiscard]] bool busy() const { return lookup_ != nullptr; }
 
  private:
@@ -43,6 +46,7 @@ class FeedLookups {
 
   void find_segment_by_time();
   void advance();
+  void go_back();
   // Runs `job` on the worker, then continues. `oldest` is the first entry of the oldest segment
   // that the job reads.
   void run(Lsn oldest, std::function<Status()> job);

@@ -10,10 +10,6 @@
 namespace baton::center {
 namespace {
 
-bool covers(const Transition& transition, TaskId task) {
-  return transition.first <= task && task.value() - transition.first.value() < transition.count;
-}
-
 // Returns when the manager stored the shard's new tasks. This is more accurate than the ledger's
 // calendar, which does not advance while the ledger is idle.
 std::int64_t stored_ms(const Entry& entry, ShardId shard) {
@@ -28,10 +24,16 @@ std::int64_t stored_ms(const Entry& entry, ShardId shard) {
   return latest;
 }
 
-// Returns the session's latest name in or before the record.
-Result<SessionName> find_name(const leveldb::RandomAccessFile& file, const SegmentInfo& segment,
-                              const SessionId& session, const ArchivedEntry& record,
-                              const TaskHistoryReader::FindSession& find_session) {
+}  // namespace
+
+bool concerns(const Transition& transition, TaskId task) {
+  return transition.first <= task && task.value() - transition.first.value() < transition.count;
+}
+
+Result<SessionName> find_session_name(const leveldb::RandomAccessFile& file,
+                                      const SegmentInfo& segment, const SessionId& session,
+                                      const ArchivedEntry& record,
+                                      const FindSession& find_session) {
   const auto named_by = [&](const ArchivedEntry& entry) -> const SessionName* {
     const auto at = std::find_if(entry.names.begin(), entry.names.end(),
                                  [&](const SessionName& n) { return n.session == session; });
@@ -47,8 +49,6 @@ Result<SessionName> find_name(const leveldb::RandomAccessFile& file, const Segme
   }
   return SessionName{session, {}, {}};
 }
-
-}  // namespace
 
 std::string HistoryCursor::to_text() const {
   return std::to_string(index.value()) + "." + std::to_string(skip) + "." +
@@ -90,7 +90,7 @@ Result<bool> TaskHistoryReader::read(leveldb::Env& env, const SegmentInfo& segme
   BATON_ASSIGN_OR_RETURN(const std::unique_ptr<leveldb::RandomAccessFile> file,
                          open_segment_file(env, segment.path));
   const auto name_of = [&](const SessionId& session, const ArchivedEntry& record) {
-    return find_name(*file, segment, session, record, find_session);
+    return find_session_name(*file, segment, session, record, find_session);
   };
   for (; reads_left > 0 && next_place_ < places.size(); --reads_left) {
     if (full()) return true;
@@ -120,7 +120,7 @@ Status TaskHistoryReader::add(
   for (const Transition& transition : record.transitions) {
     // Starts and output appear only in the feed.
     if (transition.cause == Cause::kStarted || transition.cause == Cause::kOutput) continue;
-    if (!covers(transition, task_) || ++seen <= cursor_.skip) continue;
+    if (!concerns(transition, task_) || ++seen <= cursor_.skip) continue;
     if (full()) return Status();
     HistoryEvent event = event_of(record, entry, transition);
     if (transition.session) {

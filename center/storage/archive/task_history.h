@@ -48,11 +48,18 @@ struct HistoryCursor {
   static Result<HistoryCursor> parse(std::string_view text);
 };
 
+bool concerns(const Transition& transition, TaskId task);
+
+// Returns the offsets of a segment's records that may name the session.
+using FindSession = std::function<Result<std::vector<std::uint32_t>>(const SessionId&)>;
+// Returns the session's latest name in or before the record. Reads the file and blocks.
+Result<SessionName> find_session_name(const leveldb::RandomAccessFile& file,
+                                      const SegmentInfo& segment, const SessionId& session,
+                                      const ArchivedEntry& record, const FindSession& find_session);
+
 // Collects one page from successive segments. It reads files and blocks.
 class TaskHistoryReader {
  public:
-  using FindSession = std::function<Result<std::vector<std::uint32_t>>(const SessionId&)>;
-
   TaskHistoryReader(TaskId task, HistoryCursor from, std::size_t limit)
       : task_(task), cursor_(from), limit_(limit) {}
 
