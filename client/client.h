@@ -75,7 +75,7 @@ class Client {
   [[nodiscard]] virtual ClientMetrics metrics() const = 0;
 
   // Starts reading the event feed (client/events.h). All readers of a client share one connection.
-  // Returns invalid_argument if a filter is malformed, or if both `after` and `since` are set.
+  // Returns invalid_argument if a filter is malformed, or if options exclude each other.
   virtual Result<std::unique_ptr<EventReader>> read_events(const EventOptions& options,
                                                            EventHandlers handlers);
 

@@ -98,6 +98,10 @@ struct EventOptions {
   bool output = false;      // Also report each chunk of a log, with the cause "output".
   bool details = false;     // Also report reasons, sizes of results, names and priorities.
   EventStream stream = EventStream::kAll;  // Any other overrides `heartbeats` and `output`.
+  // If not 0, look back instead: the reader delivers one batch and ends. The batch has the last events
+  // up to `after`, or up to now, but at most this many (up to 1,024). The search is bounded, so there
+  // may be fewer, or none, although EventBatch::before is set. Excludes `since` and `rate_max`.
+  std::uint32_t last = 0;
 };
 
 struct EventBatch {
@@ -114,6 +118,8 @@ struct EventBatch {
   // from the archive.
   std::uint64_t kept_from = 0;
   bool detailed = false;  // EventOptions::details was set, and the center is new enough for it
+  // With EventOptions::last: pass this as `after` to get older events. Unset if none are kept.
+  std::optional<EventCursor> before = {};
 };
 
 // All handlers run on the client's thread. A handler may destroy the reader.

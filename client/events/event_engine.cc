@@ -1,6 +1,7 @@
 #include "client/events/event_engine.h"
 
 #include <algorithm>
+#include <iterator>
 #include <optional>
 #include <utility>
 
@@ -21,6 +22,8 @@ constexpr Duration kFollowConnectMax = std::chrono::seconds(1);
 // An outage is reported after this time, so that a quick fail-over goes unreported.
 constexpr Duration kTroubleToldAfter = std::chrono::milliseconds(750);
 constexpr Duration kUnusedChannelStays = std::chrono::seconds(5);
+// A reader that looks back sends at most this many requests to fill its batch.
+constexpr int kPastRequestsMax = 32;
 
 v1::Follow follow_of(const EventOptions& options) {
   v1::Follow follow;
@@ -36,6 +39,7 @@ v1::Follow follow_of(const EventOptions& options) {
   follow.set_heartbeats(options.heartbeats);
   follow.set_output(options.output);
   follow.set_details(options.details);
+  follow.set_last(options.last);
   follow.set_stream(static_cast<v1::EventStream>(options.stream));
   return follow;
 }
@@ -105,6 +109,10 @@ Status validate(const EventOptions& options) {
   const auto wrong = [](const char* why) { return Status(ErrorCode::kInvalidArgument, why); };
   if (options.after && options.since.ms != 0)
     return wrong("events can start after a cursor or at a time, not both");
+  if (options.last != 0 && (options.since.ms != 0 || options.rate_max != 0))
+    return wrong("the last events are read without a time and without a rate");
+  if (options.last > kBatchItemsMax)
+    return wrong("at most the last 1,024 events can be read at once");
   if (!options.queue.empty()) BATON_RETURN_IF_ERROR(validate_queue_name(options.queue));
   if (options.type.size() > kTaskTextBytesMax || !is_utf8(options.type))
     return wrong("a type must be at most 200 bytes of UTF-8");
@@ -114,7 +122,7 @@ Status validate(const EventOptions& options) {
 
 struct EventEngine::Reader {
   ReaderId id = 0;
-  EventOptions options;  // `after` advances with each answer
+  EventOptions options;  // `after` moves with each answer, and `last` shrinks
   EventHandlers handlers;
   std::optional<EventPace> pace;
   ClusterId cluster;  // the cluster that the cursor belongs to
@@ -124,6 +132,10 @@ struct EventEngine::Reader {
   bool answered = false;
   bool caught_up = false;
   bool from_memory = false;
+
+  // What a reader that looks back has gathered, and from how many answers.
+  EventBatch past;
+  int past_answers = 0;
 
   std::uint64_t request = 0;
   Loop::TimerId timer = 0;  // the deadline of `request`, or else when to send the next one
@@ -244,6 +256,8 @@ void EventEngine::on_frame(const Frame& frame) {
     return refuse(reader, parsed);
   Result<EventBatch> batch = batch_of(page);
   if (!batch.ok()) return refuse(reader, batch.status());
+  if (reader->options.last != 0)
+    return on_older(reader, std::move(batch).value(), {page.end().index(), page.end().n()});
   on_batch(reader, std::move(batch).value(), page.from_archive());
 }
 
@@ -304,13 +318,37 @@ void EventEngine::on_batch(const ReaderPtr& reader, EventBatch batch, bool from_
                                !batch.skipped.empty());
   }
   ask_after(reader, batch.caught_up ? pause : Duration(0));
+  if (end_trouble(reader) && tells_something && reader->handlers.on_events)
+    reader->handlers.on_events(batch);
+}
 
+void EventEngine::on_older(const ReaderPtr& reader, EventBatch older, EventCursor end) {
+  if (cluster_) reader->cluster = cluster_;
+  if (!end_trouble(reader)) return;
+  EventBatch& past = reader->past;
+  if (reader->past_answers++ == 0) past.cursor = end;
+  past.events.insert(past.events.begin(), std::make_move_iterator(older.events.begin()),
+                     std::make_move_iterator(older.events.end()));
+  EventOptions& options = reader->options;
+  const bool wants_more = older.events.size() < options.last;
+  if (wants_more && !older.caught_up && reader->past_answers < kPastRequestsMax) {
+    options.last -= static_cast<std::uint32_t>(older.events.size());
+    options.after = older.cursor;
+    return ask_after(reader, Duration(0));
+  }
+  if (!older.caught_up) past.before = older.cursor;
+  past.kept_from = older.kept_from;
+  past.detailed = older.detailed;
+  remove(reader->id);
+  if (reader->handlers.on_events) reader->handlers.on_events(past);
+}
+
+bool EventEngine::end_trouble(const ReaderPtr& reader) {
   reader->trouble = Status();
   env_.loop.cancel(std::exchange(reader->trouble_timer, 0));
   const EventHandlers& handlers = reader->handlers;
   if (std::exchange(reader->trouble_told, false) && handlers.on_link) handlers.on_link(Status());
-  if (tells_something && readers_.contains(reader->id) && handlers.on_events)
-    handlers.on_events(batch);
+  return readers_.contains(reader->id);
 }
 
 void EventEngine::on_error(const ReaderPtr& reader, const Status& why) {

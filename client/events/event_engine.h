@@ -47,6 +47,9 @@ class EventEngine {
   void ask(const ReaderPtr& reader);
   void end_question(Reader& reader);
   void on_batch(const ReaderPtr& reader, EventBatch batch, bool from_archive);
+  void on_older(const ReaderPtr& reader, EventBatch older, EventCursor end);
+  // Returns false if the reader's handler has removed it.
+  bool end_trouble(const ReaderPtr& reader);
   void on_error(const ReaderPtr& reader, const Status& why);
   void note_trouble(const ReaderPtr& reader, const Status& why);
   void refuse(const ReaderPtr& reader, const Status& why);

@@ -31,14 +31,30 @@ void add_text(Event& event, Result<LogPage> page) {
   if (event.log.size() == before) event.log.push_back(rest_of(event, LogPiece::Kind::kOmitted));
 }
 
+// A reader that looks back gets a single batch, so its oldest events give way to the limit on text.
+void keep_one_page_of_text(EventBatch& batch) {
+  std::vector<Event>& events = batch.events;
+  if (events.empty()) return;
+  auto first = std::prev(events.end());
+  for (std::size_t bytes = first->log_length; first != events.begin(); --first) {
+    bytes += std::prev(first)->log_length;
+    if (bytes >= kLogPageBytesMax) break;
+  }
+  if (first == events.begin()) return;
+  batch.before = std::prev(first)->cursor;
+  batch.kept_from = 0;
+  events.erase(events.begin(), first);
+}
+
 class TextEventReader final : public EventReader {
  public:
   explicit TextEventReader(Client& client) : client_(client) {}
 
   Status start(const EventOptions& options, EventHandlers handlers) {
     on_events_ = std::make_shared<OnEvents>(std::move(handlers.on_events));
-    handlers.on_events = [this](const EventBatch& batch) {
+    handlers.on_events = [this, looks_back = options.last != 0](const EventBatch& batch) {
       batches_.push_back(batch);
+      if (looks_back) keep_one_page_of_text(batches_.back());
       feed_->pause();
       advance();
     };

@@ -140,5 +140,6 @@ Status show_audit(Call& call);
 
 // events.cc
 Status stream_events(Call& call);
+Status list_past_events(Call& call);
 
 }  // namespace baton::http

@@ -1,5 +1,5 @@
-// The event feed as server-sent events. Each stream has its own reader, which pauses while the
-// caller is not reading.
+// The event feed as server-sent events, and its past in pages. Each stream has its own reader, which
+// pauses while the caller is not reading.
 
 #include "client/events.h"
 
@@ -18,14 +18,15 @@ namespace {
 // Proxies close idle connections, and only a write reveals that a caller is gone.
 constexpr Duration kSignOfLifeEvery = std::chrono::seconds(15);
 
-void append_feed_event(std::string& out, const client::Event& event) {
+// The library delivers no other kinds.
+std::string_view kind_name_of(const client::Event& event) {
   // In the order of EventKind.
   constexpr std::string_view kNames[] = {"task", "worker", "manager", "center", "agent"};
-  const auto kind = static_cast<std::size_t>(event.kind);
-  if (kind >= std::size(kNames)) return;  // a kind from a newer center
-  const std::string cursor = to_string(event.cursor);
-  JsonWriter json;
-  json.text("cursor", cursor).time("time", event.time);
+  return kNames[static_cast<std::size_t>(event.kind)];
+}
+
+JsonWriter& write_feed_event(JsonWriter& json, const client::Event& event) {
+  json.text("cursor", to_string(event.cursor)).time("time", event.time);
   if (event.kind == client::EventKind::kTask) {
     std::string_view status = client::migration_status(event);
     if (status.empty()) status = status_of(event.to, event.from == client::TaskState::kClaimed);
@@ -54,7 +55,7 @@ void append_feed_event(std::string& out, const client::Event& event) {
   }
   json.text_if_any("manager", event.manager);
   if (!event.log.empty()) write_log_pieces(json, event.log);
-  append_event(out, kNames[kind], json, cursor);
+  return json;
 }
 
 void append_skipped(std::string& out, const client::EventBatch& batch) {
@@ -111,7 +112,11 @@ class EventStream : public std::enable_shared_from_this<EventStream> {
       append_event(out, "gap", JsonWriter().id("keptFrom", batch.kept_from));
     if (batch.fell_behind)
       append_event(out, "behind", JsonWriter().text("cursor", to_string(*batch.fell_behind)));
-    for (const client::Event& event : batch.events) append_feed_event(out, event);
+    for (const client::Event& event : batch.events) {
+      JsonWriter json;
+      append_event(out, kind_name_of(event), write_feed_event(json, event),
+                   to_string(event.cursor));
+    }
     if (!batch.skipped.empty()) append_skipped(out, batch);
     send(out);
     if (exchange_->behind() && !std::exchange(paused_, true)) reader_->pause();
@@ -168,6 +173,53 @@ class EventStream : public std::enable_shared_from_this<EventStream> {
   bool paused_ = false;
 };
 
+Response past_response(const client::EventBatch& batch) {
+  JsonWriter json;
+  json.list("events");
+  for (const client::Event& event : batch.events)
+    write_feed_event(json.object().text("kind", kind_name_of(event)), event).end();
+  json.end().text("cursor", to_string(batch.cursor));
+  if (batch.before) json.text("before", to_string(*batch.before));
+  return json.response();
+}
+
+// Owned by the hooks of its exchange, so it ends with the exchange.
+class PastRequest : public std::enable_shared_from_this<PastRequest> {
+ public:
+  explicit PastRequest(const Reply& reply) : cluster_(reply.cluster), exchange_(reply.exchange) {}
+  ~PastRequest() { cluster_.loop.cancel(timer_); }
+
+  Status start(const client::EventOptions& options) {
+    client::EventHandlers handlers = {
+        .on_events = [this](const client::EventBatch& batch) { answer(past_response(batch)); },
+        .on_link = [this](const Status& link) { trouble_ = link; },
+        .on_refused = [this](const Status& why) { answer(Problem{why}.response()); },
+    };
+    BATON_ASSIGN_OR_RETURN(
+        reader_, client::read_events_with_text(*cluster_.main, options, std::move(handlers)));
+    exchange_->hooks.on_closing = [self = shared_from_this()] { self->give_up(); };
+    timer_ = cluster_.loop.call_after(kAskTimeout, [this] { give_up(); });
+    return {};
+  }
+
+ private:
+  void give_up() {
+    const Status late(ErrorCode::kUnavailable, "the events were not read in time");
+    answer(Problem{trouble_.ok() ? late : trouble_}.response());
+  }
+
+  void answer(Response response) {
+    cluster_.loop.cancel(std::exchange(timer_, 0));
+    shared_from_this()->exchange_->respond(std::move(response));
+  }
+
+  Cluster& cluster_;
+  const ExchangePtr exchange_;
+  std::unique_ptr<client::EventReader> reader_;
+  Status trouble_;
+  Loop::TimerId timer_ = 0;
+};
+
 client::EventOptions read_event_options(Fields& fields) {
   client::EventOptions options;
   options.queue = fields.queue().value_or("");
@@ -202,6 +254,16 @@ Status stream_events(Call& call) {
   BATON_RETURN_IF_ERROR(fields.check());
   BATON_RETURN_IF_ERROR(check_room_for_stream(call.reply.cluster));
   return std::make_shared<EventStream>(call.reply)->start(options);
+}
+
+Status list_past_events(Call& call) {
+  Fields& fields = call.fields;
+  client::EventOptions options = read_event_options(fields);
+  options.last = fields.number("limit", 1, 1000).value_or(100);
+  if (const auto before = fields.word("before"))
+    options.after = fields.judged("before", client::parse_event_cursor(*before));
+  BATON_RETURN_IF_ERROR(fields.check());
+  return std::make_shared<PastRequest>(call.reply)->start(options);
 }
 
 }  // namespace baton::http

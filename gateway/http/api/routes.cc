@@ -90,6 +90,7 @@ constexpr Route kRoutes[] = {
     {"GET", "/past", show_past},
 
     {"GET", "/events", stream_events},
+    {"GET", "/events/past", list_past_events},
     {"GET", "/workers", list_workers},
     {"POST", "/workers/{agent}/drain", with_action<set_worker, AgentAction::kDrain>},
     {"POST", "/workers/{agent}/overload", with_action<set_worker, AgentAction::kOverload>},

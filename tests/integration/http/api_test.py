@@ -276,6 +276,39 @@ def events_go_on_without_a_gap_at_another_manager() -> None:
     expect([event["status"] for event in past], ["PENDING", "DISPATCHED", "RUNNING", "SUCCESS"])
 
 
+def past_pages(api: Api, query: str) -> list[Any]:
+    pages = [api(f"GET /events/past?{query}")]
+    while "before" in pages[0]:
+        pages.insert(0, api(f"GET /events/past?{query}&before={pages[0]['before']}"))
+    return pages
+
+
+def past_events_page_back_and_lead_into_the_stream() -> None:
+    def past(query: str) -> list[Any]:
+        return [event for page in past_pages(A, query) for event in page["events"]]
+
+    dispatch, status = Events(A, "queue=past&stream=dispatch"), Events(B, "queue=past&stream=Status&details=true")
+    task = A.make("past", taskName="first", priority=9)
+    A(f"POST {A.claim('past', worker='ada')['url']}/fail", {"reason": "no luck", "dead": True})
+    tasks = [one["taskId"] for one in A("POST /tasks?queue=past", [{"payload": ""}] * 5)["tasks"]]
+    expect(dispatch.next(), {"taskId": task, "status": "DISPATCHED"})
+    told = status.until(taskId=tasks[-1])
+    expect(told[0], {"taskName": "first", "priority": 9})
+    expect(told[1], {"status": "FAILED", "reason": "no luck", "worker": "ada"})
+    same = "queue=past&stream=status&details=true"
+    expect(past(f"{same}&limit=3"), [{"kind": event.pop("event"), **event} for event in told])
+    latest = B(f"GET /events/past?{same}&limit=3")
+    expect([event["taskId"] for event in latest["events"]], tasks[2:])
+    newer = A.make("past")
+    expect(Events(A, f"{same}&from={latest['cursor']}").next(), {"taskId": newer})
+    page, = past_pages(B, f"task={task}")
+    expect([event["status"] for event in page["events"]], ["PENDING", "DISPATCHED", "FAILED"])
+    assert "reason" not in page["events"][2]
+    assert {event["kind"] for event in past("limit=1000")} >= {"center", "manager", "worker", "task"}
+    for wrong in ("stream=all", "before=x", f"before={10**12}", "limit=0", "limit=1001", "from=1"):
+        A(f"GET /events/past?{wrong}", status=400)
+
+
 def attempts_that_fail_or_are_cut_off_count_together() -> None:
     A("PATCH /queues/held", {"onUncertain": "hold", "lease": 3})
     held = [A.make("held"), A.make("held")]
@@ -330,6 +363,7 @@ def agents_are_shown_and_steered_and_their_tasks_migrate() -> None:
             expect([one.get("fromCheckpoint") for one in grants], [None, True])
             A(f"POST /tasks/{task}/cancel")
         events.until(event="agent", change="down", worker="bob")
+        expect({event["kind"] for event in A("GET /events/past?stream=heartbeat")["events"]}, {"agent"})
         expect(worker("bob"), {"status": "OFFLINE", "freeSlots": 0})
         for verb in ("drain", "overload", "recover"):
             assert "offline" in A(f"POST /workers/bob/{verb}", status=409)["detail"]
@@ -360,12 +394,14 @@ def a_log_is_read_in_pages_and_as_events() -> None:
     with Trio(managers=2, http=True) as trio, AgentProcess(trio, "writer"):
         api = Api(trio.managers[1].http)
         api("PATCH /queues/default", {"logBytes": 10})
-        events = Events(api, "logs=true")
+        events, alone = Events(api, "logs=true"), Events(api, "stream=log")
         task = api.make("default", taskType="SHELL", payload="seq 9 >&2")
         log, piece = f"GET /tasks/{task}/logs", {"attempt": 1, "stream": "stderr"}
         (cursor, data), = re.findall(r"id: (.*)\nevent: log\ndata: (.*)", api(log, Accept="text/event-stream").decode())
         expect(json.loads(data), piece | {"text": "1\n2\n3\n4\n5\n6\n7\n8\n9\n"})
         expect(events.until(cause="output")[-1]["pieces"], [json.loads(data)])
+        expect(alone.next()["pieces"], [json.loads(data)])
+        assert api(f"GET /events/past?stream=log&task={task}")["events"][0]["pieces"]
         end = api(log, Accept="text/event-stream", Last_Event_ID=cursor).decode()
         expect(end, f"retry: 1000\n\nid: {cursor}.end\nevent: end\ndata: {{}}\n\n")
         api(log, status=204, Accept="text/event-stream", Last_Event_ID=f"{cursor}.end")
@@ -378,6 +414,12 @@ def a_log_is_read_in_pages_and_as_events() -> None:
                          payload='printf "try $BATON_ATTEMPT" >&2; echo delay 0s > "$BATON_NACK_FILE"; false')
         trio.baton("task", "wait", twice, code=1)
         expect(api(f"GET /tasks/{twice}"), {"logs": ["try 1", "try 2"]})
+        api("PATCH /queues/default", {"logBytes": 2**21})
+        long = api.make("default", taskType="SHELL", payload="seq 100000 >&2")
+        trio.baton("task", "wait", long)
+        pages = past_pages(api, f"stream=log&task={long}")
+        text = "".join(piece["text"] for page in pages for event in page["events"] for piece in event["pieces"])
+        assert len(pages) > 1 and text.split() == [str(n + 1) for n in range(100000)], "a page has at most 512 KiB of text"
         trio.managers[0].kill()
         expect(api(log)["pieces"][0], {"unavailableBytes": 5, "manager": "m1"})
 
@@ -474,6 +516,7 @@ with Trio(managers=2, http=True) as TRIO:
         a_task_has_the_attempt_limits_of_the_manual,
         reasons_are_exact_unless_similar_ones_are_asked_for,
         events_go_on_without_a_gap_at_another_manager,
+        past_events_page_back_and_lead_into_the_stream,
         attempts_that_fail_or_are_cut_off_count_together,
         the_past_of_a_queue_and_of_the_cluster_is_remembered,
         a_delayed_task_is_run_now,

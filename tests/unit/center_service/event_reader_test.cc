@@ -185,6 +185,28 @@ TEST_CASE("a reader sees a task's transitions and its consumer; its history leav
   CHECK(history == Lines{"created", "granted", "ack"});
 }
 
+TEST_CASE("a reader that looks back gets one batch from memory and archive, and where to go on") {
+  Cluster cluster;
+  cluster.produce(5, "old");
+  cluster.run(100ms);
+  const Witness forwards(cluster);  // From now on the center keeps events in memory.
+  cluster.produce(2, "new");
+  cluster.run(100ms);
+
+  const Witness latest(cluster, {.queue = "q", .last = 3});
+  const std::string old = "created q/old @m2";
+  CHECK(latest.lines() == Lines{old, "created q/new @m2", "created q/new @m2"});
+  cluster.produce(1, "next");
+  cluster.run(100ms);
+  REQUIRE(latest.batches.size() == 1);
+  const EventBatch& batch = latest.batches.front();
+  CHECK(Witness(cluster, {.after = batch.cursor}).lines() == Lines{"created q/next @m2"});
+  REQUIRE(batch.before.has_value());
+  const Witness older(cluster, {.after = batch.before, .queue = "q", .last = 100});
+  CHECK(older.lines() == Lines(4, old));
+  CHECK_FALSE(older.batches.at(0).before.has_value());
+}
+
 TEST_CASE("a reader goes on through the death of its manager and a power cut of the center") {
   Cluster cluster;
   Witness witness(cluster, {.after = EventCursor()});
@@ -296,7 +318,9 @@ TEST_CASE("readers are refused for wrong options, a foreign cursor and another c
   Cluster cluster;
   for (const EventOptions& wrong :
        {EventOptions{.queue = "no name"}, EventOptions{.type = "\xff"},
-        EventOptions{.task = TaskId(1)}, EventOptions{.after = EventCursor(), .since = {1}}}) {
+        EventOptions{.task = TaskId(1)}, EventOptions{.after = EventCursor(), .since = {1}},
+        EventOptions{.since = {1}, .last = 1}, EventOptions{.rate_max = 1, .last = 1},
+        EventOptions{.last = 1025}}) {
     CHECK(cluster.client->read_events(wrong, {}).status().code() == ErrorCode::kInvalidArgument);
   }
   CHECK_THAT(Witness(cluster, {.after = EventCursor{999, 1}}).refused.message(),
@@ -329,6 +353,23 @@ TEST_CASE("a manager or center without the feed is named, and a newer manager is
              Catch::StartsWith("unsupported_version: the manager at old:7101"));
   CHECK_THAT(refusal({"m3:7101"}), Catch::StartsWith("unsupported_version: the center"));
   CHECK(refusal({"old:7101", "m1:7101"}) == "ok");
+}
+
+TEST_CASE("a daemon that would ignore `last` or `stream` is named") {
+  Cluster cluster;
+  Host host(cluster, "old");
+  PlainDaemon old(host.loop, host.transport, {"old", 7101});
+  old.hello.add_feature(std::string(kEventFeed));
+  const Manager of_old_center(cluster, "m3", {"old", 7101});
+  for (const char* manager : {"old:7101", "m3:7101"}) {
+    for (const EventOptions& options :
+         {EventOptions{.last = 1}, EventOptions{.stream = EventStream::kStatus}}) {
+      const auto client = cluster.connect({manager});
+      const Witness witness(cluster, options, client.get());
+      cluster.until([&] { return !witness.refused.ok(); });
+      CHECK_THAT(witness.refused.message(), Catch::Contains("events backwards or by stream"));
+    }
+  }
 }
 
 TEST_CASE("a reader of a client with its own thread is paused and ended from another one") {
