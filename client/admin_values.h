@@ -77,7 +77,8 @@ struct ManagerInfo {
   bool sealed = false;  // one of its shards was sealed
   StoreId store;
   Incarnation incarnation;
-  Millis clock_off{0};  // how far its wall clock is ahead of the cluster's median
+  Millis clock_off{0};    // how far its wall clock is ahead of the cluster's median
+  std::string page = {};  // HOST:PORT of its HTTP door, if the center has heard of one
 };
 
 struct CenterInfo {

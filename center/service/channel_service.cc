@@ -41,7 +41,7 @@ ChannelService::ChannelService(Loop& loop, Logger& logger, LedgerHost& host, Out
       timekeeper_(loop, logger, host.ledger(), liveness_, idle_, connections_, proposer_, metrics_),
       finalizer_(host, proposer_, timekeeper_, connections_, outbox),
       queries_(loop, host, proposer_, order_, finalizer_,
-               ListQueries(loop, host, liveness_, std::move(address)),
+               ListQueries(loop, host, liveness_, connections_, std::move(address)),
                [this](Incarnation manager, std::uint64_t number) {
                  return pushes_.ask_for_beat(host_.ledger().index(), manager, number);
                }) {}

@@ -13,6 +13,10 @@ void ManagerConnections::add(ConnectionId id, const v1::Hello& hello) {
   connections_[id] = {.store = StoreId(from_wire(hello.store())),
                       .beats_when_asked = announces(hello, kBeatsWhenAsked)};
   at(id).knows_newest_level = announces(hello, kNewestLevelFeature);
+  constexpr std::size_t kAddressBytesMax = 261;  // The longest name of a host, and a port.
+  if (const Result<Address> page = parse_address(hello.page());
+      page.ok() && hello.page().size() <= kAddressBytesMax)
+    at(id).page = page.value();
 }
 
 void ManagerConnections::remove(ConnectionId id) {
@@ -27,6 +31,7 @@ void ManagerConnections::bind(ConnectionId id, Incarnation incarnation) {
   const ConnectionId other = std::exchange(bound_[incarnation], id);
   if (other != 0 && other != id && outbox_.is_open(other))
     close(other, Status(ErrorCode::kConflict, "the manager has another connection"));
+  pages_[at(id).store] = at(id).page;
   on_bound_(incarnation);
 }
 
@@ -44,6 +49,15 @@ Status ManagerConnections::check_and_bind(ConnectionId id, Incarnation incarnati
   }
   bind(id, incarnation);
   return Status();
+}
+
+std::string ManagerConnections::page_of(const ManagerView& manager) const {
+  const auto named = pages_.find(manager.store);
+  std::optional<Address> page = named == pages_.end() ? std::nullopt : named->second;
+  if (!page) return "";
+  if (const Result<Address> own = parse_address(manager.address); own.ok() && page->is_any())
+    page->host = own.value().host;
+  return page->to_string();
 }
 
 std::optional<ConnectionId> ManagerConnections::find_open(Incarnation manager) const {

@@ -9,10 +9,12 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <string>
 #include <utility>
 
 #include "center/core/ledger.h"
 #include "common/net/reply.h"
+#include "common/net/transport.h"
 
 namespace baton::center {
 
@@ -22,6 +24,7 @@ struct ManagerConnection {
   Incarnation incarnation{};         // Unset until the connection is bound.
   std::size_t unanswered_bytes = 0;  // Size of the commands that await their outcomes.
   bool knows_newest_level = false;   // HELLO listed kNewestLevelFeature.
+  std::optional<Address> page{};     // The HTTP door that HELLO named.
 };
 
 class ManagerConnections {
@@ -43,6 +46,9 @@ class ManagerConnections {
   Status check_and_bind(ConnectionId id, Incarnation incarnation);
 
   [[nodiscard]] std::optional<ConnectionId> find_open(Incarnation manager) const;
+  // Returns the HTTP door that the manager named when it was last bound, even if it has gone since,
+  // or "". A wildcard becomes the host of the manager's registered address.
+  [[nodiscard]] std::string page_of(const ManagerView& manager) const;
   // Includes connections that are closing.
   [[nodiscard]] const std::map<Incarnation, ConnectionId>& bound() const { return bound_; }
   void close(ConnectionId id, Status reason) { outbox_.close(id, std::move(reason)); }
@@ -53,6 +59,7 @@ class ManagerConnections {
   const std::function<void(Incarnation)> on_bound_;
   std::map<ConnectionId, ManagerConnection> connections_;
   std::map<Incarnation, ConnectionId> bound_;
+  std::map<StoreId, std::optional<Address>> pages_;
 };
 
 }  // namespace baton::center

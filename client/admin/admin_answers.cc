@@ -20,6 +20,7 @@ ManagerInfo read_manager(const v1::ManagerInfo& from) {
   ManagerInfo info;
   info.name = from.name();
   info.address = from.address();
+  info.page = from.page();
   info.up = from.up();
   info.since = WallTime{from.since_wall_ms()};
   for (const std::uint32_t shard : from.shard()) info.shards.emplace_back(shard);

@@ -26,6 +26,9 @@ struct OwnManager {
   Address address;
   std::uint64_t seed = 0;  // for the door's clients; must not be 0
   std::size_t payload_bytes_max = kPayloadBytesDefaultMax;
+  std::function<std::string()> name = [] { return std::string(); };
+  // Returns nothing while the manager reaches the center.
+  std::function<std::optional<Duration>()> center_away_for = [] { return std::nullopt; };
 };
 
 struct DoorOptions {

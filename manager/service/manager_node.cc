@@ -61,6 +61,12 @@ Status ManagerNode::start(const NodeContext& context, const ManagerOptions& opti
 
 Address ManagerNode::address() const { return parts_->dispatcher.server().address(); }
 
+const std::string& ManagerNode::name() const { return logs_->identity().name; }
+
+std::optional<Duration> ManagerNode::center_away_for() const { return parts_->link.away_for(); }
+
+void ManagerNode::set_page(const Address& page) { parts_->link.set_page(page); }
+
 ManagerState ManagerNode::state() const {
   return {parts_->link.is_open(), parts_->registrar.registered() && parts_->rules.known(),
           parts_->disk.is_low(), logs_->syncs()};

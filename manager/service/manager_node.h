@@ -7,6 +7,8 @@
 
 #include <functional>
 #include <memory>
+#include <optional>
+#include <string>
 
 #include "common/base/status.h"
 #include "common/net/node_context.h"
@@ -38,6 +40,12 @@ class ManagerNode {
   ~ManagerNode();
 
   [[nodiscard]] Address address() const;
+  // Empty until the first start has settled it (node_identity.h).
+  [[nodiscard]] const std::string& name() const;
+  // Returns how long this manager has not reached the center, or nothing while it does.
+  [[nodiscard]] std::optional<Duration> center_away_for() const;
+  // Names the manager's HTTP door to the center. Call it before the loop's next turn.
+  void set_page(const Address& page);
   [[nodiscard]] const ManagerMetrics& metrics() const { return metrics_; }
   [[nodiscard]] ManagerState state() const;
   // Stops in an orderly way: stops accepting, ends waits, sends clients elsewhere, flushes and

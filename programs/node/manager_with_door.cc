@@ -76,12 +76,16 @@ Result<RunningNode> open_manager(NodeContext context, const manager::ManagerOpti
       .data = options.data,
       .checks = [&parts] { return checks_of(parts.node->state()); },
       .add_metrics = [&parts](MetricList& list) { add_manager_metrics(list, *parts.node); },
-      .manager = http::OwnManager{.transport = parts.transport,
-                                  .address = running.address,
-                                  .seed = system_seed() | 1,
-                                  .payload_bytes_max = options.payload_bytes_max}};
+      .manager =
+          http::OwnManager{.transport = parts.transport,
+                           .address = running.address,
+                           .seed = system_seed() | 1,
+                           .payload_bytes_max = options.payload_bytes_max,
+                           .name = [&parts] { return parts.node->name(); },
+                           .center_away_for = [&parts] { return parts.node->center_away_for(); }}};
   BATON_ASSIGN_OR_RETURN(parts.door,
                          NodeDoor::open(context.logger, *door, std::move(behind), running));
+  if (running.http) parts.node->set_page(*running.http);
   return running;
 }
 

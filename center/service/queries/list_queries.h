@@ -9,6 +9,7 @@
 #include "proto/center.pb.h"
 
 #include "center/service/ledger_host.h"
+#include "center/service/manager_connections.h"
 #include "center/service/time/manager_liveness.h"
 #include "common/base/loop.h"
 
@@ -18,10 +19,11 @@ class ListQueries {
  public:
   // `address` returns this center's address. The referenced objects must outlive this one.
   ListQueries(const Loop& loop, const LedgerHost& host, const ManagerLiveness& liveness,
-              std::function<std::string()> address)
+              const ManagerConnections& connections, std::function<std::string()> address)
       : loop_(loop),
         host_(host),
         liveness_(liveness),
+        connections_(connections),
         address_(std::move(address)),
         up_since_(loop.wall_now()) {}
 
@@ -43,6 +45,7 @@ class ListQueries {
   const Loop& loop_;
   const LedgerHost& host_;
   const ManagerLiveness& liveness_;
+  const ManagerConnections& connections_;
   const std::function<std::string()> address_;
   const WallTime up_since_;
 };

@@ -47,7 +47,7 @@ Result<std::unique_ptr<Cluster>> Cluster::open(Loop& loop, Logger& logger,
         .managers = {manager.address.to_string()}, .name = "http", .seed = random.next() | 1};
   };
   std::unique_ptr<Cluster> cluster(
-      new Cluster{loop, manager.payload_bytes_max, std::make_unique<InnerLogger>(logger)});
+      new Cluster{loop, manager, std::make_unique<InnerLogger>(logger)});
   const client::EmbeddedContext context{loop, manager.transport, *cluster->logger};
   BATON_ASSIGN_OR_RETURN(cluster->main, client::open_embedded(context, options()));
   BATON_ASSIGN_OR_RETURN(cluster->contents, client::open_embedded(context, options()));

@@ -33,7 +33,7 @@ struct Cluster {
   void produce(NewTask task, client::ProduceCallback done);
 
   Loop& loop;
-  std::size_t payload_bytes_max;
+  const OwnManager manager;
   std::unique_ptr<Logger> logger;
   std::unique_ptr<client::Client> main = {};
   // When an Admin retries one query, it delays all of them. Payloads and results may be on a

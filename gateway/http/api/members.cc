@@ -11,6 +11,7 @@ void write_managers(JsonWriter& json, const std::vector<client::ManagerInfo>& ma
     json.object()
         .text("name", manager.name)
         .text("address", manager.address)
+        .text_if_any("page", manager.page)
         .flag("up", manager.up)
         .time("since", manager.since)
         .number("waiting", manager.waiting)

@@ -26,10 +26,14 @@ Status show_document(Call& call) {
 
 Status show_info(Call& call) {
   BATON_RETURN_IF_ERROR(call.fields.check());
-  call.reply.exchange->respond(JsonWriter()
-                                   .text("version", kVersion)
-                                   .number("payloadBytesMax", call.reply.cluster.payload_bytes_max)
-                                   .response());
+  const OwnManager& manager = call.reply.cluster.manager;
+  JsonWriter json;
+  json.text("version", kVersion)
+      .number("payloadBytesMax", manager.payload_bytes_max)
+      .text_if_any("manager", manager.name());
+  if (const auto away = manager.center_away_for())
+    json.seconds("centerAwayFor", std::chrono::floor<Millis>(*away));
+  call.reply.exchange->respond(json.response());
   return {};
 }
 

@@ -73,6 +73,7 @@ void CenterLink::fill_hello(v1::Hello& hello) {
   const Identity& identity = logs_.identity();
   if (identity.cluster) to_wire(identity.cluster, hello.mutable_cluster());
   hello.set_name(identity.name);
+  hello.set_page(page_);
   to_wire(identity.store, hello.mutable_store());
   hello.set_generation_seen(generation_.value());
   hello.set_index_seen(index_.value());
@@ -197,6 +198,7 @@ void CenterLink::on_error(const Frame& frame) {
 }
 
 void CenterLink::on_channel_closed(const Status& reason) {
+  lost_at_ = context_.loop.now();
   if (!stopped_) context_.logger.warn("center lost", {kv("reason", reason)});
   const auto commands = std::exchange(commands_, {});
   const v1::ChannelOutcomes nothing;

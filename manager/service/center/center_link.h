@@ -46,6 +46,12 @@ class CenterLink {
   void start();
   void stop();
   [[nodiscard]] bool is_open() const { return channel_->is_open(); }
+  // Returns how long the channel has not been open, or nothing if it is.
+  [[nodiscard]] std::optional<Duration> away_for() const {
+    return is_open() ? std::nullopt : std::optional<Duration>(context_.loop.now() - lost_at_);
+  }
+  // Sets the address of the HTTP door, which every later HELLO tells the center.
+  void set_page(const Address& page) { page_ = page.to_string(); }
   // Drops the connection and looks for the center again.
   void reconnect(const Status& reason) { channel_->reconnect(reason); }
 
@@ -121,6 +127,8 @@ class CenterLink {
   ShardLogs& logs_;
   Events events_;
   std::unique_ptr<Channel> channel_;
+  MonoTime lost_at_ = context_.loop.now();
+  std::string page_;
   std::string seen_host_;
   PeerFeatures features_;
   std::optional<FeatureLevel> level_;

@@ -138,7 +138,8 @@ Json to_json(const client::ManagerInfo& manager) {
           {"sealed", manager.sealed},
           {"store", to_string(manager.store)},
           {"incarnation", std::to_string(manager.incarnation.value())},
-          {"clock_off_ms", manager.clock_off.count()}};
+          {"clock_off_ms", manager.clock_off.count()},
+          {"page", manager.page.empty() ? Json() : Json(manager.page)}};
 }
 
 Json to_json(const client::CenterInfo& center) {

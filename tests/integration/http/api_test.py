@@ -382,12 +382,14 @@ def the_cluster_is_shown_and_a_lost_manager_removed() -> None:
     third.kill()
     events.until(event="manager", manager="m3", change="down")
     expect([manager["up"] for manager in A("GET /managers")["managers"]], [True, True, False])
+    expect([manager["page"] for manager in A("GET /managers")["managers"]], [A.address, B.address, third.http])
     assert A(f"GET /tasks/{task}")["resultError"]["retryable"]
     A("DELETE /managers/m3", status=204)
     expect(A(f"GET /tasks/{stored}/payload", status=500), {"code": "data_loss"})
     expect([A("GET /center")["auditViolations"], A("GET /audit")["violations"]], [0, 0])
     expect(A("GET /center"), {"generation": 1})
-    expect(A("GET /info"), {"payloadBytesMax": 2**20})
+    expect(B("GET /info"), {"payloadBytesMax": 2**20, "manager": "m2", "centerAwayFor": None})
+    expect([manager["page"] for manager in TRIO.rows("manager", "ls")], [A.address, B.address])
 
 
 def a_log_is_read_in_pages_and_as_events() -> None:
@@ -422,6 +424,8 @@ def a_log_is_read_in_pages_and_as_events() -> None:
         assert len(pages) > 1 and text.split() == [str(n + 1) for n in range(100000)], "a page has at most 512 KiB of text"
         trio.managers[0].kill()
         expect(api(log)["pieces"][0], {"unavailableBytes": 5, "manager": "m1"})
+        trio.center.kill()
+        await_condition(lambda: api("GET /info").get("centerAwayFor"), 60, "the manager misses the center")
 
 
 def an_event_source_stops_after_a_log_without_output() -> None:

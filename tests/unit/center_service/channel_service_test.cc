@@ -44,8 +44,9 @@ struct ServiceBench {
     join();
   }
 
-  void connect(ConnectionId id, StoreId of) {
+  void connect(ConnectionId id, StoreId of, const std::string& page = "") {
     v1::Hello hello;
+    hello.set_page(page);
     hello.set_role(v1::ROLE_MANAGER);
     to_wire(of, hello.mutable_store());
     REQUIRE(service->on_hello(id, hello, "m1:1").ok());
@@ -120,6 +121,26 @@ TEST_CASE_METHOD(ServiceBench, "another store cannot take over a manager's conne
   connect(2, StoreId(Uuid{9, 9}));
   CHECK(send(2, {first_task()}).code() == v1::DENIED);
   CHECK(outbox.closed.empty());
+}
+
+TEST_CASE_METHOD(ServiceBench, "a manager is listed with the door that it named last") {
+  ConnectionId id = 1;
+  const auto listed_after = [&](const std::string& page) {
+    connect(++id, kStore, page);
+    send(id, {heartbeat(kSession, {})});
+    v1::ChannelQuery query;
+    query.set_timeout_ms(100);
+    query.mutable_query()->mutable_manager_list();
+    service->on_query(query, {outbox, id, 8});
+    scheduler.run_for(200ms);
+    return outbox.messages<v1::ChannelAnswer>().at(0).answer().managers().manager(0).page();
+  };
+  CHECK(listed_after("door:80") == "door:80");
+  CHECK(listed_after("0.0.0.0:8080") == "m1:8080");
+  CHECK(listed_after("[::]:8081") == "m1:8081");
+  for (const std::string& none :
+       {std::string(), std::string("no port"), std::string(300, 'h') + ":1"})
+    CHECK(listed_after(none).empty());
 }
 
 TEST_CASE_METHOD(ServiceBench, "a wait for a task that does not end gets exactly one answer") {
