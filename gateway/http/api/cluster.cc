@@ -1,6 +1,7 @@
 #include "gateway/http/api/cluster.h"
 
 #include "common/base/random.h"
+#include "common/base/text/duration_text.h"
 
 namespace baton::http {
 namespace {
@@ -59,11 +60,17 @@ Result<std::unique_ptr<Cluster>> Cluster::open(Loop& loop, Logger& logger,
   return cluster;
 }
 
+Status Cluster::check_center() const {
+  const Duration away = manager.center_away_for().value_or(Duration(0));
+  if (away < kAskTimeout) return {};
+  return {ErrorCode::kUnavailable, "the center cannot be reached; it has been away for " +
+                                       to_text(std::chrono::floor<std::chrono::seconds>(away))};
+}
+
 void Cluster::produce(NewTask task, client::ProduceCallback done) {
   if (!task.options.key.empty() && !task.options.retry_of)
     done = comparing_titles(admin(), task.options, std::move(done));
-  const bool needs_center = task.options.waits_for_ledger() || task.options.retry_of;
-  (needs_center ? ledger_producers : plain_producers)
+  (task.needs_center() ? ledger_producers : plain_producers)
       ->produce(std::move(task.queue), std::move(task.payload), std::move(task.options),
                 std::move(done));
 }

@@ -23,6 +23,8 @@ struct NewTask {
   std::string queue;
   std::string payload;
   TaskOptions options;
+
+  [[nodiscard]] bool needs_center() const { return options.waits_for_ledger() || options.retry_of; }
 };
 
 struct Cluster {
@@ -30,6 +32,9 @@ struct Cluster {
                                                const OwnManager& manager);
 
   client::Admin& admin() { return main->admin(); }
+  // Returns unavailable once the center has been away for longer than a question would wait for it.
+  // A restart is waited for, but a long outage must not tie up the few connections of a browser.
+  [[nodiscard]] Status check_center() const;
   void produce(NewTask task, client::ProduceCallback done);
 
   Loop& loop;

@@ -102,6 +102,12 @@ void reply_at_end(const Reply& reply, TaskId task, Millis wait, Response made) {
 }
 
 void produce_one(const Reply& reply, NewTask task, JsonWriter::Key id_key, Millis wait) {
+  if (const Status center = reply.cluster.check_center(); !center.ok() && task.needs_center()) {
+    return reply.exchange->refuse(
+        {center,
+         "This request has stored nothing. Send it again later. A new task "
+         "without requestId, orderKey, after and parent is taken even now."});
+  }
   const TaskState first = first_state_of(task.options, reply.cluster.loop.wall_now());
   reply.cluster.produce(
       std::move(task), [reply, id_key, wait, first](const ProduceOutcome& outcome) {

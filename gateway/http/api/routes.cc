@@ -187,6 +187,14 @@ bool means_no_fields(const Input& input, const Route& route) {
   return route.handle != create_tasks || std::ranges::any_of(input.fields, of_one_task);
 }
 
+// Returns true if only the center can answer, and the caller has not asked to wait. What concerns one
+// task may wait for its end or for its log.
+bool is_question_to_center(const Route& route) {
+  return route.method == "GET" && !route.pattern.starts_with("/tasks/") &&
+         route.handle != stream_events && route.handle != show_info &&
+         route.handle != show_document && route.handle != list_routes;
+}
+
 Status run(const Route& route, std::string_view path, Names names, Reply reply,
            Result<Input> read) {
   BATON_ASSIGN_OR_RETURN(Input input, std::move(read));
@@ -199,6 +207,7 @@ Status run(const Route& route, std::string_view path, Names names, Reply reply,
   Call call{std::move(reply), Fields(std::move(input.fields)), std::move(input.list),
             input.has_body};
   BATON_RETURN_IF_ERROR(read_path(route.pattern, path, names, call));
+  if (is_question_to_center(route)) BATON_RETURN_IF_ERROR(call.reply.cluster.check_center());
   return route.handle(call);
 }
 

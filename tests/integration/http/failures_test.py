@@ -54,17 +54,23 @@ def the_urllib_example_survives_kill_9() -> None:
 def without_a_center_plain_tasks_are_confirmed_and_streams_go_on_afterwards() -> None:
     with Trio(managers=1, http=True) as trio:
         api = Api(trio.managers[0].http)
-        api.make("q")
+        trio.produce("q", ["before"])  # The manager knows the queues, and its door has made no task yet.
         events = Events(api)
         trio.center.kill()
         events.until(event="center", change="down")
         asked = {request: api.send(request) for request in
-                 ("GET /tasks", "POST /queues/q/claims", "POST /tasks?payload=x&queue=q&requestId=k")}
-        task = api.make("q")
+                 ("GET /tasks", "GET /events/past", "POST /queues/q/claims", "POST /tasks?payload=x&queue=q&requestId=k")}
+        task = api.make("q", taskName="as the form sends it", taskType="COMPUTE", priority=7, retryCount=2)
         for request, connection in asked.items():
             assert api.answer(request, connection, 503)["retryable"] and api.headers["Retry-After"]
+        await_condition(lambda: api("GET /info")["centerAwayFor"] >= 5, 60, "a long outage")
+        for request in ("GET /queues", "GET /events/past", "POST /tasks?payload=x&queue=q&requestId=refused"):
+            assert "has been away for" in api(request, status=503)["detail"]
+        api.make("q")
         trio.center.start()
         assert any(event.get("change") == "up" for event in events.until(taskId=task))
+        assert "centerAwayFor" not in api("GET /info")
+        api.make("q", requestId="refused", payload="another")
         api.claim("q")
 
 
