@@ -28,6 +28,7 @@ struct TaskView : client::TaskInfo {
   // Returns the view as of `later` after the last entry. Real time passes between entries.
   [[nodiscard]] TaskView after(Millis later) && {
     ready_in = std::max(Millis(0), ready_in - later);
+    if (duration && state == TaskState::kClaimed) *duration += later;
     return std::move(*this);
   }
 };

@@ -58,6 +58,9 @@ struct TaskInfo {
   Millis time_limit{0};        // If claimed: as in Delivery, but by the queue's current settings.
   bool result_cut = false;     // As in AckOptions.
   bool writer_killed = false;  // As in AckOptions.
+  bool retrying = false;       // It is delayed after an attempt that did not succeed.
+  // Of the current or last attempt, from its grant. Known for an ended one from feature level 6.
+  std::optional<Millis> duration = {};
 };
 
 // Selects the tasks of a list. A field that is empty or 0 matches every task.

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 
 #include "center/core/effects.h"
 #include "center/core/tables/slot_table.h"
@@ -24,8 +25,10 @@ struct TaskRow {
   // If delayed, the end of the backoff in real time.
   std::int64_t deadline_ms = 0;
   std::int64_t claimed_at_ms = 0;
-  std::int64_t claimed_real_ms = 0;  // the same in real time, since Rules::k5
-  GrantNumber number;                // if claimed; 0 if the claim was kept across an attach
+  // The same in real time, since Rules::k5. The row has no room for a duration, so since Rules::k6
+  // the end of an attempt stores that here, as a negative number.
+  std::int64_t claimed_real_ms = 0;
+  GrantNumber number;  // if claimed; 0 if the claim was kept across an attach
   Lsn result_lsn;
   ShardId result_shard;
   std::uint32_t result_bytes = 0;
@@ -58,6 +61,10 @@ struct TaskRow {
   bool writer_killed : 1 = false;   // as in the ack
 
   [[nodiscard]] bool in_use() const { return static_cast<bool>(task); }
+  void set_last_duration(Millis duration) { claimed_real_ms = -1 - duration.count(); }
+  [[nodiscard]] std::optional<Millis> last_duration() const {
+    return claimed_real_ms < 0 ? std::optional(Millis(-1 - claimed_real_ms)) : std::nullopt;
+  }
   [[nodiscard]] ResultPlace result() const { return {result_shard, result_lsn, result_bytes}; }
   void set_result(const ResultPlace& where) {
     result_shard = where.shard;

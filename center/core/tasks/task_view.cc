@@ -25,7 +25,11 @@ void add_row(const Tables& tables, const TaskRow& row, TaskView& view) {
   view.result_cut = row.result_cut;
   view.writer_killed = row.writer_killed;
   view.token = row.token;
+  view.duration = row.last_duration();
   if (row.state == TaskState::kClaimed) {
+    const Counters& now = tables.counters;
+    view.duration = Millis(now.rules >= Rules::k5 ? now.real_ms - row.claimed_real_ms
+                                                  : now.lease_ms - row.claimed_at_ms);
     view.session = tables.sessions[row.session].id;
     view.consumer = tables.sessions[row.session].consumer;
     view.lease_left = Millis(std::max<std::int64_t>(0, left));
@@ -138,6 +142,7 @@ TaskView task_view(const Tables& tables, TaskId task) {
   if (!facts.queue) return view;  // finished and forgotten
   view.queue = tables.queues[facts.queue].name;
   view.priority = facts.priority;
+  view.retrying = view.state == TaskState::kDelayed && is_retrying(tables, facts);
   view.created = shard.tasks.created(task.offset());
   view.payload_bytes = shard.tasks.payload_bytes(task.offset());
   view.reason = reason_of(tables, task, view.state);

@@ -114,6 +114,7 @@ void leave_claimed(Work& work, const Transition& step, const TaskFacts& facts, A
   } else if (work.since(Rules::k5)) {
     TaskRow& row = tables.rows.edit(facts.row);
     work.effects.ran.emplace_back(work.real_ms() - row.claimed_real_ms);
+    if (work.since(Rules::k6)) row.set_last_duration(work.effects.ran.back());
     row.last_end = last_end_of(tables, row, step.cause);
     if (row.last_end == LastEnd::kAgentLost && work.since(Rules::k6))
       work.effects.agents_lost.push_back(step.token);

@@ -94,6 +94,8 @@ client::TaskInfo task_info_from_wire(const Message& wire) {
   info.time_limit = millis_from_wire(wire.time_limit_ms());
   info.result_cut = wire.result_cut();
   info.writer_killed = wire.writer_killed();
+  info.retrying = wire.retrying();
+  if (wire.has_duration_ms()) info.duration = millis_from_wire(wire.duration_ms());
   return info;
 }
 
@@ -142,6 +144,8 @@ void to_wire(const client::TaskInfo& info, Message* out) {
   out->set_time_limit_ms(static_cast<std::uint64_t>(info.time_limit.count()));
   out->set_result_cut(info.result_cut);
   out->set_writer_killed(info.writer_killed);
+  out->set_retrying(info.retrying);
+  if (info.duration) out->set_duration_ms(static_cast<std::uint64_t>(info.duration->count()));
 }
 
 template <class Message>

@@ -97,6 +97,8 @@ JsonWriter& write_task(JsonWriter& json, const client::TaskInfo& task) {
   }
   if (task.state == client::TaskState::kDelayed) json.seconds("readyIn", task.ready_in);
   if (task.state == client::TaskState::kClaimed) json.seconds("leaseLeft", task.lease_left);
+  if (task.retrying) json.flag("retrying", true);
+  if (task.duration) json.seconds("duration", *task.duration);
   if (task.expires_in > Millis(0)) json.seconds("expiresIn", task.expires_in);
   if (task.has_result) json.number("resultBytes", task.result_bytes);
   if (task.time_limit > Millis(0)) json.seconds("timeLimit", task.time_limit);

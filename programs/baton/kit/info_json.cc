@@ -47,6 +47,8 @@ void put_more(Json& json, const client::TaskInfo& task) {
   put_if(json, "time_limit_ms", task.time_limit.count());
   put_if(json, "result_cut", task.result_cut);
   put_if(json, "writer_killed", task.writer_killed);
+  put_if(json, "retrying", task.retrying);
+  if (task.duration) json["duration_ms"] = task.duration->count();
 }
 
 }  // namespace

@@ -95,4 +95,39 @@ TEST_CASE("a task is looked up by its id, whatever became of it") {
   CHECK(world.ledger().find(TaskId(7)).status().code() == ErrorCode::kInvalidArgument);
 }
 
+TEST_CASE("a task has the duration of its current attempt, and from level 6 that of its last") {
+  const Rules rules = GENERATE(Rules::k5, Rules::k6);
+  LedgerDriver world(rules);
+  world.lead(1, Millis(0), world.wall());
+  const TestManager m = world.manager(1);
+  const TaskId task = world.add(m);
+  const auto duration = [&] { return world.view(task).duration.value_or(Millis(-1)).count(); };
+  CHECK(duration() == -1);
+  world.attach(m, 1);
+  world.demand(m, 1, 1);
+  Grant claim = world.grants().at(0);
+  world.wait(Millis(700));
+  world.tick(Millis(0));
+  CHECK(duration() == 700);
+  CHECK(world.view(task).after(Millis(50)).duration == Millis(750));
+
+  Operation release = LedgerDriver::operation(1, OperationKind::kRelease, claim);
+  release.started = true;
+  world.operate(m, 1, release);
+  CHECK(duration() == (rules == Rules::k6 ? 700 : -1));
+  world.demand(m, 1, 2);
+  claim = world.grants().at(0);
+  CHECK(duration() == 0);
+
+  world.wait(Millis(44));  // less than a tick
+  Operation ack = LedgerDriver::operation(2, OperationKind::kAck, claim);
+  ack.result = {m.shard, Lsn(9), 1};
+  world.operate(m, 1, ack);
+  world.pass(Millis(3000));
+  world.restart();
+  REQUIRE(world.view(task).queue == "q");
+  CHECK(world.view(task).after(Millis(50)).duration.value_or(Millis(-1)).count() ==
+        (rules == Rules::k6 ? 44 : -1));
+}
+
 }  // namespace lists_test
