@@ -80,6 +80,9 @@ struct TaskFilter {
   // Matches a last reason that differs from this one only in numbers other than exit codes and
   // signals. The library applies it to each page, which can leave the page short or empty.
   std::optional<std::string> reason_like = {};
+  std::string consumer = {};  // Name of the consumer or agent that holds the task.
+  std::uint32_t priority = 0;
+  bool retrying = false;  // As in TaskInfo.
 };
 
 // Why a task is in its state. The numbers match ExplainCode in proto/broker.proto.

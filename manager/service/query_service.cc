@@ -73,6 +73,8 @@ Status check_list(const v1::TaskList& list) {
   if (list.fair_key().size() > kTaskTextBytesMax) return invalid("fair_key is over 200 bytes");
   if (list.type().size() > kTaskTextBytesMax) return invalid("type is over 200 bytes");
   if (list.name_has().size() > kTaskTextBytesMax) return invalid("name_has is over 200 bytes");
+  if (list.consumer().size() > kConsumerNameBytesMax) return invalid("consumer is over 200 bytes");
+  if (list.priority() > kPriorityMax) return invalid("priority must be 1 to 10");
   // The center checks the cursor of a newest-first list.
   return list.newest_first() ? Status() : check_task_cursor(list.cursor());
 }

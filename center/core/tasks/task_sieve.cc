@@ -21,12 +21,16 @@ TaskSieve::TaskSieve(const Tables& tables, QueueId queue, TaskState state, const
     : tables_(tables), queue_(queue), filter_(filter), states_(filter.states.empty() ? ~0U : 0) {
   for (const TaskState one : filter.states) states_ |= bit_of(one);
   if (state != TaskState::kNone) states_ &= bit_of(state);
+  if (!filter.consumer.empty()) states_ &= bit_of(TaskState::kClaimed);
+  if (filter.retrying) states_ &= bit_of(TaskState::kDelayed);
 }
 
 TaskSieve::Fit TaskSieve::fit(TaskId task) const {
   const TaskFacts facts = facts_of(tables_, task);
   if (queue_ && facts.queue != queue_) return Fit::kNoneAlike;
   if ((states_ & bit_of(seen_state(tables_, task, facts))) == 0) return Fit::kNoneAlike;
+  if (filter_.priority != 0 && facts.priority != filter_.priority) return Fit::kNoneAlike;
+  if (filter_.retrying && !is_retrying(tables_, facts)) return Fit::kNoneAlike;
   return fits_numbers(task, facts) && fits_texts(task, facts) ? Fit::kYes : Fit::kNo;
 }
 
@@ -44,6 +48,9 @@ bool TaskSieve::fits_numbers(TaskId task, const TaskFacts& facts) const {
 }
 
 bool TaskSieve::fits_texts(TaskId task, const TaskFacts& facts) const {
+  if (!filter_.consumer.empty() &&
+      tables_.sessions[tables_.rows[facts.row].session].consumer != filter_.consumer)
+    return false;
   const Title& title = title_of(tables_, task);
   if (!filter_.type.empty() && !same_ignoring_case(title.type, filter_.type)) return false;
   if (title.name.find(filter_.name_has) == std::string::npos) return false;

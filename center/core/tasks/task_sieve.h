@@ -12,7 +12,7 @@ class TaskSieve {
   enum class Fit : std::uint8_t {
     kYes,
     kNo,
-    kNoneAlike,  // wrong queue or state, as are all tasks of the shard with the same value
+    kNoneAlike,  // no task of the shard with the same value fits
   };
 
   // An unset queue matches all queues, and kNone all states. `tables` and `filter` must outlive the

@@ -24,7 +24,10 @@ client::TaskFilter task_filter_from_wire(const Message& wire) {
                             .type = wire.type(),
                             .name_has = wire.name_has(),
                             .created_after = WallTime{wire.created_after_wall_ms()},
-                            .parent = TaskId(wire.parent())};
+                            .parent = TaskId(wire.parent()),
+                            .consumer = wire.consumer(),
+                            .priority = wire.priority(),
+                            .retrying = wire.retrying()};
   for (const int state : wire.states())
     filter.states.push_back(enum_from_wire<client::TaskState>(state));
   if (wire.has_started()) filter.started = wire.started();
@@ -46,6 +49,9 @@ void to_wire(const client::TaskFilter& filter, Message* out) {
   out->set_created_after_wall_ms(filter.created_after.ms);
   out->set_parent(filter.parent.value());
   if (filter.started) out->set_started(*filter.started);
+  out->set_consumer(filter.consumer);
+  out->set_priority(filter.priority);
+  out->set_retrying(filter.retrying);
 }
 
 template <class Message>

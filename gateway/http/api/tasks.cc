@@ -4,6 +4,7 @@
 #include <functional>
 #include <utility>
 
+#include "common/base/limits.h"
 #include "common/base/text/utf8.h"
 #include "gateway/http/api/call.h"
 #include "gateway/http/api/task_fields.h"
@@ -67,6 +68,15 @@ std::vector<std::string> read_states(Fields& fields, client::TaskFilter& filter)
   if (widened) return statuses;
   if (running != dispatched) filter.started = running;
   return {};
+}
+
+// Reads the filters that the routes of dead tasks do not have.
+void read_work_filters(Fields& fields, client::TaskFilter& filter) {
+  filter.consumer = checked_text(fields, "worker", fields.word("worker"));
+  filter.priority = fields.number("priority", kPriorityMin, kPriorityMax).value_or(0);
+  const std::optional<bool> retrying = fields.flag("retrying");
+  filter.retrying = retrying.value_or(false);
+  if (retrying && !*retrying) fields.judge("retrying", wrong("give true, or leave it out"));
 }
 
 void keep_statuses(client::TaskPage& page, const std::vector<std::string>& statuses) {
@@ -179,6 +189,7 @@ client::TaskFilter read_filter(Call& call) {
 Status list_tasks(Call& call) {
   const std::string queue = call.fields.queue().value_or("");
   client::TaskFilter filter = read_filter(call);
+  read_work_filters(call.fields, filter);
   const std::vector<std::string> statuses = read_states(call.fields, filter);
   const Paging paging(call.fields);
   BATON_RETURN_IF_ERROR(call.fields.check());

@@ -19,10 +19,6 @@ namespace {
 
 constexpr std::uint32_t kPageTasks = 1000;
 
-std::string check_text(const std::string& text) {
-  return text.size() <= kTaskTextBytesMax && is_utf8(text) ? "" : "at most 200 bytes of UTF-8";
-}
-
 // Reads the tasks of a listing page by page, up to a limit, and finishes the query.
 class TaskPager {
  public:
@@ -141,6 +137,10 @@ class ReasonLister final : public TaskPager {
 
 }  // namespace
 
+std::string check_filter_text(const std::string& text) {
+  return text.size() <= kTaskTextBytesMax && is_utf8(text) ? "" : "at most 200 bytes of UTF-8";
+}
+
 void ListFlags::add_to(CLI::App& command, Use use) {
   const bool lists = use == Use::kList;
   command.add_option("-q,--queue", queue, lists ? "the queue (default: all)" : "the queue")
@@ -155,16 +155,18 @@ void ListFlags::add_to(CLI::App& command, Use use) {
   command.add_option("--reason-like", reason_like,
                      "only tasks whose last reason is this one, or differs only in numbers other "
                      "than exit codes");
-  command.add_option("--type", type, "only tasks of this type")->check(check_text);
-  command.add_option("--name", name, "only tasks whose name contains this text")->check(check_text);
+  command.add_option("--type", type, "only tasks of this type")->check(check_filter_text);
+  command.add_option("--name", name, "only tasks whose name contains this text")
+      ->check(check_filter_text);
   add_duration_flag(command, "--older-than", older_than,
                     "only tasks created more than this long ago")
       ->default_str("");
   command.add_option("--min-attempts", min_attempts, "only tasks with at least this many attempts")
       ->check(CLI::Range(1U, 1'000'000U));
   command.add_option("--order-key", order_key, "only tasks of this ordering key")
-      ->check(check_text);
-  command.add_option("--fair-key", fair_key, "only tasks of this fairness key")->check(check_text);
+      ->check(check_filter_text);
+  command.add_option("--fair-key", fair_key, "only tasks of this fairness key")
+      ->check(check_filter_text);
 }
 
 bool ListFlags::given() const {

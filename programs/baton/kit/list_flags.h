@@ -10,6 +10,9 @@
 
 namespace baton::commands {
 
+// Returns an error message unless `text` can be a name, a type or a key.
+std::string check_filter_text(const std::string& text);
+
 struct ListFlags {
   std::string queue;
   std::string reason;

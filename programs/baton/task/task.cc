@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "common/base/limits.h"
 #include "programs/baton/kit/info_json.h"
 #include "programs/baton/kit/list_flags.h"
 #include "programs/baton/kit/program.h"
@@ -194,6 +195,17 @@ struct ListOptions {
   ListFlags flags;
   PageFlags pages;
   client::TaskState state = client::TaskState::kNone;  // kNone lists all states.
+  std::string worker;
+  std::uint32_t priority = 0;
+  bool retrying = false;
+
+  [[nodiscard]] TaskListing listing(WallTime now) const {
+    TaskListing all = flags.listing(state, now);
+    all.filter.consumer = worker;
+    all.filter.priority = priority;
+    all.filter.retrying = retrying;
+    return all;
+  }
 };
 
 void add_list(Program& program, CLI::App& noun) {
@@ -206,12 +218,12 @@ void add_list(Program& program, CLI::App& noun) {
                   "queues, newest first.",
        .examples = "  baton task ls -q mail --state dead\n"
                    "  baton task ls -q mail --state claimed --older-than 1h\n"
+                   "  baton task ls -q mail --retrying\n"
                    "  baton task ls --type shell --name backup\n"
                    "  baton task ls -q mail --all -o jsonl | jq -r .id"},
       [options](CommonOptions common) {
         return run_query(std::move(common), [&](Query& query) {
-          list_tasks(query, options->flags.listing(options->state, query.loop().wall_now()),
-                     options->pages);
+          list_tasks(query, options->listing(query.loop().wall_now()), options->pages);
         });
       });
   options->flags.add_to(command, ListFlags::Use::kList);
@@ -226,6 +238,13 @@ void add_list(Program& program, CLI::App& noun) {
       ->check([](const std::string& text) {
         return client::parse_task_state(text).status().message();
       });
+  command
+      .add_option("--worker", options->worker,
+                  "only tasks that a consumer or agent of this name holds")
+      ->check(check_filter_text);
+  command.add_option("--priority", options->priority, "only tasks of this priority")
+      ->check(CLI::Range(kPriorityMin, kPriorityMax));
+  command.add_flag("--retrying", options->retrying, "only tasks that wait for a retry");
   options->pages.add_to(command);
 }
 

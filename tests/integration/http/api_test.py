@@ -191,6 +191,27 @@ def options_reach_the_ledger_and_lists_find_them() -> None:
         A("POST /tasks", {"payload": "x", "labels": labels}, 400)
 
 
+def lists_find_tasks_by_worker_priority_and_retry() -> None:
+    failing, held = A.make("rows", priority=9), A.make("rows", priority=8)
+    later = A.make("rows", delay="1h")
+    A(f"POST {A.claim('rows', worker='ada')['url']}/fail", {"delay": "1h"})
+    claim = A.claim("rows", worker="Zoë")
+    for query, flags, wanted in (("worker=Zo%C3%AB", ["--worker", "Zoë"], [held]), ("worker=ada", ["--worker", "ada"], []),
+                                 ("priority=5", ["--priority", "5"], [later]), ("retrying=true", ["--retrying"], [failing]),
+                                 ("retrying=true&priority=8", ["--retrying", "--priority", "8"], [])):
+        expect(listed(f"queue=rows&{query}"), wanted)
+        expect([row["id"] for row in TRIO.rows("task", "ls", "-q", "rows", *flags)], wanted)
+    for query in ("worker=", "worker=" + "x" * 201, "priority=0", "priority=11", "retrying=false"):
+        A(f"GET /tasks?{query}", status=400)
+    rows = B("GET /tasks?queue=rows")["tasks"]
+    expect([(row.get("retrying"), "duration" in row) for row in rows], [(None, False), (None, True), (True, True)])
+    await_condition(lambda: B(f"GET /tasks/{held}")["duration"] > rows[1]["duration"], 60, "the duration grows")
+    expect(B(f"GET /tasks/{failing}"), {"duration": rows[2]["duration"]})
+    expect(TRIO.rows("task", "show", failing)[0], {"retrying": True, "duration_ms": round(rows[2]["duration"] * 1000)})
+    A(f"POST {claim['url']}/complete", {"result": "kept"})
+    assert B(f"GET /tasks/{held}")["duration"] > rows[1]["duration"]
+
+
 def dead_tasks_are_grouped_redriven_and_discarded() -> None:
     tasks = [A.make("dying", retryCount=0) for _ in range(4)]
     for reason in ("timeout", "timeout", "timeout again", ""):
@@ -513,6 +534,7 @@ with Trio(managers=2, http=True) as TRIO:
         prefer_wait_answers_with_the_result,
         bytes_and_checkpoints_reach_the_next_attempt,
         options_reach_the_ledger_and_lists_find_them,
+        lists_find_tasks_by_worker_priority_and_retry,
         dead_tasks_are_grouped_redriven_and_discarded,
         more_dead_tasks_than_one_request_takes_have_a_cursor,
         queues_are_set_paused_purged_and_removed,

@@ -632,9 +632,11 @@ def B40_lists():
             expect_refused(listing(limit=limit), "limit must be 1 to 1,000", what=f"limit {limit}")
     right = dict(reason_has=b"x" * 1024, order_key=TEXT_MAX, fair_key=TEXT_MAX, queue="q" * 200, cursor=str(one))
     expect(tasks(**right), ("OK", ""))
+    expect(tasks(consumer=TEXT_MAX, priority=10, retrying=True), ("OK", ""))
     expect(tasks(state=0), ("OK", ""))  # whatever their state
     for words, fields in (("known task state", dict(state=99)), ("known task state", dict(state=-1)),
                           ("reason_has is over", dict(reason_has=b"x" * 1025)),
+                          ("consumer is over", dict(consumer=TEXT_MAX + "x")), ("priority must be", dict(priority=11)),
                           ("order_key is over", dict(order_key=TEXT_MAX + "x")), ("fair_key is over", dict(fair_key=TEXT_MAX + "x")),
                           ("queue name may only", dict(queue="a b")), ("queue name is empty", dict(queue="")),
                           ("queue name has 201", dict(queue="q" * 201)), ("cursor is not valid", dict(cursor="x y")),

@@ -114,6 +114,30 @@ TEST_CASE("one page passes a hundred million finished tasks and a million of ano
   CHECK(w.cursor.empty());
 }
 
+TEST_CASE("one page by consumer, priority or retry passes a million tasks that do not fit") {
+  Listed w;
+  const TaskId urgent = w.add(w.m, {.priority = 9}, "other");
+  w.attach(w.m, 1);
+  w.demand(w.m, 1, 1, "other");
+  const Grant claim = w.grants().at(0);
+  w.add(w.m, {.not_before = WallTime{w.wall().ms + 60'000}}, "other");  // delayed, but never tried
+  for (int i = 0; i < 250; ++i) w.create(w.m, 4000);
+  SECTION("consumer") {
+    w.filter.consumer = "tes";
+    CHECK(w.page().empty());
+    w.filter.consumer = "test";
+  }
+  SECTION("priority") { w.filter.priority = 9; }
+  SECTION("retry") {
+    w.filter.retrying = true;
+    CHECK(w.page().empty());
+    w.operate(w.m, 1, Listed::operation(1, OperationKind::kNack, claim));
+    CHECK(w.view(urgent).retrying);
+  }
+  CHECK(w.page() == Ids{urgent});
+  CHECK(w.cursor.empty());
+}
+
 TEST_CASE("a search that must look at every task ends its page early, and goes on") {
   Listed w;
   const TaskId old = w.store(w.m, 1, {.name = "needle"});

@@ -34,6 +34,22 @@ TEST_CASE("a search is sent with all its filters, and never to a manager that wo
         "name_has: \"May\" created_after_wall_ms: 7 parent: 9 started: false");
 }
 
+TEST_CASE("a list by consumer, priority or retry is refused by name at a manager without them") {
+  ClientWorld world;
+  world.manager().announce(kTaskSearch);
+  TaskFilter filter;
+  SECTION("consumer") { filter.consumer = "ada"; }
+  SECTION("priority") { filter.priority = 3; }
+  SECTION("retry") { filter.retrying = true; }
+  Status status;
+  world.client().admin().list_tasks("q", TaskState::kNone, filter, 10, "", 5s,
+                                    [&](const Result<TaskPage>& page) { status = page.status(); });
+  world.run_for(1s);
+  CHECK(status.code() == ErrorCode::kUnsupportedVersion);
+  CHECK_THAT(status.message(), Catch::Contains("lists by consumer, priority or retry"));
+  CHECK_FALSE(world.manager().has(v1::QUERY));
+}
+
 TEST_CASE("a task with a name, labels or an attempt limit fails at a manager that ignores them") {
   ClientWorld world;
   const auto producer = world.client().make_producer();
