@@ -39,6 +39,16 @@ Result<std::string> Admin::task_payload(TaskId id, Duration timeout) {
   return wait_for<std::string>([&](auto done) { task_payload(id, timeout, std::move(done)); });
 }
 
+void Admin::task_payload_start(TaskId, std::uint32_t, Duration, Callback<std::string> done) {
+  done(Status(ErrorCode::kUnsupportedVersion, "this Admin cannot read the start of a payload"));
+}
+
+Result<std::string> Admin::task_payload_start(TaskId id, std::uint32_t bytes_max,
+                                              Duration timeout) {
+  return wait_for<std::string>(
+      [&](auto done) { task_payload_start(id, bytes_max, timeout, std::move(done)); });
+}
+
 Result<LogPage> Admin::task_log(LogRequest request, Duration timeout) {
   return wait_for<LogPage>([&](auto done) { task_log(request, timeout, std::move(done)); });
 }

@@ -42,6 +42,9 @@ class Admin {
   virtual void task_result(TaskId task, Duration timeout, Callback<TaskResult> done) = 0;
   // Returns the payload. Fails with not_found if it was dropped.
   virtual void task_payload(TaskId task, Duration timeout, Callback<std::string> done) = 0;
+  // Like task_payload(), but returns only the first `bytes_max` bytes, or all if that is 0.
+  virtual void task_payload_start(TaskId task, std::uint32_t bytes_max, Duration timeout,
+                                  Callback<std::string> done);
   // Waits until the task is done, dead, cancelled, quarantined or void. Fails with
   // deadline_exceeded if that takes longer than `timeout`.
   virtual void wait_task(TaskId task, Duration timeout, Callback<TaskInfo> done) = 0;
@@ -121,6 +124,7 @@ class Admin {
   Result<TaskInfo> task(TaskId task, Duration timeout);
   Result<TaskResult> task_result(TaskId task, Duration timeout);
   Result<std::string> task_payload(TaskId task, Duration timeout);
+  Result<std::string> task_payload_start(TaskId task, std::uint32_t bytes_max, Duration timeout);
   Result<TaskInfo> wait_task(TaskId task, Duration timeout);
   Result<Explanation> explain_task(TaskId task, Duration timeout);
   Result<std::vector<ActOutcome>> act(TaskAction action, std::vector<TaskId> tasks,

@@ -22,6 +22,7 @@ add_library(baton_http STATIC
   http/api/logs.cc
   http/api/members.cc
   http/api/new_tasks.cc
+  http/api/previews.cc
   http/api/queues.cc
   http/api/routes.cc
   http/api/task_fields.cc

@@ -63,11 +63,19 @@ void AdminFacade::task_result(TaskId task, Duration timeout, Callback<TaskResult
 }
 
 void AdminFacade::task_payload(TaskId task, Duration timeout, Callback<std::string> done) {
+  task_payload_start(task, 0, timeout, std::move(done));
+}
+
+void AdminFacade::task_payload_start(TaskId task, std::uint32_t bytes_max, Duration timeout,
+                                     Callback<std::string> done) {
   v1::Query query;
   query.mutable_task_payload()->set_task(task.value());
-  ask<std::string>(
-      std::move(query), timeout, std::move(done),
-      [](const v1::Answer&, std::string_view payload) { return std::string(payload); });
+  query.mutable_task_payload()->set_bytes_max(bytes_max);
+  // An older manager sends it all.
+  ask<std::string>(std::move(query), timeout, std::move(done),
+                   [bytes_max](const v1::Answer&, std::string_view payload) {
+                     return std::string(bytes_max == 0 ? payload : payload.substr(0, bytes_max));
+                   });
 }
 
 void AdminFacade::task_log(LogRequest request, Duration timeout, Callback<LogPage> done) {

@@ -45,6 +45,8 @@ struct Cluster {
   // manager that is down, so they have a client of their own.
   std::unique_ptr<client::Client> contents = {};
   std::unique_ptr<client::BearerClaims> claims = {};
+  // Reads of previews.h. Shared with their callbacks, which may come after the cluster is gone.
+  std::shared_ptr<std::size_t> previews_open = std::make_shared<std::size_t>(0);
   // Separate producers, so that plain tasks are still confirmed while the center is down.
   std::optional<client::QueueProducers> plain_producers = {};
   std::optional<client::QueueProducers> ledger_producers = {};

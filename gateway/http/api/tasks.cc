@@ -7,6 +7,7 @@
 #include "common/base/limits.h"
 #include "common/base/text/utf8.h"
 #include "gateway/http/api/call.h"
+#include "gateway/http/api/previews.h"
 #include "gateway/http/api/task_fields.h"
 #include "gateway/http/api/task_json.h"
 
@@ -85,6 +86,19 @@ void keep_statuses(client::TaskPage& page, const std::vector<std::string>& statu
   };
   std::erase_if(page.tasks, [&](const client::TaskInfo& task) {
     return !wanted(status_of(task)) && !wanted(status_of(task.state, task.started));
+  });
+}
+
+void reply_with_previews(const Reply& reply, const client::TaskPage& page, std::uint32_t bytes) {
+  read_previews(reply.cluster, page.tasks, bytes, [reply, page](const Previews& previews) {
+    JsonWriter json;
+    json.list("tasks");
+    for (std::size_t i = 0; i < previews.size(); ++i) {
+      write_task(json.object(), page.tasks[i]);
+      if (const auto& start = previews[i]) json.text("payloadStart", *start);
+      json.end();
+    }
+    reply.exchange->respond(json.end().text_if_any("next", page.next).response());
   });
 }
 
@@ -192,13 +206,18 @@ Status list_tasks(Call& call) {
   read_work_filters(call.fields, filter);
   const std::vector<std::string> statuses = read_states(call.fields, filter);
   const Paging paging(call.fields);
+  const std::uint32_t preview = call.fields.number("preview", 1, kPreviewBytesMax).value_or(0);
+  if (preview != 0 && paging.limit > kPreviewTasksMax)
+    call.fields.judge("limit", wrong("with preview it is at most 100"));
   BATON_RETURN_IF_ERROR(call.fields.check());
+  const auto on_page = [reply = call.reply, statuses, preview](Result<client::TaskPage> page) {
+    if (!reply.passes(page.status())) return;
+    if (!statuses.empty()) keep_statuses(page.value(), statuses);
+    if (preview != 0) return reply_with_previews(reply, page.value(), preview);
+    reply.with(write_task_page)(page);
+  };
   call.admin().list_tasks(queue, TaskState::kNone, filter, paging.limit, paging.cursor, kAskTimeout,
-                          [reply = call.reply, statuses](Result<client::TaskPage> page) {
-                            if (page.ok() && !statuses.empty())
-                              keep_statuses(page.value(), statuses);
-                            reply.with(write_task_page)(page);
-                          });
+                          on_page);
   return {};
 }
 

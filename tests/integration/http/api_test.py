@@ -212,6 +212,26 @@ def lists_find_tasks_by_worker_priority_and_retry() -> None:
     assert B(f"GET /tasks/{held}")["duration"] > rows[1]["duration"]
 
 
+def a_list_previews_text_from_any_manager_within_bounds() -> None:
+    def previews(queue: str, size: int) -> list[Any]:
+        return [task.get("payloadStart") for task in B(f"GET /tasks?queue={queue}&preview={size}")["tasks"]][::-1]
+
+    def await_previews(queue: str, size: int, wanted: list[Any]) -> None:  # a busy machine can miss the page's deadline
+        await_condition(lambda: previews(queue, size) == wanted, 60, f"the previews {wanted}")
+
+    for fields in ({"payload": "<b>long"}, {"payload": "ab🦆"}, {"payload": ""}, {"payloadBase64": "/w=="}, {"payload": "a\0b"}):
+        A.make("peek", **fields)
+    await_previews("peek", 5, ["<b>lo", "ab", "", None, None])
+    await_previews("peek", 6, ["<b>lon", "ab🦆", "", None, None])
+    assert not any("payloadStart" in task for task in B("GET /tasks?queue=peek")["tasks"])
+    for payload in ["x" * 2**20] * 4 + ["small"]:
+        B.make("heavy", payload=payload)
+    await_previews("heavy", 200, [None] + ["x" * 200] * 3 + ["small"])
+    assert "next" in B("GET /tasks?queue=peek&preview=1&limit=1")
+    for query in ("preview=0", "preview=201", "preview=1&limit=101"):
+        A(f"GET /tasks?{query}", status=400)
+
+
 def dead_tasks_are_grouped_redriven_and_discarded() -> None:
     tasks = [A.make("dying", retryCount=0) for _ in range(4)]
     for reason in ("timeout", "timeout", "timeout again", ""):
@@ -405,6 +425,7 @@ def the_cluster_is_shown_and_a_lost_manager_removed() -> None:
     expect([manager["up"] for manager in A("GET /managers")["managers"]], [True, True, False])
     expect([manager["page"] for manager in A("GET /managers")["managers"]], [A.address, B.address, third.http])
     assert A(f"GET /tasks/{task}")["resultError"]["retryable"]
+    expect(A("GET /tasks?queue=far&preview=9")["tasks"][0], {"taskId": stored, "payloadKept": True, "payloadStart": None})
     A("DELETE /managers/m3", status=204)
     expect(A(f"GET /tasks/{stored}/payload", status=500), {"code": "data_loss"})
     expect([A("GET /center")["auditViolations"], A("GET /audit")["violations"]], [0, 0])
@@ -535,6 +556,7 @@ with Trio(managers=2, http=True) as TRIO:
         bytes_and_checkpoints_reach_the_next_attempt,
         options_reach_the_ledger_and_lists_find_them,
         lists_find_tasks_by_worker_priority_and_retry,
+        a_list_previews_text_from_any_manager_within_bounds,
         dead_tasks_are_grouped_redriven_and_discarded,
         more_dead_tasks_than_one_request_takes_have_a_cursor,
         queues_are_set_paused_purged_and_removed,

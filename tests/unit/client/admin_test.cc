@@ -379,6 +379,18 @@ TEST_CASE("a payload comes as bytes") {
   CHECK(payload->value() == std::string("a\0b", 3));
 }
 
+TEST_CASE("the start of a payload is cut even if an older manager sends it all") {
+  ClientWorld world;
+  std::string start;
+  world.client().admin().task_payload_start(
+      TaskId(17), 2, 5s, [&](const Result<std::string>& got) { start = got.value(); });
+  const Received query = world.manager().expect(v1::QUERY);
+  CHECK(query.as<v1::Query>().task_payload().bytes_max() == 2);
+  query.answer(v1::ANSWER, v1::Answer(), "abc");
+  world.run_until([&] { return !start.empty(); });
+  CHECK(start == "ab");
+}
+
 TEST_CASE("a queue is shown with all its settings") {
   ClientWorld world;
   std::optional<Result<QueueDetail>> detail;

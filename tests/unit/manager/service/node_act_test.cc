@@ -166,6 +166,12 @@ TEST_CASE_METHOD(ActWorld, "a payload query returns the task and its payload") {
   REQUIRE(asked.size() == 1);
   CHECK(asked[0].has_task_show());
 
+  query.mutable_task_payload()->set_bytes_max(3);
+  CHECK(ask(query).payload == "sec");
+  CHECK(answer(query).task().payload_bytes() == 6);
+  query.mutable_task_payload()->set_bytes_max(7);
+  CHECK(ask(query).payload == "second");
+
   query.mutable_task_payload()->set_task(task(9).value());
   CHECK(answer(query).code() == v1::NOT_FOUND);
   query.mutable_task_payload()->set_task(TaskId(ShardId(9), Offset(1)).value());
