@@ -39,6 +39,7 @@ add_library(baton_client STATIC
   consumer/session_demand.cc
   consumer/session_lines.cc
   consumer/session_wire.cc
+  admin/state_choice.cc
   threads.cc)
 add_library(baton::client ALIAS baton_client)
 target_link_libraries(baton_client PUBLIC baton::base baton::net baton::proto PRIVATE baton::warnings)

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cctype>
 
 namespace baton {
 namespace {
@@ -42,5 +43,14 @@ constexpr std::array kStrategies = {
 }  // namespace
 
 std::span<const NamedStrategy> strategies() { return kStrategies; }
+
+std::string plain_strategy_name(std::string_view typed) {
+  std::string name;
+  for (const char c : typed) {
+    if (c != '-' && c != '_')
+      name += static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+  }
+  return name;
+}
 
 }  // namespace baton

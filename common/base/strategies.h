@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <span>
+#include <string>
 #include <string_view>
 
 #include "common/base/agent_values.h"
@@ -37,5 +38,8 @@ struct NamedStrategy {
 
 // Returns all strategies. A value of Strategy is a position in this list.
 std::span<const NamedStrategy> strategies();
+
+// Returns what the spellings least-load, LEAST_LOAD and LeastLoad have in common.
+std::string plain_strategy_name(std::string_view typed);
 
 }  // namespace baton

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <array>
-#include <cctype>
 #include <charconv>
 #include <cstdint>
 #include <span>
@@ -97,12 +96,10 @@ Status parse_value(std::string_view, std::string_view text, CutOff& to) {
 Status parse_value(std::string_view, std::string_view text, FailedKeys& to) {
   return parse_name(text, kFailedKeysNames, to);
 }
-// Also accepts the protocol's spelling, such as LEAST_LOAD.
 Status parse_value(std::string_view, std::string_view text, Strategy& to) {
-  std::string name(text);
-  for (char& c : name)
-    c = c == '_' ? '-' : static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
-  return parse_name(name, strategy_names(), to);
+  const std::vector<std::string_view> names = strategy_names();
+  const auto meant = std::ranges::find(names, plain_strategy_name(text), plain_strategy_name);
+  return parse_name(meant == names.end() ? text : *meant, names, to);
 }
 template <class T>
   requires std::is_same_v<T, std::uint32_t> || std::is_same_v<T, std::uint64_t>

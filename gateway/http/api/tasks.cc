@@ -4,6 +4,7 @@
 #include <functional>
 #include <utility>
 
+#include "client/admin/state_choice.h"
 #include "common/base/limits.h"
 #include "common/base/text/utf8.h"
 #include "gateway/http/api/call.h"
@@ -31,14 +32,37 @@ void write_logs(JsonWriter& json, std::string_view output) {
   json.end();
 }
 
+void read_state_words(Fields& fields, client::TaskFilter& filter) {
+  bool unstarted = false;
+  bool any_claimed = false;
+  for (const std::string& word : fields.list("state", kStatesMax)) {
+    const auto choice = fields.judged("state", client::parse_state_choice(lower_case(word)));
+    if (!choice) continue;
+    filter.states.insert(filter.states.end(), choice->states.begin(), choice->states.end());
+    if (choice->states.front() == TaskState::kClaimed)
+      (choice->unstarted ? unstarted : any_claimed) = true;
+  }
+  if (unstarted && !any_claimed) filter.started = false;
+}
+
+// Returns the statuses that were asked for, with ours in place of the names of courses.
+std::vector<std::string> read_status_words(Fields& fields) {
+  std::vector<std::string> words;
+  for (const std::string& word : fields.list("status", kStatesMax)) {
+    if (const auto choice = client::find_course_name(word)) {
+      for (const TaskState state : choice->states) words.emplace_back(status_of(state));
+    } else {
+      words.push_back(word);
+    }
+  }
+  return words;
+}
+
 // The ledger cannot select MIGRATING or RECOVERING tasks. If they are asked for, this widens the
 // filter and returns all statuses, in lower case, by which the caller must narrow the page.
 std::vector<std::string> read_states(Fields& fields, client::TaskFilter& filter) {
-  for (const std::string& word : fields.list("state", kStatesMax)) {
-    if (const auto state = fields.judged("state", client::parse_task_state(lower_case(word))))
-      filter.states.push_back(*state);
-  }
-  std::vector<std::string> statuses = fields.list("status", kStatesMax);
+  read_state_words(fields, filter);
+  std::vector<std::string> statuses = read_status_words(fields);
   if (!statuses.empty() && !filter.states.empty())
     fields.judge("status", wrong("give either this field or state, not both"));
   bool running = false;
@@ -64,7 +88,8 @@ std::vector<std::string> read_states(Fields& fields, client::TaskFilter& filter)
     if (filter.states.size() == before)
       fields.judge("status", wrong(in_quotes(word) +
                                    " is not one of PENDING, SCHEDULED, DISPATCHED, "
-                                   "RUNNING, MIGRATING, RECOVERING, SUCCESS, FAILED, CANCELLED"));
+                                   "RUNNING, MIGRATING, RECOVERING, SUCCESS, FAILED, CANCELLED, "
+                                   "CREATED, ASSIGNED, COMPLETED"));
   }
   if (widened) return statuses;
   if (running != dispatched) filter.started = running;

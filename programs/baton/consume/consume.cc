@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "common/base/strategies.h"
 #include "common/base/text/duration_text.h"
 #include "common/daemon/flags.h"
 #include "common/daemon/process.h"
@@ -74,7 +75,8 @@ void add_claim_flags(CLI::App& command, const std::shared_ptr<ConsumeFlags>& opt
             options->pick = text == "random" ? client::Pick::kRandom : client::Pick::kRoundRobin;
           },
           "claim each task through the next manager or a random one (default: stay with one)")
-      ->check(CLI::IsMember({"round-robin", "random"}));
+      ->transform(CLI::IsMember({"round-robin", "random"},
+                                [](const std::string& text) { return plain_strategy_name(text); }));
   command.add_option("--task", options->task, "claim only the task with this id");
 }
 

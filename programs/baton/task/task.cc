@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "client/admin/state_choice.h"
 #include "common/base/limits.h"
 #include "programs/baton/kit/info_json.h"
 #include "programs/baton/kit/list_flags.h"
@@ -186,7 +187,7 @@ std::string state_names() {
        state = static_cast<client::TaskState>(static_cast<int>(state) + 1)) {
     names += (names.empty() ? "" : "|") + std::string(to_string(state));
   }
-  return names;
+  return names + "|created|assigned|completed";
 }
 
 // ---- many tasks -----------------------------------------------------------------------------------
@@ -194,13 +195,17 @@ std::string state_names() {
 struct ListOptions {
   ListFlags flags;
   PageFlags pages;
-  client::TaskState state = client::TaskState::kNone;  // kNone lists all states.
+  client::StateChoice choice;  // Without states, all are listed.
   std::string worker;
   std::uint32_t priority = 0;
   bool retrying = false;
 
   [[nodiscard]] TaskListing listing(WallTime now) const {
-    TaskListing all = flags.listing(state, now);
+    // The first release understands only a single state.
+    const bool single = choice.states.size() == 1;
+    TaskListing all = flags.listing(single ? choice.states[0] : client::TaskState::kNone, now);
+    if (!single) all.filter.states = choice.states;
+    if (choice.unstarted) all.filter.started = false;
     all.filter.consumer = worker;
     all.filter.priority = priority;
     all.filter.retrying = retrying;
@@ -231,12 +236,12 @@ void add_list(Program& program, CLI::App& noun) {
       .add_option_function<std::string>(
           "--state",
           [options](const std::string& text) {
-            options->state = client::parse_task_state(text).value();
+            options->choice = client::parse_state_choice(text).value();
           },
           "only tasks in this state (default: all states)")
       ->type_name(state_names())
       ->check([](const std::string& text) {
-        return client::parse_task_state(text).status().message();
+        return client::parse_state_choice(text).status().message();
       });
   command
       .add_option("--worker", options->worker,

@@ -232,6 +232,23 @@ def a_list_previews_text_from_any_manager_within_bounds() -> None:
         A(f"GET /tasks?{query}", status=400)
 
 
+def the_names_of_courses_are_filters() -> None:
+    done, running, assigned, ready = (A.make("course") for _ in range(4))
+    later = A.make("course", delay="1h")
+    A(f"POST {A.claim('course')['url']}/complete", {"result": "kept"})
+    A(f"POST {A.claim('course')['url']}/heartbeat")
+    A.claim("course")
+    for name, wanted in (("CREATED", [later, ready]), ("assigned", [assigned]), ("Completed", [done])):
+        expect([listed(f"queue=course&{field}={name}") for field in ("status", "state")], [wanted, wanted])
+        expect([row["id"] for row in TRIO.rows("task", "ls", "-q", "course", "--state", name)], wanted[::-1])
+    for query in ("status=ASSIGNED,RUNNING", "state=assigned,claimed", "state=claimed,assigned"):
+        expect(listed(f"queue=course&{query}"), [assigned, running])
+    expect(listed("queue=course&status=CREATED,ASSIGNED,MIGRATING"), [later, ready, assigned])
+    assert "ASSIGNED" in A("GET /tasks?status=ASIGNED", status=400)["detail"]
+    for spelled, name in (("LeastLoad", "least-load"), ("RoundRobin", "round-robin")):
+        expect(A("PATCH /queues/course", {"strategy": spelled})["settings"], {"strategy": name})
+
+
 def dead_tasks_are_grouped_redriven_and_discarded() -> None:
     tasks = [A.make("dying", retryCount=0) for _ in range(4)]
     for reason in ("timeout", "timeout", "timeout again", ""):
@@ -557,6 +574,7 @@ with Trio(managers=2, http=True) as TRIO:
         options_reach_the_ledger_and_lists_find_them,
         lists_find_tasks_by_worker_priority_and_retry,
         a_list_previews_text_from_any_manager_within_bounds,
+        the_names_of_courses_are_filters,
         dead_tasks_are_grouped_redriven_and_discarded,
         more_dead_tasks_than_one_request_takes_have_a_cursor,
         queues_are_set_paused_purged_and_removed,

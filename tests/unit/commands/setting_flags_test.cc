@@ -97,6 +97,12 @@ TEST_CASE("a backoff is a range, and default puts a setting back") {
   CHECK(change.value().weight == 1U);
 }
 
+TEST_CASE("a strategy may be spelled as courses do") {
+  CHECK(parse({"--strategy", "RoundRobin"}).value().strategy == Strategy::kRoundRobin);
+  CHECK(parse({"--strategy", "LeastLoad"}).value().strategy == Strategy::kLeastLoad);
+  CHECK_FALSE(parse({"--strategy", "Least"}).ok());
+}
+
 TEST_CASE("a boolean flag accepts every spelling of its values") {
   for (const char* word : {"true", "yes", "on", "1"})
     CHECK(parse({"--ordered", word}).value().ordered == true);
