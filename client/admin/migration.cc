@@ -34,6 +34,12 @@ std::string_view migration_status(const Event& event) {
   return moves && event.to != TaskState::kHeld ? "MIGRATING" : "";
 }
 
+std::string room_note(const AgentInfo& agent) {
+  if (agent.without_room == 0) return "";
+  return std::to_string(agent.without_room) + (agent.without_room == 1 ? " task" : " tasks") +
+         " would move, but no agent has a free slot";
+}
+
 void Migration::start(TaskId task, MigrateOptions options, Duration wait) {
   wait_ = wait;
   if (token_) return request(std::move(options));

@@ -22,6 +22,9 @@ std::string_view migration_status(const TaskInfo& task);
 // The same for an event that puts a task between two agents, even if only for a moment.
 std::string_view migration_status(const Event& event);
 
+// Returns a sentence about the agent's tasks that cannot migrate, or "" if there are none.
+std::string room_note(const AgentInfo& agent);
+
 class Migration : public std::enable_shared_from_this<Migration> {
  public:
   using Done = std::function<void(const Status&, const Migration&)>;

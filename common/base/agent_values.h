@@ -56,6 +56,7 @@ struct AgentInfo {
   AgentState state = AgentState::kOffline;
   AgentProfile profile{};
   AgentLoad load{};
+  std::uint32_t without_room = 0;  // Tasks that would migrate if another agent had a free slot.
 };
 
 enum class AgentAction : std::uint8_t { kDrain = 1, kOverload = 2, kRecover = 3 };

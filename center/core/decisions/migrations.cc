@@ -133,6 +133,40 @@ Result<std::uint32_t> operators_target(const Tables& tables, const TaskRow& row,
   return slot;
 }
 
+// ---- choosing the tasks ----
+
+const Relief& relief_of(AgentState standing) {
+  return standing == AgentState::kDraining ? kDrainRelief : kOverloadRelief;
+}
+
+struct Departures {
+  std::vector<std::uint32_t> movable;  // rows that should leave next, in this order
+  std::uint32_t under_way = 0;
+};
+
+// REQUIRES: the agent is overloaded or draining.
+Departures departures_of(const Tables& tables, const Agent& agent) {
+  const Relief& relief = relief_of(agent.standing());
+  Departures all;
+  tables.sessions[agent.session].claims.for_each([&](Token, std::uint32_t slot) {
+    const TaskRow& row = tables.rows[slot];
+    if (const Migration* open = tables.migrations.find(row.task)) {
+      // A program that does not answer must not keep the others from leaving.
+      all.under_way += open->reserved_until_ms != 0 ? 1 : 0;
+      return;
+    }
+    const bool rests = row.last_end == LastEnd::kMigrated &&
+                       tables.counters.lease_ms < row.claimed_at_ms + relief.rest.count();
+    if (row.priority <= relief.priority_max && !rests &&
+        tables.checkpoints.find(row.task) != nullptr && why_immovable(tables, row) == nullptr)
+      all.movable.push_back(slot);
+  });
+  std::ranges::sort(all.movable, {}, [&](std::uint32_t slot) {
+    return std::pair(tables.rows[slot].priority, tables.rows[slot].token);
+  });
+  return all;
+}
+
 // ---- the two steps ----
 
 void ask_holder(Work& work, TaskId task, std::uint32_t target, bool automatic) {
@@ -191,37 +225,52 @@ void relieve_agent(Work& work, std::uint32_t agent) {
   Tables& tables = work.tables;
   const AgentState standing = tables.agents[agent].standing();
   if (standing == AgentState::kIdle) return;
-  const Relief& relief = standing == AgentState::kDraining ? kDrainRelief : kOverloadRelief;
-
-  std::uint32_t under_way = 0;
-  std::vector<std::uint32_t> movable;
-  tables.sessions[tables.agents[agent].session].claims.for_each([&](Token, std::uint32_t slot) {
-    const TaskRow& row = tables.rows[slot];
-    if (const Migration* open = tables.migrations.find(row.task)) {
-      // A program that does not answer must not keep the others from leaving.
-      under_way += open->reserved_until_ms != 0 ? 1 : 0;
-      return;
-    }
-    const bool rests = row.last_end == LastEnd::kMigrated &&
-                       work.now_ms() < row.claimed_at_ms + relief.rest.count();
-    if (row.priority <= relief.priority_max && !rests &&
-        tables.checkpoints.find(row.task) != nullptr && why_immovable(tables, row) == nullptr)
-      movable.push_back(slot);
-  });
+  auto [movable, under_way] = departures_of(tables, tables.agents[agent]);
   if (movable.empty()) return;
-  std::ranges::sort(movable, {}, [&](std::uint32_t slot) {
-    return std::pair(tables.rows[slot].priority, tables.rows[slot].token);
-  });
 
   const std::vector<std::uint32_t> others =
       next_agents(tables.agents, tables.agents.edit(agent).search_from, kTargetsPerHeartbeat);
   for (const std::uint32_t slot : movable) {
-    if (under_way >= relief.at_once) return;
+    if (under_way >= relief_of(standing).at_once) return;
     const std::uint32_t target = emptiest_agent(tables, others, tables.rows[slot]);
     if (target == kNoSlot) continue;
     ask_holder(work, tables.rows[slot].task, target, true);
     ++under_way;
   }
+}
+
+std::vector<RoomSurvey::Room> RoomSurvey::find_rooms() const {
+  std::vector<Room> rooms;
+  for (auto at = tables_.agents.by_name().begin(); !at.done(); ++at) {
+    const Agent& agent = tables_.agents[at->second];
+    const std::size_t claims = tables_.sessions[agent.session].claims.size();
+    if (claims < agent.window()) rooms.push_back({at->second, agent.window() - claims});
+  }
+  return rooms;
+}
+
+std::uint32_t RoomSurvey::without_room(const Agent& agent) {
+  if (!agent.online || agent.takes_tasks() || steps_ >= kStepsMax) return 0;
+  const std::vector<std::uint32_t> movable = departures_of(tables_, agent).movable;
+  if (movable.empty()) return 0;
+  if (!rooms_) rooms_ = find_rooms();
+  std::vector<Room> rooms = *rooms_;
+  steps_ += rooms.size() / 16;  // copying is cheaper than comparing
+  std::uint32_t count = 0;
+  for (const std::uint32_t slot : movable) {
+    if (steps_ >= kStepsMax) break;
+    const auto room = std::ranges::find_if(rooms, [&](const Room& one) {
+      ++steps_;
+      return one.free > 0 &&
+             why_unfit(tables_, tables_.agents[one.agent], tables_.rows[slot]) == nullptr;
+    });
+    if (room == rooms.end()) {
+      ++count;
+    } else {
+      --room->free;
+    }
+  }
+  return count;
 }
 
 void withdraw_relief(Work& work, const Session& holder) {

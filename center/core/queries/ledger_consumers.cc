@@ -1,6 +1,7 @@
 // Lists and counts consumers and agents. The cursor is the next session id or agent name.
 #include <algorithm>
 
+#include "center/core/decisions/migrations.h"
 #include "center/core/ledger.h"
 #include "center/core/tables/tables.h"
 #include "center/core/tasks/task_view.h"
@@ -24,11 +25,12 @@ AgentState shown_state(const Tables& tables, const Agent& agent) {
   return busy ? AgentState::kBusy : agent.standing();
 }
 
-AgentInfo agent_info(const Tables& tables, const Agent& agent) {
-  return {shown_state(tables, agent), agent.profile, agent.online ? agent.load : AgentLoad()};
+AgentInfo agent_info(const Tables& tables, const Agent& agent, RoomSurvey& survey) {
+  return {shown_state(tables, agent), agent.profile, agent.online ? agent.load : AgentLoad(),
+          survey.without_room(agent)};
 }
 
-ConsumerInfo consumer_view(const Tables& tables, const Session& session) {
+ConsumerInfo consumer_view(const Tables& tables, const Session& session, RoomSurvey& survey) {
   const Counters& now = tables.counters;
   ConsumerInfo view;
   view.session = session.id;
@@ -50,7 +52,8 @@ ConsumerInfo consumer_view(const Tables& tables, const Session& session) {
                          task.lease_left, task.name, task.type, task.priority, task.percent,
                          task.progress, task.migrating, task.migrating_to});
   });
-  if (const Agent* agent = tables.agents.of(session)) view.agent = agent_info(tables, *agent);
+  if (const Agent* agent = tables.agents.of(session))
+    view.agent = agent_info(tables, *agent, survey);
   return view;
 }
 
@@ -73,6 +76,7 @@ Result<ConsumerPage> Ledger::list_consumers(std::string_view cursor, std::size_t
   if (!from.ok())
     return Status(ErrorCode::kInvalidArgument, "the cursor is not valid for this list");
   ConsumerPage page;
+  RoomSurvey survey(tables);
   std::size_t looked_at = 0;
   std::size_t texts = 0;
   for (auto at = tables.sessions.by_id().lower_bound(SessionId(from.value())); !at.done(); ++at) {
@@ -84,7 +88,7 @@ Result<ConsumerPage> Ledger::list_consumers(std::string_view cursor, std::size_t
       break;
     }
     if (!listed) continue;
-    texts += texts_in(page.consumers.emplace_back(consumer_view(tables, session)));
+    texts += texts_in(page.consumers.emplace_back(consumer_view(tables, session, survey)));
   }
   return page;
 }
@@ -94,6 +98,7 @@ ConsumerPage Ledger::list_agents(std::string_view name, std::string_view cursor,
   const AgentTable& agents = tables_->agents;
   ConsumerPage page;
   std::size_t texts = 0;
+  RoomSurvey survey(*tables_);
   auto at = agents.by_name().lower_bound(std::string(std::max(name, cursor)));
   for (; !at.done() && (name.empty() || at->first == name); ++at) {
     if (page.consumers.size() >= limit || texts >= kPageTextsMax) {
@@ -101,7 +106,7 @@ ConsumerPage Ledger::list_agents(std::string_view name, std::string_view cursor,
       break;
     }
     texts += texts_in(page.consumers.emplace_back(
-        consumer_view(*tables_, tables_->sessions[agents[at->second].session])));
+        consumer_view(*tables_, tables_->sessions[agents[at->second].session], survey)));
   }
   return page;
 }

@@ -59,7 +59,7 @@ void to_wire(const AgentOrders& orders, Message* out) {
 template <class Message>
 AgentInfo agent_info_from_wire(const Message& wire) {
   return {enum_from_wire<AgentState>(wire.state()), agent_profile_from_wire(wire.profile()),
-          agent_load_from_wire(wire.load())};
+          agent_load_from_wire(wire.load()), wire.without_room()};
 }
 
 template <class Message>
@@ -67,6 +67,7 @@ void to_wire(const AgentInfo& info, Message* out) {
   out->set_state(static_cast<decltype(out->state())>(info.state));
   to_wire(info.profile, out->mutable_profile());
   to_wire(info.load, out->mutable_load());
+  out->set_without_room(info.without_room);
 }
 
 }  // namespace baton

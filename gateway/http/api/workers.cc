@@ -38,6 +38,7 @@ void write_agent(JsonWriter& json, const client::ConsumerInfo& worker, const Age
       .text("state", to_string(agent.state))
       .number("slots", slots)
       .number("freeSlots", slots - taken)
+      .number("withoutRoom", agent.without_room)
       .number("cpuPercent", agent.load.cpu_percent)
       .number("memoryPercent", agent.load.memory_percent);
   write_words(json, "labels", agent.profile.labels);
@@ -92,8 +93,11 @@ void reply_with_agent(const Reply& reply, const std::string& name) {
     if (page.value().consumers.empty())
       return reply.exchange->refuse(
           {{ErrorCode::kNotFound, "there is no agent " + in_quotes(name)}});
+    const client::ConsumerInfo& worker = page.value().consumers.front();
     JsonWriter json;
-    reply.exchange->respond(write_consumer(json, page.value().consumers.front()).response());
+    write_consumer(json, worker)
+        .text_if_any("note", client::room_note(worker.agent.value_or(AgentInfo())));
+    reply.exchange->respond(json.response());
   };
   reply.cluster.admin().list_agents(name, 1, "", kAskTimeout, on_page);
 }

@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "client/admin/migration.h"
 #include "common/base/agent_rules.h"
 #include "common/base/text/suggest.h"
 #include "programs/baton/kit/info_json.h"
@@ -34,7 +35,8 @@ Json agent_json(const client::ConsumerInfo& consumer) {
           {"labels", agent.profile.labels},
           {"manager", text_or_null(consumer.manager)},
           {"silent_ms", consumer.silent.count()},
-          {"tasks", std::move(tasks)}};
+          {"tasks", std::move(tasks)},
+          {"without_room", agent.without_room}};
 }
 
 void print_agents(Query& query, RowWriter& rows, const std::string& cursor) {
@@ -101,6 +103,8 @@ void show_agent(Query& query, const std::string& name) {
     const client::ConsumerInfo& agent = page.value().consumers.front();
     if (query.format() != OutputFormat::kTable) return query.print_and_finish(agent_json(agent));
     query.out().write_line(agent_sentence(agent));
+    const std::string note = client::room_note(agent.agent.value_or(AgentInfo()));
+    if (!note.empty()) query.out().write_line(note);
     query.finish();
   };
   query.admin().list_agents(name, 1, "", query.timeout(), on_page);

@@ -419,6 +419,12 @@ def agents_are_shown_and_steered_and_their_tasks_migrate() -> None:
             expect(events.until(taskId=task, cause="migrated")[-1], {"status": "MIGRATING", "state": "ready"})
             grants = [one for one in A(f"GET /tasks/{task}/history")["events"] if one["cause"] == "granted"]
             expect([one.get("fromCheckpoint") for one in grants], [None, True])
+            expect(A("POST /workers/ada%40home/overload"), {"withoutRoom": 0, "note": None})
+            note = "1 task would move, but no agent has a free slot"
+            expect(A("POST /workers/bob/drain"), {"withoutRoom": 1, "note": note})
+            expect(worker("bob"), {"withoutRoom": 1, "note": None})
+            expect(TRIO.baton("agent", "overload", "bob").splitlines()[1:], [note])
+            expect(TRIO.rows("agent", "drain", "bob")[0], {"without_room": 1})
             A(f"POST /tasks/{task}/cancel")
         events.until(event="agent", change="down", worker="bob")
         expect({event["kind"] for event in A("GET /events/past?stream=heartbeat")["events"]}, {"agent"})

@@ -173,6 +173,27 @@ TEST_CASE("an overloaded agent gives up tasks of low priority, two at a time; a 
   CHECK(w.beat(1).hand_over == std::vector{claims[0].token});
 }
 
+TEST_CASE("an agent counts the tasks that would move but find no free slot") {
+  AgentWorld w;
+  w.join(1, 8);
+  for (const std::uint32_t priority : {6U, 5U, 1U, 2U}) w.run(priority);
+  w.add(w.m, {.priority = 1});  // has no checkpoint
+  const auto without_room = [&] { return w.agent(1).agent.value().without_room; };
+  CHECK(without_room() == 0);
+  REQUIRE(w.order(1, AgentAction::kOverload).ok());
+  CHECK(without_room() == 3);
+  REQUIRE(w.join(AgentWorld::attach_of(2), "other").ok());
+  CHECK(without_room() == 3);
+  w.join(3, 1);
+  CHECK(without_room() == 2);
+  CHECK(w.beat(1).hand_over.size() == 1);
+  CHECK(without_room() == 2);
+  REQUIRE(w.order(1, AgentAction::kDrain).ok());
+  CHECK(without_room() == 3);
+  w.join(4, 3);
+  CHECK(without_room() == 0);  // although none of them has been asked for yet
+}
+
 TEST_CASE("a task that overloads its new agent stays there for 30 s") {
   Migrating w;
   w.act_as_holder(OperationKind::kHandOver, w.claim);
