@@ -191,6 +191,7 @@ struct ConsumerInfo {
   std::vector<HeldTask> held;  // The 16 oldest claims.
   Millis silent{0};            // Lease time since its last sign of life.
   std::optional<AgentInfo> agent = {};
+  bool has_left = false;  // It ended its session itself, and was not lost.
 };
 
 struct ConsumerPage {

@@ -220,6 +220,10 @@ SimpleOutcome apply_end_wait(Work& work, Sender sender, const SessionEndWait& co
 SimpleOutcome apply_closed(Work& work, Sender sender, const SessionClosed& command) {
   const Attached attached = find_attached(work.tables, sender, command.session, command.conn_epoch);
   if (!attached.status.ok()) return {attached.status};
+  // A repeated command finds no lines, because the first one has ended them.
+  Session& session = work.tables.sessions.edit(attached.slot);
+  if (work.since(Rules::k6) && session.connected)
+    session.has_left = session.lines.empty() && session.claims.empty();
   end_lines(work.tables, attached.slot);
   set_connected(work, attached.slot, false);
   return {};

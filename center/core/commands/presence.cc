@@ -25,6 +25,7 @@ void set_connected(Work& work, std::uint32_t slot, bool connected) {
   if (!work.since(Rules::k5)) return;
   Session& session = work.tables.sessions.edit(slot);
   session.connected = connected;
+  if (connected) session.has_left = false;
   session.consumes |= !session.bearer;
   tell_if_changed(work, slot);
 }

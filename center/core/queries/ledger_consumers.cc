@@ -52,8 +52,9 @@ ConsumerInfo consumer_view(const Tables& tables, const Session& session, RoomSur
                          task.lease_left, task.name, task.type, task.priority, task.percent,
                          task.progress, task.migrating, task.migrating_to});
   });
-  if (const Agent* agent = tables.agents.of(session))
-    view.agent = agent_info(tables, *agent, survey);
+  const Agent* agent = tables.agents.of(session);
+  if (agent != nullptr) view.agent = agent_info(tables, *agent, survey);
+  view.has_left = agent != nullptr ? agent->has_left : session.has_left;
   return view;
 }
 

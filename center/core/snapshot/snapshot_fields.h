@@ -276,6 +276,7 @@ void fields(Archive& ar, SessionItem& item, Session& s) {
   if (!ar.since(Rules::k5)) return;
   ar(s.bearer), ar(s.connected), ar(s.consumes), ar(s.present), ar(s.listed_until_ms);
   ar(s.of_agent), ar(s.window);
+  if (ar.since(Rules::k6)) ar(s.has_left);
 }
 
 template <class Archive>

@@ -31,6 +31,8 @@ struct Session {
   OperationOutcomes outcomes;
   HeldClaims claims;
   bool bearer = false;  // any bearer session may act on its claims, given task and token
+  // Since Rules::k6: it closed its connection when it had no line and no claim. Only lists read it.
+  bool has_left = false;
   // Maintained by presence.h.
   bool connected = false;  // the connection has not closed, and its manager has not restarted
   bool consumes = false;   // false for a bearer session that never asked for tasks

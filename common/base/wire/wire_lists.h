@@ -253,6 +253,7 @@ client::ConsumerInfo consumer_info_from_wire(const Message& wire) {
                          held.percent(), held.progress(), held.migrating(), held.migrating_to()});
   }
   info.silent = Millis(wire.silent_ms());
+  info.has_left = wire.has_left();
   if (wire.has_agent()) info.agent = agent_info_from_wire(wire.agent());
   return info;
 }
@@ -281,6 +282,7 @@ void to_wire(const client::ConsumerInfo& info, Message* out) {
     item->set_migrating_to(held.migrating_to);
   }
   out->set_silent_ms(info.silent.count());
+  out->set_has_left(info.has_left);
   if (info.agent) to_wire(*info.agent, out->mutable_agent());
 }
 

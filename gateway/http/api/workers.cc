@@ -71,6 +71,7 @@ JsonWriter& write_consumer(JsonWriter& json, const client::ConsumerInfo& worker)
       .text("protocol", worker.bearer ? "http" : "native")
       .number("claims", worker.claims)
       .seconds("silentFor", worker.silent);
+  if (worker.has_left) json.flag("left", true);
   write_words(json, "queues", worker.queues);
   json.list("tasks");
   for (const client::HeldTask& task : worker.held) {

@@ -3,6 +3,7 @@
 import gzip
 import json
 import re
+import subprocess
 import unittest
 from typing import Any
 
@@ -428,10 +429,31 @@ def agents_are_shown_and_steered_and_their_tasks_migrate() -> None:
             A(f"POST /tasks/{task}/cancel")
         events.until(event="agent", change="down", worker="bob")
         expect({event["kind"] for event in A("GET /events/past?stream=heartbeat")["events"]}, {"agent"})
-        expect(worker("bob"), {"status": "OFFLINE", "freeSlots": 0})
+        expect(worker("bob"), {"status": "OFFLINE", "freeSlots": 0, "left": True})
         for verb in ("drain", "overload", "recover"):
             assert "offline" in A(f"POST /workers/bob/{verb}", status=409)["detail"]
         expect(A("POST /workers/ada%40home/drain"), {"status": "DRAINING"})
+
+
+def a_worker_that_ended_has_left_and_a_killed_one_has_not() -> None:
+    def native() -> dict[str, Any]:
+        return {one["workerId"]: one for one in B("GET /workers?limit=1000")["workers"] if one["protocol"] == "native"}
+
+    def await_new(known: dict[str, Any], what: str, **wanted: Any) -> Any:
+        return await_condition(lambda: [one for key, one in native().items() if key not in known and wanted.items() <= one.items()],
+                               60, what)[0]
+
+    known = native()
+    A.make("ending")
+    TRIO.consume("ending", 1)
+    expect(await_new(known, "the consumer has ended", state="away"), {"left": True})
+    known = native()
+    with subprocess.Popen(TRIO.command("consume", "-q", "ending")) as consumer:
+        try:
+            expect(await_new(known, "the consumer waits", queues=["ending"]), {"left": None})
+        finally:
+            consumer.kill()
+    expect(await_new(known, "the consumer is lost", state="away"), {"left": None})
 
 
 def the_cluster_is_shown_and_a_lost_manager_removed() -> None:
@@ -593,6 +615,7 @@ with Trio(managers=2, http=True) as TRIO:
         the_past_of_a_queue_and_of_the_cluster_is_remembered,
         a_delayed_task_is_run_now,
         agents_are_shown_and_steered_and_their_tasks_migrate,
+        a_worker_that_ended_has_left_and_a_killed_one_has_not,
         the_cluster_is_shown_and_a_lost_manager_removed,
         a_log_is_read_in_pages_and_as_events,
         an_event_source_stops_after_a_log_without_output,

@@ -98,7 +98,7 @@ TEST_CASE("a task is looked up by its id, whatever became of it") {
 TEST_CASE("a task has the duration of its current attempt, and from level 6 that of its last") {
   const Rules rules = GENERATE(Rules::k5, Rules::k6);
   LedgerDriver world(rules);
-  world.lead(1, Millis(0), world.wall());
+  world.lead(1, Millis(1), world.wall());
   const TestManager m = world.manager(1);
   const TaskId task = world.add(m);
   const auto duration = [&] { return world.view(task).duration.value_or(Millis(-1)).count(); };
@@ -128,6 +128,37 @@ TEST_CASE("a task has the duration of its current attempt, and from level 6 that
   REQUIRE(world.view(task).queue == "q");
   CHECK(world.view(task).after(Millis(50)).duration.value_or(Millis(-1)).count() ==
         (rules == Rules::k6 ? 44 : -1));
+}
+
+TEST_CASE("a consumer has left if it closes without a line or a claim") {
+  LedgerDriver world;
+  const TestManager m = world.manager(1);
+  world.attach(m, 1);
+  world.demand(m, 1, 1);
+  const auto end_wait = [&] {
+    const SessionEndWait end{session_of(1), ConnEpoch(1), LineId(1)};
+    REQUIRE(world.tell(m.incarnation, end).ok());
+  };
+  const auto has_left = [&] {
+    return world.ledger().list_consumers("", 9).value().consumers.at(0).has_left;
+  };
+  bool in_order = false;
+  SECTION("it dies while it waits") {}
+  SECTION("it dies at its last task") {
+    world.create(m, 1);
+    end_wait();
+  }
+  SECTION("it ends in order") {
+    end_wait();
+    in_order = true;
+  }
+  CHECK_FALSE(has_left());
+  for (int copy = 0; copy < 2; ++copy)
+    REQUIRE(world.tell(m.incarnation, SessionClosed{session_of(1), ConnEpoch(1)}).ok());
+  world.restart();
+  CHECK(has_left() == in_order);
+  world.attach(m, 1, 2);
+  CHECK_FALSE(has_left());
 }
 
 }  // namespace lists_test
