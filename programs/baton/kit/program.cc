@@ -302,6 +302,10 @@ int Program::take_words_behind_dashes(int argc, char** argv) {
 
 int Program::run(int argc, char** argv) {
   hold_standard_files();
+  if (argc <= 1) {
+    print_message_lines("error: a verb is required\n\n" + app_.help());
+    return kUsageError;
+  }
   try {
     parse_arguments(app_, take_words_behind_dashes(argc, argv), argv);
   } catch (const CLI::Success& success) {  // --help, --version

@@ -163,6 +163,7 @@ def wrong_usage_is_exit_code_2_with_a_hint():
         expect((code, out), (2, ""))
         assert err.startswith("error: ") and "--help" in err, err
     expect("did you mean 'produce'" in run("prodcue")[2], True)
+    expect(run()[2], "error: a verb is required\n\n" + run("--help")[1])
 
 
 def help_and_version_need_no_cluster():
