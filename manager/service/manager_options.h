@@ -18,8 +18,9 @@ struct ManagerOptions {
   Address listen{"127.0.0.1", kManagerPortDefault};
   std::vector<Address> centers;
   std::string data;  // The data directory. It is created if missing.
-  // If empty, the stored name is used, or at the first start the manager's address.
+  // If empty, the stored name is used, or at the first start `name_default`.
   std::string name;
+  std::string name_default;          // If empty, the manager's address.
   std::optional<Address> advertise;  // If unset, see own_address.h.
   std::size_t connections_max = 10'000;
   std::size_t handshakes_max = 1024;  // Unfinished handshakes, in addition to connections_max.

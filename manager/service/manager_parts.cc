@@ -31,6 +31,10 @@ ProduceService::Options produce_options(const ManagerOptions& manager,
   return options;
 }
 
+const std::string& name_of(const ManagerOptions& options, const ShardLogs& logs) {
+  return options.name.empty() && logs.identity().name.empty() ? options.name_default : options.name;
+}
+
 }  // namespace
 
 ManagerParts::ManagerParts(ServiceContext& shared, Transport& transport, ShardLogs& shard_logs,
@@ -39,7 +43,7 @@ ManagerParts::ManagerParts(ServiceContext& shared, Transport& transport, ShardLo
     : context(shared),
       logs(shard_logs),
       fail(std::move(on_failed)),
-      identity(context.logger, logs, members, options.name, options.advertise),
+      identity(context.logger, logs, members, name_of(options, logs), options.advertise),
       dispatcher(context, server_options(options), services()),
       link(context, transport, logs, options.centers, context.random.next(), link_events()),
       registrar(context, link, logs, registrar_events()),

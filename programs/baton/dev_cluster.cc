@@ -126,8 +126,7 @@ Status DevCluster::open_manager(const DevOptions& options, std::size_t number,
                             : static_cast<std::uint16_t>(options.manager_port + number - 1);
   manager.centers = {center()};
   manager.data = options.data + "/" + name;
-  // The default name is the address, which would change with every run.
-  if (options.manager_port == 0) manager.name = name;
+  manager.name_default = std::string(1, static_cast<char>('A' + number - 1));
   std::optional<DoorFlags> door;
   if (options.serves_http && number == 1) {
     door = door_at(manager_http_of(options),

@@ -10,7 +10,7 @@ import tempfile
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
-from trio import BIN, run_cases  # noqa: E402  (the path must be set first)
+from trio import BIN, Trio, await_condition, run_cases  # noqa: E402  (the path must be set first)
 from watched import check_log
 
 
@@ -29,6 +29,13 @@ class Dev:
                               check=False, env=self.environment)
         assert done.returncode == 0, f"{arguments}: {done}"
         return done.stdout
+
+    def names(self, noun, count):
+        """Of the managers or agents, once there are `count`."""
+        def listed():
+            return [json.loads(line)["name"] for line in self.baton(noun, "ls", "-o", "jsonl").splitlines()]
+        await_condition(lambda: len(listed()) == count, 60, f"{count} {noun}s")
+        return sorted(listed())
 
     def stop(self, number=signal.SIGINT):
         assert self.process.poll() is None, f"it has ended unasked: {self.process.communicate()}"
@@ -50,6 +57,7 @@ def a_cluster_in_one_process_works_and_leaves_nothing():
     dev = Dev()
     expect(len(dev.environment["BATON_MANAGER"].split(",")), 3)
     expect(len(dev.left_over()), 1)
+    expect(dev.names("manager", 3), ["A", "B", "C"])
     dev.baton("produce", "-q", "demo", stdin="a\nb\n")
     expect(dev.baton("consume", "-q", "demo", "-n", "2", "--wait", "30s"), "a\nb\n")
     said = dev.stop()
@@ -66,6 +74,18 @@ def its_data_is_kept_when_a_folder_is_given():
         second = Dev("--managers", "1", "--data", data)
         expect(second.baton("consume", "-q", "kept", "-n", "1", "--wait", "30s"), "a\n")
         second.stop()
+
+
+def a_manager_keeps_the_name_that_its_folder_has():
+    with Trio(managers=1) as trio:
+        trio.produce("kept", ["a"])
+        trio.managers[0].kill()
+        trio.center.kill()
+        trio.managers[0].data.rename(trio.folder / "manager-1")
+        dev = Dev("--managers", "2", "--data", trio.folder)
+        expect(dev.names("manager", 2), ["B", "m1"])
+        expect(dev.baton("consume", "-q", "kept", "-n", "1", "--wait", "30s"), "a\n")
+        dev.stop()
 
 
 def a_folder_in_use_is_refused_with_one_sentence():
@@ -91,4 +111,5 @@ def a_bench_of_its_own_leaves_nothing():
 
 if __name__ == "__main__":
     run_cases([a_cluster_in_one_process_works_and_leaves_nothing, its_data_is_kept_when_a_folder_is_given,
-               a_folder_in_use_is_refused_with_one_sentence, a_bench_of_its_own_leaves_nothing])
+               a_manager_keeps_the_name_that_its_folder_has, a_folder_in_use_is_refused_with_one_sentence,
+               a_bench_of_its_own_leaves_nothing])
