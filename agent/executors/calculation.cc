@@ -46,7 +46,7 @@ Result<NamedOperation> operation_named(const nlohmann::json& name) {
 
 }  // namespace
 
-Result<Calculation> parse_calculation(std::string_view payload) {
+Result<Calculation> parse_calculation(std::string_view payload, Millis duration) {
   BATON_ASSIGN_OR_RETURN(const std::string text, plain_text(payload));
   nlohmann::json object = nlohmann::json::parse(text, nullptr, false);
   if (!object.is_object() || !object.contains("operation"))
@@ -54,6 +54,7 @@ Result<Calculation> parse_calculation(std::string_view payload) {
   Calculation calculation;
   BATON_ASSIGN_OR_RETURN(const NamedOperation named, operation_named(object["operation"]));
   calculation.operation = named.apply;
+  calculation.duration = duration;
 
   const nlohmann::json& values = object["values"];
   const Status wrong = refusal("'values' must be a list of 1 to 10,000 numbers");

@@ -28,7 +28,8 @@ struct Calculation {
 };
 
 // Returns invalid_argument with the cause if the payload is malformed or has no finite result.
-Result<Calculation> parse_calculation(std::string_view payload);
+// `duration` is for a payload without "seconds".
+Result<Calculation> parse_calculation(std::string_view payload, Millis duration = {});
 // Returns a JSON number: "150", "0.3".
 std::string number_text(Number number);
 

@@ -110,10 +110,10 @@ class Computation {
 
 }  // namespace
 
-int compute_main() {
+int compute_main(const char* argument) {
   ::prctl(PR_SET_NAME, kComputeProgram);
-  const auto calculation =
-      parse_calculation(std::string(std::istreambuf_iterator<char>(std::cin), {}));
+  const auto calculation = parse_calculation(
+      std::string(std::istreambuf_iterator<char>(std::cin), {}), Millis(std::atoll(argument)));
   if (!calculation.ok()) {
     std::cerr << calculation.status().message() << '\n';
     return 2;

@@ -7,6 +7,7 @@ namespace baton::agent {
 // When `baton` is started under this name, it runs compute_main().
 inline constexpr char kComputeProgram[] = "task-compute";
 
-int compute_main();
+// Its one argument is the duration of a calculation that names none, in milliseconds.
+int compute_main(const char* argument);
 
 }  // namespace baton::agent

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "common/base/status.h"
+#include "common/base/time.h"
 
 namespace baton::agent {
 
@@ -31,8 +32,10 @@ class Executor {
 
 // What the operator has configured.
 struct ExecutorSettings {
-  std::string search_path = {};  // The PATH of the tasks.
-  std::string command = {};      // --exec
+  std::string search_path = {};                 // The PATH of the tasks.
+  std::string command = {};                     // --exec
+  std::vector<std::string> command_types = {};  // --exec-type
+  Millis compute_time{0};                       // --compute-time
 };
 
 using MadeExecutor = Result<std::shared_ptr<const Executor>>;

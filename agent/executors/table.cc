@@ -34,7 +34,7 @@ bool same_word(const std::string& one, const std::string& other) {
 Result<ExecutorTable> ExecutorTable::make(const std::vector<std::string>& allowed,
                                           const ExecutorSettings& settings) {
   std::set<std::string> wanted;
-  if (!settings.command.empty()) wanted.insert("exec");
+  if (!settings.command.empty() || !settings.command_types.empty()) wanted.insert("exec");
   for (const std::string& word : allowed) {
     const auto* found = std::ranges::find_if(kExecutors, [&](const ExecutorRow& row) {
       return same_word(word, row.name) || same_word(word, row.type);
@@ -52,6 +52,13 @@ Result<ExecutorTable> ExecutorTable::make(const std::vector<std::string>& allowe
     } else if (wanted.contains(row.name)) {
       return Status(ErrorCode::kInvalidArgument, made.status().message());
     }
+  }
+  for (const std::string& type : settings.command_types) {
+    for (const ExecutorRow& row : kExecutors) {
+      if (row.make != make_exec && same_word(type, row.type))
+        return Status(ErrorCode::kInvalidArgument, "'" + type + "' has an executor of its own");
+    }
+    if (table.find(type) == nullptr) table.by_type_.emplace(type, table.by_type_.at("EXEC"));
   }
   return table;
 }

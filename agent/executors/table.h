@@ -13,7 +13,8 @@ namespace baton::agent {
 class ExecutorTable {
  public:
   // `allowed` has names or types, in any letter case; if it is empty, all that work here are used.
-  // A command always allows "exec". Returns invalid_argument if one is unknown or cannot work here.
+  // A command always allows "exec". Returns invalid_argument if one is unknown or cannot work here,
+  // or if a type of the command belongs to another executor.
   static Result<ExecutorTable> make(const std::vector<std::string>& allowed,
                                     const ExecutorSettings& settings);
   // Returns "shell, python, ...".

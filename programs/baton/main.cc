@@ -27,8 +27,8 @@ constexpr Verb kVerbs[] = {
 }  // namespace
 
 int main(int argc, char** argv) {
-  if (argc == 1 && std::string_view(argv[0]) == baton::agent::kComputeProgram)
-    return baton::agent::compute_main();
+  if (argc == 2 && std::string_view(argv[0]) == baton::agent::kComputeProgram)
+    return baton::agent::compute_main(argv[1]);
   Program program;
   // Describing all verbs to the parser is a large part of a short command.
   const std::string_view first = argc > 1 ? argv[1] : "";

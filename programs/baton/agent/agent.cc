@@ -30,7 +30,7 @@ struct AgentFlags : AgentSetup {
   std::vector<std::string> queues;
   std::vector<std::string> allowed;
   std::vector<std::string> variables;
-  std::string command;
+  agent::ExecutorSettings executors;
   Millis drain_value{0};
   const CLI::App* verb = nullptr;
 };
@@ -66,9 +66,13 @@ Status complete_setup(AgentFlags& flags) {
   host.environment = environment.value();
   if (flags.verb->count("--allow") > 0 && flags.allowed.empty())
     return {ErrorCode::kInvalidArgument, "--allow: the list is empty"};
-  const auto executors =
-      agent::ExecutorTable::make(flags.allowed, {host.environment.at("PATH"), flags.command});
-  if (!executors.ok()) return of_flag("--allow", executors.status());
+  if (flags.executors.compute_time > std::chrono::hours(24))
+    return {ErrorCode::kInvalidArgument, "--compute-time: at most 24h"};
+  flags.executors.search_path = host.environment.at("PATH");
+  const auto executors = agent::ExecutorTable::make(flags.allowed, flags.executors);
+  if (!executors.ok())
+    return of_flag(flags.executors.command_types.empty() ? "--allow" : "--allow or --exec-type",
+                   executors.status());
   host.executors = executors.value();
   flags.agent.profile.slots = host.slots;
   flags.agent.profile.types = host.executors.types();
@@ -92,9 +96,14 @@ void add_profile_flags(CLI::App& verb, AgentFlags& flags) {
                 "the executors to use, of " + agent::ExecutorTable::names() +
                     "\n(default: all that work here)")
       ->type_name("NAME[,NAME...]");
-  verb.add_option("--exec", flags.command,
+  verb.add_option("--exec", flags.executors.command,
                   "run `sh -c CMD` on tasks of type EXEC or without a type")
       ->type_name("CMD");
+  add_list_flag(verb, "--exec-type", flags.executors.command_types,
+                "run that command on tasks of these types too")
+      ->type_name("TYPE[,TYPE...]");
+  add_duration_flag(verb, "--compute-time", flags.executors.compute_time,
+                    "how long a COMPUTE task without \"seconds\" takes, so that it can be watched");
   add_result_type_flag(verb, flags.agent.result_type);
   add_dead_on_flag(verb, flags.host.dead_on);
   verb.add_option("--env", flags.variables, "pass a variable to the tasks; may be repeated")

@@ -44,6 +44,23 @@ TEST_CASE("an agent serves the types that are allowed and can work") {
   CHECK(table.find("SHELL") == nullptr);
 }
 
+TEST_CASE("the command serves further types, but none of another executor") {
+  const auto table =
+      ExecutorTable::make({"exec"}, {.command = "cat", .command_types = {"mail", "Mail", "exec"}})
+          .value();
+  CHECK(table.types() == Words{"", "EXEC", "mail"});
+  CHECK(table.find("MAIL") == table.find("EXEC"));
+  CHECK_FALSE(ExecutorTable::make({}, {.command_types = {"mail"}}).ok());
+  CHECK_FALSE(ExecutorTable::make({"exec"}, {.command = "cat", .command_types = {"shell"}}).ok());
+}
+
+TEST_CASE("a calculation takes the agent's time only if it names none") {
+  const std::string sum = R"({"operation":"addition","values":[1])";
+  CHECK(parse_calculation(sum + "}").value().duration == Millis(0));
+  CHECK(parse_calculation(sum + "}", Millis(7)).value().duration == Millis(7));
+  CHECK(parse_calculation(sum + R"(,"seconds":0})", Millis(7)).value().duration == Millis(0));
+}
+
 TEST_CASE("a script is read as editors save it") {
   CHECK(parse_script("\xEF\xBB\xBFls\r\nid\r").value().text == "ls\nid");
   CHECK(parse_script("\xFF\xFEl\0s\0\r\0\n\0"s).value().text == "ls\n");
