@@ -3,10 +3,13 @@
 #include <memory>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "agent/exec/temporary_folder.h"
 #include "common/base/messages.h"
+#include "common/base/status_macros.h"
 #include "common/daemon/flags.h"
+#include "programs/baton/dev_agents.h"
 #include "programs/baton/dev_cluster.h"
 #include "programs/baton/kit/program.h"
 
@@ -15,6 +18,7 @@ namespace {
 
 struct DevFlags {
   DevOptions cluster;
+  std::size_t agents = 0;
   int port_base = -1;  // -1 if the flag is not given.
   bool verbose = false;
   bool insecure = false;
@@ -75,11 +79,31 @@ class DevCommand {
       return runtime_.finish(1);
     }
     cluster_ = std::move(opened).value();
+    if (const Status started = start_agents(); !started.ok()) {
+      print_error(started.message());
+      return runtime_.finish(1);
+    }
     runtime_.set_on_interrupt([this](int) { stop(); });
     say_how_to_talk();
   }
 
  private:
+  Status start_agents() {
+    if (flags_.agents > 0) agents_ = std::make_unique<DevAgents>(runtime_.loop());
+    const std::vector<Address> managers = cluster_->managers();
+    const char* level = flags_.cluster.log_level == LogLevel::kInfo ? "info" : "warn";
+    for (std::size_t number = 1; number <= flags_.agents; ++number) {
+      const std::string name = "worker-" + std::to_string(number);
+      // One each, to spread them: the managers end together anyway.
+      const Address& manager = managers[(number - 1) % managers.size()];
+      const std::vector<std::string> flags{"--manager",   manager.to_string(),
+                                           "--work-dir",  flags_.cluster.data + "/" + name,
+                                           "--log-level", level};
+      BATON_RETURN_IF_ERROR(agents_->start(name, flags));
+    }
+    return {};
+  }
+
   void say_how_to_talk() {
     const std::string managers = joined(cluster_->managers());
     runtime_.out().write_line("BATON_MANAGER=" + managers);
@@ -89,6 +113,9 @@ class DevCommand {
     if (const auto door = cluster_->http()) print_message("Page and REST API: " + url_of(*door));
     if (const auto center = cluster_->center_http())
       print_message("Metrics of the cluster: " + url_of(*center) + "metrics");
+    if (agents_)
+      print_message("Workers for the queue `default`: " + std::to_string(flags_.agents) +
+                    ". They run any script that is sent to them, as you.");
     print_message("Data: " + flags_.cluster.data + (temporary_ ? " (removed at the end)" : "") +
                   ". Ctrl-C stops it.");
     const bool usual = cluster_->managers().front().port == kManagerPortDefault;
@@ -100,13 +127,15 @@ class DevCommand {
 
   void stop() {
     print_message("stopping");
-    cluster_->drain([this] { runtime_.finish(0); });
+    const auto drain = [this] { cluster_->drain([this] { runtime_.finish(0); }); };
+    agents_ ? agents_->stop(drain) : drain();
   }
 
   Runtime& runtime_;
   DevFlags flags_;
   std::unique_ptr<exec::TemporaryFolder> temporary_;
   std::unique_ptr<DevCluster> cluster_;
+  std::unique_ptr<DevAgents> agents_;  // Null without --agents.
 };
 
 }  // namespace
@@ -119,6 +148,7 @@ void add_dev(Program& program) {
        .summary = "Run a center and managers in this process, on loopback, for local development.",
        .examples = "  baton dev                              center 10000, managers 7101 to 7103, "
                    "data thrown away\n"
+                   "  baton dev --agents 3                   with workers for the queue `default`\n"
                    "  baton dev --data ~/baton --managers 1  keeps its data\n"
                    "  baton dev --port-base 0                any free ports; prints "
                    "BATON_MANAGER=... on stdout",
@@ -139,6 +169,11 @@ void add_dev(Program& program) {
       });
   command.add_option("--managers", flags->cluster.managers, "number of managers")
       ->check(CLI::Range(1, 16))
+      ->capture_default_str();
+  command
+      .add_option("--agents", flags->agents,
+                  "number of workers for the queue `default`; they run any script, as you")
+      ->check(CLI::Range(0, 16))
       ->capture_default_str();
   command
       .add_option("--data", flags->cluster.data,

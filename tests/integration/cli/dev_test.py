@@ -7,6 +7,7 @@ import signal
 import subprocess
 import sys
 import tempfile
+from contextlib import suppress
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
@@ -88,6 +89,51 @@ def a_manager_keeps_the_name_that_its_folder_has():
         dev.stop()
 
 
+def processes_with(words):
+    """Those that have `words` in their command line or their environment."""
+    found = []
+    for process in Path("/proc").glob("[0-9]*"):
+        with suppress(OSError):
+            if words.encode() in (process / "cmdline").read_bytes() + (process / "environ").read_bytes():
+                found.append(int(process.name))
+    return found
+
+
+def start_endless_task(dev):
+    task = dev.baton("produce", "-q", "default", "--type", "SHELL", stdin="echo begun; exec tail -f /dev/null\n").strip()
+    await_condition(lambda: "begun" in dev.baton("task", "logs", task), 60, "the task runs")
+    return task
+
+
+def its_agents_work_and_give_their_tasks_back_at_the_end():
+    with tempfile.TemporaryDirectory(prefix="baton-test-") as data:
+        dev = Dev("--managers", "2", "--agents", "2", "--data", data)
+        expect(dev.names("agent", 2), ["worker-1", "worker-2"])
+        expect({json.loads(line)["manager"] for line in dev.baton("agent", "ls", "-o", "jsonl").splitlines()}, {"A", "B"})
+        task = start_endless_task(dev)
+        assert "without a type" in dev.baton("produce", "-q", "default", "--wait", "60s", stdin="without a type\n")
+        said = dev.stop()
+        assert "has ended" not in said and "WARN" not in said, said
+        expect(processes_with(data), [])
+        again = Dev("--managers", "2", "--data", data)
+        expect(json.loads(again.baton("task", "show", task, "-o", "jsonl"))["state"], "ready")
+        again.stop()
+
+
+def it_outlives_an_agent_but_no_agent_or_task_outlives_it():
+    dev = Dev("--managers", "1", "--agents", "2")
+    dev.names("agent", 2)
+    first = Path(f"/proc/{dev.process.pid}/task/{dev.process.pid}/children").read_text().split()[0]
+    os.kill(int(first), signal.SIGKILL)
+    assert "worker-1 has ended\n" in dev.process.stderr
+    await_condition(lambda: "offline" in dev.baton("agent", "ls").lower(), 60, "the center has noticed")
+    start_endless_task(dev)
+    assert len(processes_with(dev.scratch.name)) > 2
+    dev.process.kill()
+    await_condition(lambda: not processes_with(dev.scratch.name), 30, "nothing is left running")
+    check_log("baton dev", dev.process.stderr.read())
+
+
 def a_folder_in_use_is_refused_with_one_sentence():
     with tempfile.TemporaryDirectory(prefix="baton-test-") as data:
         first = Dev("--managers", "1", "--data", data)
@@ -111,5 +157,6 @@ def a_bench_of_its_own_leaves_nothing():
 
 if __name__ == "__main__":
     run_cases([a_cluster_in_one_process_works_and_leaves_nothing, its_data_is_kept_when_a_folder_is_given,
-               a_manager_keeps_the_name_that_its_folder_has, a_folder_in_use_is_refused_with_one_sentence,
+               a_manager_keeps_the_name_that_its_folder_has, its_agents_work_and_give_their_tasks_back_at_the_end,
+               it_outlives_an_agent_but_no_agent_or_task_outlives_it, a_folder_in_use_is_refused_with_one_sentence,
                a_bench_of_its_own_leaves_nothing])
