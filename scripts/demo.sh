@@ -13,10 +13,11 @@
 #   scripts/demo.sh stop                  ends everything and deletes its tasks
 #
 # The workers run any script that is sent to them, as you, and every user of this machine can send one.
+# A task without a type, or of type mail, takes 3 s and returns its payload.
 #
 #   BATON_DEMO_DIR       data and logs; default ~/.local/state/baton-demo
 #   BATON_DEMO_PORT      the page's port; default 8080, or the next free one. With another, the daemons take any ports
-#   BATON_DEMO_SECONDS   how long a task takes; default 20
+#   BATON_DEMO_SECONDS   how long a task takes, also a calculation without "seconds"; default 20
 #   BATON_BIN            a folder of binaries to use instead of building
 set -euo pipefail
 if [[ $# == 0 || "$1" == help || " $* " == *" -h "* || " $* " == *" --help "* ]]; then

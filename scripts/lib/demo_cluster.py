@@ -16,7 +16,9 @@ from typing import Any
 MANAGERS = ("A", "B", "C")
 WORKERS = ("worker-1", "worker-2", "worker-3")
 PROCESSES = ("center", *MANAGERS, *WORKERS)
-SLOTS = 3
+SLOTS = 5  # two workers have room for the ten tasks of an exercise, so those of the third can move
+# For tasks that bring no program: three steps to watch, and the payload as the result.
+PRETEND_WORK = 'for n in 1 2 3; do echo "$((n * 25)) step $n of 3" > "$BATON_PROGRESS_FILE"; sleep 1; done; cat'
 PATIENCE = 60  # seconds
 
 
@@ -38,6 +40,10 @@ def number_from(variable: str, default: int, highest: int) -> int:
     if not re.fullmatch(r"[0-9]{1,9}", text) or int(text) > highest:
         raise DemoError(f"{variable} must be a number from 0 to {highest}, not '{text}'")
     return int(text)
+
+
+def task_seconds() -> int:
+    return number_from("BATON_DEMO_SECONDS", 20, 3600)
 
 
 def birth_of(pid: int) -> str | None:
@@ -113,7 +119,9 @@ class Cluster:
     def command_of(self, name: str) -> list[str]:
         data = str(self.folder / name)
         if name in WORKERS:
-            return self.command("agent", "--name", name, "--slots", SLOTS, "--work-dir", data, "--drain", "1s", first=WORKERS.index(name))
+            return self.command("agent", "--name", name, "--slots", SLOTS, "--work-dir", data, "--drain", "1s",
+                                "--exec", PRETEND_WORK, "--exec-type", "mail", "--compute-time", f"{task_seconds()}s",
+                                first=WORKERS.index(name))
         page_port = number_from("BATON_DEMO_PORT", 8080, 65535)
         center_port, metrics_port, manager_port = (10000, 10100, 7101) if page_port == 8080 else (0, 0, 0)
         # A restarted daemon keeps its address, because the others know it.

@@ -1,7 +1,7 @@
 """The kinds of tasks that the demonstration creates."""
 import json
 
-from demo_cluster import Cluster, number_from
+from demo_cluster import Cluster, task_seconds
 
 VALUES = [10, 20, 30, 40, 50]
 SHELL = r"""step=$(cat "$BATON_CHECKPOINT_FILE" 2>/dev/null || echo 0)
@@ -30,7 +30,7 @@ print(squares)
 
 def kinds() -> dict[str, tuple[str, object]]:
     """The type and payload of each kind."""
-    seconds = number_from("BATON_DEMO_SECONDS", 20, 3600)
+    seconds = task_seconds()
     return {
         **{name: ("COMPUTE", {"operation": name, "values": VALUES, "seconds": seconds})
            for name in ("addition", "multiplication", "average")},

@@ -6,6 +6,7 @@ import re
 import signal
 import socket
 import subprocess
+import urllib.request
 from typing import Any
 
 from own_demo import ALL, DEMO, demo, own_demo, processes_in, step
@@ -39,6 +40,25 @@ def fifteen_tasks_outlive_all_three_workers() -> None:
         assert causes.count("ack") == 15 and "expired" in causes, causes
         demo("stop", ends=ALL)
         await_condition(lambda: not processes_in(folder), 20, "nothing is left running")
+
+
+def ten_tasks_leave_room_for_the_low_priorities_of_an_overloaded_worker() -> None:
+    def priorities_on(worker: str) -> list[int]:
+        held = next(agent["tasks"] for agent in rows("agent", "ls") if agent["name"] == worker)
+        return sorted(priority_of[task] for task in held)
+
+    with own_demo(seconds=0):
+        demo("start")
+        # These outlast the test on any machine.
+        priority_of = {demo("create-task", "long").strip(): priority for priority in range(1, 11)}
+        await_condition(lambda: rows("queue", "ls")[0]["claimed"] == 10, 60, "all ten run")
+        before = priorities_on("worker-2")
+        assert before[0] <= 5 < before[-1], before
+        api = re.search(r"API=(\S+)", demo("env")).group(1)
+        with urllib.request.urlopen(urllib.request.Request(f"{api}/workers/worker-2/overload", method="POST"), timeout=60) as answer:
+            assert "note" not in json.load(answer)
+        await_condition(lambda: priorities_on("worker-2") == [high for high in before if high > 5], 60, "the low ones have left")
+        assert sorted(sum(map(priorities_on, ("worker-1", "worker-2", "worker-3")), [])) == [*range(1, 11)]
 
 
 def two_starts_at_a_taken_port_make_one_cluster_that_runs_every_kind() -> None:
@@ -78,5 +98,6 @@ def mistakes_are_named_and_a_reused_pid_is_left_alone() -> None:
         assert "not running" in demo("stop") and stranger.poll() is None
 
 
-run_cases([fifteen_tasks_outlive_all_three_workers, two_starts_at_a_taken_port_make_one_cluster_that_runs_every_kind,
+run_cases([fifteen_tasks_outlive_all_three_workers, ten_tasks_leave_room_for_the_low_priorities_of_an_overloaded_worker,
+           two_starts_at_a_taken_port_make_one_cluster_that_runs_every_kind,
            ctrl_c_leaves_no_half_cluster_and_no_dead_worker, mistakes_are_named_and_a_reused_pid_is_left_alone])

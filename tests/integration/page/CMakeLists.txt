@@ -8,3 +8,4 @@ foreach(name live acting views agents)
   baton_add_script_test(NAME page_${name} SCRIPT run.py ARGUMENTS ${tools} ${name}.test)
   set_tests_properties(integration/page_${name} PROPERTIES RESOURCE_LOCK browser)
 endforeach()
+baton_add_script_test(NAME page_presets SCRIPT run.py ARGUMENTS ${tools} presets.test)  # mostly waits, so without the lock
