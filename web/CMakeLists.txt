@@ -14,7 +14,7 @@ add_custom_command(OUTPUT built BYPRODUCTS "${generated}"
           -P "${CMAKE_CURRENT_SOURCE_DIR}/build_page.cmake"
   COMMAND "${CMAKE_COMMAND}" -E touch built
   DEPENDS ${sources} .npmrc index.html package.json package-lock.json tsconfig.json vite.config.ts
-          build_page.cmake missing.html.in page_files.cc.in "${try_again}"
+          build_page.cmake missing.html.in page_files.cc.in ../docs/page.md "${try_again}"
   COMMENT "Building the page" VERBATIM)
 
 add_library(baton_page STATIC "${generated}" "${CMAKE_CURRENT_BINARY_DIR}/built")

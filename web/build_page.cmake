@@ -43,6 +43,8 @@ function(build_page)
   # Only now, since npm passes over the native parts of Vite in silence when it cannot fetch them.
   if(NOT missing)
     file(TOUCH "${installed}")
+    # The page links to its manual, which must work without the internet too.
+    file(COPY_FILE "${SOURCE}/../docs/page.md" "${WORK}/dist/docs.txt")
   endif()
   return(PROPAGATE missing)
 endfunction()
