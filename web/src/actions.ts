@@ -2,7 +2,7 @@
 // outcome. Reversible actions offer an undo instead of asking.
 import { signal } from "@preact/signals";
 import { actOnDead, actOnTasks, api, findTasks, type Query } from "./api/rest";
-import { ACTIONS, type Action, type AgentOrder, type DeadGroup, type State } from "./api/types";
+import { ACTIONS, type Action, type AgentOrder, type DeadGroup, type Settings, type State } from "./api/types";
 import { refreshAll } from "./live/poll";
 import { go, toTask } from "./route";
 import { asSentence, errorText, words } from "./words";
@@ -158,6 +158,28 @@ export const setStrategy = (queue: string, strategy: string, before: string): Pr
       text: words().queues.strategySet(queue, strategy),
       tone: "good",
       undo: () => setStrategy(queue, before, strategy),
+    };
+  });
+
+/** Kept tasks above these limits are dropped at once. For keepBytes, 0 is no limit. */
+function dropsKept(name: string, value: Settings[string], before: Settings): boolean {
+  const limit = (amount: unknown) => (name === "keepBytes" && Number(amount)) || Infinity;
+  if (name === "keepAge" || name === "keepCount") return Number(value) < Number(before[name]);
+  return limit(value) < limit(before[name]);
+}
+
+export const changeSettings = (queue: string, changes: Settings, before: Settings): Promise<boolean> =>
+  perform(words().acting.working, async () => {
+    const { settings } = words();
+    const drops = Object.entries(changes).some(([name, value]) => dropsKept(name, value, before));
+    if (drops && !(await ask({ title: settings.drop, text: settings.dropMeans, label: settings.save })))
+      return undefined;
+    await api.setSettings(queue, changes);
+    const back = Object.fromEntries(Object.keys(changes).map((name) => [name, String(before[name])]));
+    return {
+      text: settings.saved(queue, Object.keys(changes).length),
+      tone: "good",
+      undo: drops ? undefined : () => changeSettings(queue, back, changes),
     };
   });
 

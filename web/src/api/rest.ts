@@ -6,12 +6,17 @@ import type {
   Audit,
   Center,
   DeadGroup,
+  EventPage,
   Explanation,
+  Info,
   LogPage,
   Manager,
   Outcome,
+  Past,
   Problem,
   Queue,
+  Settings,
+  Span,
   Step,
   Task,
   TaskPage,
@@ -19,6 +24,7 @@ import type {
 } from "./types";
 
 const DEADLINE_MS = 15_000;
+const EVENT_REQUESTS_MAX = 10;
 export const LIMIT_MAX = 1000;
 
 export type Query = Record<string, string | number | undefined>;
@@ -65,6 +71,8 @@ const task = (id: string) => `/tasks/${encodeURIComponent(id)}`;
 const queue = (name: string) => `/queues/${encodeURIComponent(name)}`;
 
 export const api = {
+  info: () => get<Info>("/info"),
+  past: (queue: string | undefined, span: Span) => get<Past>("/past", { queue, span }),
   center: () => get<Center>("/center"),
   audit: () => get<Audit>("/audit"),
   managers: async () => (await get<{ managers: Manager[] }>("/managers")).managers,
@@ -72,7 +80,8 @@ export const api = {
   orderAgent: (name: string, order: AgentOrder) => post<Agent>(`/workers/${encodeURIComponent(name)}/${order}`),
 
   queues: (query: Query) => get<{ queues: Queue[]; next?: string }>("/queues", query),
-  queue: (name: string) => get<Queue & { settings: Record<string, unknown> }>(queue(name)),
+  queue: (name: string) => get<Queue & { settings: Settings }>(queue(name)),
+  setSettings: (name: string, changes: Settings) => send<Queue>("PATCH", queue(name), changes),
   setPaused: (name: string, paused: boolean) => post<Queue>(`${queue(name)}/${paused ? "pause" : "resume"}`),
   setStrategy: (name: string, strategy: string) => send<Queue>("PATCH", queue(name), { strategy }),
   purge: async (name: string, dryRun: boolean) =>
@@ -101,6 +110,18 @@ export async function findTasks(filter: Query, wanted: number, requests: number,
     if (!next) break;
   }
   return { tasks, next };
+}
+
+/** Up to `wanted` events that end at the cursor. The server's pages may be short or empty, so several are joined. */
+export async function findEvents(filter: Query, wanted: number, cursor: string): Promise<EventPage> {
+  const found: EventPage = { events: [], before: cursor };
+  for (let left = EVENT_REQUESTS_MAX; left > 0 && found.before && found.events.length < wanted; left--) {
+    const limit = wanted - found.events.length;
+    const page = await get<EventPage>("/events/past", { ...filter, limit, before: found.before, details: "true" });
+    found.events.unshift(...page.events);
+    found.before = page.before;
+  }
+  return found;
 }
 
 /** The outcome for each task, as the answers come. */

@@ -128,6 +128,28 @@ export interface Queue {
   waitingWorkers: number;
   paused: boolean;
   oldestReadyAge: number;
+  /** A part of `delayed`. */
+  retrying: number;
+  failedAttempts: number;
+  timedOutAttempts: number;
+  failuresInARow: number;
+  lastFailure?: { reason: string; age: number };
+}
+
+export type Settings = Record<string, string | number | boolean>;
+
+export type Span = "hour" | "day";
+
+/** A value for each step, oldest first. The last step ends now, and has lasted `lastStep`. */
+export interface Past {
+  end: string;
+  step: number;
+  lastStep: number;
+  created: number[];
+  done: number[];
+  failed: number[];
+  waiting: number[];
+  running: number[];
 }
 
 export const STRATEGIES = ["round-robin", "random", "least-load"];
@@ -161,6 +183,8 @@ export interface Worker {
   tasks: HeldTask[];
   silentFor: number;
   agent?: boolean;
+  /** It ended by itself. */
+  left?: boolean;
 }
 
 /** Its id is its name. */
@@ -184,6 +208,15 @@ export interface Manager {
   lag: number;
   sessions: number;
   sealed: boolean;
+  /** HOST:PORT */
+  page?: string;
+}
+
+/** Of the manager that serves the page. */
+export interface Info {
+  manager?: string;
+  centerAwayFor?: number;
+  droppedWrites?: number;
 }
 
 export interface Center {
@@ -203,6 +236,8 @@ export interface Center {
   superseded: number;
   auditViolations: number;
   memoryBytes: number;
+  featureLevel?: number;
+  final?: boolean;
 }
 
 export interface Audit {
@@ -228,19 +263,30 @@ export interface TaskEvent {
   worker?: string;
   workerId?: string;
   manager?: string;
+  reason?: string;
+  taskName?: string;
 }
 
 export interface NodeEvent {
   kind: "worker" | "agent" | "manager" | "center";
+  /** The loss of the center has none. */
+  cursor?: string;
   time: string;
   change: "up" | "down" | "overloaded" | "draining" | "recovered";
   worker?: string;
   manager?: string;
 }
 
+export interface EventPage {
+  /** Oldest first. */
+  events: (TaskEvent | NodeEvent)[];
+  before?: string;
+}
+
 /** Counts of events that the server did not send individually. */
 export interface Skipped {
   kind: "skipped";
+  cursor: string;
   total: number;
   byState: Partial<Record<State, number>>;
 }

@@ -3,11 +3,12 @@ import { useLayoutEffect, useRef } from "preact/hooks";
 import { Migration } from "../agents/migration";
 import { Refusal } from "../api/rest";
 import { secondsSince } from "../live/clock";
-import { center } from "../live/cluster";
+import { center, own } from "../live/cluster";
 import { type Route, route } from "../route";
 import { ClusterView } from "../views/cluster";
 import { DeadView } from "../views/dead";
 import { EventsView } from "../views/events";
+import { Outage } from "../views/needs";
 import { NewTaskView } from "../views/new-task";
 import { Overview } from "../views/overview";
 import { QueuesView, QueueView } from "../views/queues";
@@ -33,7 +34,7 @@ function View({ view, item, query }: Route) {
     case "workers":
       return <WorkersView state={query.state} cursor={query.cursor} />;
     case "events":
-      return <EventsView queue={query.queue} type={query.type} task={query.task} />;
+      return <EventsView queue={query.queue} type={query.type} task={query.task} cursor={query.cursor} />;
     case "cluster":
       return <ClusterView />;
     case "new":
@@ -47,9 +48,11 @@ function LostConnection() {
   const { error, time } = center.value;
   const { frame } = words();
   if (!error) return null;
+  const manager = own.value.data?.manager;
+  const noManager = manager ? frame.noManager(manager) : frame.noAnswer;
   return (
     <p class="lost">
-      <span role="alert">{error instanceof Refusal ? frame.noCenter : frame.noAnswer}</span>{" "}
+      <span role="alert">{error instanceof Refusal ? frame.noCenter : noManager}</span>{" "}
       {time && frame.reconnecting(duration(secondsSince(time)))}
     </p>
   );
@@ -83,6 +86,7 @@ export function App() {
         <Header />
       </header>
       <main ref={main} tabIndex={-1}>
+        {route.value.view !== "overview" && <Outage />}
         {/* The key gives each address a view of its own, with nothing left of the one before. */}
         <View key={JSON.stringify(route.value)} {...route.value} />
       </main>

@@ -1,4 +1,4 @@
-// The page header: search, language, theme, help and navigation.
+// The page header: search, docs, language, theme, help and navigation.
 import { useLayoutEffect, useState } from "preact/hooks";
 import { isTaskId } from "../filter";
 import { center } from "../live/cluster";
@@ -44,6 +44,9 @@ function Tools() {
   const dark = theme.value === "dark";
   return (
     <div class="tools">
+      <a href="docs.txt" target="_blank" rel="noopener">
+        {frame.docs}
+      </a>
       <select
         aria-label={frame.language}
         value={language.value}
@@ -90,7 +93,6 @@ function Brand() {
   return (
     <div class="brand">
       <a href={toView("overview")}>Baton</a>
-      <code class="wide">{center.value.data?.cluster.slice(0, 8)}</code>
       <span>
         <Mark state={live ? "done" : "cancelled"} /> {live ? frame.live : frame.connecting}
       </span>

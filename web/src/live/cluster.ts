@@ -1,23 +1,41 @@
-// Cluster queries shared by several views. Every view polls the center as a liveness check.
-import { signal } from "@preact/signals";
-import { api } from "../api/rest";
+// Cluster queries shared by several views, and whether the page's own manager and the center can be reached.
+import { computed, effect } from "@preact/signals";
+import { api, Refusal } from "../api/rest";
 import type { Center, Worker } from "../api/types";
-import { anyNews, Poll, usePoll } from "./poll";
-import { type Sample, withSample } from "./samples";
+import { type Answer, anyNews, Poll, suspended, usePoll } from "./poll";
 import type { News } from "./stream";
 
-const centerPoll = new Poll(api.center, { every: 2 });
-centerPoll.start();
+function started<T>(poll: Poll<T>) {
+  poll.start();
+  return poll.answer;
+}
 
-export const center = centerPoll.answer;
-export const centerSamples = signal<Sample<Center>[]>([]);
-center.subscribe((answer) => {
-  centerSamples.value = withSample(centerSamples.peek(), answer);
+const ofCenter = (news: News) => news.kind === "center";
+const ofManagers = (news: News) => news.kind === "manager";
+
+/** The page's own manager. It answers at once, with or without the center. */
+export const own = started(new Poll(api.info, { every: 2, after: ofCenter, soonest: 0, withoutCenter: true }));
+effect(() => {
+  suspended.value = own.value.data?.centerAwayFor !== undefined;
 });
+
+const asked = started(new Poll(api.center, { every: 2 }));
+const AWAY = new Refusal(503, { code: "unavailable", detail: "the center is away" });
+
+/** Its error is a Refusal if the center is lost, and anything else if the page's own manager is. */
+export const center = computed(
+  (): Answer<Center> => ({ ...asked.value, error: own.value.error ?? (suspended.value ? AWAY : asked.value.error) }),
+);
+
+/** Kept in every view, because it cannot be asked for when it is needed: once the page's own manager is lost. */
+export const knownManagers = started(new Poll(api.managers, { every: 60, after: ofManagers, soonest: 1 }));
 
 export const useManagers = () => usePoll(api.managers, { every: 10, after: anyNews });
 export const useWorkers = (cursor?: string) =>
   usePoll(() => api.workers({ limit: 100, cursor }), { every: 2, after: anyNews, soonest: 1 });
+
+/** Of one queue, or of the cluster. */
+export const usePast = (queue?: string) => usePoll(() => api.past(queue, "hour"), { every: 5, after: anyNews });
 
 const NATURAL_ORDER = new Intl.Collator("en", { numeric: true });
 export const byName = (a: Worker, b: Worker) => NATURAL_ORDER.compare(a.name, b.name);

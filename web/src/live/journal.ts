@@ -1,28 +1,73 @@
-// The most recent events, kept across views.
-import { signal } from "@preact/signals";
-import { listen, type News, streamUrl } from "./stream";
+// The latest events: those from before the stream began, read from the archive, and those heard since.
+import { computed, signal } from "@preact/signals";
+import { findEvents } from "../api/rest";
+import type { EventPage, NodeEvent, Skipped, TaskEvent } from "../api/types";
+import { listen, streamFilter, streamUrl } from "./stream";
 
-const ENTRIES_MAX = 200;
+export const ENTRIES_MAX = 200;
 
 export interface Entry {
-  /** Counts up from 1. */
+  /** Unique while the page is open. */
   number: number;
-  news: News;
+  news: TaskEvent | NodeEvent | Skipped;
 }
 
-/** Newest first. */
-export const journal = signal<Entry[]>([]);
+export interface Journal {
+  /** Newest first. */
+  entries: Entry[];
+  /** Where to read on backwards. Absent if nothing older is kept. */
+  before?: string;
+  error?: unknown;
+}
+
+let made = 0;
+const entryOf = (news: Entry["news"]): Entry => ({ number: ++made, news });
+
+export const asJournal = ({ events, before }: EventPage): Journal => ({
+  entries: events.map(entryOf).reverse(),
+  before,
+});
+
+const heard = signal<Entry[]>([]);
+/** Undefined until the archive has answered. */
+const earlier = signal<Journal | undefined>(undefined);
 /** How many events there were, with those that the server only counted. */
 export const happened = signal(0);
-let heard = 0;
+
+export const journal = computed((): Journal | undefined => {
+  if (!earlier.value) return undefined;
+  const all = [...heard.value, ...earlier.value.entries];
+  if (all.length < ENTRIES_MAX) return { ...earlier.value, entries: all };
+  const entries = all.slice(0, ENTRIES_MAX);
+  const oldest = entries.findLast(({ news }) => news.cursor)?.news;
+  if (!oldest?.cursor) return { entries };
+  // A cursor is the place after its event, or after those that were counted.
+  const [index, n] = oldest.cursor.split(".");
+  return { entries, before: oldest.kind === "skipped" ? oldest.cursor : `${index}.${Number(n) - 1}` };
+});
+
+let beginnings = 0;
+
+/** Whenever the stream begins, the archive has what the page has missed. */
+async function begin(cursor: string): Promise<void> {
+  const mine = ++beginnings;
+  const shown = journal.peek();
+  heard.value = [];
+  earlier.value = shown;
+  const past = await findEvents(streamFilter.peek(), ENTRIES_MAX, cursor).then(
+    asJournal,
+    (error): Journal => ({ entries: [], error }),
+  );
+  if (mine === beginnings) earlier.value = past;
+}
 
 listen((news) => {
-  if (news.kind !== "ready") happened.value += news.kind === "skipped" ? news.total : 1;
-  // Show a restart of the stream only if it interrupts other events.
-  if (news.kind === "ready" && (journal.value[0]?.news.kind ?? "ready") === "ready") return;
-  journal.value = [{ number: ++heard, news }, ...journal.value.slice(0, ENTRIES_MAX - 1)];
+  if (news.kind === "ready") return void begin(news.cursor);
+  happened.value += news.kind === "skipped" ? news.total : 1;
+  heard.value = [entryOf(news), ...heard.value.slice(0, ENTRIES_MAX - 1)];
 });
 
 streamUrl.subscribe(() => {
-  journal.value = [];
+  beginnings++;
+  earlier.value = undefined;
 });

@@ -1,5 +1,5 @@
 // Keeps a response fresh by polling: slowly by default, sooner after a relevant event, one request
-// at a time, and never while the tab is hidden.
+// at a time, and never while the tab is hidden or the center is known to be away.
 import { signal } from "@preact/signals";
 import { useLayoutEffect, useMemo } from "preact/hooks";
 import { visible } from "./clock";
@@ -13,6 +13,8 @@ export interface Pace {
   /** Events that shorten the interval to `soonest` seconds. */
   after?: (news: News) => boolean;
   soonest?: number;
+  /** The answer does not need the center. */
+  withoutCenter?: boolean;
 }
 
 /** The last answer and its time stay when a later request fails. */
@@ -21,6 +23,9 @@ export interface Answer<T> {
   time?: number;
   error?: unknown;
 }
+
+/** Requests for a center that is away would hang for seconds, and take all of the browser's few connections. */
+export const suspended = signal(false);
 
 const running = new Set<Poll<unknown>>();
 
@@ -40,6 +45,7 @@ export class Poll<T> {
   start(): () => void {
     running.add(this);
     const stopWatching = visible.subscribe(() => this.schedule());
+    const stopAwaiting = suspended.subscribe(() => this.schedule());
     const stopListening = listen((news) => {
       const { after, soonest = 2 } = this.pace;
       if (after && (news.kind === "ready" || after(news))) this.hurry(soonest);
@@ -47,6 +53,7 @@ export class Poll<T> {
     return () => {
       running.delete(this);
       stopWatching();
+      stopAwaiting();
       stopListening();
       clearTimeout(this.timer);
     };
@@ -61,6 +68,7 @@ export class Poll<T> {
   private schedule(): void {
     clearTimeout(this.timer);
     if (this.asking || this.wait === Infinity || !visible.peek() || !running.has(this)) return;
+    if (suspended.peek() && !this.pace.withoutCenter) return;
     this.timer = window.setTimeout(() => this.ask(), this.answeredAt + this.wait * 1000 - performance.now());
   }
 

@@ -1,5 +1,5 @@
 // The page's one stream of events. It is closed while the tab is hidden, and always begins at the present.
-import { effect, signal } from "@preact/signals";
+import { computed, effect, signal } from "@preact/signals";
 import { useLayoutEffect, useRef } from "preact/hooks";
 import { apiUrl, type Query } from "../api/rest";
 import { type NodeEvent, type Skipped, STATES, type TaskEvent } from "../api/types";
@@ -9,17 +9,15 @@ const EVENTS_PER_SECOND = 20;
 const REOPEN_MS = 2000;
 
 /** "ready" marks the start of the stream. Earlier events are not sent. */
-export type News = TaskEvent | NodeEvent | Skipped | { kind: "ready" };
+export type News = TaskEvent | NodeEvent | Skipped | { kind: "ready"; cursor: string };
 const KINDS: News["kind"][] = ["task", "worker", "agent", "manager", "center", "skipped", "ready"];
 
-const urlFor = (filter: Query) => apiUrl("/events", { ...filter, rate: EVENTS_PER_SECOND });
 const listeners = new Set<(news: News) => void>();
-export const streamUrl = signal(urlFor({}));
+export const streamFilter = signal<Query>({});
+export const streamUrl = computed(() =>
+  apiUrl("/events", { ...streamFilter.value, rate: EVENTS_PER_SECOND, details: "true" }),
+);
 export const streaming = signal(false);
-
-export function filterStream(filter: Query): void {
-  streamUrl.value = urlFor(filter);
-}
 
 /** Returns a function that unsubscribes. */
 export function listen(listener: (news: News) => void): () => void {
@@ -72,7 +70,7 @@ function keepOpen(url: string): () => void {
       source.addEventListener(kind, (message) => {
         const news: News = { ...JSON.parse(message.data), kind };
         streaming.value = !(news.kind === "center" && news.change === "down");
-        if (news.kind === "skipped") gather(news);
+        if (news.kind === "skipped") gather({ ...news, cursor: message.lastEventId });
         else tell(news);
       });
     }

@@ -1,23 +1,23 @@
-// Lines over the last minutes, drawn by uPlot in the colours of the states.
+// Lines over the last hour or day, drawn by uPlot in the colours of the states.
 import { useEffect, useRef } from "preact/hooks";
 import uPlot from "uplot";
-import type { State } from "../api/types";
-import type { Sample } from "../live/samples";
+import type { Past, State } from "../api/types";
 import { language, theme } from "../settings";
 import { clock, number } from "../words/format";
 
-const SECONDS_MIN = 20;
+// The time axis is at least so many steps long, also while the center has seen fewer.
+const STEPS_MIN = 12;
 
-interface Line {
+export interface Line {
   state: State;
-  /** One for each sample. */
-  values: (number | undefined)[];
+  /** One for each step. */
+  values: number[];
   dashed?: boolean;
 }
 
 interface ChartProps {
   label: string;
-  samples: Sample<unknown>[];
+  past?: Past;
   lines: Line[];
   /** Without axes, to stand beside a number. */
   small?: boolean;
@@ -36,10 +36,11 @@ function options(box: HTMLElement, lines: Line[], small: boolean): uPlot.Options
       x: {
         range: ({ data: [times] }) => {
           const last = times[times.length - 1] ?? Date.now() / 1000;
-          return [Math.min(times[0] ?? last, last - SECONDS_MIN), last];
+          const [first = last - 1, second = last] = times;
+          return [Math.min(first, last - STEPS_MIN * Math.max(second - first, 10)), last];
         },
       },
-      y: { range: (_plot, _min, max) => [0, Math.max(4, max * 1.1)] },
+      y: { range: (_plot, _min, max) => [0, small ? max * 1.1 || 1 : Math.max(4, max * 1.1)] },
     },
     axes: [
       {
@@ -49,7 +50,7 @@ function options(box: HTMLElement, lines: Line[], small: boolean): uPlot.Options
         grid: { show: false },
         values: (_plot, ticks) => ticks.map((tick) => clock(tick * 1000)),
       },
-      { ...axis, size: 64, grid: { stroke: colour("line"), width: 1 }, values: (_plot, ticks) => ticks.map(number) },
+      { ...axis, size: 56, grid: { stroke: colour("line"), width: 1 }, values: (_plot, ticks) => ticks.map(number) },
     ],
     series: [
       {},
@@ -63,7 +64,13 @@ function options(box: HTMLElement, lines: Line[], small: boolean): uPlot.Options
   };
 }
 
-export function Chart({ label, samples, lines, small = false }: ChartProps) {
+/** The start of the first step, and the end of each. */
+function timesOf({ end, step, lastStep, done: { length } }: Past): number[] {
+  const now = Date.parse(end) / 1000;
+  return [...Array.from({ length }, (_, index) => now - lastStep - (length - 1 - index) * step), now];
+}
+
+export function Chart({ label, past, lines, small = false }: ChartProps) {
   const box = useRef<HTMLDivElement>(null);
   const plot = useRef<uPlot>();
   const look = `${theme.value} ${language.value}`;
@@ -84,8 +91,8 @@ export function Chart({ label, samples, lines, small = false }: ChartProps) {
   }, [look]);
 
   useEffect(() => {
-    plot.current?.setData([samples.map((sample) => sample.seconds), ...lines.map((line) => line.values)]);
-  }, [samples, look]);
+    if (past) plot.current?.setData([timesOf(past), ...lines.map(({ values }) => [values[0], ...values])]);
+  }, [past, look]);
 
   return <div ref={box} class={small ? "chart small" : "chart"} role="img" aria-label={label} />;
 }

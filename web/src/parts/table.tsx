@@ -54,19 +54,19 @@ export function Table<Row>({ label, columns, rows, rowKey, isStale, empty }: Tab
 }
 
 /** The cursor is part of the URL, so the back button returns to the previous page. */
-export function Pages({ next }: { next?: string }) {
+export function Pages({ next, first, further }: { next?: string; first?: string; further?: string }) {
   const { view, query } = route.value;
   if (!next && !query.cursor) return null;
   return (
     <div class="buttons">
       {query.cursor && (
         <a class="button" href={toView(view, { ...query, cursor: undefined })}>
-          {words().frame.firstPage}
+          {first ?? words().frame.firstPage}
         </a>
       )}
       {next && (
         <a class="button" href={toView(view, { ...query, cursor: next })}>
-          {words().frame.nextPage}
+          {further ?? words().frame.nextPage}
         </a>
       )}
     </div>

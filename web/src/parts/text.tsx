@@ -5,7 +5,7 @@ import { secondsSince } from "../live/clock";
 import { center } from "../live/cluster";
 import { toQueue, toTask } from "../route";
 import { asSentence, errorText, words } from "../words";
-import { clock, duration, moment } from "../words/format";
+import { clock, duration, moment, withDurations } from "../words/format";
 
 /** One line of user-supplied text, isolated so that its direction cannot affect its neighbours. */
 export const Foreign = ({ text }: { text?: string }) =>
@@ -46,7 +46,8 @@ export const Clock = ({ time }: { time?: string }) =>
     </time>
   ) : null;
 
-export const explanationText = ({ because, sentence }: Explanation) => words().because[because] ?? asSentence(sentence);
+export const explanationText = ({ because, sentence }: Explanation) =>
+  words().because[because] ?? asSentence(withDurations(sentence));
 
 /** Why a view has no fresh answer, unless the line on top of the page says so already. */
 export function Trouble({ error }: { error: unknown }) {

@@ -133,7 +133,7 @@ function Caption({ move }: { move?: Move }) {
       </p>
     );
   }
-  const last = journal.value.map((entry) => entry.news).find((news) => news.kind === "task");
+  const last = journal.value?.entries.map((entry) => entry.news).find((news) => news.kind === "task");
   if (!last) return <p class="caption">{picture.quiet}</p>;
   return (
     <p class="caption">

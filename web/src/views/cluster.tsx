@@ -36,6 +36,7 @@ function CenterFacts({ data }: { data?: Center }) {
         [labels.address, <code>{data.address}</code>],
         [views.cluster, <code>{data.cluster}</code>],
         [cluster.version, data.version],
+        [cluster.level, data.featureLevel && `${data.featureLevel}${data.final ? "" : ` (${cluster.notFinal})`}`],
         [cluster.upFor, <Age since={data.upSince} />],
         [cluster.generation, (data.generation ?? 1) > 1 && data.generation],
         [cluster.index, <code>{data.index}</code>],

@@ -1,20 +1,49 @@
-// The event stream, newest first. While paused, it only counts new events.
+// Events, newest first: the latest few below a picture, and all of them page by page.
 import { useLayoutEffect, useMemo, useState } from "preact/hooks";
+import { findEvents, type Query } from "../api/rest";
+import type { TaskEvent } from "../api/types";
 import { isTaskId } from "../filter";
-import { type Entry, happened, journal } from "../live/journal";
-import { filterStream, type News } from "../live/stream";
-import { StateCounts, StateLabel } from "../parts/state";
-import { FilterForm } from "../parts/table";
-import { Clock, Foreign, QueueLink, TaskLink } from "../parts/text";
+import { asJournal, ENTRIES_MAX, type Entry, happened, type Journal, journal } from "../live/journal";
+import { usePoll } from "../live/poll";
+import { streamFilter } from "../live/stream";
+import { Mark, StateCounts } from "../parts/state";
+import { FilterForm, Pages, Placeholder } from "../parts/table";
+import { Clock, Foreign, QueueLink, TaskLink, Trouble } from "../parts/text";
+import { toView } from "../route";
 import { causeText, words } from "../words";
 import { number } from "../words/format";
 
 // Checked here, since a browser does not tell why a stream was refused.
 const QUEUE_NAME = /^[\w.:/+-]{1,200}$/;
 
-function Remark({ news }: { news: Exclude<News, { kind: "task" }> }) {
+// These change nothing for their task.
+const ROUTINE = ["saved", "extended", "superseded"];
+
+interface Row extends Entry {
+  /** How often each routine cause has followed. */
+  routine: Record<string, number>;
+}
+
+/** A routine event is counted in the latest row of its task. */
+function folded(entries: Entry[]): Row[] {
+  const rows: Row[] = [];
+  const latest = new Map<string, Row>();
+  for (const entry of entries.toReversed()) {
+    const { news } = entry;
+    const isRoutine = news.kind === "task" && ROUTINE.includes(news.cause);
+    let row = isRoutine ? latest.get(news.taskId) : undefined;
+    if (!row) {
+      row = { ...entry, routine: {} };
+      rows.push(row);
+    }
+    if (isRoutine) row.routine[news.cause] = (row.routine[news.cause] ?? 0) + 1;
+    if (news.kind === "task") latest.set(news.taskId, row);
+  }
+  return rows.reverse();
+}
+
+function Remark({ news }: { news: Exclude<Entry["news"], TaskEvent> }) {
   const { events, labels } = words();
-  if (news.kind === "ready") return <>{events.interrupted}</>;
   if (news.kind === "skipped")
     return (
       <>
@@ -30,7 +59,34 @@ function Remark({ news }: { news: Exclude<News, { kind: "task" }> }) {
   );
 }
 
-function Cells({ news }: { news: News }) {
+/** By its name in the REST API, which is the same in every language. */
+const Status = ({ news: { state, status } }: { news: TaskEvent }) =>
+  state ? (
+    <span class="state" data-state={state} title={words().states[state]}>
+      <Mark state={state} /> {status}
+    </span>
+  ) : null;
+
+function Happened({ news, routine }: { news: TaskEvent; routine: Row["routine"] }) {
+  const told = ROUTINE.includes(news.cause) ? [] : [causeText(news.cause)];
+  const counts = Object.entries(routine).map(
+    ([cause, times]) => causeText(cause) + (times > 1 ? ` (${number(times)} ×)` : ""),
+  );
+  const detail = news.reason ?? (news.cause === "created" ? news.taskName : undefined);
+  return (
+    <p class="happened" title={[...told, detail, ...counts].filter(Boolean).join(" · ")}>
+      {told}
+      {detail && (
+        <>
+          : <bdi>{detail}</bdi>
+        </>
+      )}
+      <span class="muted">{[...told.map(() => ""), ...counts].join(" · ")}</span>
+    </p>
+  );
+}
+
+function Cells({ row: { news, routine }, brief }: { row: Row; brief: boolean }) {
   const time = (
     <td>
       <Clock time={"time" in news ? news.time : undefined} />
@@ -40,7 +96,7 @@ function Cells({ news }: { news: News }) {
     return (
       <>
         {time}
-        <td class="muted wide" colSpan={5}>
+        <td class="muted wide" colSpan={brief ? 4 : 5}>
           <Remark news={news} />
         </td>
         <td class="muted narrow" colSpan={2}>
@@ -54,35 +110,46 @@ function Cells({ news }: { news: News }) {
       <td>
         <TaskLink id={news.taskId} />
       </td>
-      <td>{news.state && <StateLabel state={news.state} />}</td>
-      <td class="wide">{causeText(news.cause)}</td>
       <td class="wide">
-        <QueueLink name={news.queue} />
+        <Status news={news} />
+      </td>
+      <td>
+        <span class="narrow">
+          <Status news={news} />
+        </span>
+        <Happened news={news} routine={routine} />
       </td>
       <td class="wide">
         <Foreign text={news.worker} />
       </td>
+      {!brief && (
+        <td class="wide">
+          <QueueLink name={news.queue} />
+        </td>
+      )}
     </>
   );
 }
 
 /** Drawn once, not again with every event that comes after it. */
-const EventRow = ({ news }: { news: News }) =>
+const EventRow = ({ row, brief }: { row: Row; brief: boolean }) =>
   useMemo(
     () => (
       <tr>
-        <Cells news={news} />
+        <Cells row={row} brief={brief} />
       </tr>
     ),
-    [news],
+    [JSON.stringify(row.routine)],
   );
 
-function EventTable({ entries }: { entries: Entry[] }) {
+/** With `rows` it shows only that many, and leaves the queue out to fit beside a form. */
+function EventTable({ shown, rows }: { shown?: Journal; rows?: number }) {
   const { events, labels, views } = words();
-  if (entries.length === 0)
+  if (!shown) return <Placeholder />;
+  if (shown.entries.length === 0)
     return (
       <div class="empty">
-        <p>{events.none}</p>
+        <p>{shown.before ? events.noneYet : events.none}</p>
       </div>
     );
   return (
@@ -91,51 +158,95 @@ function EventTable({ entries }: { entries: Entry[] }) {
         <tr>
           <th class="w-s">{labels.time}</th>
           <th class="w-id">{labels.task}</th>
-          <th class="w-m">{labels.state}</th>
-          <th class="wide">{labels.happened}</th>
-          <th class="wide">{labels.queue}</th>
-          <th class="wide">{labels.worker}</th>
+          <th class="w-m wide">{labels.status}</th>
+          <th>{labels.happened}</th>
+          <th class="w-m wide">{labels.worker}</th>
+          {!rows && <th class="w-m wide">{labels.queue}</th>}
         </tr>
       </thead>
       <tbody>
-        {entries.map((entry) => (
-          <EventRow key={entry.number} news={entry.news} />
-        ))}
+        {folded(shown.entries)
+          .slice(0, rows)
+          .map((row) => (
+            <EventRow key={row.number} row={row} brief={Boolean(rows)} />
+          ))}
       </tbody>
     </table>
   );
 }
 
-export function EventsView({ queue, type, task }: { queue?: string; type?: string; task?: string }) {
+/** The latest `rows` events under their heading, with room kept for all of them. */
+export function LatestEvents({ rows }: { rows: number }) {
+  const { events } = words();
+  return (
+    <section class="latest" aria-label={events.latest} style={{ "--rows": rows }}>
+      <div class="heading">
+        <h2>{events.latest}</h2>
+        <a href={toView("events")}>{events.all}</a>
+      </div>
+      <div class="events">
+        <EventTable shown={journal.value} rows={rows} />
+      </div>
+    </section>
+  );
+}
+
+function EventPages({ shown, error = shown?.error }: { shown?: Journal; error?: unknown }) {
+  return (
+    <>
+      <Trouble error={error} />
+      <div class="events">
+        <EventTable shown={shown} />
+      </div>
+      <Pages next={shown?.before} first={words().events.newest} further={words().events.older} />
+    </>
+  );
+}
+
+function OlderEvents({ filter, cursor }: { filter: Query; cursor: string }) {
+  const { data, error } = usePoll(() => findEvents(filter, ENTRIES_MAX, cursor).then(asJournal), { every: Infinity });
+  return <EventPages shown={data} error={error} />;
+}
+
+type EventsProps = Partial<Record<"queue" | "type" | "task" | "cursor", string>>;
+
+export function EventsView({ queue, type, task, cursor }: EventsProps) {
   const { events, labels, queues, tasks, views } = words();
-  const [paused, setPaused] = useState<{ entries: Entry[]; since: number }>();
+  const [paused, setPaused] = useState<{ shown?: Journal; since: number }>();
   const wrong = (queue && !QUEUE_NAME.test(queue)) || (task && !isTaskId(task));
+  const filter = { queue, type, task };
 
   useLayoutEffect(() => {
-    if (!wrong) filterStream({ queue, type, task });
-    return () => filterStream({});
-  }, [queue, type, task, wrong]);
+    if (!wrong) streamFilter.value = filter;
+    return () => {
+      streamFilter.value = {};
+    };
+  }, []);
 
   return (
     <>
       <div class="title">
         <h1>{views.events}</h1>
         {paused && <span class="muted">{tasks.fresh(number(happened.value - paused.since))}</span>}
-        <button
-          type="button"
-          aria-keyshortcuts="p"
-          onClick={() => setPaused(paused ? undefined : { entries: journal.value, since: happened.value })}
-        >
-          {paused ? queues.resume : queues.pause}
-        </button>
+        {!cursor && (
+          <button
+            type="button"
+            aria-keyshortcuts="p"
+            onClick={() => setPaused(paused ? undefined : { shown: journal.value, since: happened.value })}
+          >
+            {paused ? queues.resume : queues.pause}
+          </button>
+        )}
       </div>
       <FilterForm fields={{ queue: labels.queue, type: labels.type, task: labels.task }} />
       {wrong ? (
         <p class="trouble" role="alert">
           {events.wrong}
         </p>
+      ) : cursor ? (
+        <OlderEvents filter={filter} cursor={cursor} />
       ) : (
-        <EventTable entries={paused?.entries ?? journal.value} />
+        <EventPages shown={paused?.shown ?? journal.value} />
       )}
     </>
   );

@@ -1,112 +1,203 @@
-// Problems that block work, most severe first, each with a link.
+// What is in the way of the work, in the order of harm. Each item says what still works and what to do.
+import type { ComponentChildren } from "preact";
+import { Refusal } from "../api/rest";
 import type { DeadGroup, Manager, Queue, State, Worker } from "../api/types";
 import { term } from "../filter";
-import { center, useDeadGroups } from "../live/cluster";
+import { secondsSince } from "../live/clock";
+import { center, knownManagers, own, useDeadGroups } from "../live/cluster";
+import { sum } from "../live/rate";
 import { Mark, NODE_LOOKS } from "../parts/state";
 import { Placeholder } from "../parts/table";
 import { Foreign, Trouble } from "../parts/text";
-import { awayFor } from "../picture/picture";
 import { toQueue, toTasks, toView } from "../route";
 import { words } from "../words";
+import { duration } from "../words/format";
 
 const SHOWN_OF_A_KIND = 3;
 const UNSERVED_SECONDS = 5;
+// So many failures in a row are no accident, until the last of them is that old.
+const STREAK_MIN = 3;
+const STREAK_SECONDS = 300;
 
 interface Need {
   look: State;
   text: string;
-  address: string;
+  /** Users' text, which ends the sentence. */
   quote?: string;
+  advice?: ComponentChildren;
+  address?: string;
 }
 
-const need = (look: State, text: string, address: string, quote?: string): Need => ({ look, text, address, quote });
+type Workers = { workers: Worker[]; next?: string };
 
-const isUnserved = (queue: Queue) =>
-  !queue.paused && queue.waitingWorkers + queue.claimed === 0 && queue.oldestReadyAge > UNSERVED_SECONDS;
+const allFail = ({ failuresInARow, lastFailure }: Queue) =>
+  failuresInARow >= STREAK_MIN && lastFailure !== undefined && lastFailure.age < STREAK_SECONDS;
 
+export const isFailing = (queue: Queue) => queue.retrying > 0 || allFail(queue);
+
+const isLate = (queue: Queue) => !queue.paused && queue.oldestReadyAge > UNSERVED_SECONDS;
+const isUnserved = (queue: Queue) => isLate(queue) && queue.waitingWorkers + queue.claimed === 0;
 const isPassedOver = (queue: Queue, workers: Worker[]) =>
-  !queue.paused &&
-  queue.oldestReadyAge > UNSERVED_SECONDS &&
-  workers.some(({ agent, state, queues }) => agent && state === "idle" && queues.includes(queue.name));
+  isLate(queue) && workers.some(({ agent, state, queues }) => agent && state === "idle" && queues.includes(queue.name));
 
-function needsByKind(queues: Queue[], managers: Manager[], workers: Worker[], groups: DeadGroup[]): Need[][] {
+const isGone = ({ state }: Worker) => state === "away" || state === "offline";
+
+/** A cluster that has no work and has lost no worker does not miss one. */
+const lacksWorkers = (queues: Queue[], { workers, next }: Workers) =>
+  !next &&
+  workers.every(isGone) &&
+  (queues.some(isLate) || workers.some(({ agent, claims, left }) => !left && (agent || claims > 0)));
+
+/** The loss of the page's own manager or of the center. Nothing else is known then. */
+function outage(): Need | undefined {
+  const { needs, labels } = words();
+  const { error } = center.value;
+  const { data, time = 0 } = own.value;
+  if (!error) return undefined;
+  if (error instanceof Refusal) {
+    const away = data?.centerAwayFor;
+    const age = away === undefined ? undefined : duration(away + secondsSince(time));
+    return { look: "dead", text: needs.center(age), advice: needs.advice.center };
+  }
+  const others = knownManagers.value.data?.filter(({ name, up, page }) => up && page && name !== data?.manager) ?? [];
+  const links = others.map(({ name, page }) => (
+    <a key={name} href={`http://${page}/${location.hash}`}>
+      {labels.manager} <bdi>{name}</bdi>
+    </a>
+  ));
+  return {
+    look: "dead",
+    text: needs.own(data?.manager ?? location.host),
+    advice: (
+      <>
+        {needs.advice.own} {links.length > 0 && needs.advice.others} {links}
+      </>
+    ),
+  };
+}
+
+function failing(queue: Queue): Need {
   const { needs, dead } = words();
-  const violations = center.value.data?.auditViolations;
+  const { name, retrying, lastFailure } = queue;
+  const all = allFail(queue);
+  return {
+    look: all ? "dead" : "delayed",
+    text: needs.failing(name, retrying, all ? "all" : lastFailure && "some"),
+    quote: lastFailure && (lastFailure.reason || dead.noReason),
+    advice: all ? needs.advice.allFail : needs.advice.someFail,
+    address: toQueue(name),
+  };
+}
+
+function needsByKind(queues: Queue[], managers: Manager[], crew: Workers, groups: DeadGroup[]): Need[][] {
+  const { needs, dead } = words();
+  const { advice } = needs;
+  const { auditViolations = 0, final } = center.value.data ?? {};
+  const { manager = "", droppedWrites = 0 } = own.value.data ?? {};
+  const nobody = lacksWorkers(queues, crew);
+  const ready = sum(queues, (queue) => queue.ready);
+  const need = (look: State, text: string, advice: string, address?: string): Need => ({ look, text, advice, address });
+  const tasksOf = (queue: Queue, state: State) => toTasks(term("queue", queue.name), term("state", state));
   const tasksThatAre = (state: "held" | "quarantined") =>
     queues
       .filter((queue) => queue[state])
-      .map((queue) =>
-        need(state, needs[state](queue.name, queue[state]), toTasks(term("queue", queue.name), term("state", state))),
-      );
+      .map((queue) => need(state, needs[state](queue.name, queue[state]), advice[state], tasksOf(queue, state)));
   const agentsThatAre = (state: "offline" | "overloaded") =>
-    workers
-      .filter((worker) => worker.state === state)
-      .map(({ name }) => need(NODE_LOOKS[state], needs[state](name), toView("workers", { state })));
+    crew.workers
+      .filter((worker) => worker.state === state && !worker.left && !nobody)
+      .map(({ name }) => need(NODE_LOOKS[state], needs[state](name), advice[state], toView("workers", { state })));
   return [
-    violations ? [need("dead", needs.violations(violations), toView("cluster"))] : [],
     managers
       .filter(({ up }) => !up)
-      .map((away) => need("dead", needs.away(away.name, awayFor(away), away.waiting), toView("cluster"))),
-    tasksThatAre("quarantined"),
-    groups.map(({ queue, count, reason, varies }) =>
-      need(
-        "dead",
-        needs.dead(queue, count),
-        toView("dead"),
-        varies ? `${reason} (${dead.varies})` : reason || dead.noReason,
+      .map(({ name, since, waiting }) => {
+        const age = since ? duration(secondsSince(since)) : "?";
+        return need("dead", needs.away(name, age, waiting), advice.away, toView("cluster"));
+      }),
+    auditViolations ? [need("dead", needs.violations(auditViolations), advice.violations, toView("cluster"))] : [],
+    nobody
+      ? [need("dead", needs.noWorkers(ready), advice.noWorkers, toView("workers"))]
+      : queues
+          .filter(isUnserved)
+          .map(({ name, ready }) => need("ready", needs.unserved(name, ready), advice.unserved, toQueue(name))),
+    queues
+      .filter((queue) => isPassedOver(queue, crew.workers))
+      .map((queue) =>
+        need("ready", needs.passedOver(queue.name, queue.ready), advice.passedOver, tasksOf(queue, "ready")),
       ),
-    ),
+    queues
+      .filter(isFailing)
+      .sort((a, b) => Number(allFail(b)) - Number(allFail(a)) || b.retrying - a.retrying)
+      .map(failing),
+    droppedWrites ? [need("dead", needs.dropped(manager, droppedWrites), advice.dropped)] : [],
+    tasksThatAre("quarantined"),
     tasksThatAre("held"),
     agentsThatAre("offline"),
     agentsThatAre("overloaded"),
     queues
       .filter(({ paused }) => paused)
-      .map(({ name, ready }) => need("held", needs.paused(name, ready), toQueue(name))),
-    queues.filter(isUnserved).map(({ name, ready }) => need("ready", needs.unserved(name, ready), toQueue(name))),
-    queues
-      .filter((queue) => isPassedOver(queue, workers))
-      .map(({ name, ready }) =>
-        need("ready", needs.passedOver(name, ready), toTasks(term("queue", name), "state:ready")),
-      ),
+      .map(({ name, ready }) => need("held", needs.paused(name, ready), advice.paused, toQueue(name))),
+    groups.map(({ queue, count, reason, varies }) => ({
+      ...need("dead", needs.dead(queue, count), advice.dead, toView("dead")),
+      quote: varies ? `${reason} (${dead.varies})` : reason || dead.noReason,
+    })),
+    final === false ? [need("delayed", needs.upgrade, advice.upgrade, toView("cluster"))] : [],
   ];
 }
 
-export function Needs({
-  queues,
-  managers,
-  workers = [],
-}: {
-  queues?: Queue[];
-  managers?: Manager[];
-  workers?: Worker[];
-}) {
+function Item({ look, text, quote, advice, address }: Need) {
+  return (
+    <li>
+      <Mark state={look} />
+      <p>
+        {text} <Foreign text={quote} />
+        {advice && <small>{advice}</small>}
+      </p>
+      {address && <a href={address}>{words().needs.look}</a>}
+    </li>
+  );
+}
+
+function List({ needs, children }: { needs?: Need[]; children?: ComponentChildren }) {
+  const { title } = words().needs;
+  return (
+    <section class="needs" aria-label={title}>
+      <h2>{title}</h2>
+      {needs ? (
+        <ul class="sentences">
+          {needs.map((need) => (
+            <Item {...need} />
+          ))}
+          {children}
+        </ul>
+      ) : (
+        <Placeholder />
+      )}
+    </section>
+  );
+}
+
+/** For the views that have no list of needs. */
+export function Outage() {
+  const lost = outage();
+  return lost ? <List needs={[lost]} /> : null;
+}
+
+export const FailingQueue = ({ queue }: { queue: Queue }) =>
+  isFailing(queue) && !center.value.error ? <List needs={[{ ...failing(queue), address: undefined }]} /> : null;
+
+export function Needs({ queues, managers, workers }: { queues?: Queue[]; managers?: Manager[]; workers?: Workers }) {
   const { needs } = words();
   const dead = useDeadGroups();
-  if (!queues || !managers || !(dead.data || dead.error)) return <Placeholder />;
+  if (center.value.error) return <Outage />;
+  if (!queues || !managers || !workers || !(dead.data || dead.error)) return <List />;
   const kinds = needsByKind(queues, managers, workers, dead.data?.reasons ?? []);
   const shown = kinds.flatMap((kind) => kind.slice(0, SHOWN_OF_A_KIND));
   const more = kinds.flat().length - shown.length;
-  const known = !dead.error && !center.value.error;
   return (
     <>
-      <ul class="sentences">
-        {shown.map(({ look, text, address, quote }) => (
-          <li>
-            <Mark state={look} />
-            <p>
-              {text} <Foreign text={quote} />
-            </p>
-            <a href={address}>{needs.look}</a>
-          </li>
-        ))}
+      <List needs={shown.length > 0 || dead.error ? shown : [{ look: "done", text: needs.nothing }]}>
         {more > 0 && <li class="muted">{needs.more(more)}</li>}
-        {shown.length === 0 && known && (
-          <li>
-            <Mark state="done" />
-            <p>{needs.nothing}</p>
-          </li>
-        )}
-      </ul>
+      </List>
       <Trouble error={dead.error} />
     </>
   );

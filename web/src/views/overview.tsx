@@ -1,58 +1,95 @@
 // The first screen: is work getting done, and if not, what is in the way?
 import type { ComponentChildren } from "preact";
 import { api, LIMIT_MAX } from "../api/rest";
-import type { Center, Queue } from "../api/types";
-import { center, centerSamples, useManagers, useWorkers } from "../live/cluster";
+import type { Past, Queue } from "../api/types";
+import { center, useManagers, usePast, useWorkers } from "../live/cluster";
 import { anyNews, usePoll } from "../live/poll";
-import { rate, rates, sum } from "../live/samples";
-import { Chart } from "../parts/chart";
-import { QueueLink, Section, Trouble } from "../parts/text";
+import { perSecond, quietFor, rate, sum, UNIT_SECONDS } from "../live/rate";
+import { Chart, type Line } from "../parts/chart";
+import { Trouble } from "../parts/text";
 import { Picture } from "../picture/picture";
-import { toView } from "../route";
+import { toQueue, toTasks, toView } from "../route";
 import { words } from "../words";
 import { duration, number } from "../words/format";
-import { Needs } from "./needs";
+import { LatestEvents } from "./events";
+import { isFailing, Needs } from "./needs";
 
-function Figure({ name, value = "–", children }: { name: string; value?: string; children: ComponentChildren }) {
+interface FigureProps {
+  name: string;
+  value?: ComponentChildren;
+  past?: Past;
+  line: Line;
+  children?: ComponentChildren;
+}
+
+function Figure({ name, value = "–", past, line, children }: FigureProps) {
   return (
     <div>
       <dt>{name}</dt>
       <dd class="value">{value}</dd>
+      <dd>
+        <Chart small label={name} past={past} lines={[line]} />
+      </dd>
       <dd class="beneath">{children}</dd>
     </div>
   );
 }
 
-const completions = (data: Center) => data.completions;
-const failed = (queue: Queue) => queue.dead + queue.quarantined;
+function Done({ past }: { past?: Past }) {
+  const { overview, rates } = words();
+  const done = past && rate(past, "done");
+  const quiet = past && quietFor(past, "done");
+  return (
+    <Figure
+      name={overview.done}
+      value={
+        done && (
+          <>
+            {number(done.count)} <span>{rates[done.unit]}</span>
+          </>
+        )
+      }
+      past={past}
+      line={{ state: "done", values: past ? perSecond(past, "done") : [] }}
+    >
+      {quiet && quiet >= UNIT_SECONDS.minute ? overview.quietFor(duration(quiet)) : done && overview.window[done.unit]}
+    </Figure>
+  );
+}
 
 function Figures({ queues }: { queues?: Queue[] }) {
   const { labels, overview } = words();
-  const samples = centerSamples.value;
+  const past = usePast().data;
+  const { claimed, waiting } = center.value.data ?? {};
   const oldest = queues?.filter((queue) => queue.ready).sort((a, b) => b.oldestReadyAge - a.oldestReadyAge)[0];
+  const retrying = sum(queues ?? [], (queue) => queue.retrying);
   const dead = sum(queues ?? [], (queue) => queue.dead);
   return (
     <dl class="figures">
-      <Figure name={overview.doneRate} value={number(rate(samples, completions))}>
-        <Chart
-          small
-          label={overview.doneRate}
-          samples={samples}
-          lines={[{ state: "done", values: rates(samples, completions) }]}
-        />
+      <Figure
+        name={overview.running}
+        value={number(claimed)}
+        past={past}
+        line={{ state: "claimed", values: past?.running ?? [] }}
+      >
+        {Boolean(claimed) && <a href={toTasks("state:claimed")}>{overview.showRunning}</a>}
       </Figure>
-      <Figure name={labels.waiting} value={number(center.value.data?.waiting)}>
-        <Chart
-          small
-          label={labels.waiting}
-          samples={samples}
-          lines={[{ state: "ready", values: samples.map(({ data }) => data.waiting) }]}
-        />
+      <Figure
+        name={labels.waiting}
+        value={number(waiting)}
+        past={past}
+        line={{ state: "ready", values: past?.waiting ?? [] }}
+      >
+        {oldest && <a href={toQueue(oldest.name)}>{overview.oldest(duration(oldest.oldestReadyAge))}</a>}
       </Figure>
-      <Figure name={labels.oldest} value={oldest && duration(oldest.oldestReadyAge)}>
-        <QueueLink name={oldest?.name} />
-      </Figure>
-      <Figure name={overview.failing} value={queues && overview.queues(queues.filter(failed).length)}>
+      <Done past={past} />
+      <Figure
+        name={overview.failing}
+        value={queues && overview.queues(queues.filter(isFailing).length)}
+        past={past}
+        line={{ state: "dead", values: past ? perSecond(past, "failed") : [] }}
+      >
+        {retrying > 0 && <a href={toTasks("status:retrying")}>{overview.retrying(retrying)}</a>}{" "}
         {dead > 0 && <a href={toView("dead")}>{overview.deadTasks(dead)}</a>}
       </Figure>
     </dl>
@@ -60,7 +97,7 @@ function Figures({ queues }: { queues?: Queue[] }) {
 }
 
 export function Overview() {
-  const { needs, overview, views } = words();
+  const { overview, views } = words();
   const { data, error } = usePoll(() => api.queues({ limit: LIMIT_MAX }), { every: 5, after: anyNews, soonest: 3 });
   const managers = useManagers();
   const workers = useWorkers().data;
@@ -69,11 +106,10 @@ export function Overview() {
       <h1 class="spoken">{views.overview}</h1>
       <Trouble error={error ?? managers.error} />
       <Figures queues={data?.queues} />
+      <Needs queues={data?.queues} managers={managers.data} workers={workers} />
+      {data?.next && <p class="muted">{overview.firstQueues(data.queues.length)}</p>}
       <Picture managers={managers.data} workers={workers} workerPlaces={6} />
-      <Section title={needs.title}>
-        <Needs queues={data?.queues} managers={managers.data} workers={workers?.workers} />
-        {data?.next && <p class="muted">{overview.firstQueues(data.queues.length)}</p>}
-      </Section>
+      <LatestEvents rows={8} />
     </>
   );
 }

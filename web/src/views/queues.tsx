@@ -1,19 +1,20 @@
-// Queues with their counts, rates and oldest age: all of them, or one with its settings.
+// Queues with their counts and their past: all of them, or one with its workers and settings.
 import { purge, setPaused, setStrategy } from "../actions";
 import { api } from "../api/rest";
 import { type Queue, STRATEGIES } from "../api/types";
 import { term } from "../filter";
+import { byName, useWorkers } from "../live/cluster";
 import { usePoll } from "../live/poll";
-import { rate, rates, type Sample, sum, useSamples } from "../live/samples";
-import { Chart } from "../parts/chart";
-import { Mark } from "../parts/state";
-import { type Column, FilterForm, Pages, Table } from "../parts/table";
+import { WorkerHint } from "../parts/hints";
+import { Mark, NodeLabel } from "../parts/state";
+import { type Column, FilterForm, Pages, Placeholder, Table } from "../parts/table";
 import { Facts, Foreign, QueueLink, Section, Trouble } from "../parts/text";
 import { toTasks, toView } from "../route";
 import { words } from "../words";
 import { duration, number } from "../words/format";
-
-type Samples = Sample<{ queues: Queue[] }>[];
+import { FailingQueue, isFailing } from "./needs";
+import { QueuePast } from "./queue-past";
+import { SettingsForm } from "./queue-settings";
 
 function QueueName({ queue }: { queue: Queue }) {
   return (
@@ -23,6 +24,11 @@ function QueueName({ queue }: { queue: Queue }) {
         <span class="state" data-state="held">
           <Mark state="held" /> {words().queues.paused}
         </span>
+      )}
+      {isFailing(queue) && (
+        <p class="muted">
+          <Foreign text={queue.lastFailure?.reason} />
+        </p>
       )}
     </>
   );
@@ -37,72 +43,60 @@ function PauseButton({ queue: { name, paused } }: { queue: Queue }) {
   );
 }
 
-function queueColumns(samples: Samples): Column<Queue>[] {
-  const { labels, queues, states } = words();
-  const countOf = (state: "ready" | "delayed" | "blocked" | "claimed" | "held" | "dead", look = ""): Column<Queue> => ({
-    head: states[state],
+type Count = "ready" | "delayed" | "retrying" | "blocked" | "claimed" | "held" | "dead" | "done";
+
+const countName = (count: Count) => (count === "retrying" ? words().queues.retrying : words().states[count]);
+
+function CountLink({ queue, count }: { queue: Queue; count: Count }) {
+  if (!queue[count]) return <span class="muted">0</span>;
+  const [state, filter] = count === "retrying" ? ["delayed", "status:retrying"] : [count, term("state", count)];
+  return (
+    <a data-state={state} href={toTasks(term("queue", queue.name), filter)}>
+      {number(queue[count])}
+    </a>
+  );
+}
+
+function queueColumns(): Column<Queue>[] {
+  const { labels } = words();
+  const countOf = (count: Count, look: string): Column<Queue> => ({
+    head: countName(count),
     look: `w-s right ${look}`,
-    cell: (queue) =>
-      queue[state] > 0 ? (
-        <a data-state={state} href={toTasks(term("queue", queue.name), term("state", state))}>
-          {number(queue[state])}
-        </a>
-      ) : (
-        <span class="muted">0</span>
-      ),
-  });
-  const rateOf = (counter: "created" | "done", head: string): Column<Queue> => ({
-    head,
-    look: "w-s right wide",
-    cell: ({ name }) => number(rate(samples, (data) => data.queues.find((queue) => queue.name === name)?.[counter])),
+    cell: (queue) => <CountLink queue={queue} count={count} />,
   });
   return [
     { head: labels.queue, cell: (queue) => <QueueName queue={queue} /> },
-    countOf("ready"),
+    countOf("ready", "slim"),
     countOf("delayed", "wide"),
+    countOf("retrying", ""),
     countOf("blocked", "widest"),
     countOf("claimed", "wide"),
     countOf("held", "widest"),
-    countOf("dead", "wide"),
-    rateOf("created", queues.createdRate),
-    rateOf("done", queues.doneRate),
+    countOf("dead", "slim"),
+    countOf("done", "wide"),
     { head: labels.oldest, look: "w-m right", cell: (queue) => (queue.ready ? duration(queue.oldestReadyAge) : "–") },
     {
       head: <span class="spoken">{labels.actions}</span>,
-      look: "w-button right",
+      look: "w-button right wide",
       cell: (queue) => <PauseButton queue={queue} />,
     },
   ];
 }
 
-function RatesAndCounts({ samples }: { samples: Samples }) {
+export function QueuesView({ prefix, cursor }: { prefix?: string; cursor?: string }) {
   const { queues, views } = words();
-  const total = (counter: "created" | "done") => rates(samples, (data) => sum(data.queues, (queue) => queue[counter]));
-  const [created, done] = [total("created"), total("done")];
+  const { data, error } = usePoll(() => api.queues({ prefix, cursor, limit: 100 }), { every: 2 });
   return (
     <>
-      <div class="panel">
-        <p class="legend">
-          <span>
-            <Mark state="ready" /> {queues.createdRate} <strong>{number(created.at(-1))}</strong>
-          </span>
-          <span>
-            <Mark state="done" /> {queues.doneRate} <strong>{number(done.at(-1))}</strong>
-          </span>
-        </p>
-        <Chart
-          label={queues.chart}
-          samples={samples}
-          lines={[
-            { state: "done", values: done },
-            { state: "ready", values: created, dashed: true },
-          ]}
-        />
+      <div class="title">
+        <h1>{views.queues}</h1>
+        <FilterForm fields={{ prefix: queues.prefix }} />
       </div>
+      <Trouble error={error} />
       <Table
         label={views.queues}
-        columns={queueColumns(samples)}
-        rows={samples.at(-1)?.data.queues}
+        columns={queueColumns()}
+        rows={data?.queues}
         rowKey={(queue) => queue.name}
         empty={
           <>
@@ -113,23 +107,75 @@ function RatesAndCounts({ samples }: { samples: Samples }) {
           </>
         }
       />
+      <Pages next={data?.next} />
+      <QueuePast />
     </>
   );
 }
 
-export function QueuesView({ prefix, cursor }: { prefix?: string; cursor?: string }) {
-  const answer = usePoll(() => api.queues({ prefix, cursor, limit: 100 }), { every: 2 });
-  const samples = useSamples(answer);
+function Counts({ queue }: { queue: Queue }) {
+  const counts: Count[] = ["ready", "delayed", "retrying", "blocked", "claimed", "held", "dead", "done"];
   return (
-    <>
-      <div class="title">
-        <h1>{words().views.queues}</h1>
-        <FilterForm fields={{ prefix: words().queues.prefix }} />
-      </div>
-      <Trouble error={answer.error} />
-      <RatesAndCounts samples={samples} />
-      <Pages next={answer.data?.next} />
-    </>
+    <dl class="queue-counts">
+      {counts.map((count) => (
+        <div key={count}>
+          <dt>{countName(count)}</dt>
+          <dd>
+            <CountLink queue={queue} count={count} />
+          </dd>
+        </div>
+      ))}
+    </dl>
+  );
+}
+
+function Attempts({
+  queue: { failedAttempts, timedOutAttempts, lastFailure, ready, oldestReadyAge },
+}: {
+  queue: Queue;
+}) {
+  const { dead, labels, queues } = words();
+  return (
+    <Section title={labels.attempts}>
+      <Facts
+        facts={[
+          [labels.oldest, ready ? duration(oldestReadyAge) : "–"],
+          [queues.failedAttempts, number(failedAttempts)],
+          [queues.timedOutAttempts, number(timedOutAttempts)],
+          [queues.lastFailure(duration(lastFailure?.age ?? 0)), lastFailure && (lastFailure.reason || dead.noReason)],
+        ]}
+      />
+    </Section>
+  );
+}
+
+function QueueWorkers({ name }: { name: string }) {
+  const { picture, queues, views } = words();
+  const { data } = useWorkers();
+  const serving = data?.workers
+    .filter(({ left, queues, tasks }) => !left && (queues.includes(name) || tasks.some(({ queue }) => queue === name)))
+    .sort(byName);
+  return (
+    <Section title={views.workers}>
+      <ul class="sentences">
+        {serving?.map(({ workerId, name, state, claims }) => (
+          <li key={workerId}>
+            <p>
+              <a href={toView("workers")}>
+                <bdi>{name || workerId}</bdi>
+              </a>
+            </p>
+            {claims > 0 && <span class="muted">{picture.claimed(claims)}</span>}
+            <NodeLabel state={state} />
+          </li>
+        ))}
+      </ul>
+      {data?.next ? (
+        <p class="muted">{queues.firstWorkers(data.workers.length)}</p>
+      ) : (
+        serving?.length === 0 && <WorkerHint queue={name} />
+      )}
+    </Section>
   );
 }
 
@@ -157,14 +203,17 @@ function StrategyChoice({ queue, current }: { queue: string; current: string }) 
 
 export function QueueView({ name }: { name: string }) {
   const { actions, labels, queues, views } = words();
-  const answer = usePoll(async () => ({ queues: [await api.queue(name)] }), { every: 2 });
-  const samples = useSamples(answer);
-  const { strategy, ...settings } = answer.data?.queues[0]?.settings ?? {};
+  const { data, error } = usePoll(() => api.queue(name), { every: 2 });
   return (
     <>
       <div class="title">
         <h1>
-          {labels.queue} <Foreign text={name} />
+          {labels.queue} <Foreign text={name} />{" "}
+          {data?.paused && (
+            <span class="state" data-state="held">
+              <Mark state="held" /> {queues.paused}
+            </span>
+          )}
         </h1>
         <div class="buttons">
           <a class="button" href={toTasks(term("queue", name))}>
@@ -173,19 +222,28 @@ export function QueueView({ name }: { name: string }) {
           <a class="button" href={toView("events", { queue: name })}>
             {views.events}
           </a>
+          {data && <PauseButton queue={data} />}
           <button type="button" onClick={() => purge(name)}>
             {actions.purge.label}
           </button>
         </div>
       </div>
-      <Trouble error={answer.error} />
-      <RatesAndCounts samples={samples} />
-      {typeof strategy === "string" && <StrategyChoice queue={name} current={strategy} />}
-      <Section title={queues.settings}>
-        <div class="settings">
-          <Facts facts={Object.entries(settings).map(([setting, value]) => [setting, String(value ?? "")])} />
-        </div>
-      </Section>
+      <Trouble error={error} />
+      {data ? (
+        <>
+          <Counts queue={data} />
+          <FailingQueue queue={data} />
+          <QueuePast queue={name} />
+          <div class="columns">
+            <QueueWorkers name={name} />
+            <Attempts queue={data} />
+          </div>
+          <StrategyChoice queue={name} current={String(data.settings.strategy)} />
+          <SettingsForm queue={name} current={data.settings} />
+        </>
+      ) : (
+        <Placeholder />
+      )}
     </>
   );
 }

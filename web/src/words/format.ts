@@ -21,9 +21,11 @@ export const number = (value: number | undefined) =>
 export const clock = (time: string | number) => formats.value.clock.format(new Date(time));
 export const moment = (time: string) => formats.value.moment.format(new Date(time));
 
+export const timeUnits = () => UNITS[language.value];
+
 /** The two largest units: "2 min 04 s". */
 export function duration(seconds: number): string {
-  const { d, h, min, s } = UNITS[language.value];
+  const { d, h, min, s } = timeUnits();
   const pair = (count: number, per: number, large: string, small: string) =>
     `${Math.floor(count / per)} ${large} ${String(Math.floor(count % per)).padStart(2, "0")} ${small}`;
   if (seconds < 60) return `${Math.floor(seconds)} ${s}`;
@@ -31,6 +33,13 @@ export function duration(seconds: number): string {
   if (seconds < 86_400) return pair(seconds / 60, 60, h, min);
   return pair(seconds / 3600, 24, d, h);
 }
+
+/** Rewrites the durations in one of the server's explanations ("for another 58m54s") in the page's form. */
+export const withDurations = (sentence: string) =>
+  sentence.replace(
+    /(?<=\b(?:another|retried in) )(?=\d+[dhm])(?:(\d+)d)?(?:(\d+)h)?(?:(\d+)m)?(?:(\d+)s)?\b/g,
+    (_whole, d = 0, h = 0, m = 0, s = 0) => duration(d * 86_400 + h * 3600 + m * 60 + Number(s)),
+  );
 
 export function size(bytes: number): string {
   const power = Math.min(4, Math.floor(Math.log2(bytes || 1) / 10));

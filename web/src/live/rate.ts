@@ -1,0 +1,45 @@
+// Turns the counts of GET /past into rates. A rate takes the window and the unit in which it says something.
+import type { Past } from "../api/types";
+
+export const UNIT_SECONDS = { second: 1, minute: 60, hour: 3600 };
+export type Unit = keyof typeof UNIT_SECONDS;
+export type Counter = "created" | "done" | "failed";
+
+// Below these, the figure would jump with every task, so the next larger unit is taken.
+const PER_SECOND_MIN = 5;
+const PER_MINUTE_MIN = 3;
+
+export const sum = <T>(items: T[], value: (item: T) => number) => items.reduce((total, item) => total + value(item), 0);
+
+/** The count of the last `seconds`, in whole steps. A window that the center has not seen in full is not scaled up. */
+function within(past: Past, counter: Counter, seconds: number): number {
+  const steps = past[counter].slice(-Math.ceil(seconds / past.step) - 1);
+  const covered = (steps.length - 1) * past.step + past.lastStep;
+  return sum(steps, (count) => count) * Math.min(1, seconds / Math.max(seconds, covered));
+}
+
+/** Takes the past of the last hour. */
+export function rate(past: Past, counter: Counter): { count: number; unit: Unit } {
+  const second = within(past, counter, past.step) / past.step;
+  if (second >= PER_SECOND_MIN) return { count: Math.round(second), unit: "second" };
+  const minute = Math.round(within(past, counter, UNIT_SECONDS.minute));
+  const hour = Math.round(within(past, counter, UNIT_SECONDS.hour));
+  // A busy hour must not hide that the work has stopped.
+  const byMinute = minute >= PER_MINUTE_MIN || hour >= PER_MINUTE_MIN * 60;
+  return byMinute ? { count: minute, unit: "minute" } : { count: hour, unit: "hour" };
+}
+
+/** The seconds for which nothing was counted, at least. Undefined if nothing ever was. */
+export function quietFor(past: Past, counter: Counter): number | undefined {
+  const last = past[counter].findLastIndex((count) => count > 0);
+  if (last < 0) return undefined;
+  return Math.max(0, (past[counter].length - 2 - last) * past.step + past.lastStep);
+}
+
+/** Each step's count per second. The last step may be very short, so it is joined with the one before it. */
+export const perSecond = (past: Past, counter: Counter) =>
+  past[counter].map(
+    (count, index, all) => (index < all.length - 1 ? count : within(past, counter, past.step)) / past.step,
+  );
+
+export const unitFor = (perSecondMax: number): Unit => (perSecondMax >= PER_SECOND_MIN ? "second" : "minute");

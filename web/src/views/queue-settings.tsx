@@ -1,0 +1,214 @@
+// A queue's settings as a form, in words and units. Only what was edited is sent.
+import { useState } from "preact/hooks";
+import { changeSettings } from "../actions";
+import type { Settings } from "../api/types";
+import { Section } from "../parts/text";
+import { words } from "../words";
+import type { Words } from "../words/en";
+import { timeUnits } from "../words/format";
+
+type Name = keyof Words["settings"]["names"];
+type Choice = keyof Words["settings"]["choices"];
+type Measure = "count" | "duration" | "size" | "percent" | "factor";
+
+/** With "unlimited", 0 means that there is no limit, and is shown as an empty field. */
+type Setting = [name: Name, kind: Measure | Choice[], zero?: "unlimited"];
+
+const GROUPS: [keyof Words["settings"]["groups"], Setting[]][] = [
+  [
+    "retries",
+    [
+      ["maxAttempts", "count"],
+      ["maxExpiries", "count"],
+      ["backoffMin", "duration"],
+      ["backoffMax", "duration"],
+      ["backoffFactorPercent", "factor"],
+      ["backoffJitterPercent", "percent"],
+      ["onUncertain", ["retry", "hold"]],
+    ],
+  ],
+  [
+    "times",
+    [
+      ["lease", "duration"],
+      ["attemptTimeout", "duration"],
+      ["waitTimeout", "duration", "unlimited"],
+      ["totalTimeout", "duration", "unlimited"],
+      ["timeToLive", "duration", "unlimited"],
+      ["cutOff", ["stop", "finish"]],
+    ],
+  ],
+  [
+    "limits",
+    [
+      ["maxTasks", "count", "unlimited"],
+      ["maxBytes", "size", "unlimited"],
+      ["maxInFlight", "count", "unlimited"],
+      ["maxPerFairKey", "count", "unlimited"],
+      ["maxRate", "count", "unlimited"],
+    ],
+  ],
+  [
+    "kept",
+    [
+      ["keep", ["none", "results", "all"]],
+      ["keepAge", "duration"],
+      ["keepCount", "count"],
+      ["keepBytes", "size", "unlimited"],
+      ["outputBytes", "size"],
+      ["logBytes", "size"],
+    ],
+  ],
+  [
+    "order",
+    [
+      ["ordered", ["false", "true"]],
+      ["onDead", ["release", "hold"]],
+      ["weight", "count"],
+      ["ageing", "count", "unlimited"],
+    ],
+  ],
+  [
+    "keys",
+    [
+      ["keyWindow", "duration"],
+      ["keyCount", "count"],
+      ["failedKeys", ["keep", "free"]],
+    ],
+  ],
+];
+
+/** From small to large, each with its worth in the API's unit. */
+function unitsOf(measure: Measure): [label: string, worth: number][] {
+  const { s, min, h, d } = timeUnits();
+  const worths = {
+    count: { "": 1 },
+    duration: { [s]: 1, [min]: 60, [h]: 3600, [d]: 86_400 },
+    size: { B: 1, KiB: 2 ** 10, MiB: 2 ** 20, GiB: 2 ** 30 },
+    percent: { "%": 1 },
+    factor: { "×": 100 },
+  };
+  return Object.entries(worths[measure]);
+}
+
+/** A choice has no `worth`. */
+interface Edit {
+  text: string;
+  worth?: number;
+}
+
+/** In the largest unit that leaves a whole number. */
+function asShown([, kind, zero]: Setting, value: Settings[string]): Edit {
+  if (Array.isArray(kind)) return { text: String(value) };
+  const amount = Number(value);
+  const units = unitsOf(kind).map(([, worth]) => worth);
+  const worth = units.findLast((unit) => amount > 0 && amount % unit === 0) ?? units[0] ?? 1;
+  return { text: zero && amount === 0 ? "" : String(amount / worth), worth };
+}
+
+function asSent([, kind]: Setting, { text, worth }: Edit): string {
+  if (worth === undefined) return text;
+  const finest = kind === "duration" ? 1000 : 1;
+  return String(Math.round(Number(text) * worth * finest) / finest);
+}
+
+function Field({ setting, edit, onEdit }: { setting: Setting; edit: Edit; onEdit: (edit: Edit) => void }) {
+  const { settings } = words();
+  const [name, kind, zero] = setting;
+  const id = `setting-${name}`;
+  const label = <label for={id}>{settings.names[name]}</label>;
+  if (Array.isArray(kind))
+    return (
+      <div class="setting">
+        {label}
+        <select
+          id={id}
+          class="choice"
+          value={edit.text}
+          onChange={(event) => onEdit({ text: event.currentTarget.value })}
+        >
+          {kind.map((choice) => (
+            <option key={choice} value={choice}>
+              {settings.choices[choice]}
+            </option>
+          ))}
+        </select>
+      </div>
+    );
+  const units = unitsOf(kind);
+  return (
+    <div class="setting">
+      {label}
+      <input
+        id={id}
+        type="number"
+        min={0}
+        step={kind === "count" || kind === "percent" ? 1 : "any"}
+        required={!zero}
+        placeholder={zero && settings.unlimited}
+        value={edit.text}
+        onInput={(event) => onEdit({ ...edit, text: event.currentTarget.value })}
+      />
+      {units.length > 1 ? (
+        <select
+          aria-label={settings.unitOf(settings.names[name])}
+          value={edit.worth}
+          onChange={(event) => onEdit({ ...edit, worth: Number(event.currentTarget.value) })}
+        >
+          {units.map(([unit, worth]) => (
+            <option key={unit} value={worth}>
+              {unit}
+            </option>
+          ))}
+        </select>
+      ) : (
+        <span class="muted">{units[0]?.[0]}</span>
+      )}
+    </div>
+  );
+}
+
+export function SettingsForm({ queue, current }: { queue: string; current: Settings }) {
+  const { settings } = words();
+  const [edits, setEdits] = useState<Partial<Record<Name, Edit>>>({});
+  const changes = GROUPS.flatMap(([, group]) => group).flatMap((setting) => {
+    const [name] = setting;
+    const value = edits[name] && asSent(setting, edits[name]);
+    return value === undefined || value === String(current[name]) ? [] : [[name, value] as const];
+  });
+
+  async function save(event: Event) {
+    event.preventDefault();
+    if (await changeSettings(queue, Object.fromEntries(changes), current)) setEdits({});
+  }
+
+  return (
+    <Section title={settings.title}>
+      <form onSubmit={save}>
+        <div class="settings">
+          {GROUPS.map(([group, members]) => (
+            <fieldset key={group}>
+              <legend>{settings.groups[group]}</legend>
+              {members.map((setting) => (
+                <Field
+                  key={setting[0]}
+                  setting={setting}
+                  edit={edits[setting[0]] ?? asShown(setting, current[setting[0]] ?? 0)}
+                  onEdit={(edit) => setEdits((old) => ({ ...old, [setting[0]]: edit }))}
+                />
+              ))}
+            </fieldset>
+          ))}
+        </div>
+        <div class={changes.length > 0 ? "buttons unsaved" : "buttons"}>
+          <button type="button" disabled={changes.length === 0} onClick={() => setEdits({})}>
+            {settings.revert}
+          </button>
+          <button type="submit" class="primary" disabled={changes.length === 0}>
+            {settings.save}
+          </button>
+        </div>
+      </form>
+    </Section>
+  );
+}
