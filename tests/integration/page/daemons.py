@@ -4,6 +4,7 @@
 Prints the HTTP address of m1. Then takes one order a line, as a JSON list, and answers each with a line:
 ["kill", NAME], ["start", NAME] of a daemon, ["baton", NAME, MANAGER, ARGUMENT...] in the background,
 ["agent", NAME, MANAGER, FLAG...] likewise. ["nginx"] is answered with the page's address behind that proxy.
+["drop", NAME] gives a daemon the file of a dropped write.
 """
 import contextlib
 import json
@@ -36,6 +37,9 @@ def serve(trio: Trio, proxies: contextlib.ExitStack) -> None:
                 (daemons | programs)[name].kill()
             case ["start", name]:
                 daemons[name].start()
+            case ["drop", name]:
+                (daemons[name].data / "dropped").mkdir(exist_ok=True)
+                (daemons[name].data / "dropped/000001.log.from-0").write_bytes(b"half a write")
             case ["baton", name, manager, *arguments]:
                 launch(name, manager, *arguments)
                 programs[name].expect_exit(0)

@@ -117,7 +117,7 @@ suite("the live page", () => {
       [...underWay].filter((request) => request.resourceType() === "eventsource").map((request) => request.url());
     await page.clock.install();
     await open(page, "overview");
-    assert.deepEqual(streams(), [`${cluster.address}/api/v1/events?rate=20`]);
+    assert.deepEqual(streams(), [`${cluster.address}/api/v1/events?rate=20&details=true`]);
 
     await setHidden(page, true);
     await until("all requests have ended", () => underWay.size === 0);
@@ -145,7 +145,7 @@ suite("the live page", () => {
   test("a lost manager or center is told, and the page finds back by itself", async (page) => {
     await open(page, "events");
     for (const [daemon, sentence] of [
-      ["m1", "The manager does not answer."],
+      ["m1", "Manager m1 does not answer."],
       ["center", "The center does not answer."],
     ] as const) {
       await cluster.order("kill", daemon);

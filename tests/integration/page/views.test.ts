@@ -35,7 +35,7 @@ async function fill(): Promise<[string, string[]][]> {
     [`tasks/${running.taskId}`, [hostile("progress"), child]],
     [`tasks/${child}`, [running.taskId, "16 KiB"]],
     ["queues", [LONG_QUEUE]],
-    [`queues/${encodeURIComponent(LONG_QUEUE)}`, ["maxAttempts"]],
+    [`queues/${encodeURIComponent(LONG_QUEUE)}`, ["round-robin", hostile("error")]],
     ["dead", [hostile("error")]],
     ["workers", [hostile("worker"), running.taskId]],
     ["cluster", ["m3"]],
@@ -86,7 +86,11 @@ suite("the views", () => {
 
   test("hostile strings are text in every view, and axe finds nothing", async (page) => {
     await inEveryView(page, async (view) => {
-      assert.equal(await page.locator("body :is(img, script), a:not([href^='#/'], [download])").count(), 0, view);
+      assert.equal(
+        await page.locator("body :is(img, script), a:not([href^='#/'], [download], [href='docs.txt'])").count(),
+        0,
+        view,
+      );
       await assertFits(page, view);
       await assertAccessible(page, view);
     });

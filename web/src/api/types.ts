@@ -183,7 +183,6 @@ export interface Worker {
   tasks: HeldTask[];
   silentFor: number;
   agent?: boolean;
-  /** It ended by itself. */
   left?: boolean;
 }
 

@@ -1,0 +1,229 @@
+// The operator's question, in the situations that raise it: is work getting done, and if not, what is in the way?
+import assert from "node:assert/strict";
+import type { Locator, Page } from "playwright-core";
+import type { Past, Queue, Settings, Task } from "../../../web/src/api/types";
+import { quietFor, rate } from "../../../web/src/live/rate";
+import { assertAccessible } from "./checks";
+import { until } from "./cluster";
+import { cluster, open, press, region, row, sees, suite, test } from "./suite";
+
+const needs = (page: Page) => region(page, "Needs attention");
+const figure = (page: Page, name: string) => page.locator(".figures > div", { has: page.getByRole("img", { name }) });
+const settingsOf = async (queue: string) =>
+  (await cluster.call<{ settings: Settings }>("GET", `/queues/${queue}`)).settings;
+
+async function assertOnScreen(what: Locator): Promise<void> {
+  const [box, screen] = [await what.boundingBox(), what.page().viewportSize()];
+  assert.ok(box && screen && box.x >= 0 && box.x + box.width <= screen.width && box.y + box.height <= screen.height);
+}
+
+/** The items begin with these texts, in this order. Others may stand between them. */
+async function assertOrder(page: Page, ...beginnings: string[]): Promise<void> {
+  for (const text of beginnings) await sees(needs(page), text);
+  const items = await needs(page).getByRole("listitem").allInnerTexts();
+  assert.deepEqual(
+    items.flatMap((item) => beginnings.filter((text) => item.startsWith(text))),
+    beginnings,
+  );
+}
+
+/** Runs in the page. A curve has colour, which the grid and the labels have not. */
+function hasCurve(canvas: HTMLCanvasElement): boolean {
+  const pixels = canvas.getContext("2d")?.getImageData(0, 0, canvas.width, canvas.height * 0.7).data ?? [];
+  for (let at = 0; at < pixels.length; at += 4)
+    if ((pixels[at + 3] ?? 0) > 128 && Math.abs((pixels[at] ?? 0) - (pixels[at + 1] ?? 0)) > 60) return true;
+  return false;
+}
+
+suite("the operator's page", () => {
+  test("a rate takes the window and the unit that make it true", async () => {
+    const past = (steps: number, count: (age: number) => number): Past => {
+      const done = Array.from({ length: steps }, (_, index) => count(steps - 1 - index));
+      return { end: "", step: 10, lastStep: 10, done, created: [], failed: [], waiting: [], running: [] };
+    };
+    const said = (of: Past) => Object.values(rate(of, "done")).join(" a ");
+    assert.equal(said(past(360, () => 12_040)), "1204 a second");
+    assert.equal(said(past(360, (age) => (age % 7 === 3 ? 28 : 0))), "24 a minute");
+    assert.equal(said(past(360, (age) => (age % 30 === 0 ? 1 : 0))), "12 a hour");
+    assert.equal(said(past(1, () => 4)), "4 a minute", "ten seconds are not taken for a minute");
+    const stopped = past(360, (age) => (age >= 30 ? 1000 : 0));
+    assert.equal(said(stopped), "0 a minute");
+    assert.equal(quietFor(stopped, "done"), 300);
+  });
+
+  test("the headlines tell slow work, and the charts open filled", async (page) => {
+    await cluster.create("slow", 30);
+    const claims = await Promise.all(Array.from({ length: 29 }, () => cluster.claim("slow", "ada")));
+    const done = claims.splice(0, 27);
+    await Promise.all(done.map((claim) => cluster.report(claim, "complete")));
+    await open(page, "overview");
+    // The window is a minute and up to a step more, so a center that has run for long says a little less.
+    await sees(figure(page, "Done"), /^2[3-7] a minute$/);
+    await sees(figure(page, "Running"), /^2$/);
+    await sees(figure(page, "Waiting"), /^1$/);
+    await sees(figure(page, "Failing"), "0 queues");
+    await sees(region(page, "Latest events").locator("tr", { hasText: "completed" }), "SUCCESS");
+
+    for (const span of ["Last hour", "Last day"]) {
+      await open(page, "queues/slow");
+      await page.getByRole("link", { name: span }).click();
+      await page.reload();
+      const chart = page.getByRole("img", { name: "Tasks and failed attempts a minute" }).locator("canvas");
+      await until(`the chart of the ${span} has a curve`, () => chart.evaluate(hasCurve));
+    }
+    await sees(page.locator(".queue-counts div", { hasText: "done" }), "27");
+    await sees(region(page, "Workers"), "ada");
+    claims.push(await cluster.claim("slow", "ada"));
+    await Promise.all(claims.map((claim) => cluster.report(claim, "complete")));
+  });
+
+  test("failing tasks are seen before they are dead, and lost workers and managers before them", async (page) => {
+    await cluster.createDead("old", 4, "long ago");
+    await cluster.call("PATCH", "/queues/mail", { maxAttempts: 25, backoffMin: "1h", backoffMax: "1h" });
+    await cluster.order("agent", "sender", "m2", "-q", "mail");
+    await cluster.create("mail", 5, { taskType: "SHELL", payload: "echo no route to host >&2; exit 1" });
+    await open(page, "overview");
+    const failing = "mail: 5 tasks are retrying; all recent attempts failed: exit code 1: no route to host";
+    await assertOrder(page, failing, "4 dead tasks in old");
+    await sees(needs(page), "Pause the queue");
+    await sees(figure(page, "Failing"), "1 queue");
+    await figure(page, "Failing").getByRole("link", { name: "5 retrying" }).click();
+    await until("they are listed", async () => (await page.locator("tbody tr").count()) === 5);
+
+    await open(page, "overview");
+    await cluster.order("kill", "sender");
+    await cluster.order("kill", "m3");
+    await assertOrder(page, "Manager m3 has been away", "No worker is connected", failing, "4 dead tasks in old");
+    await assertOnScreen(needs(page).getByText("New tasks are still taken and kept. Start a worker"));
+    await cluster.order("start", "m3");
+
+    await open(page, "queues/mail");
+    await sees(page.locator(".facts div", { hasText: "Failed since" }), /^5$/);
+    await sees(page.locator(".facts div", { hasText: "Latest failure" }), "no route to host");
+    const { tasks } = await cluster.call<{ tasks: Task[] }>("GET", "/tasks?queue=mail");
+    await open(page, `tasks/${tasks[0]?.taskId}`);
+    await sees(page, /will be retried in (\d+ min \d\d s|1 h 00 min)/);
+  });
+
+  test("a dropped write and an unfinished upgrade are told", async (page) => {
+    await cluster.order("drop", "m1");
+    await page.route("**/api/v1/center", async (route) => {
+      const center = await cluster.call<object>("GET", "/center");
+      await route.fulfill({ json: { ...center, featureLevel: 5, final: false } });
+    });
+    await open(page, "overview");
+    await assertOrder(page, "Manager m1 dropped 1 unfinished write", "The upgrade is not finished.");
+    await sees(needs(page), "baton center finalize");
+    await page.unrouteAll({ behavior: "ignoreErrors" });
+  });
+
+  test("events are there after a reload, with the routine ones folded, and page back", async (page) => {
+    const [id] = await cluster.create("told");
+    const { token } = await cluster.claim("told");
+    const operate = (what: string) =>
+      fetch(`${cluster.address}/api/v1/tasks/${id}/claims/${token}/${what}`, {
+        method: "POST",
+        body: what === "checkpoint" ? '{"checkpoint": "x"}' : "",
+      });
+    for (const what of ["checkpoint", "checkpoint", "checkpoint"]) await operate(what);
+    await cluster.call("DELETE", `/tasks/${id}`);
+    for (const what of ["complete", "fail"]) assert.equal((await operate(what)).status, 409);
+    const later = await cluster.create("told", 250);
+
+    await open(page, `events?task=${id}`);
+    await sees(row(page, "CANCELLED"), "old token refused");
+    await sees(page, "checkpoint saved (3 ×)");
+    const statuses = await page.locator("tbody .state").filter({ visible: true }).allInnerTexts();
+    assert.deepEqual(
+      statuses.map((status) => status.trim()),
+      ["CANCELLED", "RUNNING", "DISPATCHED", "PENDING"],
+    );
+    assert.equal(await page.locator("tbody tr").count(), statuses.length);
+
+    await open(page, "events?queue=told");
+    // A live event pushes the oldest row over to the next page.
+    const [live] = await cluster.create("told");
+    await sees(page, live);
+    const ids = await page.locator("tbody .id").allInnerTexts();
+    await page.getByRole("link", { name: "Older" }).click();
+    await sees(page, id);
+    ids.push(...(await page.locator("tbody .id").allInnerTexts()));
+    assert.deepEqual(ids.reverse(), [id, id, id, id, ...later, live]);
+  });
+
+  test("a queue's settings are edited in words and units", async (page) => {
+    await cluster.queue("tuned");
+    const before = await settingsOf("tuned");
+    await open(page, "queues/tuned");
+    const field = (name: string) => page.getByLabel(name, { exact: true });
+    assert.equal(await field("Each wait grows by").inputValue(), "2");
+    assert.equal(await field("Unfinished tasks").and(page.getByPlaceholder("no limit")).inputValue(), "");
+
+    await field("Lease").fill("1.5");
+    await field("Unit: Lease").selectOption("min");
+    await field("Size of their payloads").fill("64");
+    await field("Unit: Size of their payloads").selectOption("MiB");
+    await field("A task whose attempt was cut off").selectOption("waits for a person");
+    await cluster.call<Queue>("PATCH", "/queues/tuned", { weight: 7 });
+    await press(page, "Save");
+    await sees(page.getByRole("status"), "3 settings of tuned changed.");
+    const changed = { lease: 90, maxBytes: 64 * 2 ** 20, onUncertain: "hold" };
+    assert.deepEqual(await settingsOf("tuned"), { ...before, weight: 7, ...changed });
+    await press(page, "Undo");
+    await until("it is undone", async () => (await field("Lease").inputValue()) === "30");
+    assert.deepEqual(await settingsOf("tuned"), { ...before, weight: 7 });
+
+    await field("Lease").fill("1");
+    await field("Kept at most").fill("10");
+    await press(page, "Save");
+    await press(page.getByRole("dialog", { name: "Keep fewer finished tasks?" }), "Yes, save");
+    await sees(page.getByRole("status"), /lease.*3 ?s/i);
+    assert.equal(await field("Kept at most").inputValue(), "10");
+  });
+
+  test("a phone keeps the telling columns and the way to a new task, and the header leads to the docs", async (page) => {
+    await cluster.createDead("phone", 3, "no signal");
+    await page.setViewportSize({ width: 390, height: 844 });
+    await open(page, "queues?prefix=phone");
+    await assertOnScreen(page.getByRole("columnheader", { name: "dead" }));
+    await assertOnScreen(row(page, "phone").getByRole("link", { name: "3" }));
+    await open(page, "events?queue=phone");
+    await assertOnScreen(page.getByRole("columnheader", { name: "What happened" }));
+    await sees(row(page, "FAILED"), "marked as dead: no signal");
+    await open(page, "overview");
+    const header = page.getByRole("banner");
+    await assertOnScreen(header.getByRole("link", { name: "New task" }));
+    assert.doesNotMatch((await header.textContent()) ?? "", /[0-9a-f]{8}/);
+    const [docs] = await Promise.all([page.waitForEvent("popup"), header.getByRole("link", { name: "Docs" }).click()]);
+    await sees(docs, "## Filters");
+  });
+
+  test("a page that is loaded without the center says that first", async (page) => {
+    await cluster.order("kill", "center");
+    await page.goto(`${cluster.address}/#/overview`);
+    const first = needs(page).getByRole("listitem").first();
+    await sees(first, /^The center has been away for \d+ s\. No task can start\. New ones are still taken\./);
+    await assertOnScreen(first);
+    await page.getByLabel("Language").selectOption("de");
+    await sees(page, /fehlt das Center\..*Starte das Center neu/);
+    await cluster.order("start", "center");
+    await sees(page.getByRole("banner"), "live");
+    await page.getByText("fehlt das Center").waitFor({ state: "detached" });
+  });
+
+  test("when its own manager dies, the page names it and links to the others", async (page) => {
+    await until("all managers are up", async () =>
+      (await cluster.call<{ managers: { up: boolean }[] }>("GET", "/managers")).managers.every(({ up }) => up),
+    );
+    await Promise.all([page.waitForResponse("**/managers"), open(page, "dead")]);
+    await cluster.order("kill", "m1");
+    await sees(needs(page), "Manager m1, which serves this page, does not answer.");
+    assert.deepEqual(await needs(page).getByRole("link").allInnerTexts(), ["Manager m2", "Manager m3"]);
+    const other = new URL(String(await needs(page).getByRole("link").first().getAttribute("href")));
+    assert.equal(other.hash, "#/dead");
+    assert.equal((await (await fetch(new URL("api/v1/info", other))).json()).manager, "m2");
+    await assertAccessible(page, "the outage");
+    await cluster.order("start", "m1");
+    await needs(page).waitFor({ state: "detached" });
+  });
+});
