@@ -2,7 +2,7 @@
 // outcome. Reversible actions offer an undo instead of asking.
 import { signal } from "@preact/signals";
 import { actOnDead, actOnTasks, api, findTasks, type Query } from "./api/rest";
-import { ACTIONS, type Action, type AgentOrder, type DeadGroup, type Settings, type State } from "./api/types";
+import { ACTIONS, type Action, type AgentOrder, type DeadGroup, type Settings, type State, type Task } from "./api/types";
 import { refreshAll } from "./live/poll";
 import { go, toTask } from "./route";
 import { asSentence, errorText, words } from "./words";
@@ -28,6 +28,7 @@ export const question = signal<Question | undefined>(undefined);
 
 // The states in which an action is offered; the server has the last word.
 const OFFERED: Record<Action, State[]> = {
+  "run-now": ["delayed"],
   redrive: ["dead"],
   resume: ["held", "blocked"],
   complete: ["held", "blocked"],
@@ -38,6 +39,16 @@ const OFFERED: Record<Action, State[]> = {
 
 export const actionsFor = (states: readonly string[]) =>
   ACTIONS.filter((action) => OFFERED[action].some((state) => states.includes(state)));
+
+/** Such a parent can run again only after its children. */
+export const diedOfChildren = ({ state, reason, childrenFailed }: Task) =>
+  state === "dead" && Boolean(childrenFailed) && reason === "one of its children failed";
+
+const isOffered = (action: Action, task: Task) =>
+  OFFERED[action].includes(task.state) &&
+  (action !== "redrive" || (task.payloadKept !== false && !diedOfChildren(task)));
+
+export const actionsOn = (tasks: Task[]) => ACTIONS.filter((action) => tasks.some((task) => isOffered(action, task)));
 
 /** Runs one action at a time and shows its notice. Returns whether it succeeded. */
 async function perform(meanwhile: string, work: () => Promise<Notice | undefined>): Promise<boolean> {
@@ -115,10 +126,11 @@ export const actOnMatching = (action: Action, filter: Query) =>
   countAskAndDo(action, async () => {
     // Narrowed to the states that allow the action, so that a second round does not find the same tasks.
     const states = OFFERED[action].filter((state) => !filter.state || String(filter.state).split(",").includes(state));
-    const { tasks, next } = await findTasks({ ...filter, state: states.join() }, MATCHING_MAX, MATCHING_REQUESTS_MAX);
+    const narrowed = filter.status ? filter : { ...filter, state: states.join() };
+    const { tasks, next } = await findTasks(narrowed, MATCHING_MAX, MATCHING_REQUESTS_MAX);
     return planFor(
       action,
-      tasks.map((task) => task.taskId),
+      tasks.filter((task) => isOffered(action, task)).map((task) => task.taskId),
       Boolean(next) && words().acting.capped,
     );
   });
@@ -187,9 +199,11 @@ export const orderAgent = (name: string, order: AgentOrder): Promise<boolean> =>
   perform(words().acting.working, async () => {
     const { agents, nodes } = words();
     const { did, means } = agents.orders[order];
-    const { state } = await api.orderAgent(name, order);
-    if (order !== "recover")
-      return { text: `${did(name)} ${means}`, tone: "good", undo: () => orderAgent(name, "recover") };
+    const { state, withoutRoom } = await api.orderAgent(name, order);
+    if (order !== "recover") {
+      const text = `${did(name)} ${withoutRoom ? agents.withoutRoom(withoutRoom) : means}`;
+      return { text, tone: "good", undo: () => orderAgent(name, "recover") };
+    }
     if (state === "idle" || state === "busy") return { text: did(name), tone: "good" };
     return { text: agents.still(name, nodes[state]), tone: "bad" };
   });

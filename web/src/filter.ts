@@ -9,19 +9,22 @@ export interface Filter {
 
 const PARAMETERS = new Map([
   ["queue:", "queue"],
-  ["state:", "state"],
-  ["status:", "status"],
   ["type:", "type"],
+  ["worker:", "worker"],
+  ["priority:", "priority"],
   ["name:", "name"],
   ["reason:", "reason"],
   ["like:", "reasonLike"],
   ["age>", "olderThan"],
   ["age<", "newerThan"],
-  ["attempts>", "minAttempts"],
   ["order:", "orderKey"],
   ["fair:", "fairKey"],
   ["parent:", "parent"],
 ]);
+
+/** The statuses of the REST API, and the three names that courses use. */
+const STATUSES = `pending scheduled dispatched running migrating recovering success failed cancelled
+  created assigned completed`.split(/\s+/);
 
 // An optional key with its sign, then a value in quotes or up to the next space.
 const TERM = /(?=\S)([a-z]+[:<>])?(?:"((?:[^"\\]|\\.)*)"|(\S*))/gis;
@@ -29,34 +32,47 @@ const TERM = /(?=\S)([a-z]+[:<>])?(?:"((?:[^"\\]|\\.)*)"|(\S*))/gis;
 /** The smallest id has 14 digits, so a short number is looked for in names. */
 export const isTaskId = (text: string) => /^\d{14,20}$/.test(text);
 
-/** Converts a value to the server's form. Returns "" if it is invalid. */
-function checked(key: string, value: string): string {
-  switch (key) {
-    case "state:":
-      return value
-        .toLowerCase()
-        .split(",")
-        .every((word) => STATES.some((state) => state === word))
-        ? value.toLowerCase()
-        : "";
-    case "status:":
-      return value.toUpperCase();
-    case "attempts>":
-      return /^\d+$/.test(value) ? String(Number(value) + 1) : "";
-    default:
-      return value;
-  }
+type Pair = [parameter: string, value: string];
+
+/** States and statuses are understood under either key, and without one. Only `pending` means two things. */
+function stateOf(key: string, value: string): Pair | undefined {
+  const given = value.toLowerCase();
+  if (given === "retrying") return ["retrying", "true"];
+  const allIn = (known: readonly string[]) => given.split(",").every((word) => known.includes(word));
+  if (allIn(STATUSES) && !(key === "state:" && allIn(STATES))) return ["status", given.toUpperCase()];
+  return allIn(STATES) ? ["state", given] : undefined;
 }
+
+/** A term in the server's form, or undefined if it is invalid. */
+function pairOf([, typedKey = "", quoted, plain = ""]: RegExpMatchArray): Pair | undefined {
+  const key = typedKey.toLowerCase();
+  const value = quoted?.replace(/\\(.)/gs, "$1") ?? plain;
+  if (!value || plain.startsWith('"')) return undefined;
+  switch (key) {
+    case "":
+      return stateOf(key, plain) ?? ["name", value];
+    case "state:":
+    case "status:":
+      return stateOf(key, value);
+    case "attempts>":
+      return /^\d+$/.test(value) ? ["minAttempts", String(Number(value) + 1)] : undefined;
+    case "priority:":
+      if (!/^([1-9]|10)$/.test(value)) return undefined;
+  }
+  const parameter = PARAMETERS.get(key);
+  return parameter ? [parameter, value] : undefined;
+}
+
+const isOfState = (parameter = "") => ["state", "status", "retrying"].includes(parameter);
 
 export function parseFilter(text: string): Filter {
   const query: Filter["query"] = {};
-  for (const [whole, typedKey = "name:", quoted, plain = ""] of text.matchAll(TERM)) {
-    const key = typedKey.toLowerCase();
-    const parameter = PARAMETERS.get(key);
-    const value = checked(key, quoted?.replace(/\\(.)/gs, "$1") ?? plain);
-    if (!parameter || !value || plain.startsWith('"')) return { query, wrong: whole };
-    if (parameter in query && parameter !== "name") return { query, wrong: whole };
-    query[parameter] = parameter in query ? `${query[parameter]} ${value}` : value;
+  for (const found of text.matchAll(TERM)) {
+    const [parameter, value] = pairOf(found) ?? [];
+    if (!parameter || !value) return { query, wrong: found[0] };
+    const repeated = isOfState(parameter) ? Object.keys(query).some(isOfState) : parameter in query;
+    if (repeated && parameter !== "name") return { query, wrong: found[0] };
+    query[parameter] = repeated ? `${query[parameter]} ${value}` : value;
   }
   return { query };
 }
@@ -67,8 +83,8 @@ export function term(key: string, value: string): string {
   return /[\s"]/.test(value) ? `${key}:"${value.replace(/["\\]/g, "\\$&")}"` : `${key}:${value}`;
 }
 
-/** The filter with another value for one key. */
-export function withTerm(text: string, key: string, value: string): string {
-  const others = [...text.matchAll(TERM)].filter((found) => found[1]?.toLowerCase() !== `${key}:`);
-  return [...others.map(([whole]) => whole), term(key, value)].join(" ").trim();
+/** The filter with this state in the place of any state or status. */
+export function withState(text: string, state: string): string {
+  const others = [...text.matchAll(TERM)].filter((found) => !isOfState(pairOf(found)?.[0]));
+  return [...others.map(([whole]) => whole), term("state", state)].join(" ").trim();
 }

@@ -31,7 +31,7 @@ suite("acting on the page", () => {
     await press(page, "Create task");
     await region(page, "Your tasks").getByRole("link").click();
     await stateIs(page.locator("h1"), "delayed");
-    await sees(region(page, "Payload"), '{"id": 18446744073709551615}');
+    await sees(region(page, "Payload"), '{ "id": 18446744073709551615 }');
     await sees(page.locator(".facts div", { hasText: "Priority" }), "10");
   });
 

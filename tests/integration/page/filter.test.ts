@@ -1,15 +1,17 @@
 // The filter language of the task list.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { isTaskId, parseFilter, term, withTerm } from "../../../web/src/filter";
+import { isTaskId, parseFilter, term, withState } from "../../../web/src/filter";
 
 test("every term becomes a parameter", () => {
-  const text = ' queue:a:b/c State:Dead,held status:failed type:shell reason:"no route"  age>1h age<2d attempts>2 ';
+  const text =
+    ' queue:a:b/c State:Dead,held worker:w priority:10 type:shell reason:"no route"  age>1h age<2d attempts>2 ';
   assert.deepEqual(parseFilter(`${text} order:o fair:f parent:7 weekly 报告`), {
     query: {
       queue: "a:b/c",
       state: "dead,held",
-      status: "FAILED",
+      worker: "w",
+      priority: "10",
       type: "shell",
       reason: "no route",
       olderThan: "1h",
@@ -30,6 +32,9 @@ test("what makes no sense is named, never passed over", () => {
     "type:",
     "state:gone",
     "state:dead,",
+    "status:gone",
+    "state:running,dead",
+    "priority:0",
     "attempts>x",
     "age:1h",
     'name:"open',
@@ -39,15 +44,31 @@ test("what makes no sense is named, never passed over", () => {
   }
 });
 
+test("states and statuses are understood under either key and alone, but only one of them", () => {
+  for (const [text, query] of Object.entries({
+    "status:failed": { status: "FAILED" },
+    "state:Running,completed": { status: "RUNNING,COMPLETED" },
+    ASSIGNED: { status: "ASSIGNED" },
+    "status:dead": { state: "dead" },
+    "state:pending": { state: "pending" },
+    pending: { status: "PENDING" },
+    "state:retrying": { retrying: "true" },
+    '"running" name:failed': { name: "running failed" },
+  }))
+    assert.deepEqual(parseFilter(text), { query }, text);
+  assert.equal(parseFilter("state:dead running").wrong, "running");
+});
+
 test("any value survives being written as a term", () => {
   for (const reason of ["plain", "two words", '"', 'a\\"b c\\', "line\nbreak", "state:dead", "\\"]) {
     assert.deepEqual(parseFilter(term("reason", reason)), { query: { reason } });
   }
 });
 
-test("one term is replaced and the others stay", () => {
-  assert.equal(withTerm('state:dead name:"a state:b"', "state", "held"), 'name:"a state:b" state:held');
-  assert.equal(withTerm("state:dead", "state", ""), "");
+test("the state is replaced and the others stay", () => {
+  assert.equal(withState('state:dead name:"a state:b"', "held"), 'name:"a state:b" state:held');
+  assert.equal(withState("state:dead", ""), "");
+  assert.equal(withState("running report", "done"), "report state:done");
 });
 
 test("a short number is a name, a long one an id", () => {

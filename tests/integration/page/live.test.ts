@@ -69,9 +69,10 @@ suite("the live page", () => {
     assert.ok((await tokenOf("lease ran out")) < (await tokenOf("completed")));
   });
 
-  test("rows keep their place, and new ones wait to be let in", async (page) => {
+  test("rows keep their place while one is in use, and new ones wait to be let in", async (page) => {
     const [first] = await cluster.create("steady");
     await open(page, "tasks?q=queue:steady");
+    await page.keyboard.press("j");
     const [second] = await cluster.create("steady");
     await cluster.claim("steady");
     await stateIs(row(page, first), "claimed");

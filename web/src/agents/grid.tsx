@@ -1,20 +1,17 @@
 // The worker grid: a card for each agent, with its load, its tasks and what an operator can do.
 import { orderAgent } from "../actions";
 import { AGENT_STATES, type Agent, type AgentOrder, type HeldTask } from "../api/types";
-import { NodeLabel } from "../parts/state";
+import { Bar, NodeLabel } from "../parts/state";
 import { Foreign } from "../parts/text";
 import { toTask, toView } from "../route";
 import { words } from "../words";
 import { duration, number } from "../words/format";
 import { openMigration } from "./migration";
+import { silence } from "./standing";
 
 /** Half a row shows that the list scrolls. */
-const ROWS_MAX = 4.5;
+const ROWS_MAX = 5.5;
 const HIGH_PERCENT = 90;
-
-function Bar({ percent, high }: { percent: number; high?: boolean }) {
-  return <span class={high ? "bar high" : "bar"} style={{ "--percent": `${Math.min(percent, 100)}%` }} />;
-}
 
 function Load({ agent: { state, cpuPercent, memoryPercent, claims, slots } }: { agent: Agent }) {
   const { agents } = words();
@@ -78,7 +75,8 @@ function Buttons({ agent: { name, state, tasks } }: { agent: Agent }) {
 
 function Card({ agent }: { agent: Agent }) {
   const { agents, labels, needs } = words();
-  const { name, state, manager, queues, types, slots, claims, tasks, silentFor } = agent;
+  const { name, state, manager, queues, types, slots, claims, tasks, silentFor, withoutRoom } = agent;
+  const silent = silence(agent);
   const serves = [
     manager && `${labels.manager} ${manager}`,
     queues.join(", "),
@@ -92,9 +90,15 @@ function Card({ agent }: { agent: Agent }) {
         </h2>
         <NodeLabel state={state} />
       </div>
-      <small>
-        <Foreign text={serves.filter(Boolean).join(" · ")} />
-      </small>
+      {silent || withoutRoom ? (
+        <small data-state="held">
+          {silent ? agents.silentFor(name, silent) : agents.withoutRoom(withoutRoom ?? 0)}
+        </small>
+      ) : (
+        <small>
+          <Foreign text={serves.filter(Boolean).join(" · ")} />
+        </small>
+      )}
       <Load agent={agent} />
       {/* The list keeps its height while tasks come and go. */}
       <ul class="running" style={{ "--rows": Math.min(slots, ROWS_MAX) }}>

@@ -15,7 +15,7 @@ export const STATES = [
 ] as const;
 export type State = (typeof STATES)[number];
 
-export const ACTIONS = ["redrive", "resume", "complete", "cancel", "kill", "discard"] as const;
+export const ACTIONS = ["run-now", "redrive", "resume", "complete", "cancel", "kill", "discard"] as const;
 export type Action = (typeof ACTIONS)[number];
 
 export interface Problem {
@@ -38,6 +38,7 @@ export interface Task {
   leaseLeft?: number;
   expiresIn?: number;
   worker?: string;
+  workerId?: string;
   manager?: string;
   reason?: string;
   progress?: { percent: number; text: string };
@@ -55,6 +56,10 @@ export interface Task {
   token?: string;
   checkpointBytes?: number;
   migratingTo?: string;
+  retrying?: boolean;
+  /** Of the current or the last attempt. */
+  duration?: number;
+  payloadStart?: string;
 }
 
 export interface TaskPage {
@@ -94,6 +99,7 @@ export interface LogPage {
 }
 
 export interface Explanation {
+  status: string;
   state: State;
   because: string;
   sentence: string;
@@ -123,6 +129,7 @@ export interface Queue {
   blocked: number;
   dead: number;
   quarantined: number;
+  cancelled: number;
   created: number;
   done: number;
   waitingWorkers: number;
@@ -193,6 +200,8 @@ export interface Agent extends Worker {
   memoryPercent: number;
   labels: string[];
   types: string[];
+  /** How many of its tasks should migrate, but find no free slot. */
+  withoutRoom?: number;
 }
 
 export const isAgent = (worker: Worker): worker is Agent => worker.agent === true;

@@ -97,6 +97,7 @@ export function Help({ onClose }: { onClose: () => void }) {
     ["/", frame.search],
     ["j k", help.rows],
     ["x", help.select],
+    ["Esc", help.leave],
     ["n", help.letIn],
     ["p", help.pause],
     ["?", help.title],

@@ -22,10 +22,19 @@ function focusRow(step: number): void {
   rows[Math.max(0, current + step)]?.querySelector("a")?.focus();
 }
 
+/** What was typed stays, although a browser would clear a search field. */
+function leaveField(event: KeyboardEvent): void {
+  event.preventDefault();
+  document.querySelector("main")?.focus({ preventScroll: true });
+}
+
 export function onKey(event: KeyboardEvent): void {
   const { key, target } = event;
-  if (event.ctrlKey || event.metaKey || event.altKey || !(target instanceof Element) || target.closest(TAKES_KEYS))
+  if (event.ctrlKey || event.metaKey || event.altKey || event.isComposing || !(target instanceof Element)) return;
+  if (target.closest(TAKES_KEYS)) {
+    if (key === "Escape" && !target.closest("dialog")) leaveField(event);
     return;
+  }
   const view = afterG && VIEWS.find(([, letter]) => letter === key);
   afterG = key === "g";
   const control = document.querySelector<HTMLElement>(`[aria-keyshortcuts="${CSS.escape(key)}"]`);

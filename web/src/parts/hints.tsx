@@ -1,11 +1,12 @@
 // Hints for empty views: the commands and filters that would fill them.
 import { apiUrl } from "../api/rest";
 import { words } from "../words";
+import { Command } from "./copy";
 
 const forShell = (text: string) => (/^[\w./:+-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`);
 
 export const CurlLine = ({ body }: { body: object }) => (
-  <pre>{`curl ${forShell(apiUrl("/tasks"))} -d ${forShell(JSON.stringify(body))}`}</pre>
+  <Command text={`curl ${forShell(apiUrl("/tasks"))} -d ${forShell(JSON.stringify(body))}`} />
 );
 
 export function WorkerHint({ queue, manager, agent }: { queue?: string; manager?: string; agent?: boolean }) {
@@ -15,15 +16,16 @@ export function WorkerHint({ queue, manager, agent }: { queue?: string; manager?
   return (
     <>
       <p>{agent ? picture.noAgents : picture.noWorkers}</p>
-      <pre>
-        {agent ? `baton agent --name worker-1 ${served}${where}` : `baton consume ${served} --exec cat${where}`}
-      </pre>
+      <Command
+        text={agent ? `baton agent --name worker-1 ${served}${where}` : `baton consume ${served} --exec cat${where}`}
+      />
     </>
   );
 }
 
-const FILTERS = `queue:mail  type:shell  state:ready,dead  status:running
-name:"weekly report"  reason:timeout  attempts>2
+const FILTERS = `queue:mail  type:shell  state:ready,dead  running  failed
+worker:worker-1  priority:9  attempts>2
+name:"weekly report"  reason:timeout
 age>1h  age<5m  order:KEY  fair:KEY  parent:ID`;
 
 export const FilterHelp = () => (

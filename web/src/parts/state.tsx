@@ -41,15 +41,28 @@ export function StateLabel({ state }: { state: State }) {
   );
 }
 
+export type Phase = "MIGRATING" | "RECOVERING";
+export const isPhase = (status?: string): status is Phase => status === "MIGRATING" || status === "RECOVERING";
+
 /** A task's state, unless it is on its way from one agent to another. */
-export function TaskLabel({ task: { state, status } }: { task: Task }) {
-  if (status !== "MIGRATING" && status !== "RECOVERING") return <StateLabel state={state} />;
+export function TaskLabel({ task: { state, status } }: { task: Pick<Task, "state" | "status"> }) {
+  if (!isPhase(status)) return <StateLabel state={state} />;
   return (
     <span class="state" data-state={state} title={`${state}, ${status}`}>
       <Mark state={state} /> {words().phases[status]}
     </span>
   );
 }
+
+export function Bar({ percent, high }: { percent: number; high?: boolean }) {
+  return <span class={high ? "bar high" : "bar"} style={{ "--percent": `${Math.min(percent, 100)}%` }} />;
+}
+
+export const Progress = ({ percent, text }: { percent: number; text?: string }) => (
+  <small class="progress" title={text}>
+    <Bar percent={percent} /> {percent} %
+  </small>
+);
 
 export const NODE_LOOKS = {
   up: "done",

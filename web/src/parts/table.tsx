@@ -1,5 +1,6 @@
 // A table whose columns keep their width whatever is in them, with its filter and its pages.
 import type { ComponentChildren } from "preact";
+import { useLayoutEffect, useRef } from "preact/hooks";
 import { go, route, toView } from "../route";
 import { words } from "../words";
 
@@ -27,6 +28,12 @@ export const Placeholder = () => (
 );
 
 export function Table<Row>({ label, columns, rows, rowKey, isStale, empty }: TableProps<Row>) {
+  // The row that was clicked is noted in the browser's history, and Back returns to it.
+  const body = useRef<HTMLTableSectionElement>(null);
+  useLayoutEffect(() => {
+    const index = rows?.findIndex((row) => rowKey(row) === history.state?.row) ?? -1;
+    body.current?.rows[index]?.querySelector("a")?.focus();
+  }, [Boolean(rows)]);
   if (!rows) return <Placeholder />;
   if (rows.length === 0) return <div class="empty">{empty}</div>;
   return (
@@ -40,9 +47,13 @@ export function Table<Row>({ label, columns, rows, rowKey, isStale, empty }: Tab
           ))}
         </tr>
       </thead>
-      <tbody>
+      <tbody ref={body}>
         {rows.map((row) => (
-          <tr key={rowKey(row)} class={isStale?.(row) ? "stale" : undefined}>
+          <tr
+            key={rowKey(row)}
+            class={isStale?.(row) ? "stale" : undefined}
+            onClickCapture={() => history.replaceState({ row: rowKey(row) }, "")}
+          >
             {columns.map(({ cell, look }) => (
               <td class={look}>{cell(row)}</td>
             ))}

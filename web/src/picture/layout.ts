@@ -3,8 +3,11 @@ import type { Manager, TaskEvent, Worker } from "../api/types";
 import { byName } from "../live/cluster";
 
 /** In percent of the picture, as styles/picture.css makes it. */
-const NODE_HEIGHT = 16;
-const ARC_HEIGHT = 14;
+const NODE_HEIGHT = 13;
+const MANAGERS_Y = 28;
+/** The rest of the height is for their tasks. */
+const WORKERS_Y = 62;
+const ARC_HEIGHT = 9;
 const ARC_GAP = 3;
 const ARC_STEPS = 32;
 
@@ -22,7 +25,7 @@ export interface Layout {
   others?: Place & { workers: Worker[] };
 }
 
-export const CENTER: Place = { x: 50, y: 10, width: 50 };
+export const CENTER: Place = { x: 50, y: 6.5, width: 50 };
 
 const inRow = (y: number, index: number, count: number): Place => ({
   x: ((index + 0.5) * 100) / count,
@@ -41,9 +44,11 @@ export function layOut(managers: Manager[], workers: Worker[], workerPlaces: num
   const column = (worker: Worker) => managers.findIndex((manager) => manager.name === worker.manager);
   shown.sort((a, b) => column(a) - column(b) || byName(a, b) || a.workerId.localeCompare(b.workerId));
   return {
-    managers: managers.map((manager, index) => ({ ...manager, ...inRow(50, index, managers.length) })),
-    workers: shown.map((worker, index) => ({ ...worker, ...inRow(90, index, places) })),
-    others: crowded ? { workers: presentFirst.slice(shown.length), ...inRow(90, places - 1, places) } : undefined,
+    managers: managers.map((manager, index) => ({ ...manager, ...inRow(MANAGERS_Y, index, managers.length) })),
+    workers: shown.map((worker, index) => ({ ...worker, ...inRow(WORKERS_Y, index, places) })),
+    others: crowded
+      ? { workers: presentFirst.slice(shown.length), ...inRow(WORKERS_Y, places - 1, places) }
+      : undefined,
   };
 }
 

@@ -1,5 +1,7 @@
 // The live picture: the center above, managers in a row, workers below. On a narrow screen it is a list.
+import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
+import { isShown, silence } from "../agents/standing";
 import { Refusal } from "../api/rest";
 import type { Manager, Skipped, Worker } from "../api/types";
 import { secondsSince } from "../live/clock";
@@ -16,6 +18,7 @@ import { causeText, words } from "../words";
 import { duration, number } from "../words/format";
 import { CENTER, type Layout, layOut, lineBetween, type Place } from "./layout";
 import { type Move, Moves, useMoves } from "./moves";
+import { Held, useWaiting, Waiting } from "./resting";
 import { Travellers } from "./travellers";
 
 const COUNTS_SHOWN_SECONDS = 2;
@@ -26,11 +29,16 @@ interface NodeProps {
   state: NodeState;
   name: string;
   detail?: string;
+  silent?: boolean;
+  children?: ComponentChildren;
 }
 
-function Node({ place, view, state, name, detail = "–" }: NodeProps) {
+function Node({ place, view, state, name, detail = "–", silent, children }: NodeProps) {
   return (
-    <li class={`node ${state}`} style={{ "--x": `${place.x}%`, "--y": `${place.y}%`, "--width": `${place.width}%` }}>
+    <li
+      class={`node ${state}${silent ? " silent" : ""}`}
+      style={{ "--x": `${place.x}%`, "--y": `${place.y}%`, "--width": `${place.width}%` }}
+    >
       <a href={toView(view)}>
         <strong>
           <Mark state={NODE_LOOKS[state]} />
@@ -38,8 +46,16 @@ function Node({ place, view, state, name, detail = "–" }: NodeProps) {
         </strong>
         <small>{detail}</small>
       </a>
+      {children}
     </li>
   );
+}
+
+function detailOf(worker: Worker): string {
+  const { nodes, picture } = words();
+  const silent = silence(worker);
+  if (silent) return picture.silentFor(silent);
+  return worker.state === "busy" ? picture.claimed(worker.claims) : nodes[worker.state];
 }
 
 function Nodes({ layout: { managers, workers, others }, more }: { layout: Layout; more: boolean }) {
@@ -47,6 +63,7 @@ function Nodes({ layout: { managers, workers, others }, more }: { layout: Layout
   const { data, error } = center.value;
   // Without any answer nothing is known of the center.
   const centerAway = error instanceof Refusal;
+  const waiting = useWaiting(workers);
   const othersHold = sum(others?.workers ?? [], (worker) => worker.claims);
   return (
     <ul>
@@ -65,7 +82,9 @@ function Nodes({ layout: { managers, workers, others }, more }: { layout: Layout
           state={manager.up ? "up" : "away"}
           name={`${labels.manager} ${manager.name}`}
           detail={manager.up ? picture.waiting(manager.waiting) : picture.awayFor(awayFor(manager))}
-        />
+        >
+          <Waiting manager={manager} waiting={waiting} />
+        </Node>
       ))}
       {workers.map((worker) => (
         <Node
@@ -74,8 +93,11 @@ function Nodes({ layout: { managers, workers, others }, more }: { layout: Layout
           view="workers"
           state={worker.state}
           name={worker.name || labels.worker}
-          detail={worker.state === "busy" ? picture.claimed(worker.claims) : nodes[worker.state]}
-        />
+          detail={detailOf(worker)}
+          silent={Boolean(silence(worker))}
+        >
+          <Held worker={worker} />
+        </Node>
       ))}
       {others && (
         <Node
@@ -123,6 +145,7 @@ function Caption({ move }: { move?: Move }) {
     return (
       <p class="caption">
         <Mark state="claimed" /> <code>{move.taskId}</code> {picture.moved(move.from, move.to)}
+        {move.phase && ` (${words().phases[move.phase]})`}
       </p>
     );
   }
@@ -152,7 +175,8 @@ interface PictureProps {
 
 export function Picture({ managers = [], workers: data, workerPlaces, hint }: PictureProps) {
   const moves = useMoves(data?.workers);
-  const layout = layOut(managers, data?.workers ?? [], workerPlaces);
+  const workers = data?.workers.filter(isShown);
+  const layout = layOut(managers, workers ?? [], workerPlaces);
   return (
     <section class="picture" aria-label={words().picture.title}>
       <div class="stage">
@@ -160,7 +184,7 @@ export function Picture({ managers = [], workers: data, workerPlaces, hint }: Pi
         {!reducedMotion.value && <Travellers layout={layout} />}
         <Moves moves={moves} layout={layout} />
         <Nodes layout={layout} more={Boolean(data?.next)} />
-        {data?.workers.length === 0 && (
+        {workers?.length === 0 && (
           <div class="no-workers">
             <WorkerHint {...hint} manager={managers.find(({ up }) => up)?.address} />
           </div>

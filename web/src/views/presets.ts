@@ -1,4 +1,6 @@
 // The fields of the form for a new task, and the presets that fill them.
+import { hasLabels, isLive, queuesOf, servesType } from "../agents/standing";
+import type { Worker } from "../api/types";
 
 // By their names in POST /tasks. All are sent as typed, so that no digit of a payload is lost to JavaScript's numbers.
 export type FieldName =
@@ -61,3 +63,23 @@ export const PRESETS = [
 
 export const needsAgent = ({ taskType = "", labels }: Draft) =>
   Boolean(labels) || ["COMPUTE", "SHELL", "PYTHON_SCRIPT"].includes(taskType.toUpperCase());
+
+export const labelsOf = ({ labels }: Draft) => labels?.match(/[^\s,，]+/g) ?? undefined;
+
+/** The first thing about a draft that no live worker serves. */
+export function unserved(draft: Draft, workers: Worker[]): "queue" | "type" | "labels" | undefined {
+  const ofQueue = workers.filter((worker) => isLive(worker) && queuesOf(worker).includes(draft.queue || "default"));
+  const ofType = ofQueue.filter((worker) => servesType(worker, draft.taskType ?? ""));
+  if (ofQueue.length === 0) return "queue";
+  if (ofType.length === 0) return "type";
+  return ofType.some((worker) => hasLabels(worker, labelsOf(draft) ?? [])) ? undefined : "labels";
+}
+
+/** The preset with a queue and a type that a live worker serves, if there are such. A queue that was typed stays. */
+export function fitted(preset: Draft, workers: Worker[], typedQueue: string): Draft {
+  const queues = typedQueue ? [typedQueue] : ["", ...new Set(workers.flatMap(queuesOf))];
+  const types = needsAgent(preset) ? [preset.taskType] : [preset.taskType, "", "EXEC"];
+  const drafts = types.flatMap((taskType) => queues.map((queue) => ({ ...preset, queue, taskType })));
+  const takers = needsAgent(preset) ? workers.filter(({ agent }) => agent) : workers;
+  return drafts.find((draft) => !unserved(draft, takers)) ?? { ...preset, queue: typedQueue };
+}

@@ -1,12 +1,15 @@
 // A task's transitions, also grouped into attempts with their tokens.
-import { api } from "../api/rest";
+import { api, LIMIT_MAX } from "../api/rest";
 import type { Step, Task } from "../api/types";
 import { newsOf, usePoll } from "../live/poll";
-import { StateLabel } from "../parts/state";
+import { StateLabel, TaskLabel } from "../parts/state";
 import { type Column, Placeholder, Table } from "../parts/table";
 import { Age, Clock, Foreign, Section, Trouble } from "../parts/text";
 import { causeText, words } from "../words";
 import { duration, number } from "../words/format";
+
+const ROUTINE = ["saved", "superseded"];
+const MIGRATIONS = ["migration_asked", "migrated", "migration_forced"];
 
 interface Attempt {
   grant: Step;
@@ -35,27 +38,40 @@ function attemptColumns(): Column<Attempt>[] {
     { head: labels.attempt, look: "w-s widest", cell: ({ grant }) => number(grant.attempt) },
     { head: labels.token, look: "w-id", cell: ({ grant }) => <code>{grant.token}</code> },
     { head: labels.worker, cell: ({ grant }) => <Foreign text={grant.worker} /> },
-    { head: task.outcome, cell: ({ end }) => (end ? causeText(end.cause) : <StateLabel state="claimed" />) },
+    {
+      head: task.outcome,
+      cell: ({ end }) => (end ? causeText(end.cause, end.reason) : <StateLabel state="claimed" />),
+    },
     { head: task.took, look: "w-m right wide", cell: took },
   ];
 }
 
-/** Of several saves in a row only the last is shown, with their number. */
+/** Of several saves or refusals in a row only the last is shown, with their number. */
 function folded(steps: Step[]): { step: Step; times: number }[] {
   const rows: { step: Step; times: number }[] = [];
   for (const step of steps) {
-    const before = step.cause === "saved" && rows.at(-1)?.step.cause === "saved" ? rows.pop() : undefined;
+    const before = ROUTINE.includes(step.cause) && rows.at(-1)?.step.cause === step.cause ? rows.pop() : undefined;
     rows.push({ step, times: (before?.times ?? 0) + 1 });
   }
   return rows;
 }
 
-function WayStep({ step, times }: { step: Step; times: number }) {
+/** The steps at which the task lost its agent and went on. The history does not say which workers are agents. */
+function useRecoveries(attempts: Attempt[]): (Step | undefined)[] {
+  const lost = attempts.filter(({ end }) => end?.cause === "expired" && (end.to === "ready" || end.to === "delayed"));
+  const { data } = usePoll(() => api.workers({ limit: LIMIT_MAX }), { every: Infinity }, lost.length);
+  return lost
+    .filter(({ grant }) => data?.workers.some(({ agent, name }) => agent && name === grant.worker))
+    .map(({ end }) => end);
+}
+
+function WayStep({ step, times, recovers }: { step: Step; times: number; recovers: boolean }) {
+  const status = recovers ? "RECOVERING" : MIGRATIONS.includes(step.cause) ? "MIGRATING" : "";
   return (
     <li>
-      <span>{step.to && step.to !== step.from && <StateLabel state={step.to} />}</span>
+      <span>{step.to && (status || step.to !== step.from) && <TaskLabel task={{ state: step.to, status }} />}</span>
       <div>
-        {causeText(step.cause)}
+        {causeText(step.cause, step.reason)}
         {step.cause === "granted" && step.worker && (
           <>
             : <Foreign text={step.worker} />
@@ -83,6 +99,7 @@ export function History({ task: { taskId, status, state, attempts: count } }: { 
     `${status} ${state} ${count}`,
   );
   const attempts = attemptsOf(data?.events ?? []);
+  const recoveries = useRecoveries(attempts);
   return (
     <>
       <Section title={task.way}>
@@ -90,7 +107,7 @@ export function History({ task: { taskId, status, state, attempts: count } }: { 
         {data ? (
           <ol class="way">
             {folded(data.events).map((row) => (
-              <WayStep {...row} />
+              <WayStep {...row} recovers={recoveries.includes(row.step)} />
             ))}
           </ol>
         ) : (

@@ -1,20 +1,22 @@
 // A task's page: its state, explanation, history, content and actions.
-import { actionsFor, actOnChosen, retry } from "../actions";
+import { actionsOn, actOnChosen, diedOfChildren, retry } from "../actions";
 import { openMigration } from "../agents/migration";
+import { silence } from "../agents/standing";
 import { api, findTasks, LIMIT_MAX } from "../api/rest";
 import type { Explanation, State, Task } from "../api/types";
 import { term } from "../filter";
 import { newsOf, usePoll } from "../live/poll";
 import { TaskLog } from "../logs/task-log";
+import { Copy } from "../parts/copy";
 import { TaskLabel } from "../parts/state";
 import { Placeholder, Table } from "../parts/table";
 import { Age, explanationText, Facts, QueueLink, Section, TaskLink, Trouble } from "../parts/text";
 import { toTasks } from "../route";
-import { words } from "../words";
+import { isTimeout, typeText, words } from "../words";
 import { duration, size } from "../words/format";
+import { PREVIEW, useTaskColumns } from "./task-columns";
 import { Content } from "./task-content";
 import { History } from "./task-history";
-import { taskColumns } from "./tasks";
 
 const CHILDREN_SHOWN = 20;
 const FINAL: State[] = ["done", "cancelled", "void"];
@@ -32,6 +34,7 @@ function loaderOf(id: string) {
 
 function TaskFacts({ task, waitsFor }: { task: Task; waitsFor?: string }) {
   const { labels, task: names } = words();
+  const { taskType = "" } = task;
   const link = (id?: string) => id && <TaskLink id={id} />;
   const span = (seconds?: number) => seconds && duration(seconds);
   return (
@@ -39,7 +42,7 @@ function TaskFacts({ task, waitsFor }: { task: Task; waitsFor?: string }) {
       facts={[
         [labels.name, task.taskName],
         [labels.queue, task.queue && <QueueLink name={task.queue} />],
-        [labels.type, task.taskType],
+        [labels.type, [...new Set([typeText(taskType), taskType])].join(" · ")],
         [labels.labels, task.labels?.join(", ")],
         [labels.status, <code>{task.status}</code>],
         [
@@ -58,6 +61,7 @@ function TaskFacts({ task, waitsFor }: { task: Task; waitsFor?: string }) {
         ],
         [names.waitsFor, link(waitsFor)],
         [labels.age, task.createdAt && <Age since={task.createdAt} />],
+        [names.duration, span(task.duration)],
         [labels.priority, task.priority],
         [labels.manager, task.manager],
         [labels.worker, task.worker],
@@ -78,15 +82,16 @@ function TaskFacts({ task, waitsFor }: { task: Task; waitsFor?: string }) {
 function Children({ task: { taskId, state, childrenOpen, childrenFailed } }: { task: Task }) {
   const { children, allChildren } = words().task;
   const { data } = usePoll(
-    () => findTasks({ parent: taskId }, CHILDREN_SHOWN, 1),
+    () => findTasks({ parent: taskId, preview: PREVIEW }, CHILDREN_SHOWN, 1),
     { every: 15 },
     `${state} ${childrenOpen}`,
   );
+  const columns = useTaskColumns(data?.tasks);
   const found = Boolean(data?.tasks.length);
   if (!found && !childrenOpen && !childrenFailed) return null;
   return (
     <Section title={children}>
-      {found && <Table label={children} columns={taskColumns()} rows={data?.tasks} rowKey={(child) => child.taskId} />}
+      {found && <Table label={children} columns={columns} rows={data?.tasks} rowKey={(child) => child.taskId} />}
       <a href={toTasks(term("parent", taskId))}>{allChildren}</a>
     </Section>
   );
@@ -106,11 +111,10 @@ function MigrateButton({ task, holder }: { task: Task; holder: string }) {
 function Buttons({ task }: { task: Task }) {
   const { taskId, state, worker } = task;
   const { actions, task: names } = words();
-  const offered = actionsFor([state]).filter((action) => action !== "redrive" || task.payloadKept);
   return (
     <div class="buttons">
       {state === "claimed" && worker && <MigrateButton task={task} holder={worker} />}
-      {offered.map((action) => (
+      {actionsOn([task]).map((action) => (
         <button key={action} type="button" onClick={() => actOnChosen(action, [taskId])}>
           {actions[action].label}
         </button>
@@ -124,10 +128,22 @@ function Buttons({ task }: { task: Task }) {
   );
 }
 
-function situation({ status }: Task, explanation: Explanation): string {
-  const { task } = words();
-  if (status === "MIGRATING") return task.migrating;
-  return `${status === "RECOVERING" ? `${task.recovering} ` : ""}${explanationText(explanation)}`;
+function situation(task: Task, explanation: Explanation): string {
+  const { task: names } = words();
+  if (task.status === "MIGRATING") return names.migrating;
+  if (diedOfChildren(task)) return names.diedOfChildren;
+  if (isTimeout(task.reason) && task.state === "held") return names.heldAfterTimeout;
+  if (isTimeout(task.reason) && task.state === "dead") return names.deadAfterTimeout;
+  return `${task.status === "RECOVERING" ? `${names.recovering} ` : ""}${explanationText(explanation)}`;
+}
+
+/** A claim outlives its holder until the lease is over. */
+function Holder({ task: { worker, workerId }, otherwise }: { task: Task; otherwise: string }) {
+  const { agents, labels, task } = words();
+  const { data } = usePoll(() => api.workers({ limit: LIMIT_MAX }), { every: 1 });
+  const holder = data?.workers.find((one) => one.workerId === (one.agent ? worker : workerId));
+  const silent = holder && silence(holder);
+  return <>{silent ? `${agents.silentFor(worker || labels.worker, silent)} ${task.untilLeaseEnds}` : otherwise}</>;
 }
 
 export function TaskView({ id }: { id: string }) {
@@ -137,14 +153,24 @@ export function TaskView({ id }: { id: string }) {
     <>
       <div class="title">
         <h1>
-          {words().labels.task} <code>{id}</code> <span aria-live="polite">{task && <TaskLabel task={task} />}</span>
+          {words().labels.task} <code>{id}</code>
+          <Copy text={id} /> <span aria-live="polite">{task && <TaskLabel task={task} />}</span>
         </h1>
         {task && <Buttons task={task} />}
       </div>
       <Trouble error={error} />
       {task && explanation ? (
         <>
-          <p class="explanation">{situation(task, explanation)}</p>
+          <div class="explanation">
+            <p>
+              {task.state === "claimed" ? (
+                <Holder task={task} otherwise={situation(task, explanation)} />
+              ) : (
+                situation(task, explanation)
+              )}
+            </p>
+            {actionsOn([task]).includes("redrive") && <p class="muted">{words().task.redriveOrRetry}</p>}
+          </div>
           <div class="columns">
             <div class="stack">
               {Boolean(task.attempts) && <TaskLog task={task} />}

@@ -1,18 +1,19 @@
 // The list of tasks: a filter, pages from the server, and actions on many at once.
-import { useState } from "preact/hooks";
-import { actionsFor, actOnChosen, actOnMatching } from "../actions";
-import { findTasks } from "../api/rest";
-import { type Action, STATES, type Task } from "../api/types";
-import { type Filter, parseFilter, withTerm } from "../filter";
+import { useLayoutEffect, useState } from "preact/hooks";
+import { actionsFor, actionsOn, actOnChosen, actOnMatching } from "../actions";
+import { api, findTasks, LIMIT_MAX } from "../api/rest";
+import { type Action, STATES } from "../api/types";
+import { type Filter, parseFilter, withState } from "../filter";
 import { anyNews, usePoll } from "../live/poll";
 import { type Row, useSteadyRows } from "../live/steady-rows";
 import { CurlLine, FilterHelp } from "../parts/hints";
-import { StateLabel, TaskLabel } from "../parts/state";
+import { StateLabel } from "../parts/state";
 import { type Column, Pages, Table } from "../parts/table";
-import { Age, Foreign, QueueLink, TaskLink, Trouble } from "../parts/text";
+import { Trouble } from "../parts/text";
 import { toTasks, toView } from "../route";
 import { words } from "../words";
 import { number } from "../words/format";
+import { PREVIEW, useTaskColumns } from "./task-columns";
 
 const PAGE_ROWS = 50;
 const PAGE_REQUESTS_MAX = 4;
@@ -20,20 +21,6 @@ const COMMON_STATES = ["ready", "delayed", "blocked", "claimed", "held", "done",
 
 /** Some ids, or all that the filter matches on any page. */
 type Selection = string[] | "matching";
-
-export function taskColumns(): Column<Task>[] {
-  const { labels } = words();
-  return [
-    { head: labels.task, look: "w-id", cell: (task) => <TaskLink id={task.taskId} /> },
-    { head: labels.state, look: "w-m", cell: (task) => <TaskLabel task={task} /> },
-    { head: labels.name, look: "wide", cell: (task) => <Foreign text={task.taskName} /> },
-    { head: labels.queue, look: "w-m wide", cell: (task) => <QueueLink name={task.queue} /> },
-    { head: labels.type, look: "w-s widest", cell: (task) => <Foreign text={task.taskType} /> },
-    { head: labels.reason, look: "wide", cell: (task) => <Foreign text={task.reason} /> },
-    { head: labels.attempts, look: "w-s right widest", cell: (task) => number(task.attempts ?? 0) },
-    { head: labels.age, look: "w-m right", cell: (task) => <Age since={task.createdAt} /> },
-  ];
-}
 
 function selectionColumn(rows: Row[], chosen: Row[], select: (ids: string[]) => void): Column<Row> {
   const { tasks } = words();
@@ -60,12 +47,29 @@ function selectionColumn(rows: Row[], chosen: Row[], select: (ids: string[]) => 
   };
 }
 
-function StateChips({ text, current = "" }: { text: string; current?: string }) {
+/** The counts are those of the queues, so a filter by anything else has none. */
+function StateChips({ text, query }: { text: string; query: Filter["query"] }) {
+  const { tasks } = words();
+  const { queue, state, status, retrying, ...others } = query;
+  const current = state ?? status ?? retrying ?? "";
+  const counted = Object.keys(others).length === 0;
+  const { data } = usePoll(
+    async () => (counted ? api.queues({ prefix: queue, limit: queue ? 1 : LIMIT_MAX }) : undefined),
+    { every: 15, after: anyNews, soonest: 3 },
+  );
+  const queues = data?.queues.filter(({ name }) => !queue || name === queue);
+  const more = !queue && data?.next ? "+" : "";
   return (
     <div class="chips">
-      {(["", ...COMMON_STATES] as const).map((state) => (
-        <a key={state} class="button" href={toTasks(withTerm(text, "state", state))} aria-current={state === current}>
-          {state ? <StateLabel state={state} /> : words().tasks.all}
+      <a class="button" href={toTasks(withState(text, ""))} aria-current={current === ""}>
+        {tasks.all}
+      </a>
+      {COMMON_STATES.map((chip) => (
+        <a key={chip} class="button" href={toTasks(withState(text, chip))} aria-current={chip === current}>
+          <StateLabel state={chip} />{" "}
+          {counted && (
+            <span class="count">{queues && `${number(queues.reduce((sum, one) => sum + one[chip], 0))}${more}`}</span>
+          )}
         </a>
       ))}
     </div>
@@ -81,7 +85,7 @@ interface BulkProps {
 
 function BulkActions({ query, chosen, matching, select }: BulkProps) {
   const { actions, tasks } = words();
-  const states = matching ? (query.state?.split(",") ?? STATES) : chosen.map((row) => row.state);
+  const offered = matching ? actionsFor(query.state?.split(",") ?? STATES) : actionsOn(chosen);
 
   async function act(action: Action) {
     const ids = chosen.map((row) => row.taskId);
@@ -91,7 +95,7 @@ function BulkActions({ query, chosen, matching, select }: BulkProps) {
   return (
     <div class="chips">
       <strong>{matching ? tasks.matching : tasks.selected(chosen.length)}</strong>
-      {actionsFor(states).map((action) => (
+      {offered.map((action) => (
         <button key={action} type="button" onClick={() => act(action)}>
           {actions[action].label}
         </button>
@@ -101,17 +105,21 @@ function BulkActions({ query, chosen, matching, select }: BulkProps) {
           {tasks.selectMatching}
         </button>
       )}
+      <button type="button" class="quiet" aria-keyshortcuts="Escape" onClick={() => select([])}>
+        {tasks.selectNone}
+      </button>
     </div>
   );
 }
 
-function NoTasks({ filtered, more }: { filtered: boolean; more: boolean }) {
+function NoTasks({ filtered, finished, more }: { filtered: boolean; finished: boolean; more: boolean }) {
   const { tasks, views } = words();
   if (more) return <p>{tasks.noMatchYet}</p>;
   if (filtered)
     return (
       <>
         <strong>{tasks.noMatch}</strong>
+        {finished && <p>{tasks.notKept}</p>}
         <FilterHelp />
       </>
     );
@@ -126,16 +134,31 @@ function NoTasks({ filtered, more }: { filtered: boolean; more: boolean }) {
   );
 }
 
+/** The table ends on the screen, and nobody points at it or works in it. */
+function hasRoom(): boolean {
+  const table = document.querySelector("main table");
+  return (
+    !table || (table.getBoundingClientRect().bottom + scrollY < innerHeight && !table.matches(":hover, :focus-within"))
+  );
+}
+
 function TaskList({ text, query, cursor }: { text: string; query: Filter["query"]; cursor?: string }) {
   const { tasks, views } = words();
-  const { data, error } = usePoll(() => findTasks(query, PAGE_ROWS, PAGE_REQUESTS_MAX, cursor), {
-    every: 15,
-    after: anyNews,
-    soonest: 3,
-  });
+  const { data, error } = usePoll(
+    () => findTasks({ ...query, preview: PREVIEW }, PAGE_ROWS, PAGE_REQUESTS_MAX, cursor),
+    {
+      every: 15,
+      after: anyNews,
+      soonest: 3,
+    },
+  );
   const { rows, next, waiting, letIn } = useSteadyRows(data);
   const [selection, select] = useState<Selection>([]);
   const chosen = rows?.filter((row) => selection === "matching" || selection.includes(row.taskId)) ?? [];
+  const columns = useTaskColumns(rows);
+  useLayoutEffect(() => {
+    if (waiting > 0 && chosen.length === 0 && hasRoom()) letIn();
+  }, [data]);
   const outdated = waiting > 0 || rows?.some((row) => row.stale);
   return (
     <>
@@ -152,16 +175,22 @@ function TaskList({ text, query, cursor }: { text: string; query: Filter["query"
       {chosen.length > 0 ? (
         <BulkActions query={query} chosen={chosen} matching={selection === "matching"} select={select} />
       ) : (
-        <StateChips text={text} current={query.state} />
+        <StateChips text={text} query={query} />
       )}
       <Trouble error={error} />
       <Table<Row>
         label={views.tasks}
-        columns={[selectionColumn(rows ?? [], chosen, select), ...taskColumns()]}
+        columns={[selectionColumn(rows ?? [], chosen, select), ...columns]}
         rows={rows}
         rowKey={(row) => row.taskId}
         isStale={(row) => row.stale}
-        empty={<NoTasks filtered={Boolean(text || cursor)} more={Boolean(next)} />}
+        empty={
+          <NoTasks
+            filtered={Boolean(text || cursor)}
+            finished={/done|cancelled|success|completed/i.test(query.state ?? query.status ?? "")}
+            more={Boolean(next)}
+          />
+        }
       />
       <Pages next={next} />
     </>

@@ -1,5 +1,6 @@
 // Workers: the agents as a grid, and the others as a table of what they hold.
 import { AgentCounts, AgentGrid } from "../agents/grid";
+import { isShown, queuesOf } from "../agents/standing";
 import { isAgent, type Worker } from "../api/types";
 import { byName, useManagers, useWorkers } from "../live/cluster";
 import { WorkerHint } from "../parts/hints";
@@ -32,8 +33,6 @@ function Holdings({ worker }: { worker: Worker }) {
   );
 }
 
-const queuesOf = (worker: Worker) => [...new Set([...worker.queues, ...worker.tasks.map((task) => task.queue)])];
-
 function workerColumns(): Column<Worker>[] {
   const { labels, views, workers } = words();
   return [
@@ -62,7 +61,7 @@ export function WorkersView({ state, cursor }: { state?: string; cursor?: string
   const { data, error } = useWorkers(cursor);
   const managers = useManagers().data;
   const address = managers?.find(({ up }) => up)?.address;
-  const all = data?.workers.toSorted(byName);
+  const all = data?.workers.filter((worker) => worker.agent || isShown(worker)).sort(byName);
   const agents = all?.filter(isAgent) ?? [];
   const others = all?.filter((worker) => !worker.agent);
   const table = (

@@ -9,10 +9,21 @@ export const DICTIONARIES = { en, de, zh };
 
 export const words = (): Words => DICTIONARIES[language.value];
 
-/** A cause that a newer server has learnt is shown by its name. */
-export function causeText(cause: string): string {
-  const known: Record<string, string> = words().causes;
+export const isTimeout = (reason = "") => reason.startsWith("timeout after ");
+
+/** A cause that a newer server has learnt is shown by its name. Only the reason tells a timeout from a lost claim. */
+export function causeText(cause: string, reason?: string): string {
+  const { causes } = words();
+  if (isTimeout(reason) && cause === "uncertain") return causes.attempt_timeout;
+  if (isTimeout(reason) && cause === "expiries_spent") return causes.timeouts_spent;
+  const known: Record<string, string> = causes;
   return known[cause] ?? cause;
+}
+
+/** The types that agents know have a name. Any other is the user's own word. */
+export function typeText(type: string): string {
+  const known: Record<string, string> = words().form.types;
+  return known[type.toUpperCase()] ?? type;
 }
 
 export function errorText(error: unknown): string {

@@ -1,0 +1,80 @@
+// The columns of a list of tasks. Some have two lines, and what no row fills gives way.
+import type { ComponentChildren } from "preact";
+import { useRef } from "preact/hooks";
+import type { Task } from "../api/types";
+import { Copy } from "../parts/copy";
+import { Progress, TaskLabel } from "../parts/state";
+import type { Column } from "../parts/table";
+import { Age, Foreign, QueueLink } from "../parts/text";
+import { toTask } from "../route";
+import { typeText, words } from "../words";
+import { duration, number } from "../words/format";
+
+/** How many bytes of each payload a list asks for. */
+export const PREVIEW = 120;
+
+/** Its cell is falsy for a task of which it has nothing to tell. */
+type Line = [head: string, cell: (task: Task) => ComponentChildren];
+
+function Title({ task: { taskId, taskName } }: { task: Task }) {
+  return (
+    <div class="task-title">
+      <a href={toTask(taskId)}>
+        <Foreign text={taskName} /> <span class="id">{taskId}</span>
+      </a>
+      <span class="wide">
+        <Copy text={taskId} />
+      </span>
+    </div>
+  );
+}
+
+const took = (seconds: number) => (seconds < 1 ? `${Math.round(seconds * 1000)} ms` : duration(seconds));
+
+function linesByLook(): [look: string, ...lines: Line[]][] {
+  const { labels, task: names } = words();
+  const text = (value?: string) => value && <Foreign text={value} />;
+  return [
+    ["w-title", [labels.task, (task) => <Title task={task} />]],
+    [
+      "w-m",
+      [labels.state, (task) => <TaskLabel task={task} />],
+      [names.progress, ({ state, progress }) => state === "claimed" && progress && <Progress {...progress} />],
+    ],
+    [
+      "wide",
+      [labels.payload, ({ payloadStart }) => payloadStart && <code>{text(payloadStart)}</code>],
+      [labels.reason, (task) => text(task.reason)],
+    ],
+    [
+      "w-eighth wide",
+      [labels.queue, (task) => task.queue && <QueueLink name={task.queue} />],
+      [labels.type, (task) => text(task.taskType && typeText(task.taskType))],
+    ],
+    [
+      "w-eighth wide",
+      [labels.worker, (task) => text(task.worker)],
+      [names.duration, (task) => task.duration !== undefined && took(task.duration)],
+    ],
+    ["w-xs right wide", [labels.priority, (task) => task.priority]],
+    ["w-xs right widest", [labels.attempts, ({ attempts = 0 }) => attempts > 1 && number(attempts)]],
+    ["w-age right", [labels.age, (task) => <Age since={task.createdAt} />]],
+  ];
+}
+
+/** A line that was filled once stays, so that the table does not change back and forth. */
+export function useTaskColumns(tasks: Task[] = []): Column<Task>[] {
+  const filled = useRef(new Set<string>()).current;
+  return linesByLook().flatMap(([look, ...all], column) => {
+    const lines = all.filter(([, cell], line) => {
+      if (tasks.some(cell)) filled.add(`${column} ${line}`);
+      return filled.has(`${column} ${line}`);
+    });
+    if (lines.length === 0) return [];
+    return {
+      look: `stacked ${look}`,
+      head: lines.map(([head]) => <div>{head}</div>),
+      cell: (task: Task) => lines.map(([, cell]) => <div>{cell(task)}</div>),
+    };
+  });
+}
