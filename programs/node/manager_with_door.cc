@@ -6,6 +6,7 @@
 #include "common/net/asio_loop.h"
 #include "common/net/local_transport.h"
 #include "programs/node/node_door.h"
+#include "programs/node/process_metrics.h"
 
 namespace baton::node {
 namespace {
@@ -77,12 +78,15 @@ Result<RunningNode> open_manager(NodeContext context, const manager::ManagerOpti
       .checks = [&parts] { return checks_of(parts.node->state()); },
       .add_metrics = [&parts](MetricList& list) { add_manager_metrics(list, *parts.node); },
       .manager =
-          http::OwnManager{.transport = parts.transport,
-                           .address = running.address,
-                           .seed = system_seed() | 1,
-                           .payload_bytes_max = options.payload_bytes_max,
-                           .name = [&parts] { return parts.node->name(); },
-                           .center_away_for = [&parts] { return parts.node->center_away_for(); }}};
+          http::OwnManager{
+              .transport = parts.transport,
+              .address = running.address,
+              .seed = system_seed() | 1,
+              .payload_bytes_max = options.payload_bytes_max,
+              .name = [&parts] { return parts.node->name(); },
+              .center_away_for = [&parts] { return parts.node->center_away_for(); },
+              .dropped_writes =
+                  [data = options.data] { return count_dropped_writes(data).value_or(0); }}};
   BATON_ASSIGN_OR_RETURN(parts.door,
                          NodeDoor::open(context.logger, *door, std::move(behind), running));
   if (running.http) parts.node->set_page(*running.http);

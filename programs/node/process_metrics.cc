@@ -41,19 +41,18 @@ void add_files(MetricList& list) {
   }
 }
 
-void add_dropped_writes(MetricList& list, const std::string& data) {
+}  // namespace
+
+std::optional<std::uint64_t> count_dropped_writes(const std::string& data) {
   std::error_code error;
   std::uint64_t files = 0;
   for (fs::directory_iterator file(data + DroppedWrites::kFolder, error), end; file != end;
        file.increment(error)) {
     ++files;
   }
-  if (error && error != std::errc::no_such_file_or_directory) return;
-  list.gauge("baton_dropped_writes", "Files with bytes that a start cut from the end of a log.",
-             files);
+  if (error && error != std::errc::no_such_file_or_directory) return std::nullopt;
+  return files;
 }
-
-}  // namespace
 
 void add_process_metrics(MetricList& list, WallTime started) {
   list.gauge("process_start_time_seconds", "Start time of the process, in seconds since 1970.",
@@ -77,7 +76,10 @@ void add_store_metrics(MetricList& list, const std::string& data) {
     if (!no_file) bytes += size;
   }
   if (!error) list.gauge("baton_store_bytes", "Size of the files in the data directory.", bytes);
-  add_dropped_writes(list, data);
+  if (const std::optional<std::uint64_t> files = count_dropped_writes(data)) {
+    list.gauge("baton_dropped_writes", "Files with bytes that a start cut from the end of a log.",
+               *files);
+  }
   const fs::space_info disk = fs::space(data, error);
   if (error) return;
   list.gauge("baton_disk_free_bytes", "Free space on the data directory's disk.", disk.available);

@@ -513,6 +513,10 @@ def a_log_is_read_in_pages_and_as_events() -> None:
         expect(api(log)["pieces"][0], {"unavailableBytes": 5, "manager": "m1"})
         trio.center.kill()
         await_condition(lambda: api("GET /info").get("centerAwayFor"), 60, "the manager misses the center")
+        expect(api("GET /info"), {"droppedWrites": None})
+        (trio.managers[1].data / "dropped").mkdir(exist_ok=True)
+        (trio.managers[1].data / "dropped/log-1.from-0").write_bytes(b"half a write")
+        expect(api("GET /info"), {"droppedWrites": 1})
 
 
 def an_event_source_stops_after_a_log_without_output() -> None:
