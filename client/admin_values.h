@@ -129,6 +129,7 @@ struct HistoryEvent {
   std::uint32_t result_bytes = 0;  // The size of an ack's result, even if it is not kept.
   bool result_cut = false;         // As in AckOptions.
   bool writer_killed = false;      // As in AckOptions.
+  bool agent_lost = false;         // The claim of an agent has expired, so the task is recovering.
 };
 
 struct HistoryPage {

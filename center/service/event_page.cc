@@ -99,8 +99,7 @@ class RunWriter {
     run.set_from(static_cast<v1::TaskState>(transition.from));
     run.set_to(static_cast<v1::TaskState>(transition.to));
     run.set_token(transition.token.value());
-    if (transition.cause == Cause::kExpired)
-      run.set_agent_lost(std::ranges::count(entry.facts.agents_lost, transition.token) > 0);
+    run.set_agent_lost(entry.facts.loses_agent(transition));
     const auto& outputs = entry.facts.outputs;
     const auto output =
         std::ranges::lower_bound(outputs, events.transition, {}, &NewOutput::transition);

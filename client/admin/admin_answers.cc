@@ -49,6 +49,7 @@ HistoryEvent read_history_event(const v1::HistoryEvent& from) {
   event.result_bytes = from.result_bytes();
   event.result_cut = from.result_cut();
   event.writer_killed = from.writer_killed();
+  event.agent_lost = from.agent_lost();
   event.manager = from.manager();
   event.consumer = from.consumer();
   event.session = SessionId(from_wire(from.session()));

@@ -11,6 +11,14 @@ namespace {
 constexpr Duration kLookPauseMin = std::chrono::milliseconds(10);
 constexpr Duration kLookPauseMax = std::chrono::milliseconds(250);
 
+template <class Change>
+std::string_view status_of_change(const Change& change) {
+  if (change.agent_lost) return "RECOVERING";
+  const bool moves = change.cause == "migration_asked" || change.cause == "migrated" ||
+                     change.cause == "migration_forced";
+  return moves && change.to != TaskState::kHeld ? "MIGRATING" : "";
+}
+
 }  // namespace
 
 Result<Token> claim_to_migrate(const TaskInfo& task) {
@@ -27,12 +35,8 @@ std::string_view migration_status(const TaskInfo& task) {
   return task.recovering && goes_on ? "RECOVERING" : "";
 }
 
-std::string_view migration_status(const Event& event) {
-  if (event.agent_lost) return "RECOVERING";
-  const bool moves = event.cause == "migration_asked" || event.cause == "migrated" ||
-                     event.cause == "migration_forced";
-  return moves && event.to != TaskState::kHeld ? "MIGRATING" : "";
-}
+std::string_view migration_status(const Event& event) { return status_of_change(event); }
+std::string_view migration_status(const HistoryEvent& event) { return status_of_change(event); }
 
 std::string room_note(const AgentInfo& agent) {
   if (agent.without_room == 0) return "";

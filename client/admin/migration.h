@@ -21,6 +21,7 @@ Result<Token> claim_to_migrate(const TaskInfo& task);
 std::string_view migration_status(const TaskInfo& task);
 // The same for an event that puts a task between two agents, even if only for a moment.
 std::string_view migration_status(const Event& event);
+std::string_view migration_status(const HistoryEvent& event);
 
 // Returns a sentence about the agent's tasks that cannot migrate, or "" if there are none.
 std::string room_note(const AgentInfo& agent);

@@ -81,6 +81,7 @@ void encode_view(const HistoryPage& page, v1::HistoryPage* wire) {
     item->set_result_bytes(event.result_bytes);
     item->set_result_cut(event.result_cut);
     item->set_writer_killed(event.writer_killed);
+    item->set_agent_lost(event.agent_lost);
     item->set_manager(event.manager);
     item->set_consumer(event.consumer);
     if (transition.session) to_wire(transition.session, item->mutable_session());

@@ -1,5 +1,6 @@
 #include "center/storage/archive/event_facts.h"
 
+#include <algorithm>
 #include <map>
 #include <utility>
 #include <variant>
@@ -71,6 +72,11 @@ std::optional<EventFacts> event_facts(const Entry& entry, const Effects& effects
                           place->second);
   }
   return facts;
+}
+
+bool EventFacts::loses_agent(const Transition& transition) const {
+  return transition.cause == Cause::kExpired &&
+         std::ranges::find(agents_lost, transition.token) != agents_lost.end();
 }
 
 void write_event_facts(ByteWriter& out, const EventFacts& facts) {

@@ -44,6 +44,8 @@ struct EventFacts {
   std::vector<NewOutput> outputs{};
   std::vector<TimedOut> timeouts{};
   std::vector<Token> agents_lost{};
+
+  [[nodiscard]] bool loses_agent(const Transition& transition) const;
   friend bool operator==(const EventFacts&, const EventFacts&) = default;
 };
 

@@ -174,6 +174,7 @@ HistoryEvent TaskHistoryReader::event_of(const ArchivedEntry& record, const Entr
   event.result_bytes = details.result_bytes;
   event.result_cut = details.result_cut;
   event.writer_killed = details.writer_killed;
+  event.agent_lost = record.facts && record.facts->loses_agent(transition);
   return event;
 }
 

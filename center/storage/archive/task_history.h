@@ -27,6 +27,7 @@ struct HistoryEvent {
   std::uint32_t result_bytes = 0;  // The size of an ack's result.
   bool result_cut = false;
   bool writer_killed = false;
+  bool agent_lost = false;
 };
 
 struct HistoryPage {

@@ -4,6 +4,7 @@
 #include <functional>
 #include <utility>
 
+#include "client/admin/migration.h"
 #include "client/admin/state_choice.h"
 #include "common/base/limits.h"
 #include "common/base/text/utf8.h"
@@ -142,6 +143,7 @@ void write_history(JsonWriter& json, const client::HistoryPage& page) {
         .text_if_any("from", word_of(event.from))
         .text_if_any("to", word_of(event.to))
         .text("cause", event.cause)
+        .text_if_any("status", client::migration_status(event))
         .id("token", event.token.value())
         .flag("uncertain", event.uncertain)
         .text_if_any("manager", event.manager)

@@ -191,6 +191,8 @@ Json to_json(const client::HistoryEvent& event) {
   put_if(json, "from_checkpoint", event.from_checkpoint);
   put_if(json, "result_cut", event.result_cut);
   put_if(json, "writer_killed", event.writer_killed);
+  if (const std::string_view status = client::migration_status(event); !status.empty())
+    json["status"] = std::string(status);
   return json;
 }
 

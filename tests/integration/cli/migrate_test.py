@@ -101,6 +101,7 @@ def the_task_of_a_lost_agent_is_recovering() -> None:
     await_condition(lambda: shown(task).get("status") == "RECOVERING", 60, "the lease expires")
     assert shown(task)["state"] == "ready"
     assert statuses(task) == [("expired", "RECOVERING")]
+    assert [step.get("status") for step in TRIO.rows("task", "history", task)] == [None, None, "RECOVERING"]
     await_condition(lambda: TRIO.rows("agent", "ls")[0]["state"] == "offline", 60, "the agent is offline")
 
 

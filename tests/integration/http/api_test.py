@@ -281,12 +281,12 @@ def more_dead_tasks_than_one_request_takes_have_a_cursor() -> None:
 
 def the_past_of_a_queue_and_of_the_cluster_is_remembered() -> None:
     for _ in range(4):
-        A.make("past")
-    A(f"POST {A.claim('past')['url']}/complete")
-    A(f"POST {A.claim('past')['url']}/fail", {"delay": "1h"})
-    A.claim("past")
+        A.make("charted")
+    A(f"POST {A.claim('charted')['url']}/complete")
+    A(f"POST {A.claim('charted')['url']}/fail", {"delay": "1h"})
+    A.claim("charted")
     for span, step in (("", 10), ("&span=day", 300)):
-        past = B(f"GET /past?queue=past{span}")
+        past = B(f"GET /past?queue=charted{span}")
         expect([sum(past[count]) for count in ("created", "done", "failed")] + [past["waiting"][-1], past["running"][-1]],
                [4, 1, 1, 2, 1])
         assert 0 < past["lastStep"] <= past["step"] == step, past
@@ -418,7 +418,9 @@ def agents_are_shown_and_steered_and_their_tasks_migrate() -> None:
             expect(moved, {"worker": "bob", "workerId": worker("bob")["session"], "failures": 0, "expiries": 0})
             expect(B(migrate, {"now": True, "token": asked["token"]}), {"token": moved["token"]})
             expect(events.until(taskId=task, cause="migrated")[-1], {"status": "MIGRATING", "state": "ready"})
-            grants = [one for one in A(f"GET /tasks/{task}/history")["events"] if one["cause"] == "granted"]
+            history = A(f"GET /tasks/{task}/history")["events"]
+            expect([one["cause"] for one in history if one.get("status") == "MIGRATING"], ["migration_asked", "migrated"])
+            grants = [one for one in history if one["cause"] == "granted"]
             expect([one.get("fromCheckpoint") for one in grants], [None, True])
             expect(A("POST /workers/ada%40home/overload"), {"withoutRoom": 0, "note": None})
             note = "1 task would move, but no agent has a free slot"

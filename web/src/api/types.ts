@@ -73,6 +73,7 @@ export interface Step {
   from?: State;
   to?: State;
   cause: string;
+  status?: "MIGRATING" | "RECOVERING";
   token?: string;
   attempt?: number;
   uncertain: boolean;

@@ -1,5 +1,5 @@
 // A task's transitions, also grouped into attempts with their tokens.
-import { api, LIMIT_MAX } from "../api/rest";
+import { api } from "../api/rest";
 import type { Step, Task } from "../api/types";
 import { newsOf, usePoll } from "../live/poll";
 import { StateLabel, TaskLabel } from "../parts/state";
@@ -9,7 +9,6 @@ import { causeText, words } from "../words";
 import { duration, number } from "../words/format";
 
 const ROUTINE = ["saved", "superseded"];
-const MIGRATIONS = ["migration_asked", "migrated", "migration_forced"];
 
 interface Attempt {
   grant: Step;
@@ -56,17 +55,8 @@ function folded(steps: Step[]): { step: Step; times: number }[] {
   return rows;
 }
 
-/** The steps at which the task lost its agent and went on. The history does not say which workers are agents. */
-function useRecoveries(attempts: Attempt[]): (Step | undefined)[] {
-  const lost = attempts.filter(({ end }) => end?.cause === "expired" && (end.to === "ready" || end.to === "delayed"));
-  const { data } = usePoll(() => api.workers({ limit: LIMIT_MAX }), { every: Infinity }, lost.length);
-  return lost
-    .filter(({ grant }) => data?.workers.some(({ agent, name }) => agent && name === grant.worker))
-    .map(({ end }) => end);
-}
-
-function WayStep({ step, times, recovers }: { step: Step; times: number; recovers: boolean }) {
-  const status = recovers ? "RECOVERING" : MIGRATIONS.includes(step.cause) ? "MIGRATING" : "";
+function WayStep({ step, times }: { step: Step; times: number }) {
+  const { status = "" } = step;
   return (
     <li>
       <span>{step.to && (status || step.to !== step.from) && <TaskLabel task={{ state: step.to, status }} />}</span>
@@ -99,7 +89,6 @@ export function History({ task: { taskId, status, state, attempts: count } }: { 
     `${status} ${state} ${count}`,
   );
   const attempts = attemptsOf(data?.events ?? []);
-  const recoveries = useRecoveries(attempts);
   return (
     <>
       <Section title={task.way}>
@@ -107,7 +96,7 @@ export function History({ task: { taskId, status, state, attempts: count } }: { 
         {data ? (
           <ol class="way">
             {folded(data.events).map((row) => (
-              <WayStep {...row} recovers={recoveries.includes(row.step)} />
+              <WayStep {...row} />
             ))}
           </ol>
         ) : (
