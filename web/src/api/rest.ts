@@ -88,7 +88,6 @@ export const api = {
     (await post<{ tasks: number }>(`${queue(name)}/purge`, { dryRun })).tasks,
 
   create: (fields: object) => post<{ taskId: string }>("/tasks", fields),
-  centerIsAway: async () => "centerAwayFor" in (await get<object>("/info")),
   task: (id: string) => get<Task>(task(id)),
   explain: (id: string) => get<Explanation>(`${task(id)}/explain`),
   history: (id: string) => get<{ events: Step[]; next?: string }>(`${task(id)}/history`, { limit: LIMIT_MAX }),

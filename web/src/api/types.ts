@@ -67,6 +67,9 @@ export interface TaskPage {
   next?: string;
 }
 
+/** Causes that change nothing for their task. */
+export const ROUTINE = ["saved", "extended", "superseded"];
+
 export interface Step {
   index: string;
   time?: string;

@@ -7,7 +7,7 @@ import type { Manager, Skipped, Worker } from "../api/types";
 import { secondsSince } from "../live/clock";
 import { center } from "../live/cluster";
 import { journal } from "../live/journal";
-import { sum } from "../live/samples";
+import { sum } from "../live/rate";
 import { useNews } from "../live/stream";
 import { WorkerHint } from "../parts/hints";
 import { Mark, NODE_LOOKS, type NodeState, StateCounts } from "../parts/state";

@@ -1,7 +1,7 @@
 // Events, newest first: the latest few below a picture, and all of them page by page.
 import { useLayoutEffect, useMemo, useState } from "preact/hooks";
 import { findEvents, type Query } from "../api/rest";
-import type { TaskEvent } from "../api/types";
+import { ROUTINE, type TaskEvent } from "../api/types";
 import { isTaskId } from "../filter";
 import { asJournal, ENTRIES_MAX, type Entry, happened, type Journal, journal } from "../live/journal";
 import { usePoll } from "../live/poll";
@@ -15,9 +15,6 @@ import { number } from "../words/format";
 
 // Checked here, since a browser does not tell why a stream was refused.
 const QUEUE_NAME = /^[\w.:/+-]{1,200}$/;
-
-// These change nothing for their task.
-const ROUTINE = ["saved", "extended", "superseded"];
 
 interface Row extends Entry {
   /** How often each routine cause has followed. */

@@ -9,6 +9,7 @@ import { sum } from "../live/rate";
 import { Mark, NODE_LOOKS } from "../parts/state";
 import { Placeholder } from "../parts/table";
 import { Foreign, Trouble } from "../parts/text";
+import { awayFor } from "../picture/picture";
 import { toQueue, toTasks, toView } from "../route";
 import { words } from "../words";
 import { duration } from "../words/format";
@@ -109,10 +110,7 @@ function needsByKind(queues: Queue[], managers: Manager[], crew: Workers, groups
   return [
     managers
       .filter(({ up }) => !up)
-      .map(({ name, since, waiting }) => {
-        const age = since ? duration(secondsSince(since)) : "?";
-        return need("dead", needs.away(name, age, waiting), advice.away, toView("cluster"));
-      }),
+      .map((one) => need("dead", needs.away(one.name, awayFor(one), one.waiting), advice.away, toView("cluster"))),
     auditViolations ? [need("dead", needs.violations(auditViolations), advice.violations, toView("cluster"))] : [],
     nobody
       ? [need("dead", needs.noWorkers(ready), advice.noWorkers, toView("workers"))]

@@ -1,5 +1,6 @@
 // Queues with their counts and their past: all of them, or one with its workers and settings.
 import { purge, setPaused, setStrategy } from "../actions";
+import { queuesOf } from "../agents/standing";
 import { api } from "../api/rest";
 import { type Queue, STRATEGIES } from "../api/types";
 import { term } from "../filter";
@@ -152,9 +153,7 @@ function Attempts({
 function QueueWorkers({ name }: { name: string }) {
   const { picture, queues, views } = words();
   const { data } = useWorkers();
-  const serving = data?.workers
-    .filter(({ left, queues, tasks }) => !left && (queues.includes(name) || tasks.some(({ queue }) => queue === name)))
-    .sort(byName);
+  const serving = data?.workers.filter((worker) => !worker.left && queuesOf(worker).includes(name)).sort(byName);
   return (
     <Section title={views.workers}>
       <ul class="sentences">

@@ -137,7 +137,10 @@ function useSending(onMade: (id: string) => void) {
 
   async function send(): Promise<(() => string) | undefined> {
     // Only the center can check an id or an ordering key. Without them a manager takes the task alone.
-    const alone = await api.centerIsAway().catch(() => false);
+    const alone = await api.info().then(
+      (info) => info.centerAwayFor !== undefined,
+      () => false,
+    );
     if (alone && draft.value.orderKey) return () => words().form.needsCenter;
     if (alone && request.mayHaveArrived) return () => words().form.awaitCenter;
     try {

@@ -1,14 +1,12 @@
 // A task's transitions, also grouped into attempts with their tokens.
 import { api } from "../api/rest";
-import type { Step, Task } from "../api/types";
+import { ROUTINE, type Step, type Task } from "../api/types";
 import { newsOf, usePoll } from "../live/poll";
 import { StateLabel, TaskLabel } from "../parts/state";
 import { type Column, Placeholder, Table } from "../parts/table";
 import { Age, Clock, Foreign, Section, Trouble } from "../parts/text";
 import { causeText, words } from "../words";
 import { duration, number } from "../words/format";
-
-const ROUTINE = ["saved", "superseded"];
 
 interface Attempt {
   grant: Step;

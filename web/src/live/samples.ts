@@ -1,2 +1,0 @@
-// Sums over lists.
-export { sum } from "./rate";
