@@ -41,8 +41,9 @@ export const actionsFor = (states: readonly string[]) =>
   ACTIONS.filter((action) => OFFERED[action].some((state) => states.includes(state)));
 
 /** Such a parent can run again only after its children. */
+export const CHILD_FAILED = "one of its children failed";
 export const diedOfChildren = ({ state, reason, childrenFailed }: Task) =>
-  state === "dead" && Boolean(childrenFailed) && reason === "one of its children failed";
+  state === "dead" && Boolean(childrenFailed) && reason === CHILD_FAILED;
 
 const isOffered = (action: Action, task: Task) =>
   OFFERED[action].includes(task.state) &&

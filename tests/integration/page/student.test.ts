@@ -173,6 +173,11 @@ suite("watching tasks", () => {
     await sees(page, "Redrive runs this same task again, under its id. Retry makes a copy");
     assert.deepEqual(await offered(page), ["Redrive", "Discard", "Retry as a new task"]);
 
+    await open(page, "dead");
+    assert.deepEqual(await row(page, "one of its children failed").getByRole("button").allInnerTexts(), ["Discard"]);
+
+    await open(page, `events?task=${slow}`);
+    await sees(row(page, "FAILED"), "timed out too often");
     await open(page, `tasks/${slow}`);
     await sees(page, "Its last attempt timed out.");
     await sees(region(page, "History"), "timed out");

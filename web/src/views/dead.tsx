@@ -1,5 +1,5 @@
 // Dead tasks, grouped by queue and similar reasons, to be redriven or discarded a group at a time.
-import { actOnGroup } from "../actions";
+import { actOnGroup, CHILD_FAILED } from "../actions";
 import type { DeadGroup } from "../api/types";
 import { term } from "../filter";
 import { useDeadGroups } from "../live/cluster";
@@ -38,9 +38,11 @@ function groupColumns(): Column<DeadGroup>[] {
       look: "w-buttons",
       cell: (group) => (
         <div class="buttons">
-          <button type="button" onClick={() => actOnGroup("redrive", group)}>
-            {actions.redrive.label}
-          </button>
+          {group.reason !== CHILD_FAILED && (
+            <button type="button" onClick={() => actOnGroup("redrive", group)}>
+              {actions.redrive.label}
+            </button>
+          )}
           <button type="button" onClick={() => actOnGroup("discard", group)}>
             {actions.discard.label}
           </button>

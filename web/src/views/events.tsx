@@ -65,7 +65,7 @@ const Status = ({ news: { state, status } }: { news: TaskEvent }) =>
   ) : null;
 
 function Happened({ news, routine }: { news: TaskEvent; routine: Row["routine"] }) {
-  const told = ROUTINE.includes(news.cause) ? [] : [causeText(news.cause)];
+  const told = ROUTINE.includes(news.cause) ? [] : [causeText(news.cause, news.reason)];
   const counts = Object.entries(routine).map(
     ([cause, times]) => causeText(cause) + (times > 1 ? ` (${number(times)} ×)` : ""),
   );
