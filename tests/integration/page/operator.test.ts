@@ -105,6 +105,20 @@ suite("the operator's page", () => {
     await sees(page, /will be retried in (\d+ min \d\d s|1 h 00 min)/);
   });
 
+  test("timeouts among successes are seen, and a worker that polls is not missed", async (page) => {
+    await cluster.create("mixed", 1, { executionTimeout: "1s", maxExpiries: 9 });
+    await cluster.claim("mixed");
+    await cluster.report(await cluster.claim("mixed"), "complete");
+    await cluster.create("polled", 2);
+    await cluster.create("forgotten");
+    await until("they are late", async () => (await cluster.queue("forgotten")).oldestReadyAge > 5);
+    await cluster.report(await cluster.claim("polled"), "complete");
+    await open(page, "overview");
+    await assertOrder(page, "No worker asks for the 1 task ready in forgotten.", "mixed: the latest failure: timeout");
+    assert.doesNotMatch(await needs(page).innerText(), /polled/);
+    for (const queue of ["polled", "forgotten"]) await cluster.call("POST", `/queues/${queue}/purge`, {});
+  });
+
   test("a dropped write and an unfinished upgrade are told", async (page) => {
     await cluster.order("drop", "m1");
     await page.route("**/api/v1/center", async (route) => {

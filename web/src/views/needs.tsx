@@ -5,6 +5,7 @@ import type { DeadGroup, Manager, Queue, State, Worker } from "../api/types";
 import { term } from "../filter";
 import { secondsSince } from "../live/clock";
 import { center, knownManagers, own, useDeadGroups } from "../live/cluster";
+import { journal } from "../live/journal";
 import { sum } from "../live/rate";
 import { Mark, NODE_LOOKS } from "../parts/state";
 import { Placeholder } from "../parts/table";
@@ -16,9 +17,13 @@ import { duration } from "../words/format";
 
 const SHOWN_OF_A_KIND = 3;
 const UNSERVED_SECONDS = 5;
-// So many failures in a row are no accident, until the last of them is that old.
+// So many failures in a row are no accident.
 const STREAK_MIN = 3;
+// For how long the latest failure counts once no task waits for a retry. An attempt that timed out leaves none waiting.
 const STREAK_SECONDS = 300;
+const FAILURE_SECONDS = 60;
+// A worker that polls over HTTP is not seen between its requests.
+const POLL_SECONDS = 10;
 
 interface Need {
   look: State;
@@ -31,13 +36,25 @@ interface Need {
 
 type Workers = { workers: Worker[]; next?: string };
 
-const allFail = ({ failuresInARow, lastFailure }: Queue) =>
-  failuresInARow >= STREAK_MIN && lastFailure !== undefined && lastFailure.age < STREAK_SECONDS;
+const failedWithin = ({ retrying, lastFailure }: Queue, seconds: number) =>
+  retrying > 0 || (lastFailure !== undefined && lastFailure.age < seconds);
+const allFail = (queue: Queue) => queue.failuresInARow >= STREAK_MIN && failedWithin(queue, STREAK_SECONDS);
 
-export const isFailing = (queue: Queue) => queue.retrying > 0 || allFail(queue);
+export const isFailing = (queue: Queue) => failedWithin(queue, FAILURE_SECONDS) || allFail(queue);
+
+const wasJustServed = ({ name }: Queue) =>
+  journal
+    .peek()
+    ?.entries.some(
+      ({ news }) =>
+        news.kind === "task" &&
+        news.cause === "granted" &&
+        news.queue === name &&
+        secondsSince(news.time ?? 0) < POLL_SECONDS,
+    );
 
 const isLate = (queue: Queue) => !queue.paused && queue.oldestReadyAge > UNSERVED_SECONDS;
-const isUnserved = (queue: Queue) => isLate(queue) && queue.waitingWorkers + queue.claimed === 0;
+const isUnserved = (queue: Queue) => isLate(queue) && queue.waitingWorkers + queue.claimed === 0 && !wasJustServed(queue);
 const isPassedOver = (queue: Queue, workers: Worker[]) =>
   isLate(queue) && workers.some(({ agent, state, queues }) => agent && state === "idle" && queues.includes(queue.name));
 
@@ -96,6 +113,7 @@ function needsByKind(queues: Queue[], managers: Manager[], crew: Workers, groups
   const { auditViolations = 0, final } = center.value.data ?? {};
   const { manager = "", droppedWrites = 0 } = own.value.data ?? {};
   const nobody = lacksWorkers(queues, crew);
+  const stranded = managers.some(({ up, waiting }) => !up && waiting > 0);
   const ready = sum(queues, (queue) => queue.ready);
   const need = (look: State, text: string, advice: string, address?: string): Need => ({ look, text, advice, address });
   const tasksOf = (queue: Queue, state: State) => toTasks(term("queue", queue.name), term("state", state));
@@ -118,7 +136,7 @@ function needsByKind(queues: Queue[], managers: Manager[], crew: Workers, groups
           .filter(isUnserved)
           .map(({ name, ready }) => need("ready", needs.unserved(name, ready), advice.unserved, toQueue(name))),
     queues
-      .filter((queue) => isPassedOver(queue, crew.workers))
+      .filter((queue) => !stranded && isPassedOver(queue, crew.workers))
       .map((queue) =>
         need("ready", needs.passedOver(queue.name, queue.ready), advice.passedOver, tasksOf(queue, "ready")),
       ),

@@ -173,7 +173,7 @@ export const de: Words = {
       passedOver: "Sie bleiben erhalten. Prüfe Typen, Labels und die Limits der Queue.",
       allFail:
         "Jede Aufgabe wird wiederholt, bis ihre Versuche verbraucht sind. Pausiere die Queue, während du die Ursache behebst.",
-      someFail: "Sie laufen von selbst wieder. Bleibt die Ursache, behebe sie, bevor die Versuche verbraucht sind.",
+      someFail: "Eine Aufgabe läuft wieder, bis ihre Versuche verbraucht sind. Bleibt die Ursache, behebe sie vorher.",
       dropped:
         "Er arbeitet, aber bestätigte Aufgaben können fehlen. Sieh in dropped/ in seinem Datenverzeichnis nach und lösche dann die Dateien.",
       quarantined: "Die anderen laufen. Lege diese neu an und verwirf sie.",

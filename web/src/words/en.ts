@@ -172,7 +172,7 @@ export const en = {
       allFail:
         "Each task is tried until its attempts are spent. Pause the queue to save them while you mend the cause.",
       someFail:
-        "They run again by themselves. If the reason is not a passing one, mend it before their attempts are spent.",
+        "A task runs again until its attempts are spent. If the reason is not a passing one, mend it before then.",
       dropped:
         "It works, but confirmed tasks may be lost. Look into dropped/ in its data directory, then remove the files.",
       quarantined: "The others run. Create these again, and discard them.",
