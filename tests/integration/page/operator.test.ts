@@ -128,6 +128,12 @@ suite("the operator's page", () => {
     await open(page, "overview");
     await assertOrder(page, "Manager m1 dropped 1 unfinished write", "The upgrade is not finished.");
     await sees(needs(page), "baton center finalize");
+    await page.route("**/api/v1/past*", (route) =>
+      route.fulfill({ status: 501, contentType: "application/problem+json", json: { code: "unsupported_version" } }),
+    );
+    await page.reload();
+    await sees(needs(page), "The center is older than this page");
+    await sees(figure(page, "Failing"), /^–$/);
     await page.unrouteAll({ behavior: "ignoreErrors" });
   });
 

@@ -201,12 +201,21 @@ export function Outage() {
 export const FailingQueue = ({ queue }: { queue: Queue }) =>
   isFailing(queue) && !center.value.error ? <List needs={[{ ...failing(queue), address: undefined }]} /> : null;
 
-export function Needs({ queues, managers, workers }: { queues?: Queue[]; managers?: Manager[]; workers?: Workers }) {
+interface NeedsProps {
+  queues?: Queue[];
+  managers?: Manager[];
+  workers?: Workers;
+  /** The center is of an earlier version than the page. */
+  older: boolean;
+}
+
+export function Needs({ queues, managers, workers, older }: NeedsProps) {
   const { needs } = words();
   const dead = useDeadGroups();
   if (center.value.error) return <Outage />;
   if (!queues || !managers || !workers || !(dead.data || dead.error)) return <List />;
   const kinds = needsByKind(queues, managers, workers, dead.data?.reasons ?? []);
+  if (older) kinds.push([{ look: "delayed", text: needs.older, advice: needs.advice.older, address: toView("cluster") }]);
   const shown = kinds.flatMap((kind) => kind.slice(0, SHOWN_OF_A_KIND));
   const more = kinds.flat().length - shown.length;
   return (

@@ -1,6 +1,6 @@
 // The first screen: is work getting done, and if not, what is in the way?
 import type { ComponentChildren } from "preact";
-import { api, LIMIT_MAX } from "../api/rest";
+import { api, LIMIT_MAX, Refusal } from "../api/rest";
 import type { Past, Queue } from "../api/types";
 import { center, useManagers, usePast, useWorkers } from "../live/cluster";
 import { anyNews, usePoll } from "../live/poll";
@@ -57,9 +57,8 @@ function Done({ past }: { past?: Past }) {
   );
 }
 
-function Figures({ queues }: { queues?: Queue[] }) {
+function Figures({ queues, past, older }: { queues?: Queue[]; past?: Past; older: boolean }) {
   const { labels, overview } = words();
-  const past = usePast().data;
   const { claimed, waiting } = center.value.data ?? {};
   const oldest = queues?.filter((queue) => queue.ready).sort((a, b) => b.oldestReadyAge - a.oldestReadyAge)[0];
   const retrying = sum(queues ?? [], (queue) => queue.retrying);
@@ -85,7 +84,7 @@ function Figures({ queues }: { queues?: Queue[] }) {
       <Done past={past} />
       <Figure
         name={overview.failing}
-        value={queues && overview.queues(queues.filter(isFailing).length)}
+        value={queues && !older ? overview.queues(queues.filter(isFailing).length) : undefined}
         past={past}
         line={{ state: "dead", values: past ? perSecond(past, "failed") : [] }}
       >
@@ -97,16 +96,20 @@ function Figures({ queues }: { queues?: Queue[] }) {
 }
 
 export function Overview() {
-  const { overview, views } = words();
+  const { overview, queues, views } = words();
   const { data, error } = usePoll(() => api.queues({ limit: LIMIT_MAX }), { every: 5, after: anyNews, soonest: 3 });
   const managers = useManagers();
   const workers = useWorkers().data;
+  const past = usePast();
+  // Such a center counts no failures either, which must not pass for none.
+  const older = past.error instanceof Refusal && past.error.problem.code === "unsupported_version";
   return (
     <>
       <h1 class="spoken">{views.overview}</h1>
       <Trouble error={error ?? managers.error} />
-      <Figures queues={data?.queues} />
-      <Needs queues={data?.queues} managers={managers.data} workers={workers} />
+      <Figures queues={data?.queues} past={past.data} older={older} />
+      <Needs queues={data?.queues} managers={managers.data} workers={workers} older={older} />
+      {workers?.next && <p class="muted">{queues.firstWorkers(workers.workers.length)}</p>}
       {data?.next && <p class="muted">{overview.firstQueues(data.queues.length)}</p>}
       <Picture managers={managers.data} workers={workers} workerPlaces={6} />
       <LatestEvents rows={8} />

@@ -161,7 +161,9 @@ export const de: Words = {
     dropped: (name, n) =>
       `Manager ${name} hat beim Start ${counted(n, "unfertigen Schreibvorgang", "unfertige Schreibvorgänge")} verworfen.`,
     upgrade: "Das Upgrade ist nicht abgeschlossen.",
+    older: "Das Center ist älter als diese Seite und meldet nicht, was fehlschlägt.",
     advice: {
+      older: "Die Arbeit geht weiter. Aktualisiere das Center, um Fehler, Raten und frühere Ereignisse zu sehen.",
       center: "Starte das Center neu oder prüfe das Netz dorthin. Solange es fehlt, geht keine Aufgabe verloren.",
       own: "Die Aufgaben, die er speichert, warten auf ihn. Starte ihn neu oder prüfe dein Netz.",
       others: "Die anderen haben diese Seite auch:",

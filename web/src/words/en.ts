@@ -160,7 +160,9 @@ export const en = {
     dropped: (name: string, n: number) =>
       `Manager ${name} dropped ${counted(n, "unfinished write", "unfinished writes")} at a start.`,
     upgrade: "The upgrade is not finished.",
+    older: "The center is older than this page, and does not tell which work fails.",
     advice: {
+      older: "The work goes on. Upgrade the center to see failures, rates and past events.",
       center: "Start the center again, or check the network to it. No task is lost while it is away.",
       own: "The tasks that it stores wait for it. Start it again, or check your network.",
       others: "The others have this page too:",
