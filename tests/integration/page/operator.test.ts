@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import type { Locator, Page } from "playwright-core";
 import type { Past, Queue, Settings, Task } from "../../../web/src/api/types";
-import { quietFor, rate } from "../../../web/src/live/rate";
+import { isYounger, perSecond, quietFor, rate } from "../../../web/src/live/rate";
 import { assertAccessible } from "./checks";
 import { until } from "./cluster";
 import { cluster, open, press, region, row, sees, suite, test } from "./suite";
@@ -46,6 +46,10 @@ suite("the operator's page", () => {
     assert.equal(said(past(360, (age) => (age % 7 === 3 ? 28 : 0))), "24 a minute");
     assert.equal(said(past(360, (age) => (age % 30 === 0 ? 1 : 0))), "12 a hour");
     assert.equal(said(past(1, () => 4)), "4 a minute", "ten seconds are not taken for a minute");
+    const young = past(1, () => 0);
+    assert.equal(said(young), "0 a minute");
+    assert.deepEqual([isYounger(young, "minute"), isYounger(past(360, () => 0), "hour")], [true, false]);
+    assert.deepEqual(perSecond({ ...past(1, () => 60), step: 300, lastStep: 30 }, "done"), [2]);
     const stopped = past(360, (age) => (age >= 30 ? 1000 : 0));
     assert.equal(said(stopped), "0 a minute");
     assert.equal(quietFor(stopped, "done"), 300);

@@ -4,7 +4,7 @@ import { api, LIMIT_MAX, Refusal } from "../api/rest";
 import type { Past, Queue } from "../api/types";
 import { center, useManagers, usePast, useWorkers } from "../live/cluster";
 import { anyNews, usePoll } from "../live/poll";
-import { perSecond, quietFor, rate, sum, UNIT_SECONDS } from "../live/rate";
+import { isYounger, perSecond, quietFor, rate, sum, UNIT_SECONDS } from "../live/rate";
 import { Chart, type Line } from "../parts/chart";
 import { Trouble } from "../parts/text";
 import { Picture } from "../picture/picture";
@@ -52,7 +52,9 @@ function Done({ past }: { past?: Past }) {
       past={past}
       line={{ state: "done", values: past ? perSecond(past, "done") : [] }}
     >
-      {quiet && quiet >= UNIT_SECONDS.minute ? overview.quietFor(duration(quiet)) : done && overview.window[done.unit]}
+      {quiet && quiet >= UNIT_SECONDS.minute
+        ? overview.quietFor(duration(quiet))
+        : done && (isYounger(past, done.unit) ? overview.sinceStart : overview.window[done.unit])}
     </Figure>
   );
 }

@@ -124,6 +124,7 @@ export const de: Words = {
     oldest: (age) => `älteste bereit seit ${age}`,
     done: "Erledigt",
     window: { second: "in den letzten Sekunden", minute: "in der letzten Minute", hour: "in der letzten Stunde" },
+    sinceStart: "seit dem Start des Centers",
     quietFor: (age) => `keine seit ${age}`,
     retrying: (n) => `${number(n)} in Wiederholung`,
     failing: "Mit Fehlern",

@@ -122,6 +122,7 @@ export const en = {
     oldest: (age: string) => `oldest ready for ${age}`,
     done: "Done",
     window: { second: "in the last seconds", minute: "in the last minute", hour: "in the last hour" },
+    sinceStart: "since the center started",
     quietFor: (age: string) => `none for ${age}`,
     retrying: (n: number) => `${number(n)} retrying`,
     failing: "Failing",

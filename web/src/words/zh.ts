@@ -123,6 +123,7 @@ export const zh: Words = {
     oldest: (age) => `最久已就绪 ${age}`,
     done: "完成",
     window: { second: "最近几秒", minute: "最近一分钟", hour: "最近一小时" },
+    sinceStart: "自中心节点启动以来",
     quietFor: (age) => `已有 ${age}没有任务完成`,
     retrying: (n) => `${number(n)} 个等待重试`,
     failing: "存在失败",
