@@ -164,7 +164,10 @@ suite("the operator's page", () => {
     );
     assert.equal(await page.locator("tbody tr").count(), statuses.length);
 
+    await page.route("**/events/past*", (route) => route.abort(), { times: 1 });
     await open(page, "events?queue=told");
+    await page.getByRole("alert").waitFor();
+    await sees(page, String(later.at(-1)));
     // A live event pushes the oldest row over to the next page.
     const [live] = await cluster.create("told");
     await sees(page, live);

@@ -24,7 +24,7 @@ import type {
 } from "./types";
 
 const DEADLINE_MS = 15_000;
-const EVENT_REQUESTS_MAX = 10;
+const EVENT_REQUESTS_MAX = 3;
 export const LIMIT_MAX = 1000;
 
 export type Query = Record<string, string | number | undefined>;

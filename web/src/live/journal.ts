@@ -5,6 +5,7 @@ import type { EventPage, NodeEvent, Skipped, TaskEvent } from "../api/types";
 import { listen, streamFilter, streamUrl } from "./stream";
 
 export const ENTRIES_MAX = 200;
+const RETRY_MS = 5000;
 
 export interface Entry {
   /** Unique while the page is open. */
@@ -35,8 +36,8 @@ const earlier = signal<Journal | undefined>(undefined);
 export const happened = signal(0);
 
 export const journal = computed((): Journal | undefined => {
-  if (!earlier.value) return undefined;
-  const all = [...heard.value, ...earlier.value.entries];
+  const all = [...heard.value, ...(earlier.value?.entries ?? [])];
+  if (all.length === 0) return earlier.value;
   if (all.length < ENTRIES_MAX) return { ...earlier.value, entries: all };
   const entries = all.slice(0, ENTRIES_MAX);
   const oldest = entries.findLast(({ news }) => news.cursor)?.news;
@@ -48,26 +49,31 @@ export const journal = computed((): Journal | undefined => {
 
 let beginnings = 0;
 
-/** Whenever the stream begins, the archive has what the page has missed. */
-async function begin(cursor: string): Promise<void> {
-  const mine = ++beginnings;
+async function readEarlier(cursor: string, beginning: number): Promise<void> {
+  if (beginning !== beginnings) return;
+  const past = await findEvents(streamFilter.peek(), ENTRIES_MAX, cursor).then(asJournal, (error): Journal => {
+    setTimeout(() => readEarlier(cursor, beginning), RETRY_MS);
+    return { entries: [], ...earlier.peek(), error };
+  });
+  if (beginning === beginnings) earlier.value = past;
+}
+
+/** Whenever the stream begins, the archive has what the page has missed. Until it answers, the old rows stay. */
+function begin(cursor: string): void {
   const shown = journal.peek();
   heard.value = [];
   earlier.value = shown;
-  const past = await findEvents(streamFilter.peek(), ENTRIES_MAX, cursor).then(
-    asJournal,
-    (error): Journal => ({ entries: [], error }),
-  );
-  if (mine === beginnings) earlier.value = past;
+  void readEarlier(cursor, ++beginnings);
 }
 
 listen((news) => {
-  if (news.kind === "ready") return void begin(news.cursor);
+  if (news.kind === "ready") return begin(news.cursor);
   happened.value += news.kind === "skipped" ? news.total : 1;
   heard.value = [entryOf(news), ...heard.value.slice(0, ENTRIES_MAX - 1)];
 });
 
 streamUrl.subscribe(() => {
   beginnings++;
+  heard.value = [];
   earlier.value = undefined;
 });

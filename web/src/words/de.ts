@@ -461,7 +461,7 @@ export const de: Words = {
     none: "Ereignisse erscheinen hier, sobald sie geschehen.",
     up: "ist da",
     down: "ist fort",
-    noneYet: "Bisher kein Ereignis. Die Suche geht bei den älteren weiter.",
+    noneYet: "Keines unter den letzten Ereignissen. Ältere sucht weiter zurück.",
     latest: "Letzte Ereignisse",
     all: "Alle Ereignisse",
     newest: "Neueste",

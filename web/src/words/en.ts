@@ -463,7 +463,7 @@ export const en = {
     none: "Events show here as they happen.",
     up: "is up",
     down: "is gone",
-    noneYet: "No event so far. The search continues among the older ones.",
+    noneYet: "None among the latest events. Older searches further back.",
     latest: "Latest events",
     all: "All events",
     newest: "Newest",

@@ -450,7 +450,7 @@ export const zh: Words = {
     none: "事件发生时会显示在这里。",
     up: "已上线",
     down: "已离线",
-    noneYet: "暂未找到事件，将在更早的事件中继续搜索。",
+    noneYet: "最近的事件中没有结果。可翻到更早的事件继续查找。",
     latest: "最新事件",
     all: "全部事件",
     newest: "最新",
