@@ -24,6 +24,7 @@ const STREAK_SECONDS = 300;
 const FAILURE_SECONDS = 60;
 // A worker that polls over HTTP is not seen between its requests.
 const POLL_SECONDS = 10;
+const LOOPBACK = /^(127\.[\d.]+|localhost|\[::1\])(:|$)/;
 
 interface Need {
   look: State;
@@ -54,7 +55,8 @@ const wasJustServed = ({ name }: Queue) =>
     );
 
 const isLate = (queue: Queue) => !queue.paused && queue.oldestReadyAge > UNSERVED_SECONDS;
-const isUnserved = (queue: Queue) => isLate(queue) && queue.waitingWorkers + queue.claimed === 0 && !wasJustServed(queue);
+const isUnserved = (queue: Queue) =>
+  isLate(queue) && queue.waitingWorkers + queue.claimed === 0 && !wasJustServed(queue);
 const isPassedOver = (queue: Queue, workers: Worker[]) =>
   isLate(queue) && workers.some(({ agent, state, queues }) => agent && state === "idle" && queues.includes(queue.name));
 
@@ -77,7 +79,10 @@ function outage(): Need | undefined {
     const age = away === undefined ? undefined : duration(away + secondsSince(time));
     return { look: "dead", text: needs.center(age), advice: needs.advice.center };
   }
-  const others = knownManagers.value.data?.filter(({ name, up, page }) => up && page && name !== data?.manager) ?? [];
+  // A door on loopback, as behind a proxy, would lead to the reader's own machine.
+  const reached = (page?: string) => page && (!LOOPBACK.test(page) || LOOPBACK.test(location.host));
+  const others =
+    knownManagers.value.data?.filter(({ name, up, page }) => up && reached(page) && name !== data?.manager) ?? [];
   const links = others.map(({ name, page }) => (
     <a key={name} href={`http://${page}/${location.hash}`}>
       {labels.manager} <bdi>{name}</bdi>
@@ -215,7 +220,8 @@ export function Needs({ queues, managers, workers, older }: NeedsProps) {
   if (center.value.error) return <Outage />;
   if (!queues || !managers || !workers || !(dead.data || dead.error)) return <List />;
   const kinds = needsByKind(queues, managers, workers, dead.data?.reasons ?? []);
-  if (older) kinds.push([{ look: "delayed", text: needs.older, advice: needs.advice.older, address: toView("cluster") }]);
+  if (older)
+    kinds.push([{ look: "delayed", text: needs.older, advice: needs.advice.older, address: toView("cluster") }]);
   const shown = kinds.flatMap((kind) => kind.slice(0, SHOWN_OF_A_KIND));
   const more = kinds.flat().length - shown.length;
   return (
