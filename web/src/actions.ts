@@ -2,7 +2,15 @@
 // outcome. Reversible actions offer an undo instead of asking.
 import { signal } from "@preact/signals";
 import { actOnDead, actOnTasks, api, findTasks, type Query } from "./api/rest";
-import { ACTIONS, type Action, type AgentOrder, type DeadGroup, type Settings, type State, type Task } from "./api/types";
+import {
+  ACTIONS,
+  type Action,
+  type AgentOrder,
+  type DeadGroup,
+  type Settings,
+  type State,
+  type Task,
+} from "./api/types";
 import { refreshAll } from "./live/poll";
 import { go, toTask } from "./route";
 import { asSentence, errorText, words } from "./words";
@@ -174,10 +182,10 @@ export const setStrategy = (queue: string, strategy: string, before: string): Pr
     };
   });
 
-/** Kept tasks above these limits are dropped at once. For keepBytes, 0 is no limit. */
+/** Kept tasks and keys above these limits are dropped at once. For keepBytes, 0 is no limit. */
 function dropsKept(name: string, value: Settings[string], before: Settings): boolean {
   const limit = (amount: unknown) => (name === "keepBytes" && Number(amount)) || Infinity;
-  if (name === "keepAge" || name === "keepCount") return Number(value) < Number(before[name]);
+  if (["keepAge", "keepCount", "keyWindow", "keyCount"].includes(name)) return Number(value) < Number(before[name]);
   return limit(value) < limit(before[name]);
 }
 

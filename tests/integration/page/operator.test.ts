@@ -192,6 +192,7 @@ suite("the operator's page", () => {
     await field("Unit: Size of their payloads").selectOption("MiB");
     await field("A task whose attempt was cut off").selectOption("waits for a person");
     await cluster.call<Queue>("PATCH", "/queues/tuned", { weight: 7 });
+    await page.getByRole("link", { name: "Last day" }).click();
     await press(page, "Save");
     await sees(page.getByRole("status"), "3 settings of tuned changed.");
     const changed = { lease: 90, maxBytes: 64 * 2 ** 20, onUncertain: "hold" };
@@ -200,10 +201,15 @@ suite("the operator's page", () => {
     await until("it is undone", async () => (await field("Lease").inputValue()) === "30");
     assert.deepEqual(await settingsOf("tuned"), { ...before, weight: 7 });
 
+    await field("Remembered at most").fill("10");
+    await press(page, "Save");
+    await press(page.getByRole("dialog", { name: "Keep less than before?" }), "Go back");
+    await press(page, "Revert");
+
     await field("Lease").fill("1");
     await field("Kept at most").fill("10");
     await press(page, "Save");
-    await press(page.getByRole("dialog", { name: "Keep fewer finished tasks?" }), "Yes, save");
+    await press(page.getByRole("dialog", { name: "Keep less than before?" }), "Yes, save");
     await sees(page.getByRole("status"), /lease.*3 ?s/i);
     assert.equal(await field("Kept at most").inputValue(), "10");
   });

@@ -1,4 +1,5 @@
 // The last hour or day of a queue or of the cluster, as two charts: how fast tasks move, and how many there are.
+import { useState } from "preact/hooks";
 import { api } from "../api/rest";
 import type { Past, Span, State } from "../api/types";
 import { usePast } from "../live/cluster";
@@ -82,16 +83,30 @@ export function QueuePast({ queue }: { queue?: string }) {
   const { past } = words();
   const { data, error } = usePast(queue);
   const { view, item, query } = route.value;
-  const chosen: Span = query.span === "day" ? "day" : "hour";
+  const [chosen, choose] = useState<Span>(query.span === "day" ? "day" : "hour");
   const here = item ? `${view}/${encodeURIComponent(item)}` : view;
   const title = queue ? past.title : past.ofAll;
+
+  // Following the link would begin the view anew, and lose what was typed into its settings.
+  function show(span: Span, event: Event) {
+    event.preventDefault();
+    history.replaceState(null, "", toView(here, { ...query, span }));
+    choose(span);
+  }
+
   return (
     <section aria-label={title}>
       <div class="heading">
         <h2>{title}</h2>
         <div class="chips">
           {(["hour", "day"] as const).map((span) => (
-            <a key={span} class="button" aria-current={span === chosen} href={toView(here, { ...query, span })}>
+            <a
+              key={span}
+              class="button"
+              aria-current={span === chosen}
+              href={toView(here, { ...query, span })}
+              onClick={(event) => show(span, event)}
+            >
               {past[span]}
             </a>
           ))}

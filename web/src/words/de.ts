@@ -333,8 +333,8 @@ export const de: Words = {
     save: "Speichern",
     revert: "Zurücksetzen",
     saved: (queue, n) => `${counted(n, "Einstellung", "Einstellungen")} von ${queue} geändert.`,
-    drop: "Weniger beendete Aufgaben aufbewahren?",
-    dropMeans: "Was über dem neuen Limit liegt, wird sofort verworfen, samt Ergebnissen.",
+    drop: "Weniger aufbewahren als bisher?",
+    dropMeans: "Beendete Aufgaben, Ergebnisse und Idempotenzschlüssel über dem neuen Limit werden sofort verworfen.",
     groups: {
       retries: "Wiederholungen",
       times: "Zeitlimits",

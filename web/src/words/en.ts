@@ -332,8 +332,8 @@ export const en = {
     save: "Save",
     revert: "Revert",
     saved: (queue: string, n: number) => `${counted(n, "setting", "settings")} of ${queue} changed.`,
-    drop: "Keep fewer finished tasks?",
-    dropMeans: "Those above the new limit are dropped at once, with their results.",
+    drop: "Keep less than before?",
+    dropMeans: "Finished tasks, results and idempotency keys above the new limit are dropped at once, for good.",
     groups: {
       retries: "Retries",
       times: "Time limits",

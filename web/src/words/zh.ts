@@ -323,8 +323,8 @@ export const zh: Words = {
     save: "保存",
     revert: "还原",
     saved: (queue, n) => `已修改 ${queue} 的 ${number(n)} 项设置。`,
-    drop: "减少保留的已结束任务？",
-    dropMeans: "超出新限额的任务及其结果会被立即丢弃。",
+    drop: "减少保留的内容？",
+    dropMeans: "超出新限额的已结束任务、结果和幂等键会被立即永久丢弃。",
     groups: {
       retries: "重试",
       times: "时限",
