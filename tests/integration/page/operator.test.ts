@@ -48,7 +48,16 @@ suite("the operator's page", () => {
     assert.equal(said(past(1, () => 4)), "4 a minute", "ten seconds are not taken for a minute");
     const young = past(1, () => 0);
     assert.equal(said(young), "0 a minute");
-    assert.deepEqual([isYounger(young, "minute"), isYounger(past(360, () => 0), "hour")], [true, false]);
+    assert.deepEqual(
+      [
+        isYounger(young, "minute"),
+        isYounger(
+          past(360, () => 0),
+          "hour",
+        ),
+      ],
+      [true, false],
+    );
     assert.deepEqual(perSecond({ ...past(1, () => 60), step: 300, lastStep: 30 }, "done"), [2]);
     const stopped = past(360, (age) => (age >= 30 ? 1000 : 0));
     assert.equal(said(stopped), "0 a minute");
@@ -121,6 +130,13 @@ suite("the operator's page", () => {
     await assertOrder(page, "No worker asks for the 1 task ready in forgotten.", "mixed: the latest failure: timeout");
     assert.doesNotMatch(await needs(page).innerText(), /polled/);
     for (const queue of ["polled", "forgotten"]) await cluster.call("POST", `/queues/${queue}/purge`, {});
+  });
+
+  test("ages are right in a browser whose clock is wrong", async (page) => {
+    const [id] = await cluster.create("clocked", 1, { delay: "1h" });
+    await page.clock.setSystemTime(Date.now() + 3_600_000);
+    await open(page, "tasks?q=queue:clocked");
+    assert.match(await row(page, id).locator("time").innerText(), /^\d+ s/);
   });
 
   test("a dropped write and an unfinished upgrade are told", async (page) => {

@@ -24,6 +24,8 @@ import type {
 } from "./types";
 
 const DEADLINE_MS = 15_000;
+// The header Date has whole seconds, and an answer takes time.
+const CLOCK_NOISE_MS = 5000;
 const EVENT_REQUESTS_MAX = 3;
 export const LIMIT_MAX = 1000;
 
@@ -48,8 +50,13 @@ export function apiUrl(path: string, query: Query = {}): string {
   return new URL(`api/v1${path}${queryText(query)}`, document.baseURI).href;
 }
 
+/** By how much the browser's clock is wrong, if it is. */
+export let serverAheadMs = 0;
+
 async function request(url: string, options: RequestInit = {}): Promise<Response> {
   const response = await fetch(url, { ...options, cache: "no-store", signal: AbortSignal.timeout(DEADLINE_MS) });
+  const ahead = Date.parse(response.headers.get("Date") ?? "") - Date.now();
+  serverAheadMs = Math.abs(ahead) > CLOCK_NOISE_MS ? ahead : 0;
   if (response.ok) return response;
   // A response that is not a problem document comes from a proxy.
   if (!response.headers.get("Content-Type")?.includes("problem+json")) throw new Error(`HTTP ${response.status}`);

@@ -1,5 +1,6 @@
 // The tab's visibility, and a clock that ticks while the tab is visible.
 import { effect, signal } from "@preact/signals";
+import { serverAheadMs } from "../api/rest";
 
 export const visible = signal(!document.hidden);
 document.addEventListener("visibilitychange", () => {
@@ -17,4 +18,6 @@ effect(() => {
   return () => clearInterval(timer);
 });
 
-export const secondsSince = (time: string | number) => Math.max(0, (now.value - new Date(time).getTime()) / 1000);
+/** A text is a time of the server, and a number one of the browser. */
+export const secondsSince = (time: string | number) =>
+  Math.max(0, (now.value - (typeof time === "string" ? Date.parse(time) - serverAheadMs : time)) / 1000);
