@@ -10,7 +10,7 @@ export const isShown = ({ left, claims }: Worker) => !left || claims > 0;
 
 /** For how long a worker has not been heard, while the center has not yet given up on it. */
 export function silence({ agent, state, claims, silentFor }: Worker): string | undefined {
-  const seconds = Math.round(silentFor);
+  const seconds = Math.floor(silentFor);
   const silent = agent ? state !== "offline" && seconds >= SILENT_SECONDS : state === "away" && claims > 0;
   return silent ? duration(seconds) : undefined;
 }

@@ -77,9 +77,11 @@ export function unserved(draft: Draft, workers: Worker[]): "queue" | "type" | "l
 
 /** The preset with a queue and a type that a live worker serves, if there are such. A queue that was typed stays. */
 export function fitted(preset: Draft, workers: Worker[], typedQueue: string): Draft {
-  const queues = typedQueue ? [typedQueue] : ["", ...new Set(workers.flatMap(queuesOf))];
+  // Another worker's queue is likely one of real work, which must not get a "hello" at one click.
+  const agents = workers.filter(({ agent }) => agent);
+  const queues = typedQueue ? [typedQueue] : ["", ...new Set(agents.flatMap(queuesOf))];
   const types = needsAgent(preset) ? [preset.taskType] : [preset.taskType, "", "EXEC"];
   const drafts = types.flatMap((taskType) => queues.map((queue) => ({ ...preset, queue, taskType })));
-  const takers = needsAgent(preset) ? workers.filter(({ agent }) => agent) : workers;
+  const takers = needsAgent(preset) ? agents : workers;
   return drafts.find((draft) => !unserved(draft, takers)) ?? { ...preset, queue: typedQueue };
 }

@@ -140,7 +140,7 @@ function situation(task: Task, explanation: Explanation): string {
 /** A claim outlives its holder until the lease is over. */
 function Holder({ task: { worker, workerId }, otherwise }: { task: Task; otherwise: string }) {
   const { agents, labels, task } = words();
-  const { data } = usePoll(() => api.workers({ limit: LIMIT_MAX }), { every: 1 });
+  const { data } = usePoll(() => api.workers({ limit: LIMIT_MAX }), { every: 2 });
   const holder = data?.workers.find((one) => one.workerId === (one.agent ? worker : workerId));
   const silent = holder && silence(holder);
   return <>{silent ? `${agents.silentFor(worker || labels.worker, silent)} ${task.untilLeaseEnds}` : otherwise}</>;
