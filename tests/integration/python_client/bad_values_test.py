@@ -505,7 +505,7 @@ def B34_a_heartbeat_for_others():
 def B35_an_act_that_is_wrong_as_a_whole():
     one = [task()]
     for words, action, tasks, reason in (("names at least one", broker.CANCEL, [], b""), ("no such action", 0, one, b""),
-                                         ("no such action", 9, one, b""), ("no such action", -1, one, b""),
+                                         ("no such action", 99, one, b""), ("no such action", -1, one, b""),
                                          ("the reason is over 1,024", broker.CANCEL, one, b"x" * 1025)):
         expect_refused(refusal(cluster.link.act, action, tasks, reason), words)
     expect_refused(refusal(connect().act, broker.CANCEL, one * 1025), "task has 1025 items")
