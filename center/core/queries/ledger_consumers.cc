@@ -53,8 +53,11 @@ ConsumerInfo consumer_view(const Tables& tables, const Session& session, RoomSur
                          task.progress, task.migrating, task.migrating_to});
   });
   const Agent* agent = tables.agents.of(session);
-  if (agent != nullptr) view.agent = agent_info(tables, *agent, survey);
   view.has_left = agent != nullptr ? agent->has_left : session.has_left;
+  if (agent == nullptr) return view;
+  view.agent = agent_info(tables, *agent, survey);
+  // The heartbeats of an idle agent do not reach its session.
+  view.silent = std::min(view.silent, Millis(now.lease_ms - agent->heard_ms));
   return view;
 }
 

@@ -45,6 +45,15 @@ TEST_CASE("a silent agent is offline after 6 s, and its task recovers from its c
   CHECK(w.news() == "w1 up;w1 heartbeat;");
 }
 
+TEST_CASE("an idle agent that only ticks have heard is not silent") {
+  AgentWorld w;
+  w.join(1);
+  const IdleAgent idle = w.ledger().idle_agent(SessionHeartbeat{session_of(1), {}}).value();
+  for (int i = 0; i < 10; ++i) w.send(Incarnation(), Tick{1s, {}, {}, {idle.serial}});
+  w.tick(1s);
+  CHECK(w.agent(1).silent <= 2s);
+}
+
 TEST_CASE("an agent stays online while it changes its manager or looks for a new center") {
   AgentWorld w;
   const TestManager other = w.manager(2);
