@@ -73,7 +73,9 @@ void QueryService::on_query(Incarnation asker, const v1::ChannelQuery& query, Qu
   if (!query.has_query()) return reply(answer_manager_query(host_.ledger(), asker, query));
   const v1::Query& asked = query.query();
   if (asked.has_center_finalize()) return finalize(reply);
-  if (const Status possible = check_level(host_.level(), need_of_query(asked)); !possible.ok())
+  // The type depends on the level, whatever else the list needs of a program.
+  const Need& need = asked.task_list().type().empty() ? need_of_query(asked) : needs::kListsByType;
+  if (const Status possible = check_level(host_.level(), need); !possible.ok())
     return reply.refuse(possible);
   const Millis timeout =
       query.timeout_ms() == 0 ? kTimeoutDefault : std::min(Millis(query.timeout_ms()), kTimeoutMax);

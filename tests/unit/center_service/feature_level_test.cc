@@ -125,6 +125,17 @@ TEST_CASE("a command above the level is refused until finalize", "[level]") {
   CHECK(world.manager->send({bearer}).outcome(0).attach().code() == v1::OK);
 }
 
+TEST_CASE("at level 1 a list by type is refused, whatever other filters it has", "[level]") {
+  LevelWorld world(FeatureLevel::k1);
+  v1::ChannelQuery query;
+  v1::TaskList& list = *query.mutable_query()->mutable_task_list();
+  list.set_newest_first(true);
+  list.set_priority(5);
+  CHECK(world.manager->ask(query).code() == v1::OK);
+  list.set_type("mail");
+  CHECK(world.manager->ask(query).code() == v1::UNSUPPORTED_VERSION);
+}
+
 TEST_CASE("at level 1 a backoff ends on time and with few ticks", "[level]") {
   LevelWorld world(FeatureLevel::k1);
   TestManager& manager = *world.manager;
