@@ -40,8 +40,9 @@ std::string_view migration_status(const HistoryEvent& event) { return status_of_
 
 std::string room_note(const AgentInfo& agent) {
   if (agent.without_room == 0) return "";
-  return std::to_string(agent.without_room) + (agent.without_room == 1 ? " task" : " tasks") +
-         " would move, but no agent has a free slot";
+  if (agent.without_room == 1) return "1 task would move, but no agent has a free slot for it";
+  return std::to_string(agent.without_room) +
+         " tasks would move, but no agent has a free slot for them";
 }
 
 void Migration::start(TaskId task, MigrateOptions options, Duration wait) {

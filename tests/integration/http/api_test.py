@@ -423,7 +423,7 @@ def agents_are_shown_and_steered_and_their_tasks_migrate() -> None:
             grants = [one for one in history if one["cause"] == "granted"]
             expect([one.get("fromCheckpoint") for one in grants], [None, True])
             expect(A("POST /workers/ada%40home/overload"), {"withoutRoom": 0, "note": None})
-            note = "1 task would move, but no agent has a free slot"
+            note = "1 task would move, but no agent has a free slot for it"
             expect(A("POST /workers/bob/drain"), {"withoutRoom": 1, "note": note})
             expect(worker("bob"), {"withoutRoom": 1, "note": None})
             expect(TRIO.baton("agent", "overload", "bob").splitlines()[1:], [note])

@@ -66,10 +66,10 @@ suite("watching tasks", () => {
   test("a consumer that ends is gone, and one that is killed is silent", async (page) => {
     await cluster.order("baton", "polite", "m2", "consume", "-q", "once", "-n", "1", "--exec", "cat");
     await open(page, "overview");
-    await node(page, "consume").waitFor();
+    await node(page, "pid-").waitFor();
     await cluster.create("once");
-    await node(page, "consume").waitFor({ state: "detached" });
-    assert.ok((await workers()).workers.some(({ name, left }) => name.includes("consume") && left));
+    await node(page, "pid-").waitFor({ state: "detached" });
+    assert.ok((await workers()).workers.some(({ name, left }) => name.startsWith("pid-") && left));
 
     const [id] = await cluster.create("once");
     const flags = ["--lease", "5m", "--exec", "sleep 600"];
@@ -77,7 +77,7 @@ suite("watching tasks", () => {
     await open(page, `tasks/${id}`);
     await sees(page, "A worker is working on it.");
     await cluster.order("kill", "rude");
-    await sees(page, /consume.* has been silent for \d+ s\. Its claim ends when the lease runs out\./);
+    await sees(page, /pid-\d+ has been silent for \d+ s\. Its claim ends when the lease runs out\./);
     await cancel([id]);
   });
 
@@ -101,19 +101,21 @@ suite("watching tasks", () => {
     await sees(row(page, done), "letter");
     await assertFits(page, "the list");
 
+    const [assigned] = await cluster.create("rows");
+    await cluster.claim("rows");
     const [created] = await cluster.create("rows", 1, { priority: 1 });
     for (const [filter, id] of Object.entries({
       "worker:grace": running,
       "priority:3": done,
       running: running,
-      "state:ASSIGNED": running,
+      "state:ASSIGNED": assigned,
       "status:CREATED": created,
       COMPLETED: done,
     })) {
       await open(page, `tasks?q=queue:rows+${filter}`);
       assert.deepEqual(await listed(page), [id], filter);
     }
-    await cancel([running, created]);
+    await cancel([running, assigned, created]);
   });
 
   test("Esc leaves the search and clears the selection, and Back returns to the row", async (page) => {
@@ -244,7 +246,7 @@ suite("watching tasks", () => {
     const card = page.getByRole("article", { name: "worker-2" });
     await press(card, "Overload");
     for (const place of [card, page.getByRole("status")])
-      await sees(place, "2 tasks would move, but no agent has a free slot.");
+      await sees(place, "2 tasks would move, but no agent has a free slot for them.");
     await press(page, "Undo");
     await sees(card.locator(".state"), "busy");
 

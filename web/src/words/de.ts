@@ -424,7 +424,7 @@ export const de: Words = {
     noTasks: "Keine Aufgaben.",
     silentFor: (name, age) => `${name} schweigt seit ${age}.`,
     withoutRoom: (n) =>
-      `${counted(n, "Aufgabe würde", "Aufgaben würden")} umziehen, aber kein Agent hat einen freien Slot.`,
+      `${counted(n, "Aufgabe würde", "Aufgaben würden")} umziehen, aber kein Agent hat einen freien Slot dafür.`,
     noMatch: "Kein Agent auf dieser Seite ist in diesem Zustand.",
     silent: (age) => `Vor ${age} kam der letzte Heartbeat. Starte ihn auf seinem Rechner neu.`,
     still: (name, state) => `${name} zeigt weiter „${state}“. Die Ursache liegt auf seinem Rechner.`,

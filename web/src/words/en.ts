@@ -426,7 +426,7 @@ export const en = {
     slots: "Slots in use",
     noTasks: "No tasks.",
     silentFor: (name: string, age: string) => `${name} has been silent for ${age}.`,
-    withoutRoom: (n: number) => `${tasks(n)} would move, but no agent has a free slot.`,
+    withoutRoom: (n: number) => `${tasks(n)} would move, but no agent has a free slot for ${n === 1 ? "it" : "them"}.`,
     noMatch: "No agent on this page is in that state.",
     silent: (age: string) => `Last heartbeat ${age} ago. Start it again on its machine.`,
     still: (name: string, state: string) => `${name} is still ${state}. The cause is on its own machine.`,

@@ -413,7 +413,7 @@ export const zh: Words = {
     slots: "已用槽位",
     noTasks: "没有任务。",
     silentFor: (name, age) => `${name} 已沉默 ${age}。`,
-    withoutRoom: (n) => `${tasks(n)}应当迁移，但没有代理有空闲槽位。`,
+    withoutRoom: (n) => `${tasks(n)}应当迁移，但没有合适的代理有空闲槽位。`,
     noMatch: "本页没有处于该状态的代理。",
     silent: (age) => `上次心跳在 ${age}前。请在其所在机器上重新启动。`,
     still: (name, state) => `${name} 仍为${state}状态，原因在其所在机器上。`,
