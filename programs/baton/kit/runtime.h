@@ -98,6 +98,7 @@ inline constexpr int kPartlyDone = 8;  // Only part of the request was carried o
 // timeout counts as an unavailable cluster.
 int exit_code_of_request(const Status& status);
 
+bool stdout_is_terminal();
 bool stderr_is_terminal();
 // Returns true if stdout is a pipe that has lost its reader.
 bool stdout_is_closed();

@@ -32,7 +32,8 @@ class ProduceCommand {
         options_(options),
         source_(runtime.loop(), options.input, options.task),
         rest_(*options.command, options.input),
-        progress_(runtime.loop(), true, "produced") {}
+        // Ids on the same terminal would be written into the line.
+        progress_(runtime.loop(), !stdout_is_terminal(), "produced") {}
 
   void start() {
     client_ = runtime_.make_client();
