@@ -37,7 +37,8 @@ export function layOut(managers: Manager[], workers: Worker[], workerPlaces: num
   const crowded = workers.length > workerPlaces;
   const places = Math.min(workers.length, workerPlaces);
   const presentFirst = workers.toSorted(
-    (a, b) => Number(a.state === "away") - Number(b.state === "away") || byName(a, b),
+    (a, b) =>
+      Number(a.state === "away") - Number(b.state === "away") || Number(!a.agent) - Number(!b.agent) || byName(a, b),
   );
   const shown = presentFirst.slice(0, crowded ? places - 1 : places);
   // In the order of their managers, so that no lines cross.
