@@ -60,7 +60,8 @@ const isUnserved = (queue: Queue) =>
 const isPassedOver = (queue: Queue, workers: Worker[]) =>
   isLate(queue) && workers.some(({ agent, state, queues }) => agent && state === "idle" && queues.includes(queue.name));
 
-const isGone = ({ state }: Worker) => state === "away" || state === "offline";
+const isGone = ({ state, agent, claims, queues, silentFor }: Worker) =>
+  state === "away" || state === "offline" || (!agent && claims + queues.length === 0 && silentFor > POLL_SECONDS);
 
 /** A cluster that has no work and has lost no worker does not miss one. */
 const lacksWorkers = (queues: Queue[], { workers, next }: Workers) =>
