@@ -291,8 +291,13 @@ const sim::SimDisk& good_disk() {
   return disk;
 }
 
-// Returns true if the damage is one flipped bit, which must never silently shorten the log.
-bool damage(sim::SimDisk& disk, FuzzInput& in) {
+struct Damage {
+  bool one_bit = false;  // That must never silently shorten the log.
+  bool repeats_in_manifest = false;
+};
+
+Damage damage(sim::SimDisk& disk, FuzzInput& in) {
+  Damage done;
   std::vector<std::string> paths;
   for (const auto& [path, file] : disk.files()) paths.push_back(path);
   std::size_t damages = 0;
@@ -326,6 +331,7 @@ bool damage(sim::SimDisk& disk, FuzzInput& in) {
       case 4: {  // Copy a part elsewhere, so its checksums stay valid.
         const std::string part = data.substr(in.u16() % data.size(), in.u16());
         data.insert(at, part);
+        done.repeats_in_manifest |= path.find("MANIFEST") != std::string::npos;
         break;
       }
       case 5:
@@ -335,19 +341,16 @@ bool damage(sim::SimDisk& disk, FuzzInput& in) {
         disk.remove(path);
     }
   }
-  return damages == 1 && only_bits;
+  done.one_bit = damages == 1 && only_bits;
+  return done;
 }
 
-// LevelDB leaks its note of a table that a MANIFEST adds twice, which takes one that has grown.
-Status open_damaged(manager::testing::PayloadLogRig& rig) {
+// LevelDB leaks its note of a table that a MANIFEST adds twice.
+Status open_damaged(manager::testing::PayloadLogRig& rig, [[maybe_unused]] const Damage& done) {
 #if __has_feature(address_sanitizer)
-  for (const auto& [path, good] : good_disk().files()) {
-    const sim::SimFilePtr file = rig.env().disk().find(path);
-    if (path.find("MANIFEST") != std::string::npos && file != nullptr &&
-        file->data.size() > good->data.size()) {
-      const __lsan::ScopedDisabler not_ours;
-      return rig.try_open(kShard);
-    }
+  if (done.repeats_in_manifest) {
+    const __lsan::ScopedDisabler not_ours;
+    return rig.try_open(kShard);
   }
 #endif
   return rig.try_open(kShard);
@@ -357,12 +360,12 @@ void read_store(FuzzInput in) {
   manager::testing::PayloadLogRig rig;
   configure(rig);
   rig.env().disk() = good_disk().copy();
-  const bool one_bit = damage(rig.env().disk(), in);
-  if (const Status opened = open_damaged(rig); !opened.ok()) {
+  const Damage done = damage(rig.env().disk(), in);
+  if (const Status opened = open_damaged(rig, done); !opened.ok()) {
     FUZZ_CHECK(!opened.message().empty(), "refused without a word");
     return;
   }
-  FUZZ_CHECK(!one_bit || rig.log().next_offset() == Offset(kTasks + 1),
+  FUZZ_CHECK(!done.one_bit || rig.log().next_offset() == Offset(kTasks + 1),
              "the log is silently shorter");
   for (int i = 0; i < 20; ++i) rig.advance(std::chrono::milliseconds(20));
   for (std::uint64_t offset = 1; offset <= kTasks; ++offset) {
