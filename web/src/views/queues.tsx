@@ -6,7 +6,6 @@ import { type Queue, STRATEGIES } from "../api/types";
 import { term } from "../filter";
 import { byName, useWorkers } from "../live/cluster";
 import { usePoll } from "../live/poll";
-import { WorkerHint } from "../parts/hints";
 import { Mark, NodeLabel } from "../parts/state";
 import { type Column, FilterForm, Pages, Placeholder, Table } from "../parts/table";
 import { Facts, Foreign, QueueLink, Section, Trouble } from "../parts/text";
@@ -172,7 +171,7 @@ function QueueWorkers({ name }: { name: string }) {
       {data?.next ? (
         <p class="muted">{queues.firstWorkers(data.workers.length)}</p>
       ) : (
-        serving?.length === 0 && <WorkerHint queue={name} />
+        serving?.length === 0 && <p class="muted">{queues.noWorkers}</p>
       )}
     </Section>
   );

@@ -315,6 +315,7 @@ export const de: Words = {
     failedAttempts: "Fehlschläge seit dem Start des Centers",
     timedOutAttempts: "Zeit überschritten",
     lastFailure: (age) => `Letzter Fehler, vor ${age}`,
+    noWorkers: "Kein Worker fragt nach Aufgaben dieser Queue.",
     firstWorkers: (n) => `Hier zählen nur die ersten ${number(n)} Worker des Clusters.`,
     strategies: {
       "round-robin": "Die wartenden Worker bekommen reihum Aufgaben.",

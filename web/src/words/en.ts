@@ -314,6 +314,7 @@ export const en = {
     failedAttempts: "Failed since the center started",
     timedOutAttempts: "Timed out since then",
     lastFailure: (age: string) => `Latest failure, ${age} ago`,
+    noWorkers: "No worker asks for tasks of this queue.",
     firstWorkers: (n: number) => `Only the cluster's first ${number(n)} workers are looked at here.`,
     strategies: {
       "round-robin": "The waiting workers get tasks in turn.",

@@ -305,6 +305,7 @@ export const zh: Words = {
     failedAttempts: "中心节点启动以来的失败",
     timedOutAttempts: "同期的超时",
     lastFailure: (age) => `最近一次失败（${age}前）`,
+    noWorkers: "没有工作节点领取此队列的任务。",
     firstWorkers: (n) => `此处只查看集群的前 ${number(n)} 个工作节点。`,
     strategies: {
       "round-robin": "等待中的工作节点轮流获得任务。",
