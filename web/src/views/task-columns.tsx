@@ -16,11 +16,16 @@ export const PREVIEW = 120;
 /** Its cell is falsy for a task of which it has nothing to tell. */
 type Line = [head: string, cell: (task: Task) => ComponentChildren];
 
-function Title({ task: { taskId, taskName } }: { task: Task }) {
+function Title({ task: { taskId, taskName, payloadStart } }: { task: Task }) {
   return (
     <div class="task-title">
       <a href={toTask(taskId)}>
         <Foreign text={taskName} /> <span class="id">{taskId}</span>
+        {!taskName && (
+          <span class="narrow muted">
+            <Foreign text={payloadStart} />
+          </span>
+        )}
       </a>
       <span class="wide">
         <Copy text={taskId} />
