@@ -6,7 +6,7 @@
 #   direct    produce, batches of 100 and claim + complete by wrk with 64 connections, beside the native client
 #   proxy     the same through HAProxy with one, two and three managers
 #   reads     a read that needs no center, beside nginx with the same body
-#   watched   the cycle of `baton bench` with and without the requests of an open page and 100 event streams
+#   watched   the cycle of `baton bench` alone, with the requests of an open page, and with 100 event streams besides
 #   stalls    how long the costliest requests within the limits keep a manager from answering others
 #
 # Prints medians and ranges. BATON_BIN names a folder of binaries to use instead of building.

@@ -21,6 +21,9 @@ Figure = tuple[str, float]
 NGINX = """daemon off; master_process off; pid nginx.pid; events {}
 http { access_log off; keepalive_requests 100000000; server { listen %s; return 200 '%s'; } }"""
 
+PAGE_POLLS = ["info", "center", "managers", "workers?limit=100", "queues?limit=1000", "past", "tasks?state=ready,delayed&limit=50",
+              "tasks?limit=50&preview=120"]
+
 
 def wrk(name: str, url: str, seconds: int, *arguments: str) -> tuple[int, list[Figure]]:
     """How many requests were answered, and their figures."""
@@ -87,11 +90,11 @@ def reads(seconds: int) -> Iterator[Figure]:
 
 @contextlib.contextmanager
 def watching(address: str, tasks: list[str]) -> Iterator[None]:
-    """Imitates the page: polls the overview every second and streams each task. A browser would use
-    a core."""
+    """Imitates the page, since a browser would use a core: asks every second for all that the overview and the list of
+    tasks show, which is more often than they do. Also streams each of the tasks."""
     connections = [connect(address) for _ in range(len(tasks) + 1)]
     streams = []
-    for connection, query in zip(connections, ["rate=20", *(f"task={task}" for task in tasks)]):
+    for connection, query in zip(connections, ["rate=20&details=true", *(f"task={task}" for task in tasks)]):
         connection.request("GET", f"/api/v1/events?{query}")
         streams.append(connection.getresponse())
         assert streams[-1].status == 200
@@ -99,7 +102,7 @@ def watching(address: str, tasks: list[str]) -> Iterator[None]:
 
     def poll() -> None:
         while not over.wait(1):
-            for path in ("center", "managers", "workers", "queues"):
+            for path in PAGE_POLLS:
                 ask(address, f"/api/v1/{path}")
 
     poller = threading.Thread(target=poll)
@@ -116,13 +119,14 @@ def watching(address: str, tasks: list[str]) -> Iterator[None]:
 
 def watched(seconds: int) -> Iterator[Figure]:
     rates = {}
-    for name in ("alone", "watched"):
+    for name in ("alone", "with a page", "watched"):
         with Trio(http=True) as trio:
             tasks = trio.produce("followed", range(100))
-            with watching(trio.managers[0].http, tasks) if name == "watched" else contextlib.nullcontext():
+            with watching(trio.managers[0].http, tasks if name == "watched" else []) if name != "alone" else contextlib.nullcontext():
                 rates[name] = native(trio, f"cycle --duration {seconds}s")["tasks_per_second"]
         yield f"cycle {name}: tasks/s", rates[name]
-    yield "cycle watched: % of alone", 100 * rates["watched"] / rates["alone"]
+    for name in ("with a page", "watched"):
+        yield f"cycle {name}: % of alone", 100 * rates[name] / rates["alone"]
 
 
 def main() -> None:
