@@ -23,7 +23,7 @@ const startAgent = (name: string) =>
     name,
     `m${name.at(-1)}`,
     "--slots",
-    "3",
+    "5",
     "--label",
     "zone=eu",
     ...(name === "worker-3" ? ["--label", "gpu"] : []),
@@ -112,7 +112,7 @@ suite("agents on the page", () => {
 
     await open(page, "workers");
     await agentIs(page, "worker-1", "busy");
-    await sees(card(page, "worker-1"), "2 / 3");
+    await sees(card(page, "worker-1"), "2 / 5");
     await sees(card(page, "worker-3"), "gpu");
     await sees(running(page, id), /\d+ %/);
     await press(card(page, "worker-1"), "Migrate…");
