@@ -42,9 +42,9 @@ class QueueLister {
                {"done", "DONE"},
                {"waiting", "WAITING"},
                {"paused", "PAUSED"},
-               {"retrying", "RETRYING"},
-               {"failed_attempts", "FAILED"},
-               {"timed_out_attempts", "TIMED_OUT"},
+               {"retrying", "RETRYING", true},
+               {"failed_attempts", "FAILED", true},
+               {"timed_out_attempts", "TIMED_OUT", true},
                {"last_failure", "LAST_FAILURE", true}}) {}
 
   void next_page(const std::string& cursor) {

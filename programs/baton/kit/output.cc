@@ -64,10 +64,14 @@ bool RowWriter::finish() {
 
 bool RowWriter::print_table() {
   if (std::exchange(first_, false)) {
-    const auto unused = [](const std::vector<std::string>& cells) { return cells.back() == "-"; };
-    if (!columns_.empty() && columns_.back().optional && std::ranges::all_of(cells_, unused)) {
-      columns_.pop_back();
-      for (auto& cells : cells_) cells.pop_back();
+    const auto kept = std::ranges::find_if(columns_, &Column::optional) - columns_.begin();
+    const auto unused = [kept](const std::vector<std::string>& cells) {
+      return std::all_of(cells.begin() + kept, cells.end(),
+                         [](const std::string& cell) { return cell == "-" || cell == "0"; });
+    };
+    if (std::ranges::all_of(cells_, unused)) {
+      columns_.erase(columns_.begin() + kept, columns_.end());
+      for (auto& cells : cells_) cells.resize(columns_.size());
     }
     std::vector<std::string> titles;
     for (const Column& column : columns_) titles.push_back(column.title);

@@ -36,7 +36,8 @@ class Output {
 struct Column {
   std::string key;
   std::string title;
-  bool optional = false;  // A last column that is left out if the first 10,000 rows leave it empty.
+  // The optional columns come last. They are left out if the first 10,000 rows have nothing or 0 there.
+  bool optional = false;
 };
 
 // Prints rows as an aligned table, a JSON array or JSON lines. A table is buffered 10,000 rows at a
