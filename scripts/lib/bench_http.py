@@ -118,15 +118,21 @@ def watching(address: str, tasks: list[str]) -> Iterator[None]:
 
 
 def watched(seconds: int) -> Iterator[Figure]:
-    rates = {}
-    for name in ("alone", "with a page", "watched"):
-        with Trio(http=True) as trio:
+    """Three clusters take turns of a second, because the disk's speed drifts by more than what is measured."""
+    rates: dict[str, list[float]] = {"alone": [], "with a page": [], "watched": []}
+    with contextlib.ExitStack() as stack:
+        trios = {name: stack.enter_context(Trio(http=True)) for name in rates}
+        for name, trio in trios.items():
             tasks = trio.produce("followed", range(100))
-            with watching(trio.managers[0].http, tasks if name == "watched" else []) if name != "alone" else contextlib.nullcontext():
-                rates[name] = native(trio, f"cycle --duration {seconds}s")["tasks_per_second"]
-        yield f"cycle {name}: tasks/s", rates[name]
-    for name in ("with a page", "watched"):
-        yield f"cycle {name}: % of alone", 100 * rates[name] / rates["alone"]
+            if name != "alone":
+                stack.enter_context(watching(trio.managers[0].http, tasks if name == "watched" else []))
+        for turn in range(seconds):
+            for name in sorted(rates, reverse=turn % 2 == 1):
+                rates[name].append(native(trios[name], "cycle --duration 1s")["tasks_per_second"])
+    for name, all_turns in rates.items():
+        yield f"cycle {name}: tasks/s", statistics.median(all_turns)
+        if name != "alone":
+            yield f"cycle {name}: % of alone", statistics.median(100 * a / b for a, b in zip(all_turns, rates["alone"]))
 
 
 def main() -> None:
