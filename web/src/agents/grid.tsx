@@ -40,8 +40,8 @@ function Running({ task }: { task: HeldTask }) {
   const detail = migrating ? [phases.MIGRATING, migratingTo].filter(Boolean).join(" → ") : progress;
   return (
     <li data-task={taskId}>
-      <a class="foreign" href={toTask(taskId)} title={`${taskId} ${taskType}`}>
-        <bdi>{taskName || taskId}</bdi>
+      <a class="foreign" dir="auto" href={toTask(taskId)} title={`${taskId} ${taskType}`}>
+        {taskName || taskId}
       </a>
       <small title={`${labels.priority} ${priority}`}>P{priority}</small>
       <small data-state={migrating ? "delayed" : undefined}>

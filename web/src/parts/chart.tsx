@@ -3,7 +3,7 @@ import { useEffect, useRef } from "preact/hooks";
 import uPlot from "uplot";
 import type { Past, State } from "../api/types";
 import { language, theme } from "../settings";
-import { clock, number } from "../words/format";
+import { clock, compact } from "../words/format";
 
 // The time axis is at least so many steps long, also while the center has seen fewer.
 const STEPS_MIN = 12;
@@ -50,7 +50,7 @@ function options(box: HTMLElement, lines: Line[], small: boolean): uPlot.Options
         grid: { show: false },
         values: (_plot, ticks) => ticks.map((tick) => clock(tick * 1000)),
       },
-      { ...axis, size: 56, grid: { stroke: colour("line"), width: 1 }, values: (_plot, ticks) => ticks.map(number) },
+      { ...axis, size: 56, grid: { stroke: colour("line"), width: 1 }, values: (_plot, ticks) => ticks.map(compact) },
     ],
     series: [
       {},

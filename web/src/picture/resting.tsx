@@ -54,8 +54,8 @@ export function Held({ worker: { name, claims, tasks } }: { worker: Worker }) {
     <ul class="on-worker">
       {shown.map(({ taskId, taskName, priority, percent, migrating, heldFor }) => (
         <li key={taskId} data-task={taskId}>
-          <a class="foreign" href={toTask(taskId)} title={taskId}>
-            <bdi>{taskName || taskId}</bdi>
+          <a class="foreign" dir="auto" href={toTask(taskId)} title={taskId}>
+            {taskName || taskId}
           </a>
           {priority && <small title={`${labels.priority} ${priority}`}>P{priority}</small>}
           {migrating ? (

@@ -93,9 +93,10 @@ function Cells({ row: { news, routine }, brief }: { row: Row; brief: boolean }) 
     return (
       <>
         {time}
-        <td class="muted wide" colSpan={brief ? 4 : 5}>
+        <td class="muted wide" colSpan={brief ? 3 : 5}>
           <Remark news={news} />
         </td>
+        {brief && <td class="wide who" />}
         <td class="muted narrow" colSpan={2}>
           <Remark news={news} />
         </td>
@@ -116,7 +117,7 @@ function Cells({ row: { news, routine }, brief }: { row: Row; brief: boolean }) 
         </span>
         <Happened news={news} routine={routine} />
       </td>
-      <td class="wide">
+      <td class="wide who">
         <Foreign text={news.worker} />
       </td>
       {!brief && (
@@ -157,7 +158,7 @@ function EventTable({ shown, rows }: { shown?: Journal; rows?: number }) {
           <th class="w-id">{labels.task}</th>
           <th class="w-m wide">{labels.status}</th>
           <th>{labels.happened}</th>
-          <th class="w-m wide">{labels.worker}</th>
+          <th class="w-m wide who">{labels.worker}</th>
           {!rows && <th class="w-m wide">{labels.queue}</th>}
         </tr>
       </thead>

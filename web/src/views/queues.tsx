@@ -11,7 +11,7 @@ import { type Column, FilterForm, Pages, Placeholder, Table } from "../parts/tab
 import { Facts, Foreign, QueueLink, Section, Trouble } from "../parts/text";
 import { toTasks, toView } from "../route";
 import { words } from "../words";
-import { duration, number } from "../words/format";
+import { compact, duration, number } from "../words/format";
 import { FailingQueue, isFailing } from "./needs";
 import { QueuePast } from "./queue-past";
 import { SettingsForm } from "./queue-settings";
@@ -52,7 +52,8 @@ function CountLink({ queue, count }: { queue: Queue; count: Count }) {
   const [state, filter] = count === "retrying" ? ["delayed", "status:retrying"] : [count, term("state", count)];
   return (
     <a data-state={state} href={toTasks(term("queue", queue.name), filter)}>
-      {number(queue[count])}
+      <span class="wide">{number(queue[count])}</span>
+      <span class="narrow">{compact(queue[count])}</span>
     </a>
   );
 }

@@ -311,7 +311,7 @@ export const de: Words = {
     pause: "Pausieren",
     resume: "Fortsetzen",
     paused: "pausiert",
-    retrying: "in Wiederholung",
+    retrying: "Wieder\u00adholung",
     failedAttempts: "Fehlschläge seit dem Start des Centers",
     timedOutAttempts: "Zeit überschritten",
     lastFailure: (age) => `Letzter Fehler, vor ${age}`,

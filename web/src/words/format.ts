@@ -10,6 +10,7 @@ const UNITS = {
 
 const formats = computed(() => ({
   number: new Intl.NumberFormat(language.value, { maximumFractionDigits: 1 }),
+  compact: new Intl.NumberFormat(language.value, { notation: "compact", maximumFractionDigits: 1 }),
   clock: new Intl.DateTimeFormat(language.value, { timeStyle: "medium", hourCycle: "h23" }),
   moment: new Intl.DateTimeFormat(language.value, { dateStyle: "medium", timeStyle: "long", hourCycle: "h23" }),
 }));
@@ -17,6 +18,9 @@ const formats = computed(() => ({
 /** With a decimal only below ten; a dash for what is not known. */
 export const number = (value: number | undefined) =>
   value === undefined ? "–" : formats.value.number.format(value < 10 ? value : Math.round(value));
+
+/** For where seven digits have no room: "1.2M". */
+export const compact = (value: number) => (value < 1e6 ? number(value) : formats.value.compact.format(value));
 
 export const clock = (time: string | number) => formats.value.clock.format(new Date(time));
 export const moment = (time: string) => formats.value.moment.format(new Date(time));
