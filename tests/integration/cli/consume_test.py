@@ -62,7 +62,7 @@ def a_queue_that_is_made_later_is_waited_on_beside_one_that_is_there():
     fill("there", 2)
     expect([row["queue"] for row in TRIO.rows("consume", "-q", "later", "-q", "there", "--wait", "1s")], ["there"] * 2)
     fill("later", 2), fill("there", 1)
-    rows = TRIO.rows("consume", "-q", "later", "-q", "there", "--wait", "1s", "--pick", "RoundRobin")
+    rows = TRIO.rows("consume", "-q", "later", "-q", "there", "--wait", "1s", "--pick", "round-robin")
     expect(sorted(row["queue"] for row in rows), ["later", "later", "there"])
     TRIO.baton("consume", "-q", "later", "-q", "there", "--wait", "300ms", code=6)
 

@@ -119,17 +119,31 @@ suite("the operator's page", () => {
   });
 
   test("timeouts among successes are seen, and a worker that polls is not missed", async (page) => {
-    await cluster.create("mixed", 1, { executionTimeout: "1s", maxExpiries: 9 });
-    await cluster.claim("mixed");
-    await cluster.report(await cluster.claim("mixed"), "complete");
-    await cluster.create("polled", 2);
     await cluster.create("forgotten");
-    await until("they are late", async () => (await cluster.queue("forgotten")).oldestReadyAge > 5);
-    await cluster.report(await cluster.claim("polled"), "complete");
-    await open(page, "overview");
-    await assertOrder(page, "No worker asks for the 1 task ready in forgotten.", "mixed: the latest failure: timeout");
-    assert.doesNotMatch(await needs(page).innerText(), /polled/);
-    for (const queue of ["polled", "forgotten"]) await cluster.call("POST", `/queues/${queue}/purge`, {});
+    await cluster.create("polled", 200);
+    await cluster.create("mixed", 1, { executionTimeout: "1s", maxExpiries: 1 });
+    await cluster.claim("mixed");
+    await until("they are late", async () => (await cluster.queue("polled")).oldestReadyAge > 5);
+    await until("it has timed out", async () => (await cluster.queue("mixed")).timedOutAttempts > 0);
+    await cluster.create("mixed");
+    await cluster.report(await cluster.claim("mixed"), "complete");
+
+    const poll = async () => cluster.report(await cluster.claim("polled"), "complete");
+    await poll();
+    const poller = setInterval(poll, 2000);
+    try {
+      await open(page, "overview");
+      await assertOrder(
+        page,
+        "No worker asks for the 1 task ready in forgotten.",
+        "mixed: the latest failure: timeout",
+      );
+      await region(page, "Latest events").locator("tbody tr").first().waitFor();
+      await needs(page).getByText("polled").waitFor({ state: "detached" });
+    } finally {
+      clearInterval(poller);
+    }
+    await cluster.call("POST", "/queues/forgotten/purge", {});
   });
 
   test("ages are right in a browser whose clock is wrong", async (page) => {

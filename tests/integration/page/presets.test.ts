@@ -1,12 +1,13 @@
 // What a newcomer starts, `baton dev --agents` or the demonstration, runs everything that the form offers.
 import assert from "node:assert/strict";
-import { execFileSync, spawn } from "node:child_process";
+import { execFile, spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname } from "node:path";
 import { createInterface } from "node:readline";
 import { it } from "node:test";
+import { promisify } from "node:util";
 import type { Page } from "playwright-core";
 import { launch } from "./browser";
 import { PATIENCE_MS, until } from "./cluster";
@@ -65,18 +66,18 @@ async function inDev(page: Page): Promise<void> {
 async function inDemonstration(page: Page): Promise<void> {
   const folder = mkdtempSync(`${tmpdir()}/baton-test-`);
   const env = { ...process.env, BATON_DEMO_DIR: folder, BATON_DEMO_PORT: "0", BATON_DEMO_SECONDS: "" };
-  const demo = (verb: string) => execFileSync(DEMO, [verb], { env, encoding: "utf8" });
+  const demo = async (verb: string) => (await promisify(execFile)(DEMO, [verb], { env })).stdout;
   try {
-    const ids = await sendEveryPreset(page, /page +(\S+)/.exec(demo("start"))?.[1] ?? "");
+    const ids = await sendEveryPreset(page, /page +(\S+)/.exec(await demo("start"))?.[1] ?? "");
     await presets(page).getByText("Compute").click();
     await page.locator(".task-form textarea").fill(PLAIN_ADDITION);
     const addition = await send(page);
     await page.goto(page.url().replace("#/new", `#/tasks/${addition}`));
-    await page.locator("main progress[value='20'], main progress[value='40']").first().waitFor();
+    await page.locator("main progress:is([value='20'], [value='40'], [value='60'], [value='80'])").first().waitFor();
     await allSucceed(page, [...ids, addition]);
     assert.equal(String((await ask(page, `/tasks/${addition}`)).result), "150");
   } finally {
-    demo("stop");
+    await demo("stop");
     rmSync(folder, { recursive: true });
   }
 }

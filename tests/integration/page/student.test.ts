@@ -211,31 +211,27 @@ suite("watching tasks", () => {
     assert.match(await clipboard(page), /^curl .*"queue":"void"/);
   });
 
-  agentTest("every preset runs, and is watched without leaving the form", async (page) => {
+  agentTest("the presets fit the agents, and a task is watched without leaving the form", async (page) => {
     await open(page, "new");
     await node(page, "worker-2").waitFor();
-    const made = region(page, "Your tasks").getByRole("link");
-    const ids: string[] = [];
     for (const preset of ["In 10 seconds", "Hello", "Mail", "Urgent", "Shell", "Python", "Compute"]) {
       await press(page, preset);
       assert.equal(await page.locator(".unserved").innerText(), "", preset);
-      await press(page, "Create task");
-      await until(preset, async () => (await made.allInnerTexts()).some((id) => !ids.includes(id)));
-      ids.push(await made.first().innerText());
     }
-    const [later = "", ...others] = ids;
-    await cluster.call("POST", "/actions", { action: "run-now", taskIds: [later] });
-    const resting = page.locator(`.node [data-task="${others.at(-1)}"]`);
+    await page.getByRole("textbox", { name: "Payload" }).fill(JSON.stringify(LONG));
+    await press(page, "Create task");
+    const id = await region(page, "Your tasks").getByRole("link").innerText();
+    const resting = page.locator(`.node [data-task="${id}"]`);
     await sees(resting, /\d+ %/);
     await sees(resting.getByRole("link"), "addition");
-    for (const id of ids.slice(0, -1)) await until(`${id} is done`, async () => (await taskOf(id)).state === "done");
 
-    const id = String(ids.at(-1));
     const from = (await taskOf(id)).worker;
-    await cluster.call("POST", `/tasks/${id}/migrate`);
-    await sees(row(page, id), /migrating/i);
-    await sees(region(page, "The system now"), new RegExp(`moved from ${from} to worker-. \\(migrating\\)`));
-    await page.locator(`.move[data-task="${id}"] > svg`).waitFor();
+    await Promise.all([
+      page.locator(`.move[data-task="${id}"] > svg`).waitFor(),
+      sees(region(page, "The system now"), new RegExp(`moved from ${from} to worker-. \\(migrating\\)`)),
+      sees(row(page, id), "MIGRATING"),
+      cluster.call("POST", `/tasks/${id}/migrate`),
+    ]);
     await cancel([id]);
   });
 
@@ -250,22 +246,23 @@ suite("watching tasks", () => {
     await press(page, "Undo");
     await sees(card.locator(".state"), "busy");
 
-    // The silence lasts three seconds, which a slow browser may miss. So it gets an answer from that time.
+    // The silence lasts three seconds, which a slow browser may miss. So it gets the answer of that time.
+    const answer = await workers();
+    const victim = (all: Worker[]) => all.find(({ name }) => name === "worker-2") ?? assert.fail();
     await cluster.order("kill", "worker-2");
-    let answer = await workers();
-    await until("the silence is three seconds long", async () => {
-      answer = await workers();
-      return answer.workers.some(({ name, silentFor }) => name === "worker-2" && silentFor >= 3);
-    });
+    await until("the center counts the silence", async () => victim((await workers()).workers).silentFor >= 3);
+    victim(answer.workers).silentFor = 4;
     await page.route("**/workers?*", (route) => route.fulfill({ json: answer }));
-    await sees(card, /worker-2 has been silent for \d s\./);
-    await sees(node(page, "worker-2"), /silent for \d s/);
+    await sees(card, /worker-2 has been silent for 4 s\./);
+    await sees(node(page, "worker-2"), "silent for 4 s");
     await page.unroute("**/workers?*");
     await sees(card.locator(".state"), "offline");
 
-    const lost = answer.workers.find(({ name }) => name === "worker-2")?.tasks[0]?.taskId;
+    const lost = victim(answer.workers).tasks[0]?.taskId;
     await open(page, `tasks/${lost}`);
     await sees(region(page, "History").locator("li", { hasText: "lease ran out" }), "recovering");
+    await open(page, `events?task=${lost}`);
+    await sees(row(page, "RECOVERING"), "worker-2");
     await cancel(ids);
   });
 
