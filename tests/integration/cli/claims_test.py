@@ -137,7 +137,7 @@ def a_reader_that_stops_reading_costs_no_claim():
 
 
 def pulling_round_robin_and_at_random_finds_every_task():
-    for pick in ("round-robin", "random"):
+    for pick in ("round-robin", "random", "RoundRobin"):
         ids = []
         for first in range(3):
             ids += TRIO.produce(f"pick-{pick}", [str(n) for n in range(20)], managers=TRIO.addresses(first))
