@@ -216,7 +216,18 @@ suite("the operator's page", () => {
     assert.equal(await field("Each wait grows by").inputValue(), "2");
     assert.equal(await field("Unfinished tasks").and(page.getByPlaceholder("no limit")).inputValue(), "");
 
-    await field("Lease").fill("1.5");
+    for (const [name, wrong] of [
+      ["Lease", "90s"],
+      ["Lease", "1.000"],
+      ["Kept at most", "10k"],
+      ["Kept at most", "2,5"],
+    ] as const) {
+      await field(name).clear();
+      await field(name).pressSequentially(wrong);
+      assert.equal(await field(name).and(page.locator(":invalid")).inputValue(), wrong);
+      await press(page, "Revert");
+    }
+    await field("Lease").fill("1,5");
     await field("Unit: Lease").selectOption("min");
     await field("Size of their payloads").fill("64");
     await field("Unit: Size of their payloads").selectOption("MiB");

@@ -91,9 +91,15 @@ function unitsOf(measure: Measure): [label: string, worth: number][] {
   return Object.entries(worths[measure]);
 }
 
+// An input of type number would drop what it does not like, and make 25 of "2,5". "1.000" means one to some, and a
+// thousand to others.
+const WHOLE = String.raw`\s*\d+\s*`;
+const DECIMAL = String.raw`\s*(?![1-9]\d{0,2}[.,]\d{3}\s*$)(\d*[.,])?\d+\s*`;
+
 /** A choice has no `worth`. */
 interface Edit {
   text: string;
+  typed?: boolean;
   worth?: number;
 }
 
@@ -109,7 +115,7 @@ function asShown([, kind, zero]: Setting, value: Settings[string]): Edit {
 function asSent([, kind]: Setting, { text, worth }: Edit): string {
   if (worth === undefined) return text;
   const finest = kind === "duration" ? 1000 : 1;
-  return String(Math.round(Number(text) * worth * finest) / finest);
+  return String(Math.round(Number(text.replace(",", ".")) * worth * finest) / finest);
 }
 
 function Field({ setting, edit, onEdit }: { setting: Setting; edit: Edit; onEdit: (edit: Edit) => void }) {
@@ -136,18 +142,19 @@ function Field({ setting, edit, onEdit }: { setting: Setting; edit: Edit; onEdit
       </div>
     );
   const units = unitsOf(kind);
+  const isWhole = kind === "count" || kind === "percent";
   return (
     <div class="setting">
       {label}
       <input
         id={id}
-        type="number"
-        min={0}
-        step={kind === "count" || kind === "percent" ? 1 : "any"}
+        inputMode="decimal"
+        pattern={edit.typed ? (isWhole ? WHOLE : DECIMAL) : ".*"}
+        title={isWhole ? settings.whole : settings.decimal}
         required={!zero}
         placeholder={zero && settings.unlimited}
         value={edit.text}
-        onInput={(event) => onEdit({ ...edit, text: event.currentTarget.value })}
+        onInput={(event) => onEdit({ ...edit, text: event.currentTarget.value, typed: true })}
       />
       {units.length > 1 ? (
         <select

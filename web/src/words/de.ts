@@ -330,6 +330,8 @@ export const de: Words = {
   settings: {
     title: "Einstellungen",
     unlimited: "kein Limit",
+    whole: "Nimm nur Ziffern, etwa 1000.",
+    decimal: "Nimm eine Zahl wie 1000 oder 2,5, und wähle die Einheit daneben.",
     unitOf: (setting) => `Einheit: ${setting}`,
     save: "Speichern",
     revert: "Zurücksetzen",

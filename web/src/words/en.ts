@@ -329,6 +329,8 @@ export const en = {
   settings: {
     title: "Settings",
     unlimited: "no limit",
+    whole: "Use digits alone, such as 1000.",
+    decimal: "Use a number such as 1000 or 2.5, and choose its unit beside it.",
     unitOf: (setting: string) => `Unit: ${setting}`,
     save: "Save",
     revert: "Revert",

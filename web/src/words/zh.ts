@@ -320,6 +320,8 @@ export const zh: Words = {
   settings: {
     title: "设置",
     unlimited: "不限",
+    whole: "请只使用数字，例如 1000。",
+    decimal: "请输入 1000 或 2.5 这样的数字，并在旁边选择单位。",
     unitOf: (setting) => `单位：${setting}`,
     save: "保存",
     revert: "还原",
