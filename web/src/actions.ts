@@ -45,6 +45,9 @@ const OFFERED: Record<Action, State[]> = {
   discard: ["dead", "quarantined"],
 };
 
+// The only status that a task keeps after an action.
+const CREATED = ["ready", "delayed", "blocked", "pending", "held"];
+
 export const actionsFor = (states: readonly string[]) =>
   ACTIONS.filter((action) => OFFERED[action].some((state) => states.includes(state)));
 
@@ -134,8 +137,11 @@ export const actOnChosen = (action: Action, ids: string[]) =>
 export const actOnMatching = (action: Action, filter: Query) =>
   countAskAndDo(action, async () => {
     // Narrowed to the states that allow the action, so that a second round does not find the same tasks.
-    const states = OFFERED[action].filter((state) => !filter.state || String(filter.state).split(",").includes(state));
-    const narrowed = filter.status ? filter : { ...filter, state: states.join() };
+    const created = filter.status === "CREATED";
+    const wanted = created ? CREATED : filter.state && String(filter.state).split(",");
+    const states = OFFERED[action].filter((state) => !wanted || wanted.includes(state));
+    if (states.length === 0) return planFor(action, [], false);
+    const narrowed = filter.status && !created ? filter : { ...filter, status: undefined, state: states.join() };
     const { tasks, next } = await findTasks(narrowed, MATCHING_MAX, MATCHING_REQUESTS_MAX);
     return planFor(
       action,

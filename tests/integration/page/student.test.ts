@@ -156,7 +156,16 @@ suite("watching tasks", () => {
     await press(page.getByRole("dialog", { name: "Run 1 delayed task now?" }), "Yes, run now");
     await stateIs(page.locator("h1"), "ready");
     await sees(region(page, "History"), "told to run now");
-    await cancel([id]);
+
+    // Those that are ready by now would fill the 10,000 of every further round.
+    const [other] = await cluster.create("later", 1, { delay: "1h" });
+    await open(page, "tasks?q=queue:later+created");
+    await page.getByLabel("Select this page").check();
+    await press(page, "Select all that match");
+    await Promise.all([page.waitForRequest(/tasks\?.*state=delayed/), press(page, "Run now")]);
+    await press(page.getByRole("dialog", { name: "Run 1 delayed task now?" }), "Yes, run now");
+    await stateIs(row(page, other), "ready");
+    await cancel([id, other]);
   });
 
   test("a timeout is called one, and Redrive is explained, or left out for a parent", async (page) => {
