@@ -252,7 +252,10 @@ suite("watching tasks", () => {
     await press(card, "Overload");
     for (const place of [card, page.getByRole("status")])
       await sees(place, "2 tasks would move, but no agent has a free slot for them.");
-    await press(page, "Undo");
+    await open(page, "overview");
+    await sees(region(page, "Needs attention"), "2 tasks would move, but no agent has a free slot for them.");
+    await open(page, "workers");
+    await press(card, "Recover");
     await sees(card.locator(".state"), "busy");
 
     // The silence lasts three seconds, which a slow browser may miss. So it gets the answer of that time.

@@ -1,7 +1,7 @@
 // What is in the way of the work, in the order of harm. Each item says what still works and what to do.
 import type { ComponentChildren } from "preact";
 import { Refusal } from "../api/rest";
-import type { DeadGroup, Manager, Queue, State, Worker } from "../api/types";
+import { type DeadGroup, isAgent, type Manager, type Queue, type State, type Worker } from "../api/types";
 import { term } from "../filter";
 import { secondsSince } from "../live/clock";
 import { center, knownManagers, own, useDeadGroups } from "../live/cluster";
@@ -114,7 +114,7 @@ function failing(queue: Queue): Need {
 }
 
 function needsByKind(queues: Queue[], managers: Manager[], crew: Workers, groups: DeadGroup[]): Need[][] {
-  const { needs, dead } = words();
+  const { agents, needs, dead } = words();
   const { advice } = needs;
   const { auditViolations = 0, final } = center.value.data ?? {};
   const { manager = "", droppedWrites = 0 } = own.value.data ?? {};
@@ -130,7 +130,11 @@ function needsByKind(queues: Queue[], managers: Manager[], crew: Workers, groups
   const agentsThatAre = (state: "offline" | "overloaded") =>
     crew.workers
       .filter((worker) => worker.state === state && !worker.left && !nobody)
-      .map(({ name }) => need(NODE_LOOKS[state], needs[state](name), advice[state], toView("workers", { state })));
+      .map((worker) => {
+        const stuck = isAgent(worker) && worker.withoutRoom;
+        const help = stuck ? agents.withoutRoom(stuck) : advice[state];
+        return need(NODE_LOOKS[state], needs[state](worker.name), help, toView("workers", { state }));
+      });
   return [
     managers
       .filter(({ up }) => !up)
