@@ -107,6 +107,7 @@ suite("watching tasks", () => {
     for (const [filter, id] of Object.entries({
       "worker:grace": running,
       "priority:3": done,
+      "type:Calculation": running,
       running: running,
       "state:ASSIGNED": assigned,
       "status:CREATED": created,

@@ -11,7 +11,7 @@ import { StateLabel } from "../parts/state";
 import { type Column, Pages, Table } from "../parts/table";
 import { Trouble } from "../parts/text";
 import { toTasks, toView } from "../route";
-import { words } from "../words";
+import { typeNamed, words } from "../words";
 import { number } from "../words/format";
 import { PREVIEW, useTaskColumns } from "./task-columns";
 
@@ -199,6 +199,7 @@ function TaskList({ text, query, cursor }: { text: string; query: Filter["query"
 
 export function TasksView({ text, cursor }: { text: string; cursor?: string }) {
   const { query, wrong } = parseFilter(text);
+  if (query.type) query.type = typeNamed(query.type);
   if (!wrong) return <TaskList text={text} query={query} cursor={cursor} />;
   return (
     <>

@@ -26,6 +26,10 @@ export function typeText(type: string): string {
   return known[type.toUpperCase()] ?? type;
 }
 
+/** The type that is shown by this name, or else the text itself. */
+export const typeNamed = (text: string) =>
+  Object.entries(words().form.types).find(([, name]) => name === text)?.[0] ?? text;
+
 export function errorText(error: unknown): string {
   if (!(error instanceof Refusal)) return words().frame.noAnswer;
   return [error.problem.detail, error.problem.hint].flatMap((part) => (part ? asSentence(part) : [])).join(" ");
