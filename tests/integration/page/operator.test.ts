@@ -194,6 +194,9 @@ suite("the operator's page", () => {
     );
     assert.equal(await page.locator("tbody tr").count(), statuses.length);
 
+    await open(page, `tasks/${id}`);
+    await sees(region(page, "History").locator("li", { hasText: "cancelled" }), "old token refused (2 ×)");
+
     await page.route("**/events/past*", (route) => route.abort(), { times: 1 });
     await open(page, "events?queue=told");
     await page.getByRole("alert").waitFor();

@@ -17,7 +17,8 @@ const workers = () => cluster.call<{ workers: Worker[] }>("GET", "/workers");
 const cancel = (taskIds: string[]) => cluster.call("POST", "/actions", { action: "cancel", taskIds });
 
 async function clipboard(page: Page): Promise<string> {
-  await page.context().grantPermissions(["clipboard-read"]);
+  await page.getByRole("button", { name: /^(Copied|Kopiert)$/ }).waitFor();
+  await page.context().grantPermissions(["clipboard-read", "clipboard-write"]);
   return page.evaluate(() => navigator.clipboard.readText());
 }
 

@@ -40,6 +40,10 @@ function close(): void {
   refreshAll();
 }
 
+addEventListener("hashchange", () => {
+  step.value = undefined;
+});
+
 /** Reports what became of a task whose claim has ended. */
 function finish(holder: string, { taskId, state, worker }: Task): void {
   const { migration, states } = words();

@@ -6,7 +6,12 @@ const SHEETS = "M4 4h7v7H4zM8 1.5H1.5V8";
 const TICK = "M2 6.5l3 3 5-7";
 
 /** navigator.clipboard is missing where the page comes over plain HTTP from another machine. */
-function copy(text: string): boolean {
+async function copy(text: string): Promise<boolean> {
+  if (isSecureContext)
+    return navigator.clipboard.writeText(text).then(
+      () => true,
+      () => false,
+    );
   const fill = (event: ClipboardEvent) => {
     event.clipboardData?.setData("text/plain", text);
     event.preventDefault();
@@ -26,7 +31,7 @@ export function Copy({ text }: { text: string }) {
       class="copy"
       aria-label={label}
       title={label}
-      onClick={() => setCopied(copy(text) ? text : undefined)}
+      onClick={async () => setCopied((await copy(text)) ? text : undefined)}
       onBlur={() => setCopied(undefined)}
     >
       <svg class="mark" viewBox="0 0 12 12" aria-hidden="true">

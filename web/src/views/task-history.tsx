@@ -43,17 +43,27 @@ function attemptColumns(): Column<Attempt>[] {
   ];
 }
 
-/** Of several saves or refusals in a row only the last is shown, with their number. */
-function folded(steps: Step[]): { step: Step; times: number }[] {
-  const rows: { step: Step; times: number }[] = [];
+interface Row {
+  step: Step;
+  times: number;
+  /** How many late operations were refused after it. */
+  refused: number;
+}
+
+/** Of several saves in a row only the last is shown, with their number. Refusals are counted in the row before. */
+function folded(steps: Step[]): Row[] {
+  const rows: Row[] = [];
   for (const step of steps) {
-    const before = ROUTINE.includes(step.cause) && rows.at(-1)?.step.cause === step.cause ? rows.pop() : undefined;
-    rows.push({ step, times: (before?.times ?? 0) + 1 });
+    const last = rows.at(-1);
+    if (last && step.cause === "superseded") last.refused++;
+    else if (last?.step.cause === step.cause && ROUTINE.includes(step.cause))
+      Object.assign(last, { step, times: last.times + 1 });
+    else rows.push({ step, times: 1, refused: 0 });
   }
   return rows;
 }
 
-function WayStep({ step, times }: { step: Step; times: number }) {
+function WayStep({ step, times, refused }: Row) {
   const { status = "" } = step;
   return (
     <li>
@@ -68,6 +78,7 @@ function WayStep({ step, times }: { step: Step; times: number }) {
         {step.fromCheckpoint && ` (${words().task.fromCheckpoint})`}
         {times > 1 && ` (${number(times)} ×)`}
         {step.uncertain && ` (${words().task.uncertain})`}
+        {refused > 0 && <span class="muted">{` · ${causeText("superseded")} (${number(refused)} ×)`}</span>}
         {step.reason && (
           <p class="muted">
             <bdi>{step.reason}</bdi>

@@ -111,7 +111,7 @@ export const en = {
     day: "Last day",
     created: "Created",
     done: "Done",
-    failed: "Failed",
+    failed: "Failed or timed out",
     flow: (unit: string) => `Tasks and failed attempts ${unit}`,
     level: "Unfinished tasks",
     none: "There are charts only for the 100 queues that were most active since the center started.",
