@@ -39,6 +39,7 @@ Result<std::string> Admin::task_payload(TaskId id, Duration timeout) {
   return wait_for<std::string>([&](auto done) { task_payload(id, timeout, std::move(done)); });
 }
 
+// NOLINTNEXTLINE(performance-unnecessary-value-param): the overrides keep them
 void Admin::task_payload_start(TaskId, std::uint32_t, Duration, Callback<std::string> done) {
   done(Status(ErrorCode::kUnsupportedVersion, "this Admin cannot read the start of a payload"));
 }
@@ -183,6 +184,7 @@ void Admin::task_log(LogRequest, Duration, Callback<LogPage> done) {
   done(Status(ErrorCode::kUnsupportedVersion, "this Admin cannot read logs"));
 }
 
+// NOLINTNEXTLINE(performance-unnecessary-value-param): the overrides keep them
 void Admin::show_past(std::string, PastSpan, Duration, Callback<Past> done) {
   done(Status(ErrorCode::kUnsupportedVersion, "this Admin cannot show the past"));
 }

@@ -70,7 +70,8 @@ Status Cluster::check_center() const {
 void Cluster::produce(NewTask task, client::ProduceCallback done) {
   if (!task.options.key.empty() && !task.options.retry_of)
     done = comparing_titles(admin(), task.options, std::move(done));
-  (task.needs_center() ? ledger_producers : plain_producers)
+  const bool needs_center = task.needs_center();
+  (needs_center ? ledger_producers : plain_producers)
       ->produce(std::move(task.queue), std::move(task.payload), std::move(task.options),
                 std::move(done));
 }
