@@ -222,6 +222,8 @@ suite("the operator's page", () => {
     for (const [name, wrong] of [
       ["Lease", "90s"],
       ["Lease", "1.000"],
+      ["Lease", "0.0001"],
+      ["Size of their payloads", "2,5"],
       ["Kept at most", "10k"],
       ["Kept at most", "2,5"],
     ] as const) {

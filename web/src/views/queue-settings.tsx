@@ -92,9 +92,9 @@ function unitsOf(measure: Measure): [label: string, worth: number][] {
 }
 
 // An input of type number would drop what it does not like, and make 25 of "2,5". "1.000" means one to some, and a
-// thousand to others.
+// thousand to others. More decimals could round to 0, which is no limit.
 const WHOLE = String.raw`\s*\d+\s*`;
-const DECIMAL = String.raw`\s*(?![1-9]\d{0,2}[.,]\d{3}\s*$)(\d*[.,])?\d+\s*`;
+const DECIMAL = String.raw`\s*(?![1-9]\d{0,2}[.,]\d{3}\s*$)(\d*[.,]\d{1,3}|\d+)\s*`;
 
 /** A choice has no `worth`. */
 interface Edit {
@@ -142,7 +142,7 @@ function Field({ setting, edit, onEdit }: { setting: Setting; edit: Edit; onEdit
       </div>
     );
   const units = unitsOf(kind);
-  const isWhole = kind === "count" || kind === "percent";
+  const isWhole = kind === "count" || kind === "percent" || (kind === "size" && edit.worth === 1);
   return (
     <div class="setting">
       {label}
