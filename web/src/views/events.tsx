@@ -10,7 +10,7 @@ import { Mark, StateCounts } from "../parts/state";
 import { FilterForm, Pages, Placeholder } from "../parts/table";
 import { Clock, Foreign, QueueLink, TaskLink, Trouble } from "../parts/text";
 import { toView } from "../route";
-import { causeText, words } from "../words";
+import { causeText, typeNamed, words } from "../words";
 import { number } from "../words/format";
 
 // Checked here, since a browser does not tell why a stream was refused.
@@ -212,7 +212,7 @@ export function EventsView({ queue, type, task, cursor }: EventsProps) {
   const { events, labels, queues, tasks, views } = words();
   const [paused, setPaused] = useState<{ shown?: Journal; since: number }>();
   const wrong = (queue && !QUEUE_NAME.test(queue)) || (task && !isTaskId(task));
-  const filter = { queue, type, task };
+  const filter = { queue, type: type && typeNamed(type), task };
 
   useLayoutEffect(() => {
     if (!wrong) streamFilter.value = filter;

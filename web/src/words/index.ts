@@ -26,9 +26,11 @@ export function typeText(type: string): string {
   return known[type.toUpperCase()] ?? type;
 }
 
-/** The type that is shown by this name, or else the text itself. */
+/** The type that is shown by this name in any language, or else the text itself. In lower case it is the user's own. */
 export const typeNamed = (text: string) =>
-  Object.entries(words().form.types).find(([, name]) => name === text)?.[0] ?? text;
+  Object.values(DICTIONARIES)
+    .flatMap(({ form }) => Object.entries(form.types))
+    .find(([, name]) => name === text)?.[0] ?? text;
 
 export function errorText(error: unknown): string {
   if (!(error instanceof Refusal)) return words().frame.noAnswer;
