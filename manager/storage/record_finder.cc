@@ -133,6 +133,7 @@ Result<std::shared_ptr<const TaskBatch>> RecordFinder::find_batch(const ReadPlac
   };
   const Status read = reader_.scan_raw(place.start, place.last, look);
   if (auto found = find_nearby()) return found;
+  if (read.code() == ErrorCode::kUnavailable) return read;  // It may have skipped the batch.
   if (damaged) {
     std::shared_ptr<const TaskBatch> rest = TaskBatch::salvage(shard_, std::move(*damaged));
     if (rest->has(place.offset)) return rest;

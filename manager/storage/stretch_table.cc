@@ -22,8 +22,7 @@ Result<StretchTable> StretchTable::load(const KvStore& store, ShardId shard) {
       outcome = record.status();
     } else if (record.value().first != first || first != table.end_lsn() ||
                record.value().from != table.end_offset()) {
-      outcome =
-          Status(ErrorCode::kDataLoss, "a stretch record before " + name.substr(4) + " is missing");
+      outcome = Status(ErrorCode::kDataLoss, "a stretch record before " + name + " is missing");
     } else {
       table.add(std::move(record).value());
     }
@@ -31,6 +30,7 @@ Result<StretchTable> StretchTable::load(const KvStore& store, ShardId shard) {
   };
   const Status read = store.scan(stretch_key(shard, Lsn(0)),
                                  stretch_key(ShardId(shard.value() + 1), Lsn(0)), add_one);
+  if (read.code() == ErrorCode::kUnavailable) return read;  // It explains a gap.
   BATON_RETURN_IF_ERROR(outcome);
   BATON_RETURN_IF_ERROR(read);
   return table;

@@ -66,8 +66,8 @@ class KvStore {
   [[nodiscard]] Result<std::string> get(std::string_view key) const;
 
   // Calls visit(key, value) for each key in [from, to), in order, until it returns false. Returns
-  // data_loss if a block was unreadable, in which case keys may have been skipped. Avoid starting
-  // before a deleted range, because each deleted key costs time.
+  // data_loss if a block is damaged and unavailable if a read failed. In both cases keys may have
+  // been skipped. Avoid starting before a deleted range, because each deleted key costs time.
   using Visit = std::function<bool(std::string_view key, std::string_view value)>;
   Status scan(std::string_view from, std::string_view to, const Visit& visit) const;
 

@@ -92,7 +92,8 @@ Status BatchReader::scan(Lsn from, Lsn last, std::optional<std::uint32_t> chain,
     expected = lsn.next();
     return outcome.ok();
   };
-  const Status read = scan_raw(from, last, visit_one);
+  Status read = scan_raw(from, last, visit_one);
+  if (read.code() == ErrorCode::kUnavailable) return read;  // It explains a gap.
   BATON_RETURN_IF_ERROR(outcome);
   BATON_RETURN_IF_ERROR(read);
   if (last.value() != kToEnd && expected <= last) return lost(log_, expected, "is missing");
