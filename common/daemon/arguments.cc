@@ -1,5 +1,6 @@
 #include "common/daemon/arguments.h"
 
+#include <algorithm>
 #include <cstdlib>
 #include <string_view>
 #include <utility>
@@ -61,6 +62,20 @@ bool names_path(const CLI::Option& option) {
   return !option.get_positional() && (type.starts_with("FILE") || type.starts_with("DIR"));
 }
 
+bool takes_whole_number(const CLI::Option& option) {
+  const std::string name = option.get_type_name();
+  const std::string type = name.substr(0, name.find(':'));
+  return type == "INT" || type == "UINT" || type == "N";
+}
+
+// CLI11 would read 010 as eight, and refuse 08.
+void drop_leading_zeros(std::string& number) {
+  const std::size_t first = number.starts_with('-') || number.starts_with('+') ? 1 : 0;
+  if (number.size() == first || number.find_first_not_of("0123456789", first) != std::string::npos)
+    return;
+  number.erase(first, std::min(number.find_first_not_of('0', first), number.size() - 1) - first);
+}
+
 std::string home() {
   const char* variable = std::getenv("HOME");
   if (variable != nullptr && *variable != '\0') return variable;
@@ -112,6 +127,7 @@ std::string take_value(const CLI::App& app, CLI::Option& option, std::string& va
   if (value.empty() && !left_to_option && !has_validator(option, kMayBeEmpty)) {
     return "the value must not be empty";
   }
+  if (takes_whole_number(option)) drop_leading_zeros(value);
   return names_path(option) ? expand_home(value) : "";
 }
 

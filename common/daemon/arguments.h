@@ -2,7 +2,8 @@
 //
 // Plain CLI11 takes the next word as the value of `--flag=`, and reads `[x]` as a list. Here an
 // empty value stays empty and is rejected unless the option allows it. Another flag in place of a
-// value (`--data $UNSET --insecure`) is rejected too. A leading `~/` in a path is expanded.
+// value (`--data $UNSET --insecure`) is rejected too. A leading `~/` in a path is expanded, and a
+// number with leading zeros is decimal.
 #pragma once
 
 #include <string>

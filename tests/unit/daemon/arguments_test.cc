@@ -124,3 +124,12 @@ TEST_CASE("a leading ~ in a file or folder is expanded") {
 TEST_CASE("unexpected arguments are reported as typed") {
   CHECK(tells(Stall().parse({"sell", "--colour=[red]"}), "--colour=[red]"));
 }
+
+TEST_CASE("a number with leading zeros is decimal, and text keeps its zeros") {
+  for (const auto& [typed, count] : {std::pair{"010", 10}, {"08", 8}, {"-010", -10}, {"000", 0}}) {
+    Stall shop;
+    CHECK(shop.parse({"sell", "--count", typed, "--price", typed}).empty());
+    CHECK(shop.count == count);
+    CHECK(shop.price == typed);
+  }
+}
