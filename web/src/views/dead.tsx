@@ -15,7 +15,7 @@ function groupColumns(): Column<DeadGroup>[] {
   return [
     {
       head: views.tasks,
-      look: "w-s right",
+      look: "w-s right slim",
       cell: (group) => (
         <a data-state="dead" href={tasksOf(group)}>
           <strong>{number(group.count)}</strong>
@@ -24,14 +24,17 @@ function groupColumns(): Column<DeadGroup>[] {
     },
     {
       head: labels.reason,
-      cell: ({ reason, varies }) => (
+      cell: ({ reason, varies, queue }) => (
         <>
           {reason ? <bdi>{reason}</bdi> : <span class="muted">{dead.noReason}</span>}
           {varies && <span class="muted"> ({dead.varies})</span>}
+          <p class="narrow">
+            <QueueLink name={queue} />
+          </p>
         </>
       ),
     },
-    { head: labels.queue, look: "w-m", cell: (group) => <QueueLink name={group.queue} /> },
+    { head: labels.queue, look: "w-m wide", cell: (group) => <QueueLink name={group.queue} /> },
     { head: dead.example, look: "w-id wide", cell: (group) => <TaskLink id={group.example} /> },
     {
       head: <span class="spoken">{labels.actions}</span>,

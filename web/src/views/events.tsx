@@ -67,7 +67,7 @@ const Status = ({ news: { state, status } }: { news: TaskEvent }) =>
 function Happened({ news, routine }: { news: TaskEvent; routine: Row["routine"] }) {
   const told = ROUTINE.includes(news.cause) ? [] : [causeText(news.cause, news.reason)];
   const counts = Object.entries(routine).map(
-    ([cause, times]) => causeText(cause) + (times > 1 ? ` (${number(times)} ×)` : ""),
+    ([cause, times]) => causeText(cause) + (times > 1 ? ` (${number(times)}\u00a0×)` : ""),
   );
   const detail = news.reason ?? (news.cause === "created" ? news.taskName : undefined);
   return (

@@ -75,7 +75,11 @@ function queueColumns(): Column<Queue>[] {
     countOf("held", "widest"),
     countOf("dead", "slim"),
     countOf("done", "wide"),
-    { head: labels.oldest, look: "w-m right", cell: (queue) => (queue.ready ? duration(queue.oldestReadyAge) : "–") },
+    {
+      head: labels.oldest,
+      look: "w-m right wide",
+      cell: (queue) => (queue.ready ? duration(queue.oldestReadyAge) : "–"),
+    },
     {
       head: <span class="spoken">{labels.actions}</span>,
       look: "w-button right wide",

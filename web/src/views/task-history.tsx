@@ -76,9 +76,9 @@ function WayStep({ step, times, refused }: Row) {
           </>
         )}
         {step.fromCheckpoint && ` (${words().task.fromCheckpoint})`}
-        {times > 1 && ` (${number(times)} ×)`}
+        {times > 1 && ` (${number(times)}\u00a0×)`}
         {step.uncertain && ` (${words().task.uncertain})`}
-        {refused > 0 && <span class="muted">{` · ${causeText("superseded")} (${number(refused)} ×)`}</span>}
+        {refused > 0 && <span class="muted">{` · ${causeText("superseded")} (${number(refused)}\u00a0×)`}</span>}
         {step.reason && (
           <p class="muted">
             <bdi>{step.reason}</bdi>
