@@ -129,6 +129,13 @@ class DurableEnv::Latch {
     return damage_seen_;
   }
 
+  template <class Outcome>
+  Outcome note_read(Outcome outcome) {
+    if (!outcome.ok()) ++failed_reads_;
+    return outcome;
+  }
+  [[nodiscard]] std::uint64_t failed_reads() const { return failed_reads_; }
+
   void add_listener(std::function<void(const Status&)> listener) {
     {
       const std::lock_guard lock(mutex_);
@@ -158,6 +165,7 @@ class DurableEnv::Latch {
   std::string damage_seen_;
   std::vector<std::function<void(const Status&)>> listeners_;
   std::atomic<bool> failed_ = false;
+  std::atomic<std::uint64_t> failed_reads_ = 0;
 };
 
 class DurableEnv::File final : public leveldb::WritableFile {
@@ -195,12 +203,27 @@ class DurableEnv::WholeFile final : public leveldb::SequentialFile {
       : base_(std::move(base)), latch_(std::move(latch)) {}
 
   leveldb::Status Read(std::size_t size, leveldb::Slice* result, char* scratch) override {
-    return latch_->note(base_->Read(size, result, scratch));
+    return latch_->note(latch_->note_read(base_->Read(size, result, scratch)));
   }
   leveldb::Status Skip(std::uint64_t size) override { return latch_->note(base_->Skip(size)); }
 
  private:
   std::unique_ptr<leveldb::SequentialFile> base_;
+  std::shared_ptr<Latch> latch_;
+};
+
+class DurableEnv::FileParts final : public leveldb::RandomAccessFile {
+ public:
+  FileParts(std::unique_ptr<leveldb::RandomAccessFile> base, std::shared_ptr<Latch> latch)
+      : base_(std::move(base)), latch_(std::move(latch)) {}
+
+  leveldb::Status Read(std::uint64_t offset, std::size_t size, leveldb::Slice* result,
+                       char* scratch) const override {
+    return latch_->note_read(base_->Read(offset, size, result, scratch));
+  }
+
+ private:
+  std::unique_ptr<leveldb::RandomAccessFile> base_;
   std::shared_ptr<Latch> latch_;
 };
 
@@ -219,7 +242,7 @@ class DurableEnv::Blocks final : public BlockFile {
     return guarded([&] { return base_->truncate(bytes); });
   }
   Result<std::size_t> read_at(std::uint64_t offset, std::span<char> into) const override {
-    return base_->read_at(offset, into);
+    return latch_->note_read(base_->read_at(offset, into));
   }
   Result<std::uint64_t> size() const override { return base_->size(); }
 
@@ -253,6 +276,8 @@ void DurableEnv::stop(const Status& why) {
 }
 
 std::string DurableEnv::damage_seen() const { return latch_->damage_seen(); }
+
+std::uint64_t DurableEnv::failed_reads() const { return latch_->failed_reads(); }
 
 std::uint64_t DurableEnv::free_bytes(const std::string& directory) const {
   if (extras_ != nullptr) return extras_->free_bytes(directory);
@@ -289,19 +314,26 @@ Result<BlockFilePtr> DurableEnv::begin_preparing(const std::string& name, BlockM
   return open_blocks(name, mode, /*preparing=*/true);
 }
 
+// A missing file is no failed read.
+template <class Outcome>
+Outcome DurableEnv::note_opening(const std::string& name, Outcome outcome) {
+  return outcome.ok() || !FileExists(name) ? outcome : latch_->note_read(outcome);
+}
+
 Result<BlockFilePtr> DurableEnv::open_blocks(const std::string& name, BlockMode mode,
                                              bool preparing) {
   const bool creates = mode == BlockMode::kCreate;
   if (creates) BATON_RETURN_IF_ERROR(from_leveldb(latch_->check()));
   Result<BlockFilePtr> file = extras_ != nullptr ? extras_->open_block_file(name, mode)
                                                  : open_block_file_of_system(name, mode);
-  if (!file.ok()) return creates ? latch_->note(file.status(), preparing) : file.status();
+  if (!file.ok())
+    return creates ? latch_->note(file.status(), preparing) : note_opening(name, file.status());
   return BlockFilePtr(std::make_unique<Blocks>(std::move(file).value(), latch_, preparing));
 }
 
 leveldb::Status DurableEnv::NewSequentialFile(const std::string& name,
                                               leveldb::SequentialFile** result) {
-  const leveldb::Status opened = target()->NewSequentialFile(name, result);
+  const leveldb::Status opened = note_opening(name, target()->NewSequentialFile(name, result));
   if (opened.IsNotFound()) return opened;
   if (!opened.ok()) return latch_->note(opened);
   std::unique_ptr<leveldb::SequentialFile> file(*result);
@@ -337,13 +369,15 @@ leveldb::Status DurableEnv::NewRandomAccessFile(const std::string& name,
                                                 leveldb::RandomAccessFile** result) {
   *result = nullptr;
   std::unique_ptr<leveldb::RandomAccessFile> file;
-  if (leveldb::Status opened = open_for_reading(name, file); !opened.ok()) return opened;
+  if (leveldb::Status opened = note_opening(name, open_for_reading(name, file)); !opened.ok())
+    return opened;
+  file = std::make_unique<FileParts>(std::move(file), latch_);
   if (!is_table_name(name)) {
     *result = file.release();  // LevelDB's interface: the caller owns it
     return leveldb::Status::OK();
   }
   std::uint64_t bytes = 0;
-  if (leveldb::Status sized = target()->GetFileSize(name, &bytes); !sized.ok()) return sized;
+  if (leveldb::Status sized = GetFileSize(name, &bytes); !sized.ok()) return sized;
   return open_table_file(
       name, bytes, std::move(file),
       [latch = latch_](const std::string& where) { latch->note_damage(where); }, result);
@@ -363,6 +397,15 @@ leveldb::Status DurableEnv::open_for_reading(const std::string& name,
   if (fd < 0) return leveldb::Status::IOError(name, std::strerror(errno));
   file = std::make_unique<PreadFile>(name, fd);
   return leveldb::Status::OK();
+}
+
+leveldb::Status DurableEnv::GetChildren(const std::string& directory,
+                                        std::vector<std::string>* names) {
+  return note_opening(directory, target()->GetChildren(directory, names));
+}
+
+leveldb::Status DurableEnv::GetFileSize(const std::string& name, std::uint64_t* bytes) {
+  return note_opening(name, target()->GetFileSize(name, bytes));
 }
 
 leveldb::Status DurableEnv::RemoveFile(const std::string& name) {

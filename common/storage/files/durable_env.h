@@ -19,6 +19,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include <leveldb/env.h>
 
@@ -57,6 +58,8 @@ class DurableEnv final : public leveldb::EnvWrapper {
 
   // Returns the location of the last damaged table block that was read, or an empty string.
   [[nodiscard]] std::string damage_seen() const;
+  // Counts failed reads, opens and listings. What looks like damage after one may be none.
+  [[nodiscard]] std::uint64_t failed_reads() const;
 
   // Returns the space available to an unprivileged process in `directory`, or 0 if unknown.
   [[nodiscard]] std::uint64_t free_bytes(const std::string& directory) const;
@@ -82,6 +85,9 @@ class DurableEnv final : public leveldb::EnvWrapper {
                                     leveldb::WritableFile** result) override;
   leveldb::Status NewRandomAccessFile(const std::string& name,
                                       leveldb::RandomAccessFile** result) override;
+  leveldb::Status GetChildren(const std::string& directory,
+                              std::vector<std::string>* names) override;
+  leveldb::Status GetFileSize(const std::string& name, std::uint64_t* bytes) override;
   leveldb::Status RemoveFile(const std::string& name) override;
   leveldb::Status RenameFile(const std::string& from, const std::string& to) override;
   leveldb::Status CreateDir(const std::string& name) override;
@@ -90,8 +96,11 @@ class DurableEnv final : public leveldb::EnvWrapper {
   class Latch;
   class File;
   class WholeFile;
+  class FileParts;
   class Blocks;
 
+  template <class Outcome>
+  Outcome note_opening(const std::string& name, Outcome outcome);
   Result<BlockFilePtr> open_blocks(const std::string& name, BlockMode mode, bool preparing);
   leveldb::Status wrap(leveldb::Status created, const std::string& name,
                        leveldb::WritableFile** result);

@@ -183,13 +183,18 @@ Result<std::string> KvStore::get(std::string_view key) const {
 }
 
 Status KvStore::scan(std::string_view from, std::string_view to, const Visit& visit) const {
+  const std::uint64_t failed_reads = env_.failed_reads();
   const std::unique_ptr<leveldb::Iterator> at(db_->NewIterator(checked_read(false)));
   for (at->Seek(slice(from)); at->Valid() && view(at->key()) < to; at->Next()) {
     if (!visit(view(at->key()), view(at->value()))) break;
   }
   // Check even if `visit` stopped early. LevelDB skips unreadable blocks, so keys may be missing.
-  if (!at->status().ok()) return read_error(at->status(), directory_, env_);
-  return {};
+  if (at->status().ok()) return {};
+  Status error = read_error(at->status(), directory_, env_);
+  // LevelDB keeps only its first error.
+  if (error.code() == ErrorCode::kDataLoss && env_.failed_reads() != failed_reads)
+    return {ErrorCode::kUnavailable, "the disk failed a read, and " + error.message()};
+  return error;
 }
 
 }  // namespace baton

@@ -22,12 +22,15 @@ void check_never_lost(sim::SimEnv& disk, const std::function<Status()>& read) {
   static_cast<void>(read());
   const std::uint64_t reads = disk.reads() - before;
   REQUIRE(reads > 2);
+  int refused = 0;
   for (std::uint64_t failing = 1; failing <= reads; ++failing) {
     disk.fail_read_at(disk.reads() + failing);
     const Status status = read();
     INFO("read " << failing << ": " << status.to_string());
     CHECK((status.ok() || status.code() == ErrorCode::kUnavailable));
+    refused += status.ok() ? 0 : 1;
   }
+  CHECK(refused > 0);
 }
 
 TEST_CASE("a failed read among the batches of a log is no missing batch") {
@@ -40,6 +43,26 @@ TEST_CASE("a failed read among the batches of a log is no missing batch") {
   check_never_lost(rig.env(), [&] {
     return rig.log->reader().scan(Lsn(1), Lsn(8), {}, [](const StoredBatch&) { return Status(); });
   });
+}
+
+TEST_CASE("a damaged block does not hide a failed read of the same scan") {
+  testing::LogRig rig;
+  rig.open_log();
+  rig.add_batches({std::string(20'000, 'a'), std::string(20'000, 'b'), std::string(20'000, 'c')});
+  rig.end(false);
+  rig.open_log();
+  for (const auto& [path, file] : rig.env().disk().files()) {
+    if (path.ends_with(".ldb")) file->data[file->data.find("aaaa") + 100] ^= 1;
+  }
+  const auto scan = [&] {
+    return rig.log->reader().scan_raw(Lsn(1), Lsn(3), [](Lsn, std::string_view) { return true; });
+  };
+  const std::uint64_t before = rig.env().reads();
+  REQUIRE(scan().code() == ErrorCode::kDataLoss);
+  const std::uint64_t reads = rig.env().reads() - before;
+
+  rig.env().fail_read_at(rig.env().reads() + reads);
+  CHECK(scan().code() == ErrorCode::kUnavailable);
 }
 
 TEST_CASE("a failed read among the stretch records is no missing record") {
