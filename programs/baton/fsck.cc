@@ -234,8 +234,9 @@ void examine_center(const ExaminedDir& dir, Report& report, const OnFinding& tel
 int fsck(const CommonOptions& common, const std::string& path) {
   Output output(stdout);
   Report report(output, common.format);
-  const OnFinding tell = [&](const Finding& finding) { report.say(finding); };
   DurableEnv env(*leveldb::Env::Default());
+  const OnFinding tell =
+      minding_failed_reads(env, [&](const Finding& finding) { report.say(finding); });
   auto opened = ExaminedDir::open(env, path, tell);
   if (!opened.ok()) {
     print_error(opened.status().to_string());

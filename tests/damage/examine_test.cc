@@ -17,6 +17,7 @@ namespace {
 struct Said {
   std::vector<Finding> findings;
   std::vector<manager::ShardReport> shards;
+  std::uint64_t reads = 0;
 
   [[nodiscard]] const Finding* hit(std::uint32_t shard, std::uint64_t offset) const {
     const auto found = std::find_if(findings.begin(), findings.end(), [&](const Finding& finding) {
@@ -26,17 +27,22 @@ struct Said {
   }
 };
 
-Said examine(const sim::SimDisk& disk) {
+// `failing_read` counts from 1. The identity is read by then.
+Said examine(const sim::SimDisk& disk, std::uint64_t failing_read = 0) {
   sim::SimEnv env;
   env.disk() = disk.copy();
   Said said;
-  const OnFinding tell = [&](const Finding& finding) { said.findings.push_back(finding); };
-  const OnProgress progress = [](std::uint64_t) {};
   DurableEnv files(env);
+  const OnFinding tell = minding_failed_reads(
+      files, [&](const Finding& finding) { said.findings.push_back(finding); });
+  const OnProgress progress = [](std::uint64_t) {};
   const auto dir = ExaminedDir::open(files, "/data", tell);
   REQUIRE(dir.ok());
+  const std::uint64_t before = env.reads();
+  if (failing_read > 0) env.fail_read_at(before + failing_read);
   dir.value()->examine_store(tell, progress);
   said.shards = manager::examine_shards(*dir.value(), tell, progress);
+  said.reads = env.reads() - before;
   return said;
 }
 
@@ -52,6 +58,21 @@ std::pair<std::string, std::size_t> place_of(const sim::SimDisk& disk, const std
   }
   FAIL("no file has '" << text << "'");
   return {};
+}
+
+TEST_CASE("a failed read in a clean directory sends nobody to a backup at once") {
+  ManagerSubject subject(GENERATE(Batches::kInSegments, Batches::kInLevelDb));
+  const std::uint64_t reads = examine(subject.disk().disk).reads;
+
+  std::size_t findings = 0;
+  for (std::uint64_t read = 1; read <= reads; read += 1 + reads / 40) {
+    for (const Finding& finding : examine(subject.disk().disk, read).findings) {
+      INFO("read " << read << ": " << finding.what);
+      CHECK_THAT(finding.advice, Catch::StartsWith("a read has failed"));
+      ++findings;
+    }
+  }
+  CHECK(findings > 0);
 }
 
 TEST_CASE("a clean directory tells how far it was acknowledged") {

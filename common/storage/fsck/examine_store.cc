@@ -49,6 +49,8 @@ class TableWalk {
   void run(const OnEntry& on_entry, const OnDamage& on_damage, const OnProgress& progress) {
     if (const Status opened = open(); !opened.ok()) return on_damage({}, opened.message());
     const Result<std::string> index = read(index_);
+    if (index.status().code() == ErrorCode::kUnavailable)
+      return on_damage(index_.offset, "the index cannot be read: " + index.status().message());
     if (!index.ok() || !block_is_whole(index.value()))
       return on_damage(index_.offset, "the index is damaged");
     const Status walked = read_block(index.value(), [&](std::string_view, std::string_view value) {

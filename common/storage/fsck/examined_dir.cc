@@ -19,7 +19,7 @@ bool has(const std::vector<std::string>& names, const char* name) {
   return std::find(names.begin(), names.end(), name) != names.end();
 }
 
-std::uint64_t bytes_below(DurableEnv& env, const std::string& path, int depth) {
+std::uint64_t bytes_below(leveldb::Env& env, const std::string& path, int depth) {
   std::vector<std::string> names;
   if (depth == 0 || !env.GetChildren(path, &names).ok()) return 0;
   std::uint64_t bytes = 0;
@@ -102,7 +102,8 @@ Status ExaminedDir::read_identity(const std::vector<std::string>& names, const O
   return {};
 }
 
-std::uint64_t ExaminedDir::bytes() const { return bytes_below(env_, path_, 3); }
+// It tries to list files too, which must not count as failed reads.
+std::uint64_t ExaminedDir::bytes() const { return bytes_below(*env_.target(), path_, 3); }
 
 void ExaminedDir::examine_store(const OnFinding& tell, const OnProgress& progress) {
   tell_of_dropped(tell);
@@ -164,6 +165,18 @@ void ExaminedDir::check_owner(const OnFinding& tell) const {
                      : "has an unreadable owner record: " + found.status().message();
   finding.advice = advice_for_refused();
   tell(finding);
+}
+
+OnFinding minding_failed_reads(const DurableEnv& env, OnFinding tell) {
+  return [&env, tell = std::move(tell)](Finding finding) {
+    if (env.failed_reads() > 0 && finding.kind == Finding::Kind::kDamage) {
+      finding.advice =
+          "a read has failed, so the data may be whole: remove the cause, and run fsck "
+          "again before you change anything. If it finds the same: " +
+          finding.advice;
+    }
+    tell(finding);
+  };
 }
 
 }  // namespace baton

@@ -61,4 +61,7 @@ class ExaminedDir {
   const std::map<std::uint32_t, StoredBatch> nothing_;
 };
 
+// Returns `tell`, except that findings after a failed read of `env` first advise a second look.
+OnFinding minding_failed_reads(const DurableEnv& env, OnFinding tell);
+
 }  // namespace baton
