@@ -146,6 +146,27 @@ suite("the operator's page", () => {
     await cluster.call("POST", "/queues/forgotten/purge", {});
   });
 
+  test("what is folded opens, and a delayed task says when it will be ready", async (page) => {
+    const queues = ["fold-1", "fold-2", "fold-3", "fold-4"];
+    for (const queue of queues) {
+      await cluster.create(queue);
+      await cluster.call("POST", `/queues/${queue}/pause`, {});
+    }
+    await cluster.create("fold-1", 1, { delay: "300d" });
+    await open(page, "overview");
+    await needs(page)
+      .getByRole("button", { name: /^And \d+ more/ })
+      .click();
+    for (const queue of queues) await sees(needs(page), queue);
+
+    await open(page, "tasks?q=queue:fold-1");
+    await sees(page.locator("tbody"), /299 d|300 d/);
+    for (const queue of queues) {
+      await cluster.call("POST", `/queues/${queue}/purge`, {});
+      await cluster.call("POST", `/queues/${queue}/resume`, {});
+    }
+  });
+
   test("ages are right in a browser whose clock is wrong", async (page) => {
     const [id] = await cluster.create("clocked", 1, { delay: "1h" });
     await page.clock.setSystemTime(Date.now() + 3_600_000);

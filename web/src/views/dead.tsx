@@ -15,7 +15,7 @@ function groupColumns(): Column<DeadGroup>[] {
   return [
     {
       head: views.tasks,
-      look: "w-s right slim",
+      look: "w-s right",
       cell: (group) => (
         <a data-state="dead" href={tasksOf(group)}>
           <strong>{number(group.count)}</strong>

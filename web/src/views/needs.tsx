@@ -1,5 +1,6 @@
 // What is in the way of the work, in the order of harm. Each item says what still works and what to do.
 import type { ComponentChildren } from "preact";
+import { useState } from "preact/hooks";
 import { Refusal } from "../api/rest";
 import { type DeadGroup, isAgent, type Manager, type Queue, type State, type Worker } from "../api/types";
 import { term } from "../filter";
@@ -222,17 +223,24 @@ interface NeedsProps {
 export function Needs({ queues, managers, workers, older }: NeedsProps) {
   const { needs } = words();
   const dead = useDeadGroups();
+  const [unfolded, unfold] = useState(false);
   if (center.value.error) return <Outage />;
   if (!queues || !managers || !workers || !(dead.data || dead.error)) return <List />;
   const kinds = needsByKind(queues, managers, workers, dead.data?.reasons ?? []);
   if (older)
     kinds.push([{ look: "delayed", text: needs.older, advice: needs.advice.older, address: toView("cluster") }]);
-  const shown = kinds.flatMap((kind) => kind.slice(0, SHOWN_OF_A_KIND));
+  const shown = kinds.flatMap((kind) => (unfolded ? kind : kind.slice(0, SHOWN_OF_A_KIND)));
   const more = kinds.flat().length - shown.length;
   return (
     <>
       <List needs={shown.length > 0 || dead.error ? shown : [{ look: "done", text: needs.nothing }]}>
-        {more > 0 && <li class="muted">{needs.more(more)}</li>}
+        {more > 0 && (
+          <li>
+            <button type="button" onClick={() => unfold(true)}>
+              {needs.more(more)}
+            </button>
+          </li>
+        )}
       </List>
       <Trouble error={dead.error} />
     </>

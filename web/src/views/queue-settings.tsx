@@ -93,7 +93,7 @@ function unitsOf(measure: Measure): [label: string, worth: number][] {
 
 // An input of type number would drop what it does not like, and make 25 of "2,5". "1.000" means one to some, and a
 // thousand to others. More decimals could round to 0, which is no limit.
-const WHOLE = String.raw`\s*\d+\s*`;
+const WHOLE = String.raw`\s*\d{1,15}\s*`;
 const DECIMAL = String.raw`\s*(?![1-9]\d{0,2}[.,]\d{3}\s*$)(\d*[.,]\d{1,3}|\d+)\s*`;
 
 /** A choice has no `worth`. */

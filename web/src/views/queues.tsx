@@ -25,6 +25,9 @@ function QueueName({ queue }: { queue: Queue }) {
           <Mark state="held" /> {words().queues.paused}
         </span>
       )}
+      {(["claimed", "delayed"] as const).map(
+        (count) => queue[count] > 0 && <p class="narrow muted">{`${countName(count)} ${compact(queue[count])}`}</p>,
+      )}
       {isFailing(queue) && (
         <p class="muted">
           <Foreign text={queue.lastFailure?.reason} />

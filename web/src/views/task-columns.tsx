@@ -63,7 +63,11 @@ function linesByLook(): [look: string, ...lines: Line[]][] {
     ],
     ["w-xs right wide", [labels.priority, (task) => task.priority]],
     ["w-xs right widest", [labels.attempts, ({ attempts = 0 }) => attempts > 1 && number(attempts)]],
-    ["w-age right", [labels.age, (task) => <Age since={task.createdAt} />]],
+    [
+      "w-age right",
+      [labels.age, (task) => <Age since={task.createdAt} />],
+      [names.readyIn, ({ state, readyIn }) => state === "delayed" && readyIn !== undefined && duration(readyIn)],
+    ],
   ];
 }
 
