@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include <dirent.h>
 #include <fcntl.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
@@ -42,6 +43,23 @@ struct statvfs facts_of_system(const std::string& directory) {
 // How many more files this process may keep open for reading.
 std::atomic<std::int64_t> open_files_left = 500;
 std::atomic<std::int64_t> open_files_max = 500;
+
+// LevelDB's own listing takes an error for the end. It would then miss its log, and remove it unread.
+leveldb::Status list_directory(const std::string& directory, std::vector<std::string>& names) {
+  names.clear();
+  const std::unique_ptr<DIR, int (*)(DIR*)> stream(::opendir(directory.c_str()), ::closedir);
+  while (stream) {
+    errno = 0;
+    const dirent* entry = ::readdir(stream.get());
+    if (entry == nullptr) break;
+    names.emplace_back(entry->d_name);
+  }
+  const int error = errno;
+  if (error == 0) return leveldb::Status::OK();
+  names.clear();
+  return error == ENOENT ? leveldb::Status::NotFound(directory, std::strerror(error))
+                         : leveldb::Status::IOError(directory, std::strerror(error));
+}
 
 int open_to_read(const std::string& name) { return ::open(name.c_str(), O_RDONLY | O_CLOEXEC); }
 
@@ -401,7 +419,8 @@ leveldb::Status DurableEnv::open_for_reading(const std::string& name,
 
 leveldb::Status DurableEnv::GetChildren(const std::string& directory,
                                         std::vector<std::string>* names) {
-  return note_opening(directory, target()->GetChildren(directory, names));
+  return note_opening(directory, extras_ != nullptr ? target()->GetChildren(directory, names)
+                                                    : list_directory(directory, *names));
 }
 
 leveldb::Status DurableEnv::GetFileSize(const std::string& name, std::uint64_t* bytes) {

@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 """When its disk fails, a real daemon exits, names the file and the error, and loses nothing."""
 import functools
+import itertools
 import os
 import re
 import resource
@@ -12,7 +13,7 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 from cases import skip
-from trio import Trio, run_cases  # noqa: E402  (the path must be set first)
+from trio import BIN, Trio, run_cases  # noqa: E402  (the path must be set first)
 
 # A sanitizer's search for leaks does not work under a tracer.
 os.environ["ASAN_OPTIONS"] = ":".join(filter(None, [os.environ.get("ASAN_OPTIONS"), "detect_leaks=0"]))
@@ -153,8 +154,36 @@ def a_center_whose_write_is_cut_short_ends_and_has_lost_nothing():
     survives("center", lambda daemon: full_at(daemon, log_end(daemon) + 20), "File too large")
 
 
+def a_listing_that_fails_at_a_start_loses_nothing():
+    if why_no_strace():
+        skip(why_no_strace())
+    with Trio(managers=1) as trio:
+        ids, done = prepare(trio)
+        center = trio.center
+        center.kill()
+        trace, intact = center.folder / "trace", center.folder / "intact"
+        shutil.copytree(center.data, intact)
+        for call in itertools.count(1):
+            shutil.rmtree(center.data)
+            shutil.copytree(intact, center.data)
+            # The manager has that port, so a start that comes through ends all the same.
+            subprocess.run(["strace", "-o", trace, "-e", "trace=getdents64", "-P", center.data / "store",
+                            "-e", f"inject=getdents64:error=EIO:when={call}", center.command()[0],
+                            "--data", center.data, "--listen", trio.managers[0].address],
+                           capture_output=True, timeout=60, check=False)
+            if "INJECTED" not in trace.read_text():
+                break
+            found = subprocess.run([BIN / "baton", "fsck", "--data", center.data],
+                                   capture_output=True, text=True, timeout=60, check=False)
+            assert found.returncode == 0, f"after listing {call} failed: {found.stdout}"
+        assert call > 2
+        center.start()
+        check_nothing_lost(trio, ids, done, [], [])
+
+
 if __name__ == "__main__":
-    run_cases([a_manager_whose_write_is_cut_short_ends_and_has_lost_nothing,
+    run_cases([a_listing_that_fails_at_a_start_loses_nothing,
+               a_manager_whose_write_is_cut_short_ends_and_has_lost_nothing,
                a_center_whose_write_is_cut_short_ends_and_has_lost_nothing,
                a_manager_whose_sync_fails_ends_and_has_lost_nothing,
                a_manager_whose_overwrite_finds_no_room_ends_and_has_lost_nothing,
