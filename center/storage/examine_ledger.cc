@@ -238,7 +238,8 @@ class LedgerExamination {
       // A killed center can leave its open segment cut off at any point.
       found.kind = Finding::Kind::kNote;
       found.file = path;
-      found.what = info.status().code() == ErrorCode::kNotFound ? "is not finished" : "is damaged";
+      found.what = info.status().code() == ErrorCode::kNotFound ? "is not finished"
+                                                                : "is damaged or cannot be read";
       found.advice = "the next start rebuilds it from the log";
       tell_(found);
       return {};

@@ -32,6 +32,7 @@ class TableFile final : public leveldb::RandomAccessFile {
     on_damaged_(at_byte(path_, offset));
     const Status usable = check_damaged(offset, view(*result));
     if (usable.ok()) return read;
+    if (usable.code() == ErrorCode::kUnavailable) return leveldb::Status::IOError(usable.message());
     return leveldb::Status::Corruption(at_byte(path_, offset), "a block " + usable.message());
   }
 
@@ -73,7 +74,8 @@ class TableFile final : public leveldb::RandomAccessFile {
     }));
     std::string index;
     if (const leveldb::Status read = read_index(index); !read.ok())
-      return Status(ErrorCode::kDataLoss, read.ToString());
+      return Status(read.IsIOError() ? ErrorCode::kUnavailable : ErrorCode::kDataLoss,
+                    read.ToString());
     // An index key is >= the last key of its block and < the first key of the next block.
     std::string below;
     std::string above;
