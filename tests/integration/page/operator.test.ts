@@ -160,7 +160,7 @@ suite("the operator's page", () => {
     for (const queue of queues) await sees(needs(page), queue);
 
     await open(page, "tasks?q=queue:fold-1");
-    await sees(page.locator("tbody"), /299 d|300 d/);
+    await sees(page.locator("tbody"), /(299|300)\sd/);
     for (const queue of queues) {
       await cluster.call("POST", `/queues/${queue}/purge`, {});
       await cluster.call("POST", `/queues/${queue}/resume`, {});

@@ -1,7 +1,8 @@
 // The columns of a list of tasks. Some have two lines, and what no row fills gives way.
 import type { ComponentChildren } from "preact";
-import { useRef } from "preact/hooks";
+import { useMemo, useRef } from "preact/hooks";
 import type { Task } from "../api/types";
+import { secondsSince } from "../live/clock";
 import { Copy } from "../parts/copy";
 import { Progress, TaskLabel } from "../parts/state";
 import type { Column } from "../parts/table";
@@ -32,6 +33,12 @@ function Title({ task: { taskId, taskName, payloadStart } }: { task: Task }) {
       </span>
     </div>
   );
+}
+
+/** The list is read seldom, so this counts on in between. */
+function Countdown({ seconds }: { seconds: number }) {
+  const told = useMemo(Date.now, [seconds]);
+  return <span>{duration(Math.max(0, seconds - secondsSince(told))).replace(/(?<=\d) /g, "\u00a0")}</span>;
 }
 
 const took = (seconds: number) => (seconds < 1 ? `${Math.round(seconds * 1000)} ms` : duration(seconds));
@@ -66,7 +73,10 @@ function linesByLook(): [look: string, ...lines: Line[]][] {
     [
       "w-age right",
       [labels.age, (task) => <Age since={task.createdAt} />],
-      [names.readyIn, ({ state, readyIn }) => state === "delayed" && readyIn !== undefined && duration(readyIn)],
+      [
+        names.readyIn,
+        ({ state, readyIn }) => state === "delayed" && readyIn !== undefined && <Countdown seconds={readyIn} />,
+      ],
     ],
   ];
 }
