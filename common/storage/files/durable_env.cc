@@ -417,6 +417,14 @@ leveldb::Status DurableEnv::open_for_reading(const std::string& name,
   return leveldb::Status::OK();
 }
 
+bool DurableEnv::FileExists(const std::string& name) {
+  if (extras_ != nullptr) return target()->FileExists(name);
+  if (::access(name.c_str(), F_OK) == 0) return true;
+  const int error = errno;
+  return error != ENOENT && error != ENOTDIR && error != ENAMETOOLONG && error != ELOOP &&
+         error != EACCES;
+}
+
 leveldb::Status DurableEnv::GetChildren(const std::string& directory,
                                         std::vector<std::string>* names) {
   return note_opening(directory, extras_ != nullptr ? target()->GetChildren(directory, names)

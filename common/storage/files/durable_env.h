@@ -85,6 +85,8 @@ class DurableEnv final : public leveldb::EnvWrapper {
                                     leveldb::WritableFile** result) override;
   leveldb::Status NewRandomAccessFile(const std::string& name,
                                       leveldb::RandomAccessFile** result) override;
+  // Returns true if the disk fails to tell. Opening the file then names the error.
+  bool FileExists(const std::string& name) override;
   leveldb::Status GetChildren(const std::string& directory,
                               std::vector<std::string>* names) override;
   leveldb::Status GetFileSize(const std::string& name, std::uint64_t* bytes) override;

@@ -8,6 +8,7 @@ import resource
 import shutil
 import subprocess
 import sys
+import tempfile
 from contextlib import contextmanager
 from pathlib import Path
 
@@ -154,35 +155,43 @@ def a_center_whose_write_is_cut_short_ends_and_has_lost_nothing():
     survives("center", lambda daemon: full_at(daemon, log_end(daemon) + 20), "File too large")
 
 
-def a_listing_that_fails_at_a_start_loses_nothing():
+def run_failing(calls, when, paths, command):
+    """Runs a command in which these calls fail for these paths. Returns it, or None if none has failed."""
+    with tempfile.NamedTemporaryFile("r") as trace:
+        ran = subprocess.run(["strace", "-o", trace.name, "-e", f"trace={calls}", *(f"-P{path}" for path in paths),
+                              "-e", f"inject={calls}:error=EIO:when={when}", *command],
+                             capture_output=True, text=True, timeout=60, check=False)
+        return ran if "INJECTED" in trace.read() else None
+
+
+def a_look_into_the_directory_that_fails_at_a_start_loses_nothing():
     if why_no_strace():
         skip(why_no_strace())
     with Trio(managers=1) as trio:
         ids, done = prepare(trio)
         center = trio.center
         center.kill()
-        trace, intact = center.folder / "trace", center.folder / "intact"
+        intact = center.folder / "intact"
         shutil.copytree(center.data, intact)
-        for call in itertools.count(1):
-            shutil.rmtree(center.data)
-            shutil.copytree(intact, center.data)
-            # The manager has that port, so a start that comes through ends all the same.
-            subprocess.run(["strace", "-o", trace, "-e", "trace=getdents64", "-P", center.data / "store",
-                            "-e", f"inject=getdents64:error=EIO:when={call}", center.command()[0],
-                            "--data", center.data, "--listen", trio.managers[0].address],
-                           capture_output=True, timeout=60, check=False)
-            if "INJECTED" not in trace.read_text():
-                break
-            found = subprocess.run([BIN / "baton", "fsck", "--data", center.data],
-                                   capture_output=True, text=True, timeout=60, check=False)
-            assert found.returncode == 0, f"after listing {call} failed: {found.stdout}"
-        assert call > 2
+        # The manager has that port, so a start that comes through ends all the same.
+        start = [center.command()[0], "--data", center.data, "--listen", trio.managers[0].address]
+        fsck = [BIN / "baton", "fsck", "--data", center.data]
+        for calls, onwards, names in (("getdents64", "", ["store"]),
+                                      ("?access,faccessat", "+", ["identity", "store/CURRENT"])):
+            for call in itertools.count(1):
+                shutil.rmtree(center.data)
+                shutil.copytree(intact, center.data)
+                if not run_failing(calls, f"{call}{onwards}", [center.data / name for name in names], start):
+                    break
+                found = subprocess.run(fsck, capture_output=True, text=True, timeout=60, check=False)
+                assert found.returncode == 0, f"after {calls} failed at call {call}: {found.stdout}"
+            assert call > 2
         center.start()
         check_nothing_lost(trio, ids, done, [], [])
 
 
 if __name__ == "__main__":
-    run_cases([a_listing_that_fails_at_a_start_loses_nothing,
+    run_cases([a_look_into_the_directory_that_fails_at_a_start_loses_nothing,
                a_manager_whose_write_is_cut_short_ends_and_has_lost_nothing,
                a_center_whose_write_is_cut_short_ends_and_has_lost_nothing,
                a_manager_whose_sync_fails_ends_and_has_lost_nothing,
