@@ -134,7 +134,8 @@ class Audit {
 
   Status find_segments() {
     std::vector<std::string> names;
-    if (!env_.GetChildren(archive_, &names).ok()) {
+    if (Status listed = from_leveldb(env_.GetChildren(archive_, &names)); !listed.ok()) {
+      if (env_.FileExists(archive_)) return listed;
       return Status(ErrorCode::kNotFound,
                     data_ + " has no archive: is it a center's data directory?");
     }

@@ -165,7 +165,8 @@ class LedgerExamination {
   void examine_archive() {
     const std::string folder = dir_.path() + "/archive";
     std::vector<std::string> names;
-    if (!dir_.env().GetChildren(folder, &names).ok()) names.clear();
+    const Status listed = from_leveldb(dir_.env().GetChildren(folder, &names));
+    if (!listed.ok() && dir_.env().FileExists(folder)) return tell(listed, folder, kAdviceArchive);
     std::sort(names.begin(), names.end());
     examine_kept_snapshots(folder, names);
     std::erase_if(names, [](const std::string& name) { return !name.starts_with("segment-"); });

@@ -190,8 +190,20 @@ def a_look_into_the_directory_that_fails_at_a_start_loses_nothing():
         check_nothing_lost(trio, ids, done, [], [])
 
 
+def an_archive_that_cannot_be_listed_is_not_clean():
+    if why_no_strace():
+        skip(why_no_strace())
+    with Trio(managers=1) as trio:
+        trio.center.kill()
+        data = trio.center.data
+        found = run_failing("getdents64", "1+", [data / "archive"], [BIN / "baton", "fsck", "--data", data])
+        assert found.returncode == 1 and "a read has failed" in found.stdout, found.stdout
+        trio.center.start()
+
+
 if __name__ == "__main__":
-    run_cases([a_look_into_the_directory_that_fails_at_a_start_loses_nothing,
+    run_cases([an_archive_that_cannot_be_listed_is_not_clean,
+               a_look_into_the_directory_that_fails_at_a_start_loses_nothing,
                a_manager_whose_write_is_cut_short_ends_and_has_lost_nothing,
                a_center_whose_write_is_cut_short_ends_and_has_lost_nothing,
                a_manager_whose_sync_fails_ends_and_has_lost_nothing,
