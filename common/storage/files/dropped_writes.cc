@@ -17,8 +17,12 @@ Status DroppedWrites::keep(const std::string& file, std::uint64_t position,
   writes_.push_back({file, position, path});
 
   BATON_RETURN_IF_ERROR(env_.ensure_directory(folder_));
-  // A killed process may not have synced the name.
-  if (env_.FileExists(path)) return from_leveldb(env_.sync_directory(folder_));
+  if (env_.FileExists(path)) {
+    std::uint64_t size = 0;
+    BATON_RETURN_IF_ERROR(from_leveldb(env_.GetFileSize(path, &size)));  // It may only seem so.
+    // A killed process may not have synced the name.
+    return from_leveldb(env_.sync_directory(folder_));
+  }
   const Status written = write_file_atomically(env_, path, scratch_, bytes);
   // Half a copy would hold the last free bytes of a full disk.
   if (!written.ok()) env_.target()->RemoveFile(scratch_);

@@ -421,8 +421,7 @@ bool DurableEnv::FileExists(const std::string& name) {
   if (extras_ != nullptr) return target()->FileExists(name);
   if (::access(name.c_str(), F_OK) == 0) return true;
   const int error = errno;
-  return error != ENOENT && error != ENOTDIR && error != ENAMETOOLONG && error != ELOOP &&
-         error != EACCES;
+  return error != ENOENT && error != ENOTDIR && error != ENAMETOOLONG && error != ELOOP;
 }
 
 leveldb::Status DurableEnv::GetChildren(const std::string& directory,

@@ -201,8 +201,25 @@ def an_archive_that_cannot_be_listed_is_not_clean():
         trio.center.start()
 
 
+def a_torn_write_is_not_cut_unless_its_copy_is_there():
+    if why_no_strace():
+        skip(why_no_strace())
+    with Trio(managers=1) as trio:
+        center = trio.center
+        center.kill()
+        log = max((center.data / "store").glob("*.log"))
+        copy = center.data / "dropped" / f"{log.name}.from-{log.stat().st_size}"
+        with log.open("ab") as file:
+            file.write(b"a write that tore")
+        assert run_failing("?access,faccessat", "1+", [copy],
+                           [center.command()[0], "--data", center.data, "--listen", trio.managers[0].address])
+        center.start()
+        assert copy.read_bytes() == b"a write that tore"
+
+
 if __name__ == "__main__":
-    run_cases([an_archive_that_cannot_be_listed_is_not_clean,
+    run_cases([a_torn_write_is_not_cut_unless_its_copy_is_there,
+               an_archive_that_cannot_be_listed_is_not_clean,
                a_look_into_the_directory_that_fails_at_a_start_loses_nothing,
                a_manager_whose_write_is_cut_short_ends_and_has_lost_nothing,
                a_center_whose_write_is_cut_short_ends_and_has_lost_nothing,
