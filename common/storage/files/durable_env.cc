@@ -335,7 +335,8 @@ Result<BlockFilePtr> DurableEnv::begin_preparing(const std::string& name, BlockM
 // A missing file is no failed read.
 template <class Outcome>
 Outcome DurableEnv::note_opening(const std::string& name, Outcome outcome) {
-  return outcome.ok() || !FileExists(name) ? outcome : latch_->note_read(outcome);
+  if (outcome.ok() || !FileExists(name)) return outcome;
+  return latch_->note_read(std::move(outcome));
 }
 
 Result<BlockFilePtr> DurableEnv::open_blocks(const std::string& name, BlockMode mode,
