@@ -61,7 +61,9 @@ def every_verb_prints_text() -> None:
     center = Daemon(TRIO.folder, "baton-center", "other", ["--disk-free-min", "16MiB"])
     center.data = folder
     center.log = TRIO.folder / "other.log"
-    center.start().terminate()
+    center.start()
+    await_condition(lambda: any((folder / "archive").glob("segment-*")), 60, "the first entry is archived")
+    center.terminate()
     judge("the center's log", center.log.read_bytes())
     next((folder / "archive").glob("segment-*")).write_bytes(b"damaged")
     (TRIO.folder / "text").write_text(LINE)
