@@ -17,13 +17,13 @@ sys.path.insert(0, str(ROOT / "scripts/lib"))
 from demo_cluster import PROCESSES, Cluster
 
 ALL = len(PROCESSES)
-_running: set[tuple[str, int | None]] = set()  # at the last look
+_running: set[tuple[str, int]] = set()  # at the last look
 
 
 def ended_since_last_look() -> list[str]:
     cluster, before = Cluster(), set(_running)
     _running.clear()
-    _running.update((name, cluster.pid(name)) for name in cluster.running())
+    _running.update((name, pid) for name in PROCESSES if (pid := cluster.pid(name)))
     return sorted(name for name, _ in before - _running)
 
 
