@@ -62,7 +62,7 @@ def every_verb_prints_text() -> None:
     center.data = folder
     center.log = TRIO.folder / "other.log"
     center.start()
-    await_condition(lambda: any((folder / "archive").glob("segment-*")), 60, "the first entry is archived")
+    await_condition(lambda: any((folder / "archive").glob("segment-*")), 60, "the archive has a segment")
     center.terminate()
     judge("the center's log", center.log.read_bytes())
     next((folder / "archive").glob("segment-*")).write_bytes(b"damaged")
