@@ -7,6 +7,7 @@
 baton_packages_file="$(dirname "${BASH_SOURCE[0]}")/../packages.txt"
 baton_policy=/usr/sbin/policy-rc.d
 baton_policy_ours=no
+baton_backports=/etc/apt/sources.list.d/baton-backports.list
 baton_no_database=/etc/postgresql-common/createcluster.d/baton.conf
 
 packages_for() {
@@ -15,15 +16,23 @@ packages_for() {
     case "$line" in
       '' | '#'*) ;;
       '['*']') section="${line:1:-1}" ;;
-      *) if [[ "$wanted" == *" $section "* ]]; then echo "$line"; fi ;;
+      *) if [[ "$wanted" == *" $section "* ]]; then echo "${line%% *}"; fi ;;
     esac
   done <"$baton_packages_file" | sort -u
 }
 
+# is_new_enough PACKAGE VERSION
+is_new_enough() {
+  local oldest
+  oldest="$(awk -v name="$1" '$1 == name { print $2 }' "$baton_packages_file")"
+  [[ -z "$oldest" ]] || dpkg --compare-versions "$2" ge "$oldest~"
+}
+
 missing_packages() {
-  local package
+  local package state version
   for package in $(packages_for "$@"); do
-    [[ "$(dpkg-query -W -f '${db:Status-Status}' "$package" 2>/dev/null)" == installed ]] || echo "$package"
+    read -r state version < <(dpkg-query -W -f '${db:Status-Status} ${Version}\n' "$package" 2>/dev/null) || true
+    [[ "$state" == installed ]] && is_new_enough "$package" "$version" || echo "$package"
   done
 }
 
@@ -65,6 +74,38 @@ apt() {
     apt-get -q -y -o DPkg::Lock::Timeout=300 -o Dpkg::Use-Pty=0 "$@"
 }
 
+# Prints the address of the machine's own source for SUITE, if it has one.
+source_of() {
+  # shellcheck disable=SC2016  # apt expands these
+  apt-get indextargets --format '$(CODENAME) $(COMPONENT) $(REPO_URI)' 'Identifier: Packages' |
+    awk -v suite="$1" '$1 == suite && $2 == "main" && !found++ { print $3 }'
+}
+
+# Adds the backports suite, which lies where the machine's own does. apt takes from it only what it is asked for.
+add_backports() {
+  [[ -z "$(source_of bookworm-backports)" ]] || return 0
+  [[ -n "$(source_of bookworm)" ]] || apt update >&2 || return
+  [[ -z "$(source_of bookworm-backports)" ]] || return 0
+  local address
+  address="$(source_of bookworm)"
+  if [[ -z "$address" ]]; then
+    echo "error: this machine's $1 is too old, and it has no source for Debian 12 to take a backport from" >&2
+    return 1
+  fi
+  echo "Adding Debian's backports as $baton_backports, for $1" >&2
+  echo "deb $address bookworm-backports main" | as_root tee "$baton_backports" >/dev/null
+  apt update >&2
+}
+
+# Prints the name by which apt finds a version of the package that is new enough.
+name_for_apt() {
+  if is_new_enough "$1" "$(LC_ALL=C apt-cache policy "$1" | sed -n 's/^ *Candidate: \([0-9].*\)/\1/p')"; then
+    echo "$1"
+  else
+    add_backports "$1" && echo "$1/bookworm-backports"
+  fi
+}
+
 # Fails with a message if installing the packages would remove others.
 refuse_conflicts() {
   local removed
@@ -80,7 +121,7 @@ refuse_conflicts() {
 }
 
 install_packages() {
-  local missing
+  local missing at
   mapfile -t missing < <(missing_packages "$@")
   [[ ${#missing[@]} == 0 ]] && return
   if ! command -v apt-get >/dev/null; then
@@ -90,11 +131,16 @@ install_packages() {
   if [[ "$(id -u)" != 0 ]] && ! command -v sudo >/dev/null; then
     echo "error: packages are missing and this user cannot install them (no sudo). As root run:" >&2
     echo "  apt-get install --no-remove --no-install-recommends ${missing[*]}" >&2
+    echo "Take those that have a version in scripts/packages.txt from bookworm-backports." >&2
     return 1
   fi
   echo "Installing ${#missing[@]} packages: ${missing[*]}" >&2
   # Download the package lists only if needed, as on a fresh machine.
   if ! apt-cache show "${missing[@]}" >/dev/null 2>&1; then apt update >&2 || return; fi
+  for at in "${!missing[@]}"; do
+    grep -q "^${missing[at]} " "$baton_packages_file" || continue
+    missing[at]="$(name_for_apt "${missing[at]}")" || return
+  done
   refuse_conflicts "${missing[@]}" || return
   forbid_services
   local status=0

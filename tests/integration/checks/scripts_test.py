@@ -14,15 +14,16 @@ SCRIPTS = Path(__file__).resolve().parents[3] / "scripts"
 # Stand-ins for dpkg-query and apt-get: the test machine's own packages must not matter, nor change.
 DPKG_QUERY = """#!/bin/sh
 for last; do :; done
-case " $INSTALLED " in *" $last "*) printf installed;; *) exit 1;; esac
+case " $INSTALLED " in *" $last "*) echo "installed $VERSION";; *) exit 1;; esac
 """
 APT_GET = """#!/bin/sh
 echo "$*" >> "$CALLS"
-case " $*" in *" -s "*) printf '%s' "$SIMULATED"; exit;; esac
+case " $*" in *" -s "*) printf '%s' "$SIMULATED"; exit;; " indextargets"*) printf '%s' "$SOURCES"; exit;; esac
 "$POLICY" >/dev/null 2>&1
 echo "may services start: $?" >> "$CALLS"
 exit "$APT_STATUS"
 """
+APT_CACHE = '#!/bin/sh\necho "  Candidate: $CANDIDATE"\n'
 SUDO = "#!/bin/sh\nexec \"$@\"\n"
 
 
@@ -33,18 +34,18 @@ class Packages(unittest.TestCase):
         self.bin = Path(folder.name)
         self.calls = self.bin / "calls"
         self.calls.write_text("")
-        for name, text in (("dpkg-query", DPKG_QUERY), ("apt-get", APT_GET), ("apt-cache", "#!/bin/sh\nexit 0\n"),
+        for name, text in (("dpkg-query", DPKG_QUERY), ("apt-get", APT_GET), ("apt-cache", APT_CACHE),
                            ("sudo", SUDO), ("id", "#!/bin/sh\necho 1000\n")):
             (self.bin / name).write_text(text)
             (self.bin / name).chmod(stat.S_IRWXU)
 
         self.policy = self.bin / "policy"
 
-    def shell(self, script, installed="", simulated="", apt_status=0):
+    def shell(self, script, installed="", simulated="", apt_status=0, version="1.0", candidate="1.0", sources=""):
         environment = {**os.environ, "PATH": f"{self.bin}:{os.environ['PATH']}", "INSTALLED": installed,
                        "CALLS": str(self.calls), "SIMULATED": simulated, "POLICY": str(self.policy),
-                       "APT_STATUS": str(apt_status)}
-        source = f"set -euo pipefail; source {SCRIPTS}/lib/packages.sh; baton_policy={self.policy}; "
+                       "APT_STATUS": str(apt_status), "VERSION": version, "CANDIDATE": candidate, "SOURCES": sources}
+        source = f"set -euo pipefail; source {SCRIPTS}/lib/packages.sh; baton_policy={self.policy}; baton_backports={self.bin}/list; "
         return subprocess.run(["bash", "-c", source + script], capture_output=True, text=True, env=environment, check=False)
 
     def test_sections_do_not_mix(self):
@@ -128,6 +129,29 @@ class Packages(unittest.TestCase):
                           installed=" ".join(self.shell("packages_for build run").stdout.split()), apt_status=100)
         self.assertEqual((done.returncode, done.stdout), (0, "built\n"), done.stderr)
         self.assertIn("everything works but the page", done.stderr)
+
+    def install_raft(self, **machine):
+        everything = " ".join(self.shell("packages_for build").stdout.split())
+        return self.shell("install_packages build", installed=everything, version="0.15.0-1", **machine)
+
+    def test_a_package_that_is_too_old_comes_from_the_backports_beside_the_machines_own_source(self):
+        done = self.install_raft(candidate="0.15.0-1", sources="bookworm-security main file:/other/\nbookworm main file:/own/\n")
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertEqual((self.bin / "list").read_text(), "deb file:/own/ bookworm-backports main\n")
+        self.assertIn("--no-install-recommends libraft-dev/bookworm-backports\n", self.calls.read_text())
+
+    def test_no_source_is_added_if_the_machine_has_the_backports_or_needs_none(self):
+        for candidate, name in (("0.15.0-1", "libraft-dev/bookworm-backports"), ("0.22.1-1~bpo12+1", "libraft-dev")):
+            with self.subTest(candidate):
+                done = self.install_raft(candidate=candidate, sources="bookworm-backports main file:/own/\n")
+                self.assertEqual(done.returncode, 0, done.stderr)
+                self.assertFalse((self.bin / "list").exists())
+                self.assertIn(f"--no-install-recommends {name}\n", self.calls.read_text())
+
+    def test_a_machine_without_a_source_for_debian_12_is_told_what_is_too_old(self):
+        done = self.install_raft(candidate="0.15.0-1", sources="other main file:/own/\n")
+        self.assertEqual(done.returncode, 1)
+        self.assertIn("libraft-dev is too old", done.stderr)
 
     def test_a_conflict_is_named_and_nothing_is_done(self):
         done = self.shell("install_packages run", simulated="Remv libboost1.74-dev [1.74]\n")
