@@ -1,12 +1,12 @@
 # protoc by hand: protobuf_generate() of CMake 3.25 drops the proto/ folder from the output paths.
 set(generated "${PROJECT_BINARY_DIR}/generated")
 file(MAKE_DIRECTORY "${generated}")
-foreach(name error broker center events peer storage)
+foreach(name error broker center events peer replica storage)
   add_custom_command(
     OUTPUT "${generated}/proto/${name}.pb.cc" "${generated}/proto/${name}.pb.h"
     COMMAND protobuf::protoc --cpp_out "${generated}" -I "${PROJECT_SOURCE_DIR}" "proto/${name}.proto"
     WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}"
-    DEPENDS error.proto broker.proto center.proto events.proto peer.proto storage.proto
+    DEPENDS error.proto broker.proto center.proto events.proto ${name}.proto
     VERBATIM)
   list(APPEND sources "${generated}/proto/${name}.pb.cc")
 endforeach()

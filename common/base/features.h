@@ -21,6 +21,8 @@ inline constexpr std::string_view kFeatureLevels = "feature_levels";
 inline constexpr std::string_view kChangeOrder = "change_order";
 // Failure counts, the past, RUN_NOW, lists by consumer and priority, and events backwards or by stream.
 inline constexpr std::string_view kInsight = "insight";
+// The queries center_list and center_change.
+inline constexpr std::string_view kCenters = "centers";
 // The sender can read runs of deliveries, grants, acks, outcomes and payloads (wire_runs.h).
 inline constexpr std::string_view kRuns = "runs";
 

@@ -41,6 +41,10 @@ Status validate_manager_name(std::string_view name) {
   return validate_name("manager name", name, kManagerNameBytesMax);
 }
 
+Status validate_center_name(std::string_view name) {
+  return validate_name("center name", name, kCenterNameBytesMax);
+}
+
 Status validate_producer_seqs(std::uint64_t seq, std::uint64_t count) {
   if (seq == 0) return Status(ErrorCode::kInvalidArgument, "sequence numbers start at 1");
   if (seq < kProducerSeqEnd && count <= kProducerSeqEnd - seq) return {};

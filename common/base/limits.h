@@ -20,6 +20,8 @@ inline constexpr std::uint16_t kManagerPortDefault = 7101;
 
 inline constexpr std::size_t kQueueNameBytesMax = 200;
 inline constexpr std::size_t kManagerNameBytesMax = 200;
+inline constexpr std::size_t kCenterNameBytesMax = 64;
+inline constexpr std::size_t kCentersMax = 9;  // five voters, and standbys
 inline constexpr std::size_t kConsumerNameBytesMax = 200;
 inline constexpr std::size_t kPayloadBytesDefaultMax = std::size_t{1} << 20;
 inline constexpr std::size_t kPayloadBytesHardMax = std::size_t{16} << 20;
@@ -94,6 +96,9 @@ inline constexpr Millis kTickWhileClaimed = std::chrono::milliseconds(100);
 inline constexpr Millis kGraceAfterTermStart = std::chrono::seconds(10);
 inline constexpr Millis kSessionIdleMax = std::chrono::minutes(10);
 inline constexpr Millis kProducerIdleMax = std::chrono::minutes(10);
+inline constexpr Millis kElectionTimeoutDefault = std::chrono::milliseconds(300);
+inline constexpr Millis kElectionTimeoutMin = std::chrono::milliseconds(60);
+inline constexpr Millis kElectionTimeoutMax = std::chrono::seconds(10);
 inline constexpr Millis kPingInterval = std::chrono::milliseconds(200);
 inline constexpr Millis kConnectionDeadAfter = std::chrono::milliseconds(600);
 inline constexpr Millis kPeerDeadAfter = kConnectionDeadAfter;  // Its name in 0.1.0.
@@ -104,6 +109,8 @@ Status validate_queue_name(std::string_view name);
 Status validate_new_queue_name(std::string_view name);
 // Applies the same rule, which admits a manager's default name: its listen address.
 Status validate_manager_name(std::string_view name);
+// Returns invalid_argument unless the name is 1 to 64 bytes of the same characters.
+Status validate_center_name(std::string_view name);
 // Returns invalid_argument unless [seq, seq + count) lies within [1, kProducerSeqEnd).
 Status validate_producer_seqs(std::uint64_t seq, std::uint64_t count);
 // Returns invalid_argument if the lease is outside [kLeaseMin, kLeaseMax].

@@ -44,6 +44,7 @@ inline constexpr Need kAgentEvents     {"heartbeats and logs in the event feed",
 inline constexpr Need kPast            {"figures of the past",                   k1, kInsight};
 inline constexpr Need kFinerLists      {"lists by consumer, priority or retry",  k1, kInsight};
 inline constexpr Need kFinerEvents     {"events backwards or by stream",         k1, kInsight};
+inline constexpr Need kCenterList      {"several centers",                       k1, kCenters};
 
 inline constexpr Need kRealDelays      {"delays that ignore wall clocks",        k5};
 inline constexpr Need kMaxExpiries     {"the option max_expiries",               k5};
@@ -69,11 +70,12 @@ inline constexpr Need kFilteredEvents  {"events by queue or type",              
 inline constexpr Need kRestore         {"--restored",                            k6};
 inline constexpr Need kTimeOut         {"TIME_OUT",                              k6};
 inline constexpr Need kRunNow          {"running a delayed task now",            k6, kInsight};
+inline constexpr Need kMoreCenters     {"several centers",                       k6, kCenters};
 // clang-format on
 
 // Every feature that the list above names.
-inline constexpr std::array kFeatures{kFeatureLevels, kTaskSearch,   kAgents,
-                                      kEventFeed,     kBearerClaims, kInsight};
+inline constexpr std::array kFeatures{kFeatureLevels, kTaskSearch, kAgents, kEventFeed,
+                                      kBearerClaims,  kInsight,    kCenters};
 
 }  // namespace needs
 
@@ -160,6 +162,8 @@ const Need& need_of_query(const Query& query) {
   if (query.has_queue_remove()) return needs::kQueueRemoval;
   if (query.has_agent_set()) return needs::kAgentSessions;
   if (query.has_past_show()) return needs::kPast;
+  if (!query.center_change().address().empty()) return needs::kMoreCenters;
+  if (query.has_center_list() || query.has_center_change()) return needs::kCenterList;
   if (query.has_task_log()) return needs::kLogs;
   if (query.has_consumer_list())
     return query.consumer_list().agents_only() ? needs::kAgentList : needs::kSearch;

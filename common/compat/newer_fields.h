@@ -59,7 +59,10 @@ void clear_fields_of_level_6(Command& command) {
   }
   if (command.has_register_()) command.mutable_register_()->clear_written_epoch();
   if (command.has_seal()) command.mutable_seal()->clear_others_from();
-  if (command.has_term_start()) command.mutable_term_start()->clear_generation();
+  if (command.has_term_start()) {
+    command.mutable_term_start()->clear_generation();
+    command.mutable_term_start()->clear_away_ms();
+  }
   if (command.has_tick()) command.mutable_tick()->clear_heard();
 }
 

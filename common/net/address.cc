@@ -58,6 +58,13 @@ Result<Address> parse_address(std::string_view text) {
   return Address{std::string(host), port};
 }
 
+Result<Address> parse_center_address(std::string_view text) {
+  BATON_ASSIGN_OR_RETURN(Address address, parse_address(text));
+  if (!address.is_any() && address.port != 0) return address;
+  return Status(ErrorCode::kInvalidArgument, "nobody can connect to " + address.to_string() +
+                                                 ": name the center's own host and port");
+}
+
 Result<std::vector<Address>> parse_addresses(std::string_view text) {
   std::vector<Address> addresses;
   while (true) {

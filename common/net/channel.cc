@@ -91,6 +91,11 @@ void Channel::on_hello_answer(const Frame& frame) {
     v1::Error error;
     const Status parsed = parse_metadata(frame.metadata, error);
     retry_after_ = Millis(error.retry_after_ms());
+    if (parsed.ok() && events_.on_refused) {
+      loop_.post([this, alive = std::weak_ptr<char>(alive_), error] {
+        if (!alive.expired()) events_.on_refused(error);
+      });
+    }
     return end_connection(parsed.ok() ? from_error(error) : parsed);
   }
   v1::HelloOk answer;

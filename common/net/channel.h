@@ -59,6 +59,8 @@ struct ChannelEvents {
   std::function<void(const Status&)> on_closed;
   // An attempt failed before on_open.
   std::function<void(const Status&)> on_failed;
+  // The daemon answered HELLO with this error. on_failed follows.
+  std::function<void(const v1::Error&)> on_refused;
 };
 
 class Channel {

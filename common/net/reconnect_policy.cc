@@ -20,7 +20,7 @@ Duration ReconnectPolicy::next_delay() {
   const int failure = ++failures_;
   if (failure == 1) return at_random(random_, kFirstDelayMax);
   const Duration doubled = kFirstDelayMax * (1 << std::min(failure - 2, kDoublingsMax));
-  if (failure <= kFailuresWithoutJitter) return doubled;
+  if (failure <= kFailuresWithoutJitter) return std::min(doubled, delay_max_);
   return at_random(random_, std::min(doubled, delay_max_));
 }
 

@@ -45,7 +45,7 @@ std::uint64_t& counter_of(CloseCause cause, const Status& reason, ServerCounters
 }
 
 Status check_role(v1::Role role) {
-  if (role == v1::ROLE_CLIENT || role == v1::ROLE_MANAGER) return {};
+  if (role == v1::ROLE_CLIENT || role == v1::ROLE_MANAGER || role == v1::ROLE_CENTER) return {};
   return Status(ErrorCode::kInvalidArgument, "HELLO has an unknown role");
 }
 
@@ -194,15 +194,27 @@ void Server::on_hello(ServerConnection& connection, std::uint64_t request_id, v1
     error.set_version_max(kProtocolVersion);
     return connection.close_for(CloseCause::kVersion, status, &error);
   }
+  connection.set_hello(std::move(hello));
+  connection.hello_request_ = request_id;
+  greet(connection);
+}
+
+void Server::greet_again(ConnectionId id) {
+  const auto found = connections_.find(id);
+  if (found != connections_.end() && found->second->deferred_ && !found->second->closing())
+    greet(*found->second);
+}
+
+void Server::greet(ServerConnection& connection) {
+  connection.deferred_ = false;
   if (counters_.open >= options_.connections_max) {
     const Status status(ErrorCode::kRetryLater, "too many connections");
     v1::Error error = to_error(status);
     error.set_retry_after_ms(static_cast<std::uint32_t>(kRetryWhenFull.count()));
     return connection.close_for(CloseCause::kConnectionsFull, status, &error);
   }
-  connection.set_hello(std::move(hello));
   Result<v1::HelloOk> accepted = handler_.on_hello(connection, connection.hello());
-  if (connection.closing()) return;
+  if (connection.closing() || connection.deferred_) return;
   if (!accepted.ok()) return connection.close_for(CloseCause::kRefused, accepted.status());
 
   v1::HelloOk& answer = accepted.value();
@@ -213,7 +225,7 @@ void Server::on_hello(ServerConnection& connection, std::uint64_t request_id, v1
   end_handshake(connection);
   connection.open();
   ++counters_.open;
-  connection.send(v1::HELLO_OK, request_id, answer);
+  connection.send(v1::HELLO_OK, connection.hello_request_, answer);
   handler_.on_open(connection);
 }
 
@@ -273,8 +285,9 @@ void Server::on_closed(ConnectionId id, const Status& reason) {
   std::uint64_t& counter = counter_of(connection->cause(), reason, counters_);
   ++counter;
 
-  const bool expected =
-      &counter == &counters_.closed_by_other_end || connection->cause() == CloseCause::kDraining;
+  const bool expected = &counter == &counters_.closed_by_other_end ||
+                        connection->cause() == CloseCause::kDraining ||
+                        reason.code() == ErrorCode::kNotLeader;
   const LogLevel level = expected ? LogLevel::kDebug : LogLevel::kWarn;
   if (logger_.enabled(level)) {
     const LogField fields[] = {kv("peer", connection->address()), kv("reason", reason),

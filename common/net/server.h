@@ -72,6 +72,8 @@ class Server final : public Outbox {
   [[nodiscard]] const ServerCounters& counters() const { return counters_; }
   // Returns null if the connection is closing or closed.
   [[nodiscard]] ServerConnection* find(ConnectionId id) const;
+  // Passes a deferred HELLO to the handler again. Does nothing for any other connection.
+  void greet_again(ConnectionId id);
   // Visits every open connection, oldest first. `visit` may close only the one it is given.
   void for_each(const std::function<void(ServerConnection&)>& visit);
 
@@ -101,6 +103,7 @@ class Server final : public Outbox {
   void on_frame(ServerConnection& connection, const Frame& frame);
   void on_first_frame(ServerConnection& connection, const Frame& frame);
   void on_hello(ServerConnection& connection, std::uint64_t request_id, v1::Hello hello);
+  void greet(ServerConnection& connection);
   Status on_ping(ServerConnection& connection, const Frame& frame);
   Status serve(ServerConnection& connection, const Frame& frame);
   void on_writable(ServerConnection& connection);

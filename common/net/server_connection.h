@@ -56,6 +56,7 @@ class ServerConnection {
   [[nodiscard]] bool takes_runs() const { return takes_runs_; }
   // Returns HOST:PORT of the other end.
   [[nodiscard]] std::string address() const { return address_; }
+  [[nodiscard]] MonoTime accepted_at() const { return accepted_at_; }
   [[nodiscard]] std::size_t bytes_queued() const { return wire_->bytes_queued(); }
   // Returns true from the moment unread output exceeds the soft limit until on_drained().
   [[nodiscard]] bool is_behind() const { return paused_; }
@@ -71,6 +72,15 @@ class ServerConnection {
   // Sends the queued output and an ERROR with request id 0, then closes. The handler's on_closed()
   // is called later, never inside this call.
   void close(Status reason) { close_for(CloseCause::kHandler, std::move(reason)); }
+
+  // For on_hello(): leaves the HELLO unanswered until Server::greet_again(), or its timeout.
+  void defer_hello() { deferred_ = true; }
+  // For on_hello(): refuses with an error that says more than a Status can.
+  void refuse(const v1::Error& error) {
+    close_for(CloseCause::kRefused, from_error(error), &error);
+  }
+  // Overrides the server's limit for this connection. REQUIRES: it is open.
+  void set_frame_bytes_max(std::size_t bytes) { wire_->set_frame_bytes_max(bytes); }
 
   void set_data(std::unique_ptr<Data> data) { data_ = std::move(data); }
   template <class T>
@@ -92,7 +102,6 @@ class ServerConnection {
   [[nodiscard]] bool is_open() const { return open_; }
   [[nodiscard]] bool closing() const { return cause_ != CloseCause::kNone; }
   [[nodiscard]] CloseCause cause() const { return cause_; }
-  [[nodiscard]] MonoTime accepted_at() const { return accepted_at_; }
   [[nodiscard]] Connection& wire() { return *wire_; }
 
   // Resumes reading if enough output has been consumed. Returns true if that ended a pause.
@@ -109,6 +118,8 @@ class ServerConnection {
   const std::string address_;
   const MonoTime accepted_at_;
   v1::Hello hello_;
+  std::uint64_t hello_request_ = 0;
+  bool deferred_ = false;
   bool takes_runs_ = false;
   bool open_ = false;
   CloseCause cause_ = CloseCause::kNone;

@@ -36,6 +36,8 @@ struct Address {
 };
 // Parses "127.0.0.1:7101", "[::1]:7101" or "host:7101". Returns invalid_argument otherwise.
 Result<Address> parse_address(std::string_view text);
+// Also refuses what nobody can connect to: a wildcard, and port 0.
+Result<Address> parse_center_address(std::string_view text);
 // Parses a non-empty, comma-separated list.
 Result<std::vector<Address>> parse_addresses(std::string_view text);
 

@@ -1,4 +1,4 @@
-// The subjects of an operator's request: the tasks, or the queue, agent or manager, that it changes.
+// The subjects of an operator's request: the tasks, or the queue, agent or daemon, that it changes.
 //
 // Changes of one subject keep their order. The client sends them one after the other, and the center
 // refuses a copy that a later change has overtaken (center/service/change_order.h). Two subjects
@@ -34,6 +34,7 @@ Subjects subjects_of_query(const Query& query) {
   if (query.has_queue_remove()) return named("queue", query.queue_remove().queue());
   if (query.has_agent_set()) return named("agent", query.agent_set().name());
   if (query.has_manager_remove()) return named("manager", query.manager_remove().name());
+  if (query.has_center_change()) return named("center", query.center_change().name());
   return {};
 }
 
