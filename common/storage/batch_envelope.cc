@@ -10,6 +10,7 @@ namespace baton {
 namespace {
 
 constexpr std::uint64_t kU32Max = std::numeric_limits<std::uint32_t>::max();
+constexpr unsigned kEndMark = 0x80;
 
 Status damaged(const char* why) { return Status(ErrorCode::kDataLoss, why); }
 
@@ -28,7 +29,8 @@ std::uint32_t seal_batch(const BatchHeader& header, std::string& batch) {
   ByteWriter out(bytes);
   out.bytes(kBatchMagic);
   out.u8(kBatchVersion);
-  out.u8(0);
+  out.u8(static_cast<std::uint8_t>(static_cast<unsigned>(header.kind) |
+                                   (header.end_mark ? kEndMark : 0)));
   out.u32(header.log);
   out.u32(static_cast<std::uint32_t>(header.epoch.value()));
   out.u64(header.lsn.value());
@@ -50,8 +52,10 @@ Result<OpenedBatch> open_batch(std::string_view batch) {
   ByteReader in(batch);
   if (in.bytes(kBatchMagic.size()) != kBatchMagic) return damaged("it is not a batch");
   const std::uint8_t version = in.u8();
-  in.u8();
+  const unsigned kind = in.u8();
   OpenedBatch opened;
+  opened.header.kind = static_cast<BatchKind>(kind & ~kEndMark);
+  opened.header.end_mark = (kind & kEndMark) != 0;
   opened.header.log = in.u32();
   opened.header.epoch = Epoch(in.u32());
   opened.header.lsn = Lsn(in.u64());
@@ -73,7 +77,8 @@ Result<OpenedBatch> open_batch(std::string_view batch) {
   }
   const std::uint64_t lsn = opened.header.lsn.value();
   if (body_bytes != batch.size() - kBatchHeaderBytes - kBatchFooterBytes ||
-      lsn_low != static_cast<std::uint32_t>(lsn) || unsynced == 0 || unsynced > lsn) {
+      lsn_low != static_cast<std::uint32_t>(lsn) || unsynced == 0 || unsynced > lsn ||
+      opened.header.kind > BatchKind::kRoster) {
     return damaged("its header contradicts itself");
   }
   opened.header.synced = Lsn(lsn - unsynced);
@@ -83,7 +88,8 @@ Result<OpenedBatch> open_batch(std::string_view batch) {
 
 std::optional<BatchOutline> outline_batch(std::string_view start) {
   ByteReader in(start);
-  if (in.bytes(kBatchMagic.size()) != kBatchMagic || in.u16() != kBatchVersion) return std::nullopt;
+  if (in.bytes(kBatchMagic.size()) != kBatchMagic || in.u8() != kBatchVersion) return std::nullopt;
+  if ((in.u8() & ~kEndMark) > static_cast<unsigned>(BatchKind::kRoster)) return std::nullopt;
   BatchOutline outline;
   outline.log = in.u32();
   in.u32();  // epoch

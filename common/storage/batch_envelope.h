@@ -1,17 +1,19 @@
 // The envelope around a batch. It identifies the batch and its log, detects damage, and chains the
 // batch to its predecessor.
 //
-//   header, 32 bytes: "Bt" | version u8 | 0 u8 | log u32 | epoch u32 | lsn u64 | body length u32 |
+//   header, 32 bytes: "Bt" | version u8 | kind u8 | log u32 | epoch u32 | lsn u64 | body length u32 |
 //                     chain u32 (CRC of the previous batch, 0 before the first) |
 //                     unsynced u32 (lsn - last lsn known to be synced when this batch was closed)
 //   body
 //   footer, 8 bytes:  low 32 bits of the lsn | CRC32C of everything before this field
 //
+// The kind is a BatchKind, plus 128 for an end mark. It is 0 below feature level 6.
 // Since the header holds the previous CRC, each CRC covers the whole log up to its batch.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -26,12 +28,21 @@ inline constexpr std::uint8_t kBatchVersion = 1;
 inline constexpr std::size_t kBatchHeaderBytes = 32;
 inline constexpr std::size_t kBatchFooterBytes = 8;
 
+// Only a log with several replicas has other batches than data.
+enum class BatchKind : std::uint8_t {
+  kData = 0,
+  kBarrier = 1,  // has no body
+  kRoster = 2,   // lists the replicas (common/raft/roster.h)
+};
+
 struct BatchHeader {
   std::uint32_t log = 0;  // shard id of a payload log, 0 for the ledger's log
   Epoch epoch;
   Lsn lsn;
   std::uint32_t chain = 0;
   Lsn synced;  // last lsn that was synced when this batch was closed
+  BatchKind kind = BatchKind::kData;
+  bool end_mark = false;  // every replica ends a part of what it derives from the log here
 
   friend bool operator==(const BatchHeader&, const BatchHeader&) = default;
 };
@@ -72,5 +83,6 @@ struct StoredBatch {
     return all.substr(kBatchHeaderBytes, all.size() - kBatchHeaderBytes - kBatchFooterBytes);
   }
 };
+using BatchPtr = std::shared_ptr<const StoredBatch>;
 
 }  // namespace baton

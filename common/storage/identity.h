@@ -25,7 +25,7 @@ struct Identity {
   StoreKind kind = StoreKind::kManager;
   StoreId store;              // chosen at random when the directory is created
   ClusterId cluster;          // unset until the first enrolment (manager) or start (center)
-  std::string name;           // the daemon's name; empty until assigned
+  std::string name;           // empty until assigned; a center gets it once others may know it
   std::vector<Shard> shards;  // managers only, in order of assignment
   // Managers only: the highest ledger position seen, used to detect a rolled-back center.
   Generation generation;

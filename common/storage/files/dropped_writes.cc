@@ -6,6 +6,7 @@ namespace baton {
 
 Status DroppedWrites::keep(const std::string& file, std::uint64_t position,
                            std::string_view bytes) {
+  if (before_) BATON_RETURN_IF_ERROR(before_());
   BATON_ASSIGN_OR_RETURN(const std::vector<File> kept, list());
   std::uint64_t kept_bytes = 0;
   for (const File& other : kept) kept_bytes += other.bytes;

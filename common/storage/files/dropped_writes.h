@@ -7,6 +7,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -32,6 +33,8 @@ class DroppedWrites {
   // Call it before they are cut, and leave them where they are if it fails, as on a full disk. After
   // a crash the same call does no harm. Blocks.
   Status keep(const std::string& file, std::uint64_t position, std::string_view bytes);
+  // `call` runs at the start of each keep(), which fails with it.
+  void before_keeping(std::function<Status()> call) { before_ = std::move(call); }
   // Removes what a crash in keep() has left.
   Status tidy();
   // Logs each call of keep().
@@ -54,6 +57,7 @@ class DroppedWrites {
   DurableEnv& env_;
   const std::string folder_;
   const std::string scratch_ = folder_ + "/scratch";
+  std::function<Status()> before_;
   std::vector<Write> writes_;
 };
 

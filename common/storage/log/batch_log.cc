@@ -75,11 +75,11 @@ Status BatchLog::recover(Random& random, const BatchReader::Visit& on_tail) {
   last_ = durable_ = state.last;
   checkpoint_ = std::max(checkpoint_, state.checkpoint);
   chain_ = state.crc;
-  epoch_ = state.opened.epoch.next();
+  epoch_ = options_.keeps_epoch ? state.opened.epoch : state.opened.epoch.next();
   life_ = Life(random.uuid());
   generations_ = random.fork();
-  put_log_epoch(options_.log, {epoch_, life_, last_}, changes);
-  BATON_RETURN_IF_ERROR(store_.write(changes));
+  if (epoch_) put_log_epoch(options_.log, {epoch_, life_, last_}, changes);
+  if (!changes.empty()) BATON_RETURN_IF_ERROR(store_.write(changes));
   return remove_front(state.removed_to, state.first);
 }
 
@@ -90,7 +90,7 @@ Status BatchLog::open_sink() {
     return {};
   }
   std::unique_ptr<SegmentKeeper> keeper = make_keeper({durable_.next(), chain_});
-  BATON_RETURN_IF_ERROR(keeper->prepare_first());
+  if (!options_.keeps_epoch) BATON_RETURN_IF_ERROR(keeper->prepare_first());
   sink_ = std::move(keeper);
   return {};
 }
@@ -107,6 +107,7 @@ std::unique_ptr<SegmentKeeper> BatchLog::make_keeper(const TakeOver& take_over) 
   options.log = options_.log;
   options.segment_bytes = options_.checkpoint_bytes;
   options.take_over = take_over;
+  options.rests = options_.rests;
   options.seed = generations_.next();
   options.events = sink_events();
   Worker& upkeep = options_.workers.upkeep != nullptr ? *options_.workers.upkeep : worker_;
@@ -167,14 +168,31 @@ void BatchLog::commit_when_due() {
 
 void BatchLog::seal_open_batch() {
   const BatchHeader header{options_.log, epoch_, last_, chain_, durable_};
-  chain_ = seal_batch(header, open_.bytes);
-  const std::size_t bytes = open_.bytes.size();
-  expected_bytes_ = std::max(expected_bytes_ / 4 * 3, open_.grew ? bytes + kBatchSlackBytes : 0);
-  pending_->records += std::exchange(open_.records, 0);
+  const std::uint32_t crc = seal_batch(header, open_.bytes);
+  expected_bytes_ =
+      std::max(expected_bytes_ / 4 * 3, open_.grew ? open_.bytes.size() + kBatchSlackBytes : 0);
+  enqueue(
+      std::make_shared<const StoredBatch>(StoredBatch{header, crc, std::exchange(open_.bytes, {})}),
+      std::exchange(open_.records, 0));
+}
+
+void BatchLog::append(BatchPtr batch, std::uint32_t records) {
+  if (!failure_.ok()) return;
+  const BatchHeader& header = batch->header;
+  BATON_CHECK(open_.records == 0 && header.lsn == last_.next() && header.chain == chain_ &&
+              header.epoch <= epoch_);
+  last_ = header.lsn;
+  enqueue(std::move(batch), std::max(records, std::uint32_t{1}));
+  schedule_commit();
+}
+
+void BatchLog::enqueue(BatchPtr batch, std::uint32_t records) {
+  const std::size_t bytes = batch->bytes.size();
+  chain_ = batch->crc;
+  pending_->records += records;
   pending_->bytes += bytes;
   SealedBatch& sealed = pending_->batches.emplace_back();
-  sealed.batch = std::make_shared<const StoredBatch>(
-      StoredBatch{header, chain_, std::exchange(open_.bytes, {})});
+  sealed.batch = std::move(batch);
   remember(sealed.batch);
   since_checkpoint_ += bytes + sink_->frame_bytes();
   if (since_checkpoint_ < options_.checkpoint_bytes) return;

@@ -4,7 +4,8 @@
 //
 // Records accumulate in the open batch, which is closed and written as soon as no sync is in flight
 // (see commit_pacer.h for the exact rule). Batch numbers (lsn) start at 1, have no gaps, and
-// continue across restarts. Each open raises the epoch, which every batch carries as its term.
+// continue across restarts. Each open raises the epoch, which every batch carries as its term. A
+// replica's log leaves the epoch to its owner, and takes batches that are sealed already.
 //
 // Everything runs on the Loop, except that syncs and uncached reads may run on the Worker.
 // Callbacks are always posted, never called from inside a method. Any write or sync error stops the
@@ -53,8 +54,12 @@ class BatchLog {
     // Called on the loop when a checkpoint is taken at batch `last`. Anything added to `changes`
     // becomes durable with that batch or after it (see checkpoint_lsn). If a crash comes in between,
     // open() calls it again, right after `on_tail` has seen that batch.
-    std::function<void(Lsn last, KvBatch& changes)> on_checkpoint;
-    LogWorkers workers;
+    std::function<void(Lsn last, KvBatch& changes)> on_checkpoint{};
+    LogWorkers workers{};
+    // The open neither raises the epoch nor prepares a file. Record a term before the first batch.
+    bool keeps_epoch = false;
+    // An idle log closes its segments. Its next commit then waits for a new file.
+    bool rests = false;
   };
 
   // Verifies the chain from the last checkpoint to the end, passing each batch to `on_tail` in
@@ -78,6 +83,8 @@ class BatchLog {
   [[nodiscard]] Lsn durable_lsn() const { return durable_; }
   // The last checkpoint whose changes are durable.
   [[nodiscard]] Lsn checkpoint_lsn() const { return checkpoint_; }
+  // The CRC of the last sealed batch.
+  [[nodiscard]] std::uint32_t chain() const { return chain_; }
   [[nodiscard]] const Status& failure() const { return failure_; }
 
   // `on_failed` is posted once after the first failure, including one in LevelDB's background work.
@@ -95,8 +102,13 @@ class BatchLog {
     bool fresh;
   };
   Gathering gather(std::uint32_t records, std::size_t bytes);
-  // Makes the next gather() start a new batch, for logs that store one entry per batch.
+  // Makes the next gather() start a new batch.
   void close_batch();
+  // Schedules the commit of a sealed batch, which counts as so many records.
+  // REQUIRES: it follows the last batch, which is closed, and its epoch is not above the log's.
+  void append(BatchPtr batch, std::uint32_t records);
+  // From now on no commit runs on the loop, so that a slow disk delays nothing else.
+  void commit_off_the_loop() { pacer_.avoid_the_loop(); }
 
   // Posts `done(ok)` once batch `lsn` is durable, in lsn order, or `done(unavailable)` if the log
   // has failed.
@@ -116,7 +128,11 @@ class BatchLog {
   // REQUIRES: first_kept <= durable_lsn() + 1, and the last call is done.
   void truncate_front(Lsn first_kept, KvBatch changes, Done done);
 
-  // The next two are for a change of leader, which is rare. They block.
+  // Raises the epoch to `term`, or keeps it, in one write with `changes`, and posts `done`. Add no
+  // batch and cut nothing from the tail until then. REQUIRES: epoch() <= term < 2^32.
+  void record_term(Epoch term, KvBatch changes, Done done);
+
+  // The next three are for a change of leader, which is rare. They block.
 
   // Raises the epoch to `term`, durably. Later batches carry it.
   Status begin_term(Epoch term);
@@ -124,6 +140,9 @@ class BatchLog {
   // the checkpoint, without a call of on_checkpoint. Changes nothing if it returns retry_later (a
   // commit or truncate_front is under way) or invalid_argument (the next batch is in no segment).
   Status truncate_tail(Lsn last_kept, KvBatch changes);
+  // Drops all batches, in one write with `changes`, and goes on after batch `last`, whose CRC is
+  // `chain`. Returns retry_later as above. REQUIRES: last >= first_lsn().
+  Status skip_to(Lsn last, std::uint32_t chain, KvBatch changes);
 
  private:
   struct OpenBatch {
@@ -144,6 +163,8 @@ class BatchLog {
   void schedule_commit();
   void commit_when_due();
   void seal_open_batch();
+  void enqueue(BatchPtr batch, std::uint32_t records);
+  Status restart_after(Lsn last, std::uint32_t chain, KvBatch& changes);
   void start_commit();
   void finish_commit(const Commit& commit, Duration took);
   void stop(const Status& failure);

@@ -68,6 +68,20 @@ Status BatchLog::begin_term(Epoch term) {
   return {};
 }
 
+void BatchLog::record_term(Epoch term, KvBatch changes, Done done) {
+  BATON_CHECK(term >= epoch_ && term.value() <= std::numeric_limits<std::uint32_t>::max());
+  epoch_ = term;
+  put_log_epoch(options_.log, {term, life_, durable_}, changes);
+  const auto outcome = std::make_shared<Status>();
+  commit_worker_.run(
+      commit_gate_.job([this, outcome, changes]() mutable { *outcome = store_.write(changes); }),
+      gate_.on_loop([this, outcome, done = std::move(done)] {
+        const JobGate::Watch watch(gate_);
+        if (!outcome->ok()) stop(*outcome);
+        if (watch.open()) done(failure_);
+      }));
+}
+
 Status BatchLog::truncate_tail(Lsn last_kept, KvBatch changes) {
   BATON_RETURN_IF_ERROR(failure_);
   if (last_ != durable_ || cutting_front_)
@@ -79,16 +93,36 @@ Status BatchLog::truncate_tail(Lsn last_kept, KvBatch changes) {
         "the log has no batch " + std::to_string(last_kept.next().value()) + " in its segments");
   }
   BATON_ASSIGN_OR_RETURN(const StoredBatch first_cut, reader_.get(last_kept.next()));
-  chain_ = first_cut.header.chain;
-  last_ = durable_ = checkpoint_ = last_kept;
+  return restart_after(last_kept, first_cut.header.chain, changes);
+}
+
+Status BatchLog::skip_to(Lsn last, std::uint32_t chain, KvBatch changes) {
+  BATON_RETURN_IF_ERROR(failure_);
+  if (last_ != durable_ || cutting_front_)
+    return Status(ErrorCode::kRetryLater, "the log is being written");
+  BATON_CHECK(last >= first_);
+  const Lsn from = last_ < first_ ? last.next() : first_;
+  first_ = last.next();
+  put_log_front(options_.log, first_, from, changes);
+  BATON_RETURN_IF_ERROR(restart_after(last, chain, changes));
+  return remove_front(from, first_);
+}
+
+Status BatchLog::restart_after(Lsn last, std::uint32_t chain, KvBatch& changes) {
+  chain_ = chain;
+  last_ = durable_ = checkpoint_ = last;
   since_checkpoint_ = 0;
   cache_.clear();
   cache_bytes_ = 0;
-  put_log_epoch(options_.log, {epoch_, life_, last_kept}, changes);
-  put_log_checkpoint(options_.log, last_kept, chain_, changes);
+  put_log_epoch(options_.log, {epoch_, life_, last}, changes);
+  put_log_checkpoint(options_.log, last, chain_, changes);
 
+  LogSegments& segments = store_.segments();
   Status outcome = sink_->close();
-  if (outcome.ok()) outcome = store_.segments().cut_tail(options_.log, last_kept, changes);
+  if (outcome.ok()) {
+    outcome = segments.first_lsn(options_.log) ? segments.cut_tail(options_.log, last, changes)
+                                               : store_.write(changes);
+  }
   sink_.reset();
   sink_ = make_keeper({durable_.next(), chain_});
   if (!outcome.ok()) store_.segments().env().stop(outcome);

@@ -27,9 +27,13 @@ class CommitPacer {
 
   [[nodiscard]] bool runs_on_worker(const CommitLoad& load) const;
   void finished(Duration took);
+  // Has no effect on the modes that the simulator forces.
+  void avoid_the_loop() {
+    if (mode_ == SyncMode::kAdaptive) mode_ = SyncMode::kWorker;
+  }
 
  private:
-  const SyncMode mode_;
+  SyncMode mode_;
   Duration last_took_{0};
   bool worker_turn_ = true;
 };

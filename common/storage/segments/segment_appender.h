@@ -23,6 +23,8 @@ class SegmentAppender {
   // Blocks until the batches are durable and readable. If they go to several segments, each is
   // synced before the next is written. A failure stops the store.
   Status append(std::span<const SealedBatch> batches);
+  // Closes the file. REQUIRES: no further batch goes to its segment.
+  void close() { file_.reset(); }
 
  private:
   Status append_to_one(std::span<const SealedBatch> batches);

@@ -65,6 +65,7 @@ Status SegmentKeeper::close() {
 
 bool SegmentKeeper::place(std::span<SealedBatch> batches) {
   starved_ = false;
+  committing_ = true;
   for (SealedBatch& sealed : batches) {
     if (sealed.segment.number != 0) continue;
     const std::uint64_t bytes = kSegmentFrameBytes + sealed.batch->bytes.size();
@@ -96,6 +97,8 @@ void SegmentKeeper::synced(std::span<const SealedBatch> batches) {
   const SealedBatch& last = batches.back();
   open_ = last.segment.number + (last.checkpoint ? 1 : 0);
   unmarked_ = true;
+  committing_ = false;
+  idle_ticks_ = 0;
   tick_later();
   for (const SealedBatch& sealed : batches) {
     if (!sealed.checkpoint) continue;
@@ -124,9 +127,11 @@ void SegmentKeeper::start_job() {
     // A short file in time is better than a commit that waits.
     const bool late = starved_ || (ready_.empty() && used_ >= options_.segment_bytes / 8 * 7);
     next_.prepare = late ? 0 : options_.segment_bytes;
+    if (begun_ == 0) next_.prepare = std::min(options_.segment_bytes, kFirstFileBytes);
     next_.needed = starved_;
   }
-  if (!next_.prepare && !next_.mark && !next_.spares_kept && next_.done.empty()) return;
+  if (!next_.prepare && !next_.mark && !next_.closes && !next_.spares_kept && next_.done.empty())
+    return;
   next_.open = open_;
   Job& job = running_.emplace(std::exchange(next_, {}));
   worker_.run(gate_.job([this, &job] {
@@ -140,6 +145,11 @@ void SegmentKeeper::start_job() {
 Status SegmentKeeper::run(Job& job) {
   BATON_RETURN_IF_ERROR(segments_.env().failure());
   BATON_RETURN_IF_ERROR(segments_.begin(options_.log, options_.take_over));
+  if (job.closes) {
+    KvBatch none;
+    BATON_RETURN_IF_ERROR(preparer_.abandon());
+    BATON_RETURN_IF_ERROR(segments_.close(options_.log, none));
+  }
   if (job.spares_kept) BATON_RETURN_IF_ERROR(segments_.spares().shrink(*job.spares_kept));
   job.no_room = !job.needed && segments_.spares().room().free < kRoomForUpkeep;
   if (job.prepare && !job.no_room) {
@@ -198,7 +208,18 @@ void SegmentKeeper::tick() {
                              : SpareFiles::kMost;
     tick_later();
   }
+  if (options_.rests && begun_ > 0) rest_if_idle();
   start_job();
+}
+
+void SegmentKeeper::rest_if_idle() {
+  if (committing_ || running_ || ++idle_ticks_ * kKeeperTick < kIdleAfter) return tick_later();
+  next_.closes = true;
+  ready_.clear();
+  current_.reset();
+  begun_ = 0;
+  filled_one_ = false;
+  appender_.close();
 }
 
 }  // namespace baton

@@ -32,6 +32,7 @@ class SegmentKeeper final : public BatchSink {
     std::uint64_t segment_bytes = 0;
     TakeOver take_over;      // used if the log is not in segments yet
     std::uint64_t seed = 0;  // of the generations
+    bool rests = false;      // closes the segments when the log is idle
     Events events;
   };
 
@@ -59,6 +60,7 @@ class SegmentKeeper final : public BatchSink {
     std::optional<std::uint64_t> prepare;  // for so many bytes
     bool needed = false;                   // a commit waits for the file
     bool mark = false;                     // record how far the log is synced
+    bool closes = false;                   // close all segments
     std::optional<std::size_t> spares_kept;
     std::uint64_t open = 0;
     KvBatch changes;
@@ -75,6 +77,7 @@ class SegmentKeeper final : public BatchSink {
   void finish_job();
   void tick_later();
   void tick();
+  void rest_if_idle();
 
   Loop& loop_;
   Worker& worker_;
@@ -91,9 +94,11 @@ class SegmentKeeper final : public BatchSink {
   bool starved_ = false;             // a commit waits for a file
   bool no_room_ = false;             // preparing pauses until the next tick
 
-  std::uint64_t open_ = 0;  // the segments before this one are complete and synced
-  bool unmarked_ = false;   // batches were synced since the last tick
-  Job next_;                // gathers work while running_ runs
+  std::uint64_t open_ = 0;   // the segments before this one are complete and synced
+  bool unmarked_ = false;    // batches were synced since the last tick
+  bool committing_ = false;  // between place() and synced()
+  int idle_ticks_ = 0;
+  Job next_;  // gathers work while running_ runs
   std::optional<Job> running_;
 
   Loop::TimerId timer_ = 0;

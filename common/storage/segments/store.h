@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <limits>
 #include <memory>
 #include <string>
@@ -19,7 +20,8 @@ class Store final : public KvStore {
  public:
   struct Options {
     KvStore::Options keys{};
-    bool segments = false;  // see use_segments()
+    bool segments = false;                  // see use_segments()
+    std::function<Status()> before_drop{};  // runs before a torn tail is cut
   };
 
   // Opens the store after checking LevelDB's logs (see wal_check.h) and the open segments. A torn
