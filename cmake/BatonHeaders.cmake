@@ -37,12 +37,12 @@ baton_share_headers(baton_flag_headers OPTIONS $<$<CONFIG:Debug>:-O0>
   FOR baton_agent_host baton_daemon baton_commands baton baton_center baton_manager)
 baton_share_headers(baton_standard_headers
   HEADERS ${BATON_STANDARD_HEADERS}
-  FOR baton_base baton_history baton_storage baton_log baton_center_core baton_manager_core baton_manager_storage baton_exec
+  FOR baton_base baton_history baton_storage baton_center_core baton_manager_core baton_manager_storage baton_exec
       baton_agent baton_fence)
 baton_share_headers(baton_protocol_headers
   HEADERS ${BATON_STANDARD_HEADERS} <proto/broker.pb.h> <proto/center.pb.h> <proto/peer.pb.h>
   LIBRARIES baton::proto
-  FOR baton_net baton_center_storage baton_center_service baton_manager_service baton_client baton_http baton_node)
+  FOR baton_net baton_raft baton_log baton_center_storage baton_center_service baton_manager_service baton_client baton_http baton_node)
 
 # Larger units instantiate and optimise the same templates less often.
 set_target_properties(baton_center_core baton_center_service baton_client baton_commands baton_manager_service

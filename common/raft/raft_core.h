@@ -1,0 +1,115 @@
+// RaftCore: C-Raft's raft_step() in Baton's terms. It does no I/O: values and `now` go in.
+//
+// C-Raft decides who leads, which entries a follower takes, and what is committed. It knows only the
+// voters, and of each entry only the term. What it would send a follower is left to the caller, who
+// has the bytes. See docs/internals/replicas.md for the traps that this avoids.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <span>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "common/base/time.h"
+#include "common/raft/roster.h"
+
+struct raft;          // NOLINT(readability-identifier-naming)
+struct raft_event;    // NOLINT(readability-identifier-naming)
+struct raft_message;  // NOLINT(readability-identifier-naming)
+
+namespace baton {
+
+class RaftCore {
+ public:
+  struct Start {
+    MemberId self;
+    // Includes `self`. If that is all, it leads at once, in `term`, which must therefore be new.
+    std::vector<MemberId> voters;
+    Term term;
+    MemberId voted_for;
+    LogPosition committed;
+    std::vector<Term> later;  // of the entries after `committed`, which are all stored
+    Duration election_timeout{};
+    std::uint32_t seed = 0;
+  };
+
+  struct AskVote {
+    LogPosition last;
+    bool trial = false;
+  };
+  struct Vote {
+    Term term;
+    bool granted = false;
+    bool trial = false;
+  };
+  struct Ack {
+    Lsn stored;
+  };
+  struct Message {
+    MemberId to;
+    std::variant<AskVote, Vote, Ack> what;
+  };
+
+  RaftCore(const Start& start, MonoTime now);
+  ~RaftCore();
+  RaftCore(const RaftCore&) = delete;
+  RaftCore& operator=(const RaftCore&) = delete;
+
+  [[nodiscard]] Term term() const;
+  [[nodiscard]] MemberId voted_for() const;
+  [[nodiscard]] bool leads() const;
+  // May fall at a follower.
+  [[nodiscard]] Lsn commit() const;
+  // Send them only once term() and voted_for() are durable.
+  std::vector<Message> take_messages() { return std::exchange(messages_, {}); }
+  // Returns true once if a new leader has added an empty entry, to commit those before it.
+  bool take_barrier() { return std::exchange(barrier_, false); }
+
+  // A follower may call an election, and a leader that hears no majority steps down.
+  void tick(MonoTime now);
+  // As if the election timeout had passed. REQUIRES: it does not lead.
+  void campaign(MonoTime now);
+  // Enters a later term as a follower.
+  void see_term(Term term, MonoTime now);
+  // The log is durable up to `index`.
+  void stored(Lsn index, MonoTime now);
+  // Forgets the terms of the entries up to `committed`.
+  void forget(Lsn committed, MonoTime now);
+
+  // Messages from others. REQUIRES: the sender is in this term, but for on_vote().
+  void on_ask_vote(MemberId from, const AskVote& ask, MonoTime now);
+  void on_vote(MemberId from, const Vote& vote, MonoTime now);
+  void on_take_over(MemberId from, LogPosition last, MonoTime now);
+  // Returns nothing if the log lacks `prev`. Otherwise returns the index from which the entries are
+  // new: they replace whatever the log has there. REQUIRES: it does not lead, and `prev` does not
+  // precede or contradict a committed entry.
+  std::optional<Lsn> on_append(MemberId from, LogPosition prev, std::span<const Term> terms,
+                               Lsn commit, MonoTime now);
+
+  // REQUIRES, for the rest: it leads.
+  void submit(MonoTime now);
+  // Submits an entry that changes the voters. REQUIRES: the last such entry is committed.
+  void submit(const std::vector<MemberId>& voters, MonoTime now);
+  // Also counts as a sign of life, for which `stored` may be 0.
+  void on_ack(MemberId from, Lsn stored, MonoTime now);
+
+ private:
+  struct Stepped {
+    std::optional<Lsn> first_new;
+    bool rejected = false;
+  };
+  Stepped step(raft_event& event, MonoTime now);
+  Stepped receive(MemberId from, raft_message& message, MonoTime now);
+
+  const std::unique_ptr<raft> raft_;
+  const Duration election_timeout_;
+  Duration ahead_{0};  // C-Raft's clock runs ahead of `now` by the timeouts that campaign() skipped
+  std::vector<Message> messages_;
+  bool barrier_ = false;
+  std::vector<MemberId> changing_;  // the voters of a change that is not committed yet
+};
+
+}  // namespace baton

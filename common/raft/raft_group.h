@@ -1,0 +1,239 @@
+// RaftGroup: one member of a group that replicates a log. It joins C-Raft (raft_core.h) to the disk
+// (raft_store.h) and to the other members (raft_mesh.h). A log without other members is a group of one.
+//
+// Nothing is sent before the term and the vote that it rests on are durable. The owner may use an
+// entry once it is committed and on this disk. docs/internals/replicas.md has the rules.
+//
+// Runs on the loop, and never calls back inside a call. The parts are raft_group.cc (shared),
+// raft_group_elect.cc (votes and doubt), raft_group_follow.cc and raft_group_lead.cc.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "common/raft/raft_core.h"
+#include "common/raft/raft_mesh.h"
+#include "common/raft/raft_store.h"
+
+namespace baton {
+
+// Begins the message of the failure of a member whose committed entries are not the leader's.
+inline constexpr char kHistoryDiffers[] = "history differs";
+
+enum class MemberState : std::uint8_t { kDown, kDoubtful, kBehind, kUp };
+
+class RaftGroup final : private RaftMesh::Group {
+ public:
+  struct Options {
+    RaftStore::Options store{.batches = {.rests = true}};
+    RaftMesh* mesh = nullptr;  // may be null for a group that stays alone
+    bool trust_tail = false;   // The operator vouches for the log until it has met a leader.
+    bool waits = false;        // It neither leads nor votes before stop_waiting().
+    // If this is above the roster's, the member drops all others, and goes on alone.
+    Generation restored{};
+  };
+  struct Events {
+    Closure on_change;  // The owner should look at whatever it depends on.
+    // The disk has failed, or the history differs. The group does nothing any more.
+    std::function<void(const Status&)> on_failed;
+  };
+
+  // Blocks. The referenced objects must outlive the group.
+  static Result<std::unique_ptr<RaftGroup>> open(Loop& loop, Worker& worker, Store& store,
+                                                 Random& random, Options options);
+  ~RaftGroup() override;
+  void start(Events events);
+
+  [[nodiscard]] const RaftStore& store() const { return *store_; }
+  [[nodiscard]] MemberId self() const { return store_->self(); }
+  [[nodiscard]] Term term() const { return store_->term(); }
+  [[nodiscard]] const Roster& roster() const { return store_->roster(); }
+  [[nodiscard]] const Roster& committed_roster() const { return store_->roster_at(commit_); }
+  [[nodiscard]] bool is_sole_voter() const;
+  [[nodiscard]] bool leads() const { return lead_ != nullptr; }
+  // The member that this one hears leading, and its name. Unset and empty if there is none.
+  [[nodiscard]] MemberId leader() const { return leads() ? self() : leader_; }
+  [[nodiscard]] std::string leader_name() const;
+  // This member's state, as far as it knows. Without a leader it is down.
+  [[nodiscard]] MemberState state() const;
+  // The last entry that is committed and on this disk.
+  [[nodiscard]] Lsn usable() const { return std::min(commit_, store_->stored()); }
+  // When a data entry was last added to the log, if one was since the open.
+  [[nodiscard]] std::optional<MonoTime> last_data_at() const { return last_data_at_; }
+
+  // See RaftStore. compact() keeps what other members lack, unless `cut_all` is set.
+  void release(Lsn index) { store_->release(index); }
+  void compact(Lsn index, std::uint32_t chain, bool cut_all, KvBatch changes, BatchLog::Done done);
+
+  // ---- A member that waits ----
+
+  [[nodiscard]] bool waits() const { return waits_; }
+  void stop_waiting();
+  // Its log is a copy from before the group grew: it votes again only when it has followed a leader.
+  void doubt_roster();
+
+  // ---- A follower that is too far behind ----
+
+  // Returns true if the leader no longer has the entries that this member lacks.
+  [[nodiscard]] bool needs_snapshot() const { return needs_snapshot_ && leader_; }
+  // Returns ok if skip_to() may follow, retry_later, or conflict if the log has that entry by now.
+  [[nodiscard]] Status check_skip(LogPosition snapshot) const;
+  // See RaftStore.
+  Status skip_to(LogPosition snapshot, std::uint32_t chain, const Roster& roster, KvBatch changes);
+
+  // ---- The leader. REQUIRES, but for the first two: leads(). ----
+
+  // Returns true if it leads, and is not handing over.
+  [[nodiscard]] bool takes_entries() const { return leads() && !lead_->heir; }
+  // Returns true if it takes entries, and the last roster and an entry of this term are committed.
+  [[nodiscard]] bool may_change_roster() const;
+  // The entries up to this one are those of earlier leaders, and the barrier that commits them.
+  [[nodiscard]] Lsn inherited() const { return lead_->inherited; }
+  // Returns the entry's index. REQUIRES: takes_entries(), and it is no roster.
+  Lsn append(BatchKind kind, std::string_view body = {}, std::uint32_t work = 1,
+             bool end_mark = false);
+  // The version of the next roster, which is also the id of a member that it adds.
+  [[nodiscard]] std::uint64_t next_version(Generation generation) const;
+  // REQUIRES: may_change_roster(); at most one voter comes or goes, and not this one.
+  void change_roster(const Roster& next);
+
+  struct Progress {
+    MemberState state = MemberState::kDown;
+    Lsn stored;
+  };
+  [[nodiscard]] Progress progress_of(MemberId id) const;
+  // Returns the other voter that is up and has stored most, if there is one.
+  [[nodiscard]] MemberId fittest_voter() const;
+  // Takes no entries until that voter has them all and leads, or some election timeouts have passed.
+  void hand_over(MemberId heir);
+
+ private:
+  // What another member has told since the open.
+  struct Fellow {
+    std::string name;
+    Term term;
+    Lsn held;
+    std::optional<LogPosition> last;
+    Term first_term;  // that of its first standing
+    Term term_told;   // to it
+  };
+  struct Follower {
+    Lsn next;
+    Lsn match;
+    std::uint64_t round = 1;
+    bool probing = false;  // It gets no entries until it has accepted a heartbeat.
+    bool reading = false;
+    bool doubtful = false;
+    std::optional<MonoTime> heard_at;
+    std::deque<std::pair<Lsn, std::size_t>>
+        flights;  // last entry and bytes of each unanswered append
+    std::size_t flight_bytes = 0;
+  };
+  struct Lead {
+    Lsn inherited;
+    std::map<MemberId, Follower> followers;
+    std::deque<std::pair<MonoTime, Lsn>> commits;  // at each beat; the first is about a second old
+    MemberId heir;
+    MonoTime heir_until{};
+    bool heir_urged = false;
+    Lsn stored;  // when it last moved, or had nothing to do:
+    MonoTime stored_at{};
+  };
+
+  RaftGroup(Loop& loop, Random random, Options options, std::unique_ptr<RaftStore> store);
+
+  void on_message(const std::string& sender, const v1::RaftMessage& message,
+                  std::span<const std::string_view> batches) override;
+  void on_reached(const std::string& name) override;
+  void on_lost(const std::string& name) override;
+  void on_beat() override;
+
+  [[nodiscard]] MonoTime now() const { return mesh_ != nullptr ? mesh_->now() : loop_.now(); }
+  [[nodiscard]] Duration election_timeout() const;
+  [[nodiscard]] bool leads_alone() const { return !waits_ && is_sole_voter(); }
+  [[nodiscard]] bool is_outsider(MemberId id, const std::string& name) const;
+  [[nodiscard]] std::vector<MemberId> voters_for_core() const;
+  void secede();
+  void refresh_core();
+  void on_store_progress();
+  void settle();
+  void notify();
+  void notify_later();
+  void send(MemberId to, v1::RaftMessage message, std::span<const BatchPtr> batches = {});
+  void fail(const Status& status);
+
+  [[nodiscard]] bool may_elect(LogPosition last) const;
+  [[nodiscard]] bool may_campaign() const;
+  void campaign_soon();
+  void pass_on(MemberId to, const RaftCore::AskVote& ask);
+  void pass_on(MemberId to, const RaftCore::Vote& vote);
+  void on_vote(MemberId from, const v1::RaftVote& vote);
+  void tell_standing(MemberId to);
+  void on_standing(Fellow& fellow, const v1::RaftMessage& message);
+
+  void on_append(MemberId from, const v1::RaftAppend& append,
+                 std::span<const std::string_view> bytes);
+  [[nodiscard]] std::optional<std::vector<BatchPtr>> check_batches(
+      const v1::RaftAppend& append, std::span<const std::string_view> bytes) const;
+  void take(std::span<const BatchPtr> batches);
+  void fail_for_history(Lsn index);
+  void pass_on(MemberId to, const RaftCore::Ack& ack);
+  void answer(MemberId to, Lsn index, bool rejected);
+
+  void begin_lead();
+  void list_followers();
+  void beat_as_leader();
+  [[nodiscard]] Lsn wanted_from() const;
+  void replicate();
+  void replicate(MemberId id, Follower& follower);
+  void send_entries(MemberId id, Follower& follower, std::span<const BatchPtr> batches = {});
+  void go_back(MemberId id, Follower& follower, Lsn next);
+  void on_appended(MemberId from, const v1::RaftAppended& appended);
+  void urge_heir();
+
+  Loop& loop_;
+  Random random_;
+  const Options options_;
+  RaftMesh* const mesh_;
+  const std::unique_ptr<RaftStore> store_;
+  Events events_;
+
+  // Null while the store has entries that it does not know. It learns of other voters only as a
+  // leader, so a follower starts it again whenever they change.
+  std::unique_ptr<RaftCore> core_;
+  std::vector<MemberId> core_voters_;  // empty if it must be started again in any case
+  const Term opened_in_;
+  bool term_is_unused_;  // The open has begun it.
+  bool waits_;
+  bool trusts_tail_;
+  bool failed_ = false;
+  bool notify_posted_ = false;
+  Lsn commit_;
+  std::optional<MonoTime> last_data_at_;
+  std::map<MemberId, Fellow> fellows_;
+  std::vector<std::pair<MemberId, v1::RaftMessage>> unsent_;  // while the store is recording
+  std::unique_ptr<Lead> lead_;
+
+  // What the leader of this term has told.
+  MemberId leader_;
+  MonoTime leader_heard_at_{};
+  std::uint64_t round_ = 0;
+  bool behind_ = false;
+  bool needs_snapshot_ = false;
+  Lsn keep_from_;
+  std::optional<Lsn> doubt_until_;
+  Loop::TimerId campaign_timer_ = 0;
+  JobGate gate_;  // must be last, so that it closes before other members are destroyed
+};
+
+}  // namespace baton

@@ -1,0 +1,97 @@
+// Who may ask for a vote, and who may get one.
+//
+// A member that may have lost entries which it had acknowledged is doubtful: it could help to elect a
+// leader that lacks them. Its votes are dropped, which Raft tolerates as it does any lost message.
+#include <algorithm>
+
+#include "common/raft/raft_group.h"
+
+namespace baton {
+
+void RaftGroup::stop_waiting() {
+  if (!std::exchange(waits_, false)) return;
+  refresh_core();
+  notify_later();
+}
+
+void RaftGroup::doubt_roster() { store_->set_doubtful(true); }
+
+// Once every voter has told where its log ends, the best of them has all that was committed.
+bool RaftGroup::may_elect(LogPosition last) const {
+  if (waits_) return false;
+  return !store_->doubtful() ||
+         (!roster().members.empty() && std::ranges::all_of(roster().voters(), [&](MemberId id) {
+           if (id == self()) return true;
+           const auto fellow = fellows_.find(id);
+           return fellow != fellows_.end() && fellow->second.last && fellow->second.last <= last;
+         }));
+}
+
+bool RaftGroup::may_campaign() const {
+  return !leads() && roster().votes(self()) && core_voters_ == roster().voters() &&
+         may_elect(store_->last());
+}
+
+// There is no need to wait for a leader that is known to be gone. The voters take turns, so that they
+// do not split the vote. If the leader lives, those who still hear it refuse the trial.
+void RaftGroup::campaign_soon() {
+  const auto is_ahead = [this](MemberId id) { return id < self() && id != leader_; };
+  const Duration turn = election_timeout() / RaftMesh::kBeatsPerTimeout;
+  const Duration delay = turn / 8 + turn * std::ranges::count_if(roster().voters(), is_ahead);
+  loop_.cancel(campaign_timer_);
+  campaign_timer_ = loop_.call_after(delay, [this, term = term()] {
+    campaign_timer_ = 0;
+    if (failed_ || leader() || term != this->term() || !may_campaign()) return;
+    core_->campaign(now());
+    settle();
+  });
+}
+
+void RaftGroup::pass_on(MemberId to, const RaftCore::AskVote& ask) {
+  v1::RaftMessage message;
+  message.mutable_vote()->set_last_index(ask.last.index.value());
+  message.mutable_vote()->set_last_term(ask.last.term.value());
+  message.mutable_vote()->set_trial(ask.trial);
+  send(to, std::move(message));
+}
+
+void RaftGroup::pass_on(MemberId to, const RaftCore::Vote& vote) {
+  v1::RaftMessage message;
+  message.mutable_voted()->set_term(vote.term.value());
+  message.mutable_voted()->set_granted(vote.granted);
+  message.mutable_voted()->set_trial(vote.trial);
+  send(to, std::move(message));
+}
+
+void RaftGroup::on_vote(MemberId from, const v1::RaftVote& vote) {
+  const RaftCore::AskVote ask{{Term(vote.last_term()), Lsn(vote.last_index())}, vote.trial()};
+  if (leader() || !may_elect(ask.last)) return;
+  // It may also have lost a vote, but only of a term that the candidate had begun before.
+  const auto had_begun = [this](const auto& fellow) { return fellow.second.first_term >= term(); };
+  if (store_->doubtful() && !ask.trial && std::ranges::any_of(fellows_, had_begun)) return;
+  core_->on_ask_vote(from, ask, now());
+}
+
+void RaftGroup::tell_standing(MemberId to) {
+  if (to == self()) return;
+  const Fellow& fellow = fellows_[to];
+  const Lsn acknowledged = leads() ? progress_of(to).stored : Lsn();
+  v1::RaftMessage message;
+  v1::RaftStanding& standing = *message.mutable_standing();
+  standing.set_last_index(store_->last().index.value());
+  standing.set_last_term(store_->last().term.value());
+  standing.set_your_term(fellow.term.value());
+  standing.set_your_index(std::max(fellow.held, acknowledged).value());
+  send(to, std::move(message));
+}
+
+void RaftGroup::on_standing(Fellow& fellow, const v1::RaftMessage& message) {
+  const v1::RaftStanding& standing = message.standing();
+  if (!fellow.last) fellow.first_term = Term(message.term());
+  fellow.last = {Term(standing.last_term()), Lsn(standing.last_index())};
+  const bool went_back = Term(standing.your_term()) > std::max(opened_in_, fellow.term_told) ||
+                         Lsn(standing.your_index()) > store_->last().index;
+  if (went_back && !leads() && !trusts_tail_) store_->set_doubtful(true);
+}
+
+}  // namespace baton

@@ -1,0 +1,137 @@
+// A follower: it stores the leader's batches as they are.
+#include <algorithm>
+
+#include "common/raft/raft_group.h"
+
+namespace baton {
+namespace {
+
+LogPosition position_of(const StoredBatch& batch) {
+  return {Term(batch.header.epoch.value()), batch.lsn()};
+}
+
+}  // namespace
+
+// Returns nothing unless they are intact, and could follow each other in a leader's log.
+std::optional<std::vector<BatchPtr>> RaftGroup::check_batches(
+    const v1::RaftAppend& append, std::span<const std::string_view> bytes) const {
+  LogPosition prev{Term(append.prev_term()), Lsn(append.prev_index())};
+  if (!prev.term || prev.term > term() || append.prev_index() > kOffsetMax) return std::nullopt;
+  std::vector<BatchPtr> batches;
+  batches.reserve(bytes.size());
+  for (const std::string_view one : bytes) {
+    Result<StoredBatch> checked =
+        check_batch(options_.store.batches.log, prev.index.next(), std::string(one));
+    if (!checked.ok()) return std::nullopt;
+    const StoredBatch& batch = checked.value();
+    const LogPosition position = position_of(batch);
+    if (position.term < prev.term || position.term > term() ||
+        (!batches.empty() && batch.header.chain != batches.back()->crc) ||
+        (batch.header.kind == BatchKind::kRoster && !decode_roster(batch.body()).ok()))
+      return std::nullopt;
+    prev = position;
+    batches.push_back(std::make_shared<const StoredBatch>(std::move(checked).value()));
+  }
+  return batches;
+}
+
+void RaftGroup::on_append(MemberId from, const v1::RaftAppend& append,
+                          std::span<const std::string_view> bytes) {
+  const std::optional<std::vector<BatchPtr>> checked = check_batches(append, bytes);
+  // A snapshot may have overtaken the message.
+  if (leads() || !checked || Lsn(append.last()) < commit_) return;
+  leader_ = from;
+  leader_heard_at_ = now();
+  round_ = append.round();
+  behind_ = append.behind();
+  keep_from_ = Lsn(append.keep_from());
+  trusts_tail_ = false;
+  if (store_->doubtful() && !doubt_until_) doubt_until_ = Lsn(append.last());
+
+  // C-Raft may not know the committed entries, and would reject an append that begins among them.
+  std::span<const BatchPtr> batches(*checked);
+  LogPosition prev{Term(append.prev_term()), Lsn(append.prev_index())};
+  for (; prev.index < commit_ && !batches.empty(); batches = batches.subspan(1))
+    prev = position_of(*batches.front());
+  if (const Term own = store_->term_of(prev.index);
+      prev.index <= commit_ && own && own != prev.term)
+    return fail_for_history(prev.index);
+  if (prev.index < commit_) prev = {store_->term_of(commit_), commit_};
+
+  std::vector<Term> terms;
+  terms.reserve(batches.size());
+  for (const BatchPtr& batch : batches) terms.push_back(position_of(*batch).term);
+  const std::optional<Lsn> first_new =
+      core_->on_append(from, prev, terms, Lsn(append.commit()), now());
+  needs_snapshot_ = !first_new && append.too_far();
+  if (first_new) return take(batches.subspan(first_new->value() - prev.index.value() - 1));
+  // If one entry is another leader's, the others of its term may be too.
+  const Lsn last = store_->last().index;
+  answer(from,
+         prev.index > last
+             ? last
+             : Lsn(std::max(commit_.next(), store_->term_start(prev.index)).value() - 1),
+         /*rejected=*/true);
+}
+
+void RaftGroup::take(std::span<const BatchPtr> batches) {
+  if (batches.empty()) return;
+  const Lsn prev(batches.front()->lsn().value() - 1);
+  if (batches.front()->header.chain != store_->chain_at(prev)) return fail_for_history(prev);
+  if (prev < store_->last().index) store_->cut(prev);
+  for (const BatchPtr& batch : batches) {
+    store_->append(batch);
+    if (batch->header.kind == BatchKind::kData) last_data_at_ = loop_.now();
+  }
+  waits_ = waits_ && is_sole_voter();
+}
+
+void RaftGroup::fail_for_history(Lsn index) {
+  fail({ErrorCode::kDataLoss, std::string(kHistoryDiffers) + ": the leader has another entry " +
+                                  std::to_string(index.value())});
+}
+
+void RaftGroup::pass_on(MemberId to, const RaftCore::Ack& ack) {
+  if (doubt_until_ && ack.stored >= *doubt_until_) {
+    store_->set_doubtful(false);
+    doubt_until_.reset();
+  }
+  answer(to, ack.stored, /*rejected=*/false);
+}
+
+void RaftGroup::answer(MemberId to, Lsn index, bool rejected) {
+  v1::RaftMessage message;
+  v1::RaftAppended& appended = *message.mutable_appended();
+  appended.set_round(to == leader_ || !rejected ? round_ : 0);
+  appended.set_rejected(rejected);
+  appended.set_index(index.value());
+  appended.set_last(store_->last().index.value());
+  appended.set_doubtful(store_->doubtful());
+  send(to, std::move(message));
+}
+
+Status RaftGroup::check_skip(LogPosition snapshot) const {
+  // Entries that the leader has too may have been acknowledged.
+  if (failed_ || leads() || snapshot.index <= commit_ || !snapshot.term || snapshot.term > term() ||
+      store_->term_of(snapshot.index) == snapshot.term)
+    return {ErrorCode::kConflict, "the log does not need this snapshot"};
+  return store_->is_settled() && !store_->is_recording()
+             ? Status()
+             : Status(ErrorCode::kRetryLater, "the log is being written");
+}
+
+Status RaftGroup::skip_to(LogPosition snapshot, std::uint32_t chain, const Roster& roster,
+                          KvBatch changes) {
+  BATON_RETURN_IF_ERROR(check_skip(snapshot));
+  BATON_RETURN_IF_ERROR(store_->skip_to(snapshot, chain, roster, std::move(changes)));
+  commit_ = snapshot.index;
+  last_data_at_ = loop_.now();
+  needs_snapshot_ = false;
+  waits_ = waits_ && is_sole_voter();
+  core_voters_.clear();
+  refresh_core();
+  notify_later();
+  return {};
+}
+
+}  // namespace baton

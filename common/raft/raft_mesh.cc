@@ -1,0 +1,291 @@
+#include "common/raft/raft_mesh.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "common/base/wire/wire_uuid.h"
+
+namespace baton {
+namespace {
+
+constexpr std::size_t kFrameBytesEnough = std::size_t{512} << 10;
+constexpr Duration kRedialMax = std::chrono::milliseconds(250);
+// After a power cut the others hear the last process for a moment, so one refusal proves nothing.
+constexpr int kSilencesUntilReplaced = 5;
+
+}  // namespace
+
+RaftMesh::RaftMesh(Loop& loop, Transport& transport, Logger& logger, Outbox& outbox,
+                   std::uint64_t seed, Options options, Events events)
+    : loop_(loop),
+      transport_(transport),
+      logger_(logger),
+      outbox_(outbox),
+      random_(seed),
+      options_(std::move(options)),
+      events_(std::move(events)),
+      life_(random_.uuid()) {}
+
+RaftMesh::~RaftMesh() { loop_.cancel(timer_); }
+
+const RaftMesh::Link* RaftMesh::find(const std::string& name) const {
+  const auto found = links_.find(name);
+  return found == links_.end() ? nullptr : &found->second;
+}
+
+bool RaftMesh::reaches(const std::string& name) const {
+  const Link* link = find(name);
+  return link != nullptr && link->is_dialled() && link->dialled_member;
+}
+
+bool RaftMesh::misses(const std::string& name) const {
+  const Link* link = find(name);
+  return link != nullptr && link->missed;
+}
+
+std::optional<Address> RaftMesh::address_of(const std::string& name) const {
+  const Link* link = find(name);
+  return link == nullptr ? std::nullopt : link->reached_at;
+}
+
+std::string RaftMesh::host_seen_by(const std::string& name) const {
+  const Link* link = find(name);
+  return link == nullptr ? "" : link->seen_host;
+}
+
+std::vector<std::string> RaftMesh::linked() const {
+  std::vector<std::string> names;
+  for (const auto& [name, link] : links_) {
+    if (link.is_dialled() || link.accepted != 0) names.push_back(name);
+  }
+  return names;
+}
+
+Duration RaftMesh::dead_after() const {
+  return std::max<Duration>(kConnectionDeadAfter, 2 * options_.election_timeout);
+}
+
+// ---- dialling ----
+
+void RaftMesh::set_cluster(ClusterId cluster) {
+  cluster_ = cluster;
+  for (auto& [name, link] : links_) {
+    drop_accepted(link, "this center has joined a cluster");
+    if (link.channel) dial(name, link);
+  }
+}
+
+void RaftMesh::set_peers(const Addresses& peers) {
+  for (auto& [name, link] : links_) {
+    if (!peers.contains(name)) link.channel.reset();
+  }
+  std::erase_if(links_,
+                [](const auto& link) { return !link.second.channel && link.second.accepted == 0; });
+  for (const auto& [name, addresses] : peers) {
+    Link& link = links_[name];
+    if (link.channel && link.addresses == addresses) continue;
+    link.addresses = addresses;
+    link.is_dialled() ? link.channel->set_addresses(addresses) : dial(name, link);
+  }
+  arm();
+}
+
+void RaftMesh::introduce(const std::string& to, v1::Hello& hello) const {
+  if (cluster_) to_wire(cluster_, hello.mutable_cluster());
+  hello.set_name(options_.name);
+  hello.set_to(to);
+}
+
+void RaftMesh::dial(const std::string& name, Link& link) {
+  ChannelOptions options;
+  options.addresses = link.addresses;
+  options.role = v1::ROLE_CENTER;
+  options.what = "center " + name;
+  options.retry_max = kRedialMax;
+  options.dead_after = dead_after();
+  options.connect_timeout = options.hello_timeout = 3 * dead_after();
+  ChannelEvents events;
+  events.fill_hello = [this, name](v1::Hello& hello) {
+    introduce(name, hello);
+    to_wire(life_, hello.mutable_life());
+  };
+  events.on_open = [this, name](const v1::HelloOk& answer) { return on_dialled(name, answer); };
+  events.on_frame = [this, name, &link](const Frame& frame) {
+    if (const Status status = receive(name, frame, link.dialled_member); !status.ok())
+      link.channel->reconnect(status);
+  };
+  events.on_failed = [this, name](const Status& why) { on_dial_failed(name, why); };
+  link.channel = Channel::create(loop_, transport_, logger_, random_.next(), std::move(options),
+                                 std::move(events));
+  link.channel->set_outstanding(true);
+  link.channel->start();
+}
+
+// The process at the daemon's address is the true one.
+Status RaftMesh::on_dialled(const std::string& name, const v1::HelloOk& answer) {
+  if (answer.name() != name) return {ErrorCode::kConflict, "another daemon has this address"};
+  Link& link = links_.at(name);
+  const Uuid life = from_wire(answer.life());
+  if (std::exchange(link.life, life) != life) drop_accepted(link, "another process has this name");
+  link.heard_at = now();
+  link.dialled_member = cluster_ && ClusterId(from_wire(answer.cluster())) == cluster_;
+  link.missed = false;
+  link.reached_at = link.channel->address();
+  link.seen_host = answer.seen_host();
+  replaced_since_.reset();
+  events_.on_reached(name);
+  if (!link.dialled_member) return {};
+  for (const auto& [log, group] : groups_) group->on_reached(name);
+  return {};
+}
+
+void RaftMesh::on_dial_failed(const std::string& name, const Status& why) {
+  Link& link = links_.at(name);
+  if (!std::exchange(link.missed, true))
+    logger_.warn("center cannot be reached", {kv("center", name), kv("reason", why)});
+  const bool accepted_somewhere =
+      std::ranges::any_of(links_, [](const auto& other) { return other.second.is_dialled(); });
+  if (why.code() != ErrorCode::kDenied || accepted_somewhere) return;
+  if (!replaced_since_) replaced_since_ = now();
+  if (now() - *replaced_since_ >= kSilencesUntilReplaced * dead_after()) events_.on_replaced(why);
+}
+
+// ---- accepting ----
+
+Status RaftMesh::check(const v1::Hello& hello) const {
+  BATON_RETURN_IF_ERROR(validate_center_name(hello.name()));
+  if (hello.to() != options_.name || hello.name() == options_.name)
+    return {ErrorCode::kConflict, "the center at this address is named " + options_.name};
+  const ClusterId cluster(from_wire(hello.cluster()));
+  if (!cluster || !cluster_ || cluster == cluster_) return {};
+  return {ErrorCode::kConflict, "foreign cluster: center " + hello.name() + " belongs to cluster " +
+                                    to_string(cluster) + ", center " + options_.name +
+                                    " to cluster " + to_string(cluster_)};
+}
+
+Result<v1::HelloOk> RaftMesh::on_hello(ConnectionId id, const v1::Hello& hello,
+                                       const std::string& address) {
+  BATON_RETURN_IF_ERROR(check(hello));
+  Link& link = links_[hello.name()];
+  const Uuid life = from_wire(hello.life());
+  if (life != link.life && (link.accepted != 0 || link.is_dialled())) {
+    const Status in_use(ErrorCode::kDenied, "another process runs as center " + hello.name());
+    if (now() - link.heard_at < dead_after()) return in_use;
+    if (link.channel)
+      link.channel->reconnect({ErrorCode::kUnavailable, "the center has restarted"});
+  }
+  drop_accepted(link, "a later connection replaces this one");
+  link.accepted = id;
+  link.accepted_member = cluster_ && hello.has_cluster();
+  link.life = life;
+  link.heard_at = now();
+  arm();
+
+  v1::HelloOk answer;
+  if (cluster_) to_wire(cluster_, answer.mutable_cluster());
+  answer.set_name(options_.name);
+  to_wire(life_, answer.mutable_life());
+  if (const Result<Address> seen = parse_address(address); seen.ok())
+    answer.set_seen_host(seen.value().host);
+  return answer;
+}
+
+void RaftMesh::drop_accepted(Link& link, const char* why) {
+  if (link.accepted != 0)
+    outbox_.close(std::exchange(link.accepted, 0), {ErrorCode::kUnavailable, why});
+}
+
+Status RaftMesh::on_frame(ConnectionId id, const std::string& name, const Frame& frame) {
+  const Link* link = find(name);
+  return link != nullptr && link->accepted == id ? receive(name, frame, link->accepted_member)
+                                                 : Status();
+}
+
+void RaftMesh::on_closed(ConnectionId id, const std::string& name) {
+  const auto found = links_.find(name);
+  if (found == links_.end() || found->second.accepted != id) return;
+  found->second.accepted = 0;
+  if (!found->second.channel) links_.erase(found);
+  for (const auto& [log, group] : groups_) group->on_lost(name);
+}
+
+// ---- frames ----
+
+Status RaftMesh::receive(const std::string& name, const Frame& frame, bool from_member) {
+  links_.at(name).heard_at = now();
+  if (frame.type != v1::RAFT) return events_.on_frame(name, frame);
+  if (!from_member) return {};
+  BATON_RETURN_IF_ERROR(parse_metadata(frame.metadata, received_));
+  std::vector<std::uint32_t> lengths;
+  for (const v1::RaftMessage& message : received_.message())
+    lengths.insert(lengths.end(), message.append().length().begin(),
+                   message.append().length().end());
+  BATON_ASSIGN_OR_RETURN(const std::vector<std::string_view> batches,
+                         cut_payload(frame.payload, lengths));
+  std::span<const std::string_view> rest(batches);
+  for (const v1::RaftMessage& message : received_.message()) {
+    const auto count = static_cast<std::size_t>(message.append().length_size());
+    if (const auto group = groups_.find(message.log()); group != groups_.end())
+      group->second->on_message(name, message, rest.first(count));
+    rest = rest.subspan(count);
+  }
+  return {};
+}
+
+void RaftMesh::send(const std::string& name, v1::RaftMessage message,
+                    std::span<const BatchPtr> batches) {
+  const auto found = links_.find(name);
+  if (found == links_.end()) return;
+  Link& link = found->second;
+  Pending& pending = message.has_appended() || message.has_voted() ? link.answers : link.requests;
+  for (const BatchPtr& batch : batches) {
+    message.mutable_append()->add_length(static_cast<std::uint32_t>(batch->bytes.size()));
+    pending.batches.push_back(batch);
+    pending.bytes += batch->bytes.size();
+  }
+  *pending.frame.add_message() = std::move(message);
+  if (pending.bytes >= kFrameBytesEnough) return flush(link);
+  if (std::exchange(flush_posted_, true)) return;
+  loop_.post(gate_.on_loop([this] {
+    flush_posted_ = false;
+    for (auto& [other, each] : links_) flush(each);
+  }));
+}
+
+void RaftMesh::flush(Link& link) {
+  Pending& requests = link.requests;
+  if (requests.frame.message_size() > 0 && link.channel) {
+    std::vector<std::string_view> payload;
+    payload.reserve(requests.batches.size());
+    for (const BatchPtr& batch : requests.batches) payload.emplace_back(batch->bytes);
+    link.channel->send(v1::RAFT, 0, requests.frame, payload);
+  }
+  requests.frame.Clear();
+  requests.batches.clear();
+  requests.bytes = 0;
+  if (link.answers.frame.message_size() > 0) outbox_.push(link.accepted, link.answers.frame);
+  link.answers.frame.Clear();
+}
+
+// ---- time ----
+
+MonoTime RaftMesh::now() const {
+  const MonoTime now = loop_.now();
+  return (timer_ == 0 ? now : std::min(now, beat_due_ + beat_interval())) - slept_;
+}
+
+void RaftMesh::arm() {
+  if (timer_ != 0 || links_.empty()) return;
+  beat_due_ = loop_.now() + beat_interval();
+  timer_ = loop_.call_at(beat_due_, [this] { beat(); });
+}
+
+void RaftMesh::beat() {
+  slept_ += std::max(Duration(0), loop_.now() - beat_due_ - beat_interval());
+  timer_ = 0;
+  arm();
+  for (const auto& [log, group] : groups_) group->on_beat();
+  events_.on_beat();
+}
+
+}  // namespace baton

@@ -1,0 +1,165 @@
+// RaftMesh: the links of one daemon to its fellow replicas, which all of its Raft groups share.
+//
+// Each daemon dials each other one. A request goes over the sender's connection, and its answer comes
+// back on the same. What the groups send to a daemon in one turn shares a frame, and they all beat
+// together, so an idle group costs no timer and no frame. A message may be lost, but not overtaken.
+//
+// A name has one process at a time: another one is refused while the first is heard. Runs on the loop.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "proto/replica.pb.h"
+
+#include "common/base/job_gate.h"
+#include "common/net/channel.h"
+#include "common/net/reply.h"
+#include "common/storage/batch_envelope.h"
+
+namespace baton {
+
+class RaftMesh {
+ public:
+  static constexpr int kBeatsPerTimeout = 6;
+
+  class Group {
+   public:
+    virtual ~Group() = default;
+    // `batches` are those of an append.
+    virtual void on_message(const std::string& sender, const v1::RaftMessage& message,
+                            std::span<const std::string_view> batches) = 0;
+    // Requests to that daemon get through from now on. Earlier ones may be lost.
+    virtual void on_reached(const std::string& name) = 0;
+    // That daemon has closed its connection, as when it is killed.
+    virtual void on_lost(const std::string& name) = 0;
+    virtual void on_beat() = 0;
+  };
+  struct Options {
+    std::string name;
+    Duration election_timeout = kElectionTimeoutDefault;
+  };
+  struct Events {
+    // A frame of the daemons' own. Must not change the mesh.
+    std::function<Status(const std::string& sender, const Frame&)> on_frame = [](auto&&...) {
+      return Status();
+    };
+    std::function<void(const std::string& name)> on_reached = [](auto&&) {};
+    Closure on_beat = [] {};
+    // The others keep hearing another process of this name.
+    std::function<void(const Status&)> on_replaced = [](auto&&) {};
+  };
+  using Addresses = std::map<std::string, std::vector<Address>>;
+
+  // `outbox` has the accepted connections. The referenced objects must outlive the mesh.
+  RaftMesh(Loop& loop, Transport& transport, Logger& logger, Outbox& outbox, std::uint64_t seed,
+           Options options, Events events);
+  ~RaftMesh();
+
+  // Groups talk only between daemons of one cluster. A change begins all links anew.
+  void set_cluster(ClusterId cluster);
+  // Sets whom to dial. A daemon's addresses are tried in turn.
+  void set_peers(const Addresses& peers);
+  void attach(std::uint32_t log, Group& group) { groups_[log] = &group; }
+  void detach(std::uint32_t log) { groups_.erase(log); }
+
+  [[nodiscard]] Duration election_timeout() const { return options_.election_timeout; }
+  // The time for elections. It stands still while this process does, so that a pause of its own is not
+  // taken for the silence of others.
+  [[nodiscard]] MonoTime now() const;
+  // Returns true if requests of groups get through.
+  [[nodiscard]] bool reaches(const std::string& name) const;
+  // Returns true if an attempt to reach that daemon has failed, and none has succeeded since.
+  [[nodiscard]] bool misses(const std::string& name) const;
+  // Returns where the daemon answered last, and as which host it sees this one.
+  [[nodiscard]] std::optional<Address> address_of(const std::string& name) const;
+  [[nodiscard]] std::string host_seen_by(const std::string& name) const;
+  [[nodiscard]] std::vector<std::string> linked() const;
+
+  // Both drop the message if there is no link.
+  void send(const std::string& name, v1::RaftMessage message,
+            std::span<const BatchPtr> batches = {});
+  template <class Message>
+  void tell(const std::string& name, const Message& message) {
+    const Link* link = find(name);
+    if (link == nullptr) return;
+    if (link->is_dialled()) return link->channel->send(frame_type_of(message), 0, message);
+    if (link->accepted != 0) outbox_.push(link->accepted, message);
+  }
+
+  // For connections of other processes that are no links: fills in and checks whom a HELLO is for.
+  void introduce(const std::string& to, v1::Hello& hello) const;
+  [[nodiscard]] Status check(const v1::Hello& hello) const;
+
+  // The accepted connections, as in ServerHandler. `name` is that of their HELLO.
+  Result<v1::HelloOk> on_hello(ConnectionId id, const v1::Hello& hello, const std::string& address);
+  Status on_frame(ConnectionId id, const std::string& name, const Frame& frame);
+  void on_closed(ConnectionId id, const std::string& name);
+
+ private:
+  struct Pending {
+    v1::RaftFrame frame;
+    std::vector<BatchPtr> batches;
+    std::size_t bytes = 0;
+  };
+  struct Link {
+    std::vector<Address> addresses;
+    std::unique_ptr<Channel> channel;  // null if it is not dialled
+    ConnectionId accepted = 0;
+    // Whether the other end had the cluster when each of the two connections began.
+    bool dialled_member = false;
+    bool accepted_member = false;
+    Uuid life;
+    MonoTime heard_at{};
+    bool missed = false;
+    std::optional<Address> reached_at;
+    std::string seen_host;
+    Pending requests;
+    Pending answers;
+
+    [[nodiscard]] bool is_dialled() const { return channel && channel->is_open(); }
+  };
+
+  [[nodiscard]] const Link* find(const std::string& name) const;
+  [[nodiscard]] Duration beat_interval() const {
+    return options_.election_timeout / kBeatsPerTimeout;
+  }
+  [[nodiscard]] Duration dead_after() const;
+  void dial(const std::string& name, Link& link);
+  Status on_dialled(const std::string& name, const v1::HelloOk& answer);
+  void on_dial_failed(const std::string& name, const Status& why);
+  void drop_accepted(Link& link, const char* why);
+  Status receive(const std::string& name, const Frame& frame, bool from_member);
+  void flush(Link& link);
+  void arm();
+  void beat();
+
+  Loop& loop_;
+  Transport& transport_;
+  Logger& logger_;
+  Outbox& outbox_;
+  Random random_;
+  const Options options_;
+  const Events events_;
+  const Uuid life_;
+  ClusterId cluster_;
+  std::map<std::string, Link> links_;
+  std::map<std::uint32_t, Group*> groups_;
+  v1::RaftFrame received_;  // kept for its memory
+  bool flush_posted_ = false;
+  Loop::TimerId timer_ = 0;
+  MonoTime beat_due_{};
+  Duration slept_{0};
+  std::optional<MonoTime> replaced_since_;
+  JobGate gate_;  // must be last, so that it closes before other members are destroyed
+};
+
+}  // namespace baton

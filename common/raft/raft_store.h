@@ -1,0 +1,151 @@
+// RaftStore: the durable state of one member of a Raft group, on a BatchLog. An entry is a batch.
+//
+// Each change shows at once, and reaches the disk later, in the order of the calls. The entries that
+// the owner has not released are in memory. Runs on the loop, and never calls back inside a call.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "common/raft/group_records.h"
+#include "common/storage/log/batch_log.h"
+
+namespace baton {
+
+class RaftStore {
+ public:
+  struct Options {
+    BatchLog::Options batches{};
+    std::string name{};  // of this member, for a log that has never had another
+    // The owner's snapshot covers the entries up to this one, which has this CRC.
+    Lsn snapshot{};
+    std::uint32_t snapshot_chain = 0;
+    std::optional<bool> doubtful{};  // If set, the open records it.
+    std::uint64_t lag_bytes_max = std::uint64_t{256}
+                                  << 20;              // of log that is kept for other members
+    std::size_t recent_bytes = std::size_t{4} << 20;  // of released entries in memory, likewise
+  };
+  struct Events {
+    Closure on_progress;  // stored() has risen, or is_recording() has ended
+    std::function<void(const Status&)> on_failed;
+  };
+
+  // Reads and verifies the entries after the snapshot. A log that has never had a second member
+  // begins a new term. Blocks. The referenced objects must outlive the store.
+  static Result<std::unique_ptr<RaftStore>> open(Loop& loop, Worker& worker, Store& store,
+                                                 Random& random, Options options);
+  void start(Events events);
+
+  // ---- The seat ----
+
+  // Returns false until the log has had a second member.
+  [[nodiscard]] bool is_seated() const { return seated_; }
+  [[nodiscard]] MemberId self() const { return seat_.self; }
+  [[nodiscard]] Term term() const { return term_; }
+  [[nodiscard]] MemberId voted_for() const {
+    return seat_.voted_in == term_ ? seat_.voted_for : MemberId();
+  }
+  [[nodiscard]] bool doubtful() const { return seat_.doubtful; }
+  void set_vote(Term term, MemberId voted_for);
+  void set_doubtful(bool doubtful);
+  // Returns true until those two are durable.
+  [[nodiscard]] bool is_recording() const { return records_ > 0; }
+
+  // ---- The entries ----
+
+  [[nodiscard]] Lsn first() const { return log_->first_lsn(); }
+  [[nodiscard]] LogPosition last() const { return {term_of(last_), last_}; }
+  // The log is durable up to here.
+  [[nodiscard]] Lsn stored() const;
+  [[nodiscard]] bool is_settled() const { return ops_.empty() && stored() == last_; }
+  // Returns 0 unless first() - 1 <= index <= last().index.
+  [[nodiscard]] Term term_of(Lsn index) const;
+  // Returns the first entry that has the same term. REQUIRES: term_of(index) is known.
+  [[nodiscard]] Lsn term_start(Lsn index) const {
+    return std::prev(terms_.upper_bound(index))->first;
+  }
+  // Returns null unless the entry is in memory.
+  [[nodiscard]] BatchPtr recent(Lsn index) const;
+  // Returns the CRC to which the entry after `index` is chained. REQUIRES: that one is not released.
+  [[nodiscard]] std::uint32_t chain_at(Lsn index) const;
+  // Returns the roster in force at an entry, and the newest with its entry. REQUIRES: index >= snapshot.
+  [[nodiscard]] const Roster& roster_at(Lsn index) const {
+    return std::prev(rosters_.upper_bound(index))->second;
+  }
+  [[nodiscard]] const Roster& roster() const { return rosters_.rbegin()->second; }
+  [[nodiscard]] Lsn roster_index() const { return rosters_.rbegin()->first; }
+
+  // Adds an entry of this term. `work` is as in CommitLoad.
+  void append(BatchKind kind, std::string_view body, std::uint32_t work = 1, bool end_mark = false);
+  // Adds a leader's entry. REQUIRES: it follows the last one, and a roster in it can be decoded.
+  void append(BatchPtr batch, std::uint32_t work = 1);
+  // REQUIRES: no entry after `last_kept` is released.
+  void cut(Lsn last_kept);
+  // The entries up to `index` need no longer be in memory. REQUIRES: they are committed and stored.
+  void release(Lsn index);
+
+  // Reads about `bytes` of the entries from `from` on that are not in memory. Posts none if the first
+  // is gone or damaged, after which readable_from() lies behind it.
+  void read(Lsn from, std::size_t bytes, std::function<void(std::vector<BatchPtr>)> done);
+  [[nodiscard]] const BatchReader& reader() const { return log_->reader(); }
+  [[nodiscard]] Lsn readable_from() const { return std::max(first(), readable_from_); }
+
+  // Records the owner's snapshot at `index`, in one write with `changes`, and drops the entries before
+  // `wanted_from` that it covers. REQUIRES: the entry is released, and the last call is done.
+  void compact(Lsn index, std::uint32_t chain, Lsn wanted_from, KvBatch changes,
+               BatchLog::Done done);
+  // Replaces the log by another member's snapshot, in one write with `changes`. Blocks. Changes nothing
+  // if it returns retry_later. REQUIRES: is_settled().
+  Status skip_to(LogPosition snapshot, std::uint32_t chain, const Roster& roster, KvBatch changes);
+
+ private:
+  // One of: an entry, a cut, and records.
+  struct Op {
+    BatchPtr batch{};
+    std::uint32_t work = 0;
+    std::optional<Lsn> last_kept{};
+    Term term{};
+    std::unique_ptr<KvBatch> records{};
+  };
+
+  RaftStore(Worker& worker, Store& store, Options options)
+      : worker_(worker), store_(store), options_(std::move(options)) {}
+  Status read_tail();
+  Status remember(BatchPtr batch);
+  void record_seat();
+  void pump();
+  void on_written(const Status& status);
+  [[nodiscard]] Lsn oldest_affordable() const;
+
+  Worker& worker_;
+  Store& store_;
+  const Options options_;
+  std::unique_ptr<BatchLog> log_;
+  Events events_;
+
+  bool seated_ = false;
+  Seat seat_;
+  Term term_;
+  Lsn last_;
+  std::uint32_t chain_ = 0;
+  std::map<Lsn, Term> terms_;      // by first entry
+  std::map<Lsn, Roster> rosters_;  // by entry; the first is that of the snapshot
+  std::deque<BatchPtr> recent_;    // ends with entry last_
+  std::size_t recent_bytes_ = 0;
+  Lsn readable_from_;
+
+  std::deque<Op> ops_;  // not yet given to the log
+  int records_ = 0;     // among them, or being written
+  bool writing_records_ = false;
+  JobGate gate_;  // must be last, so that it closes before other members are destroyed
+};
+
+}  // namespace baton
