@@ -107,6 +107,8 @@ struct TermStart {
   Millis clock{0};
   WallTime wall{};
   Generation generation{};  // If above the ledger's, the ledger was restored from a backup.
+  // The time since the last entry. The leader measures it if that entry may be another machine's.
+  std::optional<Millis> away{};
 };
 
 struct Tick {

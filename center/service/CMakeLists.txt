@@ -4,6 +4,7 @@ if(NOT TARGET baton::center_storage OR NOT TARGET baton::net)
 endif()
 add_library(baton_center_service STATIC
   queries/answers.cc
+  center_directory.cc
   center_node.cc
   change_order.cc
   channel_server.cc
@@ -29,7 +30,16 @@ add_library(baton_center_service STATIC
   manager_connections.cc
   time/manager_liveness.cc
   queries/manager_queries.cc
+  peers.cc
   pushes.cc
+  replicas/catch_up_receiver.cc
+  replicas/catch_up_sender.cc
+  replicas/fellows.cc
+  replicas/history_check.cc
+  replicas/outage_clock.cc
+  replicas/replica.cc
+  replicas/roster_keeper.cc
+  replicas/roster_plan.cc
   queries/query_reply.cc
   queries/query_service.cc
   queries/task_queries.cc

@@ -3,14 +3,11 @@
 #include <algorithm>
 #include <utility>
 
+#include "center/service/center_directory.h"
 #include "center/service/channel_server.h"
-#include "center/service/ledger_host.h"
 #include "center/service/ready_times.h"
+#include "center/service/replicas/replica.h"
 #include "common/base/random.h"
-#include "common/log/local_log.h"
-#include "common/storage/data_dir.h"
-#include "common/storage/files/durable_env.h"
-#include "common/storage/segments/log_segments.h"
 #include "version.h"
 
 namespace baton::center {
@@ -35,6 +32,7 @@ CenterNode::CenterNode(NodeContext context, CenterOptions options,
       env_(std::make_unique<DurableEnv>(context.env)),
       ready_(std::make_unique<ReadyTimes>()) {}
 
+// The service refers to the replica, which refers to the server but does not call it any more.
 CenterNode::~CenterNode() { context_.loop.cancel(disk_timer_); }
 
 Result<std::unique_ptr<CenterNode>> CenterNode::open(NodeContext context, CenterOptions options,
@@ -42,135 +40,128 @@ Result<std::unique_ptr<CenterNode>> CenterNode::open(NodeContext context, Center
   std::unique_ptr<CenterNode> node(
       new CenterNode(context, std::move(options), std::move(on_failed)));
   BATON_RETURN_IF_ERROR(node->open_directory());
-  BATON_RETURN_IF_ERROR(node->open_ledger());
-  BATON_RETURN_IF_ERROR(node->listen());
-  node->start();
+  BATON_RETURN_IF_ERROR(node->open_replica());
+  BATON_RETURN_IF_ERROR(node->channels_->listen(context.transport));
+  node->judge_disk(node->directory_->store().disk());
+  node->check_disk();
+  node->replica_->start(node->address());
   return node;
 }
 
 Address CenterNode::address() const { return channels_->address(); }
 
 CenterState CenterNode::state() const {
-  return {host_->serving(), disk_low_, host_->ledger(), host_->since_entry(),
-          store_->syncs(),  times_,    *ready_,         host_->failures()};
+  static const Ledger kNoLedger;
+  static const QueueFailures kNoFailures;
+  const LedgerHost* host = replica_->host();
+  const RaftGroup* group = replica_->group();
+  const bool serving = channels_->service() != nullptr;
+  const bool following = host != nullptr && !group->leads() && group->state() == MemberState::kUp;
+  return {serving,
+          following,
+          group != nullptr && !group->is_sole_voter(),
+          replica_->why_no_quorum(),
+          group != nullptr ? group->term() : Term(),
+          serving && group->leads() ? replica_->keeper().tolerates() : 0,
+          !disk_low_.empty(),
+          host != nullptr ? host->ledger() : kNoLedger,
+          serving ? host->since_entry() : Millis(0),
+          directory_->store().syncs(),
+          times_,
+          *ready_,
+          host != nullptr ? host->failures() : kNoFailures};
 }
 
-void CenterNode::drain(std::function<void()> done) { channels_->drain(std::move(done)); }
+void CenterNode::drain(std::function<void()> done) {
+  replica_->leave([this, done = std::move(done)] { channels_->drain(done); });
+}
 
-// The first start of a center creates the cluster. Its id is then stored in the data directory.
+// Without other peers, the first start of a center creates the cluster. Its id is then stored in the
+// data directory.
 Status CenterNode::open_directory() {
-  BATON_ASSIGN_OR_RETURN(directory_,
-                         DataDir::open(*env_, options_.data, StoreKind::kCenter, random_));
-  if (!directory_->identity().cluster) {
-    Identity identity = directory_->identity();
-    identity.cluster = ClusterId(random_.uuid());
-    identity.level = options_.first_level;
-    BATON_RETURN_IF_ERROR(directory_->save(identity));
-    context_.logger.info("new cluster", {kv("cluster", identity.cluster)});
+  BATON_ASSIGN_OR_RETURN(directory_, CenterDirectory::open(*env_, options_.data, random_));
+  if (!directory_->identity().cluster && options_.peers.size() < 2) {
+    BATON_RETURN_IF_ERROR(directory_->found_alone(ClusterId(random_.uuid()), options_.first_level));
+    context_.logger.info("new cluster", {kv("cluster", directory_->identity().cluster)});
   }
-  BATON_ASSIGN_OR_RETURN(store_, directory_->open_store());
-  store_->dropped().warn(context_.logger);
-  if (options_.disk_free_min) store_->segments().set_floor(*options_.disk_free_min);
+  BATON_RETURN_IF_ERROR(directory_->open_store());
+  Store& store = directory_->store();
+  store.dropped().warn(context_.logger);
+  if (options_.disk_free_min) store.segments().set_floor(*options_.disk_free_min);
   return Status();
 }
 
-Status CenterNode::open_ledger() {
-  LocalLog::Options log_options;
-  log_options.snapshot_directory = directory_->path() + "/snapshots";
-  log_options.replaced_directory = directory_->path() + "/archive";
-  log_options.sync_mode = options_.sync_mode;
+Status CenterNode::open_replica() {
+  Replica::Options options;
+  options.fellows = {options_.name, options_.peers, options_.election_timeout};
+  options.log.sync_mode = options_.sync_mode;
   // A snapshot frees only whole segments.
-  log_options.segment_bytes =
-      std::min<std::size_t>(log_options.segment_bytes, options_.snapshot_log_bytes);
-  log_options.workers = context_.log_workers;
-  BATON_ASSIGN_OR_RETURN(std::unique_ptr<LocalLog> log,
-                         LocalLog::open(context_.loop, context_.worker, *env_, *store_, random_,
-                                        std::move(log_options)));
-  LedgerHost::Options options;
-  options.archive.directory = directory_->path() + "/archive";
-  options.archive.bytes_max =
-      options_.archive_bytes_max.value_or(std::min(kArchiveBytesMost, store_->disk().total / 4));
-  options.snapshot_log_bytes = options_.snapshot_log_bytes;
-  options.cluster = directory_->identity().cluster;
-  options.boot = context_.boot;
-  options.first_level = options_.first_level;
-  options.restored = options_.restored;
-  if (options_.finalize) options.level_min = kFeatureLevelNewest;
-  BATON_ASSIGN_OR_RETURN(host_,
-                         LedgerHost::open(context_.loop, context_.worker, *env_, context_.logger,
-                                          std::move(log), std::move(options)));
-  return check_cluster();
-}
-
-Status CenterNode::listen() {
-  ServerOptions options;
-  options.listen = options_.listen;
-  options.software = std::string("baton ") + kVersion;
-  options.connections_max = options_.connections_max;
-  options.handshakes_max = options_.handshakes_max;
-  options.frame_bytes_max = kChannelFrameBytesMax;
-  options.queue_bytes_soft = kQueueBytesSoft;
-  options.queue_bytes_hard = kQueueBytesHard;
-  const ChannelService::Options service{directory_->identity().cluster,
-                                        options_.manager_dead_after};
-  channels_ = std::make_unique<ChannelServer>(context_, *host_, std::move(options), service);
-  return channels_->listen(context_.transport);
-}
-
-void CenterNode::start() {
-  judge_disk(store_->disk());
-  check_disk();
-  host_->start({
-      .on_serving = [this] { on_serving(); },
+  options.log.segment_bytes =
+      std::min<std::size_t>(options.log.segment_bytes, options_.snapshot_log_bytes);
+  options.log.group.trust_tail = options_.trust_tail;
+  options.log.group.store.lag_bytes_max = options_.lag_bytes_max;
+  options.host.archive.bytes_max = options_.archive_bytes_max.value_or(
+      std::min(kArchiveBytesMost, directory_->store().disk().total / 4));
+  options.host.snapshot_log_bytes = options_.snapshot_log_bytes;
+  options.host.first_level = options_.first_level;
+  options.host.restored = options_.restored;
+  if (options_.finalize) options.host.level_min = kFeatureLevelNewest;
+  Replica::Events events{
+      .on_review = [this] { on_review(); },
       .on_stopped =
           [this] { channels_->stop(Status(ErrorCode::kNotLeader, "this center no longer leads")); },
       .on_applied =
           [this](const Effects& effects) {
-            if (const Status level = follow_level(); !level.ok()) return fail(level);
+            if (channels_->service() == nullptr) return;
             times_.add(effects.waited, effects.ran);
             ready_->add(effects.transitions, context_.loop.now());
-            channels_->service().on_applied(effects);
+            channels_->service()->on_applied(effects);
           },
-      .on_failed = [this](const Status& status) { fail(status); },
+      .on_host_ends = [this] { channels_->forget_host(); },
+      .on_failed = [this](const Status& status) { fail(status); }};
+  replica_ = std::make_unique<Replica>(context_, *env_, *directory_, random_, std::move(options),
+                                       std::move(events));
+
+  ServerOptions server;
+  server.listen = options_.listen;
+  server.software = std::string("baton ") + kVersion;
+  server.connections_max = options_.connections_max;
+  server.handshakes_max = options_.handshakes_max;
+  server.frame_bytes_max = kChannelFrameBytesMax;
+  server.queue_bytes_soft = kQueueBytesSoft;
+  server.queue_bytes_hard = kQueueBytesHard;
+  channels_ = std::make_unique<ChannelServer>(context_, std::move(server), *replica_, [this] {
+    const RaftGroup* group = replica_->group();
+    return ChannelServer::Whereabouts{
+        directory_->identity().cluster,
+        group == nullptr || group->leads() ? "" : group->leader_name(),
+        replica_->fellows().addresses()};
   });
+  return replica_->open(channels_->outbox());
 }
 
-void CenterNode::on_serving() {
-  if (const Status cluster = check_cluster(); !cluster.ok()) return fail(cluster);
-  if (const Status level = follow_level(); !level.ok()) return fail(level);
-  if (host_->level() < kFeatureLevelNewest) {
-    context_.logger.warn("upgrade is not final", {kv("feature_level", level_number(host_->level())),
-                                                  kv("hint", kFinalizeAdvice)});
+void CenterNode::on_review() {
+  if (failed_) return;
+  if (replica_->may_serve() && channels_->service() == nullptr) {
+    LedgerHost& host = *replica_->host();
+    if (host.level() < kFeatureLevelNewest) {
+      context_.logger.warn("upgrade is not final", {kv("feature_level", level_number(host.level())),
+                                                    kv("hint", kFinalizeAdvice)});
+    }
+    ready_->start(context_.loop.now());
+    channels_->start(host, replica_->keeper(),
+                     {directory_->identity().cluster, options_.manager_dead_after});
   }
-  ready_->start(context_.loop.now());
-  channels_->start();
-}
-
-// The ledger decides and the directory follows, so the next start completes what a crash cut short.
-Status CenterNode::follow_level() {
-  const FeatureLevel level = host_->ledger().rules();
-  if (level <= directory_->identity().level) return {};
-  BATON_RETURN_IF_ERROR(directory_->raise_level(*store_, level));
-  if (level == kFeatureLevelNewest)
-    context_.logger.info("upgrade is final", {kv("feature_level", level_number(level))});
-  return {};
-}
-
-Status CenterNode::check_cluster() const {
-  const ClusterId ledger = host_->ledger().cluster();
-  if (!ledger || ledger == directory_->identity().cluster) return Status();
-  return Status(ErrorCode::kConflict, "data directory " + directory_->path() +
-                                          " belongs to cluster " +
-                                          to_string(directory_->identity().cluster) +
-                                          ", but its ledger to cluster " + to_string(ledger));
+  tell_room();
+  channels_->review();
 }
 
 // Queries the file system on the worker, because that can block.
 void CenterNode::check_disk() {
   disk_timer_ = context_.loop.call_after(kDiskCheckInterval, gate_.on_loop([this] {
-    host_->write_out_archive();
+    replica_->keep_up();
     const auto disk = std::make_shared<DiskFacts>();
-    context_.worker.run(gate_.job([this, disk] { *disk = store_->disk(); }),
+    context_.worker.run(gate_.job([this, disk] { *disk = directory_->store().disk(); }),
                         gate_.on_loop([this, disk] {
                           judge_disk(*disk);
                           check_disk();
@@ -180,21 +171,32 @@ void CenterNode::check_disk() {
 
 void CenterNode::judge_disk(const DiskFacts& disk) {
   const std::uint64_t floor = options_.disk_free_min.value_or(disk_floor(disk.total));
-  const bool low = is_disk_low(disk, floor, disk_low_);
-  if (low != disk_low_) {
+  const bool low = is_disk_low(disk, floor, !disk_low_.empty());
+  if (low == disk_low_.empty()) {
     context_.logger.warn(low ? "disk almost full, new tasks are postponed" : "disk has room again",
                          {kv("folder", directory_->path()), kv("free_bytes", disk.free),
                           kv("floor_bytes", floor), kv("hint", low ? kDiskAdvice : "none needed")});
   }
-  disk_low_ = low;
-  channels_->service().set_disk_low(
+  disk_low_ =
       low ? "the disk of the center is nearly full: " + disk_text(directory_->path(), disk, floor) +
                 "; " + kDiskAdvice
-          : "");
+          : "";
+  replica_->fellows().set_disk_low(low);
+  tell_room();
+}
+
+void CenterNode::tell_room() {
+  if (channels_->service() == nullptr) return;
+  const std::string others = replica_->fellows().voters_without_room();
+  channels_->service()->set_disk_low(!disk_low_.empty() || others.empty()
+                                         ? disk_low_
+                                         : "the disks of the centers " + others +
+                                               " are nearly full; " + kDiskAdvice);
 }
 
 void CenterNode::fail(const Status& status) {
   if (std::exchange(failed_, true)) return;
+  replica_->stop(status);
   channels_->stop(Status(ErrorCode::kUnavailable, "this center has failed"));
   // Post the callback so that it may destroy the node.
   context_.loop.post(gate_.on_loop([this, status] {
@@ -204,9 +206,7 @@ void CenterNode::fail(const Status& status) {
 
 CenterMetrics CenterNode::metrics() const {
   CenterMetrics metrics = channels_->metrics();
-  metrics.entries = host_->entries();
-  metrics.snapshots = host_->snapshots();
-  metrics.audit_violations = host_->auditor().violations();
+  replica_->count(metrics);
   return metrics;
 }
 

@@ -1,4 +1,4 @@
-// CenterNode: one center. It wires together the log, the ledger, the archive and the server.
+// CenterNode: one center. It wires together the directory, its replica of the ledger, and the server.
 //
 // The daemon, `baton dev` and the simulator all run this class. Destroying it stops the center at
 // once, like kill -9, except that files are closed.
@@ -10,6 +10,7 @@
 #include <string>
 
 #include "center/service/center_metrics.h"
+#include "center/service/peers.h"
 #include "common/base/containers/histogram.h"
 #include "common/base/generations.h"
 #include "common/base/job_gate.h"
@@ -21,19 +22,18 @@
 #include "common/storage/log/commit_pacer.h"
 
 namespace baton {
-class DataDir;
 class DurableEnv;
-class Store;
 struct DiskFacts;
 }  // namespace baton
 
 namespace baton::center {
 
+class CenterDirectory;
 class ChannelServer;
 class Ledger;
-class LedgerHost;
 class QueueFailures;
 class ReadyTimes;
+class Replica;
 
 struct CenterOptions {
   Address listen{"127.0.0.1", kCenterPortDefault};
@@ -51,13 +51,24 @@ struct CenterOptions {
   bool finalize = false;  // Raise an existing cluster to the newest feature level at once.
   Generation restored;    // Begin this generation, unless the ledger has reached it.
   FeatureLevel first_level = kFeatureLevelNewest;  // Of a new cluster. Tests start lower.
+  std::string name = "center";
+  Peers peers;  // Empty, or includes this center.
+  Duration election_timeout = kElectionTimeoutDefault;
+  bool trust_tail = false;
+  // The most log that is kept for a center that lags. Tests keep less.
+  std::uint64_t lag_bytes_max = std::uint64_t{256} << 20;
 };
 
 // The state of a center at one moment.
 struct CenterState {
-  bool serving = false;  // False while the log is being replayed.
+  bool serving = false;    // It leads, and takes managers.
+  bool following = false;  // Another center leads, and this one keeps up.
+  bool has_rivals = false;
+  std::string no_quorum;  // Why it is not a part of a working majority, or "".
+  Term term;
+  std::size_t tolerates = 0;  // Valid only while serving.
   bool disk_low = false;
-  const Ledger& ledger;
+  const Ledger& ledger;   // Empty while there is none.
   Millis since_entry{0};  // Time since the last entry. Valid only while serving.
   const Histogram& syncs;
   const TaskTimes& times;
@@ -75,8 +86,8 @@ class CenterNode {
   [[nodiscard]] Address address() const;
   [[nodiscard]] CenterMetrics metrics() const;
   [[nodiscard]] CenterState state() const;
-  // Stops accepting, commits and answers the commands in flight, and closes. Calls `done` within 10
-  // s.
+  // Hands the lead over, stops accepting, commits and answers the commands in flight, and closes.
+  // Calls `done` within 10 s.
   void drain(std::function<void()> done);
 
  private:
@@ -84,12 +95,9 @@ class CenterNode {
              std::function<void(const Status&)> on_failed);
 
   Status open_directory();
-  Status open_ledger();
-  Status listen();
-  void start();
-  [[nodiscard]] Status check_cluster() const;
-  void on_serving();
-  Status follow_level();
+  Status open_replica();
+  void on_review();
+  void tell_room();
   void check_disk();
   void judge_disk(const DiskFacts& disk);
   void fail(const Status& status);
@@ -99,14 +107,13 @@ class CenterNode {
   const std::function<void(const Status&)> on_failed_;
   Random random_;
   const std::unique_ptr<DurableEnv> env_;
-  std::unique_ptr<DataDir> directory_;
-  std::unique_ptr<Store> store_;
-  std::unique_ptr<LedgerHost> host_;
+  std::unique_ptr<CenterDirectory> directory_;
+  std::unique_ptr<Replica> replica_;
   std::unique_ptr<ChannelServer> channels_;
   TaskTimes times_;
   const std::unique_ptr<ReadyTimes> ready_;
   bool failed_ = false;
-  bool disk_low_ = false;
+  std::string disk_low_;  // Why, or "".
   Loop::TimerId disk_timer_ = 0;
   JobGate gate_;  // Declared last, so that it closes before the other members are destroyed.
 };

@@ -2,117 +2,148 @@
 
 #include <utility>
 
+#include "center/service/hello_check.h"
 #include "common/net/frame.h"
 
 namespace baton::center {
+namespace {
 
-ChannelServer::ChannelServer(NodeContext& context, LedgerHost& host, ServerOptions server,
-                             ChannelService::Options service)
-    : logger_(context.logger),
-      server_(context.loop, context.logger, *this, std::move(server)),
-      service_(context.loop, context.logger, host, server_, service,
-               [this] { return address().to_string(); }) {}
+// A manager that dials one center at a time must not stay long with one that has no majority.
+constexpr Duration kElectionWaitMax = std::chrono::seconds(1);
 
-void ChannelServer::start() {
-  phase_ = Phase::kServing;
-  service_.start();
-  release_held();
+}  // namespace
+
+ChannelServer::ChannelServer(NodeContext& context, ServerOptions server, ServerHandler& centers,
+                             std::function<Whereabouts()> whereabouts)
+    : loop_(context.loop),
+      logger_(context.logger),
+      centers_(centers),
+      whereabouts_(std::move(whereabouts)),
+      server_(context.loop, context.logger, *this, std::move(server)) {}
+
+void ChannelServer::start(LedgerHost& host, Centers& centers, ChannelService::Options options) {
+  if (draining_) return;
+  host_ = &host;
+  service_ =
+      std::make_unique<ChannelService>(loop_, logger_, host, server_, centers, metrics_, options);
+  service_->start();
 }
 
 void ChannelServer::stop(const Status& reason) {
-  phase_ = Phase::kStopped;
-  service_.stop();
-  server_.for_each([&reason](ServerConnection& connection) { connection.close(reason); });
+  if (std::exchange(host_, nullptr) == nullptr) return;
+  service_->stop();
+  for (const ConnectionId id : std::exchange(served_, {})) {
+    server_.close(id, reason);
+    service_->on_closed(id);
+  }
+}
+
+void ChannelServer::review() {
+  for (const ConnectionId id : std::exchange(waiting_, {})) server_.greet_again(id);
 }
 
 void ChannelServer::drain(std::function<void()> done) {
+  draining_ = true;
   server_.say_goodbye("the center is stopping");
-  service_.drain([this, done = std::move(done)] { server_.drain(done); });
-}
-
-CenterMetrics ChannelServer::metrics() const {
-  CenterMetrics metrics = service_.metrics();
-  metrics.channels_cut += cut_during_replay_;
-  return metrics;
+  if (host_ == nullptr) return server_.drain(std::move(done));
+  service_->drain([this, done = std::move(done)] { server_.drain(done); });
 }
 
 Result<v1::HelloOk> ChannelServer::on_hello(ServerConnection& connection, const v1::Hello& hello) {
-  return service_.on_hello(connection.id(), hello, connection.address());
+  if (hello.role() == v1::ROLE_CENTER) return centers_.on_hello(connection, hello);
+  if (host_ == nullptr) return turn_away(connection, hello);
+  const ConnectionId id = connection.id();
+  // A leader that was deposed without knowing it would take the manager's ledger for a later one.
+  if (host_->log().has_rivals() && confirmed_ != id) {
+    connection.defer_hello();
+    host_->barrier([this, id](const Status& status) {
+      if (!status.ok()) return waiting_.push_back(id);
+      confirmed_ = id;
+      server_.greet_again(id);
+    });
+    return v1::HelloOk();
+  }
+  Result<v1::HelloOk> answer = service_->on_hello(id, hello, connection.address());
+  if (answer.ok()) served_.insert(id);
+  return answer;
+}
+
+Status ChannelServer::turn_away(ServerConnection& connection, const v1::Hello& hello) {
+  const Whereabouts known = whereabouts_();
+  if (!known.cluster) return {ErrorCode::kUnavailable, "this center belongs to no cluster yet"};
+  if (Status fits = check_cluster(hello, known.cluster); !fits.ok()) {
+    if (fits.code() == ErrorCode::kConflict)
+      logger_.error("manager refused", {kv("manager", hello.name()), kv("reason", fits)});
+    ++metrics_.managers_refused;
+    return fits;
+  }
+  const Status elsewhere(ErrorCode::kNotLeader, known.leader.empty()
+                                                    ? "no center leads"
+                                                    : "center " + known.leader + " leads");
+  const bool has_waited =
+      !known.centers.empty() && loop_.now() - connection.accepted_at() >= kElectionWaitMax;
+  if (known.leader.empty() && !has_waited) {
+    connection.defer_hello();
+    waiting_.push_back(connection.id());
+    return elsewhere;
+  }
+  v1::Error error = to_error(elsewhere);
+  for (const std::string& address : known.centers) error.add_center(address);
+  connection.refuse(error);
+  return elsewhere;
 }
 
 void ChannelServer::on_open(ServerConnection& connection) {
+  if (connection.role() == v1::ROLE_CENTER) return centers_.on_open(connection);
   logger_.info("manager connected",
                {kv("manager", connection.hello().name()), kv("address", connection.address())});
 }
 
 void ChannelServer::on_closed(ServerConnection& connection, const Status& reason) {
+  if (connection.role() == v1::ROLE_CENTER) return centers_.on_closed(connection, reason);
   logger_.info("manager disconnected",
                {kv("manager", connection.hello().name()), kv("reason", reason)});
-  held_.erase(connection.id());
-  service_.on_closed(connection.id());
+  if (served_.erase(connection.id()) > 0) service_->on_closed(connection.id());
 }
 
 Status ChannelServer::on_frame(ServerConnection& connection, const Frame& frame) {
-  if (phase_ == Phase::kServing) return dispatch(connection, frame);
-  if (phase_ == Phase::kStarting) hold(connection, frame);
-  return Status();  // After stop() the connection is closing, and the frame is dropped.
+  return connection.role() == v1::ROLE_CENTER ? centers_.on_frame(connection, frame)
+                                              : dispatch(connection, frame);
 }
 
 Status ChannelServer::dispatch(ServerConnection& connection, const Frame& frame) {
   const ConnectionId id = connection.id();
-  service_.heard(id);
+  service_->heard(id);
   switch (frame.type) {
     case v1::CHANNEL_COMMANDS: {
       v1::ChannelCommands commands;
       BATON_RETURN_IF_ERROR(parse_metadata(frame.metadata, commands));
-      service_.on_commands(std::move(commands), frame.metadata.size(),
-                           {server_, id, frame.request_id});
+      service_->on_commands(std::move(commands), frame.metadata.size(),
+                            {server_, id, frame.request_id});
       break;
     }
     case v1::CHANNEL_QUERY: {
       v1::ChannelQuery query;
       BATON_RETURN_IF_ERROR(parse_metadata(frame.metadata, query));
-      service_.on_query(query, {server_, id, frame.request_id});
+      service_->on_query(query, {server_, id, frame.request_id});
       break;
     }
     case v1::FOLLOW: {
       v1::Follow follow;
       BATON_RETURN_IF_ERROR(parse_metadata(frame.metadata, follow));
-      service_.on_follow(follow, {server_, id, frame.request_id});
+      service_->on_follow(follow, {server_, id, frame.request_id});
       break;
     }
     case v1::CHANNEL_BEAT: {
       v1::ChannelBeat beat;
       BATON_RETURN_IF_ERROR(parse_metadata(frame.metadata, beat));
-      service_.on_beat(id, beat);
+      service_->on_beat(id, beat);
       break;
     }
     default:
       connection.refuse_type(frame);
   }
   return Status();
-}
-
-void ChannelServer::hold(ServerConnection& connection, const Frame& frame) {
-  Held& held = held_[connection.id()];
-  held.bytes += frame.metadata.size() + sizeof(HeldFrame);
-  if (held.bytes > kHeldBytesMax) {
-    ++cut_during_replay_;
-    return connection.close(Status(ErrorCode::kRetryLater, "this center is replaying its log"));
-  }
-  held.frames.push_back({frame.type, frame.request_id, std::string(frame.metadata)});
-}
-
-void ChannelServer::release_held() {
-  for (const auto& [id, held] : std::exchange(held_, {})) {
-    for (const HeldFrame& frame : held.frames) {
-      ServerConnection* connection = server_.find(id);
-      if (connection == nullptr) break;
-      const Status status =
-          dispatch(*connection, {frame.type, frame.request_id, frame.metadata, {}});
-      if (!status.ok()) server_.fail(id, frame.request_id, status);
-    }
-  }
 }
 
 }  // namespace baton::center

@@ -1,14 +1,13 @@
-// ChannelServer: the center's port, and the only place where it reads frames. It parses them into
-// requests for ChannelService, whose replies go out through the same Server.
+// ChannelServer: the center's port. It passes the connections of other centers on, and parses the
+// frames of managers into requests for the ChannelService of this term.
 //
-// Frames that arrive while the log is being replayed are held until start(), so that a manager need
-// not reconnect.
+// Only a serving leader accepts a manager. Any other center leaves the HELLO unanswered while it
+// replays its log or an election is under way, and otherwise answers not_leader.
 #pragma once
 
-#include <cstddef>
-#include <cstdint>
 #include <functional>
-#include <map>
+#include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -20,51 +19,56 @@ namespace baton::center {
 
 class ChannelServer final : private ServerHandler {
  public:
-  // A connection that sends more than this during the replay is closed.
-  static constexpr std::size_t kHeldBytesMax = std::size_t{4} << 20;
+  // What a center that does not serve knows.
+  struct Whereabouts {
+    ClusterId cluster;   // Unset while its directory is empty.
+    std::string leader;  // Empty unless another center leads.
+    std::vector<std::string> centers;
+  };
 
-  // The referenced objects must outlive this one.
-  ChannelServer(NodeContext& context, LedgerHost& host, ServerOptions server,
-                ChannelService::Options service);
+  // `centers` gets the connections of ROLE_CENTER. The referenced objects must outlive this one.
+  ChannelServer(NodeContext& context, ServerOptions server, ServerHandler& centers,
+                std::function<Whereabouts()> whereabouts);
 
   Status listen(Transport& transport) { return server_.listen(transport); }
-  // Call these when leadership begins and ends. stop() closes all connections.
-  void start();
+  // Call these when serving begins and ends. stop() closes the connections of managers.
+  void start(LedgerHost& host, Centers& centers, ChannelService::Options options);
   void stop(const Status& reason);
+  // Call it before the host of the last start() is destroyed. REQUIRES: stop() was called.
+  void forget_host() { service_.reset(); }
+  // Looks again at the HELLOs that wait.
+  void review();
   // Stops accepting, answers the commands in flight, and closes. Calls `done` within 10 s.
   void drain(std::function<void()> done);
 
-  [[nodiscard]] ChannelService& service() { return service_; }
+  // Returns null unless it serves.
+  [[nodiscard]] ChannelService* service() { return host_ != nullptr ? service_.get() : nullptr; }
+  [[nodiscard]] Outbox& outbox() { return server_; }
   [[nodiscard]] Address address() const { return server_.address(); }
-  [[nodiscard]] CenterMetrics metrics() const;
+  [[nodiscard]] const CenterMetrics& metrics() const { return metrics_; }
 
  private:
-  enum class Phase : std::uint8_t { kStarting, kServing, kStopped };
-  struct HeldFrame {
-    v1::FrameType type;
-    std::uint64_t request_id;
-    std::string metadata;
-  };
-  struct Held {
-    std::vector<HeldFrame> frames;
-    std::size_t bytes = 0;
-  };
-
   Result<v1::HelloOk> on_hello(ServerConnection& connection, const v1::Hello& hello) override;
   void on_open(ServerConnection& connection) override;
   Status on_frame(ServerConnection& connection, const Frame& frame) override;
   void on_closed(ServerConnection& connection, const Status& reason) override;
 
+  Status turn_away(ServerConnection& connection, const v1::Hello& hello);
   Status dispatch(ServerConnection& connection, const Frame& frame);
-  void hold(ServerConnection& connection, const Frame& frame);
-  void release_held();
 
+  Loop& loop_;
   Logger& logger_;
+  ServerHandler& centers_;
+  const std::function<Whereabouts()> whereabouts_;
   Server server_;
-  ChannelService service_;
-  Phase phase_ = Phase::kStarting;
-  std::map<ConnectionId, Held> held_;
-  std::uint64_t cut_during_replay_ = 0;
+  CenterMetrics metrics_;
+  LedgerHost* host_ = nullptr;  // Set while it serves.
+  // It outlives its term, because stop() may be called from within it.
+  std::unique_ptr<ChannelService> service_;
+  std::set<ConnectionId> served_;
+  std::vector<ConnectionId> waiting_;
+  ConnectionId confirmed_ = 0;  // A barrier has just passed for its HELLO.
+  bool draining_ = false;
 };
 
 }  // namespace baton::center

@@ -22,13 +22,15 @@ Status stopping() { return Status(ErrorCode::kUnavailable, "this center is stopp
 }  // namespace
 
 ChannelService::ChannelService(Loop& loop, Logger& logger, LedgerHost& host, Outbox& outbox,
-                               Options options, std::function<std::string()> address)
+                               Centers& centers, CenterMetrics& metrics, Options options)
     : loop_(loop),
       logger_(logger),
       host_(host),
       outbox_(outbox),
+      centers_(centers),
       cluster_(options.cluster),
-      recovered_(host.log().last_index()),
+      recovered_(host.inherited()),
+      metrics_(metrics),
       liveness_(options.manager_dead_after),
       connections_(outbox, host.ledger(), [this](Incarnation manager) { on_bound(manager); }),
       pushes_(outbox, connections_, metrics_),
@@ -38,10 +40,10 @@ ChannelService::ChannelService(Loop& loop, Logger& logger, LedgerHost& host, Out
           std::bind_front(&ChannelService::answer_entry, this)),
       idle_(host),
       commands_(host.ledger(), connections_, proposer_, order_, idle_, pushes_, metrics_),
-      timekeeper_(loop, logger, host.ledger(), liveness_, idle_, connections_, proposer_, metrics_),
+      timekeeper_(loop, logger, host, liveness_, idle_, connections_, proposer_, metrics_),
       finalizer_(host, proposer_, timekeeper_, connections_, outbox),
-      queries_(loop, host, proposer_, order_, finalizer_,
-               ListQueries(loop, host, liveness_, connections_, std::move(address)),
+      queries_(loop, host, proposer_, order_, finalizer_, centers,
+               ListQueries(loop, host, liveness_, connections_, centers),
                [this](Incarnation manager, std::uint64_t number) {
                  return pushes_.ask_for_beat(host_.ledger().index(), manager, number);
                }) {}
@@ -49,7 +51,6 @@ ChannelService::ChannelService(Loop& loop, Logger& logger, LedgerHost& host, Out
 // ---- ledger events ----
 
 void ChannelService::start() {
-  stopped_ = false;
   order_.start(host_.log().term());
   proposer_.start();
   timekeeper_.start();
@@ -57,7 +58,6 @@ void ChannelService::start() {
 }
 
 void ChannelService::stop() {
-  stopped_ = true;
   timekeeper_.stop_ticks();
   timekeeper_.stop_liveness_checks();
   queries_.stop();
@@ -89,7 +89,7 @@ void ChannelService::answer_entry(const MergedEntry& merged, Lsn index, const Ef
 Result<v1::HelloOk> ChannelService::on_hello(ConnectionId id, const v1::Hello& hello,
                                              const std::string& address) {
   const LedgerPosition position{cluster_, host_.ledger().generation(), host_.log().last_index()};
-  // Compare a manager's first HELLO with the log as it was at startup. Otherwise entries written
+  // Compare a manager's first HELLO with the log as it was before this term. Otherwise entries written
   // since then could hide that the log was rolled back.
   const StoreId store(from_wire(hello.store()));
   LedgerPosition known = position;
@@ -98,16 +98,10 @@ Result<v1::HelloOk> ChannelService::on_hello(ConnectionId id, const v1::Hello& h
   const Lsn began = host_.ledger().lineage().start_of(position.index).first;
   if (!greeted_.contains(store) && began > recovered_) known.index = Lsn();
   Status status = check_hello(hello, known);
-  // The generation is certain only after the replay and the first entry of the term.
-  if (status.code() == ErrorCode::kDataLoss && !host_.serving())
-    status = Status(ErrorCode::kUnavailable, "this center is not serving yet");
   if (status.code() == ErrorCode::kConflict || status.code() == ErrorCode::kDataLoss) {
     logger_.error("manager refused", {kv("manager", hello.name()), kv("reason", status)});
   }
   if (status.ok() && draining_) status = stopping();
-  if (status.ok() && stopped_) {
-    status = Status(ErrorCode::kUnavailable, "this center is not serving");
-  }
   if (!status.ok()) {
     ++metrics_.managers_refused;
     return status;
@@ -117,11 +111,11 @@ Result<v1::HelloOk> ChannelService::on_hello(ConnectionId id, const v1::Hello& h
   connections_.add(id, hello);
   v1::HelloOk answer;
   to_wire(position.cluster, answer.mutable_cluster());
-  answer.set_name("center");
+  centers_.introduce(answer);
   answer.set_generation(position.generation.value());
   answer.set_index(position.index.value());
-  for (const std::string_view feature :
-       {kBearerClaims, kTaskSearch, kEventFeed, kRuns, kAgents, kFeatureLevels, kInsight}) {
+  for (const std::string_view feature : {kBearerClaims, kTaskSearch, kEventFeed, kRuns, kAgents,
+                                         kFeatureLevels, kInsight, kCenters}) {
     answer.add_feature(std::string(feature));
   }
   // Tell a manager that listens on all interfaces at which address it can be reached.
@@ -168,6 +162,16 @@ void ChannelService::on_follow(const v1::Follow& follow, Reply<v1::Events> reply
   const Need& need = filters ? needs::kFilteredEvents : needs::kEvents;
   if (const Status possible = check_level(host_.level(), need); !possible.ok())
     return reply.fail(possible);
+  if (!follow.has_after() || !host_.log().has_rivals() || !host_.feed().is_beyond(follow.after()))
+    return follow_events(follow, reply);
+  // The cursor may be that of a later leader.
+  host_.barrier([this, follow, reply, watch = JobGate::Watch(gate_)](const Status& status) {
+    if (watch.open() && status.ok() && reply.is_open()) follow_events(follow, reply);
+  });
+}
+
+void ChannelService::follow_events(const v1::Follow& follow, Reply<v1::Events> reply) {
+  const ConnectionId id = reply.connection();
   const auto answer = [reply](const Result<v1::Events>& events) {
     if (!events.ok()) return reply.fail(events.status());
     reply(events.value());

@@ -14,6 +14,7 @@
 #include "proto/center.pb.h"
 
 #include "center/service/center_metrics.h"
+#include "center/service/centers.h"
 #include "center/service/change_order.h"
 #include "center/service/command_service.h"
 #include "center/service/entry_proposer.h"
@@ -36,16 +37,16 @@ class ChannelService {
     Duration manager_dead_after = kConnectionDeadAfter;
   };
 
-  // `address` returns this center's address. The referenced objects must outlive this one.
-  ChannelService(Loop& loop, Logger& logger, LedgerHost& host, Outbox& outbox, Options options,
-                 std::function<std::string()> address);
+  // One serves for one term. The referenced objects must outlive it. REQUIRES: the host is serving.
+  ChannelService(Loop& loop, Logger& logger, LedgerHost& host, Outbox& outbox, Centers& centers,
+                 CenterMetrics& metrics, Options options);
 
   // Call these when leadership begins, when it ends, and after each entry in between.
   void start();
   void stop();
   void on_applied(const Effects& effects);
 
-  // `address` is the manager's end of the connection. May be called before start().
+  // `address` is the manager's end of the connection.
   Result<v1::HelloOk> on_hello(ConnectionId id, const v1::Hello& hello, const std::string& address);
   // REQUIRES: on_hello() accepted the connection.
   void on_closed(ConnectionId id);
@@ -64,11 +65,10 @@ class ChannelService {
   // may be at once, or after 5 s.
   void drain(std::function<void()> done);
 
-  [[nodiscard]] const CenterMetrics& metrics() const { return metrics_; }
-
  private:
   void on_bound(Incarnation manager);
   void answer_entry(const MergedEntry& merged, Lsn index, const Effects& effects);
+  void follow_events(const v1::Follow& follow, Reply<v1::Events> reply);
   void tell_went_back(const std::string& sign);
   void check_drained();
 
@@ -76,10 +76,11 @@ class ChannelService {
   Logger& logger_;
   LedgerHost& host_;
   Outbox& outbox_;
+  Centers& centers_;
   const ClusterId cluster_;
-  const Lsn recovered_;        // The end of the log when this center started.
+  const Lsn recovered_;        // The end of the log when this term began.
   std::set<StoreId> greeted_;  // Managers accepted since then.
-  CenterMetrics metrics_;
+  CenterMetrics& metrics_;
 
   ManagerLiveness liveness_;
   ManagerConnections connections_;
@@ -92,7 +93,6 @@ class ChannelService {
   Finalizer finalizer_;
   QueryService queries_;
 
-  bool stopped_ = false;
   bool draining_ = false;
   std::function<void()> drained_;  // Set from drain() until it is called.
   MonoTime drain_deadline_{};

@@ -17,18 +17,21 @@ std::string position(std::uint64_t index, std::uint64_t generation, bool tell_ge
 
 }  // namespace
 
-Status check_hello(const v1::Hello& hello, const LedgerPosition& ledger) {
+Status check_cluster(const v1::Hello& hello, ClusterId own) {
   if (hello.role() != v1::ROLE_MANAGER) {
     return Status(ErrorCode::kDenied, "this is a center: clients talk to managers");
   }
   const ClusterId cluster(from_wire(hello.cluster()));
-  if (!cluster) return Status();  // The manager has not enrolled yet.
-  if (cluster != ledger.cluster) {
-    return Status(ErrorCode::kConflict,
-                  "foreign cluster: manager " + hello.name() + " belongs to cluster " +
-                      to_string(cluster) + ", this center to cluster " + to_string(ledger.cluster) +
-                      ": one of the data directories is new or foreign");
-  }
+  if (!cluster || cluster == own) return Status();
+  return Status(ErrorCode::kConflict, "foreign cluster: manager " + hello.name() +
+                                          " belongs to cluster " + to_string(cluster) +
+                                          ", this center to cluster " + to_string(own) +
+                                          ": one of the data directories is new or foreign");
+}
+
+Status check_hello(const v1::Hello& hello, const LedgerPosition& ledger) {
+  BATON_RETURN_IF_ERROR(check_cluster(hello, ledger.cluster));
+  if (!from_wire(hello.cluster())) return Status();  // The manager has not enrolled yet.
   const std::uint64_t generation = ledger.generation.value();
   const std::uint64_t seen = hello.generation_seen();
   if (std::pair(seen, hello.index_seen()) <= std::pair(generation, ledger.index.value())) {

@@ -21,5 +21,7 @@ struct LedgerPosition {
 // - data_loss: the manager has seen a later ledger, so the center's data was rolled back.
 // A manager exits on the last two, so never use those codes for a temporary condition.
 Status check_hello(const v1::Hello& hello, const LedgerPosition& ledger);
+// Makes only the first two checks.
+Status check_cluster(const v1::Hello& hello, ClusterId own);
 
 }  // namespace baton::center

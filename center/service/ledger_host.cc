@@ -12,7 +12,7 @@
 namespace baton::center {
 
 LedgerHost::LedgerHost(Loop& loop, Worker& worker, DurableEnv& env, Logger& logger,
-                       std::unique_ptr<ReplicatedLog> log, std::unique_ptr<Archive> archive,
+                       std::shared_ptr<ReplicatedLog> log, std::unique_ptr<Archive> archive,
                        Ledger ledger, Options options, Lsn snapshot_index)
     : loop_(loop),
       logger_(logger),
@@ -30,15 +30,24 @@ LedgerHost::LedgerHost(Loop& loop, Worker& worker, DurableEnv& env, Logger& logg
   archive_->set_name_of([this](const SessionId& id) { return ledger_.session_name(id); });
 }
 
-Result<std::unique_ptr<LedgerHost>> LedgerHost::open(Loop& loop, Worker& worker, DurableEnv& env,
-                                                     Logger& logger,
-                                                     std::unique_ptr<ReplicatedLog> log,
-                                                     Options options) {
-  BATON_ASSIGN_OR_RETURN(ReplicatedLog::Restored restored, log->restore());
-  const Lsn snapshot_index = restored.index;
+Result<LedgerHost::Loaded> LedgerHost::load(ReplicatedLog::Restored restored) {
   std::uint64_t snapshot_bytes = 0;
   for (const std::string& page : restored.pages) snapshot_bytes += page.size();
   BATON_ASSIGN_OR_RETURN(RestoredCenter center, restore_center(std::move(restored)));
+  return Loaded{std::move(center), snapshot_bytes};
+}
+
+Result<std::unique_ptr<LedgerHost>> LedgerHost::open(Loop& loop, Worker& worker, DurableEnv& env,
+                                                     Logger& logger,
+                                                     std::shared_ptr<ReplicatedLog> log,
+                                                     Options options,
+                                                     std::optional<Loaded> loaded) {
+  if (!loaded) {
+    BATON_ASSIGN_OR_RETURN(ReplicatedLog::Restored restored, log->restore());
+    BATON_ASSIGN_OR_RETURN(loaded, load(std::move(restored)));
+  }
+  auto& [center, snapshot_bytes] = *loaded;
+  const Lsn snapshot_index = center.ledger.index();
   BATON_ASSIGN_OR_RETURN(std::unique_ptr<Archive> archive,
                          Archive::open(loop, worker, env, options.archive, center.archive));
   if (snapshot_index && archive->first_index() > snapshot_index) {
@@ -60,9 +69,11 @@ void LedgerHost::start(Events events) {
       .on_leader = [this](Term term) { lead(term); },
       .on_follower =
           [this](Term) {
+            marking_ = false;
             if (std::exchange(serving_, false)) events_.on_stopped();
           },
       .on_failed = [this](const Status& status) { fail(status); },
+      .on_mark = [this] { on_mark(); },
   });
 }
 
@@ -76,8 +87,8 @@ Millis LedgerHost::clock() const {
 void LedgerHost::lead(Term term) {
   if (failed_) return;
   level_ = std::max(ledger_.index() ? ledger_.rules() : options_.first_level, options_.level_min);
-  const Generation begins =
-      options_.restored > ledger_.generation() ? options_.restored : Generation();
+  const Generation wanted = std::max(options_.restored, options_.restores_to);
+  const Generation begins = wanted > ledger_.generation() ? wanted : Generation();
   if (begins && !needs::kRestore.is_met_at(level_)) {
     return fail({ErrorCode::kUnsupportedVersion,
                  "--restored needs feature level 6, and this ledger has level " +
@@ -86,7 +97,10 @@ void LedgerHost::lead(Term term) {
   }
   v1::LedgerEntry entry;
   const ClusterId cluster = ledger_.cluster() ? ledger_.cluster() : options_.cluster;
-  encode_command(TermStart{term, cluster, options_.boot, clock(), loop_.wall_now(), begins},
+  const std::optional<Millis> away = options_.away(ledger_.real_time());
+  several_ = away.has_value();
+  inherited_ = ledger_.index();
+  encode_command(TermStart{term, cluster, options_.boot, clock(), loop_.wall_now(), begins, away},
                  entry.add_batch()->add_command());
   log_->propose(encode_at_level(entry, level_, loop_.wall_now()), 1,
                 [this, term](ProposalFate fate, Lsn index) {
@@ -111,6 +125,10 @@ void LedgerHost::tell_generation(Lsn index) {
 
 void LedgerHost::propose(v1::LedgerEntry entry, Applied done, std::uint32_t work) {
   BATON_CHECK(serving_);
+  if (!marking_ && log_->is_shared() && is_snapshot_due()) {
+    marking_ = true;
+    log_->mark_next();
+  }
   entry.set_clock_ms(static_cast<std::uint64_t>(clock().count()));
   log_->propose(encode_at_level(entry, level_, loop_.wall_now()), work,
                 [this, done = std::move(done)](ProposalFate fate, Lsn index) {
@@ -121,12 +139,14 @@ void LedgerHost::propose(v1::LedgerEntry entry, Applied done, std::uint32_t work
 
 void LedgerHost::apply(Lsn index, Term term, std::string_view bytes) {
   if (failed_) return;
+  bytes = entry_or_empty(bytes, ledger_.rules());
   Result<Entry> entry = decode_entry(index, bytes, ledger_.rules());
   if (!entry.ok()) return fail(entry.status());
   effects_ = &recorder_->apply(std::move(entry).value(), term, bytes);
   if (!serving_) recorder_->catch_up();
   schedule_.applied(effects_->transitions);
   ++entries_;
+  events_.on_entry();
   if (serving_) {
     const MonoTime now = loop_.now();
     failures_.add(ledger_, *effects_, now);
@@ -160,10 +180,27 @@ void LedgerHost::look_up(TaskId task, std::string_view cursor, std::size_t limit
                     });
 }
 
+bool LedgerHost::is_snapshot_due() const {
+  return !saving_ && serving_ && schedule_.is_due(log_->bytes_since_snapshot());
+}
+
+// A snapshot ends the archive's segment, and where segments end must be the same for all centers. So
+// with others it waits for a mark in the log.
+void LedgerHost::save_snapshot_if_due() {
+  if (is_snapshot_due() && !log_->is_shared()) save_snapshot();
+}
+
+void LedgerHost::on_mark() {
+  marking_ = false;
+  if (failed_) return;
+  if (!saving_) return save_snapshot();
+  recorder_->catch_up();
+  archive_->seal([](const Status&) {});
+}
+
 // The archive must be durable before the log is truncated. The snapshot captures the ledger as of
 // this call, even if entries are applied while it is written.
-void LedgerHost::save_snapshot_if_due() {
-  if (saving_ || !serving_ || !schedule_.is_due(log_->bytes_since_snapshot())) return;
+void LedgerHost::save_snapshot() {
   recorder_->catch_up();
   schedule_.began();
   saving_ = true;

@@ -10,6 +10,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "proto/storage.pb.h"
@@ -23,6 +24,7 @@
 #include "center/service/snapshot_schedule.h"
 #include "center/storage/archive/archive.h"
 #include "center/storage/archive/history_lookups.h"
+#include "center/storage/snapshot_pages.h"
 #include "common/base/logger.h"
 #include "common/base/loop.h"
 #include "common/log/replicated_log.h"
@@ -39,7 +41,10 @@ class LedgerHost {
     // The level of a new ledger, and the level to which an existing one is raised when it starts.
     Rules first_level = kRulesNewest;
     Rules level_min = Rules::k1;
-    Generation restored{};  // See CenterOptions.
+    Generation restored{};     // See CenterOptions.
+    Generation restores_to{};  // The same, but the log has begun it, and no operator has asked now.
+    // Returns TermStart::away, given the ledger's real time.
+    std::function<std::optional<Millis>(Millis)> away = [](Millis) { return std::nullopt; };
   };
   struct Events {
     // The first entry of our term was applied. The center serves until on_stopped.
@@ -49,17 +54,27 @@ class LedgerHost {
     std::function<void(const Effects&)> on_applied;
     // The process must exit. Nothing more will be acknowledged.
     std::function<void(const Status&)> on_failed;
+    // Called after every entry, also at a follower.
+    std::function<void()> on_entry = [] {};
+  };
+  struct Loaded {
+    RestoredCenter center;
+    std::uint64_t snapshot_bytes = 0;
   };
   // Receives the result of a proposal. `effects` is null if it was lost or its fate is unknown.
   using Applied = std::function<void(Lsn index, const Effects* effects)>;
 
-  // Reads the snapshot and the log, blocking. The referenced objects must outlive the host.
+  // Builds the ledger from a snapshot. Blocks, on any thread.
+  static Result<Loaded> load(ReplicatedLog::Restored restored);
+  // Opens the archive, and reads the log's snapshot unless that is `loaded`. Blocks. The referenced
+  // objects must outlive the host.
   static Result<std::unique_ptr<LedgerHost>> open(Loop& loop, Worker& worker, DurableEnv& env,
                                                   Logger& logger,
-                                                  std::unique_ptr<ReplicatedLog> log,
-                                                  Options options);
+                                                  std::shared_ptr<ReplicatedLog> log,
+                                                  Options options,
+                                                  std::optional<Loaded> loaded = {});
 
-  // Replays the log, then takes the lead. Events are posted to the loop, never run inside a call.
+  // Applies what the log hands out, and serves when it leads. Events are posted to the loop, never run inside a call.
   void start(Events events);
 
   // Stamps the entry with the current time and proposes it. REQUIRES: serving().
@@ -95,6 +110,11 @@ class LedgerHost {
     return *archive_;
   }
   [[nodiscard]] bool serving() const { return serving_; }
+  // The last entry before this term, and whether other centers may have written some. REQUIRES: serving().
+  [[nodiscard]] Lsn inherited() const { return inherited_; }
+  [[nodiscard]] bool is_one_of_several() const { return several_; }
+  // Returns true if it has applied all that it can, and is not saving a snapshot.
+  [[nodiscard]] bool is_idle() const { return !saving_ && ledger_.index() == log_->last_index(); }
   [[nodiscard]] const Ledger& ledger() const { return ledger_; }
   // Returns the time since the last entry, or 0 while entries have no clock. REQUIRES: serving().
   [[nodiscard]] Millis since_entry() const {
@@ -109,19 +129,22 @@ class LedgerHost {
 
  private:
   LedgerHost(Loop& loop, Worker& worker, DurableEnv& env, Logger& logger,
-             std::unique_ptr<ReplicatedLog> log, std::unique_ptr<Archive> archive, Ledger ledger,
+             std::shared_ptr<ReplicatedLog> log, std::unique_ptr<Archive> archive, Ledger ledger,
              Options options, Lsn snapshot_index);
 
   [[nodiscard]] Millis clock() const;
   void lead(Term term);
   void tell_generation(Lsn index);
   void apply(Lsn index, Term term, std::string_view bytes);
+  [[nodiscard]] bool is_snapshot_due() const;
   void save_snapshot_if_due();
+  void on_mark();
+  void save_snapshot();
   void fail(const Status& status);
 
   Loop& loop_;
   Logger& logger_;
-  const std::unique_ptr<ReplicatedLog> log_;
+  const std::shared_ptr<ReplicatedLog> log_;
   const std::unique_ptr<Archive> archive_;
   const std::unique_ptr<HistoryLookups> lookups_;
   EventFeed feed_;
@@ -139,6 +162,9 @@ class LedgerHost {
   bool serving_ = false;
   bool failed_ = false;
   bool saving_ = false;
+  bool marking_ = false;  // A marked entry is on its way.
+  bool several_ = false;
+  Lsn inherited_;
   Lsn snapshot_index_;
   std::uint64_t entries_ = 0;
   std::uint64_t snapshots_ = 0;

@@ -18,6 +18,7 @@ add_library(baton_center_storage STATIC
   archive/feed_lookups.cc
   archive/history_lookups.cc
   archive/index_keeper.cc
+  incoming.cc
   outcome_codec.cc
   archive/record_writer.cc
   archive/segment_index.cc

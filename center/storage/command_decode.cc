@@ -273,9 +273,11 @@ Result<Command> decode(const v1::TermStart& wire) {
   BATON_RETURN_IF_ERROR(check(wire.term() >= 1, "term_start: no term"));
   BATON_RETURN_IF_ERROR(
       check(wire.generation() <= kGenerationMax.value(), "term_start: generation out of range"));
-  return Command(TermStart{Term(wire.term()), ClusterId(from_wire(wire.cluster())),
-                           from_wire(wire.boot()), millis_from_wire(wire.clock_ms()),
-                           WallTime{wire.wall_ms()}, Generation(wire.generation())});
+  TermStart start{Term(wire.term()),        ClusterId(from_wire(wire.cluster())),
+                  from_wire(wire.boot()),   millis_from_wire(wire.clock_ms()),
+                  WallTime{wire.wall_ms()}, Generation(wire.generation())};
+  if (wire.has_away_ms()) start.away = millis_from_wire(wire.away_ms());
+  return Command(start);
 }
 
 Result<Command> decode(const v1::Tick& wire) {

@@ -102,6 +102,8 @@ void encode(const TermStart& command, v1::Command* out) {
   out->mutable_term_start()->set_clock_ms(static_cast<std::uint64_t>(command.clock.count()));
   out->mutable_term_start()->set_wall_ms(command.wall.ms);
   out->mutable_term_start()->set_generation(command.generation.value());
+  if (command.away)
+    out->mutable_term_start()->set_away_ms(static_cast<std::uint64_t>(command.away->count()));
 }
 
 void encode(const Tick& command, v1::Command* out) {

@@ -1,5 +1,6 @@
 #include "center/storage/entry_codec.h"
 
+#include <algorithm>
 #include <optional>
 #include <utility>
 
@@ -33,6 +34,11 @@ std::string encode_entry(const v1::LedgerEntry& wire, Rules rules) {
   bytes.push_back(static_cast<char>(formats_of(rules).entry));
   wire.AppendToString(&bytes);
   return bytes;
+}
+
+std::string_view entry_or_empty(std::string_view bytes, Rules previous) {
+  if (!bytes.empty()) return bytes;
+  return {reinterpret_cast<const char*>(&formats_of(std::max(previous, Rules::k6)).entry), 1};
 }
 
 Result<Entry> decode_entry(Lsn index, std::string_view bytes, Rules previous) {

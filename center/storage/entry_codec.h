@@ -16,6 +16,10 @@ namespace baton::center {
 
 std::string encode_entry(const v1::LedgerEntry& wire, Rules rules = kRulesNewest);
 
+// The log hands out its own entries without bytes. To the ledger and the archive each is an entry without
+// commands, of the rules of the `previous` one, or of the first that allow several centers.
+std::string_view entry_or_empty(std::string_view bytes, Rules previous);
+
 // Fails with unsupported_version if no level writes the version. Fails with data_loss if the bytes
 // are malformed, hold a command above their level, or have older rules than the `previous` entry.
 Result<Entry> decode_entry(Lsn index, std::string_view bytes, Rules previous = Rules::k1);

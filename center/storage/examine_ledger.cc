@@ -13,6 +13,7 @@
 #include "center/storage/snapshot_pages.h"
 #include "common/log/snapshot_file.h"
 #include "common/log/snapshot_place.h"
+#include "common/raft/group_records.h"
 #include "common/storage/files/stored_files.h"
 #include "common/storage/fsck/examine_segments.h"
 #include "common/storage/log/batch_log_meta.h"
@@ -118,9 +119,13 @@ class LedgerExamination {
     const Result<LogState> state =
         recover_log(*dir_.store(), kLedgerLog, [](const StoredBatch&) { return Status(); });
     if (!state.ok()) tell(state.status(), "", kAdviceRefused);
+    const Result<std::optional<GroupRecords>> group = read_group_records(*dir_.store(), kLedgerLog);
+    if (!group.ok()) return tell(group.status(), "", kAdviceRefused);
     if (state.ok()) {
       report_.term = Term(state.value().opened.epoch.value());
-      if (state.value().first != place_.index.next()) {
+      // A member keeps older entries for the others.
+      if (const Lsn first = state.value().first;
+          first != place_.index.next() && (!group.value() || first > place_.index)) {
         tell(Status(ErrorCode::kDataLoss, "the log begins at " + entry_number(state.value().first) +
                                               ", the snapshot ends at " +
                                               entry_number(place_.index)),
@@ -142,17 +147,19 @@ class LedgerExamination {
   Status apply(const StoredBatch& batch) {
     BATON_CHECK(ledger_.has_value());
     const Lsn index = batch.lsn();
-    BATON_ASSIGN_OR_RETURN(const Entry entry, decode_entry(index, batch.body(), ledger_->rules()));
+    const std::string_view bytes =
+        entry_or_empty(batch.header.kind == BatchKind::kData ? batch.body() : "", ledger_->rules());
+    BATON_ASSIGN_OR_RETURN(const Entry entry, decode_entry(index, bytes, ledger_->rules()));
     const Effects effects = ledger_->apply(entry);
     // A record's bytes depend on where its segment begins and on the segment's version.
     if (const auto begins = versions_.find(index); begins != versions_.end()) {
       writer_.begin_segment(begins->second);
     }
     std::string record;
-    head_.hash = writer_.append(
-        record, head_.hash,
-        {index, Term(batch.header.epoch.value()), batch.body(), entry, effects.transitions,
-         ledger_->times(), event_facts(entry, effects, *ledger_)});
+    head_.hash =
+        writer_.append(record, head_.hash,
+                       {index, Term(batch.header.epoch.value()), bytes, entry, effects.transitions,
+                        ledger_->times(), event_facts(entry, effects, *ledger_)});
     head_.index = index;
     // check_replayed() compares these with the ends of the segments after the snapshot.
     hashes_.push_back(head_);

@@ -1,6 +1,6 @@
 // ReplicatedLog orders the ledger's entries and makes each durable before delivering it.
 //
-// Leadership may end at any time. LocalLog (local_log.h) is the single-voter implementation. All
+// Leadership may end at any time. GroupLog (group_log.h) is the implementation. All
 // calls and callbacks happen on the node's loop. Callbacks are posted, never made inside a call.
 #pragma once
 
@@ -34,14 +34,17 @@ class SnapshotSource {
 class ReplicatedLog {
  public:
   struct Events {
-    // Receives each committed entry exactly once per process run, in index order.
+    // Receives each committed entry exactly once per process run, in index order. The log's own
+    // entries, such as a change of its members, are empty.
     std::function<void(Lsn index, Term term, std::string_view entry)> on_entry;
-    // This node became leader in a new term. The owner proposes TermStart, and starts serving once
+    // This node leads in a new term, and has had all earlier entries. The owner proposes TermStart, and starts serving once
     // that is applied.
     std::function<void(Term term)> on_leader;
     std::function<void(Term term)> on_follower;
     // A write or sync failed. Nothing more will be acknowledged, and the process must exit.
     std::function<void(const Status&)> on_failed;
+    // The entry that was just handed out was marked.
+    std::function<void()> on_mark = {};
   };
 
   virtual ~ReplicatedLog() = default;
@@ -60,11 +63,17 @@ class ReplicatedLog {
   // commands and tasks in the entry, which tells the log how busy its owner is.
   virtual void propose(std::string entry, std::uint32_t work,
                        std::function<void(ProposalFate, Lsn)> done) = 0;
+  // Marks the next proposal, so that all members can do something at the same entry.
+  virtual void mark_next() = 0;
   // Calls `done(ok)` once all earlier proposals are applied and leadership is confirmed. Use it for
   // linearizable reads.
   virtual void barrier(std::function<void(Status)> done) = 0;
 
   [[nodiscard]] virtual bool is_leader() const = 0;
+  // Returns true if another member could lead.
+  [[nodiscard]] virtual bool has_rivals() const = 0;
+  // Returns true if there were other members at the last entry that was handed out.
+  [[nodiscard]] virtual bool is_shared() const = 0;
   [[nodiscard]] virtual Term term() const = 0;
   [[nodiscard]] virtual Lsn last_index() const = 0;   // last committed
   [[nodiscard]] virtual Lsn first_index() const = 0;  // first retained

@@ -1,7 +1,10 @@
 // baton-center: the task manager center, which holds the ledger.
 
+#include <string>
 #include <utility>
+#include <vector>
 
+#include "common/base/text/duration_text.h"
 #include "common/daemon/daemon.h"
 #include "common/daemon/flags.h"
 #include "programs/node/center_with_door.h"
@@ -11,6 +14,8 @@ int main(int argc, char** argv) {
   std::uint64_t disk_free_min = 0;
   std::uint64_t archive_max = 0;
   std::uint32_t restored = 0;
+  std::vector<std::string> peers;
+  baton::Millis election_timeout = baton::kElectionTimeoutDefault;
   CLI::Option* disk_free_min_flag = nullptr;
   CLI::Option* archive_max_flag = nullptr;
 
@@ -19,10 +24,27 @@ int main(int argc, char** argv) {
   spec.description = "The center of a Baton cluster: it holds the ledger of who may work on what.";
   spec.examples =
       "  baton-center --listen 127.0.0.1:10000 --data /var/lib/baton/center\n"
+      "  baton-center --name c1 --peers c1=10.0.0.1:10000,c2=10.0.0.2:10000,c3=10.0.0.3:10000 "
+      "--listen 10.0.0.1:10000 --insecure --data /var/lib/baton/center\n"
       "  baton-center --config /etc/baton/center.toml";
   spec.listen_default = options.listen;
   spec.connections_default = options.connections_max;
   spec.add_flags = [&](CLI::App& app) {
+    app.add_option("--name", options.name,
+                   "This center's name; it can change only while there is no other")
+        ->type_name("NAME")
+        ->capture_default_str()
+        ->check(
+            [](const std::string& text) { return baton::validate_center_name(text).message(); });
+    baton::add_list_flag(
+        app, "--peers", peers,
+        "All centers, this one too. If all their directories are empty, they found a cluster")
+        ->type_name("NAME=HOST:PORT[,...]");
+    baton::add_duration_flag(app, "--election-timeout", election_timeout,
+                             "Replace a leader that has been silent for this long");
+    app.add_flag(
+        "--trust-tail", options.trust_tail,
+        "Vote although the end of the log is in doubt. For one start, if a voter is gone for good");
     disk_free_min_flag =
         baton::add_bytes_flag(app, "--disk-free-min", disk_free_min,
                               "Postpone new tasks when less disk space is free; by default "
@@ -40,7 +62,8 @@ int main(int argc, char** argv) {
                  "Finish an upgrade at start, like `baton center finalize`; older versions of "
                  "Baton then refuse the cluster's data");
     app.add_option("--restored", restored,
-                   "The data comes from a backup: end all claims, seal all shards and begin "
+                   "The data comes from a backup, or the other centers are gone for good: end all "
+                   "claims, seal all shards and begin "
                    "generation N, unless the ledger has reached it. Each restore needs a higher N")
         ->type_name("N")
         ->default_str("")
@@ -49,6 +72,15 @@ int main(int argc, char** argv) {
   spec.open = [&](baton::NodeContext context, const baton::DaemonFlags& flags,
                   std::function<void(const baton::Status&)> on_failed)
       -> baton::Result<baton::RunningNode> {
+    if (election_timeout < baton::kElectionTimeoutMin ||
+        election_timeout > baton::kElectionTimeoutMax) {
+      return baton::Status(baton::ErrorCode::kInvalidArgument,
+                           "--election-timeout: between " +
+                               baton::to_text(baton::kElectionTimeoutMin) + " and " +
+                               baton::to_text(baton::kElectionTimeoutMax));
+    }
+    options.election_timeout = election_timeout;
+    BATON_ASSIGN_OR_RETURN(options.peers, baton::center::parse_peers(peers, options.name));
     options.listen = flags.listen;
     options.data = flags.data;
     options.restored = baton::Generation(restored);

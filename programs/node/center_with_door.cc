@@ -17,7 +17,9 @@ struct CenterParts {
 };
 
 std::vector<http::ReadyCheck> checks_of(const center::CenterState& state) {
-  return {{"ledger", state.serving ? "" : "the ledger has not caught up with its log"},
+  return {{"ledger",
+           state.serving || state.following ? "" : "the ledger has not caught up with its log"},
+          {"quorum", state.no_quorum},
           {"disk", state.disk_low ? kDiskIsLow : ""}};
 }
 
@@ -30,9 +32,17 @@ void add_center_metrics(MetricList& list, CenterParts& parts, MonoTime now) {
                counts.audit_violations);
   list.counter("baton_ledger_entries_total", "Entries applied, replay included.", counts.entries);
   list.counter("baton_ledger_snapshots_total", "Snapshots written.", counts.snapshots);
-  list.histogram("baton_task_wait_seconds", "Time from storing a task to its first claim.",
-                 state.times.wait);
-  list.histogram("baton_task_run_seconds", "Duration of attempts.", state.times.run);
+  list.gauge("baton_center_leader", "1 if this center leads and serves, else 0.",
+             state.serving ? 1 : 0);
+  list.gauge("baton_center_term", "The term that this center is in. Each election raises it.",
+             state.term.value());
+  if (state.serving)
+    list.gauge("baton_center_tolerates", "How many more voters may fail.", state.tolerates);
+  if (state.serving || !state.has_rivals) {
+    list.histogram("baton_task_wait_seconds", "Time from storing a task to its first claim.",
+                   state.times.wait);
+    list.histogram("baton_task_run_seconds", "Duration of attempts.", state.times.run);
+  }
   list.histogram("baton_sync_seconds", "Time to write and sync one batch.", state.syncs);
 }
 

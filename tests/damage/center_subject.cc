@@ -8,7 +8,7 @@
 #include "center/service/ledger_host.h"
 #include "center/storage/command_codec.h"
 #include "center/storage/examine_ledger.h"
-#include "common/log/local_log.h"
+#include "common/log/group_log.h"
 #include "common/storage/data_dir.h"
 #include "tests/damage/fsck.h"
 #include "tests/damage/node_life.h"
@@ -62,13 +62,13 @@ class CenterSubject::Life {
       BATON_RETURN_IF_ERROR(directory_->save(identity));
     }
     BATON_ASSIGN_OR_RETURN(store_, directory_->open_store());
-    LocalLog::Options log_options;
+    GroupLog::Options log_options;
     log_options.snapshot_directory = std::string(kData) + "/snapshots";
     log_options.replaced_directory = std::string(kData) + "/archive";
     log_options.segment_bytes = 4000;
     BATON_ASSIGN_OR_RETURN(
-        std::unique_ptr<LocalLog> log,
-        LocalLog::open(world_.loop, world_.worker, *env_, *store_, random_, log_options));
+        std::unique_ptr<GroupLog> log,
+        GroupLog::open(world_.loop, world_.worker, *env_, *store_, random_, log_options));
     recovered_ = log->last_index();
     LedgerHost::Options options;
     options.archive.directory = std::string(kData) + "/archive";

@@ -54,7 +54,7 @@ std::string all_pages(const Ledger& ledger) {
 // Wraps the real log and records all proposals and deliveries.
 class LedgerMachine::RecordingLog final : public ReplicatedLog {
  public:
-  RecordingLog(LedgerMachine& machine, std::unique_ptr<LocalLog> log)
+  RecordingLog(LedgerMachine& machine, std::unique_ptr<GroupLog> log)
       : machine_(machine), log_(std::move(log)) {}
 
   Result<Restored> restore() override {
@@ -87,6 +87,9 @@ class LedgerMachine::RecordingLog final : public ReplicatedLog {
   }
   void barrier(std::function<void(Status)> done) override { log_->barrier(std::move(done)); }
   [[nodiscard]] bool is_leader() const override { return log_->is_leader(); }
+  void mark_next() override { log_->mark_next(); }
+  [[nodiscard]] bool has_rivals() const override { return log_->has_rivals(); }
+  [[nodiscard]] bool is_shared() const override { return log_->is_shared(); }
   [[nodiscard]] Term term() const override { return log_->term(); }
   [[nodiscard]] Lsn last_index() const override { return log_->last_index(); }
   [[nodiscard]] Lsn first_index() const override { return log_->first_index(); }
@@ -100,7 +103,7 @@ class LedgerMachine::RecordingLog final : public ReplicatedLog {
 
  private:
   LedgerMachine& machine_;
-  const std::unique_ptr<LocalLog> log_;
+  const std::unique_ptr<GroupLog> log_;
 };
 
 LedgerMachine::LedgerMachine(const Scenario& scenario, std::uint64_t seed, Plant plant)
@@ -150,14 +153,14 @@ Status LedgerMachine::open_parts() {
     BATON_RETURN_IF_ERROR(data_dir_->save(identity));
   }
   BATON_RETURN_IF_ERROR(open_kv_store(scenario_.write_buffer_bytes, scenario_.appends));
-  LocalLog::Options log_options;
+  GroupLog::Options log_options;
   log_options.snapshot_directory = "/data/snapshots";
   log_options.replaced_directory = "/data/archive";
   log_options.sync_mode = scenario_.sync_mode;
   log_options.segment_bytes = std::min<std::uint64_t>(scenario_.snapshot_log_bytes, 16 << 10);
   BATON_ASSIGN_OR_RETURN(
-      std::unique_ptr<LocalLog> log,
-      LocalLog::open(loop_, worker_, *durable_env_, *store_, random_, std::move(log_options)));
+      std::unique_ptr<GroupLog> log,
+      GroupLog::open(loop_, worker_, *durable_env_, *store_, random_, std::move(log_options)));
   center::LedgerHost::Options options;
   options.archive.directory = "/data/archive";
   options.archive.bytes_max = scenario_.archive_bytes_max;

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "center/service/ledger_host.h"
-#include "common/log/local_log.h"
+#include "common/log/group_log.h"
 #include "common/storage/data_dir.h"
 #include "tests/recovery/store_machine.h"
 

@@ -120,6 +120,7 @@ void set_calendar(Work& work, const Tick& command) {
 // Otherwise compares the machine's wall clock with its own earlier reading, so that a constant
 // error cancels out.
 std::int64_t away_ms(const Counters& counters, const TermStart& command) {
+  if (command.away) return command.away->count();
   if (command.boot && command.boot == counters.boot)
     return command.clock.count() - counters.clock_ms;
   if (counters.own_wall.ms == 0) return 0;

@@ -52,6 +52,8 @@ void ListQueries::fill(const v1::Query& query, v1::Answer& answer) const {
       return list_managers(answer);
     case v1::Query::kCenterStatus:
       return center_status(answer);
+    case v1::Query::kCenterList:
+      return centers_.list(*answer.mutable_centers());
     case v1::Query::kAuditStatus:
       return audit_status(answer);
     default:
@@ -155,14 +157,13 @@ void ListQueries::center_status(v1::Answer& answer) const {
   info->set_memory_bytes(totals.memory_bytes);
   info->set_snapshot_index(ledger().lineage().publish(host_.snapshot_index()));
   info->set_state_hash(ledger().state_hash());
-  info->set_address(address_());
+  centers_.describe(*info);
   info->set_version(kVersion);
   info->set_feature_level(level_number(ledger().rules()));
   info->set_feature_level_max(level_number(kRulesNewest));
   info->set_grants(totals.grants);
   info->set_completions(totals.completions);
   info->set_superseded(totals.superseded);
-  info->set_up_since_wall_ms(up_since_.ms);
   info->set_audit_violations(host_.auditor().violations());
   info->set_clock_off_ms(liveness_.clock_offsets(loop_.wall_now(), loop_.now()).own.count());
 }

@@ -2,12 +2,11 @@
 // details, status) from the current state of the ledger.
 #pragma once
 
-#include <functional>
 #include <string>
-#include <utility>
 
 #include "proto/center.pb.h"
 
+#include "center/service/centers.h"
 #include "center/service/ledger_host.h"
 #include "center/service/manager_connections.h"
 #include "center/service/time/manager_liveness.h"
@@ -17,15 +16,14 @@ namespace baton::center {
 
 class ListQueries {
  public:
-  // `address` returns this center's address. The referenced objects must outlive this one.
+  // The referenced objects must outlive this one.
   ListQueries(const Loop& loop, const LedgerHost& host, const ManagerLiveness& liveness,
-              const ManagerConnections& connections, std::function<std::string()> address)
+              const ManagerConnections& connections, const Centers& centers)
       : loop_(loop),
         host_(host),
         liveness_(liveness),
         connections_(connections),
-        address_(std::move(address)),
-        up_since_(loop.wall_now()) {}
+        centers_(centers) {}
 
   // Any other kind of query gets invalid_argument.
   void fill(const v1::Query& query, v1::Answer& answer) const;
@@ -46,8 +44,7 @@ class ListQueries {
   const LedgerHost& host_;
   const ManagerLiveness& liveness_;
   const ManagerConnections& connections_;
-  const std::function<std::string()> address_;
-  const WallTime up_since_;
+  const Centers& centers_;
 };
 
 }  // namespace baton::center

@@ -69,8 +69,31 @@ v1::Command requested_change(const v1::Query& query) {
 
 }  // namespace
 
+// Another center may lead by now, and have a later ledger. If so, this one soon closes the connection.
+template <class Read>
+void QueryService::while_leading(Read read) {
+  if (!host_.log().has_rivals()) return read();
+  host_.barrier([read = gate_.on_loop(std::move(read))](const Status& status) {
+    if (status.ok()) read();
+  });
+}
+
+void QueryService::answer_manager(Incarnation asker, const v1::ChannelQuery& query,
+                                  QueryReply reply) {
+  v1::ChannelAnswer answer = answer_manager_query(host_.ledger(), asker, query);
+  if (answer.has_members()) {
+    v1::HelloOk hello;
+    centers_.introduce(hello);
+    *answer.mutable_members()->mutable_center() = hello.center();
+  }
+  reply(answer);
+}
+
 void QueryService::on_query(Incarnation asker, const v1::ChannelQuery& query, QueryReply reply) {
-  if (!query.has_query()) return reply(answer_manager_query(host_.ledger(), asker, query));
+  // A manager deletes on these answers. The others follow its registration, or are only hints.
+  if (query.has_settle() || query.has_live())
+    return while_leading([this, asker, query, reply] { answer_manager(asker, query, reply); });
+  if (!query.has_query()) return answer_manager(asker, query, reply);
   const v1::Query& asked = query.query();
   if (asked.has_center_finalize()) return finalize(reply);
   // The type depends on the level, whatever else the list needs of a program.
@@ -82,12 +105,18 @@ void QueryService::on_query(Incarnation asker, const v1::ChannelQuery& query, Qu
   const MonoTime now = loop_.now();
   if (const std::optional<TaskId> task = queried_task(asked))
     return tasks_.ask({asked, *task, now, now + timeout, reply});
+  while_leading(
+      [this, asked, deadline = now + timeout, reply] { answer_client(asked, deadline, reply); });
+}
+
+void QueryService::answer_client(const v1::Query& asked, MonoTime deadline, QueryReply reply) {
+  if (asked.has_center_change()) return change_centers(asked, deadline, reply);
   // A refusal needs no fresh view, and its sender would wait for a second one.
   const Subjects subjects = subjects_of_query(asked);
   if (!needs_fresh_view(asked) ||
       (!subjects.empty() && order_.is_overtaken(asked.stamp(), subjects)))
     return read_or_change(asked, reply);
-  if (!fresh_.wait(now + timeout, [this, asked, reply] { read_or_change(asked, reply); }))
+  if (!fresh_.wait(deadline, [this, asked, reply] { read_or_change(asked, reply); }))
     reply.refuse(Status(ErrorCode::kRetryLater, "too many queries are waiting"));
 }
 
@@ -126,6 +155,22 @@ void QueryService::propose(const Command& command, QueryReply reply) {
       lists_.show_agent(set->name, *answer.mutable_answer());
     set_client_status(status, answer);
     reply(answer);
+  });
+}
+
+void QueryService::change_centers(const v1::Query& query, MonoTime deadline, QueryReply reply) {
+  if (const Status admitted = order_.admit(query.stamp(), subjects_of_query(query));
+      !admitted.ok()) {
+    v1::ChannelAnswer answer = client_answer_at(host_.ledger().index());
+    answer.mutable_answer()->set_revision(order_.revision());
+    set_client_status(admitted, answer);
+    return reply(answer);
+  }
+  centers_.change(query.center_change(), deadline, [this, reply](const Status& status) {
+    if (!status.ok()) return reply.refuse(status);
+    v1::Query show;
+    show.mutable_center_list();
+    read_or_change(show, reply);
   });
 }
 

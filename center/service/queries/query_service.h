@@ -25,12 +25,13 @@ class QueryService {
 
   // The referenced objects must outlive this one.
   QueryService(Loop& loop, LedgerHost& host, EntryProposer& proposer, ChangeOrder& order,
-               Finalizer& finalizer, ListQueries lists, FreshView::Ask ask)
+               Finalizer& finalizer, Centers& centers, ListQueries lists, FreshView::Ask ask)
       : loop_(loop),
         host_(host),
         proposer_(proposer),
         order_(order),
         finalizer_(finalizer),
+        centers_(centers),
         lists_(std::move(lists)),
         tasks_(loop, host),
         fresh_(loop, host, std::move(ask)) {}
@@ -50,18 +51,25 @@ class QueryService {
   }
 
  private:
+  void answer_manager(Incarnation asker, const v1::ChannelQuery& query, QueryReply reply);
+  void answer_client(const v1::Query& asked, MonoTime deadline, QueryReply reply);
+  template <class Read>
+  void while_leading(Read read);
+  void change_centers(const v1::Query& query, MonoTime deadline, QueryReply reply);
   void read_or_change(const v1::Query& query, QueryReply reply);
   void propose(const Command& command, QueryReply reply);
   void finalize(QueryReply reply);
 
   Loop& loop_;
-  const LedgerHost& host_;
+  LedgerHost& host_;
   EntryProposer& proposer_;
   ChangeOrder& order_;
   Finalizer& finalizer_;
+  Centers& centers_;
   const ListQueries lists_;
   TaskQueries tasks_;
   FreshView fresh_;
+  JobGate gate_;  // Declared last, so that it closes before the other members are destroyed.
 };
 
 }  // namespace baton::center

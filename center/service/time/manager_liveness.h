@@ -50,6 +50,7 @@ class ManagerLiveness {
   [[nodiscard]] const Beat* find(Incarnation manager) const;
   // Returns the shard's durable end from the last beat of a current incarnation, if there was one.
   [[nodiscard]] std::optional<Offset> durable_end(ShardId shard) const;
+  [[nodiscard]] bool has_wall(MonoTime now) const { return !walls({}, now).empty(); }
   // Returns the median of `own` and the wall clocks of the managers with a recent beat.
   [[nodiscard]] WallTime median_wall(WallTime own, MonoTime now) const;
 

@@ -4,12 +4,14 @@
 
 namespace baton::center {
 
-Timekeeper::Timekeeper(Loop& loop, Logger& logger, const Ledger& ledger, ManagerLiveness& liveness,
-                       IdleHeartbeats& idle, ManagerConnections& connections,
-                       EntryProposer& proposer, CenterMetrics& metrics)
+Timekeeper::Timekeeper(Loop& loop, Logger& logger, const LedgerHost& host,
+                       ManagerLiveness& liveness, IdleHeartbeats& idle,
+                       ManagerConnections& connections, EntryProposer& proposer,
+                       CenterMetrics& metrics)
     : loop_(loop),
       logger_(logger),
-      ledger_(ledger),
+      host_(host),
+      ledger_(host.ledger()),
       liveness_(liveness),
       idle_(idle),
       connections_(connections),
@@ -17,7 +19,7 @@ Timekeeper::Timekeeper(Loop& loop, Logger& logger, const Ledger& ledger, Manager
       metrics_(metrics),
       clocks_(logger),
       ticks_(loop, {.plan = [this] { return ledger_.tick_plan(); },
-                    .wall = [this] { return liveness_.median_wall(loop_.wall_now(), loop_.now()); },
+                    .wall = [this] { return wall(); },
                     .propose = std::bind_front(&Timekeeper::propose_tick, this)}) {}
 
 void Timekeeper::start() {
@@ -42,9 +44,15 @@ void Timekeeper::propose_tick(Tick tick, std::function<void()> done) {
 
 // Updates the calendar without adding lease time. An idle ledger does not tick, but needs the date to
 // record when a manager came up or went down.
-Tick Timekeeper::calendar_tick() const {
-  const MonoTime now = loop_.now();
-  return with_own_clock({Millis(0), liveness_.median_wall(loop_.wall_now(), now)});
+Tick Timekeeper::calendar_tick() const { return with_own_clock({Millis(0), wall()}); }
+
+// The calendar never goes back. So a center that takes over does not set it by its own clock alone, which
+// no manager has been compared with yet, but lets it run on.
+WallTime Timekeeper::wall() const {
+  const WallTime known = ledger_.entry_time();
+  if (host_.is_one_of_several() && known != WallTime() && !liveness_.has_wall(loop_.now()))
+    return {known.ms + host_.since_entry().count()};
+  return liveness_.median_wall(loop_.wall_now(), loop_.now());
 }
 
 Tick Timekeeper::with_own_clock(Tick tick) const {

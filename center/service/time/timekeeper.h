@@ -26,7 +26,7 @@ namespace baton::center {
 class Timekeeper {
  public:
   // The referenced objects must outlive this one.
-  Timekeeper(Loop& loop, Logger& logger, const Ledger& ledger, ManagerLiveness& liveness,
+  Timekeeper(Loop& loop, Logger& logger, const LedgerHost& host, ManagerLiveness& liveness,
              IdleHeartbeats& idle, ManagerConnections& connections, EntryProposer& proposer,
              CenterMetrics& metrics);
   ~Timekeeper() { stop_liveness_checks(); }
@@ -43,6 +43,7 @@ class Timekeeper {
 
  private:
   void propose_tick(Tick tick, std::function<void()> done);
+  [[nodiscard]] WallTime wall() const;
   [[nodiscard]] Tick with_own_clock(Tick tick) const;
 
   void check_liveness();
@@ -51,6 +52,7 @@ class Timekeeper {
 
   Loop& loop_;
   Logger& logger_;
+  const LedgerHost& host_;
   const Ledger& ledger_;
   ManagerLiveness& liveness_;
   IdleHeartbeats& idle_;

@@ -183,6 +183,11 @@ Lsn Archive::first_index() const {
   return segments_.empty() ? snapshot_.next() : segments_.front().first;
 }
 
+std::uint64_t Archive::kept_snapshot_bytes(Lsn index) const {
+  const auto kept = std::ranges::lower_bound(kept_, index, {}, &Kept::index);
+  return kept != kept_.end() && kept->index == index ? kept->bytes : 0;
+}
+
 std::optional<Lsn> Archive::replay_base() const {
   const Lsn first = first_index();
   if (first == Lsn(1)) return Lsn();

@@ -102,6 +102,9 @@ class Archive {
   [[nodiscard]] Lsn first_index() const;
   [[nodiscard]] std::uint64_t bytes() const { return closed_bytes_ + open_bytes_ + kept_bytes_; }
   [[nodiscard]] std::size_t segments() const { return segments_.size() + (open_ ? 1 : 0); }
+  [[nodiscard]] const std::deque<SegmentInfo>& finished() const { return segments_; }
+  // Returns 0 unless the snapshot at that entry is kept here.
+  [[nodiscard]] std::uint64_t kept_snapshot_bytes(Lsn index) const;
   // The entry at which a replay of the archive can begin: 0 when it is complete; nothing when the
   // snapshot at its oldest segment is not there.
   [[nodiscard]] std::optional<Lsn> replay_base() const;

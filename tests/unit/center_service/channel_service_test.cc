@@ -4,7 +4,7 @@
 #include <catch2/catch.hpp>
 
 #include "center/storage/wire_values.h"
-#include "common/log/local_log.h"
+#include "common/log/group_log.h"
 #include "common/storage/data_dir.h"
 #include "common/storage/files/durable_env.h"
 #include "tests/support/fake_outbox.h"
@@ -18,24 +18,34 @@ using namespace baton::center::testing;
 
 namespace {
 
+struct NoOtherCenters final : Centers {
+  void introduce(v1::HelloOk&) const override {}
+  void describe(v1::CenterInfo&) const override {}
+  void list(v1::CenterPage&) const override {}
+  void change(const v1::CenterChange&, MonoTime, std::function<void(const Status&)>) override {}
+};
+
 // A serving center with one manager, which is registered on connection 1.
 struct ServiceBench {
   static constexpr ClusterId kCluster{Uuid{1, 1}};
   static constexpr StoreId kStore{Uuid{2, 2}};
 
   ServiceBench() {
-    LocalLog::Options log;
+    GroupLog::Options log;
     log.snapshot_directory = "/center/snapshots";
     LedgerHost::Options options;
     options.archive.directory = "/center/archive";
     options.snapshot_log_bytes = 1 << 20;
     options.cluster = kCluster;
     host = LedgerHost::open(loop, worker, env, logger,
-                            LocalLog::open(loop, worker, env, *store, random, log).value(), options)
+                            GroupLog::open(loop, worker, env, *store, random, log).value(), options)
                .value();
-    service.emplace(loop, logger, *host, outbox, ChannelService::Options{kCluster},
-                    [] { return "center:1"; });
-    host->start({.on_serving = [this] { service->start(); },
+    const auto serve = [this] {
+      service.emplace(loop, logger, *host, outbox, centers, metrics,
+                      ChannelService::Options{kCluster});
+      service->start();
+    };
+    host->start({.on_serving = serve,
                  .on_stopped = [this] { service->stop(); },
                  .on_applied = [this](const Effects& effects) { service->on_applied(effects); },
                  .on_failed = [](const Status& status) { FAIL(status.message()); }});
@@ -97,6 +107,8 @@ struct ServiceBench {
       DataDir::open(env, "/center", StoreKind::kCenter, random).value();
   std::unique_ptr<Store> store = directory->open_store().value();
   FakeOutbox outbox;
+  NoOtherCenters centers;
+  CenterMetrics metrics;
   std::unique_ptr<LedgerHost> host;
   std::optional<ChannelService> service;
   ShardId shard;

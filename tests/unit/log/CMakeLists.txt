@@ -2,5 +2,5 @@ if(NOT TARGET baton::log OR NOT TARGET baton::sim_env)
   return()
 endif()
 baton_add_test(NAME log_test KIND unit
-  SOURCES local_log_test.cc local_log_snapshot_test.cc local_log_crash_test.cc
+  SOURCES group_log_test.cc group_log_snapshot_test.cc group_log_crash_test.cc
   LIBRARIES baton::log baton::sim_env)

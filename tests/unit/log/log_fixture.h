@@ -1,4 +1,4 @@
-// A LocalLog on a simulated disk, with an owner that records all callbacks.
+// A GroupLog on a simulated disk, with an owner that records all callbacks.
 #pragma once
 
 #include <memory>
@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "common/base/random.h"
-#include "common/log/local_log.h"
+#include "common/log/group_log.h"
 #include "tests/support/manual_loop.h"
 #include "tests/support/sim_env.h"
 
@@ -46,10 +46,10 @@ class LogLife {
   // Opens and starts the log. Run the loop to replay the entries.
   Status open(bool segments) {
     BATON_ASSIGN_OR_RETURN(store_, Store::open(env_, kStoreDirectory, {.segments = segments}));
-    LocalLog::Options options;
+    GroupLog::Options options;
     options.snapshot_directory = kSnapshotDirectory;
     options.sync_mode = mode_;
-    BATON_ASSIGN_OR_RETURN(log_, LocalLog::open(loop_, worker_, env_, *store_, random_, options));
+    BATON_ASSIGN_OR_RETURN(log_, GroupLog::open(loop_, worker_, env_, *store_, random_, options));
     BATON_ASSIGN_OR_RETURN(ReplicatedLog::Restored restored, log_->restore());
     restored_index = restored.index;
     entries = std::move(restored.pages);
@@ -82,7 +82,7 @@ class LogLife {
                         [this](const Status& status) { snapshots.push_back(status); });
   }
 
-  LocalLog& log() { return *log_; }
+  GroupLog& log() { return *log_; }
 
   Lsn restored_index;
   std::vector<std::string> entries;  // all, from the snapshot or handed out
@@ -103,7 +103,7 @@ class LogLife {
   DurableEnv env_;
   SyncMode mode_;
   std::unique_ptr<Store> store_;
-  std::unique_ptr<LocalLog> log_;
+  std::unique_ptr<GroupLog> log_;
 };
 
 // A machine whose process can be restarted.

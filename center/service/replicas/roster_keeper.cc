@@ -1,0 +1,221 @@
+#include "center/service/replicas/roster_keeper.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "center/storage/wire_values.h"
+#include "version.h"
+
+namespace baton::center {
+namespace {
+
+constexpr std::size_t kWishesMax = 16;
+// A new leader has heard from all who are up after so many election timeouts.
+constexpr int kTimeoutsToHearAll = 2;
+constexpr int kTimeoutsToLeave = 4;
+constexpr Duration kLeavingMax = std::chrono::seconds(3);
+
+Status no_such_center(const std::string& name) {
+  return {ErrorCode::kNotFound, "no center '" + name + "'"};
+}
+
+Status check_change(const v1::CenterChange& change) {
+  if (change.action() == v1::CENTER_ACTION_NONE || !v1::CenterAction_IsValid(change.action()))
+    return {ErrorCode::kInvalidArgument, "no such action"};
+  if (change.action() != v1::CENTER_TRANSFER || !change.name().empty())
+    BATON_RETURN_IF_ERROR(validate_center_name(change.name()));
+  return change.action() == v1::CENTER_ADD ? parse_center_address(change.address()).status()
+                                           : Status();
+}
+
+}  // namespace
+
+void RosterKeeper::start(Generation generation) {
+  serving_since_ = context_.loop.now();
+  generation_ = generation;
+  step();
+}
+
+void RosterKeeper::stop() {
+  serving_since_.reset();
+  wishes_.clear();
+}
+
+RosterFacts RosterKeeper::facts() const {
+  RosterFacts facts{group_.roster(), {}, {}, fellows_.options().peers};
+  facts.roster.version = group_.next_version(generation_);
+  std::string seen_host;
+  for (const Member& member : facts.roster.members) {
+    if (group_.progress_of(member.id).state == MemberState::kUp) facts.up.insert(member.id);
+    const v1::CenterReport* report = fellows_.report_of(member.name);
+    if (report != nullptr && !report->has_cluster())
+      facts.empty[member.name] = StoreId(from_wire(report->store()));
+    if (seen_host.empty()) seen_host = fellows_.mesh().host_seen_by(member.name);
+  }
+  // A sole member may have another name and address than last time, and has never been asked for them.
+  Member& own = *std::ranges::find(facts.roster.members, group_.self(), &Member::id);
+  own.name = fellows_.options().name;
+  own.store = directory_.identity().store;
+  if (facts.roster.members.size() == 1) {
+    const auto peer = facts.peers.find(own.name);
+    own.address = (peer == facts.peers.end() ? fellows_.listen() : peer->second).to_string();
+  } else if (!parse_center_address(own.address).ok() && !seen_host.empty()) {
+    own.address = Address{seen_host, fellows_.listen().port}.to_string();
+  }
+  return facts;
+}
+
+// ---- changes ----
+
+void RosterKeeper::change(const v1::CenterChange& change, MonoTime deadline,
+                          std::function<void(const Status&)> done) {
+  if (const Status valid = check_change(change); !valid.ok()) return done(valid);
+  if (wishes_.size() >= kWishesMax)
+    return done({ErrorCode::kRetryLater, "too many changes of the centers are waiting"});
+  wishes_.push_back({change, deadline, std::move(done)});
+  step();
+}
+
+void RosterKeeper::step() {
+  const MonoTime now = context_.loop.now();
+  if (left_ && (now >= leave_by_ || (!group_.leads() && group_.leader())))
+    std::exchange(left_, nullptr)();
+  while (serving_since_ && group_.leads() && !wishes_.empty()) {
+    Outcome outcome = group_.may_change_roster() ? pursue(wishes_.front()) : std::nullopt;
+    if (!outcome && now >= wishes_.front().deadline)
+      outcome = Status(ErrorCode::kUnavailable, "the centers have not made this change yet");
+    if (!outcome) return;
+    const auto done = std::move(wishes_.front().done);
+    wishes_.pop_front();
+    done(*outcome);
+  }
+  const Roster& roster = group_.roster();
+  if (!serving_since_ || !group_.may_change_roster() ||
+      (roster.members.size() == 1 && roster.founders.empty()))
+    return;
+  if (const std::optional<Roster> next = next_roster(facts())) propose(*next);
+}
+
+RosterKeeper::Outcome RosterKeeper::pursue(Wish& wish) {
+  if (wish.change.action() == v1::CENTER_ADD) return add(wish.change);
+  return wish.change.action() == v1::CENTER_REMOVE ? remove(wish) : transfer(wish.change);
+}
+
+RosterKeeper::Outcome RosterKeeper::add(const v1::CenterChange& change) {
+  const RosterFacts facts = this->facts();
+  const std::string address = parse_center_address(change.address()).value().to_string();
+  if (const Member* member = facts.roster.find(change.name())) {
+    if (address == member->address || address == fellows_.address_of(member->name)) return Status();
+    return Status(ErrorCode::kConflict, "the name " + member->name + " is taken by the center at " +
+                                            fellows_.address_of(member->name));
+  }
+  for (const Member& member : facts.roster.members) {
+    if (address == fellows_.address_of(member.name))
+      return Status(ErrorCode::kConflict, "center " + member.name + " has this address");
+  }
+  return propose(with_standby(facts, change.name(), address));
+}
+
+RosterKeeper::Outcome RosterKeeper::remove(Wish& wish) {
+  const RosterFacts facts = this->facts();
+  const std::string& name = wish.change.name();
+  const Member* member = facts.roster.find(name);
+  if (member == nullptr) return wish.begun ? Status() : no_such_center(name);
+  const Result<Roster> rest = without_member(facts, name);
+  if (!rest.ok()) return refuse_for_health(rest.status());
+  // The request is repeated at the next leader.
+  if (member->id == group_.self()) return hand_over(group_.fittest_voter());
+  wish.begun = true;
+  return propose(rest);
+}
+
+RosterKeeper::Outcome RosterKeeper::transfer(const v1::CenterChange& change) {
+  const std::string& own = fellows_.options().name;
+  if (change.name().empty())
+    return change.from().empty() || change.from() == own ? hand_over(group_.fittest_voter())
+                                                         : Status();
+  if (change.name() == own) return Status();
+  const Member* heir = group_.roster().find(change.name());
+  if (heir == nullptr || heir->id == group_.self()) return no_such_center(change.name());
+  if (!heir->voter) return Status(ErrorCode::kConflict, heir->name + " is a standby, not a voter");
+  if (group_.progress_of(heir->id).state == MemberState::kUp) return hand_over(heir->id);
+  return refuse_for_health({ErrorCode::kConflict, heir->name + " is not up"});
+}
+
+RosterKeeper::Outcome RosterKeeper::hand_over(MemberId heir) {
+  if (!heir) return refuse_for_health({ErrorCode::kConflict, "no other voter is up"});
+  context_.logger.info("handing over", {kv("to", group_.roster().find(heir)->name)});
+  group_.hand_over(heir);
+  return std::nullopt;
+}
+
+RosterKeeper::Outcome RosterKeeper::refuse_for_health(Status why) const {
+  const Duration served = context_.loop.now() - serving_since_.value_or(MonoTime());
+  const bool may_not_know =
+      !group_.is_sole_voter() && served < kTimeoutsToHearAll * fellows_.options().election_timeout;
+  return may_not_know ? std::nullopt : Outcome(std::move(why));
+}
+
+RosterKeeper::Outcome RosterKeeper::propose(const Result<Roster>& roster) {
+  if (!roster.ok()) return roster.status();
+  const Status known = directory_.become_known(fellows_.options().name);
+  known.ok() ? group_.change_roster(roster.value()) : on_failed_(known);
+  return std::nullopt;
+}
+
+void RosterKeeper::leave(Closure done) {
+  const MemberId heir = group_.leads() ? group_.fittest_voter() : MemberId();
+  if (!heir) return done();
+  left_ = std::move(done);
+  leave_by_ = context_.loop.now() +
+              std::min(kLeavingMax, kTimeoutsToLeave * fellows_.options().election_timeout);
+  hand_over(heir);
+}
+
+// ---- telling ----
+
+void RosterKeeper::introduce(v1::HelloOk& hello) const {
+  hello.set_name(fellows_.options().name);
+  hello.set_election_timeout_ms(
+      static_cast<std::uint32_t>(fellows_.options().election_timeout / Millis(1)));
+  for (std::string& address : fellows_.addresses()) hello.add_center(std::move(address));
+}
+
+void RosterKeeper::describe(v1::CenterInfo& info) const {
+  info.set_address(fellows_.listen().to_string());
+  info.set_up_since_wall_ms(up_since_.ms);
+  info.set_name(fellows_.options().name);
+  info.set_voters(static_cast<std::uint32_t>(group_.roster().voters().size()));
+  if (group_.leads()) info.set_tolerates(static_cast<std::uint32_t>(tolerates()));
+}
+
+void RosterKeeper::list(v1::CenterPage& page) const {
+  if (!group_.leads()) return;
+  std::vector<Member> members = facts().roster.members;
+  std::ranges::sort(members, {}, &Member::name);
+  const Lsn committed = group_.usable();
+  for (const Member& member : members) {
+    const bool is_self = member.id == group_.self();
+    const auto [state, stored] = group_.progress_of(member.id);
+    v1::CenterMember& row = *page.add_center();
+    row.set_name(member.name);
+    row.set_id(member.id.value());
+    row.set_address(members.size() == 1 ? member.address : fellows_.address_of(member.name));
+    row.set_role(is_self        ? v1::CENTER_LEADER
+                 : member.voter ? v1::CENTER_VOTER
+                                : v1::CENTER_STANDBY);
+    row.set_state(static_cast<v1::CenterState>(state));
+    row.set_index(public_index(generation_, std::min(stored, committed)));
+    row.set_lag(committed.value() - std::min(stored, committed).value());
+    const Lsn verified = is_self ? fellows_.history().verified_index()
+                                 : fellows_.history().verified_index(member.id);
+    if (verified) row.set_verified_index(public_index(generation_, verified));
+    const v1::CenterReport* report = fellows_.report_of(member.name);
+    if (!is_self && report == nullptr) continue;
+    row.set_version(is_self ? kVersion : report->version());
+    row.set_feature_level_max(is_self ? level_number(kFeatureLevelNewest)
+                                      : report->feature_level_max());
+  }
+}
+
+}  // namespace baton::center

@@ -1,0 +1,75 @@
+// RosterKeeper: what a leader does about the centers. It makes the changes that roster_plan.h calls
+// for, carries out those that an operator asks for, one at a time, and says how the centers are.
+#pragma once
+
+#include <deque>
+#include <functional>
+#include <optional>
+#include <string>
+
+#include "center/service/centers.h"
+#include "center/service/replicas/fellows.h"
+#include "center/service/replicas/roster_plan.h"
+
+namespace baton::center {
+
+class RosterKeeper final : public Centers {
+ public:
+  // The referenced objects must outlive this one.
+  RosterKeeper(const NodeContext& context, CenterDirectory& directory, Fellows& fellows,
+               RaftGroup& group, std::function<void(const Status&)> on_failed)
+      : context_(context),
+        directory_(directory),
+        fellows_(fellows),
+        group_(group),
+        on_failed_(std::move(on_failed)) {}
+
+  // Call these when the ledger of a leader begins and ends serving, and at each review of the fellows.
+  void start(Generation generation);
+  void stop();
+  void step();
+
+  // Hands the lead over, if it can. Calls `done` once another center leads, or after a while.
+  void leave(Closure done);
+  // REQUIRES: this center leads.
+  [[nodiscard]] std::size_t tolerates() const { return facts().tolerates(); }
+
+  void introduce(v1::HelloOk& hello) const override;
+  void describe(v1::CenterInfo& info) const override;
+  void list(v1::CenterPage& page) const override;
+  void change(const v1::CenterChange& change, MonoTime deadline,
+              std::function<void(const Status&)> done) override;
+
+ private:
+  struct Wish {
+    v1::CenterChange change;
+    MonoTime deadline;
+    std::function<void(const Status&)> done;
+    bool begun = false;
+  };
+  // Nothing means that the wish has to wait.
+  using Outcome = std::optional<Status>;
+
+  [[nodiscard]] RosterFacts facts() const;
+  Outcome pursue(Wish& wish);
+  Outcome add(const v1::CenterChange& change);
+  Outcome remove(Wish& wish);
+  Outcome transfer(const v1::CenterChange& change);
+  Outcome hand_over(MemberId heir);
+  [[nodiscard]] Outcome refuse_for_health(Status why) const;
+  Outcome propose(const Result<Roster>& roster);
+
+  const NodeContext& context_;
+  CenterDirectory& directory_;
+  Fellows& fellows_;
+  RaftGroup& group_;
+  const std::function<void(const Status&)> on_failed_;
+  const WallTime up_since_ = context_.loop.wall_now();
+  std::optional<MonoTime> serving_since_;
+  Generation generation_;
+  std::deque<Wish> wishes_;
+  Closure left_;
+  MonoTime leave_by_{};
+};
+
+}  // namespace baton::center
