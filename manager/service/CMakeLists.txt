@@ -3,7 +3,8 @@ if(TARGET baton::manager_storage)
   add_library(baton_manager_service STATIC
     act_service.cc
     center/center_duties.cc
-    center/center_link.cc
+    center/center_dialer.cc
+  center/center_link.cc
     consume/courier.cc
     center/created_sender.cc
     shards/damage_reports.cc

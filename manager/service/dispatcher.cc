@@ -41,8 +41,25 @@ Result<v1::HelloOk> Dispatcher::on_hello(ServerConnection&, const v1::Hello& hel
 }
 
 Status Dispatcher::on_frame(ServerConnection& connection, const Frame& frame) {
-  return connection.role() == v1::ROLE_MANAGER ? on_peer_frame(connection, frame)
-                                               : on_client_frame(connection, frame);
+  if (connection.role() == v1::ROLE_MANAGER) return on_peer_frame(connection, frame);
+  if (!held_.concerns(connection.id(), frame.type) || (held_.empty() && !services_.awaits_leader()))
+    return on_client_frame(connection, frame);
+  held_.add(connection.id(), frame);
+  if (held_.is_full()) serve_held();
+  return {};
+}
+
+void Dispatcher::release_held() {
+  if (!held_.empty() && !services_.awaits_leader()) serve_held();
+}
+
+void Dispatcher::serve_held() {
+  held_.release([this](ConnectionId id, const Frame& frame) {
+    ServerConnection* connection = server_.find(id);
+    if (connection == nullptr) return;
+    if (const Status status = on_client_frame(*connection, frame); !status.ok())
+      connection->send_error(frame.request_id, status);
+  });
 }
 
 Status Dispatcher::on_client_frame(ServerConnection& connection, const Frame& frame) {

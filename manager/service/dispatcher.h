@@ -9,6 +9,7 @@
 #include "proto/broker.pb.h"
 
 #include "common/net/server.h"
+#include "manager/service/held_requests.h"
 #include "manager/service/service_context.h"
 
 namespace baton::manager {
@@ -35,11 +36,14 @@ class Dispatcher final : private ServerHandler {
     PeerService& peers;
     CenterDuties& duties;
     std::function<Result<v1::HelloOk>(const v1::Hello&)> greet;
+    std::function<bool()> awaits_leader;  // See HeldRequests.
   };
 
   Dispatcher(ServiceContext& context, ServerOptions options, Services services);
 
   [[nodiscard]] Server& server() { return server_; }
+  // Serves the requests that were held, unless there is still a leader to wait for.
+  void release_held();
 
  private:
   Result<v1::HelloOk> on_hello(ServerConnection& connection, const v1::Hello& hello) override;
@@ -48,6 +52,7 @@ class Dispatcher final : private ServerHandler {
   void on_closed(ServerConnection& connection, const Status& reason) override;
 
   Status on_client_frame(ServerConnection& connection, const Frame& frame);
+  void serve_held();
   Status on_peer_frame(ServerConnection& connection, const Frame& frame);
   Status on_producer_resolved(ConnectionId id, const Frame& frame);
   // Parses the frame as the message that `method` takes, and calls it.
@@ -59,6 +64,7 @@ class Dispatcher final : private ServerHandler {
   // The two most frequent requests are reused to avoid allocations.
   v1::Produce produce_;
   v1::Operations operations_;
+  HeldRequests held_;
   Server server_;
 };
 

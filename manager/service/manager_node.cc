@@ -74,6 +74,7 @@ ManagerState ManagerNode::state() const {
 
 void ManagerNode::tick() {
   ++ticks_;
+  parts_->dispatcher.release_held();
   parts_->disk.look();
   parts_->disk.set_room_elsewhere(room_elsewhere());
   if (parts_->registrar.registered()) {
@@ -109,6 +110,8 @@ void ManagerNode::drain(std::function<void()> done) {
   parts_->queries.drain();
   parts_->acts.drain();
   parts_->events.drain();
+  parts_->draining = true;
+  parts_->dispatcher.release_held();
   drain_step();
 }
 

@@ -83,7 +83,10 @@ Dispatcher::Services ManagerParts::services() {
   const auto greet = [this](const v1::Hello& hello) {
     return identity.greet(hello, registrar.may_append() && rules.known());
   };
-  return {produce, sessions, courier, acts, queries, events, peers, duties, greet};
+  const auto awaits_leader = [this] {
+    return !registrar.registered() && !draining && link.expects_leader();
+  };
+  return {produce, sessions, courier, acts, queries, events, peers, duties, greet, awaits_leader};
 }
 
 CenterLink::Events ManagerParts::link_events() {
@@ -190,6 +193,7 @@ void ManagerParts::on_registered(Incarnation incarnation, Offset created_hi) {
   rules.registered();
   sessions.channel_up();
   duties.registered();
+  dispatcher.release_held();
 }
 
 }  // namespace baton::manager

@@ -57,6 +57,7 @@ struct ManagerParts {
   const std::function<void(const Status&)> fail;
   SessionRelay relay;
   ResultWatch results;
+  bool draining = false;
   Members members;
   NodeIdentity identity;
   // Outlives the services, which send through its server. A server makes no callback when destroyed.

@@ -164,6 +164,8 @@ Status QueryService::check(const v1::Query& query) {
       return check_agent_set(query.agent_set());
     case v1::Query::kManagerRemove:
       return validate_manager_name(query.manager_remove().name());
+    case v1::Query::kCenterChange:  // The center checks it.
+    case v1::Query::kCenterList:
     case v1::Query::kManagerList:
     case v1::Query::kCenterStatus:
     case v1::Query::kCenterFinalize:

@@ -4,10 +4,19 @@
 #include <tuple>
 #include <utility>
 
+#include "common/base/bytes.h"
+#include "common/storage/files/small_record.h"
 #include "common/storage/log/batch_log_meta.h"
 #include "common/storage/segments/log_segments.h"
 
 namespace baton::manager {
+namespace {
+
+// A small record (small_record.h) of addresses, each sized.
+constexpr std::string_view kCentersKey = "acenters";
+constexpr std::uint8_t kCentersVersion = 1;
+
+}  // namespace
 
 Result<std::unique_ptr<ShardLogs>> ShardLogs::open(NodeContext context, const std::string& path,
                                                    Random& random,
@@ -18,6 +27,7 @@ Result<std::unique_ptr<ShardLogs>> ShardLogs::open(NodeContext context, const st
   BATON_ASSIGN_OR_RETURN(logs->store_, logs->data_dir_->open_store());
   logs->store_->dropped().warn(context.logger);
   BATON_RETURN_IF_ERROR(logs->check_all_listed());
+  BATON_RETURN_IF_ERROR(logs->read_centers());
   for (const Identity::Shard& shard : logs->identity().shards) {
     BATON_ASSIGN_OR_RETURN(logs->logs_[shard.id], logs->open_log(shard.id, shard.sealed));
     if (!shard.sealed) logs->active_ = logs->logs_[shard.id].get();
@@ -42,6 +52,28 @@ Status ShardLogs::check_all_listed() const {
                          ", which the store contains: restore the latest identity file");
   });
   return outcome.ok() ? read : outcome;
+}
+
+Status ShardLogs::read_centers() {
+  const Result<std::string> record = store_->get(kCentersKey);
+  if (!record.ok())
+    return record.status().code() == ErrorCode::kNotFound ? Status() : record.status();
+  BATON_ASSIGN_OR_RETURN(
+      const std::string_view body,
+      open_record(kCentersKey, record.value(), kCentersVersion, "the list of centers"));
+  for (ByteReader in(body); in.remaining() > 0;) centers_.emplace_back(in.sized());
+  return {};
+}
+
+void ShardLogs::keep_centers(const std::vector<std::string>& addresses) {
+  if (std::exchange(centers_, addresses) == addresses) return;
+  std::string body;
+  for (const std::string& address : addresses) ByteWriter(body).sized(address);
+  KvBatch changes;
+  changes.put(kCentersKey, seal_record(kCentersKey, kCentersVersion, body));
+  // The store reports a failure itself.
+  context_.worker.run(
+      gate_.job([this, changes]() mutable { static_cast<void>(store_->write(changes)); }), [] {});
 }
 
 Status ShardLogs::set_name(const std::string& name) {

@@ -9,6 +9,7 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "common/base/ids.h"
 #include "common/base/job_gate.h"
@@ -39,6 +40,9 @@ class ShardLogs {
   Status note_ledger(Generation generation, Lsn index);
   // The same without blocking the loop. Posts `done` once the position is durable.
   void note_ledger(Generation generation, Lsn index, std::function<void(const Status&)> done);
+  // The addresses of the centers, if there are several. keep_centers() saves them in the background.
+  [[nodiscard]] const std::vector<std::string>& centers() const { return centers_; }
+  void keep_centers(const std::vector<std::string>& addresses);
   // See DataDir::raise_level.
   Status raise_level(FeatureLevel level) { return data_dir_->raise_level(*store_, level); }
 
@@ -67,6 +71,7 @@ class ShardLogs {
   ShardLogs(NodeContext context, Random& random, PayloadLog::Options log_options)
       : context_(context), random_(random), log_options_(log_options), env_(context.env) {}
   Status check_all_listed() const;
+  Status read_centers();
   Result<std::unique_ptr<LogStore>> open_log(ShardId shard, bool sealed);
   void watch(LogStore& log);
   void fail(const Status& status);
@@ -79,6 +84,7 @@ class ShardLogs {
   std::unique_ptr<Store> store_;
   std::map<ShardId, std::unique_ptr<LogStore>> logs_;
   LogStore* active_ = nullptr;
+  std::vector<std::string> centers_;
   std::function<void(const Status&)> on_failed_;
   JobGate gate_;  // Declared last, so that it closes before the other members are destroyed.
 };

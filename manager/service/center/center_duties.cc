@@ -44,6 +44,7 @@ void CenterDuties::refresh_members() {
               [this](const Status& status, const v1::ChannelAnswer& answer) {
                 asking_members_ = false;
                 if (!status.ok() || answer.code() != v1::OK) return;
+                link_.note_centers(answer.members().center());
                 members_.update(answer.members(), logs_.identity().name, context_.loop.now());
                 hooks_.on_members();
               });

@@ -19,9 +19,7 @@ namespace {
 constexpr Duration kQuerySlack = std::chrono::milliseconds(200);
 // Connection attempts are frequent, so failures are logged only at this interval.
 constexpr Duration kUnreachableEvery = std::chrono::seconds(60);
-// Well below the grace period that leases get after a center starts, so that waiting consumers can
-// renew their claims in time.
-constexpr Duration kRetryMax = std::chrono::seconds(2);
+constexpr int kElectionTimeoutsToWait = 10;
 
 std::string position(Generation generation, Lsn index) {
   return std::to_string(generation.value()) + "/" + std::to_string(index.value());
@@ -42,13 +40,13 @@ CenterLink::CenterLink(ServiceContext& context, Transport& transport, ShardLogs&
     : context_(context),
       logs_(logs),
       events_(std::move(events)),
+      dialer_(context, transport, std::move(centers), seed, dialer_events()),
       generation_(logs.identity().generation),
       index_(logs.identity().ledger_index) {
-  ChannelOptions options;
-  options.addresses = std::move(centers);
-  options.role = v1::ROLE_MANAGER;
-  options.what = "center";
-  options.retry_max = kRetryMax;
+  dialer_.set_named(logs.centers());
+}
+
+CenterDialer::Events CenterLink::dialer_events() {
   ChannelEvents channel_events;
   channel_events.fill_hello = [this](v1::Hello& hello) { fill_hello(hello); };
   channel_events.on_open = [this](const v1::HelloOk& hello) { return on_hello_ok(hello); };
@@ -58,15 +56,24 @@ CenterLink::CenterLink(ServiceContext& context, Transport& transport, ShardLogs&
   channel_events.on_goodbye = [this] {
     reconnect(Status(ErrorCode::kUnavailable, "the center is stopping"));
   };
-  channel_ = Channel::create(context.loop, transport, context.logger, seed, std::move(options),
-                             std::move(channel_events));
+  return {std::move(channel_events), [this](const Status& reason) { events_.on_foreign(reason); }};
 }
 
-void CenterLink::start() { channel_->start(); }
+void CenterLink::start() { dialer_.start(); }
 
 void CenterLink::stop() {
   stopped_ = true;
-  channel_->stop(Status(ErrorCode::kUnavailable, "the manager is stopping"));
+  dialer_.stop(Status(ErrorCode::kUnavailable, "the manager is stopping"));
+}
+
+bool CenterLink::expects_leader() const {
+  return dialer_.named().size() > 1 &&
+         context_.loop.now() - lost_at_ < kElectionTimeoutsToWait * election_timeout_;
+}
+
+void CenterLink::note_centers(const google::protobuf::RepeatedPtrField<std::string>& addresses) {
+  dialer_.set_named({addresses.begin(), addresses.end()});
+  logs_.keep_centers(dialer_.named());
 }
 
 void CenterLink::fill_hello(v1::Hello& hello) {
@@ -101,14 +108,17 @@ Status CenterLink::on_hello_ok(const v1::HelloOk& hello) {
   }
   if (Status status = logs_.set_cluster(cluster); !status.ok()) return status;
   note_position(generation, index);
+  note_centers(hello.center());
+  election_timeout_ =
+      std::clamp(Millis(hello.election_timeout_ms()), kElectionTimeoutDefault, kElectionTimeoutMax);
   seen_host_ = hello.seen_host();
   features_ = PeerFeatures(hello);
   if (!features_.has(kFeatureLevels)) note_level(level_number(FeatureLevel::k1), index);  // 0.1.0
   // Check liveness even when no request is open, because consumers wait for pushed grants.
-  channel_->set_outstanding(true);
+  channel().set_outstanding(true);
   ++context_.metrics.center_connections;
   unreachable_ = false;
-  context_.logger.info("center reached", {kv("address", channel_->address().to_string()),
+  context_.logger.info("center reached", {kv("address", channel().address().to_string()),
                                           kv("cluster", cluster), kv("index", index)});
   context_.post([this] {
     if (is_open()) events_.on_open();
@@ -124,10 +134,13 @@ void CenterLink::on_attempt_failed(const Status& reason) {
     if (const Status saved = logs_.note_ledger(generation_, index_); !saved.ok())
       context_.logger.error("ledger position not saved", {kv("status", saved)});
   }
-  if (reason.code() == ErrorCode::kConflict || reason.code() == ErrorCode::kDataLoss) {
-    return events_.on_foreign(reason);
-  }
-  tell_unreachable(reason);
+  const bool refused =
+      reason.code() == ErrorCode::kConflict || reason.code() == ErrorCode::kDataLoss;
+  if (refused && dialer_.named().empty()) return;  // It exits, with this reason.
+  if (refused)
+    return context_.logger.warn("a center refuses",
+                                {kv("reason", reason), kv("address", address().to_string())});
+  if (reason.code() != ErrorCode::kNotLeader || !expects_leader()) tell_unreachable(reason);
 }
 
 // Logs the first failure of an outage, and then one per kUnreachableEvery.
@@ -137,7 +150,7 @@ void CenterLink::tell_unreachable(const Status& reason) {
   unreachable_ = true;
   unreachable_told_ = now;
   context_.logger.warn("center cannot be reached",
-                       {kv("reason", reason), kv("address", channel_->address().to_string())});
+                       {kv("reason", reason), kv("address", channel().address().to_string())});
 }
 
 void CenterLink::on_frame(const Frame& frame) {
@@ -218,9 +231,9 @@ void CenterLink::send_before_registration(v1::ChannelCommands& commands, Outcome
     context_.post([done = std::move(done)] { done(closed_status(), {}); });
     return;
   }
-  const std::uint64_t request = channel_->next_request_id();
+  const std::uint64_t request = channel().next_request_id();
   commands_.emplace(request, std::move(done));
-  channel_->send(v1::CHANNEL_COMMANDS, request, commands);
+  channel().send(v1::CHANNEL_COMMANDS, request, commands);
 }
 
 void CenterLink::query(v1::ChannelQuery& query, Duration timeout, AnswerDone done) {
@@ -230,13 +243,13 @@ void CenterLink::query(v1::ChannelQuery& query, Duration timeout, AnswerDone don
   }
   query.set_timeout_ms(
       static_cast<std::uint32_t>(std::chrono::duration_cast<Millis>(timeout).count()));
-  const std::uint64_t request = channel_->next_request_id();
+  const std::uint64_t request = channel().next_request_id();
   const auto timer = context_.call_after(timeout + kQuerySlack, [this, request] {
     finish_query(request, Status(ErrorCode::kDeadlineExceeded, "the center did not answer in time"),
                  {});
   });
   queries_.emplace(request, PendingQuery{std::move(done), timer});
-  channel_->send(v1::CHANNEL_QUERY, request, query);
+  channel().send(v1::CHANNEL_QUERY, request, query);
 }
 
 void CenterLink::finish_query(std::uint64_t request, const Status& status,
@@ -250,9 +263,9 @@ void CenterLink::finish_query(std::uint64_t request, const Status& status,
 }
 
 std::uint64_t CenterLink::follow(const v1::Follow& question, EventsDone done) {
-  const std::uint64_t request = channel_->next_request_id();
+  const std::uint64_t request = channel().next_request_id();
   follows_.emplace(request, std::move(done));
-  channel_->send(v1::FOLLOW, request, question);
+  channel().send(v1::FOLLOW, request, question);
   return request;
 }
 
@@ -260,7 +273,7 @@ void CenterLink::cancel_follow(std::uint64_t request) {
   if (follows_.erase(request) == 0) return;
   v1::Follow cancel;
   cancel.set_cancel(request);
-  channel_->send(v1::FOLLOW, channel_->next_request_id(), cancel);
+  channel().send(v1::FOLLOW, channel().next_request_id(), cancel);
 }
 
 void CenterLink::finish_follow(std::uint64_t request, const Status& status,
@@ -269,7 +282,7 @@ void CenterLink::finish_follow(std::uint64_t request, const Status& status,
 }
 
 void CenterLink::send_beat(const v1::ChannelBeat& beat) {
-  channel_->send(v1::CHANNEL_BEAT, 0, beat);
+  channel().send(v1::CHANNEL_BEAT, 0, beat);
 }
 
 Status CenterLink::require_program(const Need& need) const {

@@ -1,8 +1,8 @@
 // CenterLink: the manager's channel to the center.
 //
-// It connects to the center and carries commands and queries, each of which is answered or failed
+// It connects to the center that leads and carries commands and queries, each of which is answered or failed
 // exactly once. It repeats nothing: after a lost channel the owner of a command (SessionRelay,
-// CreatedReporter) resends it. If the center belongs to another cluster or its ledger went back,
+// CreatedReporter) resends it. If all centers belong to another cluster or their ledgers went back,
 // the manager must exit, because that ledger does not describe this store.
 #pragma once
 
@@ -21,8 +21,8 @@
 #include "common/base/ids.h"
 #include "common/base/status.h"
 #include "common/compat/needs.h"
-#include "common/net/channel.h"
 #include "common/net/transport.h"
+#include "manager/service/center/center_dialer.h"
 #include "manager/service/service_context.h"
 #include "manager/service/shard_logs.h"
 
@@ -45,15 +45,20 @@ class CenterLink {
 
   void start();
   void stop();
-  [[nodiscard]] bool is_open() const { return channel_->is_open(); }
+  [[nodiscard]] bool is_open() const { return dialer_.is_open(); }
   // Returns how long the channel has not been open, or nothing if it is.
   [[nodiscard]] std::optional<Duration> away_for() const {
     return is_open() ? std::nullopt : std::optional<Duration>(context_.loop.now() - lost_at_);
   }
+  // Returns true if there are several centers, and the last one was lost so recently that they may
+  // still be electing the next.
+  [[nodiscard]] bool expects_leader() const;
+  // Takes the leader's list of the centers, and keeps it for the next start.
+  void note_centers(const google::protobuf::RepeatedPtrField<std::string>& addresses);
   // Sets the address of the HTTP door, which every later HELLO tells the center.
   void set_page(const Address& page) { page_ = page.to_string(); }
   // Drops the connection and looks for the center again.
-  void reconnect(const Status& reason) { channel_->reconnect(reason); }
+  void reconnect(const Status& reason) { channel().reconnect(reason); }
 
   // Sets the incarnation that send() puts into every frame. send_before_registration() omits it.
   void set_incarnation(Incarnation incarnation) { incarnation_ = incarnation; }
@@ -80,7 +85,7 @@ class CenterLink {
   void send_beat(const v1::ChannelBeat& beat);
 
   // Returns the address of the current or last connection attempt.
-  [[nodiscard]] Address address() const { return channel_->address(); }
+  [[nodiscard]] Address address() const { return channel().address(); }
   // Returns this manager's host as the center sees it. Empty before the first HELLO_OK, and with a
   // 0.1.0 center.
   [[nodiscard]] const std::string& seen_host() const { return seen_host_; }
@@ -109,6 +114,8 @@ class CenterLink {
     Loop::TimerId timer = 0;
   };
 
+  [[nodiscard]] Channel& channel() const { return dialer_.channel(); }
+  CenterDialer::Events dialer_events();
   void fill_hello(v1::Hello& hello);
   Status on_hello_ok(const v1::HelloOk& hello);
   void on_frame(const Frame& frame);
@@ -126,7 +133,8 @@ class CenterLink {
   ServiceContext& context_;
   ShardLogs& logs_;
   Events events_;
-  std::unique_ptr<Channel> channel_;
+  CenterDialer dialer_;
+  Duration election_timeout_ = kElectionTimeoutDefault;
   MonoTime lost_at_ = context_.loop.now();
   std::string page_;
   std::string seen_host_;

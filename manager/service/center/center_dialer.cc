@@ -1,0 +1,97 @@
+#include "manager/service/center/center_dialer.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace baton::manager {
+namespace {
+
+// Well below the grace period that leases get after a center starts, so that waiting consumers can
+// renew their claims in time.
+constexpr Duration kRedialMax = std::chrono::seconds(2);
+// With several centers, any of them may lead a moment after it has refused or was away.
+constexpr Duration kEagerRedialMax = std::chrono::milliseconds(250);
+constexpr Duration kEagerHelloTimeout = std::chrono::seconds(2);
+// Centers that were left out of a restore may name others than the leader does.
+constexpr std::size_t kNamedMax = 4 * kCentersMax;
+
+}  // namespace
+
+void CenterDialer::stop(const Status& reason) {
+  stopped_ = true;
+  for (const auto& [key, line] : lines_) line.channel->stop(reason);
+}
+
+void CenterDialer::set_named(const std::vector<std::string>& addresses) {
+  named_.clear();
+  for (const std::string& address : addresses) {
+    const bool is_new = std::ranges::find(named_, address) == named_.end();
+    if (is_new && named_.size() < kNamedMax && parse_center_address(address).ok())
+      named_.push_back(address);
+  }
+}
+
+void CenterDialer::dial_all() {
+  if (stopped_ || is_open()) return;
+  std::map<std::string, Address> all;
+  for (const Address& address : given_) all.emplace(address.to_string(), address);
+  for (const std::string& address : named_) all.emplace(address, parse_address(address).value());
+  const bool eager = all.size() > 1;
+  for (const auto& [key, address] : all) {
+    if (!lines_.contains(key) || lines_.at(key).eager != eager) dial(address, eager);
+  }
+  std::erase_if(lines_, [&](const auto& line) { return !all.contains(line.first); });
+  current_ = lines_.begin()->second.channel.get();
+}
+
+void CenterDialer::dial(const Address& address, bool eager) {
+  ChannelOptions options;
+  options.addresses = {address};
+  options.role = v1::ROLE_MANAGER;
+  options.what = "center";
+  options.retry_max = eager ? kEagerRedialMax : kRedialMax;
+  if (eager) options.hello_timeout = kEagerHelloTimeout;
+  const std::string key = address.to_string();
+  ChannelEvents events = events_.channel;
+  events.on_open = [this, key](const v1::HelloOk& hello) { return on_open(key, hello); };
+  events.on_refused = [this](const v1::Error& error) { on_refused(error); };
+  events.on_failed = [this, key](const Status& reason) { on_failed(key, reason); };
+  events.on_closed = [this](const Status& reason) {
+    events_.channel.on_closed(reason);
+    context_.post([this] { dial_all(); });
+  };
+  Line& line = lines_[key];
+  line = {Channel::create(context_.loop, transport_, context_.logger, random_.next(),
+                          std::move(options), std::move(events)),
+          eager};
+  line.channel->start();
+}
+
+Status CenterDialer::on_open(const std::string& key, const v1::HelloOk& hello) {
+  current_ = lines_.at(key).channel.get();
+  BATON_RETURN_IF_ERROR(events_.channel.on_open(hello));
+  lines_.at(key).refuses = false;
+  std::erase_if(lines_, [&key](const auto& line) { return line.first != key; });
+  return {};
+}
+
+void CenterDialer::on_refused(const v1::Error& error) {
+  if (error.center().empty() || is_open()) return;
+  std::vector<std::string> all = named_;
+  all.insert(all.end(), error.center().begin(), error.center().end());
+  const std::size_t known = named_.size();
+  set_named(all);
+  if (named_.size() > known) context_.post([this] { dial_all(); });
+}
+
+void CenterDialer::on_failed(const std::string& key, const Status& reason) {
+  if (is_open()) return;
+  Line& line = lines_.at(key);
+  current_ = line.channel.get();
+  line.refuses = reason.code() == ErrorCode::kConflict || reason.code() == ErrorCode::kDataLoss;
+  events_.channel.on_failed(reason);
+  if (std::ranges::all_of(lines_, [](const auto& other) { return other.second.refuses; }))
+    events_.on_refused_by_all(reason);
+}
+
+}  // namespace baton::manager
