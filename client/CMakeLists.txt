@@ -16,6 +16,7 @@ add_library(baton_client STATIC
   environment.cc
   events/event_engine.cc
   events.cc
+  admin/centers.cc
   admin/foresight.cc
   consumer/heartbeats.cc
   consumer/lease_table.cc

@@ -202,4 +202,40 @@ Result<CenterInfo> Admin::finalize(Duration timeout) {
   return wait_for<CenterInfo>([&](auto done) { finalize(timeout, std::move(done)); });
 }
 
+void Admin::list_centers(Duration, Callback<Centers> done) {
+  done(Status(ErrorCode::kUnsupportedVersion, "this Admin knows only one center"));
+}
+
+void Admin::add_center(std::string, std::string, Duration timeout, Callback<Centers> done) {
+  Admin::list_centers(timeout, std::move(done));
+}
+
+void Admin::remove_center(std::string, Duration timeout, Callback<Centers> done) {
+  Admin::list_centers(timeout, std::move(done));
+}
+
+void Admin::transfer_lead(std::string, Duration timeout, Callback<Centers> done) {
+  Admin::list_centers(timeout, std::move(done));
+}
+
+Result<Centers> Admin::list_centers(Duration timeout) {
+  return wait_for<Centers>([&](auto done) { list_centers(timeout, std::move(done)); });
+}
+
+Result<Centers> Admin::add_center(std::string name, std::string address, Duration timeout) {
+  return wait_for<Centers>([&](auto done) {
+    add_center(std::move(name), std::move(address), timeout, std::move(done));
+  });
+}
+
+Result<Centers> Admin::remove_center(std::string name, Duration timeout) {
+  return wait_for<Centers>(
+      [&](auto done) { remove_center(std::move(name), timeout, std::move(done)); });
+}
+
+Result<Centers> Admin::transfer_lead(std::string name, Duration timeout) {
+  return wait_for<Centers>(
+      [&](auto done) { transfer_lead(std::move(name), timeout, std::move(done)); });
+}
+
 }  // namespace baton::client

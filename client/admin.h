@@ -119,6 +119,17 @@ class Admin {
   // Returns the last hour or day of a queue, or of the cluster if `queue` is empty, as far as the center
   // has seen it since it started. There are no steps for a queue that is not among the 100 most active.
   virtual void show_past(std::string queue, PastSpan span, Duration timeout, Callback<Past> done);
+  virtual void list_centers(Duration timeout, Callback<Centers> done);
+  // The next three return the centers as they are afterwards, and are safe to repeat.
+  // Records a standby, which is promoted when that makes 3 or 5 voters. Fails with conflict if the
+  // name has another address, and with unsupported_version before the upgrade is final.
+  virtual void add_center(std::string name, std::string address, Duration timeout,
+                          Callback<Centers> done);
+  // Fails with conflict if no working majority would remain. Treats not_found like remove_manager().
+  virtual void remove_center(std::string name, Duration timeout, Callback<Centers> done);
+  // Succeeds once that center leads, or for an empty name any other than now. Fails with conflict
+  // unless it is a voter that is up.
+  virtual void transfer_lead(std::string name, Duration timeout, Callback<Centers> done);
 
   // Blocking versions of the calls above. Do not use them from a callback.
   Result<TaskInfo> task(TaskId task, Duration timeout);
@@ -153,6 +164,10 @@ class Admin {
   Result<LogPage> task_log(LogRequest request, Duration timeout);
   Result<CenterInfo> finalize(Duration timeout);
   Result<Past> show_past(std::string queue, PastSpan span, Duration timeout);
+  Result<Centers> list_centers(Duration timeout);
+  Result<Centers> add_center(std::string name, std::string address, Duration timeout);
+  Result<Centers> remove_center(std::string name, Duration timeout);
+  Result<Centers> transfer_lead(std::string name, Duration timeout);
 
  protected:
   Admin() = default;

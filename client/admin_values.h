@@ -107,7 +107,38 @@ struct CenterInfo {
   Millis clock_off{0};                  // how far its wall clock is ahead of the cluster's median
   std::uint32_t feature_level = 0;      // 0 if the center is too old to say
   std::uint32_t feature_level_max = 0;  // the level that Admin::finalize leads to
+  std::string name{};                   // of the center that leads
+  std::uint32_t voters = 0;             // 0 if the center is too old to say
+  std::uint32_t tolerates = 0;          // how many more voters may fail
 };
+
+enum class CenterRole : std::uint8_t { kStandby, kVoter, kLeader };
+enum class CenterState : std::uint8_t {
+  kDown,
+  kDoubtful,  // it may have lost entries, and does not vote until it has them again
+  kBehind,    // by more than a second
+  kUp,
+};
+std::string_view to_string(CenterRole role);    // "standby", "voter", "leader"
+std::string_view to_string(CenterState state);  // "down", "doubtful", "behind", "up"
+
+// One center, as the leader sees it.
+struct CenterMember {
+  std::string name;
+  std::uint64_t id = 0;  // never given to another center
+  std::string address;
+  CenterRole role = CenterRole::kStandby;
+  CenterState state = CenterState::kDown;
+  std::uint64_t index = 0;           // the last entry that it is known to have stored
+  std::uint64_t lag = 0;             // committed entries that it lacks
+  std::uint64_t verified_index = 0;  // where its history was last found equal to another's
+  std::string version;               // empty until the leader has heard from it
+  std::uint32_t feature_level_max = 0;
+};
+using Centers = std::vector<CenterMember>;  // ordered by name
+
+// Returns ok if a majority of the voters is up without that center, and otherwise not_found or conflict.
+Status can_stop(const Centers& centers, std::string_view name);
 
 // One record in a task's history: a change of state, or a note.
 struct HistoryEvent {

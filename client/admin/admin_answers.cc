@@ -113,6 +113,9 @@ CenterInfo read_center(const v1::CenterInfo& from) {
   info.tasks_dead = from.tasks_dead();
   info.feature_level = from.feature_level();
   info.feature_level_max = from.feature_level_max();
+  info.name = from.name();
+  info.voters = from.voters();
+  info.tolerates = from.tolerates();
   return info;
 }
 
@@ -172,6 +175,21 @@ std::vector<ManagerInfo> read_managers(const v1::Answer& answer) {
     managers.push_back(read_manager(from));
   }
   return managers;
+}
+
+Centers read_centers(const v1::Answer& answer) {
+  Centers centers;
+  for (const v1::CenterMember& from : answer.centers().center()) {
+    centers.push_back({from.name(), from.id(), from.address(),
+                       v1::CenterRole_IsValid(from.role()) ? static_cast<CenterRole>(from.role())
+                                                           : CenterRole::kStandby,
+                       v1::CenterState_IsValid(from.state())
+                           ? static_cast<CenterState>(from.state())
+                           : CenterState::kDown,
+                       from.index(), from.lag(), from.verified_index(), from.version(),
+                       from.feature_level_max()});
+  }
+  return centers;
 }
 
 HistoryPage read_history_page(const v1::Answer& answer) {

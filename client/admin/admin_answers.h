@@ -21,6 +21,7 @@ TaskPage read_task_page(const v1::Answer& answer);
 QueuePage read_queue_page(const v1::Answer& answer);
 ConsumerPage read_consumer_page(const v1::Answer& answer);
 std::vector<ManagerInfo> read_managers(const v1::Answer& answer);
+Centers read_centers(const v1::Answer& answer);
 HistoryPage read_history_page(const v1::Answer& answer);
 
 // REQUIRES: `runs` has one element per task.

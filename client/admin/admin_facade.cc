@@ -281,6 +281,59 @@ void AdminFacade::finalize(Duration timeout, Callback<CenterInfo> done) {
       [](const v1::Answer& answer, std::string_view) { return read_center(answer.center()); });
 }
 
+void AdminFacade::list_centers(Duration timeout, Callback<Centers> done) {
+  v1::Query query;
+  query.mutable_center_list();
+  ask<Centers>(std::move(query), timeout, std::move(done),
+               [](const v1::Answer& answer, std::string_view) { return read_centers(answer); });
+}
+
+void AdminFacade::change_centers(v1::CenterChange change, Duration timeout,
+                                 Callback<Centers> done) {
+  v1::Query query;
+  *query.mutable_center_change() = std::move(change);
+  ask<Centers>(std::move(query), timeout, std::move(done),
+               [](const v1::Answer& answer, std::string_view) { return read_centers(answer); });
+}
+
+void AdminFacade::add_center(std::string name, std::string address, Duration timeout,
+                             Callback<Centers> done) {
+  v1::CenterChange change;
+  change.set_action(v1::CENTER_ADD);
+  change.set_name(std::move(name));
+  change.set_address(std::move(address));
+  change_centers(std::move(change), timeout, std::move(done));
+}
+
+void AdminFacade::remove_center(std::string name, Duration timeout, Callback<Centers> done) {
+  v1::CenterChange change;
+  change.set_action(v1::CENTER_REMOVE);
+  change.set_name(std::move(name));
+  change_centers(std::move(change), timeout, std::move(done));
+}
+
+void AdminFacade::transfer_lead(std::string name, Duration timeout, Callback<Centers> done) {
+  v1::CenterChange change;
+  change.set_action(v1::CENTER_TRANSFER);
+  change.set_name(std::move(name));
+  if (!change.name().empty()) return change_centers(std::move(change), timeout, std::move(done));
+  // The request is repeated at the next leader, which must not hand over again.
+  center_status(timeout, [engine = std::weak_ptr(engine_), change, timeout,
+                          done = std::move(done)](const Result<CenterInfo>& center) {
+    const auto alive = engine.lock();
+    if (!center.ok() || !alive)
+      return done(center.ok() ? Status(ErrorCode::kUnavailable, "the client is gone")
+                              : center.status());
+    v1::Query query;
+    *query.mutable_center_change() = change;
+    query.mutable_center_change()->set_from(center.value().name);
+    alive->ask(std::move(query), timeout,
+               [done](const Status& status, const v1::Answer& answer, std::string_view) {
+                 status.ok() ? done(read_centers(answer)) : done(status);
+               });
+  });
+}
+
 void AdminFacade::task_history(TaskId task, std::uint32_t limit, std::string cursor,
                                Duration timeout, Callback<HistoryPage> done) {
   v1::Query query;

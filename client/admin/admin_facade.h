@@ -41,6 +41,11 @@ class AdminFacade final : public Admin {
                       std::function<void(const Status&)> done) override;
   void center_status(Duration timeout, Callback<CenterInfo> done) override;
   void finalize(Duration timeout, Callback<CenterInfo> done) override;
+  void list_centers(Duration timeout, Callback<Centers> done) override;
+  void add_center(std::string name, std::string address, Duration timeout,
+                  Callback<Centers> done) override;
+  void remove_center(std::string name, Duration timeout, Callback<Centers> done) override;
+  void transfer_lead(std::string name, Duration timeout, Callback<Centers> done) override;
   void task_history(TaskId task, std::uint32_t limit, std::string cursor, Duration timeout,
                     Callback<HistoryPage> done) override;
   void show_past(std::string queue, PastSpan span, Duration timeout, Callback<Past> done) override;
@@ -55,6 +60,7 @@ class AdminFacade final : public Admin {
                std::function<void(const Status&)> done) override;
 
  private:
+  void change_centers(v1::CenterChange change, Duration timeout, Callback<Centers> done);
   void send_act(const ActOn& request, Duration timeout, Callback<std::vector<ActOutcome>> done);
   void ask_for_ok(v1::Query query, Duration timeout, std::function<void(const Status&)> done);
   template <class T, class Read>

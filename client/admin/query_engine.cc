@@ -45,7 +45,8 @@ bool may_be_done(v1::TaskAction action, v1::TaskState state) {
 
 // Treats not_found as success for a retried removal, because the first try may have succeeded.
 Status settle_repetition(const v1::Query& query, bool repeated, Status status) {
-  const bool removes = query.has_manager_remove() || query.has_queue_remove();
+  const bool removes = query.has_manager_remove() || query.has_queue_remove() ||
+                       query.center_change().action() == v1::CENTER_REMOVE;
   const bool removed_before = repeated && removes && status.code() == ErrorCode::kNotFound;
   return removed_before ? Status() : status;
 }

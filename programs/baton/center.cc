@@ -1,8 +1,12 @@
-// baton center status, finalize
+// baton center status, ls, add, remove, transfer, can-stop, finalize
 
+#include <algorithm>
+#include <functional>
 #include <memory>
+#include <string>
 #include <utility>
 
+#include "common/base/messages.h"
 #include "programs/baton/kit/confirm.h"
 #include "programs/baton/kit/info_json.h"
 #include "programs/baton/kit/program.h"
@@ -18,6 +22,139 @@ int status(CommonOptions common) {
       query.print_and_finish(to_json(center.value()));
     });
   });
+}
+
+// Returns a callback that fails the query, or passes on the centers and finishes it.
+auto with_centers(Query& query, std::function<Status(const client::Centers&)> tell) {
+  return [&query, tell = std::move(tell)](const Result<client::Centers>& centers) {
+    const Status told = centers.ok() ? tell(centers.value()) : centers.status();
+    told.ok() ? query.finish() : query.fail(told);
+  };
+}
+
+Status say(const std::string& text) {
+  print_message(text);
+  return {};
+}
+
+int list_centers(CommonOptions common) {
+  return run_query(std::move(common), [](Query& query) {
+    const auto print = [&query](const client::Centers& centers) {
+      RowWriter rows(query.out(), query.format(),
+                     {{"name", "NAME"},
+                      {"id", "ID"},
+                      {"address", "ADDRESS"},
+                      {"role", "ROLE"},
+                      {"state", "STATE"},
+                      {"index", "INDEX"},
+                      {"lag", "LAG"},
+                      {"verified_index", "VERIFIED_INDEX"},
+                      {"version", "VERSION"},
+                      {"feature_level_max", "FEATURE_LEVEL_MAX"}});
+      for (const client::CenterMember& center : centers) rows.add(to_json(center));
+      rows.finish();
+      return Status();
+    };
+    query.admin().list_centers(query.timeout(), with_centers(query, print));
+  });
+}
+
+struct NamedCenter {
+  std::string name;
+  std::string address;
+};
+
+void ask_to_add(Query& query, const NamedCenter& center) {
+  query.admin().add_center(
+      center.name, center.address, query.timeout(), with_centers(query, [center](const auto&) {
+        return say("added: " + center.name + " joins as soon as it runs at " + center.address);
+      }));
+}
+
+void ask_to_remove(Query& query, const NamedCenter& center) {
+  query.admin().remove_center(center.name, query.timeout(),
+                              with_centers(query, [center](const auto&) {
+                                return say("removed: the name " + center.name + " is free");
+                              }));
+}
+
+void ask_to_transfer(Query& query, const NamedCenter& center) {
+  query.admin().transfer_lead(
+      center.name, query.timeout(), with_centers(query, [](const client::Centers& centers) {
+        const auto leader =
+            std::ranges::find(centers, client::CenterRole::kLeader, &client::CenterMember::role);
+        return say((leader == centers.end() ? "another center" : leader->name) + " leads");
+      }));
+}
+
+void ask_to_stop(Query& query, const NamedCenter& center) {
+  query.admin().list_centers(
+      query.timeout(), with_centers(query, [center](const client::Centers& centers) {
+        const Status possible = client::can_stop(centers, center.name);
+        return possible.ok() ? say(center.name + " can stop: a majority stays up") : possible;
+      }));
+}
+
+// Adds a verb whose first argument is a center's name.
+CLI::Option& add_verb_on_center(Program& program, CLI::App& noun, Program::CommandSpec spec,
+                                void (*ask)(Query&, const NamedCenter&),
+                                bool with_address = false) {
+  auto center = std::make_shared<NamedCenter>();
+  spec.formats = {};
+  CLI::App& command = program.add_command(noun, spec, [center, ask](CommonOptions common) {
+    return run_query(std::move(common), [&](Query& query) { ask(query, *center); });
+  });
+  CLI::Option* name =
+      command.add_option("NAME", center->name, "the center's --name")
+          ->check([](const std::string& text) { return validate_center_name(text).message(); });
+  if (with_address) {
+    command
+        .add_option("ADDRESS", center->address, "where the other daemons reach its --listen port")
+        ->type_name("HOST:PORT")
+        ->required()
+        ->check(
+            [](const std::string& text) { return parse_center_address(text).status().message(); });
+  }
+  return *name;
+}
+
+void add_member_verbs(Program& program, CLI::App& noun) {
+  program.add_command(noun,
+                      {.name = "ls",
+                       .summary = "List the centers: who leads, who votes, and who keeps up.",
+                       .examples = "  baton center ls\n"
+                                   "  baton center ls -o json"},
+                      list_centers);
+  add_verb_on_center(
+      program, noun,
+      {.name = "add",
+       .summary = "Add a center with an empty directory. It is a standby, and votes once that\n"
+                  "makes 3 or 5 voters. Repeating it changes nothing.",
+       .examples = "  baton center add c2 10.0.0.2:10000"},
+      ask_to_add, /*with_address=*/true)
+      .required();
+  add_verb_on_center(
+      program, noun,
+      {.name = "remove",
+       .summary = "Remove a center, which then exits. Refused if no working majority would remain.",
+       .examples = "  baton center remove c2"},
+      ask_to_remove)
+      .required();
+  add_verb_on_center(
+      program, noun,
+      {.name = "transfer",
+       .summary = "Hand the lead to a voter, or to any other one. Returns once it leads.",
+       .examples = "  baton center transfer\n"
+                   "  baton center transfer c2"},
+      ask_to_transfer);
+  add_verb_on_center(
+      program, noun,
+      {.name = "can-stop",
+       .summary =
+           "Exit with 0 if a majority of the voters stays up without this center, else with 4.",
+       .examples = "  baton center can-stop c2 && systemctl restart baton-center"},
+      ask_to_stop)
+      .required();
 }
 
 int finalize(CommonOptions common, bool yes) {
@@ -50,13 +187,15 @@ void add_finalize(Program& program, CLI::App& noun) {
 }  // namespace
 
 void add_center(Program& program) {
-  CLI::App& noun = program.add_noun("center", "Inspect the center, and finish an upgrade");
+  CLI::App& noun =
+      program.add_noun("center", "Inspect, add and remove centers, and finish an upgrade");
   program.add_command(noun,
                       {.name = "status",
                        .summary = "Show the ledger's index, memory, tasks, sessions and counters.",
                        .examples = "  baton center status\n"
                                    "  baton center status -o json | jq .tasks_waiting"},
                       status);
+  add_member_verbs(program, noun);
   add_finalize(program, noun);
 }
 

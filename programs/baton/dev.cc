@@ -108,11 +108,14 @@ class DevCommand {
     const std::string managers = joined(cluster_->managers());
     runtime_.out().write_line("BATON_MANAGER=" + managers);
     runtime_.out().flush();
-    print_message("Baton runs: center " + cluster_->center().to_string() + ", managers " +
-                  managers);
+    print_message(std::string("Baton runs: center") + (flags_.cluster.centers > 1 ? "s " : " ") +
+                  joined(cluster_->centers()) + ", managers " + managers);
     if (const auto door = cluster_->http()) print_message("Page and REST API: " + url_of(*door));
-    if (const auto center = cluster_->center_http())
-      print_message("Metrics of the cluster: " + url_of(*center) + "metrics");
+    for (const Address& door : cluster_->center_doors()) {
+      print_message(std::string("Metrics of the cluster") +
+                    (flags_.cluster.centers > 1 ? ", if this center leads: " : ": ") +
+                    url_of(door) + "metrics");
+    }
     if (agents_)
       print_message("Workers for the queue `default`: " + std::to_string(flags_.agents) +
                     ". They run any script that is sent to them, as you.");
@@ -167,6 +170,10 @@ void add_dev(Program& program) {
         DevCommand dev(runtime, *flags);
         return runtime.run([&] { dev.start(); });
       });
+  command.add_option("--centers", flags->cluster.centers, "number of centers")
+      ->type_name("1|3|5")
+      ->check(CLI::IsMember({1, 3, 5}).description(""))
+      ->capture_default_str();
   command.add_option("--managers", flags->cluster.managers, "number of managers")
       ->check(CLI::Range(1, 16))
       ->capture_default_str();

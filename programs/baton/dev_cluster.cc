@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <filesystem>
 #include <system_error>
+#include <tuple>
 #include <utility>
 
 #include <leveldb/env.h>
@@ -30,6 +31,30 @@ Address center_http_of(const DevOptions& options) {
   const bool any_port =
       options.center_port == 0 || other.port == 0 || other.port == kCenterHttpPort;
   return {other.host, any_port ? std::uint16_t{0} : kCenterHttpPort};
+}
+
+std::uint16_t port_of_center(const DevOptions& options, std::size_t number) {
+  if (options.center_port == 0 || number == 1) return options.center_port;
+  const bool before_managers = options.manager_port == options.center_port + 1;
+  return static_cast<std::uint16_t>(options.center_port + number - 1 +
+                                    (before_managers ? options.managers : 0));
+}
+
+std::string folder_of_center(const DevOptions& options, std::size_t number) {
+  return options.data + (options.centers == 1 ? "/center" : "/center-" + std::to_string(number));
+}
+
+Status check_number_of_centers(const DevOptions& options) {
+  std::error_code error;
+  std::size_t found = 0;
+  while (std::filesystem::exists(options.data + "/center-" + std::to_string(found + 1), error))
+    ++found;
+  if (found == 0 && std::filesystem::exists(options.data + "/center", error)) found = 1;
+  // A first start may have ended before it had made all folders.
+  const bool has_served = std::filesystem::exists(options.data + "/manager-1", error);
+  if (found == 0 || found == options.centers || !has_served) return {};
+  return {ErrorCode::kInvalidArgument,
+          options.data + " was made with --centers " + std::to_string(found)};
 }
 
 LogOptions log_options(const std::string& name, LogLevel level) {
@@ -79,7 +104,7 @@ DoorFlags DevCluster::door_at(const Address& address, bool or_next_port,
 Result<std::unique_ptr<DevCluster>> DevCluster::open(AsioLoop& loop, const DevOptions& options,
                                                      std::function<void(const Status&)> on_failed) {
   const FileBudget files =
-      claim_files(options.managers + 1, manager::ManagerOptions().connections_max,
+      claim_files(options.managers + options.centers, manager::ManagerOptions().connections_max,
                   options.serves_http ? DoorFlags().connections_max : 0);
   std::unique_ptr<DevCluster> cluster(new DevCluster(loop, files));
   std::error_code error;
@@ -87,30 +112,48 @@ Result<std::unique_ptr<DevCluster>> DevCluster::open(AsioLoop& loop, const DevOp
   if (error)
     return Status(ErrorCode::kInvalidArgument,
                   "cannot create " + options.data + ": " + error.message());
-  BATON_RETURN_IF_ERROR(cluster->open_center(options, on_failed));
+  BATON_RETURN_IF_ERROR(cluster->open_centers(options, on_failed));
   for (std::size_t number = 1; number <= options.managers; ++number) {
     BATON_RETURN_IF_ERROR(cluster->open_manager(options, number, on_failed));
   }
   return cluster;
 }
 
-Status DevCluster::open_center(const DevOptions& options,
-                               const std::function<void(const Status&)>& on_failed) {
-  center_ = make_part("center", options.log_level);
-  if (files_.connections < kConnectionsExpected) {
-    warn_of_few_files(files_, kConnectionsExpected, center_->logger);
-  }
+Status DevCluster::open_centers(const DevOptions& options,
+                                const std::function<void(const Status&)>& on_failed) {
+  BATON_RETURN_IF_ERROR(check_number_of_centers(options));
+  const bool alone = options.centers == 1;
   center::CenterOptions center;
   center.connections_max = std::min(center.connections_max, files_.connections);
   center.handshakes_max = files_.handshakes;
-  center.listen.port = options.center_port;
-  center.data = options.data + "/center";
-  std::optional<DoorFlags> door;
-  if (options.serves_http)
-    door = door_at(center_http_of(options), /*or_next_port=*/true, /*eighths=*/1);
-  auto opened = node::open_center(context_of(*center_), center, door, on_failed);
-  if (!opened.ok()) return named("center", opened.status());
-  center_->node = std::move(opened).value();
+  // Each must know all addresses, so free ports are taken now, and held until their center listens.
+  std::vector<std::unique_ptr<Listener>> held;
+  for (std::size_t number = 1; number <= options.centers; ++number) {
+    const std::string name = alone ? center.name : "c" + std::to_string(number);
+    centers_.push_back(make_part(name, options.log_level));
+    center.listen.port = port_of_center(options, number);
+    if (alone) break;
+    auto port = centers_.back()->transport.listen(center.listen, [](const ConnectionPtr&) {});
+    if (!port.ok()) return named(name, port.status());
+    center.peers[name] = held.emplace_back(std::move(port).value())->address();
+  }
+  if (files_.connections < kConnectionsExpected)
+    warn_of_few_files(files_, kConnectionsExpected, centers_.front()->logger);
+
+  for (std::size_t at = 0; at < options.centers; ++at) {
+    if (!alone) {
+      std::tie(center.name, center.listen) =
+          *std::next(center.peers.begin(), static_cast<std::ptrdiff_t>(at));
+      held[at].reset();
+    }
+    center.data = folder_of_center(options, at + 1);
+    std::optional<DoorFlags> door;
+    if (options.serves_http)
+      door = door_at(center_http_of(options), /*or_next_port=*/true, /*eighths=*/1);
+    auto opened = node::open_center(context_of(*centers_[at]), center, door, on_failed);
+    if (!opened.ok()) return named(center.name, opened.status());
+    centers_[at]->node = std::move(opened).value();
+  }
   return {};
 }
 
@@ -124,13 +167,13 @@ Status DevCluster::open_manager(const DevOptions& options, std::size_t number,
   manager.listen.port = options.manager_port == 0
                             ? std::uint16_t{0}
                             : static_cast<std::uint16_t>(options.manager_port + number - 1);
-  manager.centers = {center()};
+  manager.centers = centers();
   manager.data = options.data + "/" + name;
   manager.name_default = std::string(1, static_cast<char>('A' + number - 1));
   std::optional<DoorFlags> door;
   if (options.serves_http && number == 1) {
     door = door_at(manager_http_of(options),
-                   /*or_next_port=*/!options.http, /*eighths=*/7);
+                   /*or_next_port=*/!options.http, /*eighths=*/8 - options.centers);
   }
   auto opened = node::open_manager(context_of(*part), manager, door, on_failed);
   if (!opened.ok()) return named(name, opened.status());
@@ -145,14 +188,27 @@ std::vector<Address> DevCluster::managers() const {
   return addresses;
 }
 
-void DevCluster::drain(std::function<void()> done) { drain_manager(0, std::move(done)); }
+std::vector<Address> DevCluster::centers() const {
+  std::vector<Address> addresses;
+  addresses.reserve(centers_.size());
+  for (const auto& part : centers_) addresses.push_back(part->node.address);
+  return addresses;
+}
 
-void DevCluster::drain_manager(std::size_t at, std::function<void()> done) {
-  if (at == managers_.size()) {
-    center_->node.drain(std::move(done));
-    return;
+std::vector<Address> DevCluster::center_doors() const {
+  std::vector<Address> addresses;
+  for (const auto& part : centers_) {
+    if (const std::optional<Address>& door = part->node.http) addresses.push_back(*door);
   }
-  managers_[at]->node.drain([this, at, done = std::move(done)] { drain_manager(at + 1, done); });
+  return addresses;
+}
+
+void DevCluster::drain(std::function<void()> done) { drain_from(0, std::move(done)); }
+
+void DevCluster::drain_from(std::size_t at, std::function<void()> done) {
+  if (at == managers_.size() + centers_.size()) return done();
+  const Part& part = at < managers_.size() ? *managers_[at] : *centers_[at - managers_.size()];
+  part.node.drain([this, at, done = std::move(done)] { drain_from(at + 1, done); });
 }
 
 }  // namespace baton::commands

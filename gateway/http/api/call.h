@@ -136,6 +136,7 @@ Status migrate_task(Call& call);
 Status list_managers(Call& call);
 Status remove_manager(Call& call);
 Status show_center(Call& call);
+Status list_centers(Call& call);
 Status show_audit(Call& call);
 
 // events.cc

@@ -1,4 +1,4 @@
-// Handlers for the members of the cluster: the managers, and the center with its auditor.
+// Handlers for the members of the cluster: the managers, the centers and the auditor.
 
 #include "gateway/http/api/call.h"
 
@@ -45,9 +45,31 @@ void write_center(JsonWriter& json, const client::CenterInfo& center) {
       .number("memoryBytes", center.memory_bytes)
       .seconds("clockOff", center.clock_off);
   if (center.generation) json.number("generation", center.generation.value());
+  if (center.voters != 0)
+    json.text("name", center.name)
+        .number("voters", center.voters)
+        .number("tolerates", center.tolerates);
   if (center.feature_level == 0) return;
   json.number("featureLevel", center.feature_level)
       .flag("final", center.feature_level == center.feature_level_max);
+}
+
+void write_centers(JsonWriter& json, const client::Centers& centers) {
+  json.list("centers");
+  for (const client::CenterMember& center : centers) {
+    json.object()
+        .text("name", center.name)
+        .text("id", std::to_string(center.id))
+        .text("address", center.address)
+        .text("role", to_string(center.role))
+        .text("state", to_string(center.state))
+        .text("index", std::to_string(center.index))
+        .number("lag", center.lag)
+        .text("verifiedIndex", std::to_string(center.verified_index))
+        .text_if_any("version", center.version);
+    if (center.feature_level_max != 0) json.number("featureLevelMax", center.feature_level_max);
+    json.end();
+  }
 }
 
 void write_audit(JsonWriter& json, const client::AuditInfo& audit) {
@@ -78,6 +100,12 @@ Status remove_manager(Call& call) {
 Status show_center(Call& call) {
   BATON_RETURN_IF_ERROR(call.fields.check());
   call.admin().center_status(kAskTimeout, call.reply.with(write_center));
+  return {};
+}
+
+Status list_centers(Call& call) {
+  BATON_RETURN_IF_ERROR(call.fields.check());
+  call.admin().list_centers(kAskTimeout, call.reply.with(write_centers));
   return {};
 }
 

@@ -104,6 +104,7 @@ constexpr Route kRoutes[] = {
     {"GET", "/managers", list_managers},
     {"DELETE", "/managers/{name}", remove_manager},
     {"GET", "/center", show_center},
+    {"GET", "/centers", list_centers},
     {"GET", "/audit", show_audit},
     {"GET", "/info", show_info},
     {"GET", "/openapi.json", show_document},

@@ -169,7 +169,24 @@ Json to_json(const client::CenterInfo& center) {
           {"state_hash", hex(center.state_hash)},
           {"clock_off_ms", center.clock_off.count()},
           {"feature_level", center.feature_level == 0 ? Json() : Json(center.feature_level)},
-          {"final", center.feature_level == center.feature_level_max}};
+          {"final", center.feature_level == center.feature_level_max},
+          {"name", center.voters == 0 ? Json() : Json(center.name)},
+          {"voters", center.voters == 0 ? Json() : Json(center.voters)},
+          {"tolerates", center.voters == 0 ? Json() : Json(center.tolerates)}};
+}
+
+Json to_json(const client::CenterMember& center) {
+  const bool heard = !center.version.empty();
+  return {{"name", center.name},
+          {"id", std::to_string(center.id)},
+          {"address", center.address},
+          {"role", to_string(center.role)},
+          {"state", to_string(center.state)},
+          {"index", center.index},
+          {"lag", center.lag},
+          {"verified_index", center.verified_index},
+          {"version", heard ? Json(center.version) : Json()},
+          {"feature_level_max", heard ? Json(center.feature_level_max) : Json()}};
 }
 
 Json to_json(const client::HistoryEvent& event) {
