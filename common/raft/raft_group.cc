@@ -105,6 +105,8 @@ void RaftGroup::refresh_core() {
   if (failed_ || leads() || !store_->is_settled()) return;
   std::vector<MemberId> voters = voters_for_core();
   if (voters == core_voters_) return;
+  // A sole voter begins a generation, so that entry is committed. Those whom it drops must not cut it.
+  commit_ = std::max(commit_, store_->generation_start());
   // C-Raft would lead in the old term, in which a standby may have entries that this log has lost.
   if (leads_alone() && !std::exchange(term_is_unused_, false))
     store_->set_vote(term().next(), self());

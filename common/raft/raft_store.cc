@@ -101,6 +101,12 @@ Term RaftStore::term_of(Lsn index) const {
   return std::prev(next)->second;
 }
 
+Lsn RaftStore::generation_start() const {
+  return std::ranges::find(rosters_, roster().generation(),
+                           [](const auto& entry) { return entry.second.generation(); })
+      ->first;
+}
+
 BatchPtr RaftStore::recent(Lsn index) const {
   if (index > last_ || last_.value() - index.value() >= recent_.size()) return nullptr;
   return recent_[recent_.size() - 1 - (last_.value() - index.value())];

@@ -82,6 +82,8 @@ class RaftStore {
   }
   [[nodiscard]] const Roster& roster() const { return rosters_.rbegin()->second; }
   [[nodiscard]] Lsn roster_index() const { return rosters_.rbegin()->first; }
+  // Returns the first roster entry of the newest generation, or the snapshot if that is later.
+  [[nodiscard]] Lsn generation_start() const;
 
   // Adds an entry of this term. `work` is as in CommitLoad.
   void append(BatchKind kind, std::string_view body, std::uint32_t work = 1, bool end_mark = false);
