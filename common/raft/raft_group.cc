@@ -169,10 +169,12 @@ void RaftGroup::compact(Lsn index, std::uint32_t chain, bool cut_all, KvBatch ch
 
 // ---- the others ----
 
-// A follower's roster may be old, so it also listens to those whom it does not know yet.
-bool RaftGroup::is_outsider(MemberId id, const std::string& name) const {
+// A follower's roster may be old, so it also listens to those whom it does not know yet, and to
+// a leader that has taken another name since.
+bool RaftGroup::is_outsider(MemberId id, const std::string& name, bool appends) const {
   if (!id || id == self() || id >= kPhantom) return true;
-  if (const Member* member = roster().find(id)) return member->name != name;
+  if (const Member* member = roster().find(id))
+    return member->name != name && (leads() || !appends);
   return leads() || committed_roster().has_removed(id) ||
          (fellows_.size() >= 4 * Roster::kMembersMax && !fellows_.contains(id));
 }
@@ -182,7 +184,7 @@ void RaftGroup::on_message(const std::string& sender, const v1::RaftMessage& mes
   const MemberId from(message.from());
   const Term sent_in(message.term());
   if (failed_ || !core_ || MemberId(message.to()) != self() || message.term() > kTermTakenMax ||
-      is_outsider(from, sender))
+      is_outsider(from, sender, message.has_append()))
     return;
   Fellow& fellow = fellows_[from];
   fellow.name = sender;
@@ -253,7 +255,8 @@ void RaftGroup::send(MemberId to, v1::RaftMessage message, std::span<const Batch
     return;
   }
   Fellow& fellow = fellows_[to];
-  if (const Member* member = roster().find(to)) fellow.name = member->name;
+  if (const Member* member = roster().find(to); member != nullptr && to != leader_)
+    fellow.name = member->name;
   fellow.term_told = term();
   message.set_log(options_.store.batches.log);
   message.set_from(self().value());

@@ -161,7 +161,7 @@ class RaftGroup final : private RaftMesh::Group {
   [[nodiscard]] MonoTime now() const { return mesh_ != nullptr ? mesh_->now() : loop_.now(); }
   [[nodiscard]] Duration election_timeout() const;
   [[nodiscard]] bool leads_alone() const { return !waits_ && is_sole_voter(); }
-  [[nodiscard]] bool is_outsider(MemberId id, const std::string& name) const;
+  [[nodiscard]] bool is_outsider(MemberId id, const std::string& name, bool appends) const;
   [[nodiscard]] std::vector<MemberId> voters_for_core() const;
   void secede();
   void refresh_core();
