@@ -211,7 +211,10 @@ void RaftGroup::on_appended(MemberId from, const v1::RaftAppended& appended) {
     return;
   }
   if (appended.round() != follower.round) return;
-  if (Lsn(appended.last()) < follower.match) {
+  // An old copy of it may have other entries in their place.
+  const bool rejects_match = follower.probing && follower.next == follower.match.next() &&
+                             follower.next >= store_->readable_from();
+  if (Lsn(appended.last()) < follower.match || rejects_match) {
     // It has lost entries. C-Raft would go on counting them, until the term ends.
     if (std::exchange(follower.match, Lsn()) > commit_ && roster().votes(from)) {
       core_->see_term(term().next(), now());
