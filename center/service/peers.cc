@@ -1,6 +1,7 @@
 #include "center/service/peers.h"
 
 #include "common/base/limits.h"
+#include "common/base/text/duration_text.h"
 
 namespace baton::center {
 namespace {
@@ -41,6 +42,13 @@ Result<Peers> parse_peers(const std::vector<std::string>& items, const std::stri
   if (!peers.empty() && !peers.contains(own_name))
     return bad_peers("it must also name this center, whose --name is " + own_name);
   return peers;
+}
+
+Status check_election_timeout(Millis timeout) {
+  if (timeout >= kElectionTimeoutMin && timeout <= kElectionTimeoutMax) return {};
+  return {ErrorCode::kInvalidArgument, "--election-timeout: between " +
+                                           to_text(kElectionTimeoutMin) + " and " +
+                                           to_text(kElectionTimeoutMax)};
 }
 
 }  // namespace baton::center

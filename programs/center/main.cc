@@ -4,7 +4,6 @@
 #include <utility>
 #include <vector>
 
-#include "common/base/text/duration_text.h"
 #include "common/daemon/daemon.h"
 #include "common/daemon/flags.h"
 #include "programs/node/center_with_door.h"
@@ -72,13 +71,7 @@ int main(int argc, char** argv) {
   spec.open = [&](baton::NodeContext context, const baton::DaemonFlags& flags,
                   std::function<void(const baton::Status&)> on_failed)
       -> baton::Result<baton::RunningNode> {
-    if (election_timeout < baton::kElectionTimeoutMin ||
-        election_timeout > baton::kElectionTimeoutMax) {
-      return baton::Status(baton::ErrorCode::kInvalidArgument,
-                           "--election-timeout: between " +
-                               baton::to_text(baton::kElectionTimeoutMin) + " and " +
-                               baton::to_text(baton::kElectionTimeoutMax));
-    }
+    BATON_RETURN_IF_ERROR(baton::center::check_election_timeout(election_timeout));
     options.election_timeout = election_timeout;
     BATON_ASSIGN_OR_RETURN(options.peers, baton::center::parse_peers(peers, options.name));
     options.listen = flags.listen;
