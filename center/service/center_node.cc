@@ -73,7 +73,11 @@ CenterState CenterNode::state() const {
 }
 
 void CenterNode::drain(std::function<void()> done) {
-  replica_->leave([this, done = std::move(done)] { channels_->drain(done); });
+  const auto finish = [this, done = std::move(done)] {
+    replica_->keep_up();  // So that `audit verify` finds the last second too.
+    context_.worker.run([] {}, gate_.on_loop(done));
+  };
+  replica_->leave([this, finish] { channels_->drain(finish); });
 }
 
 // Without other peers, the first start of a center creates the cluster. Its id is then stored in the

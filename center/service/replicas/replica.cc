@@ -171,7 +171,13 @@ void Replica::keep_up() {
   clock_->keep(host_->ledger().real_time());
 }
 
-void Replica::leave(Closure done) { keeper_ ? keeper_->leave(std::move(done)) : done(); }
+void Replica::leave(Closure done) {
+  const auto left = [this, done = std::move(done)] {
+    fellows_->stop();
+    done();
+  };
+  keeper_ ? keeper_->leave(left) : left();
+}
 
 void Replica::stop(const Status& why) {
   fellows_->stop();
