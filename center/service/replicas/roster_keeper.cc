@@ -205,10 +205,12 @@ void RosterKeeper::list(v1::CenterPage& page) const {
                  : member.voter ? v1::CENTER_VOTER
                                 : v1::CENTER_STANDBY);
     row.set_state(static_cast<v1::CenterState>(state));
-    row.set_index(public_index(generation_, std::min(stored, committed)));
-    row.set_lag(committed.value() - std::min(stored, committed).value());
     const Lsn verified = is_self ? fellows_.history().verified_index()
                                  : fellows_.history().verified_index(member.id);
+    // Of a member that has not answered in this term, only its reports are known.
+    const Lsn index = std::min(stored ? stored : verified, committed);
+    row.set_index(public_index(generation_, index));
+    row.set_lag(committed.value() - index.value());
     if (verified) row.set_verified_index(public_index(generation_, verified));
     const v1::CenterReport* report = fellows_.report_of(member.name);
     if (!is_self && report == nullptr) continue;
