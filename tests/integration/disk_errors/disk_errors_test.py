@@ -1,6 +1,5 @@
 #!/usr/bin/python3
 """When its disk fails, a real daemon exits, names the file and the error, and loses nothing."""
-import functools
 import itertools
 import os
 import re
@@ -14,40 +13,12 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 from cases import skip
+from tracing import injected, why_no_strace
 from trio import BIN, Trio, run_cases  # noqa: E402  (the path must be set first)
 
 # A sanitizer's search for leaks does not work under a tracer.
 os.environ["ASAN_OPTIONS"] = ":".join(filter(None, [os.environ.get("ASAN_OPTIONS"), "detect_leaks=0"]))
 SEGMENT_HEADER = 512
-
-
-@contextmanager
-def failing(daemon, call, error):
-    """Makes this system call fail in the running daemon."""
-    tracer = subprocess.Popen(["strace", "-f", "-o", "/dev/null", "-e", f"trace={call}",
-                               "-e", f"inject={call}:error={error}", "-p", str(daemon.process.pid)],
-                              stderr=subprocess.PIPE, text=True)
-    try:
-        line = tracer.stderr.readline()
-        assert "attached" in line, f"strace: {line}"
-        yield
-    finally:
-        tracer.terminate()
-        tracer.wait()
-        tracer.stderr.close()
-
-
-@functools.cache
-def why_no_strace():
-    """Returns None if strace works, and the reason otherwise."""
-    if shutil.which("strace") is None:
-        return "strace is not installed"
-    with subprocess.Popen(["cat"], stdin=subprocess.PIPE) as victim, \
-            subprocess.Popen(["strace", "-o", "/dev/null", "-e", "inject=fsync:error=EIO", "-p", str(victim.pid)],
-                             stderr=subprocess.PIPE, text=True) as tracer:
-        said = tracer.stderr.readline()
-        victim.kill()
-    return None if "attached" in said else f"strace may not trace here: {said.strip()}"
 
 
 @contextmanager
@@ -132,7 +103,7 @@ def survives(which, broken, error):
 def survives_failing(which, call, error, text):
     if why_no_strace():
         skip(why_no_strace())
-    survives(which, lambda daemon: failing(daemon, call, error), text)
+    survives(which, lambda daemon: injected(daemon, call, f"error={error}"), text)
 
 
 def a_manager_whose_sync_fails_ends_and_has_lost_nothing():
