@@ -4,7 +4,6 @@ Centers must know each other's ports before they start. A socket that is bound b
 processes, also while its center is down.
 """
 import contextlib
-import itertools
 import json
 import os
 import shutil
@@ -18,7 +17,7 @@ from pathlib import Path
 from typing import Any, NoReturn
 
 INTEGRATION = Path(__file__).resolve().parents[1]
-sys.path[:0] = [str(INTEGRATION), str(INTEGRATION / "operations"), str(INTEGRATION / "releases"), str(INTEGRATION.parent)]
+sys.path[:0] = [str(INTEGRATION / folder) for folder in (".", "..", "cli", "operations", "releases", "restart")]
 from operator_tools import PATIENCE, ask, await_ready, expect, metrics
 from trio import BIN, Daemon, Trio, await_condition, run_cases
 from watched import Watched
@@ -110,6 +109,11 @@ class Centers(Trio):
         center.peers = peers_of(*self.centers)
         return center
 
+    def tell_managers(self, *addresses: str) -> None:
+        """Sets their --center for the next start."""
+        for manager in self.managers:
+            manager.arguments[manager.arguments.index("--center") + 1] = ",".join(addresses)
+
     def daemons(self) -> list[Daemon]:
         return [*self.centers, *self.managers]
 
@@ -155,16 +159,25 @@ class Centers(Trio):
         await_condition(lambda: sum(row["role"] != "standby" for row in self.members().values()) == count, PATIENCE, f"{count} vote")
 
     def stop_and_verify(self) -> None:
-        """Stops all. The centers that ran must have compared their histories, and pass `fsck` and `audit verify`."""
+        """Stops all. The centers that ran must have compared their histories, and pass `audit verify` up to now, and `fsck`."""
         running = [center for center in self.centers if center.alive()]
-        if len(running) > 1:
-            await_condition(lambda: all(int(self.members()[center.called]["verifiedIndex"]) for center in running), PATIENCE,
-                            "the histories were found equal")
+        now = int(self.members()[self.leader().called]["index"]) % 2**44  # The archive counts on, where a generation jumps.
+        for center in running:
+            await_condition(lambda: len(running) == 1 or int(self.members()[center.called]["verifiedIndex"]), PATIENCE,
+                            f"the history of {center.name} was found equal")
+            # An archive is written out once a second. Before the first time there is none, which is exit 3.
+            await_condition(lambda: int(json.loads(examine(center, "audit verify -o json", 3) or "{}").get("last_entry", 0)) >= now,
+                            PATIENCE, f"the archive of {center.name} has entry {now}")
         for daemon in [*self.managers, *running]:
             assert not daemon.alive() or daemon.terminate() == 0, daemon.said()
-        for center, verb in itertools.product(running, (["fsck"], ["audit", "verify"])):
-            done = subprocess.run([BIN / "baton", *verb, "--data", center.data], capture_output=True, text=True, check=False)
-            assert done.returncode == 0, f"{verb} of {center.name}: {done.stdout}{done.stderr}"
+        for center in running:
+            examine(center, "fsck")
+
+
+def examine(center: Center, command: str, *other_codes: int) -> str:
+    done = subprocess.run([BIN / "baton", *command.split(), "--data", center.data], capture_output=True, text=True, check=False)
+    assert done.returncode in (0, *other_codes), f"{command} of {center.name}: {done.stdout}{done.stderr}"
+    return done.stdout
 
 
 class Load:
@@ -229,6 +242,12 @@ class Load:
     @staticmethod
     def _lines(process: Watched) -> list[str]:
         return process.log.with_suffix(".out").read_text().split("\n")[:-1]
+
+
+def check_no_leader(cluster: Centers, time: str = "700ms") -> None:
+    """Fails if a center serves within that time, which is enough for an election."""
+    cluster.baton("center", "status", "--timeout", time, code=5)
+    expect([center.name for center in cluster.centers if center.alive() and metrics(center.http).get("baton_center_leader")], [])
 
 
 def run(quick: Sequence[Callable[[], object]], slow: Sequence[Callable[[], object]] = ()) -> NoReturn:

@@ -14,7 +14,7 @@ from trio import Trio, await_condition, run_cases  # noqa: E402
 
 def claim(trio: Trio, queue: str) -> tuple[int, int]:
     """Claims a task over HTTP, and returns its id and token."""
-    await_ready(*trio.daemons())
+    await_ready(*(daemon for daemon in trio.daemons() if daemon.alive()))
     (claimed,) = post(trio.managers[0].http, f"/queues/{queue}/claims?wait=30&lease=10m", {})["claims"]
     return int(claimed["taskId"]), int(claimed["token"])
 

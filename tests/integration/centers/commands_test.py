@@ -1,0 +1,135 @@
+#!/usr/bin/python3
+"""`baton center` shows and changes the members, and refuses with the exit codes of docs/cli.md."""
+import json
+import subprocess
+
+from centers import Centers, Load, run
+from dev_test import Dev
+from directories import answer
+from operator_tools import PATIENCE, ask, await_metrics, expect, metrics
+from trio import BIN, await_condition
+
+
+def rows_status_health_and_metrics_agree_on_who_leads(cluster: Centers) -> None:
+    leader, rows = cluster.leader(), cluster.rows("center", "ls")
+    expect([(row["name"], row["address"], row["role"], row["state"]) for row in rows],
+           [(center.name, center.address, "leader" if center is leader else "voter", "up") for center in cluster.centers])
+    expect(list(rows[0]), "name id address role state index lag verified_index version feature_level_max".split())
+    expect((rows[0]["id"], len({row["id"] for row in rows})), ("1", 3))
+    expect(cluster.baton("center", "ls").split()[:5], ["NAME", "ID", "ADDRESS", "ROLE", "STATE"])
+    status = answer(cluster, "center", "status")
+    for told in (status, json.loads(ask(cluster.managers[0].http, "/api/v1/center")[1])):
+        expect((told["name"], told["voters"], told["tolerates"]), (leader.name, 3, 1))
+    for center in cluster.centers:
+        assert "[+]quorum" in ask(center.http, "/readyz?verbose")[1]
+        found = metrics(center.http)
+        expect((found["baton_center_leader"], found["baton_center_term"]), (center is leader, status["term"]))
+        expect([name in found for name in ("baton_center_tolerates", "baton_tasks_created_total")], [center is leader] * 2)
+
+
+def an_unknown_name_gives_3_and_a_malformed_one_2(cluster: Centers) -> None:
+    for verb in ("remove", "transfer", "can-stop"):
+        cluster.baton("center", verb, "nobody", code=3)
+    cluster.baton("center", "add", "a=b", cluster.free_address(), code=2)
+    cluster.baton("center", "add", "c4", "127.0.0.1:port", code=2)
+
+
+def a_transfer_returns_once_the_other_leads(cluster: Centers) -> None:
+    target = cluster.followers()[0]
+    for _ in range(2):  # The second changes nothing.
+        expect(cluster.baton("center", "transfer", target.name), "")
+        expect(metrics(target.http)["baton_center_leader"], 1)
+    cluster.await_up()
+    cluster.baton("center", "transfer")
+    assert cluster.leader() is not target
+
+
+def while_one_voter_is_down_no_other_may_go(cluster: Centers) -> None:
+    cluster.baton("center", "can-stop", cluster.leader().name)
+    leader, (down, other) = cluster.leader(), cluster.followers()
+    down.kill()
+    cluster.await_rows("state", **{down.name: "down"})
+    await_metrics(leader, {"baton_center_tolerates": 0})
+    refused = subprocess.run(cluster.command("center", "can-stop", other.name), capture_output=True, text=True, check=False)
+    assert refused.returncode == 4 and f"{down.name} is down" in refused.stderr, refused
+    for verb, center, code in (("can-stop", down, 0), ("transfer", down, 4), ("remove", other, 4), ("remove", leader, 4)):
+        cluster.baton("center", verb, center.name, code=code)
+
+
+def a_fourth_center_stays_a_standby_and_a_fifth_makes_both_vote(cluster: Centers) -> None:
+    fourth = cluster.new_center("c4")
+    fourth.start().await_said("waiting to be added")
+    for _ in range(2):
+        cluster.baton("center", "add", "c4", fourth.address)
+    cluster.baton("center", "add", "c4", cluster.free_address(), code=4)
+    cluster.await_up()
+    cluster.baton("center", "transfer", "c4", code=4)
+    expect(cluster.members()["c4"]["role"], "standby")
+    cluster.baton("center", "add", "c5", cluster.new_center("c5").start().address)
+    cluster.await_voters(5)
+    await_metrics(cluster.leader(), {"baton_center_tolerates": 2})
+
+
+def a_removed_center_exits_also_if_it_led_and_cannot_return(cluster: Centers) -> None:
+    for center in (cluster.leader(), cluster.followers()[0]):
+        cluster.baton("center", "remove", center.name)
+        center.await_exit(1)
+        assert "removed from the cluster" in center.said(), center.said()
+        assert center.name not in cluster.members()
+        cluster.await_up()
+    center.launch()
+    center.await_exit(1)
+    assert "removed from the cluster" in center.said(), center.said()
+
+
+def the_commands_work_under_load() -> None:
+    with Centers() as cluster:
+        with Load(cluster):
+            for step in (rows_status_health_and_metrics_agree_on_who_leads, an_unknown_name_gives_3_and_a_malformed_one_2,
+                         a_transfer_returns_once_the_other_leads, while_one_voter_is_down_no_other_may_go,
+                         a_fourth_center_stays_a_standby_and_a_fifth_makes_both_vote):
+                step(cluster)
+                cluster.start()
+            a_removed_center_exits_also_if_it_led_and_cannot_return(cluster)
+        cluster.stop_and_verify()
+
+
+def only_a_sole_center_may_change_its_name() -> None:
+    with Centers(centers=1) as cluster:
+        center = cluster.center
+        for verb in ("remove", "can-stop"):
+            cluster.baton("center", verb, "c1", code=4)
+        cluster.baton("center", "transfer", code=4)
+        center.kill()
+        center.called = "first"
+        center.launch()
+        center.await_exit(2)
+        assert "--peers" in center.said(), center.said()
+
+        center.peers = {}
+        cluster.start()
+        expect([(name, row["id"]) for name, row in cluster.members().items()], [("first", "1")])
+        cluster.baton("center", "add", "c2", cluster.free_address())
+        center.kill()
+        center.called = "second"
+        center.launch()
+        center.await_exit(1)
+        assert "first" in center.said(), center.said()
+
+
+def dev_runs_three_centers() -> None:
+    dev = Dev("--centers", "3", "--managers", "1")
+    try:
+        expect(dev.names("center", 3), ["c1", "c2", "c3"])
+        await_condition(lambda: json.loads(dev.baton("center", "status", "-o", "json"))["tolerates"], PATIENCE, "all are up")
+        dev.baton("produce", "-q", "q", stdin="x\n")
+        dev.baton("center", "transfer")
+        expect(dev.baton("consume", "-q", "q", "-n", "1", "--wait", "60s"), "x\n")
+    finally:
+        dev.stop()
+    expect(dev.left_over(), [])
+    even = subprocess.run([BIN / "baton", "dev", "--port-base", "0", "--centers", "2"], capture_output=True, timeout=PATIENCE, check=False)
+    expect(even.returncode, 2)
+
+
+run([the_commands_work_under_load, only_a_sole_center_may_change_its_name, dev_runs_three_centers])

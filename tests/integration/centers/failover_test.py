@@ -1,0 +1,128 @@
+#!/usr/bin/python3
+"""When the leader goes, clients only wait: claims, keys, cursors and delays go on."""
+import json
+import time
+from datetime import datetime, timedelta, timezone
+from pathlib import Path
+
+from centers import Center, Centers, Load, run
+from directories import answer
+from machine import own_machine
+from operator_tools import PATIENCE, ask, expect, failed_checks, metrics, post
+from restore_test import claim, complete
+from trio import await_condition
+from worker import Worker
+
+
+def claims_keys_and_cursors_outlive_a_leader_that_is_killed_paused_or_stopped() -> None:
+    with Centers() as cluster:
+        door, tokens = cluster.managers[0].http, []
+        cluster.produce("session", ["x"])
+        worker = Worker(cluster, "session", "-n", 1, command="until [ -e {ended} ]; do sleep 0.1; done").await_begun()
+        with Load(cluster) as load:
+            for end in (Center.kill, Center.pause, Center.terminate):
+                request = {"queue": "q", "requestId": end.__name__}
+                post(door, "/tasks", request)
+                task, token = claim(cluster, "q")
+                tokens.append(token)
+                before = cluster.rows("events", "--task", task)
+                leader, term = cluster.leader(), cluster.term()
+
+                end(leader)
+
+                # The first request meets the election, and is not repeated.
+                again = post(door, "/tasks", request)
+                expect((again["taskId"], again["duplicate"]), (str(task), True))
+                expect(complete(cluster, task, token), 200)
+                after = cluster.rows("events", "--task", task, "--from", before[0]["cursor"])
+                expect((after[:-1], after[-1]["to"]), (before[1:], "done"))
+                assert cluster.term() > term
+                assert end is not Center.terminate or "handing over" in leader.said(), leader.said()
+                load.await_progress()
+                if leader.paused:
+                    leader.resume()
+                cluster.start()
+        expect(tokens, sorted(set(tokens)))
+        worker.ended.touch()
+        expect([(row["attempt"], row["outcome"]) for row in worker.finish(0)[0]], [(1, "done")])
+
+
+def a_manager_remembers_the_centers_and_takes_plain_tasks_without_a_majority() -> None:
+    with Centers() as cluster:
+        manager, first = cluster.managers[0], cluster.center
+        tasks = cluster.produce("q", ["before"])
+        manager.kill()
+        first.kill()  # the only one in its --center
+        manager.start()
+        cluster.await_up()
+
+        leader = cluster.leader()
+        cluster.followers()[0].kill()
+        await_condition(lambda: "quorum" in failed_checks(leader) and "center" in failed_checks(manager), PATIENCE, "none is ready")
+        found = metrics(leader.http)
+        expect((found["baton_center_leader"], "baton_tasks_created_total" in found), (0, False))
+        tasks += cluster.produce("q", ["meanwhile"])
+        for words in ("ls", "status", f"add c1 {first.address}", "remove c4", "transfer", "can-stop c1"):
+            cluster.baton("center", *words.split(), "--timeout", "100ms", code=5)
+
+        first.start()
+        expect([row["id"] for row in cluster.consume("q", 2)], tasks)
+
+
+def without_a_majority_requests_that_need_the_ledger_end_as_unavailable() -> None:
+    with Centers() as cluster:
+        cluster.produce("q", ["x"])
+        for center in cluster.followers():
+            center.pause()
+        for path, body in (("/queues/q/claims", {}), ("/centers", None)):
+            status, text = ask(cluster.managers[0].http, "/api/v1" + path, body)
+            expect((status, json.loads(text)["code"]), (503, "unavailable"))
+        cluster.baton("produce", "-q", "q", "--key", "k", "--timeout", "1s", stdin="x", code=5)
+        for center in cluster.centers:
+            center.resume()
+        cluster.await_up()
+
+
+def clocks_that_are_an_hour_apart_end_no_delay_early_and_stretch_none() -> None:
+    def variables_of(folder: Path, name: str) -> dict[str, str]:
+        return own_machine(folder, name, {"c2": 3600, "c3": -3600}.get(name, 0))
+
+    # Absolute times follow the median clock, so two managers outvote the leader.
+    with Centers(managers=2, variables_of=variables_of) as cluster:
+        began, due = time.monotonic(), datetime.now(timezone.utc) + timedelta(minutes=30)
+        tasks = [post(cluster.managers[0].http, "/tasks", {"queue": "later", **when})["taskId"]
+                 for when in ({"delay": "30m"}, {"runAt": due.isoformat()})]
+
+        def check_waiting() -> None:
+            cluster.await_up()
+            rows = cluster.rows("task", "ls", "-q", "later")
+            expect(sorted((row["id"], row["state"]) for row in rows), [(task, "delayed") for task in sorted(tasks)])
+            for row in rows:
+                assert 1800 - (time.monotonic() - began) - 1 <= row["ready_in_ms"] / 1000 <= 1801, row
+
+        for name in ("c2", "c3"):
+            cluster.baton("center", "transfer", name)
+            check_waiting()
+        short = time.monotonic()
+        cluster.baton("produce", "-q", "soon", "--delay", "1s", stdin="x\n")
+        cluster.leader().kill()
+        cluster.consume("soon", 1)
+        assert time.monotonic() - short >= 1
+        check_waiting()
+
+        # The next leader has restarted since it heard from the last, whose clock is an hour or two behind its own.
+        cluster.start()
+        cluster.baton("center", "transfer", "c3")
+        for center in cluster.centers:
+            center.kill()
+        for center in cluster.centers[:2]:
+            center.arguments.append("--trust-tail")  # A kill may have torn a write.
+            center.start()
+        check_waiting()
+        expect(answer(cluster, "center", "status")["audit_violations"], 0)
+
+
+run([claims_keys_and_cursors_outlive_a_leader_that_is_killed_paused_or_stopped,
+     a_manager_remembers_the_centers_and_takes_plain_tasks_without_a_majority,
+     clocks_that_are_an_hour_apart_end_no_delay_early_and_stretch_none],
+    slow=[without_a_majority_requests_that_need_the_ledger_end_as_unavailable])

@@ -1,0 +1,188 @@
+#!/usr/bin/python3
+"""Old copies, damaged tails, partitions and stalled disks lose nothing that was confirmed."""
+import contextlib
+import shutil
+import subprocess
+import time
+from collections.abc import Iterator
+
+from centers import Center, Centers, Load, check_no_leader, peers_of, run, start
+from backups import backup_of
+from cases import skip
+from directories import SNAPSHOTS, answer
+from dropped_test import SECTOR, end_of_log, overwrite
+from operator_tools import PATIENCE, expect, failed_checks, metrics
+from relay import Network
+from tracing import injected, why_no_strace
+from trio import await_condition
+from worker import Worker
+
+
+def back_up(cluster: Centers, center: Center) -> None:
+    center.kill()  # A clean stop would close the segment, which then cannot be torn.
+    shutil.copytree(center.data, backup_of(center))
+    cluster.start()
+
+
+def go_back(center: Center) -> None:
+    center.wipe()
+    shutil.copytree(backup_of(center), center.data)
+
+
+def tear(center: Center) -> None:
+    """Leaves the log as a power cut during a write does."""
+    center.kill()
+    segment, data = end_of_log(center)
+    overwrite(segment, (len(data) // SECTOR + 2) * SECTOR, b"a later sector")
+
+
+def await_snapshots(center: Center, count: int) -> None:
+    wanted = metrics(center.http)["baton_ledger_snapshots_total"] + count
+    await_condition(lambda: metrics(center.http)["baton_ledger_snapshots_total"] >= wanted, PATIENCE, "the log was cut")
+
+
+def a_member_that_returns_with_an_old_copy_catches_up_by_transfer() -> None:
+    with Centers(center_arguments=SNAPSHOTS) as cluster:
+        with Load(cluster, rate=1000):
+            member = cluster.followers()[0]
+            back_up(cluster, member)
+            missed, = cluster.produce("q", ["x"])
+            cluster.baton("task", "cancel", missed)
+            history = cluster.rows("task", "history", missed)
+            await_snapshots(cluster.leader(), 3)
+            go_back(member)
+            cluster.start()
+            for words in ("tail in doubt", "caught up by transfer", "doubt ended"):
+                member.await_said(words)
+            cluster.await_up()
+            cluster.baton("center", "transfer", member.name)
+            expect(cluster.rows("task", "history", missed), history)
+        cluster.stop_and_verify()
+
+
+def a_center_with_a_damaged_tail_elects_no_leader_that_lacks_it() -> None:
+    with Centers() as cluster:
+        leader, (damaged, lagging) = cluster.leader(), cluster.followers()
+        back_up(cluster, damaged)
+        lagging.terminate()
+        cluster.baton("queue", "set", "kept", "--max-attempts", 7)
+        leader.kill()
+        go_back(damaged)
+        tear(damaged)
+        start(damaged, lagging)
+        damaged.await_said("tail in doubt")
+        check_no_leader(cluster, "1500ms")
+        cluster.start()
+        expect(answer(cluster, "queue", "show", "kept")["settings"]["max_attempts"], 7)
+
+
+def after_a_power_cut_it_takes_all_voters_or_trust_in_the_tail() -> None:
+    with Centers() as cluster, Load(cluster) as load:
+        for center in cluster.centers:
+            tear(center)
+        cluster.start()
+        load.await_progress()
+
+        lost, *others = cluster.centers
+        lost.kill()
+        load.await_progress()
+        for center in others:
+            tear(center)
+        start(*others)
+        check_no_leader(cluster)
+        for center in others:
+            center.kill()
+            center.arguments.append("--trust-tail")
+        start(*others)
+
+
+def a_leader_that_is_cut_off_is_replaced_and_removed_amid_kills() -> None:
+    with Centers(start=False, center_arguments=SNAPSHOTS) as cluster, Network(cluster) as network:
+        cluster.start()
+        with Load(cluster) as load:
+            old, others = cluster.leader(), cluster.followers()
+            with network.cut(old):
+                await_condition(lambda: "quorum" in failed_checks(old), PATIENCE, "it knows that it leads no more")
+                load.await_progress()
+                cluster.baton("center", "remove", old.name, "--timeout", "60s")
+                cluster.leader().restart()
+                new = cluster.new_center("c4")
+                new.peers = peers_of(*others, new)
+                cluster.baton("center", "add", "c4", new.start().address, "--timeout", "60s")
+                cluster.await_voters(3)
+                cluster.await_up(*others, new)
+                cluster.leader().kill()
+                load.await_progress()
+            old.await_exit(1)
+            assert "removed from the cluster" in old.said(), old.said()
+        cluster.stop_and_verify()
+
+
+def a_follower_that_cannot_reach_the_leader_causes_no_election() -> None:
+    with Centers(start=False) as cluster, Network(cluster) as network:
+        cluster.start()
+        with Load(cluster) as load:
+            leader, follower, term = cluster.leader(), cluster.followers()[0], cluster.term()
+            for ends in ((follower,), (follower, leader)):
+                with network.cut(*ends):
+                    cluster.await_rows("state", **{follower.name: "down"})
+                    load.await_progress(600)
+                cluster.await_up()
+            expect(cluster.term(), term)
+
+
+@contextlib.contextmanager
+def stalled(center: Center) -> Iterator[None]:
+    if why_no_strace():
+        skip(why_no_strace())
+    with injected(center, "fdatasync,fsync", "delay_enter=600s"):
+        yield
+
+
+def a_leader_whose_disk_stalls_hands_over() -> None:
+    with Centers() as cluster, Load(cluster) as load:
+        leader = cluster.leader()
+        with stalled(leader):
+            await_condition(lambda: cluster.leader() is not leader, PATIENCE, "another leads")
+            load.await_progress()
+        cluster.await_up()
+
+
+def a_disk_that_stalls_for_5_s_ends_no_claim_and_causes_one_election_at_most() -> None:
+    with Centers() as cluster, Load(cluster) as load:
+        cluster.produce("held", ["x"])
+        worker = Worker(cluster, "held", "-n", 1, "--lease", "3s", command="until [ -e {ended} ]; do sleep 0.1; done").await_begun()
+        load.await_progress(2200)  # No lease expires in the first 10 s of a term.
+        for center in [*cluster.followers(), cluster.leader()]:
+            term, leads = cluster.term(), center is cluster.leader()
+            with stalled(center):
+                began = time.monotonic()
+                while time.monotonic() < began + 5:
+                    load.await_progress()
+            cluster.await_up()
+            assert cluster.term() <= term + leads, f"term {cluster.term()} after {term}"
+        worker.ended.touch()
+        expect([(row["attempt"], row["outcome"]) for row in worker.finish(0)[0]], [(1, "done")])
+
+
+def centers_that_are_added_under_full_load_become_voters() -> None:
+    with Centers(centers=1, center_arguments=["--snapshot-log-bytes", "256KiB"]) as cluster:
+        with subprocess.Popen(cluster.command("bench", "cycle", "--duration", "15s"), stdout=subprocess.PIPE, text=True) as bench:
+            await_snapshots(cluster.center, 3)
+            added = [cluster.new_center(name) for name in ("c2", "c3")]
+            for center in added:
+                cluster.baton("center", "add", center.name, center.start().address)
+            cluster.await_voters(3)
+            assert bench.poll() is None, "they voted only after the load"
+            assert all("caught up by transfer" in center.said() for center in added)
+            cluster.center.kill()
+            said = bench.communicate()[0]
+            assert bench.returncode == 0, said
+        cluster.start()
+        cluster.stop_and_verify()
+
+
+run([a_member_that_returns_with_an_old_copy_catches_up_by_transfer, a_center_with_a_damaged_tail_elects_no_leader_that_lacks_it],
+    slow=[after_a_power_cut_it_takes_all_voters_or_trust_in_the_tail, a_leader_that_is_cut_off_is_replaced_and_removed_amid_kills,
+          a_follower_that_cannot_reach_the_leader_causes_no_election, a_leader_whose_disk_stalls_hands_over,
+          a_disk_that_stalls_for_5_s_ends_no_claim_and_causes_one_election_at_most, centers_that_are_added_under_full_load_become_voters])

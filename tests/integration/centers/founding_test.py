@@ -1,0 +1,110 @@
+#!/usr/bin/python3
+"""Centers found one cluster and never a second, and know each other by their directories, not by their addresses."""
+import itertools
+import shutil
+
+from centers import Center, Centers, Load, check_no_leader, peers_of, run, start
+from machine import own_machine
+from operator_tools import PATIENCE, expect, failed_checks
+from trio import await_condition
+
+
+def check_one_cluster(cluster: Centers) -> None:
+    cluster.start()
+    expect([center.log.read_text().count("new cluster") for center in cluster.centers], [1, 0, 0])
+    expect(sorted(row["role"] for row in cluster.members().values()), ["leader", "voter", "voter"])
+
+
+def centers_found_nothing_until_all_run_with_the_same_list() -> None:
+    with Centers(start=False) as cluster:
+        first, second, third = cluster.centers
+        second.peers = peers_of(second, third)  # It is the first of this list.
+        start(*cluster.daemons())
+        check_no_leader(cluster)
+        second.kill()
+        second.peers = first.peers
+        check_no_leader(cluster)
+        check_one_cluster(cluster)
+
+
+def centers_that_start_in_any_order_found_one_cluster() -> None:
+    for early in itertools.permutations(range(3), 2):
+        with Centers(start=False) as cluster:
+            cluster.managers[0].start()
+            for number in early:
+                cluster.centers[number].start().await_said("waiting for the other centers")
+            check_no_leader(cluster)
+            check_one_cluster(cluster)
+
+
+def a_founder_that_is_killed_at_once_goes_on() -> None:
+    for words in ("listening", "new cluster", "members changed"):
+        with Centers(start=False) as cluster:
+            start(*cluster.centers)
+            cluster.center.await_said(words)
+            cluster.center.kill()
+            check_one_cluster(cluster)
+
+
+def a_stranger_and_a_copy_of_a_member_disturb_nobody() -> None:
+    with Centers() as cluster, Load(cluster) as load:
+        member, term = cluster.followers()[0], cluster.term()
+
+        def double(name: str) -> Center:
+            center = Center(cluster.folder, name, cluster.free_address(), member.arguments, {})
+            center.called = member.name
+            return center
+
+        stranger, copy = double("stranger"), double("copy")
+        stranger.start().await_said("serving")
+        stranger.kill()
+        member.kill()
+        shutil.copytree(member.data, copy.data)
+        stranger.address, stranger.peers = member.address, member.peers
+        stranger.start()
+        await_condition(lambda: "center refused" in stranger.said() + cluster.leader().said(), PATIENCE, "it is refused")
+        cluster.await_rows("state", **{member.name: "down"})
+        load.await_progress()
+        stranger.kill()
+
+        cluster.start()
+        copy.peers = member.peers | peers_of(copy)
+        copy.launch()
+        copy.await_exit(1)
+        assert "another process" in copy.said(), copy.said()
+        cluster.await_up()
+        expect((cluster.term(), cluster.members()[member.name]["address"]), (term, member.address))
+
+
+def move(cluster: Centers, addresses: list[str], host: str = "127.0.0.1") -> None:
+    """Restarts the centers at these addresses. Their --peers have this name for the host."""
+    for center, address in zip(cluster.centers, addresses):
+        center.kill()
+        center.address = address
+    for center in cluster.centers:
+        center.peers = {other.name: other.address.replace("127.0.0.1", host) for other in cluster.centers}
+    start(*cluster.centers)
+
+
+def centers_may_swap_their_addresses_and_get_names_that_resolve_late() -> None:
+    with Centers(variables_of=own_machine) as cluster:
+        manager = cluster.managers[0]
+        with Load(cluster) as load:
+            move(cluster, [center.address for center in cluster.centers[1:] + cluster.centers[:1]])
+            cluster.await_up()
+            cluster.await_rows("address", **cluster.center.peers)
+            load.await_progress()
+        manager.terminate()
+        move(cluster, [cluster.free_address() for _ in cluster.centers], "center.test")
+        cluster.tell_managers(cluster.center.peers["c2"])
+        manager.start()
+        check_no_leader(cluster)
+        assert all("quorum" in failed_checks(center) for center in cluster.centers)
+        (cluster.folder / "names").touch()
+        cluster.await_up()
+        cluster.await_rows("address", **cluster.center.peers)
+
+
+run([centers_found_nothing_until_all_run_with_the_same_list],
+    slow=[centers_that_start_in_any_order_found_one_cluster, a_founder_that_is_killed_at_once_goes_on,
+          a_stranger_and_a_copy_of_a_member_disturb_nobody, centers_may_swap_their_addresses_and_get_names_that_resolve_late])

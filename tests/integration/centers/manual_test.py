@@ -1,0 +1,156 @@
+#!/usr/bin/python3
+"""The procedures of docs/operations.md work with the commands on that page."""
+import os
+import re
+import shlex
+import subprocess
+import tarfile
+
+from centers import INTEGRATION, Centers, Load, check_no_leader, run, start
+from directories import DIRECTORIES, SNAPSHOTS, answer
+from operator_tools import PATIENCE, await_ready, expect, metrics, post
+from restore_test import claim, complete
+from trio import BIN
+
+PAGE = (INTEGRATION.parents[1] / "docs/operations.md").read_text()
+PEERS = re.findall(r"^PEERS=(.*)", PAGE, re.M)[0]
+
+
+def follow(cluster: Centers, heading: str, **names: str) -> None:
+    """Types the first block below a heading, with the cluster's addresses and directories, and other `names` for the page's."""
+    block = re.findall(rf"^#+ {heading}\n.*?```sh\n(.*?)```", PAGE, re.M | re.S)[0].replace("$PEERS", PEERS)
+    block = re.sub(r"[\d.]+\.(\d+):\d+", lambda found: cluster.centers[int(found[1]) - 1].address, block)
+    for line in re.sub(r"\bc\d\b", lambda found: names.get(found[0], found[0]), block).splitlines():
+        program, *words = shlex.split(line)
+        if program != "baton-center":
+            subprocess.run(["sh", "-c", line], check=True, timeout=PATIENCE, capture_output=True,
+                           env={**os.environ, "PATH": f"{BIN}:{os.environ['PATH']}", "BATON_MANAGER": cluster.addresses()})
+            continue
+        flags = dict(zip(words[::2], words[1::2]))
+        center, = (center for center in cluster.centers if center.address == flags["--listen"])
+        center.called = flags.pop("--name")
+        center.peers = dict(re.findall(r"(\w+)=([^,]+)", flags.pop("--peers", "")))
+        center.arguments += [f"{flag}={value}" for flag, value in flags.items() if flag not in ("--listen", "--data")]
+        if center.alive():
+            center.terminate()
+        center.start()
+
+
+def centers_are_founded_restarted_and_replaced_under_load() -> None:
+    with Centers(start=False) as cluster:
+        follow(cluster, "Three centers")
+        cluster.start()
+        with Load(cluster):
+            for center in cluster.centers:
+                follow(cluster, "Restarting centers", c2=center.name)
+                center.terminate()
+                center.start()
+            cluster.await_up()
+
+            # The founder is the one that could found again.
+            founder, ids = cluster.center, [row["id"] for row in cluster.members().values()]
+            founder.wipe()
+            founder.start().await_said("waiting to be added")
+            assert "center remove c1" in founder.said(), founder.said()
+            cluster.await_rows("state", c1="down")
+            follow(cluster, "Replacing a disk")
+            cluster.await_up()
+            cluster.await_voters(3)
+            assert cluster.members()["c1"]["id"] not in ids
+        cluster.stop_and_verify()
+
+
+def grows(release: str) -> None:
+    with Centers(managers=3, start=False, center_arguments=SNAPSHOTS) as cluster:
+        with tarfile.open(DIRECTORIES / release / "directories.tar.xz") as tar:
+            tar.extractall(cluster.folder)
+        first = cluster.center
+        (cluster.folder / "center").rename(first.data)
+        first.called, first.peers = "center", {}
+        start(first, *cluster.managers)
+        cluster.await_up()
+        cluster.baton("center", "add", "c2", cluster.centers[1].address, code=1)
+        dead = cluster.rows("task", "ls", "--state", "dead")
+        history = cluster.rows("task", "history", dead[-1]["id"])
+        with Load(cluster) as load:
+            follow(cluster, "Growing to three")
+            cluster.await_voters(3)
+            cluster.await_up()
+            first.kill()
+            load.await_progress()
+            expect(cluster.rows("task", "history", dead[-1]["id"]), history)
+            cluster.start()
+        cluster.stop_and_verify()
+
+
+def data_of_0_1_0_grows_to_three_centers_under_load() -> None:
+    grows("0.1.0")
+
+
+def data_of_level_5_grows_to_three_centers_under_load() -> None:
+    grows("0.2.0")
+
+
+def a_survivor_gets_the_tasks_that_it_missed_and_those_left_out_win_nothing_back() -> None:
+    with Centers() as cluster:
+        manager, (*others, survivor) = cluster.managers[0], cluster.centers
+        survivor.terminate()
+        keyed = {"queue": "q", "requestId": "k"}
+        tasks = [post(manager.http, "/tasks", task)["taskId"] for task in (keyed, *[{"queue": "q", "orderKey": "o"}] * 2, {"queue": "q"})]
+        post(manager.http, "/tasks", {"queue": "claimed"})
+        task, token = old = claim(cluster, "claimed")
+        for center in others:
+            center.kill()
+
+        survivor.arguments.append("--restored=2")
+        survivor.start().await_said("--restored does nothing")
+        survivor.arguments.pop()
+        follow(cluster, "A lost majority")
+        cluster.await_up()
+        expect((list(cluster.members()), answer(cluster, "center", "status")["generation"]), (["c3"], 2))
+        expect(post(manager.http, "/tasks", keyed)["taskId"], tasks[0])
+        expect(sorted(row["id"] for row in cluster.consume("q", 4)), sorted(tasks))
+        again, higher = claim(cluster, "claimed")
+        assert again == task and higher > token, (again, higher, old)
+        expect(complete(cluster, *old), 409)
+
+        # Among themselves the others are a majority, and the manager's --center names their leader.
+        survivor.terminate()
+        for center in others:
+            center.arguments.append("--trust-tail")  # A kill may have torn a write.
+        start(*others)
+        await_ready(*others)
+        cluster.tell_managers(*(center.address for center in others if metrics(center.http)["baton_center_leader"]))
+        manager.restart()
+        cluster.baton("center", "status", "--timeout", "1s", code=5)
+        survivor.start()
+        for center in others:
+            center.await_exit(1)
+            assert "removed from the cluster" in center.said(), center.said()
+        expect(complete(cluster, again, higher), 200)
+        cluster.stop_and_verify()
+
+
+def two_empty_centers_do_not_hide_the_data_of_the_third() -> None:
+    with Centers() as cluster:
+        *wiped, survivor = cluster.centers
+        tasks = cluster.produce("q", ["x"])
+        for center in wiped:
+            center.wipe()
+        start(*wiped)
+        for center in wiped:
+            center.await_said("waiting to be added")
+        survivor.restart()
+        check_no_leader(cluster)
+        follow(cluster, "A lost majority")
+        cluster.await_up(survivor)
+        for center in wiped:
+            cluster.baton("center", "add", center.name, center.address)
+        cluster.await_voters(3)
+        survivor.kill()
+        expect([row["id"] for row in cluster.consume("q", 1)], tasks)
+
+
+run([data_of_0_1_0_grows_to_three_centers_under_load, a_survivor_gets_the_tasks_that_it_missed_and_those_left_out_win_nothing_back],
+    slow=[data_of_level_5_grows_to_three_centers_under_load, centers_are_founded_restarted_and_replaced_under_load,
+          two_empty_centers_do_not_hide_the_data_of_the_third])
