@@ -267,6 +267,30 @@ class GoBack(Seeded):
         return f"the real programs of {', '.join(self.releases) or 'no release'}"
 
 
+class Centers(Seeded):
+    """CI leaves out the slow cases of these scripts."""
+    name, waits = "centers", True
+
+    def __init__(self, plan: Plan) -> None:
+        super().__init__(plan)
+        self.scripts = sorted(Path("tests/integration/centers").glob("*_test.py"))
+        self.required = len(self.scripts)
+
+    def builds(self) -> list[str]:
+        return self.release("baton_product")
+
+    def jobs(self) -> Iterator[Job]:
+        for script in self.scripts:
+            yield self.with_release(f"BATON_SLOW=1 {script}")
+
+    def read(self, job: Job, output: str, code: int | None) -> list[Failure]:
+        passed = len(re.findall(r": ok \([\d.]+ s\)$", output, re.MULTILINE))
+        return self.count("cases", passed, job, code) + first_line(".*: FAILED", job, output, code)
+
+    def conclude(self) -> str:
+        return f"{self.counts['cases']} cases with several real centers"
+
+
 class Gcc(Seeded):
     """The library's user needs a build without sanitizers, so scripts/test.sh cannot run it with g++."""
     name, share = "gcc", 0.1
@@ -286,4 +310,4 @@ class Gcc(Seeded):
         return "the product from cmake without a preset, with g++ 12; either library with either compiler"
 
 
-PARTS: list[type[Seeded]] = [Simulation, Restores, EveryStep, Damage, Fuzz, Planted, GoBack, ThreadSanitizer, Gcc]
+PARTS: list[type[Seeded]] = [Simulation, Restores, EveryStep, Damage, Fuzz, Planted, GoBack, Centers, ThreadSanitizer, Gcc]

@@ -163,11 +163,19 @@ class Parts(InFolder):
 
     def test_what_a_job_says_of_being_cut_off_is_no_failure(self):
         for kind, said in ((parts.Planted, "no_fence: BROKEN: does not compile"), (parts.GoBack, "it goes back: FAILED: m1 ended"),
-                           (parts.Fuzz, "typed_texts FAILED: see the log"),
+                           (parts.Fuzz, "typed_texts FAILED: see the log"), (parts.Centers, "one leads: FAILED: c1 ended"),
                            (parts.ThreadSanitizer, "The following tests FAILED:\n  7 - integration/cli (SIGTERM)")):
             with self.subTest(kind.name):
                 part = kind(parts.Plan(1, 60, 2, 100))
                 self.assertEqual([len(part.read(parts.Job("job"), said, code)) for code in (1, None)], [1, 0])
+
+    def test_the_centers_need_every_script_with_its_slow_cases_and_count_those_that_passed(self):
+        part = parts.Centers(parts.Plan(1, 60, 2, 100))
+        jobs = list(part.jobs())
+        self.assertEqual(len(jobs), part.required)
+        self.assertIn("BATON_SLOW=1 tests/integration/centers/faults_test.py", [job.repeat for job in jobs])
+        self.assertEqual(part.read(jobs[0], "one leads: ok (0.5 s)\nit stalls: skipped (0.0 s)\n", 0), [])
+        self.assertRegex(part.conclude(), "^1 cases")
 
     def test_a_sweep_may_take_long_before_it_counts_as_hung(self):
         for kind in (parts.EveryStep, parts.Damage):
