@@ -477,6 +477,9 @@ def the_cluster_is_shown_and_a_lost_manager_removed() -> None:
     expect(A(f"GET /tasks/{stored}/payload", status=500), {"code": "data_loss"})
     expect([A("GET /center")["auditViolations"], A("GET /audit")["violations"]], [0, 0])
     expect(A("GET /center"), {"generation": 1})
+    expect(A("GET /center"), {"name": "center", "voters": 1, "tolerates": 0})
+    sole, = A("GET /centers")["centers"]
+    expect(sole, {"name": "center", "id": "1", "address": TRIO.center.address, "role": "leader", "state": "up", "lag": 0})
     expect(B("GET /info"), {"payloadBytesMax": 2**20, "manager": "m2", "centerAwayFor": None})
     expect([manager["page"] for manager in TRIO.rows("manager", "ls")], [A.address, B.address])
 
