@@ -1,4 +1,5 @@
 # Alerts for one Baton cluster. Adjust the queue thresholds to your workload.
+# Only the center that leads has the cluster's metrics. Rules drop its `instance`, so that an alert outlasts an election.
 groups:
   - name: baton
     rules:
@@ -7,10 +8,39 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "The center does not answer"
-          description: "Managers still take tasks, but nothing is claimed or completed. Start the center."
+          summary: "No center answers"
+          description: "Managers still take tasks, but nothing is claimed or completed. Start the center, or more than half of several."
+      - alert: BatonNoLeader
+        expr: max without (instance) (baton_center_leader) == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "No center leads"
+          description: "Nothing is claimed or completed until more than half of the centers run and reach each other. If baton center ls does name a leader, Prometheus does not reach it."
+      - alert: BatonNoCenterToSpare
+        # One center, with or without a standby, tolerates no failure by design.
+        expr: max without (instance) (baton_center_tolerates) == 0 and on () count(up{job="baton-center"}) >= 3
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The work stops if one more center fails"
+          description: "baton center ls shows which one is not up. Start it, or replace it."
+      - alert: BatonCenterNotScraped
+        expr: up{job="baton-center"} == 0 and on () up{job="baton-center"} == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The center at {{ $labels.instance }} gives no metrics"
+          description: "Start it. If it runs, compare its --http with the target."
+      - alert: BatonLeaderUnsteady
+        # Restarting five centers in turn takes at most five terms.
+        expr: max without (instance) (changes(baton_center_term[15m])) > 5
+        labels: {severity: warning}
+        annotations:
+          summary: "More than five elections or restarts of the leader in 15 minutes"
+          description: "Claims pause at each. Look for crashes, slow disks and lost packets, or raise --election-timeout."
       - alert: BatonManagerDown
-        expr: baton_manager_up == 0
+        expr: max without (instance) (baton_manager_up) == 0
         for: 2m
         labels: {severity: critical}
         annotations:
@@ -35,9 +65,9 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "The ledger broke a promise"
-          description: "Run baton audit status, and keep a copy of the center's data directory."
+          description: "Run baton audit status, and keep a copy of the data directory of {{ $labels.instance }}."
       - alert: BatonTasksQuarantined
-        expr: baton_tasks{state="quarantined"} > 0
+        expr: max without (instance) (baton_tasks{state="quarantined"}) > 0
         labels: {severity: critical}
         annotations:
           summary: "Payloads of queue {{ $labels.queue }} are damaged or missing"
@@ -49,14 +79,14 @@ groups:
           summary: "{{ $labels.instance }} dropped the end of its log after a crash"
           description: "If the disk damaged it, confirmed work is lost. Look at the files in dropped/ of its data directory, then remove them."
       - alert: BatonTasksHeld
-        expr: baton_tasks{state="held"} > 0
+        expr: max without (instance) (baton_tasks{state="held"}) > 0
         for: 15m
         labels: {severity: warning}
         annotations:
           summary: "Tasks of queue {{ $labels.queue }} wait for a decision"
           description: "baton task ls --state held names them."
       - alert: BatonQueueBehind
-        expr: baton_queue_ready_wait_seconds > 900 unless baton_queue_paused == 1
+        expr: max without (instance) (baton_queue_ready_wait_seconds > 900 unless baton_queue_paused == 1)
         for: 10m
         labels: {severity: warning}
         annotations:
@@ -82,7 +112,9 @@ groups:
           summary: "More than 5% of the tasks of queue {{ $labels.queue }} die"
           description: "baton dead ls has the reasons."
       - alert: BatonAttemptsCutOff
-        expr: rate(baton_claims_uncertain_total[10m]) / rate(baton_claims_granted_total[10m]) > 0.05
+        expr: >-
+          sum without (instance) (rate(baton_claims_uncertain_total[10m]))
+          / sum without (instance) (rate(baton_claims_granted_total[10m])) > 0.05
         for: 10m
         labels: {severity: warning}
         annotations:

@@ -8,7 +8,7 @@ rule_files:
   - alerts.yml
 
 scrape_configs:
-  - job_name: baton-center
+  - job_name: baton-center  # list every center: any of them may lead
     static_configs:
       - targets: ["127.0.0.1:8180"]
   - job_name: baton-manager

@@ -46,3 +46,73 @@ tests:
       - expr: ALERTS{alertname="BatonWriteDropped"}  # its file was removed
         eval_time: 68m
         exp_samples: []
+
+  - name: one center alerts for nothing, also with a standby and after a restart
+    interval: 1m
+    input_series:
+      - {series: 'up{job="baton-center",instance="c1"}', values: '1x60'}
+      - {series: 'up{job="baton-center",instance="c2"}', values: '_x30 1x30'}
+      - {series: 'baton_center_leader{instance="c1"}', values: '1x60'}
+      - {series: 'baton_center_leader{instance="c2"}', values: '_x30 0x30'}
+      - {series: 'baton_center_term{instance="c1"}', values: '1x20 2x39'}
+      - {series: 'baton_center_tolerates{instance="c1"}', values: '0x60'}
+    promql_expr_test:
+      - {expr: 'count_over_time(ALERTS[1h])', eval_time: 60m, exp_samples: []}
+
+  - name: of three centers the leader dies after 20 minutes, and the next one after 40
+    interval: 1m
+    input_series:
+      - {series: 'up{job="baton-center",instance="c1"}', values: '1x19 0x40'}
+      - {series: 'up{job="baton-center",instance="c2"}', values: '1x39 0x20'}
+      - {series: 'up{job="baton-center",instance="c3"}', values: '1x60'}
+      - {series: 'baton_center_leader{instance="c1"}', values: '1x19 stale'}
+      - {series: 'baton_center_leader{instance="c2"}', values: '0x19 1x19 stale'}
+      - {series: 'baton_center_leader{instance="c3"}', values: '0x60'}
+      - {series: 'baton_center_term{instance="c3"}', values: '1x19 2x40'}
+      - {series: 'baton_center_tolerates{instance="c1"}', values: '1x19 stale'}
+      - {series: 'baton_center_tolerates{instance="c2"}', values: '_x20 0x19 stale'}
+    promql_expr_test:
+      - {expr: 'count_over_time(ALERTS[20m])', eval_time: 19m, exp_samples: []}
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 30m
+        exp_samples:
+          - {labels: '{alertname="BatonNoCenterToSpare"}', value: 1}
+          - {labels: '{alertname="BatonCenterNotScraped",instance="c1"}', value: 1}
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 50m
+        exp_samples:
+          - {labels: '{alertname="BatonNoLeader"}', value: 1}
+          - {labels: '{alertname="BatonCenterNotScraped"}', value: 2}
+
+  - name: alerts about the cluster go on firing, once each, when the lead moves after 20 minutes
+    interval: 1m
+    input_series:
+      - {series: 'up{job="baton-center"}', values: '1x40'}
+      - {series: 'baton_manager_up{instance="c1"}', values: '0x20 stale'}
+      - {series: 'baton_manager_up{instance="c2"}', values: '_x20 0x20'}
+      - {series: 'baton_tasks{instance="c1",state="held"}', values: '1x20 stale'}
+      - {series: 'baton_tasks{instance="c2",state="held"}', values: '_x20 1x20'}
+      - {series: 'baton_tasks{instance="c1",state="quarantined"}', values: '1x20 stale'}
+      - {series: 'baton_tasks{instance="c2",state="quarantined"}', values: '_x20 1x20'}
+      - {series: 'baton_queue_ready_wait_seconds{instance="c1"}', values: '1000x20 stale'}
+      - {series: 'baton_queue_ready_wait_seconds{instance="c2"}', values: '_x20 1000x20'}
+      - {series: 'baton_claims_granted_total{instance="c1"}', values: '0+100x20 stale'}
+      - {series: 'baton_claims_granted_total{instance="c2"}', values: '_x20 2000+100x20'}
+      - {series: 'baton_claims_uncertain_total{instance="c1"}', values: '0+10x20 stale'}
+      - {series: 'baton_claims_uncertain_total{instance="c2"}', values: '_x20 200+10x20'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS)', eval_time: 20m, exp_samples: [{labels: '{}', value: 5}]}
+      - {expr: 'count(ALERTS{alertstate="firing"})', eval_time: 21m, exp_samples: [{labels: '{}', value: 5}]}
+      - {expr: 'count(ALERTS{alertstate="firing"})', eval_time: 30m, exp_samples: [{labels: '{}', value: 5}]}
+
+  - name: five elections in a row are a rolling restart, and more are an alert
+    interval: 1m
+    input_series:
+      - {series: 'up{job="baton-center"}', values: '1x40'}
+      - {series: 'baton_center_term{instance="c1"}', values: '1+1x5 6x20 7+1x10'}
+      - {series: 'baton_center_term{instance="c2"}', values: '1+1x5 6x20 7+1x10'}
+    promql_expr_test:
+      - {expr: 'count_over_time(ALERTS[25m])', eval_time: 25m, exp_samples: []}
+      - expr: ALERTS
+        eval_time: 35m
+        exp_samples: [{labels: 'ALERTS{alertname="BatonLeaderUnsteady",alertstate="firing",severity="warning"}', value: 1}]
