@@ -39,7 +39,7 @@ export class Cluster {
     assert.deepEqual(await this.ended, [0, null]);
   }
 
-  async order(verb: "kill" | "start" | "drop" | "baton" | "agent", ...rest: string[]): Promise<void> {
+  async order(verb: "kill" | "start" | "drop" | "grow" | "baton" | "agent", ...rest: string[]): Promise<void> {
     this.daemons.stdin.write(`${JSON.stringify([verb, ...rest])}\n`);
     await this.answer();
   }

@@ -4,7 +4,7 @@
 Prints the HTTP address of m1. Then takes one order a line, as a JSON list, and answers each with a line:
 ["kill", NAME], ["start", NAME] of a daemon, ["baton", NAME, MANAGER, ARGUMENT...] in the background,
 ["agent", NAME, MANAGER, FLAG...] likewise. ["nginx"] is answered with the page's address behind that proxy.
-["drop", NAME] gives a daemon the file of a dropped write.
+["drop", NAME] gives a daemon the file of a dropped write. ["grow"] adds the centers c2 and c3.
 """
 import contextlib
 import json
@@ -13,11 +13,25 @@ import subprocess
 import sys
 from pathlib import Path
 
-from trio import Trio, await_condition
+from trio import Daemon, Trio, await_condition
 from watched import Watched
 
-sys.path.append(str(Path(__file__).resolve().parents[1] / "operations"))
-from nginx import nginx_for  # noqa: E402  (the path must be set first)
+sys.path += [str(Path(__file__).resolve().parents[1] / "operations"), str(Path(__file__).resolve().parents[3] / "scripts/lib")]
+from demo_cluster import free_addresses  # noqa: E402  (the path must be set first)
+from nginx import nginx_for  # noqa: E402
+
+
+def grow(trio: Trio) -> dict[str, Daemon]:
+    addresses = dict(zip(("c2", "c3"), free_addresses(0, 2)))
+    peers = ",".join(map("=".join, [("center", trio.center.address), *addresses.items()]))
+    centers = {name: Daemon(trio.folder, "baton-center", name, [*trio.center.arguments, "--name", name, "--peers", peers])
+               for name in addresses}
+    for name, center in centers.items():
+        center.address = addresses[name]
+        center.start()
+    for name, address in addresses.items():
+        trio.baton("center", "add", name, address)
+    return centers
 
 
 def serve(trio: Trio, proxies: contextlib.ExitStack) -> None:
@@ -46,6 +60,8 @@ def serve(trio: Trio, proxies: contextlib.ExitStack) -> None:
             case ["agent", name, manager, *flags]:
                 launch(name, manager, "agent", "--name", name, "--work-dir", str(trio.folder / name),
                        "--log-level", "error", *flags)
+            case ["grow"]:
+                daemons |= grow(trio)
             case ["nginx"]:
                 print(f"http://{proxies.enter_context(nginx_for(trio))}/baton", flush=True)
                 continue

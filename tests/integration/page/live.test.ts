@@ -1,6 +1,8 @@
 // The page shows changes in the cluster without a reload, and with few requests.
 import assert from "node:assert/strict";
 import type { Page, Request } from "playwright-core";
+import type { Center } from "../../../web/src/api/types";
+import { assertAccessible, assertFits } from "./checks";
 import { until } from "./cluster";
 import { cluster, open, press, region, row, sees, stateIs, suite, test } from "./suite";
 
@@ -157,5 +159,51 @@ suite("the live page", () => {
     }
     const [id] = await cluster.create("back");
     await sees(row(page, id), "created");
+  });
+
+  test("a cluster that is too old to list its centers is shown with one", async (page) => {
+    const { name, voters, tolerates, ...older } = await cluster.call<Center>("GET", "/center");
+    await page.route("**/api/v1/centers", (route) =>
+      route.fulfill({ status: 404, contentType: "application/problem+json", json: { code: "not_found" } }),
+    );
+    for (const json of [older, { ...older, name, voters, tolerates }]) {
+      await page.route("**/api/v1/center", (route) => route.fulfill({ json }));
+      await page.goto("about:blank");
+      await open(page, "overview");
+      await sees(page.locator(".node.up").first(), /^\d+ claimed$/);
+    }
+  });
+
+  // The last one, since it leaves three centers.
+  test("of three centers the leader is shown, and so is the loss of one and of the majority", async (page) => {
+    const needs = region(page, "Needs attention");
+    const status = () => cluster.call<Required<Center>>("GET", "/center");
+    await open(page, "overview");
+    await cluster.order("grow");
+    await until("all three vote", async () => (await status()).tolerates === 1);
+    const first = (await status()).name;
+    await sees(page.locator(".node.leads"), `Center ${first}`);
+    await page.getByText("follows").nth(1).waitFor();
+
+    await cluster.order("kill", first);
+    await sees(needs, new RegExp(`Center ${first} is down.*stops if one more center fails`));
+    await sees(page.locator(".node.down"), `Center ${first}`);
+    const second = (await status()).name;
+    await sees(page.locator(".node.leads"), `Center ${second}`);
+    await assertAccessible(page, "three centers");
+    await open(page, "cluster");
+    const centers = page.getByRole("table", { name: "Centers" });
+    await sees(centers.getByRole("row", { name: `${first} down Voter` }), first);
+    await sees(centers.getByRole("row", { name: `${second} up Leader` }), second);
+    await page.setViewportSize({ width: 390, height: 844 });
+    await assertFits(page, "three centers");
+
+    await open(page, "overview");
+    await cluster.order("kill", second);
+    await sees(needs, /No leading center has answered for \d+ s\. No task can start.*More than half/);
+    assert.deepEqual([await page.locator(".node.leads").count(), await page.locator(".node.unknown").count()], [0, 3]);
+    for (const name of [first, second]) await cluster.order("start", name);
+    await page.getByText("follows").nth(1).waitFor();
+    assert.doesNotMatch(await needs.innerText(), /center/i);
   });
 });

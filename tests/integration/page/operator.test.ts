@@ -304,6 +304,7 @@ suite("the operator's page", () => {
     const first = needs(page).getByRole("listitem").first();
     await sees(first, /^The center has been away for \d+ s\. No task can start\. New ones are still taken\./);
     await assertOnScreen(first);
+    await sees(page.locator(".caption"), "The latest events cannot be read now.");
     await page.getByLabel("Language").selectOption("de");
     await sees(page, /fehlt das Center\..*Starte das Center neu/);
     await cluster.order("start", "center");

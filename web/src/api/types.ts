@@ -250,6 +250,25 @@ export interface Center {
   memoryBytes: number;
   featureLevel?: number;
   final?: boolean;
+  term: number;
+  /** The leader's. An older manager or center tells none of these three. */
+  name?: string;
+  voters?: number;
+  tolerates?: number;
+}
+
+export interface CenterMember {
+  name: string;
+  id: string;
+  address: string;
+  role: "leader" | "voter" | "standby";
+  /** "unknown" is the page's own word, for while no leader answers. */
+  state: "up" | "behind" | "doubtful" | "down" | "unknown";
+  index: string;
+  lag: number;
+  verifiedIndex: string;
+  version?: string;
+  featureLevelMax?: number;
 }
 
 export interface Audit {

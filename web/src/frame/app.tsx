@@ -3,7 +3,7 @@ import { useLayoutEffect, useRef } from "preact/hooks";
 import { Migration } from "../agents/migration";
 import { Refusal } from "../api/rest";
 import { secondsSince } from "../live/clock";
-import { center, own } from "../live/cluster";
+import { center, hasElections, own } from "../live/cluster";
 import { type Route, route } from "../route";
 import { ClusterView } from "../views/cluster";
 import { DeadView } from "../views/dead";
@@ -50,9 +50,10 @@ function LostConnection() {
   if (!error) return null;
   const manager = own.value.data?.manager;
   const noManager = manager ? frame.noManager(manager) : frame.noAnswer;
+  const noCenter = hasElections() ? frame.noLeader : frame.noCenter;
   return (
     <p class="lost">
-      <span role="alert">{error instanceof Refusal ? frame.noCenter : noManager}</span>{" "}
+      <span role="alert">{error instanceof Refusal ? noCenter : noManager}</span>{" "}
       {time && frame.reconnecting(duration(secondsSince(time)))}
     </p>
   );

@@ -1,7 +1,7 @@
 // Cluster queries shared by several views, and whether the page's own manager and the center can be reached.
 import { computed, effect } from "@preact/signals";
 import { api, Refusal } from "../api/rest";
-import type { Center, Worker } from "../api/types";
+import type { Center, CenterMember, Worker } from "../api/types";
 import { type Answer, anyNews, Poll, suspended, usePoll } from "./poll";
 import type { News } from "./stream";
 
@@ -19,13 +19,36 @@ effect(() => {
   suspended.value = own.value.data?.centerAwayFor !== undefined;
 });
 
-const asked = started(new Poll(api.center, { every: 2 }));
+/** One after the other, so that an outage takes only one of the browser's connections. */
+async function askCenters(): Promise<Center & { members: CenterMember[] }> {
+  const leader = await api.center();
+  if (!leader.voters) return { ...leader, members: [] };
+  const members = await api.centers().catch((error) => {
+    // Behind a load balancer, this request may reach an older manager.
+    if (error instanceof Refusal && error.status === 404) return asked.peek().data?.members ?? [];
+    throw error;
+  });
+  return { ...leader, members };
+}
+
+const ofNewLeader = (news: News) => news.kind === "center" && news.change === "up";
+const asked = started(new Poll(askCenters, { every: 2, after: ofNewLeader, soonest: 0 }));
 const AWAY = new Refusal(503, { code: "unavailable", detail: "the center is away" });
 
 /** Its error is a Refusal if the center is lost, and anything else if the page's own manager is. */
 export const center = computed(
   (): Answer<Center> => ({ ...asked.value, error: own.value.error ?? (suspended.value ? AWAY : asked.value.error) }),
 );
+
+/** Empty if the cluster is too old to list them. Only a leader knows their states. */
+export const centers = computed((): CenterMember[] => {
+  const members = asked.value.data?.members ?? [];
+  if (!(center.value.error instanceof Refusal)) return members;
+  return members.map((one) => ({ ...one, role: one.role === "leader" ? "voter" : one.role, state: "unknown" }));
+});
+
+/** Whether the cluster is known to elect its leader. */
+export const hasElections = () => (center.value.data?.voters ?? 1) > 1;
 
 /** Kept in every view, because it cannot be asked for when it is needed: once the page's own manager is lost. */
 export const knownManagers = started(new Poll(api.managers, { every: 60, after: ofManagers, soonest: 1 }));

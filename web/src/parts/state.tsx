@@ -72,10 +72,14 @@ export const NODE_LOOKS = {
   overloaded: "held",
   draining: "delayed",
   offline: "dead",
+  behind: "delayed",
+  doubtful: "held",
+  down: "dead",
+  unknown: "cancelled",
 } as const;
 export type NodeState = keyof typeof NODE_LOOKS;
 
-/** The state of a manager or a worker. */
+/** The state of a center, a manager or a worker. */
 export function NodeLabel({ state }: { state: NodeState }) {
   return (
     <span class="state" data-state={NODE_LOOKS[state]}>

@@ -1,9 +1,11 @@
-// The positions of center, managers and workers in the picture, and the paths of events.
-import type { Manager, TaskEvent, Worker } from "../api/types";
+// The positions of centers, managers and workers in the picture, and the paths of events.
+import type { CenterMember, Manager, TaskEvent, Worker } from "../api/types";
 import { byName } from "../live/cluster";
 
 /** In percent of the picture, as styles/picture.css makes it. */
 const NODE_HEIGHT = 13;
+/** Closer than the managers, so that no center seems to belong to the manager below it. */
+const CENTERS_APART = 25;
 const MANAGERS_Y = 28;
 /** The rest of the height is for their tasks. */
 const WORKERS_Y = 62;
@@ -19,6 +21,10 @@ export interface Place {
 }
 
 export interface Layout {
+  /** Empty if there is only one, which is at CENTER. */
+  centers: (CenterMember & Place)[];
+  /** The center that the managers talk to. Absent while none leads. */
+  leader?: Place;
   managers: (Manager & Place)[];
   workers: (Worker & Place)[];
   /** The workers that have no place of their own, gathered into one. */
@@ -33,7 +39,17 @@ const inRow = (y: number, index: number, count: number): Place => ({
   width: 94 / count,
 });
 
-export function layOut(managers: Manager[], workers: Worker[], workerPlaces: number): Layout {
+function placeCenters(members: CenterMember[]): Pick<Layout, "centers" | "leader"> {
+  if (members.length < 2) return { centers: [], leader: CENTER };
+  const shrink = Math.min(1, (CENTERS_APART * members.length) / 100);
+  const centers = members.map((member, index) => {
+    const { x, y, width } = inRow(CENTER.y, index, members.length);
+    return { ...member, x: CENTER.x + (x - CENTER.x) * shrink, y, width: width * shrink };
+  });
+  return { centers, leader: centers.find(({ role }) => role === "leader") };
+}
+
+export function layOut(centers: CenterMember[], managers: Manager[], workers: Worker[], workerPlaces: number): Layout {
   const crowded = workers.length > workerPlaces;
   const places = Math.min(workers.length, workerPlaces);
   const presentFirst = workers.toSorted(
@@ -45,6 +61,7 @@ export function layOut(managers: Manager[], workers: Worker[], workerPlaces: num
   const column = (worker: Worker) => managers.findIndex((manager) => manager.name === worker.manager);
   shown.sort((a, b) => column(a) - column(b) || byName(a, b) || a.workerId.localeCompare(b.workerId));
   return {
+    ...placeCenters(centers),
     managers: managers.map((manager, index) => ({ ...manager, ...inRow(MANAGERS_Y, index, managers.length) })),
     workers: shown.map((worker, index) => ({ ...worker, ...inRow(WORKERS_Y, index, places) })),
     others: crowded
@@ -84,7 +101,7 @@ export function wayOf(event: TaskEvent, layout: Layout): Place[] {
   const worker = workerOf(event, layout);
   const manager = layout.managers.find(({ name }) => name === (event.manager ?? worker?.manager));
   const end = event.state === "claimed" || event.from === "claimed" ? (worker ?? layout.others) : undefined;
-  const outwards = [CENTER, manager, end].filter((place) => place !== undefined);
+  const outwards = [layout.leader, manager, end].filter((place) => place !== undefined);
   const places = event.state === "claimed" ? outwards : outwards.reverse();
   return places.flatMap((place, index) => {
     const next = places[index + 1];

@@ -1,11 +1,11 @@
-// The live picture: the center above, managers in a row, workers below. On a narrow screen it is a list.
+// The live picture: the centers above, managers in a row, workers below. On a narrow screen it is a list.
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
 import { isShown, silence } from "../agents/standing";
 import { Refusal } from "../api/rest";
-import type { Manager, Skipped, Worker } from "../api/types";
+import type { CenterMember, Manager, Skipped, Worker } from "../api/types";
 import { secondsSince } from "../live/clock";
-import { center } from "../live/cluster";
+import { center, centers } from "../live/cluster";
 import { journal } from "../live/journal";
 import { sum } from "../live/rate";
 import { useNews } from "../live/stream";
@@ -30,13 +30,14 @@ interface NodeProps {
   name: string;
   detail?: string;
   silent?: boolean;
+  leads?: boolean;
   children?: ComponentChildren;
 }
 
-function Node({ place, view, state, name, detail = "–", silent, children }: NodeProps) {
+function Node({ place, view, state, name, detail = "–", silent, leads, children }: NodeProps) {
   return (
     <li
-      class={`node ${state}${silent ? " silent" : ""}`}
+      class={`node ${state}${silent ? " silent" : ""}${leads ? " leads" : ""}`}
       style={{ "--x": `${place.x}%`, "--y": `${place.y}%`, "--width": `${place.width}%` }}
     >
       <a href={toView(view)}>
@@ -58,22 +59,46 @@ function detailOf(worker: Worker): string {
   return worker.state === "busy" ? picture.claimed(worker.claims) : nodes[worker.state];
 }
 
-function Nodes({ layout: { managers, workers, others }, more }: { layout: Layout; more: boolean }) {
+function SoleCenter() {
   const { labels, nodes, picture } = words();
   const { data, error } = center.value;
   // Without any answer nothing is known of the center.
-  const centerAway = error instanceof Refusal;
+  const away = error instanceof Refusal;
+  return (
+    <Node
+      place={CENTER}
+      view="cluster"
+      state={away ? "away" : "up"}
+      name={labels.center}
+      detail={away ? nodes.away : data && picture.claimed(data.claimed)}
+    />
+  );
+}
+
+function dutyOf({ role, state }: CenterMember): string {
+  const { cluster, nodes, picture } = words();
+  if (state !== "up") return nodes[state];
+  return { leader: picture.leads, voter: picture.follows, standby: cluster.roles.standby }[role];
+}
+
+function Nodes({ layout: { centers, managers, workers, others }, more }: { layout: Layout; more: boolean }) {
+  const { labels, picture } = words();
   const waiting = useWaiting(workers);
   const othersHold = sum(others?.workers ?? [], (worker) => worker.claims);
   return (
     <ul>
-      <Node
-        place={CENTER}
-        view="cluster"
-        state={centerAway ? "away" : "up"}
-        name={labels.center}
-        detail={centerAway ? nodes.away : data && picture.claimed(data.claimed)}
-      />
+      {centers.length === 0 && <SoleCenter />}
+      {centers.map((member) => (
+        <Node
+          key={member.id}
+          place={member}
+          view="cluster"
+          state={member.state}
+          name={`${labels.center} ${member.name}`}
+          detail={dutyOf(member)}
+          leads={member.role === "leader"}
+        />
+      ))}
       {managers.map((manager) => (
         <Node
           key={manager.name}
@@ -114,16 +139,17 @@ function Nodes({ layout: { managers, workers, others }, more }: { layout: Layout
 
 export const awayFor = ({ since }: Manager) => (since ? duration(secondsSince(since)) : "?");
 
-function Lines({ layout: { managers, workers, others } }: { layout: Layout }) {
-  const line = (upper: Place, lower: Place, up: boolean) => {
-    const [from, to] = lineBetween(upper, lower);
+function Lines({ layout: { centers, leader, managers, workers, others } }: { layout: Layout }) {
+  const line = (one: Place, other: Place, up: boolean) => {
+    const [from, to] = lineBetween(one, other);
     return <line class={up ? undefined : "away"} x1={`${from.x}%`} y1={`${from.y}%`} x2={`${to.x}%`} y2={`${to.y}%`} />;
   };
   return (
     <svg class="lines" aria-hidden="true">
+      {leader && centers.map((member) => member !== leader && line(leader, member, member.state !== "down"))}
       {managers.map((manager) => (
         <g key={manager.name}>
-          {line(CENTER, manager, manager.up)}
+          {leader && line(leader, manager, manager.up)}
           {workers
             .filter((worker) => worker.manager === manager.name)
             .map((worker) => line(manager, worker, worker.state !== "away" && worker.state !== "offline"))}
@@ -157,7 +183,8 @@ function Caption({ move }: { move?: Move }) {
     );
   }
   const last = journal.value?.entries.map((entry) => entry.news).find((news) => news.kind === "task");
-  if (!last) return <p class="caption">{picture.quiet}</p>;
+  if (!last && (center.value.error || journal.value?.error)) return <p class="caption">{picture.unheard}</p>;
+  if (!last) return <p class="caption">{journal.value && picture.quiet}</p>;
   return (
     <p class="caption">
       <Mark state={last.state ?? "claimed"} /> <code>{last.taskId}</code> {causeText(last.cause)}
@@ -176,7 +203,7 @@ interface PictureProps {
 export function Picture({ managers = [], workers: data, workerPlaces, hint }: PictureProps) {
   const moves = useMoves(data?.workers);
   const workers = data?.workers.filter(isShown);
-  const layout = layOut(managers, workers ?? [], workerPlaces);
+  const layout = layOut(centers.value, managers, workers ?? [], workerPlaces);
   return (
     <section class="picture" aria-label={words().picture.title}>
       <div class="stage">

@@ -1,7 +1,7 @@
-// The cluster: its managers, its center, and what the audit says.
+// The cluster: its managers, its centers, and what the audit says.
 import { api } from "../api/rest";
-import type { Audit, Center, Manager } from "../api/types";
-import { center, useManagers } from "../live/cluster";
+import type { Audit, Center, CenterMember, Manager } from "../api/types";
+import { center, centers, hasElections, useManagers } from "../live/cluster";
 import { usePoll } from "../live/poll";
 import { NodeLabel } from "../parts/state";
 import { type Column, Placeholder, Table } from "../parts/table";
@@ -27,12 +27,32 @@ function managerColumns(): Column<Manager>[] {
   ];
 }
 
+function centerColumns(): Column<CenterMember>[] {
+  const { cluster, labels } = words();
+  return [
+    { head: labels.center, cell: ({ name }) => <Foreign text={name} /> },
+    { head: labels.state, look: "w-m", cell: ({ state }) => <NodeLabel state={state} /> },
+    { head: cluster.role, look: "w-s", cell: ({ role }) => cluster.roles[role] },
+    { head: labels.address, look: "wide", cell: ({ address }) => <code>{address}</code> },
+    { head: cluster.id, look: "w-xs widest", cell: ({ id }) => <code>{id}</code> },
+    { head: cluster.version, look: "w-s wide", cell: ({ version }) => <Foreign text={version} /> },
+    { head: cluster.levelMax, look: "w-m right widest", cell: ({ featureLevelMax }) => number(featureLevelMax) },
+    { head: cluster.index, look: "w-age right wide", cell: ({ index }) => <code>{index}</code> },
+    { head: cluster.verified, look: "w-age right widest", cell: ({ verifiedIndex }) => <code>{verifiedIndex}</code> },
+    { head: cluster.lag, look: "w-s right", cell: ({ lag }) => number(lag) },
+  ];
+}
+
 function CenterFacts({ data }: { data?: Center }) {
   const { cluster, labels, views } = words();
   if (!data) return <Placeholder />;
+  const elected = hasElections() && !center.value.error;
   return (
     <Facts
       facts={[
+        [cluster.roles.leader, elected && data.name],
+        [cluster.term, elected && number(data.term)],
+        [cluster.tolerates, elected && number(data.tolerates)],
         [labels.address, <code>{data.address}</code>],
         [views.cluster, <code>{data.cluster}</code>],
         [cluster.version, data.version],
@@ -77,6 +97,9 @@ export function ClusterView() {
       </div>
       <Trouble error={managers.error ?? audit.error} />
       <Table label={cluster.managers} columns={managerColumns()} rows={managers.data} rowKey={({ name }) => name} />
+      {centers.value.length > 0 && (
+        <Table label={cluster.centers} columns={centerColumns()} rows={centers.value} rowKey={({ id }) => id} />
+      )}
       <div class="columns">
         <Section title={labels.center}>
           <CenterFacts data={center.value.data} />

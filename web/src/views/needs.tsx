@@ -5,7 +5,7 @@ import { Refusal } from "../api/rest";
 import { type DeadGroup, isAgent, type Manager, type Queue, type State, type Worker } from "../api/types";
 import { term } from "../filter";
 import { secondsSince } from "../live/clock";
-import { center, knownManagers, own, useDeadGroups } from "../live/cluster";
+import { center, centers, hasElections, knownManagers, own, useDeadGroups } from "../live/cluster";
 import { journal } from "../live/journal";
 import { sum } from "../live/rate";
 import { Mark, NODE_LOOKS } from "../parts/state";
@@ -79,7 +79,10 @@ function outage(): Need | undefined {
   if (error instanceof Refusal) {
     const away = data?.centerAwayFor;
     const age = away === undefined ? undefined : duration(away + secondsSince(time));
-    return { look: "dead", text: needs.center(age), advice: needs.advice.center };
+    if (hasElections()) return { look: "dead", text: needs.noLeader(age), advice: needs.advice.majority };
+    // A page that was loaded during the outage does not know how many centers there are.
+    const advice = center.value.data ? needs.advice.center : `${needs.advice.center} ${needs.advice.ifSeveral}`;
+    return { look: "dead", text: needs.center(age), advice };
   }
   // A door on loopback, as behind a proxy, would lead to the reader's own machine.
   const reached = (page?: string) => page && (!LOOPBACK.test(page) || LOOPBACK.test(location.host));
@@ -99,6 +102,21 @@ function outage(): Need | undefined {
       </>
     ),
   };
+}
+
+/** The centers that do not keep up, and what the cluster can still bear. A sole center tolerates nothing by design. */
+function weakCenters(): Need[] {
+  const { needs } = words();
+  const { voters = 1, tolerates = 0 } = center.value.data ?? {};
+  const address = toView("cluster");
+  const weak = centers.value.flatMap(({ name, role, state }): Need[] => {
+    if (state === "up" || state === "unknown") return [];
+    const consequence = role === "standby" ? needs.advice.standby : needs.tolerates(tolerates);
+    const advice = `${consequence} ${state === "down" ? needs.advice.centerDown : needs.advice.catchingUp}`;
+    return [{ look: NODE_LOOKS[state], text: needs.member[state](name), advice, address }];
+  });
+  if (weak.length > 0 || voters !== 2) return weak;
+  return [{ look: "held", text: needs.twoVoters, advice: needs.advice.twoVoters, address }];
 }
 
 function failing(queue: Queue): Need {
@@ -140,6 +158,7 @@ function needsByKind(queues: Queue[], managers: Manager[], crew: Workers, groups
     managers
       .filter(({ up }) => !up)
       .map((one) => need("dead", needs.away(one.name, awayFor(one), one.waiting), advice.away, toView("cluster"))),
+    weakCenters(),
     auditViolations ? [need("dead", needs.violations(auditViolations), advice.violations, toView("cluster"))] : [],
     nobody
       ? [need("dead", needs.noWorkers(ready), advice.noWorkers, toView("workers"))]

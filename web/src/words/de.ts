@@ -32,6 +32,7 @@ export const de: Words = {
     connecting: "verbindet",
     noAnswer: "Der Manager antwortet nicht.",
     noCenter: "Das Center antwortet nicht.",
+    noLeader: "Kein führendes Center antwortet.",
     docs: "Doku",
     noManager: (name) => `Manager ${name} antwortet nicht.`,
     reconnecting: (age) => `Verbinde neu (letzte Nachricht vor ${age}).`,
@@ -100,6 +101,10 @@ export const de: Words = {
     overloaded: "überlastet",
     draining: "läuft leer",
     offline: "offline",
+    behind: "holt auf",
+    doubtful: "unsicher",
+    down: "fehlt",
+    unknown: "unbekannt",
   },
   phases: {
     MIGRATING: "zieht um",
@@ -137,6 +142,9 @@ export const de: Words = {
     noWorkers: "Noch kein Worker. Zum Ausprobieren erledigt dieser jede Aufgabe als Echo:",
     moreWorkers: "Weitere",
     quiet: "Noch hat sich nichts bewegt.",
+    unheard: "Die letzten Ereignisse lassen sich gerade nicht lesen.",
+    leads: "führt",
+    follows: "folgt",
     counted: "Letzte Sekunde:",
     waiting: (n) => `${number(n)} wartend`,
     claimed: (n) => `${number(n)} in Arbeit`,
@@ -153,6 +161,18 @@ export const de: Words = {
     center: (age) =>
       `${age ? `Seit ${age} fehlt das Center.` : "Das Center antwortet nicht."} Keine Aufgabe kann starten. Neue werden weiter angenommen.`,
     own: (name) => `Manager ${name}, von dem diese Seite kommt, antwortet nicht.`,
+    noLeader: (age) =>
+      `${age ? `Seit ${age} antwortet kein führendes Center.` : "Kein führendes Center antwortet."} Keine Aufgabe kann starten. Neue werden weiter angenommen.`,
+    member: {
+      down: (name) => `Center ${name} fehlt.`,
+      behind: (name) => `Center ${name} ist im Rückstand.`,
+      doubtful: (name) => `Center ${name} hat vielleicht Einträge verloren und wählt nicht mit.`,
+    },
+    tolerates: (n) =>
+      n
+        ? `Die Arbeit geht weiter, und ${counted(n, "weiteres Center darf", "weitere Center dürfen")} ausfallen.`
+        : "Die Arbeit geht weiter, steht aber still, wenn noch ein Center ausfällt.",
+    twoVoters: "Nur zwei Center wählen, also darf keines ausfallen.",
     noWorkers: (n) => `Kein Worker ist verbunden, also läuft nichts.${n ? ` ${tasksWait(n)}.` : ""}`,
     failing: (queue, n, failed) => {
       const retrying = n ? [`${tasksWait(n)} auf eine Wiederholung`] : [];
@@ -166,6 +186,13 @@ export const de: Words = {
     advice: {
       older: "Die Arbeit geht weiter. Aktualisiere das Center, um Fehler, Raten und frühere Ereignisse zu sehen.",
       center: "Starte das Center neu oder prüfe das Netz dorthin. Solange es fehlt, geht keine Aufgabe verloren.",
+      ifSeveral: "Gibt es mehrere Center, muss mehr als die Hälfte laufen.",
+      majority:
+        "Mehr als die Hälfte der Center muss laufen und einander erreichen. Starte sie oder prüfe das Netz. Bis dahin geht keine Aufgabe verloren.",
+      standby: "Es ist nur Reserve, die Arbeit hängt nicht von ihm ab.",
+      centerDown: "Starte es neu oder prüfe das Netz dorthin.",
+      catchingUp: "Es holt von selbst auf. Dauert das an, prüfe seine Platte und sein Log.",
+      twoVoters: "Die Arbeit geht weiter. Nimm ein drittes dazu: baton center add NAME HOST:PORT",
       own: "Die Aufgaben, die er speichert, warten auf ihn. Starte ihn neu oder prüfe dein Netz.",
       others: "Die anderen haben diese Seite auch:",
       away: "Die anderen Manager nehmen und vergeben Aufgaben wie sonst. Starte ihn mit seinem Datenverzeichnis neu.",
@@ -477,6 +504,14 @@ export const de: Words = {
   },
   cluster: {
     managers: "Manager",
+    centers: "Center",
+    role: "Rolle",
+    roles: { leader: "Leader", voter: "Wähler", standby: "Reserve" },
+    id: "ID",
+    levelMax: "Höchstes Level",
+    verified: "Verglichen bis",
+    term: "Amtszeit",
+    tolerates: "Center, die noch ausfallen dürfen",
     since: "Seit",
     shards: "Shards",
     sealed: "teils versiegelt",

@@ -30,6 +30,7 @@ export const en = {
     connecting: "connecting",
     noAnswer: "The manager does not answer.",
     noCenter: "The center does not answer.",
+    noLeader: "No leading center answers.",
     docs: "Docs",
     noManager: (name: string) => `Manager ${name} does not answer.`,
     reconnecting: (age: string) => `Reconnecting, last update ${age} ago.`,
@@ -98,6 +99,10 @@ export const en = {
     overloaded: "overloaded",
     draining: "draining",
     offline: "offline",
+    behind: "behind",
+    doubtful: "doubtful",
+    down: "down",
+    unknown: "unknown",
   },
   phases: {
     MIGRATING: "migrating",
@@ -135,6 +140,9 @@ export const en = {
     noWorkers: "No worker yet. To try things out, start one that echoes every task:",
     moreWorkers: "Others",
     quiet: "Nothing has moved yet.",
+    unheard: "The latest events cannot be read now.",
+    leads: "leads",
+    follows: "follows",
     counted: "Last second:",
     waiting: (n: number) => `${number(n)} waiting`,
     claimed: (n: number) => `${number(n)} claimed`,
@@ -151,6 +159,18 @@ export const en = {
     center: (age?: string) =>
       `${age ? `The center has been away for ${age}.` : "The center does not answer."} No task can start. New ones are still taken.`,
     own: (name: string) => `Manager ${name}, which serves this page, does not answer.`,
+    noLeader: (age?: string) =>
+      `No leading center ${age ? `has answered for ${age}` : "answers"}. No task can start. New ones are still taken.`,
+    member: {
+      down: (name: string) => `Center ${name} is down.`,
+      behind: (name: string) => `Center ${name} is behind.`,
+      doubtful: (name: string) => `Center ${name} may have lost entries, and does not vote.`,
+    },
+    tolerates: (n: number): string =>
+      n
+        ? `The work goes on, and ${counted(n, "more center", "more centers")} may fail.`
+        : "The work goes on, but stops if one more center fails.",
+    twoVoters: "Only two centers vote, so neither may fail.",
     noWorkers: (n: number) =>
       `No worker is connected, so nothing runs.${n ? ` ${counted(n, "task is", "tasks are")} ready.` : ""}`,
     failing: (queue: string, n: number, failed?: "all" | "some") => {
@@ -165,6 +185,13 @@ export const en = {
     advice: {
       older: "The work goes on. Upgrade the center to see failures, rates and past events.",
       center: "Start the center again, or check the network to it. No task is lost while it is away.",
+      ifSeveral: "If there are several centers, more than half of them must run.",
+      majority:
+        "More than half of the centers must run and reach each other. Start them, or check the network. No task is lost meanwhile.",
+      standby: "It is a standby, so the work does not depend on it.",
+      centerDown: "Start it again, or check the network to it.",
+      catchingUp: "It catches up by itself. If that lasts, check its disk and its log.",
+      twoVoters: "The work goes on. Add a third: baton center add NAME HOST:PORT",
       own: "The tasks that it stores wait for it. Start it again, or check your network.",
       others: "The others have this page too:",
       away: "The other managers take and hand out tasks as usual. Start it again on its data directory.",
@@ -479,6 +506,14 @@ export const en = {
   },
   cluster: {
     managers: "Managers",
+    centers: "Centers",
+    role: "Role",
+    roles: { leader: "Leader", voter: "Voter", standby: "Standby" },
+    id: "Id",
+    levelMax: "Highest level",
+    verified: "Verified up to",
+    term: "Term",
+    tolerates: "Centers that may still fail",
     since: "For",
     shards: "Shards",
     sealed: "some sealed",

@@ -31,6 +31,7 @@ export const zh: Words = {
     connecting: "连接中",
     noAnswer: "管理节点没有响应。",
     noCenter: "中心节点没有响应。",
+    noLeader: "没有主中心节点响应。",
     docs: "文档",
     noManager: (name) => `管理节点 ${name} 没有响应。`,
     reconnecting: (age) => `正在重新连接，上次更新在 ${age}前。`,
@@ -99,6 +100,10 @@ export const zh: Words = {
     overloaded: "过载",
     draining: "排空中",
     offline: "离线",
+    behind: "落后",
+    doubtful: "存疑",
+    down: "离线",
+    unknown: "未知",
   },
   phases: {
     MIGRATING: "迁移中",
@@ -136,6 +141,9 @@ export const zh: Words = {
     noWorkers: "还没有工作节点。试用时可运行这条命令，它会回显并完成每个任务：",
     moreWorkers: "其他",
     quiet: "暂无动态。",
+    unheard: "暂时无法读取最新事件。",
+    leads: "主节点",
+    follows: "跟随中",
     counted: "上一秒：",
     waiting: (n) => `${number(n)} 个等待`,
     claimed: (n) => `${number(n)} 个已领取`,
@@ -151,6 +159,16 @@ export const zh: Words = {
     more: (n) => `另有 ${number(n)} 项。`,
     center: (age) => `${age ? `中心节点已离线 ${age}。` : "中心节点没有响应。"}任务无法启动，但新任务仍会被接收。`,
     own: (name) => `提供此页面的管理节点 ${name} 没有响应。`,
+    noLeader: (age) =>
+      `${age ? `已有 ${age} 没有主中心节点响应。` : "没有主中心节点响应。"}任务无法启动，但新任务仍会被接收。`,
+    member: {
+      down: (name) => `中心节点 ${name} 已离线。`,
+      behind: (name) => `中心节点 ${name} 进度落后。`,
+      doubtful: (name) => `中心节点 ${name} 可能丢失了条目，暂不参与投票。`,
+    },
+    tolerates: (n) =>
+      n ? `工作仍在继续，还可容忍 ${number(n)} 个中心节点故障。` : "工作仍在继续，但再有一个中心节点故障就会停止。",
+    twoVoters: "只有两个中心节点参与投票，任何一个都不能故障。",
     noWorkers: (n) => `没有已连接的工作节点，任务无法运行。${n ? `${tasks(n)}已就绪。` : ""}`,
     failing: (queue, n, failed) => {
       const retrying = n ? [`${tasks(n)}等待重试`] : [];
@@ -163,6 +181,12 @@ export const zh: Words = {
     advice: {
       older: "工作仍在继续。升级中心节点后可查看失败、速率和历史事件。",
       center: "请重新启动中心节点，或检查通往它的网络。其离线期间不会丢失任务。",
+      ifSeveral: "如果有多个中心节点，必须有超过半数在运行。",
+      majority: "必须有超过半数的中心节点在运行且能互相连通。请启动它们，或检查网络。在此期间不会丢失任务。",
+      standby: "它是备用节点，工作不依赖于它。",
+      centerDown: "请重新启动它，或检查通往它的网络。",
+      catchingUp: "它会自行追上。若持续如此，请检查其磁盘和日志。",
+      twoVoters: "工作仍在继续。请添加第三个：baton center add NAME HOST:PORT",
       own: "它保存的任务在等待它。请重新启动它，或检查你的网络。",
       others: "其他管理节点也提供此页面：",
       away: "其他管理节点照常接收和分发任务。请用原数据目录重新启动它。",
@@ -466,6 +490,14 @@ export const zh: Words = {
   },
   cluster: {
     managers: "管理节点",
+    centers: "中心节点",
+    role: "角色",
+    roles: { leader: "主节点", voter: "投票节点", standby: "备用节点" },
+    id: "ID",
+    levelMax: "最高级别",
+    verified: "已核对至",
+    term: "任期",
+    tolerates: "还可容忍的故障数",
     since: "持续",
     shards: "分片",
     sealed: "部分已封存",
