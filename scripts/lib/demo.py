@@ -8,7 +8,7 @@ import sys
 from collections.abc import Callable
 from pathlib import Path
 
-from demo_cluster import MANAGERS, PROCESSES, WORKERS, Cluster, DemoError, number_from
+from demo_cluster import CENTERS, MANAGERS, PROCESSES, WORKERS, Cluster, DemoError, number_from
 from demo_scenario import Scenario
 from demo_tasks import create, kinds
 
@@ -16,6 +16,8 @@ from demo_tasks import create, kinds
 def start(cluster: Cluster) -> None:
     port = number_from("BATON_DEMO_PORT", 8080, 65535)
     with cluster.locked():
+        if (cluster.folder / "center").exists():
+            raise DemoError("an earlier version left a demonstration with one center; `scripts/demo.sh stop` deletes it")
         running, is_new = cluster.running(), not cluster.folder.exists()
         missing = [name for name in PROCESSES if name not in running]
         cluster.state["bin"] = str(Path(os.environ["BATON_BIN"]).resolve())
@@ -77,6 +79,25 @@ def overload_worker(cluster: Cluster, worker: str) -> None:
     print(f"{worker} is overloaded. It gets nothing new, and its tasks of priority 5 and below migrate.")
 
 
+def fail_center(cluster: Cluster, center: str | None) -> None:
+    if not center:
+        require_service(cluster)
+    name = center or cluster.ask("center", "status")[0]["name"]
+    with cluster.locked():
+        pid = cluster.pid(name)
+        cluster.end(name, signal.SIGKILL)
+    rest = "The other two are a majority." if cluster.has_majority() else "No majority is left, so no task can start."
+    print(f"Killed {name}{'' if center else ', the leader'}. {rest}" if pid else f"{name} is already down.")
+
+
+def recover_center(cluster: Cluster, center: str | None) -> None:
+    with cluster.locked():
+        missing = [name for name in ([center] if center else CENTERS) if not cluster.pid(name)]
+        for name in missing:
+            cluster.launch(name)
+    print(f"Started {', '.join(missing)}." if missing else f"{center or 'Every center'} is already running.")
+
+
 def demo_scenario(cluster: Cluster) -> None:
     states = {row["name"]: row["state"] for row in cluster.ask("agent", "ls")}
     for worker in WORKERS:
@@ -86,16 +107,17 @@ def demo_scenario(cluster: Cluster) -> None:
 
 
 def status(cluster: Cluster) -> None:
-    answers = cluster.pid("center") and any(map(cluster.pid, MANAGERS))
-    agents = {row["name"]: row for row in cluster.ask("agent", "ls")} if answers else {}
+    details = dict(cluster.state["address"])
+    if cluster.has_majority() and any(map(cluster.pid, MANAGERS)):
+        details |= {row["name"]: f"{row['state'].upper()}, {row['running']} of {row['slots']} slots" for row in cluster.ask("agent", "ls")}
+        details |= {row["name"]: f"{row['address']}, {row['role']}, {row['state']}" for row in cluster.ask("center", "ls")}
     for name in PROCESSES:
-        agent, pid = agents.get(name), cluster.pid(name)
-        detail = f"{agent['state'].upper()}, {agent['running']} of {agent['slots']} slots" if agent else cluster.state["address"].get(name)
-        print(f"{'manager ' + name if name in MANAGERS else name:10} {f'pid {pid}' if pid else 'down':12} {detail or ''}")
+        pid, kind = cluster.pid(name), "center " if name in CENTERS else "manager " if name in MANAGERS else ""
+        print(f"{kind + name:10} {f'pid {pid}' if pid else 'down':12} {details.get(name, '')}")
     require_service(cluster)
     for queue in cluster.ask("queue", "ls"):
         print(f"queue {queue['name']}:", ", ".join(f"{queue[state]} {state}" for state in ("ready", "claimed", "delayed", "done", "dead")))
-    print(f"page {cluster.page()}/\nmetrics http://{cluster.state['http']['center']}/metrics")
+    print(f"page {cluster.page()}/\nmetrics", *(f"http://{cluster.state['http'][name]}/metrics" for name in CENTERS if cluster.pid(name)))
 
 
 def env(cluster: Cluster) -> None:
@@ -103,16 +125,19 @@ def env(cluster: Cluster) -> None:
 
 
 def require_service(cluster: Cluster) -> None:
-    if not cluster.pid("center"):
-        raise DemoError("the center is down; `scripts/demo.sh start` brings it back")
+    if not cluster.has_majority():
+        raise DemoError("no center leads, since most are down; `scripts/demo.sh recover-center` brings them back")
     if not any(map(cluster.pid, MANAGERS)):
         raise DemoError("all managers are down; `scripts/demo.sh start` brings them back")
 
 
-def worker_name(text: str) -> str:
-    name = "worker-" + text.strip().lower().removeprefix("worker").lstrip("-")
-    if name not in WORKERS:
-        raise argparse.ArgumentTypeError(f"'{text}' is not a worker; use 1, 2 or 3")
+def one_of(names: tuple[str, ...], kind: str) -> Callable[[str], str]:
+    """Takes a name, its number, or the kind with the number: c2, 2, center-2."""
+    def name(text: str) -> str:
+        for one in names:
+            if text.strip() == one or text.strip().removeprefix(kind).lstrip("-") == one[-1]:
+                return one
+        raise argparse.ArgumentTypeError(f"'{text}' is not a {kind}; use 1, 2 or 3")
     return name
 
 
@@ -127,11 +152,14 @@ def up_to(highest: int) -> Callable[[str], int]:
 def main() -> None:
     parser = argparse.ArgumentParser("scripts/demo.sh")
     verbs = parser.add_subparsers(required=True, metavar="COMMAND")
-    for command in (start, create_task, fail_worker, recover_worker, overload_worker, demo_scenario, status, env, stop):
+    for command in (start, create_task, fail_worker, recover_worker, overload_worker, fail_center, recover_center, demo_scenario,
+                    status, env, stop):
         verb = verbs.add_parser(command.__name__.replace("_", "-"))
         verb.set_defaults(run=command)
         if command in (fail_worker, recover_worker, overload_worker):
-            verb.add_argument("worker", type=worker_name, metavar="N")
+            verb.add_argument("worker", type=one_of(WORKERS, "worker"), metavar="N")
+        if command in (fail_center, recover_center):
+            verb.add_argument("center", nargs="?", type=one_of(CENTERS, "center"), metavar="N")
         if command is create_task:
             verb.add_argument("kind", nargs="?", default="addition", choices=kinds())
             verb.add_argument("--count", type=up_to(10000), default=1)

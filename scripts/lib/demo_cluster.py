@@ -9,13 +9,14 @@ import socket
 import subprocess
 import time
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager, suppress
+from contextlib import ExitStack, contextmanager, suppress
 from pathlib import Path
 from typing import Any
 
+CENTERS = ("c1", "c2", "c3")
 MANAGERS = ("A", "B", "C")
 WORKERS = ("worker-1", "worker-2", "worker-3")
-PROCESSES = ("center", *MANAGERS, *WORKERS)
+PROCESSES = (*CENTERS, *MANAGERS, *WORKERS)
 SLOTS = 5  # two workers have room for the ten tasks of an exercise, so those of the third can move
 # For tasks that bring no program: three steps to watch, and the payload as the result.
 PRETEND_WORK = 'for n in 1 2 3; do echo "$((n * 25)) step $n of 3" > "$BATON_PROGRESS_FILE"; sleep 1; done; cat'
@@ -57,14 +58,23 @@ def birth_of(pid: int) -> str | None:
     return Path("/proc/sys/kernel/random/boot_id").read_text().strip() + "/" + fields[19]
 
 
-def free_address(port: int) -> str:
-    """The first free port from `port` on. Port 0 lets the system choose."""
+def listen_from(port: int) -> socket.socket:
+    """Takes the first free port from `port` on. Port 0 lets the system choose."""
     for candidate in range(port, min(port + 100, 65536)):
-        with socket.socket() as probe, suppress(OSError):
-            probe.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
-            probe.bind(("127.0.0.1", candidate))
-            return f"127.0.0.1:{candidate}"
-    return "127.0.0.1:0"
+        with suppress(OSError):
+            return socket.create_server(("127.0.0.1", candidate))
+    return socket.create_server(("127.0.0.1", 0))
+
+
+def free_addresses(port: int, count: int) -> list[str]:
+    with ExitStack() as probes:
+        ports = [probes.enter_context(listen_from(port)).getsockname()[1] for _ in range(count)]
+    return [f"127.0.0.1:{one}" for one in ports]
+
+
+def free_address(port: int) -> str:
+    """Port 0 is left to the daemon, so that nobody can take its port in between."""
+    return free_addresses(port, 1)[0] if port else "127.0.0.1:0"
 
 
 class Cluster:
@@ -100,6 +110,9 @@ class Cluster:
     def running(self) -> list[str]:
         return [name for name in PROCESSES if self.pid(name)]
 
+    def has_majority(self) -> bool:
+        return sum(1 for name in CENTERS if self.pid(name)) > len(CENTERS) // 2
+
     def managers(self, first: int = 0) -> str:
         return ",".join(filter(None, map(self.state["address"].get, MANAGERS[first:] + MANAGERS[:first])))
 
@@ -124,13 +137,16 @@ class Cluster:
                                 first=WORKERS.index(name))
         page_port = number_from("BATON_DEMO_PORT", 8080, 65535)
         center_port, metrics_port, manager_port = (10000, 10100, 7101) if page_port == 8080 else (0, 0, 0)
+        addresses = self.state["address"]
+        if CENTERS[0] not in addresses:  # the first center must know where the others will be
+            addresses.update(zip(CENTERS, free_addresses(center_port, len(CENTERS))))
         # A restarted daemon keeps its address, because the others know it.
-        listen = self.state["address"].get(name) or free_address(center_port if name == "center" else manager_port)
-        http = self.state["http"].get(name) or free_address(metrics_port if name == "center" else page_port)
-        flags = ["--data", data, "--listen", listen, "--http", http, "--disk-free-min", "64MiB"]
-        if name == "center":
-            return [f"{self.state['bin']}/baton-center", *flags]
-        return [f"{self.state['bin']}/baton-manager", *flags, "--name", name, "--center", self.state["address"]["center"]]
+        listen = addresses.get(name) or free_address(manager_port)
+        http = self.state["http"].get(name) or free_address(metrics_port if name in CENTERS else page_port)
+        flags = ["--name", name, "--data", data, "--listen", listen, "--http", http, "--disk-free-min", "64MiB"]
+        if name in CENTERS:
+            return [f"{self.state['bin']}/baton-center", *flags, "--peers", ",".join(f"{one}={addresses[one]}" for one in CENTERS)]
+        return [f"{self.state['bin']}/baton-manager", *flags, "--center", ",".join(addresses[one] for one in CENTERS)]
 
     def launch(self, name: str) -> None:
         """Starts the process and waits until it is ready. Call it under the lock."""
@@ -166,7 +182,7 @@ class Cluster:
 
     def remove(self) -> None:
         with uninterrupted():
-            for name in reversed(PROCESSES):
+            for name in reversed(self.state["processes"]):  # also those that an earlier version started
                 self.end(name)
             shutil.rmtree(self.folder, ignore_errors=True)
 

@@ -69,7 +69,7 @@ class Scenario:
             self.tell_until(lambda: all(self.holders.get(task) != worker for task in lost))
         finally:  # also after Ctrl-C
             with self.cluster.locked():
-                if self.cluster.pid("center") and not self.cluster.pid(worker):
+                if self.cluster.has_majority() and not self.cluster.pid(worker):
                     self.cluster.launch(worker)
                     self.say(f"{worker} is started again.")
 
