@@ -74,10 +74,10 @@ def two_starts_at_a_taken_port_make_one_cluster_that_runs_every_kind() -> None:
 def ctrl_c_leaves_no_half_cluster_and_no_dead_worker() -> None:
     with own_demo(seconds=10) as folder:
         with subprocess.Popen([DEMO, "start"], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as start:
-            await_condition(lambda: list(folder.glob("*/center.log")), 60, "the start has begun")
+            await_condition(lambda: list(folder.glob("*/c1.log")), 60, "the start has begun")
             start.send_signal(signal.SIGINT)
         if "already running" not in (printed := demo("start")):  # a fast start may have beaten the signal
-            assert start.returncode == 130 and "Started center, A, B, C, worker-1" in printed, printed
+            assert start.returncode == 130 and "Started c1, c2, c3, A, B, C, worker-1" in printed, printed
         with step(ends=1), subprocess.Popen([DEMO, "demo-scenario"], stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
                                             text=True) as scenario:
             assert any("kill -9" in line for line in scenario.stdout)
