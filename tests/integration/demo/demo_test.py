@@ -9,7 +9,7 @@ import subprocess
 import urllib.request
 from typing import Any
 
-from own_demo import ALL, DEMO, demo, own_demo, processes_in, step
+from own_demo import ALL, DEMO, Cluster, demo, own_demo, processes_in, step
 from trio import BIN, await_condition, run_cases
 
 
@@ -40,6 +40,28 @@ def fifteen_tasks_outlive_all_three_workers() -> None:
         assert causes.count("ack") == 15 and "expired" in causes, causes
         demo("stop", ends=ALL)
         await_condition(lambda: not processes_in(folder), 20, "nothing is left running")
+
+
+def centers_are_failed_and_recovered_by_name_and_outlive_a_restart_on_other_ports() -> None:
+    with own_demo(seconds=0):
+        demo("start")
+        assert "already running" in demo("recover-center")
+        assert "are a majority" in demo("fail-center", "Center-1", ends=1)
+        assert "already down" in demo("fail-center", 1)
+        assert "No majority" in demo("fail-center", "c2", ends=1)
+        for verb in ("status", "fail-center"):
+            assert "recover-center" in demo(verb, code=1)
+        task = demo("create-task").strip()
+        assert "Started c1." in demo("recover-center", 1)
+        assert results_of([task]) == ["150"]
+        assert re.search(r"^center c2 +down .*, voter, down$", demo("status"), re.M)
+        cluster = Cluster()
+        with step(ends=ALL - 1):
+            for name in cluster.running():
+                cluster.end(name, signal.SIGKILL)
+        demo("start")
+        await_condition(lambda: [row["state"] for row in rows("center", "ls")] == ["up"] * 3, 60, "all centers are up")
+        assert results_of([task]) == ["150"]
 
 
 def ten_tasks_leave_room_for_the_low_priorities_of_an_overloaded_worker() -> None:
@@ -92,6 +114,7 @@ def mistakes_are_named_and_a_reused_pid_is_left_alone() -> None:
     with own_demo(seconds=0) as folder, subprocess.Popen(["cat"], stdin=subprocess.PIPE) as stranger:
         assert "not running" in demo("status", code=1)
         assert "use 1, 2 or 3" in demo("fail-worker", 4, code=2)
+        assert "not a center" in demo("fail-center", "worker-1", code=2)
         assert "'addition'" in demo("create-task", "adition", code=2)
         (folder / "baton-demo-cluster").mkdir()
         (folder / "baton-demo-cluster/state.json").write_text(json.dumps({"processes": {"center": [stranger.pid, "an earlier boot/1"]}}))
@@ -99,5 +122,6 @@ def mistakes_are_named_and_a_reused_pid_is_left_alone() -> None:
 
 
 run_cases([fifteen_tasks_outlive_all_three_workers, ten_tasks_leave_room_for_the_low_priorities_of_an_overloaded_worker,
+           centers_are_failed_and_recovered_by_name_and_outlive_a_restart_on_other_ports,
            two_starts_at_a_taken_port_make_one_cluster_that_runs_every_kind,
            ctrl_c_leaves_no_half_cluster_and_no_dead_worker, mistakes_are_named_and_a_reused_pid_is_left_alone])
