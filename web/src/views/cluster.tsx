@@ -33,7 +33,7 @@ function centerColumns(): Column<CenterMember>[] {
     { head: labels.center, cell: ({ name }) => <Foreign text={name} /> },
     { head: labels.state, look: "w-m", cell: ({ state }) => <NodeLabel state={state} /> },
     { head: cluster.role, look: "w-s", cell: ({ role }) => cluster.roles[role] },
-    { head: labels.address, look: "wide", cell: ({ address }) => <code>{address}</code> },
+    { head: labels.address, look: "w-id wide", cell: ({ address }) => <code>{address}</code> },
     { head: cluster.id, look: "w-xs widest", cell: ({ id }) => <code>{id}</code> },
     { head: cluster.version, look: "w-s wide", cell: ({ version }) => <Foreign text={version} /> },
     { head: cluster.levelMax, look: "w-m right widest", cell: ({ featureLevelMax }) => number(featureLevelMax) },

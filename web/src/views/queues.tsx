@@ -4,7 +4,7 @@ import { queuesOf } from "../agents/standing";
 import { api } from "../api/rest";
 import { type Queue, STRATEGIES } from "../api/types";
 import { term } from "../filter";
-import { byName, useWorkers } from "../live/cluster";
+import { byName, hasElections, useWorkers } from "../live/cluster";
 import { usePoll } from "../live/poll";
 import { Mark, NodeLabel } from "../parts/state";
 import { type Column, FilterForm, Pages, Placeholder, Table } from "../parts/table";
@@ -148,7 +148,7 @@ function Attempts({
       <Facts
         facts={[
           [labels.oldest, ready ? duration(oldestReadyAge) : "–"],
-          [queues.failedAttempts, number(failedAttempts)],
+          [hasElections() ? queues.failedSinceElection : queues.failedAttempts, number(failedAttempts)],
           [queues.timedOutAttempts, number(timedOutAttempts)],
           [queues.lastFailure(duration(lastFailure?.age ?? 0)), lastFailure && (lastFailure.reason || dead.noReason)],
         ]}
