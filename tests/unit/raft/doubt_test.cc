@@ -1,0 +1,140 @@
+// A member that may have lost entries which it had acknowledged.
+#include <catch2/catch.hpp>
+
+#include "tests/unit/raft/raft_world.h"
+
+using namespace baton;
+using namespace baton::testing;
+
+namespace {
+
+// Leaves an entry that only `a` has. It is stopped; `b`, which had the entry too, and `c` run.
+void lose_one_of_two_copies(RaftWorld& w) {
+  w.kill(w.c);
+  w.commit(kPrecious);
+  w.damage(w.b);
+  w.kill(w.a);
+  w.start(w.b);
+  w.start(w.c);
+  REQUIRE(w.b.doubtful());
+}
+
+}  // namespace
+
+TEST_CASE("nobody leads while a doubtful member's lost entry is only on a stopped one") {
+  RaftWorld w;
+  lose_one_of_two_copies(w);
+
+  CHECK(w.nobody_leads_for(3s));
+  w.cut_power(w.b);
+  w.start(w.b);
+  CHECK(w.nobody_leads_for(3s));
+
+  w.start(w.a);
+  CHECK(&w.await_leader() == &w.a);
+  CHECK(w.soon([&] { return w.b.has(kPrecious) && !w.b.doubtful(); }));
+}
+
+TEST_CASE("a doubtful member that has heard every voter elects no log worse than the best") {
+  RaftWorld w;
+  lose_one_of_two_copies(w);
+  w.start(w.a);
+  w.run_for(200ms);
+  REQUIRE(w.leader() == nullptr);
+
+  w.kill(w.a);
+
+  CHECK(w.nobody_leads_for(3s));
+}
+
+TEST_CASE("trust_tail lets a doubtful member vote, and the entry is lost") {
+  RaftWorld w;
+  lose_one_of_two_copies(w);
+  w.b.history = w.c.history = std::make_shared<RaftHistory>();
+
+  w.start(w.b, {.trust_tail = true});
+  w.commit("other");
+
+  CHECK_FALSE(w.b.doubtful());
+  CHECK_FALSE(w.leader()->has(kPrecious));
+}
+
+TEST_CASE("the doubt ends when the member has stored what the leader had, and stays ended") {
+  RaftWorld w;
+  w.commit(kPrecious);
+  REQUIRE(w.soon([&] { return w.b.has(kPrecious); }));
+  w.damage(w.b);
+  w.start(w.b);
+  w.b.process->commits.hold();
+
+  w.run_for(1s);
+  CHECK(w.b.group().state() == MemberState::kDoubtful);
+  CHECK(w.a.group().progress_of(w.b.id).state == MemberState::kDoubtful);
+
+  w.b.process->commits.let_go();
+  REQUIRE(w.soon([&] { return w.a.group().progress_of(w.b.id).state == MemberState::kUp; }));
+  w.kill(w.a);
+  w.start(w.b);
+  CHECK_FALSE(w.b.doubtful());
+  w.commit("with the vote of b");
+}
+
+TEST_CASE("members that are all doubtful elect a leader once each has heard the others") {
+  RaftWorld w;
+  w.commit("entry");
+  for (RaftMachine* machine : {&w.a, &w.b, &w.c}) {
+    w.cut_power(*machine);
+    machine->dropped_a_write = true;
+  }
+  w.start(w.a);
+  w.start(w.b);
+  CHECK(w.nobody_leads_for(2s));
+
+  w.start(w.c);
+
+  w.commit("later");
+  CHECK(w.soon([&] { return !w.a.doubtful() && !w.b.doubtful() && !w.c.doubtful(); }));
+}
+
+TEST_CASE("an old copy of a member is doubtful once another remembers more of it") {
+  RaftWorld w;
+  const sim::SimDisk copy = w.b.disk->disk().copy();
+  w.kill(w.c);
+  w.commit(kPrecious);
+  w.run_for(100ms);
+  w.kill(w.b);
+  w.b.disk->set_disk(copy);
+  w.run_for(1s);
+
+  w.start(w.b);
+
+  CHECK(w.soon([&] { return w.b.doubtful(); }));
+  w.start(w.c);
+  CHECK(w.soon([&] { return w.b.has(kPrecious) && !w.b.doubtful(); }));
+}
+
+TEST_CASE("a power cut that drops no write raises no doubt") {
+  RaftWorld w;
+  w.commit("entry");
+  w.run_for(100ms);
+
+  for (RaftMachine* machine : {&w.a, &w.b, &w.c}) w.cut_power(*machine);
+  w.start(w.b);
+  w.start(w.c);
+
+  w.commit("without a");
+}
+
+TEST_CASE("a sole voter with a damaged tail leads, and a standby that used the entry stops") {
+  RaftWorld w({.voters = 1, .standbys = 1});
+  w.commit(kPrecious);
+  REQUIRE(w.soon([&] { return w.b.has(kPrecious); }));
+  w.damage(w.a);
+  w.a.history = std::make_shared<RaftHistory>();
+
+  w.start(w.a);
+  w.commit("other");
+
+  REQUIRE(w.soon([&] { return !w.b.process->failure.ok(); }));
+  CHECK(w.b.process->failure.message().starts_with(kHistoryDiffers));
+}

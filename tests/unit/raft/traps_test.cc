@@ -1,0 +1,277 @@
+// What C-Raft would get wrong without the driver.
+#include <catch2/catch.hpp>
+
+#include "tests/unit/raft/raft_world.h"
+
+using namespace baton;
+using namespace baton::testing;
+
+TEST_CASE("a sole voter leads in a new term, so a standby drops an entry that the voter lost") {
+  RaftWorld w({.voters = 1, .standbys = 1});
+  const Term before = w.a.group().term();
+  w.a.process->commits.hold();
+  const Lsn index = w.append("lost");
+  REQUIRE(w.soon([&] { return w.b.group().store().stored() == index; }));
+
+  w.cut_power(w.a);
+  w.start(w.a);
+
+  CHECK(w.append("kept") == index);
+  CHECK(w.a.group().term() > before);
+  CHECK(w.soon([&] { return w.b.has("kept"); }));
+  CHECK_FALSE(w.b.has("lost"));
+}
+
+TEST_CASE("a sole voter keeps its term while its standby is away, and a standby never leads") {
+  RaftWorld w({.voters = 1, .standbys = 1});
+  const Term before = w.a.group().term();
+
+  w.isolate(w.a);
+  w.run_for(3s);
+  w.commit("alone");
+  CHECK(w.a.group().term() == before);
+
+  w.kill(w.a);
+  CHECK(w.nobody_leads_for(3s));
+  CHECK(w.b.group().term() == before);
+}
+
+TEST_CASE("a standby that has not heard of its promotion still elects the other voter") {
+  RaftWorld w({.voters = 1, .standbys = 1});
+  w.isolate(w.b);
+  w.begin_change(RaftWorld::promotion_of(w.b.id));
+  REQUIRE(w.soon([&] { return !w.a.leads(); }));
+  w.cut_power(w.a);
+  w.start(w.b);
+  REQUIRE_FALSE(w.b.group().roster().votes(w.b.id));
+
+  w.network.heal();
+  w.start(w.a);
+  w.commit("elected");
+
+  CHECK(w.soon([&] { return w.b.group().committed_roster().votes(w.b.id); }));
+}
+
+TEST_CASE("a follower that lost committed entries gets them again in the same term") {
+  RaftWorld w;
+  const Term before = w.a.group().term();
+  w.commit(kPrecious);
+  REQUIRE(w.soon([&] { return w.a.group().progress_of(w.b.id).stored == w.a.last(); }));
+
+  w.damage(w.b);
+  w.start(w.b);
+
+  CHECK(w.soon([&] { return w.b.has(kPrecious); }));
+  CHECK(w.a.group().term() == before);
+}
+
+TEST_CASE("an acknowledgment of an entry that the follower has lost since does not commit it") {
+  RaftWorld w({.voters = 5});
+  const Term before = w.a.group().term();
+  for (RaftMachine* slow : {&w.c, &w.d, &w.e}) slow->process->commits.hold();
+  const Lsn index = w.append(kPrecious);
+  REQUIRE(w.soon([&] { return w.a.group().progress_of(w.b.id).stored == index; }));
+  w.damage(w.b);
+  w.start(w.b);
+  w.b.process->commits.hold();
+  w.run_for(1s);
+
+  w.c.process->commits.let_go();
+  w.run_for(1s);
+
+  CHECK(w.a.group().term() > before);
+  CHECK_FALSE(w.a.has(kPrecious));
+}
+
+TEST_CASE("an old copy of a follower with a long tail of a deposed leader is brought up to date") {
+  RaftWorld w;
+  w.isolate(w.a);
+  for (int i = 0; i < 10; ++i) w.append("never committed");
+  w.run_for(2s);
+  w.kill(w.a);
+  const sim::SimDisk copy = w.a.disk->disk().copy();
+  w.commit("entry");
+  w.network.heal();
+  w.start(w.a);
+  REQUIRE(w.soon([&] { return w.a.has("entry"); }));
+  w.run_for(100ms);
+
+  w.kill(w.a);
+  w.a.disk->set_disk(copy);
+  w.a.told = {};
+  w.start(w.a);
+  REQUIRE(w.a.last() > w.leader()->last());
+
+  CHECK(w.soon([&] { return w.a.has("entry"); }, 1s));
+}
+
+TEST_CASE("a follower whose snapshot is ahead of what the leader sends goes on after it") {
+  RaftWorld w;
+  w.kill(w.c);
+  for (int i = 0; i < 4; ++i) w.commit(std::string(200'000, 'x') + std::to_string(i));
+  w.a.process->compact(/*cut_all=*/false);
+  w.commit("after the snapshot");
+  w.a.process->worker.hold();  // It reads the first of those entries for c.
+  w.start(w.c);
+  w.run_for(1s);
+  REQUIRE(w.c.process->adopt(*w.a.process).ok());
+
+  w.a.process->worker.let_go();
+
+  CHECK(w.soon([&] { return w.c.has("after the snapshot"); }));
+}
+
+TEST_CASE("a follower whose entries the leader has dropped votes, and goes on from a snapshot") {
+  RaftWorld w;
+  w.kill(w.c);
+  w.commit("missed");
+  REQUIRE(w.soon([&] { return w.b.has("missed"); }));
+  w.a.process->compact(/*cut_all=*/true);
+  w.b.process->compact(/*cut_all=*/true);
+  w.start(w.c);
+  REQUIRE(w.soon([&] { return w.c.group().needs_snapshot(); }));
+
+  w.kill(w.a);
+  CHECK(&w.await_leader() == &w.b);
+  REQUIRE(w.soon([&] { return w.c.process->adopt(*w.b.process).ok(); }));
+  w.commit("later");
+
+  CHECK_FALSE(w.c.group().needs_snapshot());
+  CHECK(w.c.process->adopt(*w.b.process).code() == ErrorCode::kConflict);
+}
+
+TEST_CASE("a snapshot leaves the entries that a member lacks") {
+  RaftWorld w;
+  w.kill(w.c);
+  w.commit(std::string(5000, 'x'));  // too large to stay in memory
+  w.commit("missed");
+
+  w.a.process->compact(/*cut_all=*/false);
+  w.start(w.c);
+
+  CHECK(w.soon([&] { return w.c.has("missed"); }));
+}
+
+TEST_CASE("a hand-over under load waits until the heir has every entry, and takes one election") {
+  RaftWorld w;
+  const Term before = w.a.group().term();
+  w.c.process->commits.hold();
+  for (int i = 0; i < 100; ++i) w.append("entry " + std::to_string(i));
+
+  w.a.group().hand_over(w.c.id);
+  w.run_for(200ms);
+  CHECK(w.a.leads());
+  CHECK_FALSE(w.a.group().takes_entries());
+  w.c.process->commits.let_go();
+
+  CHECK(w.soon([&] { return w.c.leads() && w.c.has("entry 99"); }, 20ms));
+  CHECK(w.c.group().term() == before.next());
+}
+
+TEST_CASE("a leader takes entries again if its heir does not answer") {
+  RaftWorld w;
+  w.cut_power(w.c);
+
+  w.a.group().hand_over(w.c.id);
+
+  CHECK(w.soon([&] { return w.a.group().takes_entries(); }, 1s));
+}
+
+TEST_CASE("a follower that stores nothing is sent a bounded number of bytes") {
+  RaftWorld w;
+  std::size_t sent = 0;
+  w.spy = [&](const RaftMachine& to, const v1::RaftFrame&, std::size_t bytes) {
+    if (&to == &w.c) sent += bytes;
+  };
+  w.c.process->commits.hold();
+
+  for (int i = 0; i < 30; ++i) w.append(std::string(100'000, 'x'));
+  w.commit("last");
+  w.run_for(1500ms);
+
+  CHECK(sent < 2'500'000);
+  CHECK(w.a.group().progress_of(w.c.id).state == MemberState::kBehind);
+  w.c.process->commits.let_go();
+  CHECK(w.soon([&] { return w.c.has("last"); }));
+}
+
+TEST_CASE("a killed leader is replaced at once, and a silent one within two election timeouts") {
+  const std::uint64_t seed = GENERATE(1U, 2U, 3U);
+  const bool killed = GENERATE(true, false);
+  RaftWorld w({.seed = seed});
+
+  killed ? w.kill(w.a) : w.cut_power(w.a);
+
+  CHECK_FALSE(w.nobody_leads_for(killed ? 100ms : 2 * kElectionTimeoutDefault + 100ms));
+}
+
+TEST_CASE("a member that was cut off or paused does not depose the leader") {
+  RaftWorld w;
+  const Term before = w.a.group().term();
+
+  w.network.partition("a", "c");
+  w.run_for(3s);
+  w.network.heal();
+  w.b.process->loop.pause_until(w.scheduler.now() + 200ms);
+  w.run_for(2s);
+
+  CHECK(w.a.leads());
+  CHECK(w.c.group().term() == before);
+}
+
+TEST_CASE("a new leader changes the roster only after an entry of its term, and once at a time") {
+  RaftWorld w;
+  w.kill(w.a);
+  RaftGroup& group = w.await_leader().group();
+  w.run_for(1s);
+  CHECK_FALSE(group.may_change_roster());
+
+  w.commit("of this term");
+  CHECK(group.may_change_roster());
+
+  w.begin_change(RaftWorld::removal_of(w.a.id));
+  CHECK_FALSE(group.may_change_roster());
+  CHECK(w.soon([&] { return group.may_change_roster(); }));
+}
+
+TEST_CASE("a follower drops a roster that came amid entries together with those entries") {
+  RaftWorld w({.voters = 5});
+  for (const char* side : {"a", "b"}) {
+    for (const char* other : {"c", "d", "e"}) w.network.partition(side, other);
+  }
+  w.append("before");
+  w.begin_change(RaftWorld::removal_of(w.e.id));
+  w.append("after");
+  REQUIRE(w.soon([&] { return w.b.group().roster().voters().size() == 4; }));
+  w.run_for(2s);
+  w.commit("of the majority");
+
+  w.network.heal();
+
+  REQUIRE(w.soon([&] { return w.a.has("of the majority") && w.b.has("of the majority"); }));
+  CHECK(w.a.group().roster().voters().size() == 5);
+  CHECK(w.b.group().roster().voters().size() == 5);
+}
+
+TEST_CASE("a removed voter that keeps running disturbs nobody") {
+  RaftWorld w;
+  const Term before = w.a.group().term();
+
+  w.change(RaftWorld::removal_of(w.c.id));
+  w.run_for(3s);
+
+  CHECK(w.a.leads());
+  CHECK(w.a.group().term() == before);
+}
+
+TEST_CASE("an empty disk that is given another id does not vote in a member's place") {
+  RaftWorld w;
+  w.kill(w.b);
+  w.commit("on a and c");
+
+  w.kill(w.a);
+  w.seat(w.c, MemberId(1000));
+  w.start(w.b);
+
+  CHECK(w.nobody_leads_for(3s));
+}
