@@ -1,4 +1,6 @@
 // What C-Raft would get wrong without the driver.
+#include <set>
+
 #include <catch2/catch.hpp>
 
 #include "tests/unit/raft/raft_world.h"
@@ -115,10 +117,15 @@ TEST_CASE("a follower whose snapshot is ahead of what the leader sends goes on a
   w.start(w.c);
   w.run_for(1s);
   REQUIRE(w.c.process->adopt(*w.a.process).ok());
+  std::set<std::uint64_t> rounds;  // Each rejection begins one.
+  w.spy = [&](const RaftMachine& to, const v1::RaftFrame& frame, std::size_t) {
+    if (&to == &w.c) rounds.insert(frame.message(0).append().round());
+  };
 
   w.a.process->worker.let_go();
 
   CHECK(w.soon([&] { return w.c.has("after the snapshot"); }));
+  CHECK(rounds.size() == 1);
 }
 
 TEST_CASE("a follower whose entries the leader has dropped votes, and goes on from a snapshot") {
@@ -157,9 +164,14 @@ TEST_CASE("a hand-over under load waits until the heir has every entry, and take
   const Term before = w.a.group().term();
   w.c.process->commits.hold();
   for (int i = 0; i < 100; ++i) w.append("entry " + std::to_string(i));
+  bool urged = false;
+  w.spy = [&](const RaftMachine&, const v1::RaftFrame& frame, std::size_t) {
+    for (const v1::RaftMessage& message : frame.message()) urged |= message.has_take_over();
+  };
 
   w.a.group().hand_over(w.c.id);
   w.run_for(200ms);
+  CHECK_FALSE(urged);
   CHECK(w.a.leads());
   CHECK_FALSE(w.a.group().takes_entries());
   w.c.process->commits.let_go();
