@@ -10,3 +10,6 @@ baton_add_test(NAME center_service_test KIND unit
     agent_queries_test.cc change_order_test.cc channel_service_test.cc feature_level_test.cc tick_proposer_test.cc
     figures_test.cc ready_times_test.cc restore_sim_test.cc
   LIBRARIES baton::center_service baton::client baton::manager_service baton::sim_env baton::sim_world)
+baton_add_test(NAME center_replicas_test KIND unit
+  SOURCES history_check_test.cc peers_test.cc roster_plan_test.cc
+  LIBRARIES baton::center_service)
