@@ -1,8 +1,10 @@
 #!/usr/bin/env bash
 # Checks that no task is lost or completed twice while real daemons are killed and paused.
 #
-#   scripts/exactly_once.sh [--seconds N] [--seed N] [--producers N] [--consumers N] [--agents] [--rate N] [--period S] [--keep]
+#   scripts/exactly_once.sh [--seconds N] [--seed N] [--centers 1|3|5] [--producers N] [--consumers N] [--agents] [--rate N]
+#                           [--period S] [--keep]
 #
+# With 3 or 5 centers, each fault strikes a minority of them, and in the end each must pass `fsck` and `audit verify`.
 # Installs what is missing, builds release, ends with a table and one JSON line. Exit 1 if anything confirmed
 # was lost or anything was completed twice. BATON_BIN names a folder of binaries to use instead of building.
 set -euo pipefail

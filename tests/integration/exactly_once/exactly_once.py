@@ -4,6 +4,7 @@
 A center and three managers as real processes. Producers push to any manager, consumers pull round-robin
 and at random, and every few seconds a daemon gets kill -9 or a pause longer than the lease; consumers
 die holding tasks, too. In the end everything that was confirmed must have been completed exactly once.
+With several centers, each fault strikes a minority of them, often with the leader and a manager at once.
 
 Everything that producers and consumers were told goes into a history (history.py), which the checkers of the
 simulation judge in the end (baton_judge); judgement.py adds what only a real ledger has, results and counts. What
@@ -21,8 +22,10 @@ import threading
 import time
 from pathlib import Path
 
-sys.path[:0] = [str(Path(__file__).resolve().parents[1]), str(Path(__file__).resolve().parent)]
+HERE = Path(__file__).resolve().parent
+sys.path[:0] = [str(HERE.parent), str(HERE), str(HERE.parent / "centers")]
 from agents import Agents  # noqa: E402  (the path must be set first)
+from centers import Centers  # noqa: E402
 from consumers import LEASE_SECONDS, QUEUE, Consumers  # noqa: E402
 from history import History  # noqa: E402
 from judgement import judge  # noqa: E402
@@ -127,6 +130,7 @@ class Chaos(threading.Thread):
         self.stop = threading.Event()
         self.kills = 0
         self.pauses = 0
+        self.leaders = 0  # struck, among several centers
         self.failure = None
 
     def run(self):
@@ -142,17 +146,32 @@ class Chaos(threading.Thread):
             self.consumers.kill_one()
         elif fate < 0.45:
             self.consumers.pause_one(self.stop)
-        daemon = self.rng.choice(self.trio.daemons())
-        if self.rng.random() < 0.35:
-            daemon.pause()
-            self.pauses += 1
-            self.stop.wait(LEASE_SECONDS * self.rng.uniform(1.2, 1.8))
+        paused, killed = [], []
+        for daemon in self._victims():
+            if self.rng.random() < 0.35:
+                daemon.pause()
+                paused.append(daemon)
+            else:
+                daemon.kill()
+                killed.append(daemon)
+        self.pauses += len(paused)
+        self.kills += len(killed)
+        self.stop.wait(LEASE_SECONDS * self.rng.uniform(1.2, 1.8) if paused else self.rng.uniform(0.0, 1.5))
+        for daemon in paused:
             daemon.resume()
-        else:
-            daemon.kill()
-            self.kills += 1
-            self.stop.wait(self.rng.uniform(0.0, 1.5))
+        for daemon in killed:
             daemon.start()
+
+    def _victims(self):
+        if not isinstance(self.trio, Centers):
+            return [self.rng.choice(self.trio.daemons())]
+        leader = self.trio.leader()
+        count = self.rng.randint(1, len(self.trio.centers) // 2)
+        centers = self.rng.sample([center for center in self.trio.centers if center is not leader], count)
+        if self.rng.random() < 0.6:
+            centers[0] = leader
+            self.leaders += 1
+        return centers + self.rng.sample(self.trio.managers, self.rng.randint(0, 1))
 
 
 def queue_row(trio):
@@ -201,6 +220,7 @@ def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--seconds", type=float, default=60, help="how long faults go on (60)")
     parser.add_argument("--seed", type=int, default=None, help="of everything random (drawn and printed)")
+    parser.add_argument("--centers", type=int, choices=(1, 3, 5), default=1)
     parser.add_argument("--producers", type=int, default=3)
     parser.add_argument("--consumers", type=int, default=4)
     parser.add_argument("--agents", action="store_true", help="the consumers are agents, which are also drained")
@@ -217,7 +237,8 @@ def main():
     print(f"seed {seed}", flush=True)
 
     began = time.monotonic()
-    with Trio(keep=options.keep) as trio:
+    several = options.centers > 1
+    with Centers(options.centers, managers=3, keep=options.keep) if several else Trio(keep=options.keep) as trio:
         history = History(Path(trio.folder) / "history.jsonl")
         producers = Producers(trio, history, options.producers, rate, seed)
         consumers = (Agents if options.agents else Consumers)(trio, history, options.consumers, seed)
@@ -243,6 +264,9 @@ def main():
             raise chaos.failure
         verdict = judge_run(trio, history)
         fail_with(producers.problems + consumers.problems)
+        if several and drained and verdict.good():
+            trio.await_up(*trio.centers)
+            trio.stop_and_verify()
 
     result = {
         "produced": len(history.confirmed), "completed": verdict.completed, "lost": verdict.count("C1", "C8"),
@@ -253,6 +277,7 @@ def main():
         "unknown_produces": len(history.unknown), "failed_produces": producers.failed,
         "wrong_payloads": verdict.count("C7", "R"), "broken_promises": len(verdict.broken),
         "completed_unconfirmed": len(set(history.accepted) - set(history.confirmed)), "drained": drained,
+        **({"centers": options.centers, "leaders_struck": chaos.leaders} if several else {}),
     }
     width = max(map(len, result))
     for key, value in result.items():
