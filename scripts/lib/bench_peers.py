@@ -74,8 +74,10 @@ class Comparison:
             self.stop(*self.running)
 
     def runs_of(self, workload: str, system: str) -> int:
-        if self.flags.systems is None and system.endswith(("-2", "-3")) and workload.startswith(("size", "backlog")):
+        if self.flags.systems is None and system.endswith(("-2", "-3", "-3x3")) and workload.startswith(("size", "backlog")):
             return 0
+        if self.flags.systems is None and system.endswith("-3x3") and system != "baton-3x3":
+            return 0  # The other build may know only one center.
         return self.flags.runs or (5 if is_headline(workload, system) else 3)
 
     def stop(self, *systems: str) -> None:

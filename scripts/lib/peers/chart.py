@@ -5,7 +5,7 @@ from html import escape
 from peers.results import Results, number_text
 from peers.workloads import CHARTED, METRICS, WORKLOADS
 
-MARGIN, PANEL_WIDTH, LABEL_WIDTH, BAR_WIDTH, HEAD, ROW = 20, 440, 170, 190, 48, 21
+MARGIN, PANEL_WIDTH, LABEL_WIDTH, BAR_WIDTH, HEAD, ROW = 20, 460, 190, 190, 48, 21
 STYLE = """<style>
 text{font:12px system-ui,sans-serif;fill:#1f2328}.head{font-size:14px;font-weight:600}.note{fill:#59636e}
 .paper{fill:#fff}.baton{fill:#2f81f7}.peer{fill:#afb8c1}path{stroke:#1f2328}

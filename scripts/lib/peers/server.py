@@ -9,7 +9,7 @@ import tempfile
 import time
 from contextlib import ExitStack, suppress
 from pathlib import Path
-from typing import Any
+from typing import Any, Self
 
 from demo_cluster import birth_of, uninterrupted, wait_until
 
@@ -58,7 +58,7 @@ class Server:
     crash_signal = signal.SIGKILL
     scratch: tuple[str, ...] = ()  # beginnings of the names of files that are no cost of a waiting task
 
-    def __enter__(self) -> "Server":
+    def __enter__(self) -> Self:
         self.processes: list[subprocess.Popen[bytes]] = []
         self.ports = free_ports(3)
         self.address = f"{HOST}:{self.ports[0]}"

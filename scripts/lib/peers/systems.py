@@ -5,6 +5,7 @@ import pwd
 import re
 import signal
 import subprocess
+from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
@@ -14,53 +15,98 @@ from peers.server import HOST, BenchError, Server
 
 
 class Baton(Server):
+    """The managers m0, m1, … and up to three centers. The first has the name that a center has by default."""
+
     adapter = "baton"
     confirmed = "synced; so are each delivery and each ack"
     usage = "the wire protocol, with deduplication; each ack asks for the next task"
+    CENTERS = ("center", "center2", "center3")
 
-    def __init__(self, programs: Path, managers: int = 1, name: str = "Baton", flags: tuple[str, ...] = ()) -> None:
+    def __init__(self, programs: Path, managers: int = 1, name: str = "Baton", flags: tuple[str, ...] = (), centers: int = 1) -> None:
         self.programs = programs
         self.managers = managers
+        self.centers = self.CENTERS[:centers]
         self.flags = flags
         self.title = name if managers == 1 else f"{name}, {managers} managers"
+        if centers > 1:
+            self.title += f", {centers} centers"
+            self.confirmed = "synced; each delivery and each ack is synced on a majority of the centers"
 
     def version(self) -> str:
         return subprocess.check_output([self.programs / "baton-manager", "--version"], text=True).partition(" ")[2].strip()
 
-    def backlog_figures(self) -> dict[str, float]:
-        command = [f"{self.programs}/baton", "center", "status", "-o", "jsonl", "--manager", self.address]
-        done = subprocess.run(command, capture_output=True, text=True, check=False)
+    def baton(self, *words: str) -> str:
+        done = subprocess.run([self.programs / "baton", *words, "--manager", self.address], capture_output=True, text=True, check=False)
         if done.returncode:
-            raise BenchError(done.stderr)
-        return {"ledger_mb": int(json.loads(done.stdout)["memory_bytes"]) / 1e6}
+            raise BenchError(f"baton {' '.join(words)}: {done.stderr}\n{self.output()[-1000:]}")
+        return done.stdout
+
+    def status(self) -> dict[str, Any]:
+        return json.loads(self.baton("center", "status", "-o", "jsonl"))
+
+    def await_up(self, *centers: str, voting: bool = True, index: int = 0, seconds: float = 60) -> str:
+        """Waits until these centers are `up` and have reached `index`. Returns the leader's name."""
+        rows: list[dict[str, Any]] = []
+
+        def all_up() -> bool:
+            self.check()
+            with suppress(BenchError):  # there is no leader yet
+                rows[:] = map(json.loads, self.baton("center", "ls", "-o", "jsonl").splitlines())
+            return set(centers) <= {row["name"] for row in rows
+                                    if row["state"] == "up" and row["index"] >= index and not (voting and row["role"] == "standby")}
+
+        if not wait_until(all_up, seconds):
+            raise BenchError(f"the centers are not up after {seconds} s: {rows}\n{self.output()[-1000:]}")
+        return next(row["name"] for row in rows if row["role"] == "leader")
+
+    def backlog_figures(self) -> dict[str, float]:
+        return {"ledger_mb": int(self.status()["memory_bytes"]) / 1e6}
 
     def prepare(self) -> None:
-        self.listening: list[str] = []
+        (self.folder / "output").touch()
+        self.daemons: dict[str, subprocess.Popen[bytes]] = {}
+        self.listening = {name: f"{HOST}:{port}" for name, port in zip(self.CENTERS, self.ports)}
 
     def launch(self) -> None:
-        self.start_daemon("baton-center")
-        for number in range(self.managers):
-            self.start_daemon("baton-manager", "--name", f"m{number}", "--center", self.listening[0], *self.flags)
-        self.address = ",".join(self.listening[1:])
+        first = not self.daemons
+        for name in self.centers:
+            self.start_center(name, alone=len(self.centers) == 1)
+        centers = ",".join(self.listening[name] for name in self.centers)
+        managers = [f"m{number}" for number in range(self.managers)]
+        for name in managers:
+            self.start_daemon(name, "baton-manager", "--name", name, "--center", centers, *self.flags)
+        self.address = ",".join(self.listening[name] for name in managers)
+        if first and len(self.centers) > 1:
+            self.await_up(*self.centers)
 
     def check(self) -> None:
         report = REPORT.search(self.output())
         if report or any(process.poll() is not None for process in self.processes):
             raise BenchError(f"a daemon has failed\n{self.output()[report.start() if report else -1000:][:2000]}")
 
-    def start_daemon(self, program: str, *flags: str) -> None:
-        """Waits only at the first start, for the address."""
-        number = len(self.processes)
-        known = number < len(self.listening)
-        process = self.spawn(self.programs / program, "--data", f"data{number}", "--disk-free-min", "64MiB", *flags,
-                             "--listen", self.listening[number] if known else f"{HOST}:0")
+    def start_center(self, name: str, alone: bool = False) -> None:
+        """A center that is alone gets only flags that every release knows."""
+        peers = ",".join(f"{peer}={self.listening[peer]}" for peer in self.CENTERS)
+        self.start_daemon(name, "baton-center", *(() if alone else ("--name", name, "--peers", peers)))
+
+    def start_daemon(self, name: str, program: str, *flags: str) -> None:
+        """Waits only at the first start, until it listens."""
+        first, said = name not in self.daemons, len(self.output())
+        self.daemons[name] = process = self.spawn(self.programs / program, "--data", name, "--disk-free-min", "64MiB", *flags,
+                                                  "--listen", self.listening.get(name, f"{HOST}:0"))
 
         def listens() -> bool:
-            self.listening = re.findall(r" listening address=(\S+)\s", self.output())
-            return number < len(self.listening)
+            if found := re.search(r" listening address=(\S+)\s", self.output()[said:]):
+                self.listening[name] = found[1]
+            return bool(found)
 
-        if not known and not (wait_until(lambda: listens() or process.poll() is not None) and listens()):
+        if first and not (wait_until(lambda: listens() or process.poll() is not None) and listens()):
             raise BenchError(f"{program} did not start:\n{self.output()[-1000:]}")
+
+    def kill(self, name: str) -> None:
+        self.daemons[name].kill()
+        self.daemons[name].wait()
+        self.processes.remove(self.daemons[name])
 
 
 class Redis(Server):
@@ -164,7 +210,7 @@ class Postgres(Server):
 def all_systems(builds: dict[str, Path]) -> dict[str, Server]:
     systems: dict[str, Server] = {}
     for name, programs in builds.items():
-        for managers, suffix in ((1, ""), (2, "-2"), (3, "-3")):
-            systems[name + suffix] = Baton(programs, managers, "Baton" if name == "baton" else f"Baton {name}")
+        for managers, centers, suffix in ((1, 1, ""), (2, 1, "-2"), (3, 1, "-3"), (3, 3, "-3x3")):
+            systems[name + suffix] = Baton(programs, managers, "Baton" if name == "baton" else f"Baton {name}", centers=centers)
     peers = (Redis(), Postgres(), RabbitMq("quorum"), RabbitMq("classic"), Beanstalkd(), Nats())
     return systems | {peer.adapter: peer for peer in peers}

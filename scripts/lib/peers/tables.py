@@ -9,7 +9,8 @@ from peers.workloads import COLUMNS, METRICS, WORKLOADS
 INTRODUCTION = """# Baton and its peers
 
 Written by `scripts/bench_peers.sh`; [peers.json](peers.json) has every run. A figure is the median of its runs, with their range
-in brackets. The systems take turns, on one machine that also runs the load. None of them is replicated.
+in brackets. The systems take turns, on one machine that also runs the load. Only a Baton with 3 centers replicates,
+and only its ledger.
 
 ![The main figures as bars](peers.svg)"""
 
