@@ -5,20 +5,29 @@ import json
 import resource
 import statistics
 import time
+from collections import Counter
 from collections.abc import Iterator
 
+from demo_cluster import wait_until
 from peers.command_line import chosen, count, run, seconds
+from peers.disk_probe import DiskProbe
 from peers.measure import FAULTS, PROGRAMS, Figures, backlog, connected_load, load
 from peers.results import hardware, rounded
 from peers.server import BenchError
 from peers.systems import Baton
+
+SLICE_SECONDS = 5  # of a long cycle; what has piled up is drained after each, so the disk does not fill
+
+
+def cluster(flags: argparse.Namespace, *manager_flags: str) -> Baton:
+    return Baton(PROGRAMS, flags.managers or 1, flags=manager_flags, centers=flags.centers)
 
 
 def drain(flags: argparse.Namespace) -> Iterator[Figures]:
     runs: dict[int, list[Figures]] = {tasks: [] for tasks in sorted(flags.backlogs)}
     for _ in range(flags.runs):
         for tasks, done in runs.items():
-            with Baton(PROGRAMS, flags.managers) as server:
+            with cluster(flags) as server:
                 done.append(backlog(server, tasks, 36000, restart=False))
     smallest = statistics.median(figures["drain_rate"] for figures in runs[min(runs)])
     for done in runs.values():
@@ -40,11 +49,13 @@ def stolen_percent(ticks: list[tuple[int, int]]) -> float:
 
 
 def steady(flags: argparse.Namespace) -> Iterator[Figures]:
-    with Baton(PROGRAMS, flags.managers) as server:
+    with cluster(flags) as server, DiskProbe(server.folder) as probe:
         disk: list[int] = []
         ticks: list[tuple[int, int]] = []
+        times: list[float] = []
 
         def each_second(_: int) -> None:
+            times.append(time.monotonic())
             disk.append(server.disk_bytes())
             ticks.append(processor_ticks())
 
@@ -52,8 +63,10 @@ def steady(flags: argparse.Namespace) -> Iterator[Figures]:
         ticks.append(processor_ticks())
         for stall in figures["stalls"]:
             stall["stolen_percent"] = stolen_percent(ticks[min(int(stall["at_second"]), len(ticks) - 2):][:2])
+            stall |= probe.during(times[0] + stall["at_second"], stall["worst_ms"])
         # Collection shows as a disk that stays far smaller than the payloads.
         yield figures | {"stall_count": len(figures["stalls"]), "snapshots": server.output().count("snapshot saved"),
+                         "stalls_with": Counter(stall["with"] for stall in figures["stalls"]),
                          "payloads_mb": figures["tasks"] * 256 / 1e6, "disk_peak_mb": max(disk) / 1e6,
                          "memory_mb": server.memory_bytes() / 1e6, "stolen_percent": stolen_percent(ticks)}
 
@@ -63,7 +76,7 @@ def crowd(flags: argparse.Namespace) -> Iterator[Figures]:
     if allowed < files:
         raise BenchError(f"{flags.consumers} consumers need about {files} open files, but `ulimit -Hn` allows {allowed}")
     resource.setrlimit(resource.RLIMIT_NOFILE, (allowed, allowed))
-    with Baton(PROGRAMS, flags.managers, flags=("--connections-max", str(flags.consumers + 10))) as server:
+    with cluster(flags, "--connections-max", str(flags.consumers + 10)) as server:
         load(server, "single", tasks=1)
         empty, began, connected = server.memory_bytes(), time.monotonic(), []
         with connected_load(server, "paced", lambda _: connected.append(time.monotonic()), rate=5000, tasks=4 * flags.consumers,
@@ -78,15 +91,48 @@ def crowd(flags: argparse.Namespace) -> Iterator[Figures]:
                          "end_to_end_after_leaving_ms": after.get("end_to_end_max_ms")}
 
 
-PARTS = {"drain": drain, "steady": steady, "crowd": crowd}
+def elections(flags: argparse.Namespace) -> Iterator[Figures]:
+    with Baton(PROGRAMS, flags.managers or 3, centers=3) as server:
+        term, said, ticks = server.status()["term"], len(server.output()), processor_ticks()
+        runs: list[Figures] = []
+        while sum(figures["seconds"] for figures in runs) < flags.seconds:
+            runs.append(load(server, "cycle", window=256, seconds=min(flags.seconds, SLICE_SECONDS)))
+        total = {key: sum(figures[key] for figures in runs) for key in ("tasks", "seconds", *FAULTS)}
+        yield {"elections": server.status()["term"] - term, "leader_missed": server.output()[said:].count(" no leader"), **total,
+               "rate": total["tasks"] / total["seconds"], "confirm_max_ms": max(figures["confirm_max_ms"] for figures in runs),
+               "stolen_percent": stolen_percent([ticks, processor_ticks()])}
+
+
+def grow(flags: argparse.Namespace) -> Iterator[Figures]:
+    with Baton(PROGRAMS, flags.managers or 1) as server:
+        with connected_load(server, "fill", queue="backlog", tasks=max(flags.backlogs)) as fill:
+            # The center learns of the last tasks after their confirms.
+            if not wait_until(lambda: server.status()["tasks_waiting"] == fill["tasks"]):
+                raise BenchError(f"{fill['tasks']} tasks were confirmed, but the center says {server.status()}")
+        figures = {"tasks": fill["tasks"], **server.backlog_figures()}
+        for name, figure in zip(server.CENTERS[1:], ("second_center_seconds", "third_center_seconds")):
+            index, began = server.status()["index"], time.monotonic()
+            server.baton("center", "add", name, server.listening[name])
+            server.start_center(name)
+            server.await_up(name, voting=name == server.CENTERS[-1], index=index, seconds=600)
+            figures[figure] = time.monotonic() - began
+        # Only a center that has got everything can hand it all out.
+        server.await_up(*server.CENTERS)
+        server.baton("center", "transfer", server.CENTERS[-1])
+        with connected_load(server, "drain", queue="backlog", tasks=fill["tasks"]) as drained:
+            yield figures | {"drain_rate": drained["rate"], **{fault: drained[fault] for fault in FAULTS}}
+
+
+PARTS = {"drain": drain, "steady": steady, "crowd": crowd, "elections": elections, "grow": grow}
 
 
 def main() -> int:
     parser = argparse.ArgumentParser("scripts/bench_scale.sh", usage=argparse.SUPPRESS, add_help=False)
     parser.add_argument("parts", nargs="*")
     parser.add_argument("--backlogs", type=lambda text: list(map(count, text.split(","))), default=[10**5, 10**6, 10**7])
-    for name, default in (("managers", 1), ("runs", 3), ("rate", 50_000), ("consumers", 10_000), ("queues", 1_000)):
+    for name, default in (("managers", None), ("runs", 3), ("rate", 50_000), ("consumers", 10_000), ("queues", 1_000)):
         parser.add_argument(f"--{name}", type=count, default=default)
+    parser.add_argument("--centers", type=int, choices=(1, 3), default=1)
     parser.add_argument("--seconds", type=seconds, default=600)
     parser.add_argument("--idle-seconds", type=seconds, default=3)
     parser.add_argument("--check", action="store_true")  # only checks the flags
@@ -94,7 +140,7 @@ def main() -> int:
     parts = chosen("part", ",".join(flags.parts) or None, PARTS)
     if flags.queues > flags.consumers:
         parser.error(f"each of the {flags.queues} --queues needs one of the --consumers")
-    if flags.managers > 4:
+    if flags.managers and flags.managers > 4:
         parser.error("the load has clients for at most 4 --managers")
     if flags.check:
         return 0
