@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Tiny runs of scripts/bench_peers.sh and scripts/bench_scale.sh, with Baton alone."""
+"""Tiny runs of scripts/bench_peers.sh, scripts/bench_scale.sh and scripts/failover.sh, with Baton alone."""
 import json
 import os
 import signal
@@ -15,6 +15,7 @@ sys.path.insert(0, str(SCRIPTS / "lib"))
 
 from demo_cluster import birth_of
 from peers.chart import chart
+from peers.disk_probe import DiskProbe
 from peers.measure import PROGRAMS, slope
 from peers.results import Results
 from peers.server import family_of
@@ -31,7 +32,8 @@ class Scripts(unittest.TestCase):
     def start(self, line: str) -> subprocess.Popen[str]:
         name, *flags = line.split()
         harmless = ["--out=out", "--systems=baton", "--runs=1"] if name == "peers" else []
-        return subprocess.Popen([SCRIPTS / f"bench_{name}.sh", *harmless, *flags], stdout=subprocess.PIPE, stderr=subprocess.PIPE,
+        script = "failover.sh" if name == "failover" else f"bench_{name}.sh"
+        return subprocess.Popen([SCRIPTS / script, *harmless, *flags], stdout=subprocess.PIPE, stderr=subprocess.PIPE,
                                 text=True, cwd=self.folder, env={**os.environ, "TMPDIR": str(self.folder)})
 
     def call(self, line: str, code: int = 0) -> str:
@@ -84,8 +86,15 @@ class Scripts(unittest.TestCase):
 
     def test_every_part_of_the_scale_runs(self) -> None:
         out = self.call("scale --backlogs 300 --runs 1 --seconds 0.2 --rate 100 --consumers 8 --queues 8 --idle-seconds 0.01")
-        _, drain, steady, crowd = map(json.loads, out.splitlines())
+        _, drain, steady, crowd, elections, grow = map(json.loads, out.splitlines())
         self.assertEqual((drain["tasks"], steady["lost"], crowd["consumers_served"]), (300, 0, 8))
+        self.assertEqual((elections["lost"], grow["tasks"]), (0, 300))
+
+    def test_each_kind_of_fail_over_has_a_gap_and_loses_nothing(self) -> None:
+        figures = json.loads(self.call("failover --count 1").splitlines()[-1])
+        self.assertEqual((figures["lost"], figures["duplicated"]), (0, 0))
+        self.assertGreater(figures["pause"]["median_seconds"], 0.2)  # Nobody can notice a pause sooner.
+        self.assertEqual([len(figures[kind]["gaps"]) for kind in ("kill", "pause", "transfer")], [1, 1, 1])
 
     def test_bad_flags_are_refused_with_the_cause(self) -> None:
         for line, cause in (("peers --systems kafka", "no system 'kafka'"), ("peers --workloads=", "choose from cycle-64"),
@@ -100,6 +109,11 @@ class Scripts(unittest.TestCase):
 class Arithmetic(unittest.TestCase):
     def test_a_slope_leaves_out_a_cache_that_fills_first(self) -> None:
         self.assertAlmostEqual(slope([(tasks, 20 * tasks + 256 * min(tasks, 30)) for tasks in range(100)]), 20)
+
+    def test_a_stall_is_put_down_only_to_what_stood_still_in_its_time(self) -> None:
+        probe = DiskProbe(Path())
+        probe.delays = {"disk": [(10.01, 10.09), (30.0, 30.02)], "machine": [(19.99, 20.1)]}
+        self.assertEqual([probe.during(at, 100)["with"] for at in (10, 11, 20, 30)], ["disk", "nothing", "machine", "nothing"])
 
     def test_a_cell_has_the_median_and_the_range(self) -> None:
         results = Results()

@@ -1,0 +1,101 @@
+#!/usr/bin/python3
+"""Takes the lead from a center under load, again and again; run by scripts/failover.sh, which explains the flags."""
+import argparse
+import json
+import signal
+import statistics
+import sys
+import time
+from collections import Counter, defaultdict
+from collections.abc import Callable
+
+from peers.command_line import chosen, count, run
+from peers.measure import FAULTS, PROGRAMS, Figures, load
+from peers.results import hardware, rounded
+from peers.systems import Baton
+
+# For how long each run produces, in seconds. It then goes on until all its tasks are done.
+LENGTHS = {"kill": 0.2, "pause": 0.8, "transfer": 0.2, "return": 0.15}
+RUN_UP_SECONDS = 0.05
+
+
+class Trial:
+    def __init__(self, server: Baton, rate: int) -> None:
+        self.server = server
+        self.rate = rate
+        self.gaps: dict[str, list[float]] = defaultdict(list)
+        self.totals: Counter[str] = Counter()
+        self.lengths = dict(LENGTHS)
+
+    def under_load(self, kind: str, act: Callable[[], object]) -> tuple[float, bool]:
+        """Acts once tasks flow. Returns the gap, and whether the act was over while they still did."""
+        times: list[float] = []
+
+        def watch(confirmed: int) -> None:
+            if len(times) < 2:
+                if confirmed:
+                    act()
+                times.append(time.monotonic())
+
+        figures = load(self.server, "paced", watch=watch, rate=self.rate, tasks=round(self.rate * self.lengths[kind]), window=1024,
+                       producers=3, consumers=3, progress=round(self.rate * RUN_UP_SECONDS))
+        self.totals.update({key: figures[key] for key in ("tasks", *FAULTS)})
+        return figures.get("end_to_end_max_ms", 0) / 1000, times[1] < times[0] + figures["seconds"]
+
+    def strike(self, kind: str) -> None:
+        server = self.server
+        leader = server.await_up(*server.centers)
+        process = server.daemons[leader]
+        act, undo = {"kill": (lambda: server.kill(leader), lambda: server.start_center(leader)),
+                     "pause": (lambda: process.send_signal(signal.SIGSTOP), lambda: process.send_signal(signal.SIGCONT)),
+                     "transfer": (lambda: server.baton("center", "transfer"), None)}[kind]
+        gap, in_time = self.under_load(kind, act)
+        if undo:
+            self.gaps["return"].append(self.under_load("return", undo)[0])
+        print(f"{kind} of {leader}: {gap:.3f} s{'' if in_time else ', not counted: the run ended first'}", file=sys.stderr)
+        if in_time:
+            self.gaps[kind].append(gap)
+        else:
+            self.lengths[kind] *= 2
+
+    def figures(self) -> Figures:
+        """A task that came back after its run had ended still waits, so it counts as doubled."""
+        self.server.await_up(*self.server.centers)
+        status = self.server.status()
+        surplus = status["completions"] + status["tasks_waiting"] + status["tasks_claimed"] - self.totals["tasks"]
+        self.totals["duplicated"] = max(self.totals["duplicated"], surplus)
+        self.totals["lost"] = max(self.totals["lost"], -surplus)
+        return {**self.totals, **{kind: {"median_seconds": statistics.median(gaps), "worst_seconds": max(gaps), "gaps": gaps}
+                                  for kind in LENGTHS if (gaps := self.gaps[kind])}}
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser("scripts/failover.sh", usage=argparse.SUPPRESS, add_help=False)
+    parser.add_argument("kinds", nargs="*")
+    parser.add_argument("--count", type=count, default=30)
+    parser.add_argument("--rate", type=count, default=2000)
+    parser.add_argument("--check", action="store_true")  # only checks the flags
+    flags = parser.parse_intermixed_args()
+    kinds = chosen("fault", ",".join(flags.kinds) or None, ("kill", "pause", "transfer"))
+    if flags.rate < 100:
+        parser.error("--rate must be at least 100, or the tasks are further apart than a short gap")
+    if flags.check:
+        return 0
+    with Baton(PROGRAMS, managers=3, centers=3) as server:
+        trial = Trial(server, flags.rate)
+        trial.under_load("return", lambda: None)  # warms up
+        for kind in kinds:
+            while len(trial.gaps[kind]) < flags.count:
+                trial.strike(kind)
+        figures = trial.figures()
+    print(f"{'gap after':<10}{'times':>6}{'median, s':>11}{'worst, s':>10}")
+    for kind in LENGTHS:
+        if row := figures.get(kind):
+            print(f"{kind:<10}{len(row['gaps']):>6}{row['median_seconds']:>11.3f}{row['worst_seconds']:>10.3f}")
+    print(", ".join(f"{figures[key]:,} {key}" for key in ("tasks", *FAULTS)))
+    print(json.dumps({"version": server.version(), "hardware": hardware(), **rounded(figures)}, ensure_ascii=False))
+    return 1 if any(figures[fault] for fault in FAULTS) else 0
+
+
+if __name__ == "__main__":
+    run(main)
