@@ -54,11 +54,17 @@ void Dispatcher::release_held() {
 }
 
 void Dispatcher::serve_held() {
-  held_.release([this](ConnectionId id, const Frame& frame) {
-    ServerConnection* connection = server_.find(id);
-    if (connection == nullptr) return;
-    if (const Status status = on_client_frame(*connection, frame); !status.ok())
-      connection->send_error(frame.request_id, status);
+  while (!held_.empty()) {
+    ServerConnection* connection = server_.find(held_.first());
+    connection != nullptr ? serve_held(*connection)
+                          : held_.release(held_.first(), [](const Frame&) {});
+  }
+}
+
+void Dispatcher::serve_held(ServerConnection& connection) {
+  held_.release(connection.id(), [&](const Frame& frame) {
+    if (const Status status = on_client_frame(connection, frame); !status.ok())
+      connection.send_error(frame.request_id, status);
   });
 }
 
@@ -131,6 +137,7 @@ void Dispatcher::on_drained(ServerConnection& connection) {
 
 void Dispatcher::on_closed(ServerConnection& connection, const Status&) {
   if (connection.role() != v1::ROLE_CLIENT) return services_.peers.on_closed(connection.id());
+  serve_held(connection);  // A consumer that leaves need not wait for the answer.
   services_.produce.on_closed(connection.id());
   services_.sessions.on_closed(connection.id());
   services_.events.on_closed(connection.id());

@@ -53,6 +53,7 @@ class Dispatcher final : private ServerHandler {
 
   Status on_client_frame(ServerConnection& connection, const Frame& frame);
   void serve_held();
+  void serve_held(ServerConnection& connection);
   Status on_peer_frame(ServerConnection& connection, const Frame& frame);
   Status on_producer_resolved(ConnectionId id, const Frame& frame);
   // Parses the frame as the message that `method` takes, and calls it.

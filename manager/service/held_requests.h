@@ -35,11 +35,14 @@ class HeldRequests {
     held_[id].push_back(
         {frame.type, frame.request_id, std::string(frame.metadata), std::string(frame.payload)});
   }
-  void release(const std::function<void(ConnectionId, const Frame&)>& serve) {
-    bytes_ = 0;
-    for (const auto& [id, frames] : std::exchange(held_, {})) {
-      for (const Held& held : frames)
-        serve(id, {held.type, held.request_id, held.metadata, held.payload});
+  // REQUIRES: !empty().
+  [[nodiscard]] ConnectionId first() const { return held_.begin()->first; }
+  void release(ConnectionId id, const std::function<void(const Frame&)>& serve) {
+    const auto frames = held_.extract(id);
+    if (frames.empty()) return;
+    for (const Held& held : frames.mapped()) {
+      bytes_ -= sizeof(Held) + held.metadata.size() + held.payload.size();
+      serve({held.type, held.request_id, held.metadata, held.payload});
     }
   }
 

@@ -9,7 +9,8 @@ namespace {
 // Well below the grace period that leases get after a center starts, so that waiting consumers can
 // renew their claims in time.
 constexpr Duration kRedialMax = std::chrono::seconds(2);
-// With several centers, any of them may lead a moment after it has refused or was away.
+// With several centers, any of them may lead a moment after it was away or followed. One that
+// has judged the manager and refused it is asked less often, since both log that.
 constexpr Duration kEagerRedialMax = std::chrono::milliseconds(250);
 constexpr Duration kEagerHelloTimeout = std::chrono::seconds(2);
 // Centers that were left out of a restore may name others than the leader does.
@@ -31,14 +32,21 @@ void CenterDialer::set_named(const std::vector<std::string>& addresses) {
   }
 }
 
+void CenterDialer::set_named_by_leader(std::vector<std::string> addresses) {
+  if (addresses.empty() && std::ranges::find(given_, current_->address()) == given_.end())
+    addresses.push_back(current_->address().to_string());
+  set_named(addresses);
+}
+
 void CenterDialer::dial_all() {
   if (stopped_ || is_open()) return;
   std::map<std::string, Address> all;
   for (const Address& address : given_) all.emplace(address.to_string(), address);
   for (const std::string& address : named_) all.emplace(address, parse_address(address).value());
-  const bool eager = all.size() > 1;
   for (const auto& [key, address] : all) {
-    if (!lines_.contains(key) || lines_.at(key).eager != eager) dial(address, eager);
+    const Line& line = lines_[key];
+    const bool eager = all.size() > 1 && !line.refuses;
+    if (!line.channel || line.eager != eager) dial(address, eager);
   }
   std::erase_if(lines_, [&](const auto& line) { return !all.contains(line.first); });
   current_ = lines_.begin()->second.channel.get();
@@ -61,9 +69,9 @@ void CenterDialer::dial(const Address& address, bool eager) {
     context_.post([this] { dial_all(); });
   };
   Line& line = lines_[key];
-  line = {Channel::create(context_.loop, transport_, context_.logger, random_.next(),
-                          std::move(options), std::move(events)),
-          eager};
+  line.channel = Channel::create(context_.loop, transport_, context_.logger, random_.next(),
+                                 std::move(options), std::move(events));
+  line.eager = eager;
   line.channel->start();
 }
 
@@ -89,6 +97,7 @@ void CenterDialer::on_failed(const std::string& key, const Status& reason) {
   Line& line = lines_.at(key);
   current_ = line.channel.get();
   line.refuses = reason.code() == ErrorCode::kConflict || reason.code() == ErrorCode::kDataLoss;
+  if (dials_several() && line.eager == line.refuses) context_.post([this] { dial_all(); });
   events_.channel.on_failed(reason);
   if (std::ranges::all_of(lines_, [](const auto& other) { return other.second.refuses; }))
     events_.on_refused_by_all(reason);

@@ -36,6 +36,9 @@ class CenterDialer {
   void stop(const Status& reason);
   // Replaces the addresses that centers have named. It takes effect when the channel is next lost.
   void set_named(const std::vector<std::string>& addresses);
+  // The same for what the leader names. A sole center names none, and is kept if it was not given.
+  void set_named_by_leader(std::vector<std::string> addresses);
+  [[nodiscard]] bool dials_several() const { return lines_.size() > 1; }
   [[nodiscard]] const std::vector<std::string>& named() const { return named_; }
 
   // The open channel, or else the one that failed last. REQUIRES: start() was called.

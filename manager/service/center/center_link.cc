@@ -72,7 +72,7 @@ bool CenterLink::expects_leader() const {
 }
 
 void CenterLink::note_centers(const google::protobuf::RepeatedPtrField<std::string>& addresses) {
-  dialer_.set_named({addresses.begin(), addresses.end()});
+  dialer_.set_named_by_leader({addresses.begin(), addresses.end()});
   logs_.keep_centers(dialer_.named());
 }
 
@@ -136,7 +136,7 @@ void CenterLink::on_attempt_failed(const Status& reason) {
   }
   const bool refused =
       reason.code() == ErrorCode::kConflict || reason.code() == ErrorCode::kDataLoss;
-  if (refused && dialer_.named().empty()) return;  // It exits, with this reason.
+  if (refused && !dialer_.dials_several()) return;  // It exits, with this reason.
   if (refused)
     return context_.logger.warn("a center refuses",
                                 {kv("reason", reason), kv("address", address().to_string())});

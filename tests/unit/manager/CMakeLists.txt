@@ -20,6 +20,7 @@ if(TARGET baton::manager_service AND TARGET baton::center_service AND TARGET bat
       service/fake_center.cc
       service/node_act_test.cc
       service/node_agents_test.cc
+      service/node_centers_test.cc
       service/node_consume_test.cc
       service/node_garbage_test.cc
       service/node_limits_test.cc

@@ -12,14 +12,15 @@
 
 namespace baton::manager {
 
-FakeCenter::FakeCenter(sim::SimScheduler& scheduler, sim::SimNetwork& network, Logger& logger)
-    : scheduler_(scheduler), network_(network), logger_(logger) {}
+FakeCenter::FakeCenter(sim::SimScheduler& scheduler, sim::SimNetwork& network, Logger& logger,
+                       std::string host)
+    : scheduler_(scheduler), network_(network), logger_(logger), host_(std::move(host)) {}
 
 void FakeCenter::start() {
-  loop_ = std::make_unique<sim::SimLoop>(scheduler_, "center");
-  transport_ = std::make_unique<sim::SimTransport>(network_, *loop_, "center");
+  loop_ = std::make_unique<sim::SimLoop>(scheduler_, host_);
+  transport_ = std::make_unique<sim::SimTransport>(network_, *loop_, host_);
   ServerOptions options;
-  options.listen = {"center", 10000};
+  options.listen = {host_, 10000};
   auto server = Server::open(*loop_, *transport_, logger_, *this, options);
   BATON_CHECK(server.ok());
   server_ = std::move(server).value();
@@ -27,7 +28,7 @@ void FakeCenter::start() {
 
 void FakeCenter::stop() {
   loop_->kill();
-  network_.crash("center", sim::Death::kProcess);
+  network_.crash(host_, sim::Death::kProcess);
   server_.reset();
   transport_.reset();
   loop_.reset();
@@ -78,6 +79,7 @@ Result<v1::HelloOk> FakeCenter::on_hello(ServerConnection& connection, const v1:
   ok.set_name("center");
   ok.set_generation(generation);
   ok.set_index(index);
+  for (const std::string& address : centers) ok.add_center(address);
   if (const auto seen = parse_address(connection.address()); seen.ok() && !is_of_0_1_0)
     ok.set_seen_host(seen.value().host);
   if (!is_of_0_1_0) {
@@ -243,7 +245,7 @@ void FakeCenter::on_question(ServerConnection& connection, const Frame& frame) {
   answer.set_index(index - answers_behind);
   if (query.has_members()) {
     for (const v1::Member& member : members) *answer.mutable_members()->add_member() = member;
-    answer.mutable_members();
+    answer.mutable_members()->mutable_center()->Add(centers.begin(), centers.end());
   } else if (query.has_resync()) {
     for (const v1::ResyncSession& session : query.resync().session()) {
       v1::ResyncState& state = *answer.mutable_resync()->add_session();

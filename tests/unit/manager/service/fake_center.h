@@ -21,7 +21,8 @@ namespace baton::manager {
 
 class FakeCenter final : private ServerHandler {
  public:
-  FakeCenter(sim::SimScheduler& scheduler, sim::SimNetwork& network, Logger& logger);
+  FakeCenter(sim::SimScheduler& scheduler, sim::SimNetwork& network, Logger& logger,
+             std::string host = "center");
 
   // start() begins listening and stop() drops all connections. The state below survives both.
   void start();
@@ -57,11 +58,12 @@ class FakeCenter final : private ServerHandler {
   // If true, refuses the HELLO of a foreign manager as the real center does. If false, the manager
   // must detect the mismatch itself.
   bool checks_hello = true;
-  bool has_event_feed = false;  // Announces the feed. Every FOLLOW gets an empty page.
-  bool takes_runs = false;      // Announces runs.
-  bool tells_lies = false;      // Tolerates invalid commands, which false answers may cause.
-  Status refusal;               // If not ok, every HELLO gets this error.
-  bool is_of_0_1_0 = false;     // Imitates the HELLO_OK and the refusals of version 0.1.0.
+  bool has_event_feed = false;       // Announces the feed. Every FOLLOW gets an empty page.
+  bool takes_runs = false;           // Announces runs.
+  bool tells_lies = false;           // Tolerates invalid commands, which false answers may cause.
+  Status refusal;                    // If not ok, every HELLO gets this error.
+  bool is_of_0_1_0 = false;          // Imitates the HELLO_OK and the refusals of version 0.1.0.
+  std::vector<std::string> centers;  // The addresses that it names.
   std::uint64_t ask = 0;  // If set, this probe is sent just before the outcome of a registration.
   // A frame that contains one of these commands gets no answer.
   std::vector<v1::Command::KindCase> silent;
@@ -107,6 +109,7 @@ class FakeCenter final : private ServerHandler {
   sim::SimScheduler& scheduler_;
   sim::SimNetwork& network_;
   Logger& logger_;
+  const std::string host_;
   std::unique_ptr<sim::SimLoop> loop_;
   std::unique_ptr<sim::SimTransport> transport_;
   std::unique_ptr<Server> server_;
