@@ -11,6 +11,7 @@
 #include <catch2/catch.hpp>
 
 #include "common/base/hashes/crc32c.h"
+#include "common/raft/group_records.h"
 #include "common/storage/batch_envelope.h"
 #include "common/storage/compat/batch_key.h"
 #include "common/storage/files/small_record.h"
@@ -123,6 +124,16 @@ TEST_CASE("batch version 1 and its records are read and written as ever") {
   CHECK(runs[1].attributes == all_attributes());
 }
 
+std::string all_records(const KvStore& store) {
+  std::string records;
+  const auto add = [&](std::string_view key, std::string_view value) {
+    records.append(key).append(value);
+    return true;
+  };
+  REQUIRE(store.scan("", "z", add).ok());
+  return records;
+}
+
 TEST_CASE("a log segment of version 1 and its records are read and written as ever") {
   const LogSegmentHeader header{kShard.value(), 3, 0x1122334455667788, true};
   const std::string batch = payload_batch();
@@ -144,18 +155,42 @@ TEST_CASE("a log segment of version 1 and its records are read and written as ev
                      {3, header.generation, Lsn(12), Lsn(399), 50'000, {{0, 512}, {200, 30'000}}},
                      changes);
   REQUIRE(store->write(changes).ok());
-  std::string records;
-  const auto add = [&](std::string_view key, std::string_view value) {
-    records.append(key).append(value);
-    return true;
-  };
-  REQUIRE(store->scan("", "z", add).ok());
-  golden("segment_records_v1", records);
+  golden("segment_records_v1", all_records(*store));
   const SegmentTable table = read_segment_tables(*store).value().at(header.log);
   CHECK(table.take_over.chain == 0xdeadbeef);
   CHECK(table.tail.synced == Lsn(410));
   CHECK(table.segments.at(Lsn(12)).last == Lsn(399));
   CHECK(table.segments.at(Lsn(12)).index.at(1).position == 30'000);
+}
+
+TEST_CASE("a roster's batch and the records of a group are read and written as ever") {
+  const Roster roster{12,
+                      {{kFounder, "c1", "10.0.0.1:7600", StoreId(Uuid{1, 2}), true},
+                       {MemberId(12), "c2", "two.example:7600", StoreId(), false}},
+                      {"c1", "c2"}};
+  const BatchHeader header{0, Epoch(5), Lsn(12), 0xdeadbeef, Lsn(10), BatchKind::kRoster, true};
+  std::string batch = std::string(kBatchHeaderBytes, '\0') + encode_roster(roster);
+  seal_batch(header, batch);
+  batch = golden("roster_batch_v1", batch);
+  CHECK(open_batch(batch).value().header == header);
+  CHECK(decode_roster(open_batch(batch).value().body).value() == roster);
+
+  sim::SimEnv disk;
+  DurableEnv env(disk);
+  const auto store = Store::open(env, "/store").value();
+  const GroupBase base{roster, {{Lsn(3), Term(2)}, {Lsn(12), Term(5)}}};
+  KvBatch changes;
+  put_seat(0, {MemberId(12), Term(5), kFounder, true}, changes);
+  put_group_base(0, base, changes);
+  REQUIRE(store->write(changes).ok());
+  golden("group_records_v1", all_records(*store));
+  const GroupRecords read = read_group_records(*store, 0).value().value();
+  CHECK(read.seat.self == MemberId(12));
+  CHECK(read.seat.voted_in == Term(5));
+  CHECK(read.seat.voted_for == kFounder);
+  CHECK(read.seat.doubtful);
+  CHECK(read.base.roster == roster);
+  CHECK(read.base.terms == base.terms);
 }
 
 TEST_CASE("the options of a task are read and written as ever") {
