@@ -44,6 +44,8 @@ Entry Generator::term_start(Lsn index) {
   if (restores_ && chance(50))
     start.generation =
         Generation(oracle_.generation + static_cast<std::uint32_t>(random_.below(3)));
+  // A leader among several centers has measured the time itself, and may have missed some.
+  if (restores_ && away % 2 == 0) start.away = Millis(away - away % 1000);
   return {.index = index, .batches = {{Incarnation(), {start}}}};
 }
 

@@ -36,7 +36,9 @@ void Oracle::begin_term(const TermStart& c) {
 void Oracle::count_time_away(const TermStart& c) {
   const bool same_boot = c.boot && c.boot == boot_;
   std::int64_t away = 0;
-  if (same_boot) {
+  if (c.away) {
+    away = c.away->count();
+  } else if (same_boot) {
     away = c.clock.count() - clock_;
   } else if (own_wall_ != 0 && !has(Mistake::kNewBootIsNothing)) {
     away = c.wall.ms - own_wall_ - (real - wall_at_);
