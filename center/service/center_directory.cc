@@ -1,5 +1,6 @@
 #include "center/service/center_directory.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "common/log/group_log.h"
@@ -56,6 +57,13 @@ Status CenterDirectory::take_seat(ClusterId cluster, const std::string& name, Me
   Identity joined = identity();
   joined.cluster = cluster;
   return save_as_member(std::move(joined), name);
+}
+
+Status CenterDirectory::raise_generation(Generation generation) {
+  if (generation <= std::max(identity().generation, Generation(1))) return {};
+  Identity restored = identity();
+  restored.generation = generation;
+  return directory_->save(restored);
 }
 
 Status CenterDirectory::become_known(const std::string& name) {

@@ -36,6 +36,8 @@ class CenterDirectory {
   // Call it before other centers may count on this one's log. Raises the level to the newest.
   Status become_known(const std::string& name);
   Status raise_level(FeatureLevel level) { return directory_->raise_level(*store_, level); }
+  // A center must know of its restore before it has applied its log, to tell whom that has left out.
+  Status raise_generation(Generation generation);
 
   [[nodiscard]] bool has_dropped_a_write() const { return env_.FileExists(doubtful_file()); }
   Status forget_dropped_write();

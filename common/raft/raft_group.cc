@@ -186,6 +186,8 @@ void RaftGroup::on_message(const std::string& sender, const v1::RaftMessage& mes
   if (failed_ || !core_ || MemberId(message.to()) != self() || message.term() > kTermTakenMax ||
       is_outsider(from, sender, message.has_append()))
     return;
+  // Until the owner has found this log outgrown, the leader may be one whom a restore has left out.
+  if (waits_ && is_sole_voter() && !store_->doubtful() && message.has_append()) return;
   Fellow& fellow = fellows_[from];
   fellow.name = sender;
   fellow.term = std::max(fellow.term, sent_in);

@@ -66,7 +66,7 @@ void Fellows::on_group_change() {
 }
 
 void Fellows::on_applied(const Ledger& ledger) {
-  generation_ = ledger.generation();
+  generation_ = std::max(ledger.generation(), directory_.identity().generation);
   history_.applied(ledger.index(), ledger.state_hash());
 }
 

@@ -113,8 +113,8 @@ void Replica::start_host() {
                 .on_entry =
                     [this] {
                       fellows_->on_applied(host_->ledger());
-                      if (const Status level = follow_level(); !level.ok())
-                        events_.on_failed(level);
+                      if (const Status saved = follow_ledger(); !saved.ok())
+                        events_.on_failed(saved);
                     }});
 }
 
@@ -189,7 +189,8 @@ void Replica::stop(const Status& why) {
 }
 
 // The ledger decides and the directory follows, so the next start completes what a crash cut short.
-Status Replica::follow_level() {
+Status Replica::follow_ledger() {
+  BATON_RETURN_IF_ERROR(directory_.raise_generation(host_->ledger().generation()));
   const FeatureLevel level = host_->ledger().rules();
   if (level <= directory_.identity().level) return {};
   BATON_RETURN_IF_ERROR(directory_.raise_level(level));

@@ -84,7 +84,7 @@ class Replica final : public ServerHandler {
   void on_serving();
   void on_review();
   [[nodiscard]] Status check_cluster() const;
-  Status follow_level();
+  Status follow_ledger();
 
   const NodeContext& context_;
   DurableEnv& env_;

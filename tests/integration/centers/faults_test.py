@@ -11,7 +11,7 @@ from backups import backup_of
 from cases import skip
 from directories import SNAPSHOTS, answer
 from dropped_test import SECTOR, end_of_log, overwrite
-from operator_tools import PATIENCE, expect, failed_checks, metrics
+from operator_tools import PATIENCE, await_ready, expect, failed_checks, metrics
 from relay import Network
 from tracing import injected, why_no_strace
 from trio import await_condition
@@ -58,6 +58,39 @@ def a_member_that_returns_with_an_old_copy_catches_up_by_transfer() -> None:
             cluster.baton("center", "transfer", member.name)
             expect(cluster.rows("task", "history", missed), history)
         cluster.stop_and_verify()
+
+
+def a_restored_backup_of_a_sole_center_does_not_follow_those_left_out() -> None:
+    with Centers(start=False) as cluster:
+        first, *others = cluster.centers
+        peers, first.peers = first.peers, {}
+        start(first, *cluster.managers)
+        cluster.await_up()
+        first.terminate()
+        shutil.copytree(first.data, backup_of(first))
+        first.start()
+        for center in others:
+            cluster.baton("center", "add", center.name, center.address)
+        cluster.start()
+        cluster.await_voters(3)
+        for center in cluster.centers:
+            center.terminate()
+
+        go_back(first)
+        first.arguments.append("--restored=2")
+        first.start()
+        cluster.await_up()
+        cluster.baton("queue", "pause", "q", "--create")
+        first.terminate()
+        first.arguments.pop()
+        start(*others)
+        await_ready(*others)
+        first.peers = peers
+        first.start()
+        for center in others:
+            center.await_exit(1)
+        expect(answer(cluster, "center", "status")["generation"], 2)
+        assert cluster.queue("q")["paused"], cluster.queue("q")
 
 
 def a_center_with_a_damaged_tail_elects_no_leader_that_lacks_it() -> None:
@@ -183,6 +216,7 @@ def centers_that_are_added_under_full_load_become_voters() -> None:
 
 
 run([a_member_that_returns_with_an_old_copy_catches_up_by_transfer, a_center_with_a_damaged_tail_elects_no_leader_that_lacks_it],
-    slow=[after_a_power_cut_it_takes_all_voters_or_trust_in_the_tail, a_leader_that_is_cut_off_is_replaced_and_removed_amid_kills,
+    slow=[a_restored_backup_of_a_sole_center_does_not_follow_those_left_out,
+          after_a_power_cut_it_takes_all_voters_or_trust_in_the_tail, a_leader_that_is_cut_off_is_replaced_and_removed_amid_kills,
           a_follower_that_cannot_reach_the_leader_causes_no_election, a_leader_whose_disk_stalls_hands_over,
           a_disk_that_stalls_for_5_s_ends_no_claim_and_causes_one_election_at_most, centers_that_are_added_under_full_load_become_voters])
