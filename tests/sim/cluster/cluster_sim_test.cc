@@ -62,7 +62,9 @@ TEST_CASE("clusters keep every promise while an upgrade is finalized under fault
 
 TEST_CASE("clusters keep every promise while managers pace their producers under faults") {
   Sometimes sometimes;
-  for (auto seed = kFirstPacingSeed; seed < kFirstPacingSeed + 48; seed++) {
+  // About one such run in twelve has the surplus for it.
+  const auto seeds = [&] { return sometimes.count("manager tasks_paced") > 0 ? 48U : 480U; };
+  for (auto seed = kFirstPacingSeed; seed < kFirstPacingSeed + seeds(); seed++) {
     const SimPlan plan = SimPlan::draw(seed);
     if (!plan.paces || plan.agents.on() || plan.night > Duration(0)) continue;
     CAPTURE(seed);
