@@ -262,18 +262,21 @@ TEST_CASE("a restarted center replays its log: claims, credit and tokens are as 
   CHECK(acked.outcome(0).operations().outcome(0).code() == v1::OK);
 }
 
-TEST_CASE("requests that arrive during the replay are held and answered, not refused") {
+TEST_CASE("a manager that arrives during the replay is kept waiting and served, not refused") {
   CenterWorld world;
   world.options.sync_mode = SyncMode::kWorker;
   world.worker_mode = sim::SimWorker::Mode::kDelayed;
   world.sync_delay_max = 500ms;  // Also delays the term's first entry.
   REQUIRE(world.start_center().ok());
 
-  TestManager& manager = world.join_manager("m1");
+  TestManager& manager = world.add_manager("m1");
+  world.run(10ms);
+  REQUIRE_FALSE(world.logger.contains("serving"));
 
+  REQUIRE(world.scheduler.run_until([&] { return manager.is_open(); }, 10s));
+  manager.join();
   CHECK(manager.failures.empty());
-  CHECK(world.logger.contains("manager connected"));
-  CHECK(world.logger.find("manager connected") < world.logger.find("serving"));
+  CHECK(manager.closed == 0);
 }
 
 TEST_CASE("snapshots cut the log, and a restart begins with them") {
