@@ -27,7 +27,8 @@ struct Identity {
   ClusterId cluster;          // unset until the first enrolment (manager) or start (center)
   std::string name;           // empty until assigned; a center gets it once others may know it
   std::vector<Shard> shards;  // managers only, in order of assignment
-  // Managers only: the highest ledger position seen, used to detect a rolled-back center.
+  // The highest ledger position that a manager has seen, used to detect a rolled-back center. A
+  // center has only the generation of its last restore.
   Generation generation;
   Lsn ledger_index;
   // Set once the key-value store is created and synced. A missing store then means data loss.
