@@ -214,7 +214,9 @@ void Channel::arm_ping() {
 bool Channel::bytes_moved() {
   const std::uint64_t received = connection_->bytes_received();
   const std::uint64_t drained = bytes_sent_ - connection_->bytes_queued();
-  const bool sending = connection_->bytes_queued() > 0 && drained != bytes_drained_;
+  // What this turn of the loop has queued is no backlog, and the kernel of a paused peer takes it too.
+  const bool backlog = connection_->bytes_queued() > bytes_sent_ - bytes_pinged_;
+  const bool sending = backlog && drained != bytes_drained_;
   const bool moved = received != bytes_received_ || sending;
   bytes_received_ = received;
   bytes_drained_ = drained;
@@ -233,6 +235,7 @@ void Channel::on_ping_time(MonoTime due) {
   v1::Ping ping;
   ping.set_sent(now.time_since_epoch().count());
   send_frame(v1::PING, next_request_id(), ping);
+  bytes_pinged_ = bytes_sent_;
   arm_ping();
 }
 
@@ -276,7 +279,7 @@ void Channel::end_connection(Status reason) {
   last_error_ = reason;
   told_reason_ = Status();
   leaving_ = false;
-  bytes_received_ = bytes_sent_ = bytes_drained_ = 0;
+  bytes_received_ = bytes_sent_ = bytes_drained_ = bytes_pinged_ = 0;
   if (was_open && loop_.now() - opened_at_ >= kProvenAfter) policy_.reset();
   if (was_open || !stopping) {
     loop_.post([this, alive = std::weak_ptr<char>(alive_), was_open, reason] {

@@ -173,6 +173,7 @@ class Channel {
   std::uint64_t bytes_received_ = 0;  // at the last ping
   std::uint64_t bytes_sent_ = 0;      // handed to the connection
   std::uint64_t bytes_drained_ = 0;   // taken by the kernel, as of the last ping
+  std::uint64_t bytes_pinged_ = 0;    // handed to the connection, up to the end of the last ping
 };
 
 }  // namespace baton

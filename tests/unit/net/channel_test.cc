@@ -294,6 +294,20 @@ TEST_CASE("bytes of a large frame on their way are a sign of life, in either dir
   CHECK_FALSE(world.channel->is_open());
 }
 
+TEST_CASE("a small frame that is just being sent at each ping is no sign of life") {
+  ChannelWorld world;
+  world.open();
+  world.channel->set_outstanding(true);
+  const auto connection = world.transport.last();
+  connection->queued_by_frame = 20;
+  for (int i = 0; i < 3; ++i) {
+    world.channel->send(v1::CHANNEL_BEAT, 0, v1::Ping());
+    world.loop.advance(milliseconds(200));
+    connection->queued = 0;
+  }
+  CHECK_FALSE(world.channel->is_open());
+}
+
 TEST_CASE("the silence before something became outstanding does not count") {
   ChannelWorld world;
   world.open();

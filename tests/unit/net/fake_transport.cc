@@ -7,6 +7,7 @@ namespace baton::testing {
 void FakeConnection::send(v1::FrameType type, std::uint64_t request_id,
                           const google::protobuf::MessageLite& metadata,
                           std::span<const std::string_view> payload) {
+  queued += queued_by_frame;
   if (closed) return;
   KeptFrame frame{type, request_id, metadata.SerializeAsString(), {}};
   for (const std::string_view piece : payload) frame.payload += piece;

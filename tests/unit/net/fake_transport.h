@@ -41,6 +41,7 @@ class FakeConnection final : public Connection {
   std::vector<KeptFrame> sent;
   bool closed = false;
   std::size_t queued = 0;
+  std::size_t queued_by_frame = 0;  // what each send() adds to it
   std::uint64_t received = 0;
   std::size_t frame_bytes_max = 0;
 
