@@ -20,7 +20,9 @@ PIECE_SECONDS = 5        # about how long a process should work at one piece
 PIECE_SECONDS_MAX = 120  # of processor time; then a seed is in an endless loop
 PIECE_FIRST = 4          # seeds of the first pieces, before it is known how long one takes
 EXPECTED_FROM_RUNS = 1000  # fewer runs may miss a rare event by chance
-EXPECTED_FROM_AGENT_RUNS = 300
+# Events that only some runs can have: their key in the JSON, and the event that counts those runs.
+SPECIAL_RUNS = {"never_with_agents": "run with agents", "never_with_centers": "run with several centers"}
+EXPECTED_FROM_SPECIAL_RUNS = 300
 
 
 class Sum:
@@ -30,7 +32,7 @@ class Sum:
         self.numbers: collections.Counter[str] = collections.Counter()
         self.sometimes: collections.Counter[str] = collections.Counter()
         self.never = None  # names that no piece has seen
-        self.never_with_agents: set[str] = set()  # names that some piece has not seen
+        self.never_special: dict[str, set[str]] = {key: set() for key in SPECIAL_RUNS}  # names that some piece has not seen
         self.violations = 0
         self.began = time.monotonic()
 
@@ -40,12 +42,14 @@ class Sum:
         self.sometimes.update(piece.get("sometimes", {}))
         never = set(piece.get("never", ()))
         self.never = never if self.never is None else self.never & never
-        self.never_with_agents.update(piece.get("never_with_agents", ()))
+        for key, names in self.never_special.items():
+            names.update(piece.get(key, ()))
 
     def never_happened(self):
         names = set(self.never or ())
-        if self.sometimes["run with agents"] >= EXPECTED_FROM_AGENT_RUNS:
-            names |= self.never_with_agents
+        for key, runs in SPECIAL_RUNS.items():
+            if self.sometimes[runs] >= EXPECTED_FROM_SPECIAL_RUNS:
+                names |= self.never_special[key]
         return sorted(name for name in names if not self.sometimes[name])
 
     def print(self, jobs):
@@ -65,7 +69,8 @@ class Sum:
             print(f"never happened: {name}")
         print(json.dumps({**self.numbers, "wall_seconds": round(seconds, 3), "jobs": jobs,
                           "sometimes": dict(sorted(self.sometimes.items())), "never": self.never_happened(),
-                          "never_with_agents": sorted(name for name in self.never_with_agents if not self.sometimes[name])}))
+                          **{key: sorted(name for name in names if not self.sometimes[name])
+                             for key, names in self.never_special.items()}}))
 
 
 class Seeds:
@@ -97,8 +102,8 @@ class Seeds:
 class Campaign:
     """Processes that work through the seeds until they are done or somebody interrupts."""
 
-    def __init__(self, program, seeds, jobs):
-        self.program = program
+    def __init__(self, command, seeds, jobs):
+        self.command = command
         self.seeds = seeds
         self.jobs = jobs
         self.sum = Sum()
@@ -135,7 +140,7 @@ class Campaign:
         with self.lock:
             if self.interrupted.is_set():
                 return True
-            child = subprocess.Popen([self.program, "--seeds", f"{first}..{last}", "--json"], stdout=subprocess.PIPE,
+            child = subprocess.Popen([*self.command, "--seeds", f"{first}..{last}", "--json"], stdout=subprocess.PIPE,
                                      stderr=subprocess.PIPE, text=True)
             self.children.add(child)
         with contextlib.suppress(ProcessLookupError):
@@ -179,13 +184,15 @@ def main():
     parser.add_argument("--seeds", type=seed_range, help="A..B, both included")
     parser.add_argument("--seed", type=int, help="the first seed; without --seconds, the only one")
     parser.add_argument("--seconds", type=float, help="go on with the next seed for this long")
+    parser.add_argument("--centers", choices=("1", "3", "5"), help="of each cluster (1)")
     parser.add_argument("--jobs", type=int, default=os.cpu_count(), help="processes")
     parser.add_argument("--trace", action="store_true", help="of one seed: every line of its trace")
     options = parser.parse_args()
     if options.seeds and options.seed is not None:
         parser.error("--seeds and --seed do not go together")
+    command = [options.program, *(["--centers", options.centers] if options.centers else [])]
     if options.seed is not None and options.seconds is None:
-        os.execv(options.program, [options.program, "--seed", str(options.seed), *(["--trace"] if options.trace else [])])
+        os.execv(options.program, [*command, "--seed", str(options.seed), *(["--trace"] if options.trace else [])])
     if options.trace:
         parser.error("--trace goes with one --seed")
 
@@ -197,7 +204,7 @@ def main():
         if options.seconds is None:
             parser.error("one of --seconds, --seeds and --seed is needed")
     until = None if options.seconds is None else time.monotonic() + options.seconds
-    campaign = Campaign(options.program, Seeds(first, last, until), options.jobs)
+    campaign = Campaign(command, Seeds(first, last, until), options.jobs)
     campaign.run()
     campaign.sum.print(options.jobs)
     rare = campaign.sum.never_happened() if campaign.sum.numbers["runs"] >= EXPECTED_FROM_RUNS else []

@@ -22,7 +22,7 @@ def search(bug: Bug, planted: Path, options: argparse.Namespace) -> Result:
     correct = options.build / "bin" / bug.program
     if not bug.is_simulated:
         return search_tests(planted, correct, bug.arguments)
-    simulation = Simulation(planted, correct, options.ignore)
+    simulation = Simulation(planted, correct, options.ignore, bug.arguments)
     if options.kept and bug.seed is not None:
         result = simulation.search(bug.seed, bug.seed, options.seconds)
         if result.failures:

@@ -18,7 +18,8 @@ TEST_SECONDS_MAX = 600
 # Labels for violations that do not start with a checker's number.
 PHRASES = ("is given away", "grants and got number", "got a task after its end", "logs an error", "after an I/O error",
            "ended itself", "finished tasks, and may keep", "refused to start", "was refused", "was acked with",
-           "the result of task", "still open", "without an outcome", "ended by signal", "does not end")
+           "the result of task", "still open", "without an outcome", "ended by signal", "does not end",
+           "a term is forgotten", "two votes in one term", "two leaders in one term", "two ledgers differ", "a deposed leader answers")
 
 RUNNING: set[subprocess.Popen[bytes]] = set()
 STOPPING = threading.Event()
@@ -89,6 +90,7 @@ class Simulation:
     planted: Path
     correct: Path
     ignored: list[str]  # checkers
+    arguments: list[str] = field(default_factory=list)
     seconds: float = 0.0
 
     def search(self, first: int, last: int, seconds_max: float) -> Result:
@@ -102,7 +104,7 @@ class Simulation:
 
     def run_seeds(self, first: int, last: int) -> tuple[int, list[str]]:
         """Stops at the first failing seed. Returns the last seed that ran and its violations. A crash is a violation."""
-        done = run(self.planted, "--seeds", f"{first}..{last}", "--until-violation", seconds_max=SIMULATION_SECONDS_MAX)
+        done = run(self.planted, *self.arguments, "--seeds", f"{first}..{last}", "--until-violation", seconds_max=SIMULATION_SECONDS_MAX)
         self.seconds += done.seconds
         if done.violations:
             return int(done.violations[0].split()[1].rstrip(":")), done.violations
@@ -119,7 +121,7 @@ class Simulation:
         return [line for line in violations if finder_of(line) not in self.ignored]
 
     def passes_without_bug(self, seed: int) -> bool:
-        done = run(self.correct, "--seeds", f"{seed}..{seed}", seconds_max=SIMULATION_SECONDS_MAX)
+        done = run(self.correct, *self.arguments, "--seeds", f"{seed}..{seed}", seconds_max=SIMULATION_SECONDS_MAX)
         return done.status >= 0 and not self.counted(done.violations)
 
 

@@ -1,16 +1,21 @@
 # Whole clusters: the real nodes and the real client library in a simulated world.
 add_library(baton_sim_cluster STATIC
+  raft_watch.cc
+  replica_check.cc
   runs_transport.cc
   sim_agent.cc
   sim_agent_inspector.cc
   sim_agent_operator.cc
   sim_boot.cc
+  sim_center_operator.cc
+  sim_centers.cc
   sim_client.cc
   sim_cluster.cc
   sim_consumer.cc
   sim_daemon.cc
   sim_damage.cc
   sim_faults.cc
+  sim_faults_centers.cc
   sim_holds.cc
   sim_inspector.cc
   sim_logger.cc

@@ -5,6 +5,7 @@
 //   baton_sim --seeds A..B --until-violation
 //   baton_sim --seed N --shrink    the simplest run that goes wrong in the same way
 //   baton_sim --seconds S          from --seed on (default: from the clock) until the time is over
+//   baton_sim --centers 3 ...      any of these with 3 or 5 centers instead of one
 //
 // One line per violation, beginning with its seed. Exit code 1 when there was one, or when
 // something that must happen now and then never did.
@@ -104,6 +105,7 @@ void print_json(const Sum& sum, double wall_seconds) {
   // These cover only this process; a campaign runs several.
   print_list("never", missing_events(sum.sometimes, kRunsForSeldom));
   print_list("never_with_agents", missing_agent_events(sum.sometimes, kAgentRunsForSeldom));
+  print_list("never_with_centers", missing_center_events(sum.sometimes, kCenterRunsForSeldom));
   std::printf("}\n");
 }
 
@@ -113,14 +115,15 @@ void print_line(SimTime at, std::string_view who, std::string_view what) {
 }
 
 // The last line printed is the command that reproduces the run.
-int run_shrink(std::uint64_t seed) {
+int run_shrink(std::uint64_t seed, std::size_t centers) {
   const auto simplest =
-      shrink(seed, [](const std::string& step) { std::cout << step << std::endl; });
+      shrink(seed, centers, [](const std::string& step) { std::cout << step << std::endl; });
   if (!simplest) {
     std::cout << "seed " << seed << " keeps every promise\n";
     return 0;
   }
   std::cout << simplest->violation << "\nbaton_sim --seed " << simplest->seed;
+  if (centers > 1) std::cout << " --centers " << centers;
   const char* before = " --simplify ";
   for (const Simplification* chosen : simplest->simplified) {
     std::cout << before << chosen->name;
@@ -164,6 +167,7 @@ bool parse_range(const std::string& text, Range& range) {
 struct Flags {
   std::optional<std::uint64_t> seed;
   std::string seeds;
+  std::size_t centers = 1;
   double seconds = 0;
   bool shrinks = false;
   std::vector<std::string> simplify;
@@ -178,6 +182,8 @@ void declare(CLI::App& app, Flags& flags) {
   auto* one = app.add_option("--seed", flags.seed, "one run; with --seconds, the first of many");
   app.add_option("--seeds", flags.seeds, "A..B, both included")->excludes(one);
   app.add_option("--seconds", flags.seconds, "go on with the next seed for this long");
+  app.add_option("--centers", flags.centers, "how many each cluster has")
+      ->check(CLI::IsMember({1, 3, 5}));
   app.add_flag("--trace", flags.trace, "print every line of the trace");
   app.add_flag("--frames", flags.frames, "with --trace: every frame that is sent, too");
   app.add_option("--simplify", flags.simplify, "parts of the plan made simpler: NAME,NAME")
@@ -231,6 +237,9 @@ int run_all(const Range& range, const Flags& flags, const SimRunOptions& options
   auto missing = missing_events(sum.sometimes, sum.runs);
   for (const auto& what : missing_agent_events(sum.sometimes, sum.sometimes.count(kRunWithAgents)))
     missing.push_back(what);
+  for (const auto& what :
+       missing_center_events(sum.sometimes, sum.sometimes.count(kRunWithCenters)))
+    missing.push_back(what);
   if (!flags.json) {
     for (const std::string& what : missing) std::cout << "never happened: " << what << "\n";
   }
@@ -242,11 +251,12 @@ int main_program(int argc, char** argv) {
   Flags flags;
   declare(app, flags);
   CLI11_PARSE(app, argc, argv);
-  if (flags.shrinks) return run_shrink(*flags.seed);
+  if (flags.shrinks) return run_shrink(*flags.seed, flags.centers);
   Range range;
   if (!choose_seeds(flags, range)) return 2;
   SimRunOptions options;
   if (flags.trace) options.trace = print_line;
+  options.centers = flags.centers;
   options.frames = flags.frames;
   if (!parse_simplifications(flags.simplify, options)) return 2;
   return run_all(range, flags, options);

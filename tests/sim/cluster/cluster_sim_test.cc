@@ -77,6 +77,23 @@ TEST_CASE("clusters keep every promise while managers pace their producers under
   CHECK(sometimes.count("manager tasks_paced") > 0);
 }
 
+TEST_CASE("clusters of three and five centers keep every promise, and end with equal replicas") {
+  Sometimes sometimes;
+  for (auto seed = kFirstAgentSeed; sometimes.count(kRunWithCenters) < kCenterRunsForOften;
+       seed++) {
+    SimRunOptions options;
+    options.centers = seed % 3 == 1 ? 5 : 3;
+    if (SimPlan::draw(seed).fault_phase > 15s || SimPlan::draw(seed).night > Duration(0)) continue;
+    CAPTURE(seed, options.centers);
+    const SimVerdict verdict = run_seed(seed, options);
+    CAPTURE(verdict.stories);
+    CHECK(verdict.violations == std::vector<std::string>{});
+    sometimes.add(verdict.sometimes);
+  }
+
+  CHECK(missing_center_events(sometimes, kCenterRunsForOften) == std::vector<std::string>{});
+}
+
 TEST_CASE("one seed gives one run of a whole cluster, to the last line of its trace") {
   for (const std::uint64_t seed : {11U, 12U, 13U, 3003U}) {
     CAPTURE(seed);
@@ -87,6 +104,9 @@ TEST_CASE("one seed gives one run of a whole cluster, to the last line of its tr
     CHECK(first.events == second.events);
   }
   CHECK(run_seed(11).trace_hash != run_seed(12).trace_hash);
+  SimRunOptions three;
+  three.centers = 3;
+  CHECK(run_seed(11, three).trace_hash == run_seed(11, three).trace_hash);
 }
 
 TEST_CASE("without faults every task is delivered once, acked once and nothing is unknown") {

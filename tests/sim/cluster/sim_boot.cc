@@ -8,7 +8,7 @@
 namespace baton::sim {
 namespace {
 
-const Address kCenterAddress{"center", 10000};
+constexpr std::uint16_t kCenterPort = 10000;
 constexpr std::uint16_t kManagerPort = 7101;
 constexpr std::uint64_t kDiskFloor = 40'000;  // bytes
 
@@ -20,9 +20,13 @@ RunningNode running(std::string_view what, std::shared_ptr<Node> node) {
 
 }  // namespace
 
-Boot boot_center(const BootOptions& boot) {
+Boot boot_center(const BootOptions& boot, const CenterSeat& seat) {
   center::CenterOptions options;
-  options.listen = kCenterAddress;
+  options.listen = center_address(seat.host);
+  options.name = seat.host;
+  options.peers = seat.peers;
+  options.election_timeout = seat.election_timeout;
+  options.lag_bytes_max = seat.lag_bytes_max;
   options.data = "/data";
   options.snapshot_log_bytes = boot.snapshot_log_bytes;
   options.first_level = boot.first_level;
@@ -31,14 +35,18 @@ Boot boot_center(const BootOptions& boot) {
   return [options](NodeContext context, OnFailed on_failed) -> Result<RunningNode> {
     BATON_ASSIGN_OR_RETURN(auto opened,
                            center::CenterNode::open(context, options, std::move(on_failed)));
-    return running<center::CenterNode>("center ", std::move(opened));
+    const center::CenterNode* center = opened.get();
+    RunningNode node = running<center::CenterNode>("center ", std::move(opened));
+    node.center = center;
+    return node;
   };
 }
 
 Boot boot_manager(const std::string& host, const BootOptions& boot) {
   manager::ManagerOptions options;
   options.listen = manager_address(host);
-  options.centers = {kCenterAddress};
+  options.centers.clear();
+  for (const std::string& center : boot.centers) options.centers.push_back(center_address(center));
   options.data = "/data";
   options.sync_mode = boot.sync_mode;
   options.stretch_bytes = boot.stretch_bytes;
@@ -50,6 +58,8 @@ Boot boot_manager(const std::string& host, const BootOptions& boot) {
     return running<manager::ManagerNode>("manager ", std::move(opened));
   };
 }
+
+Address center_address(const std::string& host) { return {host, kCenterPort}; }
 
 Address manager_address(const std::string& host) { return {host, kManagerPort}; }
 

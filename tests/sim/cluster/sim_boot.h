@@ -7,12 +7,18 @@
 #include <string_view>
 #include <vector>
 
+#include "center/service/peers.h"
+#include "common/base/limits.h"
 #include "common/base/logger.h"
 #include "common/base/status.h"
 #include "common/compat/feature_level.h"
 #include "common/net/node_context.h"
 #include "common/net/transport.h"
 #include "common/storage/log/commit_pacer.h"
+
+namespace baton::center {
+class CenterNode;
+}  // namespace baton::center
 
 namespace baton::sim {
 
@@ -23,6 +29,7 @@ struct RunningNode {
   std::function<void(std::function<void()> done)> drain;
   // Returns the counters of this life, which the world sums up.
   std::function<std::vector<LogField>()> metrics;
+  const center::CenterNode* center = nullptr;  // if it is one
 };
 using OnFailed = std::function<void(const Status&)>;
 // Starts a daemon from the machine's "/data".
@@ -33,10 +40,18 @@ struct BootOptions {
   std::size_t stretch_bytes = 0;         // of managers
   std::uint64_t snapshot_log_bytes = 0;  // of the center
   FeatureLevel first_level = kFeatureLevelNewest;
-  bool paces = false;  // managers allow hardly any surplus
+  bool paces = false;                          // managers allow hardly any surplus
+  std::vector<std::string> centers{"center"};  // the hosts that managers are given
 };
-// The center runs on the host "center", and managers run on the others.
-Boot boot_center(const BootOptions& options);
+// What tells one of several centers from a sole one.
+struct CenterSeat {
+  std::string host = "center";  // also its name
+  center::Peers peers{};
+  Duration election_timeout = kElectionTimeoutDefault;
+  std::uint64_t lag_bytes_max = 0;
+};
+Boot boot_center(const BootOptions& options, const CenterSeat& seat = {});
+Address center_address(const std::string& host);
 Boot boot_manager(const std::string& host, const BootOptions& options);
 Address manager_address(const std::string& host);
 

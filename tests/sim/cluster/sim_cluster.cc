@@ -5,6 +5,7 @@
 #include <set>
 #include <utility>
 
+#include "tests/sim/cluster/replica_check.h"
 #include "tests/support/draw.h"
 
 namespace baton::sim {
@@ -15,14 +16,16 @@ constexpr std::uint64_t kMorningTasks = 20;  // of each producer
 std::string manager_host(std::size_t i) { return "manager" + std::to_string(i + 1); }
 
 BootOptions boot_options(const SimPlan& plan) {
-  return {plan.sync, plan.stretch_bytes, plan.snapshot_log_bytes, plan.first_level, plan.paces};
+  BootOptions options{plan.sync, plan.stretch_bytes, plan.snapshot_log_bytes, plan.first_level,
+                      plan.paces};
+  options.centers = center_hosts(plan.centers);
+  options.centers.resize(plan.centers.managers_know_all ? plan.centers.founders : 1);
+  return options;
 }
 
 }  // namespace
 
-SimCluster::SimCluster(SimWorld& world) : world_(world) {
-  center_ = std::make_unique<SimDaemon>(world, "center", boot_center(boot_options(world.plan)));
-  center_->when_logged("upgrade is final", [&world] { world.finalized = true; });
+SimCluster::SimCluster(SimWorld& world) : world_(world), centers_(world, boot_options(world.plan)) {
   std::vector<std::string> addresses;
   for (std::size_t i = 0; i < world.plan.managers; i++) {
     const std::string host = manager_host(i);
@@ -51,7 +54,13 @@ SimCluster::SimCluster(SimWorld& world) : world_(world) {
     upgrader_ = std::make_unique<SimUpgrader>(world, "upgrader", addresses);
   inspector_ = std::make_unique<SimInspector>(world, "inspector", addresses);
   if (world.plan.agents.on()) add_agents(addresses);
-  faults_ = std::make_unique<SimFaults>(world, daemons(), programs(),
+  if (world.plan.centers.several())
+    center_operator_ = std::make_unique<SimCenterOperator>(world, centers_, addresses);
+  for (std::size_t i = 0; world.plan.centers.polled && i < addresses.size(); i++) {
+    pollers_.push_back(std::make_unique<SimCenterPoller>(
+        world, centers_, "poller" + std::to_string(i + 1), addresses[i]));
+  }
+  faults_ = std::make_unique<SimFaults>(world, centers_, daemons(), programs(),
                                         [this](const auto& host) { return make_manager(host); });
 }
 
@@ -71,7 +80,7 @@ std::unique_ptr<SimDaemon> SimCluster::make_manager(const std::string& host) {
 }
 
 std::vector<SimDaemon*> SimCluster::daemons() {
-  std::vector<SimDaemon*> all{center_.get()};
+  std::vector<SimDaemon*> all = centers_.all();
   for (const auto& manager : managers_) all.push_back(manager.get());
   return all;
 }
@@ -97,6 +106,8 @@ void SimCluster::start() {
   }
   if (operator_) world_.scheduler.after(soon(), [this] { operator_->come_back(); });
   if (agent_operator_) world_.scheduler.after(soon(), [this] { agent_operator_->come_back(); });
+  if (center_operator_) world_.scheduler.after(soon(), [this] { center_operator_->come_back(); });
+  for (const auto& poller : pollers_) poller->start();
   if (upgrader_)
     world_.scheduler.after(world_.plan.finalize_after, [this] { upgrader_->come_back(); });
 }
@@ -123,7 +134,7 @@ bool SimCluster::run_until(const std::function<bool()>& done, Duration limit) {
 }
 
 void SimCluster::look_after_daemons() {
-  center_->bury_if_dead();
+  centers_.look_after();
   for (const auto& manager : managers_) manager->bury_if_dead();
   for (const auto& copy : faults_->copies()) copy->bury_if_dead();
 }
@@ -131,6 +142,7 @@ void SimCluster::look_after_daemons() {
 void SimCluster::finish(Duration limit) {
   faults_->stop();
   world_.healed = true;
+  if (center_operator_) center_operator_->find_lost_disk();
   for (const auto& producer : producers_) producer->finish();
   for (const auto& consumer : consumers_) consumer->behave();
   for (const auto& rogue : rogues_) rogue->retire();
@@ -159,7 +171,17 @@ void SimCluster::finish(Duration limit) {
   if (upgrader_ && !run_until([this] { return upgrader_->finished(); }, limit))
     world_.fail("the upgrade cannot be finalized long after healing");
   if (finished && !agents_.empty()) inspect_agents(limit);
+  if (center_operator_) inspect_centers(limit);
   inspector_->note_states();
+}
+
+void SimCluster::inspect_centers(Duration limit) {
+  if (!run_until([this] { return center_operator_->finished(); }, limit))
+    return world_.fail("not all centers are voters that are up long after healing: " +
+                       center_operator_->last_seen());
+  if (!run_until([this] { return replicas_are_level(centers_.all()); }, limit))
+    return world_.fail("the centers have not applied the same entries long after healing");
+  compare_replicas(world_, centers_.all());
 }
 
 void SimCluster::inspect_agents(Duration limit) {

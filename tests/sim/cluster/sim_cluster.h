@@ -1,4 +1,4 @@
-// SimCluster: one whole Baton in a simulated world: a center, managers, and programs that use them.
+// SimCluster: one whole Baton in a simulated world: centers, managers, and programs that use them.
 #pragma once
 
 #include <memory>
@@ -8,6 +8,8 @@
 #include "tests/sim/cluster/sim_agent.h"
 #include "tests/sim/cluster/sim_agent_inspector.h"
 #include "tests/sim/cluster/sim_agent_operator.h"
+#include "tests/sim/cluster/sim_center_operator.h"
+#include "tests/sim/cluster/sim_centers.h"
 #include "tests/sim/cluster/sim_consumer.h"
 #include "tests/sim/cluster/sim_daemon.h"
 #include "tests/sim/cluster/sim_faults.h"
@@ -36,8 +38,8 @@ class SimCluster {
   // Stops faults and new tasks, allows `limit` for all work to finish, then queries the final state
   // of every confirmed task.
   void finish(Duration limit);
-  // Lets tests inspect the center's data.
-  [[nodiscard]] SimDaemon& center() { return *center_; }
+  // Lets tests inspect the first center's data.
+  [[nodiscard]] SimDaemon& center() { return *centers_.all().front(); }
 
  private:
   [[nodiscard]] std::vector<SimDaemon*> daemons();
@@ -46,6 +48,8 @@ class SimCluster {
   void add_agents(const std::vector<std::string>& managers);
   // Waits until the agents are idle, then reads what the cluster knows about their tasks.
   void inspect_agents(Duration limit);
+  // Waits until all centers are voters and have applied the same entries, then compares them.
+  void inspect_centers(Duration limit);
   // Waits until all produces are answered and all confirmed tasks are done. Returns false after
   // `limit`.
   bool finish_everything(Duration limit);
@@ -53,7 +57,7 @@ class SimCluster {
   [[nodiscard]] std::vector<TaskId> confirmed_tasks() const;
 
   SimWorld& world_;
-  std::unique_ptr<SimDaemon> center_;
+  SimCenters centers_;
   std::vector<std::unique_ptr<SimDaemon>> managers_;
   std::vector<std::unique_ptr<SimProducer>> producers_;
   std::vector<std::unique_ptr<SimConsumer>> consumers_;
@@ -65,6 +69,8 @@ class SimCluster {
   std::vector<std::unique_ptr<SimAgent>> agents_;
   std::unique_ptr<SimAgentOperator> agent_operator_;  // Both are null unless there are agents.
   std::unique_ptr<SimAgentInspector> agent_inspector_;
+  std::unique_ptr<SimCenterOperator> center_operator_;  // Null with one center.
+  std::vector<std::unique_ptr<SimCenterPoller>> pollers_;
   std::unique_ptr<SimFaults> faults_;
 };
 

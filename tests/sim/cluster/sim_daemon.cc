@@ -1,6 +1,8 @@
 #include "tests/sim/cluster/sim_daemon.h"
 
+#include <algorithm>
 #include <charconv>
+#include <deque>
 #include <string_view>
 #include <utility>
 
@@ -15,13 +17,41 @@ constexpr std::uint64_t kPlenty = std::uint64_t{1} << 40;  // Free bytes on such
 constexpr std::string_view kCalendarAlarm = "calendar jumped";
 constexpr std::string_view kDirectory = "/data";  // Errors must name a path in here.
 
+constexpr std::string_view kRemoved = "removed from the cluster";
+
+// Holds each job back for as long as its sync would take, while the loop goes on.
+class SyncingWorker final : public Worker {
+ public:
+  SyncingWorker(Loop& loop, Worker& inner, std::function<Duration()> sync_time)
+      : loop_(loop), inner_(inner), sync_time_(std::move(sync_time)) {}
+
+  void run(Closure job, Closure done) override {
+    jobs_.emplace_back(std::move(job), std::move(done));
+    busy_until_ = std::max(busy_until_, loop_.now()) + sync_time_();
+    loop_.call_at(busy_until_, [this] {
+      auto next = std::move(jobs_.front());
+      jobs_.pop_front();
+      inner_.run(std::move(next.first), std::move(next.second));
+    });
+  }
+
+ private:
+  Loop& loop_;
+  Worker& inner_;
+  const std::function<Duration()> sync_time_;
+  std::deque<std::pair<Closure, Closure>> jobs_;
+  MonoTime busy_until_{};
+};
+
 }  // namespace
 
 struct SimDaemon::Life {
-  Life(SimWorld& world, const std::string& host, const SimClock& clock)
-      : process(world, host, clock) {}
+  explicit Life(SimDaemon& daemon)
+      : process(daemon.world_, daemon.host_, daemon.clock_),
+        commits(process.loop, process.commits, [&daemon] { return daemon.draw_sync_time(); }) {}
 
   SimLife process;
+  SyncingWorker commits;
   RunningNode running;  // destroyed first
   bool ended_itself = false;
 };
@@ -43,6 +73,10 @@ SimDaemon::~SimDaemon() {
   env_.stop();
 }
 
+const center::CenterNode* SimDaemon::center() const {
+  return up() && !env_.stopped() ? life_->running.center : nullptr;
+}
+
 void SimDaemon::start() {
   if (up() || refused_) return;
   start_turn_++;
@@ -59,12 +93,19 @@ void SimDaemon::start() {
   faults_before_ = env_.faults_met();
   write_faults_before_ = env_.write_faults_met();
   disk_was_full_ = env_.free_bytes("/") < kPlenty;
-  life_ = std::make_unique<Life>(world_, host_, clock_);
+  life_ = std::make_unique<Life>(*this);
   SimLife& process = life_->process;
   process.loop.set_death_probe([this] { return env_.stopped(); });
   env_.set_on_operation([this](const char* kind) { on_operation(kind); });
   process.logger.set_on_line([this](LogLevel level, std::string_view event,
                                     const std::string& line) { on_log(level, event, line); });
+  Worker* commits = &process.commits;
+  if (on_raft_) {
+    commits = &life_->commits;
+    process.transport.watch_raft([this](const v1::RaftFrame& frame) {
+      if (!env_.stopped()) on_raft_(frame);
+    });
+  }
   const NodeContext context{process.loop,
                             process.worker,
                             process.transport,
@@ -73,12 +114,14 @@ void SimDaemon::start() {
                             random_.next(),
                             nullptr,
                             Uuid{boots_, std::hash<std::string>()(host_)},
-                            {&process.commits, &process.upkeep}};
+                            {commits, &process.upkeep}};
   auto booted = boot_(context, [this](const Status& why) { ended("ended itself", why); });
   if (booted.ok()) {
     life_->running = std::move(booted).value();
     if (lives_ > 1) world_.sometimes.happened("daemon recovered");
     excuse_dropped_tasks();
+    if (std::exchange(untorn_disk_, std::nullopt))
+      world_.sometimes.happened("damaged tail dropped");
   } else if (env_.stopped()) {
     world_.sometimes.happened("power cut while starting");  // bury_if_dead() sees to it
   } else {
@@ -92,11 +135,19 @@ void SimDaemon::on_operation(const char* kind) {
     world_.fail(host_ + " goes on with " + kind + " after an I/O error");
     disk_error_armed_ = false;
   }
+  if (!cut_step_.empty() && env_.operation_path().find(cut_step_) != std::string_view::npos) {
+    cut_step_.clear();
+    world_.sometimes.happened("power cut at a step of a center");
+    env_.crash_at(env_.operations() + cut_operations_);
+  }
   SimLife& process = life_->process;
   if (kind != std::string_view("sync") || process.in_job()) return;
+  process.loop.spend(draw_sync_time());
+}
+
+Duration SimDaemon::draw_sync_time() {
   const bool slow = world_.scheduler.now() < slow_until_;
-  const Duration longest = slow ? slow_sync_max_ : world_.plan.sync_time_max;
-  process.loop.spend(below(random_, longest));
+  return below(random_, slow ? slow_sync_max_ : world_.plan.sync_time_max);
 }
 
 void SimDaemon::on_log(LogLevel level, std::string_view event, const std::string& line) {
@@ -126,6 +177,9 @@ void SimDaemon::ended(const char* how, const Status& why) {
     restore_good_disk_ = true;
     return;
   }
+  if (untorn_disk_) return world_.sometimes.happened("damaged tail refused");
+  was_removed_ = may_be_removed_ && why.message().starts_with(kRemoved);
+  if (was_removed_) return world_.sometimes.happened("center exited as removed");
   if (!has_an_excuse()) {
     world_.fail(host_ + " " + how + ": " + why.to_string());
     refused_ = true;
@@ -159,6 +213,12 @@ void SimDaemon::cut_power_at_write(std::uint64_t operations, Duration back_after
   if (env_.stopped()) return;
   back_after_cut_ = back_after;
   env_.crash_at(env_.operations() + operations);
+}
+
+void SimDaemon::cut_power_at_step(std::string part, std::uint64_t operations, Duration back_after) {
+  back_after_cut_ = back_after;
+  cut_step_ = std::move(part);
+  cut_operations_ = operations;
 }
 
 void SimDaemon::restart(Duration back_after) {
@@ -241,6 +301,25 @@ void SimDaemon::damage_payload(Duration back_after) {
   world_.sometimes.happened("damage");
 }
 
+bool SimDaemon::damage_tail(Duration back_after) {
+  if (!up()) return false;
+  kill(back_after);
+  SimDisk untorn = env_.disk().twin();
+  if (!tear_last_commit(env_.disk(), random_)) return false;
+  world_.trace("the last commit of " + host_ + " is damaged");
+  untorn_disk_ = std::move(untorn);
+  return true;
+}
+
+SimDisk SimDaemon::swap_disk(std::optional<SimDisk> disk) {
+  if (up()) bury(false, 200ms);
+  world_.trace(host_ + (disk ? " gets its disk back" : " gets an empty disk"));
+  SimDisk old = std::exchange(untorn_disk_, std::nullopt).value_or(copy_of_disk());
+  set_disk(std::move(disk).value_or(empty_disk_));
+  ++swaps_;
+  return old;
+}
+
 // A flipped bit always leaves its frame or its batch, so a commit that is dropped for it must be
 // kept. No other task may be missing, not even one in another file of dropped/.
 void SimDaemon::excuse_dropped_tasks() {
@@ -254,6 +333,7 @@ void SimDaemon::excuse_dropped_tasks() {
 }
 
 void SimDaemon::heal() {
+  cut_step_.clear();
   if (!env_.stopped()) {
     env_.crash_at(kNever);
     if (!up() || env_.write_faults_met() == write_faults_before_)
@@ -290,6 +370,7 @@ void SimDaemon::bury(bool power_cut, Duration back_after) {
   life_->process.loop.kill();
   env_.stop();
   world_.network.crash(host_, power_cut ? Death::kMachine : Death::kProcess);
+  const bool ended_itself = life_->ended_itself;
   life_.reset();
   env_.set_on_operation(nullptr);
   disk_error_armed_ = false;
@@ -304,6 +385,8 @@ void SimDaemon::bury(bool power_cut, Duration back_after) {
     flipped_.reset();
     world_.revived.merge(std::exchange(dropped_before_final_, {}));
   }
+  if (ended_itself && untorn_disk_) set_disk(*std::exchange(untorn_disk_, std::nullopt));
+  if (std::exchange(was_removed_, false)) swap_disk();
   was_cut_ = was_cut_ || power_cut;
   start_later(back_after);
 }

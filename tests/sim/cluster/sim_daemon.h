@@ -30,6 +30,9 @@ class SimDaemon {
 
   [[nodiscard]] const std::string& host() const { return host_; }
   [[nodiscard]] bool up() const { return life_ != nullptr; }
+  // Returns null unless a center runs here.
+  [[nodiscard]] const center::CenterNode* center() const;
+  [[nodiscard]] std::uint64_t lives() const { return lives_; }
 
   // Starts the daemon unless it is running.
   void start();
@@ -39,6 +42,8 @@ class SimDaemon {
   void cut_power(Duration back_after);
   // Cuts the power at an upcoming file operation, usually midway. This also works during startup.
   void cut_power_at_write(std::uint64_t operations, Duration back_after);
+  // The same, counted from the next operation on a path that contains `part`.
+  void cut_power_at_step(std::string part, std::uint64_t operations, Duration back_after);
   // SIGTERM: it drains and is started again.
   void restart(Duration back_after);
   void pause(Duration length);
@@ -62,6 +67,16 @@ class SimDaemon {
   void put_back(const SimDisk& disk, Duration back_after);
   // Kills the daemon and flips one payload bit in a table or a log segment, if there is one.
   void damage_payload(Duration back_after);
+  // Kills the daemon and damages its last commit. Returns false if that could not be done. If the
+  // daemon then refuses to start, the damage is undone.
+  bool damage_tail(Duration back_after);
+  // Stops the machine and gives it another disk, by default an empty one. Returns the old one.
+  SimDisk swap_disk(std::optional<SimDisk> disk = {});
+  [[nodiscard]] std::uint64_t swaps() const { return swaps_; }
+  // From here on, a center may exit because it was removed. It then gets an empty disk.
+  void forgive_removal() { may_be_removed_ = true; }
+  // Makes it one of several centers, whose commits take time off the loop. Call it before start().
+  void set_replicated(RunsTransport::OnRaft on_raft) { on_raft_ = std::move(on_raft); }
   // From here on, a refusal of this daemon is not a violation, and the daemon retries.
   void forgive_refusals() { may_be_refused_ = true; }
   // Called whenever this or a later life logs the event.
@@ -85,6 +100,7 @@ class SimDaemon {
   // Returns true if disk faults during this life explain an exit.
   [[nodiscard]] bool has_an_excuse() const;
   void ended(const char* how, const Status& why);
+  [[nodiscard]] Duration draw_sync_time();
   void on_operation(const char* kind);
   void on_log(LogLevel level, std::string_view event, const std::string& line);
 
@@ -116,6 +132,14 @@ class SimDaemon {
   bool restore_good_disk_ = false;
   SimTime slow_until_{0};
   Duration slow_sync_max_{};
+  RunsTransport::OnRaft on_raft_;
+  std::string cut_step_;  // Empty unless a power cut waits for it.
+  std::uint64_t cut_operations_ = 0;
+  std::optional<SimDisk> untorn_disk_;  // until a start has taken the damaged tail
+  const SimDisk empty_disk_ = env_.disk().copy();
+  std::uint64_t swaps_ = 0;
+  bool may_be_removed_ = false;
+  bool was_removed_ = false;  // in this life
 };
 
 }  // namespace baton::sim

@@ -1,6 +1,8 @@
 #include "tests/sim/cluster/sim_damage.h"
 
+#include <algorithm>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "common/base/bytes.h"
@@ -11,24 +13,37 @@
 namespace baton::sim {
 namespace {
 
-// The payloads of the newest commit on `disk`, if that is in a recycled file.
-std::vector<PayloadBit> in_last_recycled_commit(const SimDisk& disk) {
-  std::vector<PayloadBit> places;
+struct Commit {
+  std::string path;
+  LogSegmentHeader header;
+  std::size_t from = 0;  // its first batch
+  std::size_t end = 0;
+};
+
+std::optional<Commit> last_commit(const SimDisk& disk) {
+  std::optional<Commit> commit;
   for (const auto& [path, file] : disk.files()) {
     if (!path.starts_with("/data/segments/log-")) continue;
     const Result<LogSegmentHeader> header = decode_log_segment_header(file->data, path);
     if (!header.ok()) continue;
     const ScannedSegment scanned = scan_log_segment(header.value(), file->data);
     if (scanned.batches.empty()) continue;
-    places.clear();
-    if (!header.value().recycled) continue;
     ByteReader in({scanned.batches.back().data() - kSegmentFrameBytes, kSegmentFrameBytes});
     const SegmentFrame last{in.u32(), in.u32(), in.u32(), in.u32()};
     const auto from =
         static_cast<std::size_t>(scanned.batches.at(last.synced).data() - file->data.data());
-    for (const std::size_t at : payload_places(file->data)) {
-      if (at >= from && at < scanned.end) places.push_back({path, at});
-    }
+    commit = {path, header.value(), from, scanned.end};
+  }
+  return commit;
+}
+
+// The payloads of the newest commit on `disk`, if that is in a recycled file.
+std::vector<PayloadBit> in_last_recycled_commit(const SimDisk& disk) {
+  std::vector<PayloadBit> places;
+  const std::optional<Commit> commit = last_commit(disk);
+  if (!commit || !commit->header.recycled) return places;
+  for (const std::size_t at : payload_places(disk.find(commit->path)->data)) {
+    if (at >= commit->from && at < commit->end) places.push_back({commit->path, at});
   }
   return places;
 }
@@ -81,6 +96,25 @@ std::optional<std::set<StoredPayload>> tasks_dropped_with(const PayloadBit& bit,
     return tasks_in_frames(bytes);
   }
   return std::nullopt;
+}
+
+bool tear_last_commit(SimDisk& disk, Random& random) {
+  const std::optional<Commit> commit = last_commit(disk);
+  if (!commit) return false;
+  std::string& data = disk.find(commit->path)->data;
+  std::string torn = data;
+  const std::size_t at = commit->from + random.below(commit->end - commit->from);
+  // In a new file only a sector of zeros passes. The first frame stays, or nothing would be in doubt.
+  const std::size_t sector = std::max(at - at % kSectorBytes, commit->from);
+  const std::size_t length = std::min(kSectorBytes - sector % kSectorBytes, torn.size() - sector);
+  if (commit->header.recycled) {
+    PayloadBit{commit->path, at, 1 << random.below(8)}.flip(torn);
+  } else {
+    torn.replace(sector, length, length, '\0');
+  }
+  if (scan_log_segment(commit->header, torn).rest != ScannedSegment::Rest::kTorn) return false;
+  data = std::move(torn);
+  return true;
 }
 
 }  // namespace baton::sim

@@ -1,4 +1,5 @@
-// Damage to one payload on a manager's disk, and the only loss that it may cause.
+// Damage to one payload on a manager's disk, and the only loss that it may cause. Damage to the end of a
+// center's log.
 #pragma once
 
 #include <cstddef>
@@ -31,5 +32,8 @@ std::optional<PayloadBit> draw_payload_bit(const SimDisk& disk, Random& random);
 // Returns the tasks in the file of dropped/ that holds the flipped bit, or nullopt if none does.
 std::optional<std::set<StoredPayload>> tasks_dropped_with(const PayloadBit& bit,
                                                           const SimDisk& disk);
+
+// Damages the newest commit so that it passes for a torn write. Returns false if it has not.
+bool tear_last_commit(SimDisk& disk, Random& random);
 
 }  // namespace baton::sim

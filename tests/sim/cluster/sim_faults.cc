@@ -31,6 +31,12 @@ std::span<const SimFaults::Kind> SimFaults::kinds() {
       {"damage", &W::damage, &F::damage},
       {"client-vanish", &W::client_vanish, &F::client_vanish},
       {"client-pause", &W::client_pause, &F::client_pause},
+      {"lose-leader", &W::lose_leader, &F::lose_leader},
+      {"lose-centers", &W::lose_centers, &F::lose_centers},
+      {"split", &W::split, &F::split},
+      {"cut-at-step", &W::cut_at_step, &F::cut_at_step},
+      {"damage-tail", &W::damage_tail, &F::damage_tail},
+      {"damage-witness", &W::damage_witness, &F::damage_witness},
   };
   return kKinds;
 }
@@ -41,9 +47,10 @@ FaultWeights no_faults() {
   return weights;
 }
 
-SimFaults::SimFaults(SimWorld& world, std::vector<SimDaemon*> daemons,
+SimFaults::SimFaults(SimWorld& world, SimCenters& centers, std::vector<SimDaemon*> daemons,
                      std::vector<SimClient*> clients, MakeCopy make_copy)
     : world_(world),
+      centers_(centers),
       daemons_(std::move(daemons)),
       clients_(std::move(clients)),
       make_copy_(std::move(make_copy)),
@@ -117,10 +124,17 @@ void SimFaults::partition() {
 }
 
 void SimFaults::isolate() {
-  std::string from = any_manager().host();
-  std::string to = daemons_.front()->host();  // the center
-  if (random_.one_in(2)) std::swap(from, to);
-  cut_off(from, to, !random_.one_in(3), 3s + some_time(9s));
+  const std::string& manager = any_manager().host();
+  const bool inward = random_.one_in(2);
+  const bool both = !random_.one_in(3);
+  const Duration length = 3s + some_time(9s);
+  std::vector<SimDaemon*> centers = leader_first();
+  if (centers.size() > 1 && random_.one_in(2)) {
+    centers.resize(1 + random_.below(centers.size() - 1));
+    world_.sometimes.happened("manager cut from some centers");
+  }
+  for (const SimDaemon* center : centers)
+    cut_off(inward ? center->host() : manager, inward ? manager : center->host(), both, length);
 }
 
 void SimFaults::cut_off(const std::string& from, const std::string& to, bool both,

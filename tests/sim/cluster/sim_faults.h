@@ -16,6 +16,7 @@
 #include <string_view>
 #include <vector>
 
+#include "tests/sim/cluster/sim_centers.h"
 #include "tests/sim/cluster/sim_client.h"
 #include "tests/sim/cluster/sim_daemon.h"
 #include "tests/sim/cluster/sim_world.h"
@@ -35,9 +36,9 @@ class SimFaults {
   // Makes a machine named `host` for a copy of the manager's directory.
   using MakeCopy = std::function<std::unique_ptr<SimDaemon>(const std::string& host)>;
 
-  // `daemons`: the center first, then the managers.
-  SimFaults(SimWorld& world, std::vector<SimDaemon*> daemons, std::vector<SimClient*> clients,
-            MakeCopy make_copy);
+  // `daemons`: the centers first, then the managers.
+  SimFaults(SimWorld& world, SimCenters& centers, std::vector<SimDaemon*> daemons,
+            std::vector<SimClient*> clients, MakeCopy make_copy);
 
   // Faults come at random from now on, until stop().
   void start();
@@ -72,15 +73,27 @@ class SimFaults {
   void damage();
   void client_vanish();
   void client_pause();
+  // In sim_faults_centers.cc:
+  void lose_leader();
+  void lose_centers();
+  void split();
+  void cut_at_step();
+  void damage_tail();
+  void damage_witness();
+  // Returns the centers in a random order, but the leader first.
+  std::vector<SimDaemon*> leader_first();
 
   SimDaemon& any_daemon() { return *daemons_[random_.below(daemons_.size())]; }
-  SimDaemon& any_manager() { return *daemons_[1 + random_.below(daemons_.size() - 1)]; }
+  SimDaemon& any_manager() {
+    return *daemons_[centers_.size() + random_.below(daemons_.size() - centers_.size())];
+  }
   SimClient& any_client() { return *clients_[random_.below(clients_.size())]; }
   const std::string& any_host();
   // Returns a duration that is usually short and at most `max`.
   Duration some_time(Duration max);
 
   SimWorld& world_;
+  SimCenters& centers_;
   const std::vector<SimDaemon*> daemons_;
   const std::vector<SimClient*> clients_;
   const MakeCopy make_copy_;

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "common/base/limits.h"
 #include "tests/sim/cluster/sim_faults.h"
 #include "tests/support/draw.h"
 
@@ -47,6 +46,28 @@ void draw_upgrade(std::uint64_t seed, SimPlan& plan) {
   // Level 1 measures delays and pauses on wall clocks, so they end on time only if those agree.
   plan.life.exact_calendar = true;
   plan.weights.wall_jump = 0;
+}
+
+void draw_centers(std::uint64_t seed, std::size_t count, SimPlan& plan) {
+  Random random(seed ^ (0xce27e250U + count));
+  CentersPlan& centers = plan.centers;
+  centers.count = count;
+  centers.founders = one_of<std::size_t>(random, {1, 3, count, count, count});
+  if (plan.first_level < kFeatureLevelNewest) centers.founders = 1;
+  centers.election_timeout = one_of<Duration>(random, {200ms, 300ms, 300ms, 1s});
+  if (plan.night > Duration(0)) centers.election_timeout = 3s;  // Heartbeats are costly.
+  centers.lag_bytes_max = one_of<std::uint64_t>(random, {0, 0, 10'000, 256'000'000});
+  centers.managers_know_all = centers.founders > 1 && !random.one_in(3);
+  centers.polled = random.one_in(4);
+  centers.transfers = one_of<std::uint64_t>(random, {0, 10, 40});
+  centers.replacements = one_of<std::uint64_t>(random, {0, 10, 40});
+  plan.snapshot_log_bytes =
+      one_of<std::uint64_t>(random, {2'000, 8'000, 8'000, plan.snapshot_log_bytes});
+  if (plan.life.calm) return;
+  using W = FaultWeights;
+  for (const auto weight : {&W::lose_leader, &W::lose_centers, &W::split, &W::cut_at_step,
+                            &W::damage_tail, &W::damage_witness})
+    plan.weights.*weight = one_of<std::uint64_t>(random, {0, 3, 12});
 }
 
 }  // namespace
@@ -137,7 +158,7 @@ void LifePlan::draw_more(Random& random) {
   key_counts = random.below(8);
 }
 
-SimPlan SimPlan::draw(std::uint64_t seed) {
+SimPlan SimPlan::draw(std::uint64_t seed, std::size_t centers) {
   Random random(seed ^ 0x5eedF1a9U);
   SimPlan plan;
   plan.runs_now = seed % 16 == 12;  // No such run starts at a lower feature level.
@@ -200,6 +221,7 @@ SimPlan SimPlan::draw(std::uint64_t seed) {
   draw_agents(seed, plan);
   draw_upgrade(seed, plan);
   plan.paces = seed >= kFirstPacingSeed && seed % 4 == 2;
+  if (centers > 1) draw_centers(seed, centers, plan);
   return plan;
 }
 

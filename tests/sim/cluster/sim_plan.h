@@ -10,6 +10,7 @@
 #include <string_view>
 #include <vector>
 
+#include "common/base/limits.h"
 #include "common/base/random.h"
 #include "common/compat/feature_level.h"
 #include "common/storage/log/commit_pacer.h"
@@ -43,6 +44,13 @@ struct FaultWeights {
   std::uint64_t copy = 0;        // a copy of a manager's directory is started beside it
   std::uint64_t client_vanish = 3;  // kill -9 of a client
   std::uint64_t client_pause = 3;   // SIGSTOP of a client, sometimes longer than its leases
+  // With several centers:
+  std::uint64_t lose_leader = 0;     // it is killed, loses power, is paused or asked to stop
+  std::uint64_t lose_centers = 0;    // several or all at once
+  std::uint64_t split = 0;           // two sides, a bridge between them, or random ways
+  std::uint64_t cut_at_step = 0;     // a power cut in an election, a transfer or a snapshot
+  std::uint64_t damage_tail = 0;     // a center is killed, and its last commit looks torn
+  std::uint64_t damage_witness = 0;  // the same, while the commit's other holders are killed
 };
 
 // The largest difference between wall clocks when `exact_calendar` is set.
@@ -143,7 +151,23 @@ struct AgentPlan {
   static std::span<const Part> parts();
 };
 
+// The centers of a run. With one, nothing else of this applies.
+struct CentersPlan {
+  std::size_t count = 1;
+  std::size_t founders = 1;  // The others are added during the faults.
+  Duration election_timeout = kElectionTimeoutDefault;
+  std::uint64_t lag_bytes_max = 0;  // of log that is kept for a center that lags
+  bool managers_know_all = false;   // or only the first
+  bool polled = false;              // Each manager is asked for the center's status all the time.
+  // The percentage of the operator's turns, about two a second, in which each happens.
+  std::uint64_t transfers = 0;
+  std::uint64_t replacements = 0;
+
+  [[nodiscard]] bool several() const { return count > 1; }
+};
+
 struct SimPlan {
+  CentersPlan centers;
   std::size_t managers = 3;
   std::size_t producers = 2;
   std::size_t consumers = 3;
@@ -185,7 +209,7 @@ struct SimPlan {
   std::int64_t clock_error_ppm = 0;  // rates are within 1,000,000 +- this
   std::uint64_t snapshot_log_bytes = 0;
 
-  static SimPlan draw(std::uint64_t seed);
+  static SimPlan draw(std::uint64_t seed, std::size_t centers = 1);
   // The clocks of one machine.
   [[nodiscard]] SimClock draw_clock(Random& random) const;
   // Returns true if directories are restored, copied or damaged, which causes alarms and

@@ -126,6 +126,26 @@ constexpr std::string_view kSeldomWithAgents[] = {
     "request for a checkpoint ignored",
     "request for a checkpoint withdrawn",
 };
+constexpr std::string_view kOftenWithCenters[] = {
+    "caught up by transfer", "center added", "center replaced",   "lead moved",
+    "lead transferred",      "leader lost",  "replicas compared", "tail in doubt",
+};
+constexpr std::string_view kSeldomWithCenters[] = {
+    "all centers lost",
+    "archive segments compared",
+    "center exited as removed",
+    "center lost its disk",
+    "centers bridged",
+    "centers cut at random",
+    "damaged tail dropped",
+    "leader removed",
+    "leader with a minority",
+    "manager cut from some centers",
+    "power cut at a step of a center",
+    "read answered by a new leader",
+    "split one way",
+    "witness damaged",
+};
 
 void add_missing(const Sometimes& sometimes, std::span<const std::string_view> names,
                  std::vector<std::string>& missing) {
@@ -146,6 +166,11 @@ void count_what_happened(SimWorld& world, const check::Totals& totals) {
   sometimes.happened("unknown produce turned out to exist", totals.recovered);
   sometimes.happened("claim refused as superseded", totals.superseded);
   for (const auto& [phrase, times] : world.phrases) sometimes.happened("log: " + phrase, times);
+  if (world.plan.centers.several()) {
+    sometimes.happened(kRunWithCenters);
+    for (const std::string phrase : {"caught up by transfer", "tail in doubt"})
+      sometimes.happened(phrase, sometimes.count("log: " + phrase));
+  }
   if (!world.plan.agents.on()) return;
   sometimes.happened(kRunWithAgents);
   sometimes.happened("agent overloaded by its load", sometimes.count("log: overloaded"));
@@ -241,7 +266,7 @@ bool shards_stayed(const SimWorld& world) {
 }
 
 SimVerdict run_seed(std::uint64_t seed, const SimRunOptions& options) {
-  SimPlan plan = SimPlan::draw(seed);
+  SimPlan plan = SimPlan::draw(seed, options.centers);
   if (options.adjust) options.adjust(plan);
   SimWorld world(seed, plan);
   world.scheduler.set_trace_sink(options.trace);
@@ -277,6 +302,13 @@ std::vector<std::string> missing_agent_events(const Sometimes& sometimes, std::u
   std::vector<std::string> missing;
   if (runs >= kAgentRunsForOften) add_missing(sometimes, kOftenWithAgents, missing);
   if (runs >= kAgentRunsForSeldom) add_missing(sometimes, kSeldomWithAgents, missing);
+  return missing;
+}
+
+std::vector<std::string> missing_center_events(const Sometimes& sometimes, std::uint64_t runs) {
+  std::vector<std::string> missing;
+  if (runs >= kCenterRunsForOften) add_missing(sometimes, kOftenWithCenters, missing);
+  if (runs >= kCenterRunsForSeldom) add_missing(sometimes, kSeldomWithCenters, missing);
   return missing;
 }
 

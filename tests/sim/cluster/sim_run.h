@@ -28,6 +28,7 @@ struct SimVerdict {
 };
 
 struct SimRunOptions {
+  std::size_t centers = 1;
   SimScheduler::TraceSink trace;         // every line of the trace, for looking at one seed
   bool frames = false;                   // every frame is a line of the trace
   std::function<void(SimPlan&)> adjust;  // after the plan was drawn
@@ -45,5 +46,11 @@ inline constexpr std::string_view kRunWithAgents = "run with agents";
 inline constexpr std::uint64_t kAgentRunsForOften = 12;
 inline constexpr std::uint64_t kAgentRunsForSeldom = 300;
 std::vector<std::string> missing_agent_events(const Sometimes& sometimes, std::uint64_t runs);
+
+// The same for the runs with several centers.
+inline constexpr std::string_view kRunWithCenters = "run with several centers";
+inline constexpr std::uint64_t kCenterRunsForOften = 10;
+inline constexpr std::uint64_t kCenterRunsForSeldom = 300;
+std::vector<std::string> missing_center_events(const Sometimes& sometimes, std::uint64_t runs);
 
 }  // namespace baton::sim

@@ -28,9 +28,11 @@ struct Found {
   std::string violation;
 };
 
-std::optional<Found> search(std::uint64_t first, std::uint64_t seeds, const std::string& kind,
+std::optional<Found> search(std::size_t centers, std::uint64_t first, std::uint64_t seeds,
+                            const std::string& kind,
                             const std::vector<const Simplification*>& chosen) {
   SimRunOptions options;
+  options.centers = centers;
   options.adjust = simplified_by(chosen);
   for (std::uint64_t seed = first; seed < first + seeds; seed++) {
     for (const std::string& violation : run_seed(seed, options).violations) {
@@ -59,6 +61,9 @@ constexpr struct {
     {"one-manager", [](SimPlan& plan) { plan.managers = 1; }},
     {"one-at-a-time", [](SimPlan& plan) { plan.concurrency = 1, plan.prefetch = 0; }},
     {"no-upgrade", [](SimPlan& plan) { plan.first_level = kFeatureLevelNewest; }},
+    {"no-transfers", [](SimPlan& plan) { plan.centers.transfers = 0; }},
+    {"no-replacements", [](SimPlan& plan) { plan.centers.replacements = 0; }},
+    {"no-polling", [](SimPlan& plan) { plan.centers.polled = false; }},
     {"no-pacing", [](SimPlan& plan) { plan.paces = false; }},
     {"no-night", [](SimPlan& plan) { plan.night = Duration(0); }},
     {"small-payloads", [](SimPlan& plan) { plan.payload_bytes_max = 0; }},
@@ -112,16 +117,16 @@ std::function<void(SimPlan&)> simplified_by(std::vector<const Simplification*> c
   };
 }
 
-std::optional<SimplestRun> shrink(std::uint64_t seed,
+std::optional<SimplestRun> shrink(std::uint64_t seed, std::size_t centers,
                                   const std::function<void(const std::string&)>& tell) {
-  auto found = search(seed, 1, "", {});
+  auto found = search(centers, seed, 1, "", {});
   if (!found) return std::nullopt;
   tell("seed " + std::to_string(seed) + ": " + found->violation);
   const std::string kind = kind_of(found->violation);
   std::vector<const Simplification*> chosen;
   for (const Simplification& candidate : simplifications()) {
     chosen.push_back(&candidate);
-    auto simpler = search(found->seed, kSeedsTried, kind, chosen);
+    auto simpler = search(centers, found->seed, kSeedsTried, kind, chosen);
     if (!simpler) {
       chosen.pop_back();
       continue;

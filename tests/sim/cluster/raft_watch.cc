@@ -1,0 +1,36 @@
+#include "tests/sim/cluster/raft_watch.h"
+
+#include <algorithm>
+
+#include "proto/replica.pb.h"
+
+namespace baton::sim {
+
+void RaftWatch::sent(const std::string& host, std::uint64_t life, const v1::RaftFrame& frame) {
+  for (const v1::RaftMessage& message : frame.message()) {
+    const char* broken = judge(life, message);
+    if (broken != nullptr && !std::exchange(failed_, true))
+      world_.fail(broken + (": " + host + " in term " + std::to_string(message.term())));
+  }
+}
+
+const char* RaftWatch::judge(std::uint64_t life, const v1::RaftMessage& message) {
+  const std::uint64_t term = message.term();
+  Member& member = members_[message.from()];
+  if (std::exchange(member.life, life) != life) member.term_before = member.term;
+  member.term = std::max(member.term, term);
+  if (term < member.term_before) return "a term is forgotten";
+
+  const bool asks = message.has_vote() && !message.vote().trial();
+  if (asks || (message.voted().granted() && !message.voted().trial())) {
+    const std::uint64_t chosen = asks ? message.from() : message.to();
+    if (member.votes.try_emplace(term, chosen).first->second != chosen)
+      return "two votes in one term";
+  }
+  const std::pair leader(message.from(), life);
+  if (message.has_append() && leaders_.try_emplace(term, leader).first->second != leader)
+    return "two leaders in one term";
+  return nullptr;
+}
+
+}  // namespace baton::sim

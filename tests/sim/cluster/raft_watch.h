@@ -1,0 +1,43 @@
+// RaftWatch: reads what the centers send each other, and holds them to Raft's rules across their lives.
+//
+// A broken rule seldom loses a task in the same run, so the checkers of the history would miss it.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <utility>
+
+#include "tests/sim/cluster/sim_world.h"
+
+namespace baton::v1 {
+class RaftMessage;
+}  // namespace baton::v1
+
+namespace baton::sim {
+
+class RaftWatch {
+ public:
+  explicit RaftWatch(SimWorld& world) : world_(world) {}
+
+  // `life` counts the starts of the daemon on `host`.
+  void sent(const std::string& host, std::uint64_t life, const v1::RaftFrame& frame);
+
+ private:
+  struct Member {
+    std::uint64_t life = 0;
+    std::uint64_t term = 0;                        // the highest that it has told
+    std::uint64_t term_before = 0;                 // the same, of its earlier lives
+    std::map<std::uint64_t, std::uint64_t> votes;  // by term
+  };
+  // Returns the rule that the message breaks, or null.
+  const char* judge(std::uint64_t life, const v1::RaftMessage& message);
+
+  SimWorld& world_;
+  std::map<std::uint64_t, Member> members_;
+  std::map<std::uint64_t, std::pair<std::uint64_t, std::uint64_t>>
+      leaders_;  // id and life, by term
+  bool failed_ = false;
+};
+
+}  // namespace baton::sim

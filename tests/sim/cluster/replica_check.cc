@@ -1,0 +1,97 @@
+#include "tests/sim/cluster/replica_check.h"
+
+#include <algorithm>
+#include <map>
+#include <string>
+#include <utility>
+
+#include "center/core/ledger.h"
+#include "center/service/center_node.h"
+#include "center/storage/audit_archive.h"
+
+namespace baton::sim {
+namespace {
+
+using Segments = std::map<std::string, std::string>;  // by path
+
+std::string encoded_ledger(const SimDaemon& daemon) {
+  std::string bytes;
+  const auto snapshot = daemon.center()->state().ledger.snapshot();
+  while (const std::optional<std::string> page = snapshot->next_page()) bytes += *page;
+  return bytes;
+}
+
+Segments archive_of(const SimDisk& disk) {
+  Segments segments;
+  for (const auto& [path, file] : disk.files()) {
+    if (path.starts_with("/data/archive/segment-")) segments[path] = file->data;
+  }
+  return segments;
+}
+
+// Returns a segment of `own` that `other` should have too, or "". The last of each may be unfinished.
+std::string first_difference(SimWorld& world, const Segments& own, const Segments& other) {
+  for (const auto& [path, bytes] : own) {
+    if (other.empty() || path < other.begin()->first || path > other.rbegin()->first) continue;
+    const auto twin = other.find(path);
+    if (twin == other.end()) return path;
+    const bool is_last = path == own.rbegin()->first || path == other.rbegin()->first;
+    const std::size_t length =
+        is_last ? std::min(bytes.size(), twin->second.size()) : std::string::npos;
+    if (bytes.compare(0, length, twin->second, 0, length) != 0) return path;
+    if (!is_last) world.sometimes.happened("archive segments compared");
+  }
+  return "";
+}
+
+void audit(SimWorld& world, const std::string& host, const SimDisk& disk) {
+  SimEnv env;
+  env.set_disk(disk);
+  const Result<center::AuditReport> report =
+      center::audit_archive(env, "/data", [](std::uint64_t) {});
+  if (!report.ok()) return world.fail("no audit of " + host + ": " + report.status().to_string());
+  if (const auto& problem = report.value().problem)
+    world.fail("the audit fails: " + host + ", " + problem->file + ": " + problem->what);
+  // Only a small disk makes an archive drop its beginning.
+  if (report.value().first > Lsn(1) && world.sometimes.count("disk full") == 0 &&
+      !world.phrases.contains("archive file left out"))
+    world.fail("an archive has lost its beginning: " + host);
+}
+
+}  // namespace
+
+bool replicas_are_level(const std::vector<SimDaemon*>& centers) {
+  return std::ranges::all_of(centers, [&centers](const SimDaemon* daemon) {
+    if (daemon->center() == nullptr) return false;
+    const center::CenterState state = daemon->center()->state();
+    return (state.serving || state.following) &&
+           state.ledger.index() == centers.front()->center()->state().ledger.index();
+  });
+}
+
+void compare_replicas(SimWorld& world, const std::vector<SimDaemon*>& centers) {
+  const std::string ledger = encoded_ledger(*centers.front());
+  std::map<std::string, Segments> archives;
+  for (SimDaemon* daemon : centers) {
+    if (encoded_ledger(*daemon) != ledger)
+      world.fail("two ledgers end in different states: " + daemon->host() + " and the first");
+    const SimDisk disk = daemon->copy_of_disk();
+    audit(world, daemon->host(), disk);
+    archives[daemon->host()] = archive_of(disk);
+  }
+  for (const auto& [host, own] : archives) {
+    for (const auto& [other_host, other] : archives) {
+      const std::string path = host == other_host ? "" : first_difference(world, own, other);
+      if (path.empty()) continue;
+      return world.fail(std::string("two archives differ: ")
+                            .append(path)
+                            .append(" of ")
+                            .append(host)
+                            .append(" and ")
+                            .append(other_host));
+    }
+  }
+  world.sometimes.happened("replicas compared");
+}
+
+}  // namespace baton::sim

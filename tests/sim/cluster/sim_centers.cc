@@ -1,0 +1,69 @@
+#include "tests/sim/cluster/sim_centers.h"
+
+#include <utility>
+
+#include "center/core/ledger.h"
+#include "center/service/center_node.h"
+
+namespace baton::sim {
+
+std::vector<std::string> center_hosts(const CentersPlan& plan) {
+  if (!plan.several()) return {"center"};
+  std::vector<std::string> hosts;
+  hosts.reserve(plan.count);
+  for (std::size_t i = 1; i <= plan.count; i++) hosts.push_back("center" + std::to_string(i));
+  return hosts;
+}
+
+SimCenters::SimCenters(SimWorld& world, const BootOptions& options) : world_(world), raft_(world) {
+  for (const std::string& host : center_hosts(world.plan.centers)) {
+    const Boot boot = [this, options, i = size()](NodeContext context, OnFailed on_failed) {
+      return boot_center(options, seat_of(i))(context, std::move(on_failed));
+    };
+    SimDaemon& daemon = *daemons_.emplace_back(std::make_unique<SimDaemon>(world, host, boot));
+    all_.push_back(&daemon);
+    daemon.when_logged("upgrade is final", [&world] { world.finalized = true; });
+    if (!world.plan.centers.several()) continue;
+    daemon.set_replicated([this, &daemon](const v1::RaftFrame& frame) {
+      raft_.sent(daemon.host(), daemon.lives(), frame);
+    });
+  }
+  leader_ = all_.front();
+}
+
+CenterSeat SimCenters::seat_of(std::size_t i) const {
+  const CentersPlan& plan = world_.plan.centers;
+  CenterSeat seat{all_[i]->host(), {}, plan.election_timeout, plan.lag_bytes_max};
+  const std::size_t peers = complete_ || i >= plan.founders ? plan.count : plan.founders;
+  for (std::size_t peer = 0; peers > 1 && peer < peers; peer++)
+    seat.peers[all_[peer]->host()] = center_address(all_[peer]->host());
+  return seat;
+}
+
+bool SimCenters::damage_tail(SimDaemon& center, Duration back_after) {
+  if (center.damage_tail(back_after)) damaged_ = &center;
+  return damaged_ != nullptr;
+}
+
+void SimCenters::look_after() {
+  for (SimDaemon* daemon : all_) {
+    if (size() > 1 && daemon->center() != nullptr) watch(*daemon);
+    daemon->bury_if_dead();
+  }
+}
+
+void SimCenters::watch(SimDaemon& daemon) {
+  const center::CenterState state = daemon.center()->state();
+  if (damaged_ == &daemon && (state.serving || state.following)) damaged_ = nullptr;
+  if (state.serving && state.term > term_) {
+    term_ = state.term;
+    if (std::exchange(leader_, &daemon) != &daemon) world_.sometimes.happened("lead moved");
+  }
+  const Lsn index = state.ledger.index();
+  const std::uint64_t hash = state.ledger.state_hash();
+  if (hashes_.try_emplace(index, hash).first->second != hash && !std::exchange(differed_, true))
+    world_.fail("two ledgers differ: " + daemon.host() + " after entry " +
+                std::to_string(index.value()));
+}
+
+}  // namespace baton::sim

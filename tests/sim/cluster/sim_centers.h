@@ -1,0 +1,54 @@
+// SimCenters: the machines of a cluster's centers, and what the world knows of them.
+//
+// With several, a run fails as soon as two ledgers differ after the same entry.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "tests/sim/cluster/raft_watch.h"
+#include "tests/sim/cluster/sim_daemon.h"
+
+namespace baton::sim {
+
+// Their hosts are also their names.
+std::vector<std::string> center_hosts(const CentersPlan& plan);
+
+class SimCenters {
+ public:
+  SimCenters(SimWorld& world, const BootOptions& options);
+
+  [[nodiscard]] const std::vector<SimDaemon*>& all() const { return all_; }
+  [[nodiscard]] std::size_t size() const { return all_.size(); }
+  // The center that began to serve last, and its term. It may be down or deposed by now.
+  [[nodiscard]] SimDaemon& leader() const { return *leader_; }
+  [[nodiscard]] Term term() const { return term_; }
+  // Call it once all have been voters. From then on each starts with all in its --peers.
+  void set_complete() { complete_ = true; }
+  // Returns false if the damage could cost the last copy of a commit.
+  [[nodiscard]] bool may_damage() const { return complete_ && damaged_ == nullptr; }
+  // REQUIRES: may_damage().
+  bool damage_tail(SimDaemon& center, Duration back_after);
+  // Call it after every event.
+  void look_after();
+
+ private:
+  [[nodiscard]] CenterSeat seat_of(std::size_t i) const;
+  void watch(SimDaemon& daemon);
+
+  SimWorld& world_;
+  RaftWatch raft_;
+  std::vector<std::unique_ptr<SimDaemon>> daemons_;
+  std::vector<SimDaemon*> all_;
+  SimDaemon* leader_ = nullptr;
+  Term term_;
+  bool complete_ = false;
+  const SimDaemon* damaged_ = nullptr;   // until it has all entries again
+  std::map<Lsn, std::uint64_t> hashes_;  // of the ledger, after some of the entries
+  bool differed_ = false;
+};
+
+}  // namespace baton::sim
