@@ -1,5 +1,6 @@
 # Whole clusters: the real nodes and the real client library in a simulated world.
 add_library(baton_sim_cluster STATIC
+  ledger_contents.cc
   raft_watch.cc
   replica_check.cc
   runs_transport.cc

@@ -8,18 +8,12 @@
 #include "center/core/ledger.h"
 #include "center/service/center_node.h"
 #include "center/storage/audit_archive.h"
+#include "tests/sim/cluster/ledger_contents.h"
 
 namespace baton::sim {
 namespace {
 
 using Segments = std::map<std::string, std::string>;  // by path
-
-std::string encoded_ledger(const SimDaemon& daemon) {
-  std::string bytes;
-  const auto snapshot = daemon.center()->state().ledger.snapshot();
-  while (const std::optional<std::string> page = snapshot->next_page()) bytes += *page;
-  return bytes;
-}
 
 Segments archive_of(const SimDisk& disk) {
   Segments segments;
@@ -70,11 +64,16 @@ bool replicas_are_level(const std::vector<SimDaemon*>& centers) {
 }
 
 void compare_replicas(SimWorld& world, const std::vector<SimDaemon*>& centers) {
-  const std::string ledger = encoded_ledger(*centers.front());
+  const LedgerContents ledger = contents_of(centers.front()->center()->state().ledger);
   std::map<std::string, Segments> archives;
   for (SimDaemon* daemon : centers) {
-    if (encoded_ledger(*daemon) != ledger)
-      world.fail("two ledgers end in different states: " + daemon->host() + " and the first");
+    const LedgerContents own = contents_of(daemon->center()->state().ledger);
+    if (own != ledger) {
+      const auto section = std::ranges::mismatch(own, ledger).in1;
+      world.fail("two ledgers end in different states: " + daemon->host() +
+                 " and the first, in snapshot section " +
+                 std::to_string(section == own.end() ? 0 : section->first));
+    }
     const SimDisk disk = daemon->copy_of_disk();
     audit(world, daemon->host(), disk);
     archives[daemon->host()] = archive_of(disk);
