@@ -8,9 +8,16 @@ namespace baton::sim {
 
 void RaftWatch::sent(const std::string& host, std::uint64_t life, const v1::RaftFrame& frame) {
   for (const v1::RaftMessage& message : frame.message()) {
+    members_[message.from()].host = host;
     const char* broken = judge(life, message);
     if (broken != nullptr && !std::exchange(failed_, true))
       world_.fail(broken + (": " + host + " in term " + std::to_string(message.term())));
+  }
+}
+
+void RaftWatch::forget(const std::string& host) {
+  for (auto& [id, member] : members_) {
+    if (member.host == host) member.term = member.term_before = 0;
   }
 }
 

@@ -1,5 +1,6 @@
 #include "tests/sim/cluster/sim_centers.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "center/core/ledger.h"
@@ -40,6 +41,17 @@ CenterSeat SimCenters::seat_of(std::size_t i) const {
   return seat;
 }
 
+bool SimCenters::all_well() const {
+  return complete_ && std::ranges::all_of(all_, [](const SimDaemon* daemon) {
+           return daemon->center() != nullptr && daemon->center()->state().no_quorum.empty();
+         });
+}
+
+void SimCenters::put_back(SimDaemon& center, const SimDisk& disk) {
+  raft_.forget(center.host());
+  center.put_back(disk, 100ms);
+}
+
 bool SimCenters::damage_tail(SimDaemon& center, Duration back_after) {
   if (center.damage_tail(back_after)) damaged_ = &center;
   return damaged_ != nullptr;
@@ -50,11 +62,24 @@ void SimCenters::look_after() {
     if (size() > 1 && daemon->center() != nullptr) watch(*daemon);
     daemon->bury_if_dead();
   }
+  if (size() > 1) check_stall();
+}
+
+// The last faults may outlast the healing by ten seconds.
+void SimCenters::check_stall() {
+  const CentersPlan& plan = world_.plan.centers;
+  const SimTime now = world_.scheduler.now();
+  const bool only_one_fails = plan.unnoticed && complete_;
+  if (!world_.healed && !only_one_fails) served_at_ = now;
+  const Duration allowed = 10 * plan.election_timeout + (only_one_fails ? 2s : 15s);
+  if (now - served_at_ > allowed && !std::exchange(stalled_, true))
+    world_.fail("no center serves for too long");
 }
 
 void SimCenters::watch(SimDaemon& daemon) {
   const center::CenterState state = daemon.center()->state();
   if (damaged_ == &daemon && (state.serving || state.following)) damaged_ = nullptr;
+  if (state.serving && state.term >= term_ && !daemon.paused()) served_at_ = world_.scheduler.now();
   if (state.serving && state.term > term_) {
     term_ = state.term;
     if (std::exchange(leader_, &daemon) != &daemon) world_.sometimes.happened("lead moved");

@@ -1,6 +1,7 @@
 // SimCenters: the machines of a cluster's centers, and what the world knows of them.
 //
-// With several, a run fails as soon as two ledgers differ after the same entry.
+// With several, a run fails as soon as two ledgers differ after the same entry, or none serves for
+// too long although most are well.
 #pragma once
 
 #include <cstdint>
@@ -28,6 +29,10 @@ class SimCenters {
   [[nodiscard]] Term term() const { return term_; }
   // Call it once all have been voters. From then on each starts with all in its --peers.
   void set_complete() { complete_ = true; }
+  // Returns true if all are voters that lead or follow.
+  [[nodiscard]] bool all_well() const;
+  // Gives a center an older copy of its disk.
+  void put_back(SimDaemon& center, const SimDisk& disk);
   // Returns false if the damage could cost the last copy of a commit.
   [[nodiscard]] bool may_damage() const { return complete_ && damaged_ == nullptr; }
   // REQUIRES: may_damage().
@@ -37,6 +42,7 @@ class SimCenters {
 
  private:
   [[nodiscard]] CenterSeat seat_of(std::size_t i) const;
+  void check_stall();
   void watch(SimDaemon& daemon);
 
   SimWorld& world_;
@@ -45,10 +51,12 @@ class SimCenters {
   std::vector<SimDaemon*> all_;
   SimDaemon* leader_ = nullptr;
   Term term_;
+  SimTime served_at_{0};  // when a center was last seen serving
   bool complete_ = false;
   const SimDaemon* damaged_ = nullptr;   // until it has all entries again
   std::map<Lsn, std::uint64_t> hashes_;  // of the ledger, after some of the entries
   bool differed_ = false;
+  bool stalled_ = false;
 };
 
 }  // namespace baton::sim

@@ -77,6 +77,8 @@ const center::CenterNode* SimDaemon::center() const {
   return up() && !env_.stopped() ? life_->running.center : nullptr;
 }
 
+bool SimDaemon::paused() const { return up() && life_->process.loop.paused(); }
+
 void SimDaemon::start() {
   if (up() || refused_) return;
   start_turn_++;

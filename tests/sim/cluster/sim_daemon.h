@@ -32,6 +32,7 @@ class SimDaemon {
   [[nodiscard]] bool up() const { return life_ != nullptr; }
   // Returns null unless a center runs here.
   [[nodiscard]] const center::CenterNode* center() const;
+  [[nodiscard]] bool paused() const;
   [[nodiscard]] std::uint64_t lives() const { return lives_; }
 
   // Starts the daemon unless it is running.

@@ -37,6 +37,7 @@ std::span<const SimFaults::Kind> SimFaults::kinds() {
       {"cut-at-step", &W::cut_at_step, &F::cut_at_step},
       {"damage-tail", &W::damage_tail, &F::damage_tail},
       {"damage-witness", &W::damage_witness, &F::damage_witness},
+      {"lose-one", &W::lose_one, &F::lose_one},
   };
   return kKinds;
 }

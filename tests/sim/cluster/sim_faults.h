@@ -80,6 +80,8 @@ class SimFaults {
   void cut_at_step();
   void damage_tail();
   void damage_witness();
+  void lose_one();
+  void put_back_center(SimDaemon& center, Duration age);
   // Returns the centers in a random order, but the leader first.
   std::vector<SimDaemon*> leader_first();
 
@@ -100,6 +102,7 @@ class SimFaults {
   Random random_;
   std::uint64_t weights_;  // The sum of all weights, including `quiet`.
   std::vector<std::unique_ptr<SimDaemon>> copies_;
+  SimTime one_lost_until_{0};
   bool stopped_ = false;
 };
 

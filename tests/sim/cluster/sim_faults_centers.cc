@@ -96,4 +96,40 @@ void SimFaults::damage_witness() {
   });
 }
 
+void SimFaults::lose_one() {
+  if (world_.scheduler.now() < one_lost_until_ || !centers_.all_well()) return;
+  world_.sometimes.happened("one center lost while all was well");
+  const std::vector<SimDaemon*> centers = leader_first();
+  SimDaemon& victim = *centers[random_.one_in(4) ? 1 : 0];
+  const Duration length = up_to(random_, 6s);
+  one_lost_until_ = world_.scheduler.now() + length + 2s;
+  switch (random_.below(8)) {
+    case 0:
+      return victim.kill(length);
+    case 1:
+      return victim.cut_power(length);
+    case 2:
+      return victim.pause(length);
+    case 3:
+      return victim.restart(length);
+    case 4:
+      return victim.slow_disk(2s, length);
+    case 5:
+      return put_back_center(*centers[1], length);
+    default:
+      for (const SimDaemon* other : random_.one_in(2) ? daemons_ : centers) {
+        if (other != &victim) cut_off(victim.host(), other->host(), /*both=*/true, length);
+      }
+  }
+}
+
+// This is safe only while a leader lives that remembers what the center had.
+void SimFaults::put_back_center(SimDaemon& center, Duration age) {
+  world_.scheduler.after(age, [this, &center, disk = center.copy_of_disk()] {
+    if (stopped_ || &center == &centers_.leader() || !centers_.all_well()) return;
+    world_.sometimes.happened("older disk of a center put back");
+    centers_.put_back(center, disk);
+  });
+}
+
 }  // namespace baton::sim

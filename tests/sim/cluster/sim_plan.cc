@@ -48,6 +48,18 @@ void draw_upgrade(std::uint64_t seed, SimPlan& plan) {
   plan.weights.wall_jump = 0;
 }
 
+void make_unnoticed(SimPlan& plan) {
+  plan.centers.unnoticed = true;
+  plan.centers.replacements = 0;
+  plan.weights = no_faults();
+  plan.weights.lose_one = 20;
+  plan.fault_phase += 10s;
+  plan.produce_timeout = 60s;
+  plan.well_behaved = true;
+  plan.rogues = 0;
+  plan.life = LifePlan();
+}
+
 void draw_centers(std::uint64_t seed, std::size_t count, SimPlan& plan) {
   Random random(seed ^ (0xce27e250U + count));
   CentersPlan& centers = plan.centers;
@@ -63,6 +75,7 @@ void draw_centers(std::uint64_t seed, std::size_t count, SimPlan& plan) {
   centers.replacements = one_of<std::uint64_t>(random, {0, 10, 40});
   plan.snapshot_log_bytes =
       one_of<std::uint64_t>(random, {2'000, 8'000, 8'000, plan.snapshot_log_bytes});
+  if (seed % 6 == 5) return make_unnoticed(plan);  // No such run has agents.
   if (plan.life.calm) return;
   using W = FaultWeights;
   for (const auto weight : {&W::lose_leader, &W::lose_centers, &W::split, &W::cut_at_step,

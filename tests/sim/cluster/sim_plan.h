@@ -51,6 +51,7 @@ struct FaultWeights {
   std::uint64_t cut_at_step = 0;     // a power cut in an election, a transfer or a snapshot
   std::uint64_t damage_tail = 0;     // a center is killed, and its last commit looks torn
   std::uint64_t damage_witness = 0;  // the same, while the commit's other holders are killed
+  std::uint64_t lose_one = 0;        // one center fails in any way, if all is well
 };
 
 // The largest difference between wall clocks when `exact_calendar` is set.
@@ -162,6 +163,9 @@ struct CentersPlan {
   // The percentage of the operator's turns, about two a second, in which each happens.
   std::uint64_t transfers = 0;
   std::uint64_t replacements = 0;
+
+  // Nothing fails but one center at a time, so clients must notice nothing but a delay.
+  bool unnoticed = false;
 
   [[nodiscard]] bool several() const { return count > 1; }
 };

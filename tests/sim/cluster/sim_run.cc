@@ -141,6 +141,8 @@ constexpr std::string_view kSeldomWithCenters[] = {
     "leader removed",
     "leader with a minority",
     "manager cut from some centers",
+    "older disk of a center put back",
+    "one center lost while all was well",
     "power cut at a step of a center",
     "read answered by a new leader",
     "split one way",
@@ -174,6 +176,16 @@ void count_what_happened(SimWorld& world, const check::Totals& totals) {
   if (!world.plan.agents.on()) return;
   sometimes.happened(kRunWithAgents);
   sometimes.happened("agent overloaded by its load", sometimes.count("log: overloaded"));
+}
+
+void check_unnoticed(const SimWorld& world, SimVerdict& verdict) {
+  const std::pair<const char*, std::uint64_t> harms[] = {
+      {"a lease expires", world.sometimes.count("lease expired")},
+      {"a claim is lost", verdict.totals.superseded},
+      {"a produce has no outcome", verdict.totals.produce_unknown}};
+  for (const auto& [harm, times] : harms) {
+    if (times > 0) verdict.violations.push_back(std::string("only one center fails, but ") + harm);
+  }
 }
 
 // Collects the world's failures, then the checkers' violations.
@@ -281,6 +293,7 @@ SimVerdict run_seed(std::uint64_t seed, const SimRunOptions& options) {
   world.tasks.book.set_shards_stayed(shards_stayed(world));
   const check::History history = without_uncertain(world);
   judge_run(world, history, verdict);
+  if (plan.centers.unnoticed) check_unnoticed(world, verdict);
   verdict.operations = count_operations(history);
   count_what_happened(world, verdict.totals);
   verdict.trace_hash = world.scheduler.trace_hash();
