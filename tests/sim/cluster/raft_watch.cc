@@ -17,16 +17,28 @@ void RaftWatch::sent(const std::string& host, std::uint64_t life, const v1::Raft
 
 void RaftWatch::forget(const std::string& host) {
   for (auto& [id, member] : members_) {
-    if (member.host == host) member.term = member.term_before = 0;
+    if (member.host != host) continue;
+    member.term = member.term_before = 0;
+    member.acknowledged = member.acknowledged_before = {};
   }
 }
 
 const char* RaftWatch::judge(std::uint64_t life, const v1::RaftMessage& message) {
   const std::uint64_t term = message.term();
   Member& member = members_[message.from()];
-  if (std::exchange(member.life, life) != life) member.term_before = member.term;
+  if (std::exchange(member.life, life) != life) {
+    member.term_before = member.term;
+    member.acknowledged_before = member.acknowledged;
+  }
   member.term = std::max(member.term, term);
   if (term < member.term_before) return "a term is forgotten";
+
+  if (message.has_appended() && !message.appended().rejected())
+    member.acknowledged = std::max(member.acknowledged, {term, message.appended().index()});
+  // Only a later leader may cut the log. Within a life, a standing may be overtaken.
+  if (message.has_standing() && term == member.acknowledged_before.first &&
+      message.standing().last_index() < member.acknowledged_before.second)
+    return "an acknowledged entry is forgotten";
 
   const bool asks = message.has_vote() && !message.vote().trial();
   if (asks || (message.voted().granted() && !message.voted().trial())) {

@@ -22,16 +22,18 @@ class RaftWatch {
 
   // `life` counts the starts of the daemon on `host`.
   void sent(const std::string& host, std::uint64_t life, const v1::RaftFrame& frame);
-  // The daemon on `host` may have forgotten its term. It must still not vote twice.
+  // The daemon on `host` may have forgotten its term and its entries. It must still not vote twice.
   void forget(const std::string& host);
 
  private:
   struct Member {
     std::string host;
     std::uint64_t life = 0;
-    std::uint64_t term = 0;                        // the highest that it has told
-    std::uint64_t term_before = 0;                 // the same, of its earlier lives
-    std::map<std::uint64_t, std::uint64_t> votes;  // by term
+    std::uint64_t term = 0;                                // the highest that it has told
+    std::uint64_t term_before = 0;                         // the same, of its earlier lives
+    std::map<std::uint64_t, std::uint64_t> votes;          // by term
+    std::pair<std::uint64_t, std::uint64_t> acknowledged;  // term and index
+    std::pair<std::uint64_t, std::uint64_t> acknowledged_before;
   };
   // Returns the rule that the message breaks, or null.
   const char* judge(std::uint64_t life, const v1::RaftMessage& message);

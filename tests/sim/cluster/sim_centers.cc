@@ -53,8 +53,10 @@ void SimCenters::put_back(SimDaemon& center, const SimDisk& disk) {
 }
 
 bool SimCenters::damage_tail(SimDaemon& center, Duration back_after) {
-  if (center.damage_tail(back_after)) damaged_ = &center;
-  return damaged_ != nullptr;
+  if (!center.damage_tail(back_after)) return false;
+  damaged_ = &center;
+  raft_.forget(center.host());
+  return true;
 }
 
 void SimCenters::look_after() {
@@ -85,7 +87,9 @@ void SimCenters::watch(SimDaemon& daemon) {
     if (std::exchange(leader_, &daemon) != &daemon) world_.sometimes.happened("lead moved");
   }
   const Lsn index = state.ledger.index();
-  const std::uint64_t hash = state.ledger.state_hash();
+  // The clock tells apart entries that change no task.
+  const std::uint64_t hash =
+      state.ledger.state_hash() + static_cast<std::uint64_t>(state.ledger.clock().count());
   if (hashes_.try_emplace(index, hash).first->second != hash && !std::exchange(differed_, true))
     world_.fail("two ledgers differ: " + daemon.host() + " after entry " +
                 std::to_string(index.value()));

@@ -49,12 +49,14 @@ void SimFaults::split() {
   // The bridge reaches both sides.
   if (shape == Shape::kBridge) centers.erase(centers.begin() + 1);
   const Duration length = 500ms + some_time(10s);
+  const bool resets = random_.one_in(2);  // The followers then elect before the leader has noticed.
   const bool outward = random_.one_in(2);
   const std::size_t side = 1 + random_.below(centers.size() / 2);
   for (std::size_t a = 0; a < centers.size(); a++) {
     for (std::size_t b = 0; b < centers.size(); b++) {
       const bool across = outward ? a < side && b >= side : b < side && a >= side;
       if (shape == Shape::kRandom ? a == b || !random_.one_in(3) : !across) continue;
+      if (resets) world_.network.reset(centers[a]->host(), centers[b]->host());
       cut_off(centers[a]->host(), centers[b]->host(),
               shape != Shape::kOneWay && shape != Shape::kRandom, length);
     }
