@@ -19,7 +19,8 @@ TEST_SECONDS_MAX = 600
 PHRASES = ("is given away", "grants and got number", "got a task after its end", "logs an error", "after an I/O error",
            "ended itself", "finished tasks, and may keep", "refused to start", "was refused", "was acked with",
            "the result of task", "still open", "without an outcome", "ended by signal", "does not end",
-           "a term is forgotten", "two votes in one term", "two leaders in one term", "two ledgers differ", "a deposed leader answers")
+           "a term is forgotten", "an acknowledged entry is forgotten", "two votes in one term", "two leaders in one term",
+           "two ledgers differ", "a deposed leader answers")
 
 RUNNING: set[subprocess.Popen[bytes]] = set()
 STOPPING = threading.Event()
