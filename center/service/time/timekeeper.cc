@@ -1,5 +1,7 @@
 #include "center/service/time/timekeeper.h"
 
+#include <algorithm>
+
 #include "center/storage/wire_values.h"
 
 namespace baton::center {
@@ -46,11 +48,16 @@ void Timekeeper::propose_tick(Tick tick, std::function<void()> done) {
 // record when a manager came up or went down.
 Tick Timekeeper::calendar_tick() const { return with_own_clock({Millis(0), wall()}); }
 
-// The calendar never goes back. So a center that takes over does not set it by its own clock alone, which
-// no manager has been compared with yet, but lets it run on.
+// The calendar never goes back. So a center that takes over lets it run on until every manager has
+// told its clock: the first may be on this machine, and as wrong.
 WallTime Timekeeper::wall() const {
   const WallTime known = ledger_.entry_time();
-  if (host_.is_one_of_several() && known != WallTime() && !liveness_.has_wall(loop_.now()))
+  const auto is_awaited = [this](const ManagerView& manager) {
+    const auto* beat = liveness_.find(manager.incarnation);
+    return manager.online && (beat == nullptr || beat->wall == WallTime());
+  };
+  if (host_.is_one_of_several() && known != WallTime() &&
+      (!liveness_.has_wall(loop_.now()) || std::ranges::any_of(ledger_.managers(), is_awaited)))
     return {known.ms + host_.since_entry().count()};
   return liveness_.median_wall(loop_.wall_now(), loop_.now());
 }
