@@ -107,6 +107,7 @@ void LedgerHost::lead(Term term) {
                   if (fate != ProposalFate::kApplied || failed_) return;
                   tell_generation(index);
                   past_.start(loop_.now());
+                  failures_ = {};
                   serving_ = true;
                   logger_.info("serving", {kv("term", term), kv("index", index)});
                   events_.on_serving();

@@ -122,7 +122,32 @@ def clocks_that_are_an_hour_apart_end_no_delay_early_and_stretch_none() -> None:
         expect(answer(cluster, "center", "status")["audit_violations"], 0)
 
 
+def a_machine_whose_clock_is_wrong_does_not_set_the_calendar_when_it_takes_the_lead() -> None:
+    with Centers(managers=3, variables_of=lambda folder, name: own_machine(folder, name, 3600 * (name in ("c2", "m2")))) as cluster:
+        due = datetime.now(timezone.utc) + timedelta(minutes=30)
+        post(cluster.managers[0].http, "/tasks", {"queue": "later", "runAt": due.isoformat()})
+        with Load(cluster) as load:
+            for name in ("c2", "c1") * 8:
+                cluster.baton("center", "transfer", name)
+                load.await_progress(100)
+        expect([row["state"] for row in cluster.rows("task", "ls", "-q", "later")], ["delayed"])
+
+
+def failures_of_an_earlier_lead_do_not_return() -> None:
+    with Centers() as cluster:
+        first = cluster.leader()
+        cluster.produce("q", ["x"])
+        task, token = claim(cluster, "q")
+        post(cluster.managers[0].http, f"/tasks/{task}/claims/{token}/fail", {})
+        expect(cluster.queue("q")["failures_in_a_row"], 1)
+        cluster.baton("center", "transfer")
+        cluster.consume("q", 1)
+        cluster.baton("center", "transfer", first.name)
+        expect(cluster.queue("q")["failures_in_a_row"], 0)
+
+
 run([claims_keys_and_cursors_outlive_a_leader_that_is_killed_paused_or_stopped,
      a_manager_remembers_the_centers_and_takes_plain_tasks_without_a_majority,
      clocks_that_are_an_hour_apart_end_no_delay_early_and_stretch_none],
-    slow=[without_a_majority_requests_that_need_the_ledger_end_as_unavailable])
+    slow=[without_a_majority_requests_that_need_the_ledger_end_as_unavailable, failures_of_an_earlier_lead_do_not_return,
+          a_machine_whose_clock_is_wrong_does_not_set_the_calendar_when_it_takes_the_lead])
