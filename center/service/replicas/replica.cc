@@ -45,6 +45,11 @@ Status Replica::open_log() {
   RaftGroup& group = log_->group();
   const Generation generation = group.roster().generation();
   BATON_RETURN_IF_ERROR(check_name(group, options_.host.restored > generation));
+  // One that can lead says this when it does.
+  if (options_.host.restored && options_.host.restored <= generation && !group.is_sole_voter())
+    context_.logger.warn(
+        "--restored does nothing",
+        {kv("generation", generation), kv("hint", "each restore needs a higher number")});
   // A crash may have come between the two entries of a restore.
   options_.host.restores_to = generation;
   fellows_->set_group(group);
