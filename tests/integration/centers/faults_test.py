@@ -60,23 +60,42 @@ def a_member_that_returns_with_an_old_copy_catches_up_by_transfer() -> None:
         cluster.stop_and_verify()
 
 
+def grow_and_go_back(cluster: Centers) -> None:
+    """Leaves three voters stopped, the first with its directory from before the cluster grew, and without --peers."""
+    first, *others = cluster.centers
+    first.peers = {}
+    start(first, *cluster.managers)
+    cluster.await_up()
+    first.terminate()
+    shutil.copytree(first.data, backup_of(first))
+    first.start()
+    for center in others:
+        cluster.baton("center", "add", center.name, center.address)
+    cluster.start()
+    cluster.await_voters(3)
+    cluster.baton("center", "transfer", others[0].name)  # The manager knows all centers when this returns.
+    for center in cluster.centers:
+        center.terminate()
+    go_back(first)
+
+
+def a_copy_that_has_led_alone_exits_because_its_history_differs() -> None:
+    with Centers(start=False) as cluster:
+        first, *others = cluster.centers
+        grow_and_go_back(cluster)
+        first.start().await_said("serving")
+        start(*others)
+        first.await_exit(1)
+        first.launch()
+        first.await_exit(1)
+        assert "history differs" in first.said(), first.said()
+        cluster.await_up(*others)
+
+
 def a_restored_backup_of_a_sole_center_does_not_follow_those_left_out() -> None:
     with Centers(start=False) as cluster:
         first, *others = cluster.centers
-        peers, first.peers = first.peers, {}
-        start(first, *cluster.managers)
-        cluster.await_up()
-        first.terminate()
-        shutil.copytree(first.data, backup_of(first))
-        first.start()
-        for center in others:
-            cluster.baton("center", "add", center.name, center.address)
-        cluster.start()
-        cluster.await_voters(3)
-        for center in cluster.centers:
-            center.terminate()
-
-        go_back(first)
+        grow_and_go_back(cluster)
         first.arguments.append("--restored=2")
         first.start()
         cluster.await_up()
@@ -85,7 +104,7 @@ def a_restored_backup_of_a_sole_center_does_not_follow_those_left_out() -> None:
         first.arguments.pop()
         start(*others)
         await_ready(*others)
-        first.peers = peers
+        first.peers = peers_of(*cluster.centers)
         first.start()
         for center in others:
             center.await_exit(1)
@@ -216,7 +235,8 @@ def centers_that_are_added_under_full_load_become_voters() -> None:
 
 
 run([a_member_that_returns_with_an_old_copy_catches_up_by_transfer, a_center_with_a_damaged_tail_elects_no_leader_that_lacks_it],
-    slow=[a_restored_backup_of_a_sole_center_does_not_follow_those_left_out,
+    slow=[a_copy_that_has_led_alone_exits_because_its_history_differs,
+          a_restored_backup_of_a_sole_center_does_not_follow_those_left_out,
           after_a_power_cut_it_takes_all_voters_or_trust_in_the_tail, a_leader_that_is_cut_off_is_replaced_and_removed_amid_kills,
           a_follower_that_cannot_reach_the_leader_causes_no_election, a_leader_whose_disk_stalls_hands_over,
           a_disk_that_stalls_for_5_s_ends_no_claim_and_causes_one_election_at_most, centers_that_are_added_under_full_load_become_voters])
