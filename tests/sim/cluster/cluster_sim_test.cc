@@ -77,13 +77,26 @@ TEST_CASE("clusters keep every promise while managers pace their producers under
   CHECK(sometimes.count("manager tasks_paced") > 0);
 }
 
+// A few short runs must show what otherwise takes many.
+void make_eventful(SimPlan& plan) {
+  plan.fault_phase = 20s;
+  plan.fault_interval = 800ms;
+  plan.night = Duration(0);
+  plan.items_max = 40;
+  plan.snapshot_log_bytes = 2'000;
+  plan.centers.lag_bytes_max = 0;
+  plan.centers.transfers = 30;
+  if (plan.centers.unnoticed) return;
+  plan.centers.replacements = 30;
+  plan.weights.lose_leader = plan.weights.damage_tail = 20;
+}
+
 TEST_CASE("clusters of three and five centers keep every promise, and end with equal replicas") {
   Sometimes sometimes;
-  for (auto seed = kFirstAgentSeed; sometimes.count(kRunWithCenters) < kCenterRunsForOften;
-       seed++) {
-    SimRunOptions options;
+  SimRunOptions options;
+  options.adjust = make_eventful;
+  for (std::uint64_t seed = 1; seed <= 6; seed++) {
     options.centers = seed % 3 == 1 ? 5 : 3;
-    if (SimPlan::draw(seed).fault_phase > 15s || SimPlan::draw(seed).night > Duration(0)) continue;
     CAPTURE(seed, options.centers);
     const SimVerdict verdict = run_seed(seed, options);
     CAPTURE(verdict.stories);
@@ -106,7 +119,7 @@ TEST_CASE("one seed gives one run of a whole cluster, to the last line of its tr
   CHECK(run_seed(11).trace_hash != run_seed(12).trace_hash);
   SimRunOptions three;
   three.centers = 3;
-  CHECK(run_seed(11, three).trace_hash == run_seed(11, three).trace_hash);
+  CHECK(run_seed(3, three).trace_hash == run_seed(3, three).trace_hash);
 }
 
 TEST_CASE("without faults every task is delivered once, acked once and nothing is unknown") {

@@ -105,7 +105,7 @@ void SimFaults::lose_one() {
   SimDaemon& victim = *centers[random_.one_in(4) ? 1 : 0];
   const Duration length = up_to(random_, 6s);
   one_lost_until_ = world_.scheduler.now() + length + 2s;
-  switch (random_.below(8)) {
+  switch (random_.below(9)) {
     case 0:
       return victim.kill(length);
     case 1:
@@ -118,6 +118,9 @@ void SimFaults::lose_one() {
       return victim.slow_disk(2s, length);
     case 5:
       return put_back_center(*centers[1], length);
+    case 6:
+      for (const SimDaemon* other : centers) world_.network.reset(victim.host(), other->host());
+      [[fallthrough]];
     default:
       for (const SimDaemon* other : random_.one_in(2) ? daemons_ : centers) {
         if (other != &victim) cut_off(victim.host(), other->host(), /*both=*/true, length);

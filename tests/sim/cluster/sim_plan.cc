@@ -50,6 +50,7 @@ void draw_upgrade(std::uint64_t seed, SimPlan& plan) {
 
 void make_unnoticed(SimPlan& plan) {
   plan.centers.unnoticed = true;
+  plan.centers.polled = true;
   plan.centers.replacements = 0;
   plan.weights = no_faults();
   plan.weights.lose_one = 20;

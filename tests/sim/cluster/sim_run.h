@@ -49,7 +49,7 @@ std::vector<std::string> missing_agent_events(const Sometimes& sometimes, std::u
 
 // The same for the runs with several centers.
 inline constexpr std::string_view kRunWithCenters = "run with several centers";
-inline constexpr std::uint64_t kCenterRunsForOften = 10;
+inline constexpr std::uint64_t kCenterRunsForOften = 40;
 inline constexpr std::uint64_t kCenterRunsForSeldom = 300;
 std::vector<std::string> missing_center_events(const Sometimes& sometimes, std::uint64_t runs);
 
