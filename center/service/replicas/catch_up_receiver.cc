@@ -69,7 +69,8 @@ void CatchUpReceiver::begin(const LedgerHost& host) {
     fellows_.mesh().introduce(leader, hello);
   };
   events.on_open = [this](const v1::HelloOk&) {
-    if (attempt_) ask({});
+    // The channel may open again when all has been fetched.
+    if (attempt_ && attempt_->files.empty()) ask({});
     return Status();
   };
   events.on_frame = [this](const Frame& frame) { on_frame(frame); };
