@@ -202,6 +202,7 @@ Result<CenterInfo> Admin::finalize(Duration timeout) {
   return wait_for<CenterInfo>([&](auto done) { finalize(timeout, std::move(done)); });
 }
 
+// NOLINTBEGIN(performance-unnecessary-value-param): the overrides keep them
 void Admin::list_centers(Duration, Callback<Centers> done) {
   done(Status(ErrorCode::kUnsupportedVersion, "this Admin knows only one center"));
 }
@@ -217,6 +218,7 @@ void Admin::remove_center(std::string, Duration timeout, Callback<Centers> done)
 void Admin::transfer_lead(std::string, Duration timeout, Callback<Centers> done) {
   Admin::list_centers(timeout, std::move(done));
 }
+// NOLINTEND(performance-unnecessary-value-param)
 
 Result<Centers> Admin::list_centers(Duration timeout) {
   return wait_for<Centers>([&](auto done) { list_centers(timeout, std::move(done)); });

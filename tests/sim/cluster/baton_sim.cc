@@ -116,8 +116,9 @@ void print_line(SimTime at, std::string_view who, std::string_view what) {
 
 // The last line printed is the command that reproduces the run.
 int run_shrink(std::uint64_t seed, std::size_t centers) {
-  const auto simplest =
-      shrink(seed, centers, [](const std::string& step) { std::cout << step << std::endl; });
+  const auto simplest = shrink(seed, centers, [](const std::string& step) {
+    std::cout << step << '\n' << std::flush;
+  });
   if (!simplest) {
     std::cout << "seed " << seed << " keeps every promise\n";
     return 0;

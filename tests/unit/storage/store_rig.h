@@ -19,7 +19,7 @@ class StoreRig {
   DurableEnv& durable_env() { return *durable_env_; }
   Store& store() { return *store_; }
 
-  Status try_open(Store::Options options = {}) {
+  Status try_open(const Store::Options& options = {}) {
     close();
     durable_env_ = std::make_unique<DurableEnv>(env_);
     BATON_ASSIGN_OR_RETURN(store_, Store::open(*durable_env_, "/store", options));
