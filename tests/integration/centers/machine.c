@@ -2,7 +2,7 @@
 
    MACHINE_BOOT_ID  a file with its boot id. Daemons with different ones cannot compare their monotonic clocks
    MACHINE_NAMES    the name center.test is unknown until this file exists, and then 127.0.0.1. No name server is asked for it */
-#define _GNU_SOURCE
+#define _GNU_SOURCE  // NOLINT(bugprone-reserved-identifier): for RTLD_NEXT
 #include <dlfcn.h>
 #include <netdb.h>
 #include <stdio.h>
