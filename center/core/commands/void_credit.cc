@@ -24,11 +24,6 @@ void void_credit(Work& work, std::uint32_t manager) {
 }
 
 void end_connections(Work& work, std::uint32_t manager) {
-  // The events go into the archive, and the order of slots differs between centers.
-  const SessionTable& sessions = work.tables.sessions;
-  for (auto at = sessions.by_id().begin(); work.since(Rules::k6) && !at.done(); ++at) {
-    if (sessions[at->second].manager == manager) set_connected(work, at->second, false);
-  }
   for_each_session_at(work.tables, manager, [&](std::uint32_t slot) {
     end_lines(work.tables, slot);
     set_connected(work, slot, false);

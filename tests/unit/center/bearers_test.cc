@@ -132,14 +132,6 @@ TEST_CASE("presence is reported only when it changes") {
   CHECK(w.effects().presence == std::vector<Presence>{{Presence::Who::kCenter, true}});
 }
 
-TEST_CASE("a manager's new life ends its consumers in the order of their ids, not of their slots") {
-  Doors w;
-  w.demand(w.m, 1, 1);
-  w.attach(w.m, 0);
-  w.start(w.m, 5);
-  CHECK(w.news() == "-test@m1 -worker@m1 ");
-}
-
 TEST_CASE("consumers are listed with what they hold, and for a minute after they went") {
   Doors w;
   const TaskId task = w.add(w.m);
