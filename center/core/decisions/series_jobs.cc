@@ -35,7 +35,7 @@ void continue_series_jobs(Work& work) {
   JobTable& jobs = tables.jobs;
   while (!jobs.free_keys.empty() && work.budget > 0) {
     const std::uint32_t slot = jobs.free_keys.front();
-    // The slot may have been freed, or reused for another key, since the job was queued.
+    // Below level 6 the slot may have been freed, or reused, since the job was queued.
     if (tables.order_keys.in_use(slot) && !tables.order_keys[slot].holder) {
       if (!choose_holder(work, slot)) return;
       if (const TaskId next = tables.order_keys[slot].holder)
@@ -49,9 +49,10 @@ void continue_series_jobs(Work& work) {
     jobs.dead_keys.erase(at);
   }
   while (!jobs.sweep_series.empty() && work.budget > 0) {
-    const auto at = jobs.sweep_series.begin();
-    const bool gone = !tables.order_keys.in_use(at->first);
-    if (gone || sweep_series(work, at->first, at->second)) jobs.sweep_series.erase(at);
+    const auto& [queue, name] = *jobs.sweep_names.begin();
+    const std::uint32_t slot = work.since(Rules::k6) ? tables.order_keys.find(queue, name)
+                                                     : jobs.sweep_series.begin()->first;
+    if (sweep_series(work, slot, jobs.sweep_series.at(slot))) end_sweep(tables, slot);
   }
 }
 

@@ -34,6 +34,7 @@ class SnapshotLinker {
     BATON_RETURN_IF_ERROR(find_waiting_tasks());
     BATON_RETURN_IF_ERROR(check_families());
     BATON_RETURN_IF_ERROR(check_order_keys());
+    BATON_RETURN_IF_ERROR(name_sweeps());
     link_queues();
     return std::move(t_);
   }
@@ -217,6 +218,15 @@ class SnapshotLinker {
       key.series.for_each(
           [&](TaskId task, TaskSeries::Place) { return sound = sound && is_known(task); });
       if (!sound) return inconsistent_snapshot("an ordering key of a task that does not exist");
+    }
+    return {};
+  }
+
+  Status name_sweeps() {
+    for (const auto& [slot, place] : t_.jobs.sweep_series) {
+      if (!t_.order_keys.in_use(slot))
+        return inconsistent_snapshot("the sweep of a key that does not exist");
+      t_.jobs.sweep_names.emplace(t_.order_keys[slot].queue, t_.order_keys[slot].name);
     }
     return {};
   }

@@ -6,6 +6,7 @@
 #include <map>
 #include <set>
 #include <string>
+#include <utility>
 
 #include "center/core/tables/task_series.h"
 #include "common/base/ids.h"
@@ -55,6 +56,8 @@ struct JobTable {
   std::map<QueueId, std::string> dead_keys;
   // Ordering keys whose series has too many stale entries, each with the place to continue at.
   std::map<std::uint32_t, TaskSeries::Place> sweep_series;
+  // The same keys by queue and name. Unlike slots, those are equal at all centers.
+  std::set<std::pair<QueueId, std::string>> sweep_names;
   // Queues whose `max_per_fair_key` has changed, each with the name of the next fairness key.
   std::map<QueueId, std::string> fair_limits;
   // Queues that have too many finished rows.

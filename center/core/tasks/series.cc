@@ -47,11 +47,20 @@ void leave_series(Work& work, std::uint32_t order_key) {
   Tables& tables = work.tables;
   OrderKey& key = tables.order_keys.edit(order_key);
   if (--key.tasks == 0) {
-    tables.jobs.sweep_series.erase(order_key);
+    end_sweep(tables, order_key);
+    // Which key takes the slot next differs between centers.
+    if (work.since(Rules::k6)) std::erase(tables.jobs.free_keys, order_key);
     return tables.order_keys.remove(order_key);
   }
-  if (key.series.size() > 2 * key.tasks + kGoneMax)
-    tables.jobs.sweep_series.try_emplace(order_key, key.series.first_place());
+  if (key.series.size() > 2 * key.tasks + kGoneMax &&
+      tables.jobs.sweep_series.try_emplace(order_key, key.series.first_place()).second)
+    tables.jobs.sweep_names.emplace(key.queue, key.name);
+}
+
+void end_sweep(Tables& tables, std::uint32_t order_key) {
+  const OrderKey& key = tables.order_keys[order_key];
+  if (tables.jobs.sweep_series.erase(order_key) != 0)
+    tables.jobs.sweep_names.erase({key.queue, key.name});
 }
 
 bool choose_holder(Work& work, std::uint32_t order_key) {

@@ -28,5 +28,7 @@ bool choose_holder(Work& work, std::uint32_t order_key);
 
 // Removes the stale entries starting at `from`, and advances it. Returns false if the budget ran out.
 bool sweep_series(Work& work, std::uint32_t order_key, TaskSeries::Place& from);
+// Forgets the job of sweeping the key's series, if there is one.
+void end_sweep(Tables& tables, std::uint32_t order_key);
 
 }  // namespace baton::center

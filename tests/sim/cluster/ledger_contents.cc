@@ -113,8 +113,8 @@ class Renamer {
         return take<Slot, FairKey, std::vector<LaneItem>>(in,
                                                           [](Slot& slot, auto&...) { slot = 0; });
       case kJobs:
-        return take<JobItem>(in, [](JobItem& job) {
-          if (job.kind == JobKind::kFreeKey || job.kind == JobKind::kSweep) job.subject = 0;
+        return take<JobItem>(in, [this](JobItem& job) {
+          if (job.kind == JobKind::kFreeKey || job.kind == JobKind::kSweep) order_key(job.subject);
         });
       default:
         return false;

@@ -353,6 +353,41 @@ TEST_CASE(
   CHECK(w.world.state(late) == TaskState::kBlocked);
 }
 
+TEST_CASE("a ledger that was loaded from a snapshot sweeps its series in the same order") {
+  const auto hash_after = [](bool restarts) {
+    World w;
+    // The keys below get the slots of these two, in an order that a snapshot does not keep.
+    const std::vector<TaskId> early{w.ordered("a", w.m), w.ordered("b", w.m)};
+    for (const TaskId task : early) REQUIRE(w.world.act(TaskAction::kCancel, task).status.ok());
+    if (restarts) w.world.restart();
+    std::vector<TaskId> holders;
+    for (const std::string key : {"x", "y"}) {
+      holders.push_back(w.ordered(key, w.m));
+      for (std::size_t i = 0; i < kEntryTasksMax + 100; ++i)
+        w.world.act(TaskAction::kCancel, w.ordered(key, w.m));
+      w.ordered(key, w.m);
+    }
+    w.world.send(Incarnation(), Continue{});
+    REQUIRE(w.world.ledger().wants_continue());
+    // Only the series that was swept first is short enough to be passed on at once.
+    for (const TaskId task : holders) w.world.act(TaskAction::kCancel, task);
+    return w.world.ledger().state_hash();
+  };
+  CHECK(hash_after(false) == hash_after(true));
+}
+
+TEST_CASE("the search for a key's next holder ends with the key, whose slot another may take") {
+  World w;
+  const TaskId holder = w.ordered("k", w.m);
+  for (std::size_t i = 0; i < kEntryTasksMax + 100; ++i)
+    w.world.act(TaskAction::kCancel, w.ordered("k", w.m));
+  const TaskId last = w.ordered("k", w.m);
+  w.world.act(TaskAction::kCancel, holder);
+  REQUIRE(w.world.state(last) == TaskState::kBlocked);
+  w.world.act(TaskAction::kCancel, last);
+  CHECK_FALSE(w.world.ledger().wants_continue());
+}
+
 TEST_CASE("a dead holder's key is passed on across a long series of stale entries") {
   World w;
   REQUIRE(w.world.set({.max_attempts = 1, .ordered = true}).ok());
