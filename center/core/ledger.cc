@@ -201,6 +201,7 @@ const Lineage& Ledger::lineage() const { return tables_->counters.lineage; }
 std::uint64_t Ledger::state_hash() const { return tables_->counters.state_hash; }
 
 Millis Ledger::clock() const { return Millis(tables_->counters.clock_ms); }
+Term Ledger::term() const { return tables_->counters.term; }
 Millis Ledger::real_time() const { return Millis(tables_->counters.real_ms); }
 TickPlan Ledger::tick_plan() const { return plan_ticks(*tables_); }
 bool Ledger::wants_continue() const { return has_work_left(*tables_); }

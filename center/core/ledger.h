@@ -46,6 +46,7 @@ class Ledger {
   // The rules of the newest entry, which are the cluster's feature level.
   [[nodiscard]] Rules rules() const;
   [[nodiscard]] ClusterId cluster() const;  // unset before the first TermStart
+  [[nodiscard]] Term term() const;          // of the last TermStart
   [[nodiscard]] Generation generation() const;
   [[nodiscard]] const Lineage& lineage() const;
   [[nodiscard]] std::uint64_t state_hash() const;  // a rolling hash of indexes and transitions

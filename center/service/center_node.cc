@@ -44,6 +44,7 @@ Result<std::unique_ptr<CenterNode>> CenterNode::open(NodeContext context, Center
   BATON_RETURN_IF_ERROR(node->channels_->listen(context.transport));
   node->judge_disk(node->directory_->store().disk());
   node->check_disk();
+  node->ready_->start(context.loop.now());
   node->replica_->start(node->address());
   return node;
 }
@@ -74,7 +75,7 @@ CenterState CenterNode::state() const {
 
 void CenterNode::drain(std::function<void()> done) {
   const auto finish = [this, done = std::move(done)] {
-    replica_->keep_up();  // So that `audit verify` finds the last second too.
+    replica_->write_out_archive();  // So that `audit verify` finds the last second too.
     context_.worker.run([] {}, gate_.on_loop(done));
   };
   replica_->leave([this, finish] { channels_->drain(finish); });
@@ -118,10 +119,15 @@ Status CenterNode::open_replica() {
           [this](const Effects& effects) {
             if (channels_->service() == nullptr) return;
             times_.add(effects.waited, effects.ran);
-            ready_->add(effects.transitions, context_.loop.now());
             channels_->service()->on_applied(effects);
           },
-      .on_host_ends = [this] { channels_->forget_host(); },
+      .on_entry =
+          [this](const Effects& effects) { ready_->add(effects.transitions, context_.loop.now()); },
+      .on_host_ends =
+          [this] {
+            channels_->forget_host();
+            ready_->start(context_.loop.now());
+          },
       .on_failed = [this](const Status& status) { fail(status); }};
   replica_ = std::make_unique<Replica>(context_, *env_, *directory_, random_, std::move(options),
                                        std::move(events));
@@ -152,7 +158,6 @@ void CenterNode::on_review() {
       context_.logger.warn("upgrade is not final", {kv("feature_level", level_number(host.level())),
                                                     kv("hint", kFinalizeAdvice)});
     }
-    ready_->start(context_.loop.now());
     channels_->start(host, replica_->keeper(),
                      {directory_->identity().cluster, options_.manager_dead_after});
   }
@@ -163,7 +168,7 @@ void CenterNode::on_review() {
 // Queries the file system on the worker, because that can block.
 void CenterNode::check_disk() {
   disk_timer_ = context_.loop.call_after(kDiskCheckInterval, gate_.on_loop([this] {
-    replica_->keep_up();
+    replica_->write_out_archive();
     const auto disk = std::make_shared<DiskFacts>();
     context_.worker.run(gate_.job([this, disk] { *disk = directory_->store().disk(); }),
                         gate_.on_loop([this, disk] {

@@ -97,7 +97,7 @@ void LedgerHost::lead(Term term) {
   }
   v1::LedgerEntry entry;
   const ClusterId cluster = ledger_.cluster() ? ledger_.cluster() : options_.cluster;
-  const std::optional<Millis> away = options_.away(ledger_.real_time());
+  const std::optional<Millis> away = options_.away(ledger_);
   several_ = away.has_value();
   inherited_ = ledger_.index();
   encode_command(TermStart{term, cluster, options_.boot, clock(), loop_.wall_now(), begins, away},
@@ -147,7 +147,7 @@ void LedgerHost::apply(Lsn index, Term term, std::string_view bytes) {
   if (!serving_) recorder_->catch_up();
   schedule_.applied(effects_->transitions);
   ++entries_;
-  events_.on_entry();
+  events_.on_entry(*effects_);
   if (serving_) {
     const MonoTime now = loop_.now();
     failures_.add(ledger_, *effects_, now);

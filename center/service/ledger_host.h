@@ -43,8 +43,8 @@ class LedgerHost {
     Rules level_min = Rules::k1;
     Generation restored{};     // See CenterOptions.
     Generation restores_to{};  // The same, but the log has begun it, and no operator has asked now.
-    // Returns TermStart::away, given the ledger's real time.
-    std::function<std::optional<Millis>(Millis)> away = [](Millis) { return std::nullopt; };
+    // Returns TermStart::away.
+    std::function<std::optional<Millis>(const Ledger&)> away = [](auto&) { return std::nullopt; };
   };
   struct Events {
     // The first entry of our term was applied. The center serves until on_stopped.
@@ -55,7 +55,7 @@ class LedgerHost {
     // The process must exit. Nothing more will be acknowledged.
     std::function<void(const Status&)> on_failed;
     // Called after every entry, also at a follower.
-    std::function<void()> on_entry = [] {};
+    std::function<void(const Effects&)> on_entry = [](const Effects&) {};
   };
   struct Loaded {
     RestoredCenter center;

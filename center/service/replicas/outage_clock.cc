@@ -6,7 +6,7 @@
 namespace baton::center {
 namespace {
 
-// An old reading is as true as a new one, but for the drift of the clocks.
+// Within a term an old reading is as true as a new one, but for the drift of the clocks.
 constexpr Duration kKeepEvery = std::chrono::seconds(10);
 
 }  // namespace
@@ -21,18 +21,20 @@ MachineTime OutageClock::machine_time(MonoTime at) const {
 Status OutageClock::load() {
   return read_log_record(store_, GroupLog::kLog, 'r', [this](ByteReader& in) {
     const auto number = [&in] { return static_cast<std::int64_t>(in.u64()); };
-    loaded_ = {Millis(number()), {in.u64(), Millis(number()), WallTime{number()}}};
+    loaded_ = {{Term(in.u64()), Millis(number())},
+               {in.u64(), Millis(number()), WallTime{number()}}};
   });
 }
 
-void OutageClock::keep(Millis real_time) {
-  const std::optional<MonoTime> at = group_.last_data_at();
-  if (!group_.store().is_seated() || !at || (kept_for_ && *at - *kept_for_ < kKeepEvery)) return;
-  kept_for_ = at;
-  const MachineTime time = machine_time(*at);
+void OutageClock::keep(Stand ledger, std::optional<MonoTime> arrived) {
+  if (!arrived || (ledger.term == kept_term_ && *arrived - kept_for_ < kKeepEvery)) return;
+  kept_term_ = ledger.term;
+  kept_for_ = *arrived;
+  const MachineTime time = machine_time(*arrived);
   std::string body;
   ByteWriter out(body);
-  out.u64(static_cast<std::uint64_t>(real_time.count()));
+  out.u64(ledger.term.value());
+  out.u64(static_cast<std::uint64_t>(ledger.real_time.count()));
   out.u64(time.boot);
   out.u64(static_cast<std::uint64_t>(time.clock.count()));
   out.u64(static_cast<std::uint64_t>(time.wall.ms));
@@ -43,15 +45,14 @@ void OutageClock::keep(Millis real_time) {
       gate_.job([this, changes]() mutable { static_cast<void>(store_.write(changes)); }), [] {});
 }
 
-std::optional<Millis> OutageClock::away(Millis real_time) const {
-  if (!group_.store().is_seated()) return std::nullopt;
+Millis OutageClock::away(Stand ledger, std::optional<MonoTime> arrived) const {
   const MonoTime now = context_.loop.now();
-  if (const std::optional<MonoTime> at = group_.last_data_at())
-    return std::chrono::floor<Millis>(now - *at);
-  if (!loaded_) return Millis(0);
+  if (arrived) return std::chrono::floor<Millis>(now - *arrived);
+  // A later term may have lost time at its start. To add that now would cut short what began since.
+  if (!loaded_ || loaded_->ledger.term != ledger.term) return Millis(0);
   const Millis passed =
       kTaskSpanMax - left_of(kTaskSpanMax, loaded_->at, machine_time(now - Millis(1)));
-  return std::max(Millis(0), loaded_->real_time + passed - real_time);
+  return std::max(Millis(0), loaded_->ledger.real_time + passed - ledger.real_time);
 }
 
 }  // namespace baton::center

@@ -54,7 +54,7 @@ Status Replica::open_log() {
   options_.host.restores_to = generation;
   fellows_->set_group(group);
   log_->set_on_change([this] { fellows_->on_group_change(); });
-  clock_ = std::make_unique<OutageClock>(context_, directory_.store(), group);
+  clock_ = std::make_unique<OutageClock>(context_, directory_.store());
   keeper_ =
       std::make_unique<RosterKeeper>(context_, directory_, *fellows_, group, events_.on_failed);
   sender_ = std::make_unique<CatchUpSender>(context_.worker, env_, *log_, path + "/archive");
@@ -87,7 +87,11 @@ Status Replica::open_host(std::optional<LedgerHost::Loaded> loaded) {
   options.archive.directory = directory_.path() + "/archive";
   options.cluster = directory_.identity().cluster;
   options.boot = context_.boot;
-  options.away = [this](Millis real_time) { return clock_->away(real_time); };
+  options.away = [this](const Ledger& ledger) -> std::optional<Millis> {
+    // If all entries are this center's, the ledger knows the answer.
+    if (!log_->group().store().is_seated()) return std::nullopt;
+    return clock_->away({ledger.term(), ledger.real_time()}, log_->group().last_data_at());
+  };
   if (!directory_.identity().name.empty())
     options.first_level = std::max(options.first_level, FeatureLevel::k6);
   BATON_ASSIGN_OR_RETURN(
@@ -115,12 +119,16 @@ void Replica::start_host() {
                     },
                 .on_applied = events_.on_applied,
                 .on_failed = events_.on_failed,
-                .on_entry =
-                    [this] {
-                      fellows_->on_applied(host_->ledger());
-                      if (const Status saved = follow_ledger(); !saved.ok())
-                        events_.on_failed(saved);
-                    }});
+                .on_entry = [this](const Effects& effects) { on_entry(effects); }});
+}
+
+void Replica::on_entry(const Effects& effects) {
+  events_.on_entry(effects);
+  const Ledger& ledger = host_->ledger();
+  fellows_->on_applied(ledger);
+  if (log_->group().store().is_seated())
+    clock_->keep({ledger.term(), ledger.real_time()}, log_->group().last_data_at());
+  if (const Status saved = follow_ledger(); !saved.ok()) events_.on_failed(saved);
 }
 
 void Replica::end_host() {
@@ -170,10 +178,8 @@ std::string Replica::why_no_quorum() const {
   return "";
 }
 
-void Replica::keep_up() {
-  if (!host_) return;
-  host_->write_out_archive();
-  clock_->keep(host_->ledger().real_time());
+void Replica::write_out_archive() {
+  if (host_) host_->write_out_archive();
 }
 
 void Replica::leave(Closure done) {

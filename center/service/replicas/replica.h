@@ -32,6 +32,7 @@ class Replica final : public ServerHandler {
     Closure on_review;   // may_serve() may have become true, or another center leads.
     Closure on_stopped;  // It no longer leads.
     std::function<void(const Effects&)> on_applied;  // Only while it leads.
+    std::function<void(const Effects&)> on_entry;    // Also while it follows or replays.
     Closure on_host_ends;
     std::function<void(const Status&)> on_failed;
   };
@@ -50,7 +51,7 @@ class Replica final : public ServerHandler {
   Status open(Outbox& outbox);
   void start(const Address& listen);
   // Call it about once a second.
-  void keep_up();
+  void write_out_archive();
   // Calls `done`, now or later, once it has handed over the lead or cannot.
   void leave(Closure done);
   // The process is going to exit for that reason.
@@ -82,6 +83,7 @@ class Replica final : public ServerHandler {
   void end_host();
   void go_on_if(const Status& opened);
   void on_serving();
+  void on_entry(const Effects& effects);
   void on_review();
   [[nodiscard]] Status check_cluster() const;
   Status follow_ledger();
