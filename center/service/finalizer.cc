@@ -20,11 +20,15 @@ void Finalizer::finalize(std::function<void(const Status&)> done) {
 }
 
 // An older manager works at any level, but its own upgrade could no longer be undone. One that is
-// away may never return, so it holds nothing up.
+// offline may never return, so it holds nothing up.
 Status Finalizer::check_managers() const {
   std::string names;
   for (const ManagerView& manager : host_.ledger().managers()) {
     const auto connection = connections_.find_open(manager.incarnation);
+    // It either reconnects or counts as offline within seconds.
+    if (!connection && manager.online)
+      return {ErrorCode::kRetryLater,
+              "the version of manager " + manager.name + " is not known yet"};
     if (!connection || connections_.at(*connection).knows_newest_level) continue;
     names += (names.empty() ? "" : ", ") + manager.name;
   }

@@ -26,8 +26,8 @@ class Finalizer {
         connections_(connections),
         outbox_(outbox) {}
 
-  // Calls `done`, now or later, with ok once the ledger has the newest level, or with conflict if an
-  // older manager is connected. REQUIRES: the host is serving.
+  // Calls `done`, now or later, with ok once the ledger has the newest level, with conflict if an
+  // older manager is connected, or with retry_later if one is reconnecting. REQUIRES: the host is serving.
   void finalize(std::function<void(const Status&)> done);
 
  private:

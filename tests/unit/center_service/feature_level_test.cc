@@ -79,6 +79,12 @@ TEST_CASE("finalize names a connected older manager, which may still join later"
   CHECK_THAT(refused.message(), Catch::EndsWith("first: old"));
   CHECK(world.level() == first);
 
+  world.restart_center();
+  CHECK(world.level() == first);
+  world.reconnect(*world.manager);
+  world.manager->register_again();
+  CHECK(world.manager->ask(finalize_query()).code() == v1::RETRY_LATER);
+
   old.disconnect();
   world.run(5s);
   CHECK(world.manager->ask(finalize_query()).code() == v1::OK);
