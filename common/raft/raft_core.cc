@@ -88,6 +88,9 @@ RaftCore::~RaftCore() { raft_close(raft_.get(), nullptr); }
 Term RaftCore::term() const { return Term(raft_current_term(raft_.get())); }
 MemberId RaftCore::voted_for() const { return MemberId(raft_voted_for(raft_.get())); }
 bool RaftCore::leads() const { return raft_state(raft_.get()) == RAFT_LEADER; }
+bool RaftCore::stands() const {
+  return raft_state(raft_.get()) == RAFT_CANDIDATE && !raft_->candidate_state.in_pre_vote;
+}
 Lsn RaftCore::commit() const { return from_raft(raft_commit_index(raft_.get())); }
 
 RaftCore::Stepped RaftCore::step(raft_event& event, MonoTime now) {

@@ -61,6 +61,8 @@ class RaftCore {
   [[nodiscard]] Term term() const;
   [[nodiscard]] MemberId voted_for() const;
   [[nodiscard]] bool leads() const;
+  // Returns true while it asks for votes, and not just for trial votes.
+  [[nodiscard]] bool stands() const;
   // May fall at a follower.
   [[nodiscard]] Lsn commit() const;
   // Send them only once term() and voted_for() are durable.

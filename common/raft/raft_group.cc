@@ -132,6 +132,7 @@ void RaftGroup::settle() {
     leader_ = {};
     round_ = 0;
     doubt_until_.reset();
+    await_election();
   }
   if (core_->term() != term() || core_->voted_for() != store_->voted_for())
     store_->set_vote(core_->term(), core_->voted_for());
@@ -243,7 +244,12 @@ void RaftGroup::on_beat() {
   if (!leader()) {
     for (const Member& member : roster().members) tell_standing(member.id);
   }
-  if (leads() || may_campaign()) core_->tick(now());
+  if (leader()) election_.reset();
+  if (leads()) {
+    core_->tick(now());
+  } else if (may_campaign()) {
+    campaign_if_due();
+  }
   settle();
   if (leads()) beat_as_leader();
   notify();

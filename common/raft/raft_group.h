@@ -150,6 +150,13 @@ class RaftGroup final : private RaftMesh::Group {
     MonoTime stored_at{};
   };
 
+  // A term whose leader is not known yet.
+  struct Election {
+    int failed = 0;  // so many before it, in a row
+    MonoTime since{};
+    Duration patience{};
+  };
+
   RaftGroup(Loop& loop, Random random, Options options, std::unique_ptr<RaftStore> store);
 
   void on_message(const std::string& sender, const v1::RaftMessage& message,
@@ -175,6 +182,8 @@ class RaftGroup final : private RaftMesh::Group {
   [[nodiscard]] bool may_elect(LogPosition last) const;
   [[nodiscard]] bool may_campaign() const;
   void campaign_soon();
+  void await_election();
+  void campaign_if_due();
   void pass_on(MemberId to, const RaftCore::AskVote& ask);
   void pass_on(MemberId to, const RaftCore::Vote& vote);
   void on_vote(MemberId from, const v1::RaftVote& vote);
@@ -223,6 +232,7 @@ class RaftGroup final : private RaftMesh::Group {
   std::map<MemberId, Fellow> fellows_;
   std::vector<std::pair<MemberId, v1::RaftMessage>> unsent_;  // while the store is recording
   std::unique_ptr<Lead> lead_;
+  std::optional<Election> election_;
 
   // What the leader of this term has told.
   MemberId leader_;

@@ -7,6 +7,11 @@
 #include "common/raft/raft_group.h"
 
 namespace baton {
+namespace {
+
+constexpr int kDoublingsMax = 3;
+
+}  // namespace
 
 void RaftGroup::stop_waiting() {
   if (!std::exchange(waits_, false)) return;
@@ -45,6 +50,26 @@ void RaftGroup::campaign_soon() {
     core_->campaign(now());
     settle();
   });
+}
+
+// A vote takes a sync at the candidate, and then at the voter. Those may take longer than the election
+// timeout, and a new term would void the votes that are on their way. So the time of this member's own
+// syncs does not count, and the wait doubles with each election that fails.
+void RaftGroup::await_election() {
+  const int failed = election_ ? std::min(election_->failed + 1, kDoublingsMax) : 0;
+  const Duration timeout = election_timeout() * (1 << failed);
+  const Duration extra(random_.below(static_cast<std::uint64_t>(timeout.count())));
+  election_ = {failed, now(), timeout + extra};
+}
+
+void RaftGroup::campaign_if_due() {
+  if (election_ && store_->is_recording()) election_->since = now();
+  if (election_ && now() - election_->since < election_->patience) return;
+  if (!core_->stands()) return core_->tick(now());
+  // C-Raft would go on raising its term without a trial.
+  core_voters_.clear();
+  refresh_core();
+  if (may_campaign()) core_->campaign(now());
 }
 
 void RaftGroup::pass_on(MemberId to, const RaftCore::AskVote& ask) {

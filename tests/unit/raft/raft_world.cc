@@ -14,6 +14,11 @@ constexpr char kRaftStore[] = "/store";
 
 void HeldWorker::run(Closure job, Closure done) {
   ++jobs;
+  if (job_time > Duration(0)) {
+    busy_until_ = std::max(busy_until_, loop_.now()) + job_time;
+    loop_.call_at(busy_until_, [this, job, done] { worker_.run(job, done); });
+    return;
+  }
   if (!held_) return worker_.run(std::move(job), std::move(done));
   waiting_.emplace_back(std::move(job), std::move(done));
 }

@@ -29,17 +29,21 @@ inline const std::string kPrecious(2 * kSectorBytes, 'p');
 class RaftWorld;
 struct RaftMachine;
 
-// A worker whose jobs hang while it is held.
+// A worker whose jobs take time, or hang while it is held.
 class HeldWorker final : public Worker {
  public:
-  explicit HeldWorker(sim::SimLoop& loop) : worker_(loop, sim::SimWorker::Mode::kDelayed) {}
+  explicit HeldWorker(sim::SimLoop& loop)
+      : loop_(loop), worker_(loop, sim::SimWorker::Mode::kDelayed) {}
   void run(Closure job, Closure done) override;
   void hold() { held_ = true; }
   void let_go();
 
   std::uint64_t jobs = 0;
+  Duration job_time{0};
 
  private:
+  sim::SimLoop& loop_;
+  MonoTime busy_until_{};
   sim::SimWorker worker_;
   bool held_ = false;
   std::vector<std::pair<Closure, Closure>> waiting_;

@@ -231,6 +231,31 @@ TEST_CASE("a member that was cut off or paused does not depose the leader") {
   CHECK(w.c.group().term() == before);
 }
 
+TEST_CASE("a candidate that is cut off goes back to trials, and raises its term no further") {
+  RaftWorld w;
+  const Term before = w.a.group().term();
+  w.a.group().hand_over(w.c.id);
+  REQUIRE(w.soon([&] { return w.c.group().term() > before; }));
+
+  w.isolate(w.c);
+  w.run_for(10s);
+
+  CHECK(w.c.group().term() == before.next());
+}
+
+TEST_CASE("voters whose syncs take longer than the election timeout elect a leader") {
+  RaftWorld w({.seed = GENERATE(1U, 2U, 3U)});
+  const Term before = w.a.group().term();
+  w.b.process->commits.job_time = GENERATE(0ms, 200ms, 500ms);
+  w.c.process->commits.job_time = GENERATE(200ms, 500ms);
+
+  w.kill(w.a);
+
+  REQUIRE_FALSE(w.nobody_leads_for(10s));
+  w.commit("afterwards");
+  CHECK(w.leader()->group().term().value() <= before.value() + 5);
+}
+
 TEST_CASE("a new leader changes the roster only after an entry of its term, and once at a time") {
   RaftWorld w;
   w.kill(w.a);
