@@ -193,7 +193,11 @@ void RaftGroup::on_message(const std::string& sender, const v1::RaftMessage& mes
   fellow.name = sender;
   fellow.term = std::max(fellow.term, sent_in);
   fellow.held = std::max(fellow.held, Lsn(message.held()));
-  if (message.has_standing()) on_standing(fellow, message);
+  if (message.has_standing()) {
+    on_standing(fellow, message);
+    // It may be doubtful and wait for this member, whose roster is older and lacks it.
+    if (!leader() && roster().find(from) == nullptr && roster().votes(self())) tell_standing(from);
+  }
   if (sent_in > term()) {
     core_->see_term(sent_in, now());
     settle();

@@ -237,7 +237,9 @@ void RaftMesh::send(const std::string& name, v1::RaftMessage message,
   const auto found = links_.find(name);
   if (found == links_.end()) return;
   Link& link = found->second;
-  Pending& pending = message.has_appended() || message.has_voted() ? link.answers : link.requests;
+  const bool is_answer =
+      message.has_appended() || message.has_voted() || (message.has_standing() && !link.channel);
+  Pending& pending = is_answer ? link.answers : link.requests;
   for (const BatchPtr& batch : batches) {
     message.mutable_append()->add_length(static_cast<std::uint32_t>(batch->bytes.size()));
     pending.batches.push_back(batch);

@@ -96,6 +96,29 @@ TEST_CASE("members that are all doubtful elect a leader once each has heard the 
   CHECK(w.soon([&] { return !w.a.doubtful() && !w.b.doubtful() && !w.c.doubtful(); }));
 }
 
+TEST_CASE("doubtful members also hear a voter that was away when they joined") {
+  RaftWorld w;
+  w.cut_power(w.c);
+  for (RaftMachine* machine : {&w.d, &w.e}) {
+    w.add(*machine);
+    w.promote(*machine);
+  }
+  w.change(RaftWorld::removal_of(w.b.id));
+  w.a.group().hand_over(w.d.id);
+  REQUIRE(w.soon([&] { return w.d.leads(); }));
+  w.commit("entry");
+  w.change(RaftWorld::removal_of(w.a.id));
+  for (RaftMachine* machine : {&w.a, &w.b, &w.d, &w.e}) w.cut_power(*machine);
+
+  for (RaftMachine* machine : {&w.c, &w.d, &w.e}) {
+    machine->dropped_a_write = true;
+    w.start(*machine);
+  }
+  w.c.process->mesh.set_peers({});  // It knows no address of theirs.
+
+  CHECK_FALSE(w.nobody_leads_for(5s));
+}
+
 TEST_CASE("an old copy of a member is doubtful once another remembers more of it") {
   RaftWorld w;
   const sim::SimDisk copy = w.b.disk->disk().copy();
