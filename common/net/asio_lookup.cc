@@ -13,7 +13,8 @@ namespace baton {
 namespace {
 
 constexpr Duration kLateAnswerKept = std::chrono::seconds(30);
-constexpr std::size_t kConnectedMax = 1024;  // names whose last used address is remembered
+constexpr Duration kRecallAfter = std::chrono::milliseconds(200);
+constexpr std::size_t kRememberedMax = 1024;  // names
 
 Result<HostAddresses> ask_system(const std::string& host) {
   addrinfo wanted{};
@@ -21,7 +22,9 @@ Result<HostAddresses> ask_system(const std::string& host) {
   wanted.ai_socktype = SOCK_STREAM;
   addrinfo* found = nullptr;
   const int error = ::getaddrinfo(host.c_str(), nullptr, &wanted, &found);
-  if (error != 0) return Status(ErrorCode::kUnavailable, ::gai_strerror(error));
+  if (error != 0)
+    return Status(error == EAI_AGAIN ? ErrorCode::kRetryLater : ErrorCode::kUnavailable,
+                  ::gai_strerror(error));
   const std::unique_ptr<addrinfo, void (*)(addrinfo*)> owned(found, ::freeaddrinfo);
   HostAddresses addresses;
   for (const addrinfo* at = found; at != nullptr; at = at->ai_next) {
@@ -85,11 +88,22 @@ void AsioLookup::find(const std::string& host, std::weak_ptr<void> asker, Done d
     });
   } else {
     start_waiting();
+    if (!last_found_.contains(host)) return;
+    loop_.call_after(kRecallAfter, [weak = weak_from_this(), host] {
+      if (const auto self = weak.lock()) self->recall(host);
+    });
   }
 }
 
+void AsioLookup::recall(const std::string& host) {
+  const auto name = names_.find(host);
+  const auto last = last_found_.find(host);
+  if (name != names_.end() && !name->second.askers.empty() && last != last_found_.end())
+    answered(host, last->second);
+}
+
 void AsioLookup::connected(const std::string& host, const std::string& address) {
-  if (connected_.size() >= kConnectedMax) connected_.clear();
+  if (connected_.size() >= kRememberedMax) connected_.clear();
   connected_.insert_or_assign(host, Connected{address});
 }
 
@@ -127,7 +141,7 @@ void AsioLookup::start(const std::string& host, Name& name) {
       if (!self) return;
       self->names_.at(host).running = false;
       --self->running_;
-      self->answered(host, addresses);
+      self->looked_up(host, addresses);
     };
   };
   try {
@@ -137,6 +151,20 @@ void AsioLookup::start(const std::string& host, Name& name) {
   } catch (const std::system_error& error) {
     loop_.post(tell(Status(ErrorCode::kUnavailable, error.what())));
   }
+}
+
+void AsioLookup::looked_up(const std::string& host, Result<HostAddresses> addresses) {
+  if (addresses.ok()) {
+    if (last_found_.size() >= kRememberedMax) last_found_.clear();
+    last_found_.insert_or_assign(host, addresses.value());
+  } else if (addresses.status().code() != ErrorCode::kRetryLater) {
+    last_found_.erase(host);
+  } else if (const auto last = last_found_.find(host); last != last_found_.end()) {
+    addresses = last->second;
+  } else {
+    addresses = Status(ErrorCode::kUnavailable, addresses.status().message());
+  }
+  answered(host, addresses);
 }
 
 void AsioLookup::answered(const std::string& host, const Result<HostAddresses>& addresses) {

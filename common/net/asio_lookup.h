@@ -3,6 +3,9 @@
 // getaddrinfo blocks while name servers are silent and cannot be cancelled, so these threads are
 // never joined. Callers time out on their own, a slow name does not delay others, and answers that
 // arrive after the transport is destroyed are dropped.
+//
+// While name servers are slow or out of reach, a name keeps its last addresses, so that a fail-over
+// does not depend on them.
 #pragma once
 
 #include <cstddef>
@@ -27,7 +30,7 @@ HostAddresses in_turns(const HostAddresses& addresses);
 
 class AsioLookup : public std::enable_shared_from_this<AsioLookup> {
  public:
-  // See AsioTransportOptions::lookup.
+  // See AsioTransportOptions::lookup. retry_later means that no name server has answered.
   using Source = std::function<Result<HostAddresses>(const std::string& host)>;
   using Done = std::function<void(const Result<HostAddresses>&)>;
 
@@ -69,7 +72,9 @@ class AsioLookup : public std::enable_shared_from_this<AsioLookup> {
 
   void start_waiting();
   void start(const std::string& host, Name& name);
+  void looked_up(const std::string& host, Result<HostAddresses> addresses);
   void answered(const std::string& host, const Result<HostAddresses>& addresses);
+  void recall(const std::string& host);
   [[nodiscard]] Result<HostAddresses> ordered(const std::string& host,
                                               const Result<HostAddresses>& addresses) const;
   void forget();
@@ -80,6 +85,7 @@ class AsioLookup : public std::enable_shared_from_this<AsioLookup> {
   std::map<std::string, Name> names_;  // pending lookups and late answers
   std::size_t running_ = 0;
   std::map<std::string, Connected> connected_;  // by name
+  std::map<std::string, HostAddresses> last_found_;
 };
 
 }  // namespace baton

@@ -40,6 +40,11 @@ class Names {
     const std::lock_guard lock(state_->mutex);
     state_->known[host] = std::move(addresses);
   }
+  void forget(const std::string& host, ErrorCode then) {
+    const std::lock_guard lock(state_->mutex);
+    state_->known.erase(host);
+    state_->unknown = then;
+  }
   // Lookups of unknown names block until this is called.
   void answer_all() {
     const std::lock_guard lock(state_->mutex);
@@ -58,13 +63,14 @@ class Names {
     std::map<std::string, HostAddresses> known;
     std::size_t asked = 0;
     bool silent = true;
+    ErrorCode unknown = ErrorCode::kUnavailable;
 
     Result<HostAddresses> ask(const std::string& host) {
       std::unique_lock lock(mutex);
       ++asked;
       changed.wait(lock, [&] { return known.contains(host) || !silent; });
       if (known.contains(host)) return known.at(host);
-      return Status(ErrorCode::kUnavailable, "no such name");
+      return Status(unknown, "no such name");
     }
   };
   const std::shared_ptr<State> state_ = std::make_shared<State>();
@@ -216,6 +222,25 @@ TEST_CASE("the result of a timed-out lookup serves the next request") {
   names.answer_all();
   CHECK(connect(world, slow)->ok());
   CHECK(names.asked() == 1);
+}
+
+TEST_CASE("while the name server hangs or fails, a name keeps its last addresses") {
+  Names names;
+  NetWorld world(names.options(milliseconds(20)));
+  Door alive(world, 1, 0);
+  const Address center{"center", alive.port()};
+  names.set("center", {"127.0.0.1"});
+  REQUIRE(connect(world, center)->ok());
+
+  names.forget("center", ErrorCode::kRetryLater);
+  CHECK(connect(world, center, seconds(2))->ok());
+  names.answer_all();
+  CHECK(connect(world, center)->ok());
+  CHECK(connect(world, Address{"other", 1})->status().code() == ErrorCode::kUnavailable);
+
+  names.forget("center", ErrorCode::kUnavailable);
+  connect(world, center);  // If the answer is too late for this one, it is kept for the next.
+  CHECK_FALSE(connect(world, center)->ok());
 }
 
 TEST_CASE("names are looked up in parallel, up to the thread limit") {
