@@ -53,6 +53,8 @@ class ChannelServer final : private ServerHandler {
   Status on_frame(ServerConnection& connection, const Frame& frame) override;
   void on_closed(ServerConnection& connection, const Status& reason) override;
 
+  // Refuses the HELLO with an error that names all centers.
+  void refuse_for_all(ServerConnection& connection, const Status& why);
   Status turn_away(ServerConnection& connection, const v1::Hello& hello);
   Status dispatch(ServerConnection& connection, const Frame& frame);
 

@@ -85,6 +85,7 @@ Status CenterDialer::on_open(const std::string& key, const v1::HelloOk& hello) {
 
 void CenterDialer::on_refused(const v1::Error& error) {
   if (error.center().empty() || is_open()) return;
+  majority_refuses_ = error.code() == v1::DATA_LOSS;
   std::vector<std::string> all = named_;
   all.insert(all.end(), error.center().begin(), error.center().end());
   const std::size_t known = named_.size();
@@ -99,7 +100,8 @@ void CenterDialer::on_failed(const std::string& key, const Status& reason) {
   line.refuses = reason.code() == ErrorCode::kConflict || reason.code() == ErrorCode::kDataLoss;
   if (dials_several() && line.eager == line.refuses) context_.post([this] { dial_all(); });
   events_.channel.on_failed(reason);
-  if (std::ranges::all_of(lines_, [](const auto& other) { return other.second.refuses; }))
+  if (majority_refuses_ ||
+      std::ranges::all_of(lines_, [](const auto& other) { return other.second.refuses; }))
     events_.on_refused_by_all(reason);
 }
 

@@ -19,7 +19,8 @@ class CenterDialer {
  public:
   struct Events {
     ChannelEvents channel;  // Of whichever center it is. on_refused is not used.
-    // The last attempt at every center has failed with conflict or data_loss. on_failed came first.
+    // The last attempt at every center has failed with conflict or data_loss, or a leader has
+    // refused for a majority. on_failed came first.
     std::function<void(const Status&)> on_refused_by_all;
   };
 
@@ -67,6 +68,7 @@ class CenterDialer {
   std::map<std::string, Line> lines_;  // by address
   Channel* current_ = nullptr;
   bool stopped_ = false;
+  bool majority_refuses_ = false;
 };
 
 }  // namespace baton::manager

@@ -144,7 +144,8 @@ class CenterLink {
   Generation generation_;
   Lsn index_;
   bool stopped_ = false;
-  bool unreachable_ = false;  // Whether the current outage has been logged.
+  std::optional<Address> went_back_;  // The center that was last found behind this manager.
+  bool unreachable_ = false;          // Whether the current outage has been logged.
   MonoTime unreachable_told_{};
   std::map<std::uint64_t, OutcomesDone> commands_;
   std::map<std::uint64_t, PendingQuery> queries_;
