@@ -125,13 +125,16 @@ const v1::CenterReport* Fellows::report_of(const std::string& name) const {
 std::string Fellows::voters_without_room() const {
   if (group_ == nullptr) return "";
   Roster full;
+  std::size_t with_room = 0;
   for (const Member& member : group_->roster().members) {
-    if (const v1::CenterReport* report = report_of(member.name);
-        report != nullptr && report->disk_low())
+    const v1::CenterReport* report = report_of(member.name);
+    if (report != nullptr && report->disk_low()) {
       full.members.push_back(member);
+    } else if (member.voter && (report != nullptr || member.id == group_->self())) {
+      ++with_room;
+    }
   }
-  const std::size_t voters = group_->roster().voters().size();
-  return voters - full.voters().size() > voters / 2 ? "" : names_of(full, /*voters=*/true);
+  return with_room > group_->roster().voters().size() / 2 ? "" : names_of(full, /*voters=*/true);
 }
 
 // ---- addresses ----
