@@ -3,12 +3,16 @@
 
 #include <map>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "common/base/status.h"
 #include "common/net/transport.h"
 
 namespace baton::center {
+
+// How the reason begins with which a center ends that is no member any more.
+inline constexpr std::string_view kRemovedFromCluster = "removed from the cluster";
 
 using Peers = std::map<std::string, Address>;
 

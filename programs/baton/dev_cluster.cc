@@ -150,7 +150,13 @@ Status DevCluster::open_centers(const DevOptions& options,
     std::optional<DoorFlags> door;
     if (options.serves_http)
       door = door_at(center_http_of(options), /*or_next_port=*/true, /*eighths=*/1);
-    auto opened = node::open_center(context_of(*centers_[at]), center, door, on_failed);
+    const auto on_center_failed = [part = centers_[at].get(), on_failed](const Status& why) {
+      if (!why.message().starts_with(center::kRemovedFromCluster)) return on_failed(why);
+      part->logger.warn("the node cannot go on", {kv("reason", why)});
+      RunningNode gone{nullptr, part->node.address, [](const Closure& done) { done(); }};
+      std::swap(part->node, gone);  // `gone` now owns this lambda, so nothing may follow.
+    };
+    auto opened = node::open_center(context_of(*centers_[at]), center, door, on_center_failed);
     if (!opened.ok()) return named(center.name, opened.status());
     centers_[at]->node = std::move(opened).value();
   }

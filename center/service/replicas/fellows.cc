@@ -277,7 +277,8 @@ Status Fellows::check_standing() {
   };
   if (group_->committed_roster().has_removed(self) ||
       std::ranges::any_of(reports_, has_removed_this)) {
-    return {ErrorCode::kConflict, "removed from the cluster: to let center " + options_.name +
+    return {ErrorCode::kConflict, std::string(kRemovedFromCluster) + ": to let center " +
+                                      options_.name +
                                       " join again, add it, and give it an empty directory"};
   }
   history_.forget_all_but(group_->roster());

@@ -17,8 +17,6 @@ constexpr std::uint64_t kPlenty = std::uint64_t{1} << 40;  // Free bytes on such
 constexpr std::string_view kCalendarAlarm = "calendar jumped";
 constexpr std::string_view kDirectory = "/data";  // Errors must name a path in here.
 
-constexpr std::string_view kRemoved = "removed from the cluster";
-
 // Holds each job back for as long as its sync would take, while the loop goes on.
 class SyncingWorker final : public Worker {
  public:
@@ -180,7 +178,7 @@ void SimDaemon::ended(const char* how, const Status& why) {
     return;
   }
   if (untorn_disk_) return world_.sometimes.happened("damaged tail refused");
-  was_removed_ = may_be_removed_ && why.message().starts_with(kRemoved);
+  was_removed_ = may_be_removed_ && why.message().starts_with(center::kRemovedFromCluster);
   if (was_removed_) return world_.sometimes.happened("center exited as removed");
   if (!has_an_excuse()) {
     world_.fail(host_ + " " + how + ": " + why.to_string());
