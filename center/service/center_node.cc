@@ -73,6 +73,8 @@ CenterState CenterNode::state() const {
           host != nullptr ? host->failures() : kNoFailures};
 }
 
+void CenterNode::announce_drain() { replica_->fellows().set_stopping(); }
+
 void CenterNode::drain(std::function<void()> done) {
   const auto finish = [this, done = std::move(done)] {
     replica_->write_out_archive();  // So that `audit verify` finds the last second too.
@@ -161,6 +163,8 @@ void CenterNode::on_review() {
     channels_->start(host, replica_->keeper(),
                      {directory_->identity().cluster, options_.manager_dead_after});
   }
+  if (channels_->service() != nullptr && !channels_->has_managers())
+    replica_->keeper().step_unserved();
   tell_room();
   channels_->review();
 }

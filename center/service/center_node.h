@@ -89,6 +89,8 @@ class CenterNode {
   // Hands the lead over, stops accepting, commits and answers the commands in flight, and closes.
   // Calls `done` within 10 s.
   void drain(std::function<void()> done);
+  // Call it when drain() is coming. The other centers stop counting on this one, and take the lead.
+  void announce_drain();
 
  private:
   CenterNode(NodeContext context, CenterOptions options,

@@ -113,7 +113,8 @@ class RaftGroup final : private RaftMesh::Group {
   };
   [[nodiscard]] Progress progress_of(MemberId id) const;
   // Returns the other voter that is up and has stored most, if there is one.
-  [[nodiscard]] MemberId fittest_voter() const;
+  [[nodiscard]] MemberId fittest_voter(
+      const std::function<bool(const Member&)>& may_lead = {}) const;
   // Takes no entries until that voter has them all and leads, or some election timeouts have passed.
   void hand_over(MemberId heir);
 

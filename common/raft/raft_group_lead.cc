@@ -81,11 +81,12 @@ RaftGroup::Progress RaftGroup::progress_of(MemberId id) const {
           follower.match};
 }
 
-MemberId RaftGroup::fittest_voter() const {
+MemberId RaftGroup::fittest_voter(const std::function<bool(const Member&)>& may_lead) const {
   MemberId fittest;
   Lsn most;
   for (const auto& [id, follower] : lead_->followers) {
-    if (!roster().votes(id) || progress_of(id).state != MemberState::kUp || follower.match <= most)
+    if (!roster().votes(id) || progress_of(id).state != MemberState::kUp ||
+        follower.match <= most || (may_lead && !may_lead(*roster().find(id))))
       continue;
     fittest = id;
     most = follower.match;

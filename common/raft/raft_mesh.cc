@@ -40,7 +40,11 @@ bool RaftMesh::reaches(const std::string& name) const {
 
 bool RaftMesh::misses(const std::string& name) const {
   const Link* link = find(name);
-  return link != nullptr && link->missed;
+  return link != nullptr && link->missed.has_value();
+}
+
+bool RaftMesh::is_reached() const {
+  return std::ranges::any_of(links_, [](const auto& link) { return link.second.accepted != 0; });
 }
 
 std::optional<Address> RaftMesh::address_of(const std::string& name) const {
@@ -129,7 +133,7 @@ Status RaftMesh::on_dialled(const std::string& name, const v1::HelloOk& answer) 
   if (std::exchange(link.life, life) != life) drop_accepted(link, "another process has this name");
   link.heard_at = now();
   link.dialled_member = cluster_ && ClusterId(from_wire(answer.cluster())) == cluster_;
-  link.missed = false;
+  link.missed.reset();
   link.reached_at = link.channel->address();
   link.seen_host = answer.seen_host();
   replaced_since_.reset();
@@ -141,7 +145,9 @@ Status RaftMesh::on_dialled(const std::string& name, const v1::HelloOk& answer) 
 
 void RaftMesh::on_dial_failed(const std::string& name, const Status& why) {
   Link& link = links_.at(name);
-  if (!std::exchange(link.missed, true))
+  // A refusal tells what to do, so it is logged even if the daemon was just absent before.
+  const std::optional<ErrorCode> before = std::exchange(link.missed, why.code());
+  if (!before || (why.code() == ErrorCode::kConflict && before != why.code()))
     logger_.warn("center cannot be reached", {kv("center", name), kv("reason", why)});
   const bool accepted_somewhere =
       std::ranges::any_of(links_, [](const auto& other) { return other.second.is_dialled(); });
@@ -160,7 +166,8 @@ Status RaftMesh::check(const v1::Hello& hello) const {
   if (!cluster || !cluster_ || cluster == cluster_) return {};
   return {ErrorCode::kConflict, "foreign cluster: center " + hello.name() + " belongs to cluster " +
                                     to_string(cluster) + ", center " + options_.name +
-                                    " to cluster " + to_string(cluster_)};
+                                    " to cluster " + to_string(cluster_) +
+                                    "; a center joins only with an empty directory and --peers"};
 }
 
 Result<v1::HelloOk> RaftMesh::on_hello(ConnectionId id, const v1::Hello& hello,

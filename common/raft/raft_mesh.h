@@ -79,6 +79,8 @@ class RaftMesh {
   [[nodiscard]] bool reaches(const std::string& name) const;
   // Returns true if an attempt to reach that daemon has failed, and none has succeeded since.
   [[nodiscard]] bool misses(const std::string& name) const;
+  // Returns true if another daemon has a connection to this one's port.
+  [[nodiscard]] bool is_reached() const;
   // Returns where the daemon answered last, and as which host it sees this one.
   [[nodiscard]] std::optional<Address> address_of(const std::string& name) const;
   [[nodiscard]] std::string host_seen_by(const std::string& name) const;
@@ -119,7 +121,7 @@ class RaftMesh {
     bool accepted_member = false;
     Uuid life;
     MonoTime heard_at{};
-    bool missed = false;
+    std::optional<ErrorCode> missed;  // why the last attempt failed
     std::optional<Address> reached_at;
     std::string seen_host;
     Pending requests;

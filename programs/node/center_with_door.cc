@@ -59,6 +59,7 @@ Result<RunningNode> open_center(NodeContext context, const center::CenterOptions
                       .address = parts.node->address(),
                       .drain = [&parts](Closure done) { parts.node->drain(std::move(done)); },
                       .counts = [&parts] { return log_fields(parts.node->metrics()); }};
+  running.announce_drain = [&parts] { parts.node->announce_drain(); };
   if (!door) return running;
   NodeBehind behind{.role = "center",
                     .data = options.data,

@@ -64,7 +64,8 @@ Status NodeDoor::listen(Logger& logger, const DoorFlags& flags) {
 
 void NodeDoor::join(RunningNode& running) {
   running.http = port_->address();
-  running.announce_drain = [this] {
+  running.announce_drain = [this, tell_node = std::move(running.announce_drain)] {
+    if (tell_node) tell_node();
     draining_ = true;
     door_->announce_drain();
   };

@@ -84,6 +84,7 @@ void Fellows::report_to(const std::string& name) {
   report.set_version(kVersion);
   report.set_feature_level_max(level_number(kFeatureLevelNewest));
   report.set_disk_low(disk_low_);
+  report.set_stopping(stopping_);
   if (group_ != nullptr) {
     const Roster& roster = group_->committed_roster();
     to_wire(directory_.identity().cluster, report.mutable_cluster());
@@ -120,6 +121,17 @@ Status Fellows::on_report(const std::string& sender, const Frame& frame) {
 const v1::CenterReport* Fellows::report_of(const std::string& name) const {
   const auto report = reports_.find(name);
   return report == reports_.end() ? nullptr : &report->second;
+}
+
+void Fellows::set_stopping() {
+  if (std::exchange(stopping_, true)) return;
+  for (const std::string& name : mesh_.linked()) report_to(name);
+  review_soon();
+}
+
+bool Fellows::is_stopping(const std::string& name) const {
+  const v1::CenterReport* report = report_of(name);
+  return name == options_.name ? stopping_ : report != nullptr && report->stopping();
 }
 
 std::string Fellows::voters_without_room() const {

@@ -56,6 +56,9 @@ class Fellows {
   void on_group_change();
   void on_applied(const Ledger& ledger);
   void set_disk_low(bool low) { disk_low_ = low; }
+  // Tells the others, who then count this center as down.
+  void set_stopping();
+  [[nodiscard]] bool is_stopping(const std::string& name) const;
 
   // Returns null unless that center is linked, and has reported.
   [[nodiscard]] const v1::CenterReport* report_of(const std::string& name) const;
@@ -92,6 +95,7 @@ class Fellows {
   MonoTime started_{};
   bool stopped_ = false;
   bool disk_low_ = false;
+  bool stopping_ = false;
   bool review_posted_ = false;
   bool outgrown_ = false;
   std::uint64_t beats_ = 0;

@@ -13,6 +13,7 @@ constexpr std::size_t kWishesMax = 16;
 // A new leader has heard from all who are up after so many election timeouts.
 constexpr int kTimeoutsToHearAll = 2;
 constexpr int kTimeoutsToLeave = 4;
+constexpr Duration kUnreachedMax = std::chrono::seconds(2);
 constexpr Duration kLeavingMax = std::chrono::seconds(3);
 
 Status no_such_center(const std::string& name) {
@@ -41,12 +42,27 @@ void RosterKeeper::stop() {
   wishes_.clear();
 }
 
+MemberState RosterKeeper::state_of(const Member& member) const {
+  const bool stops = group_.roster().members.size() > 1 && fellows_.is_stopping(member.name);
+  return stops ? MemberState::kDown : group_.progress_of(member.id).state;
+}
+
+// What the roster has of a sole member may be old, or from another machine's backup.
+std::string RosterKeeper::address_of(const RosterFacts& facts, const Member& member) const {
+  return facts.roster.members.size() == 1 ? member.address : fellows_.address_of(member.name);
+}
+
+MemberId RosterKeeper::heir() const {
+  return group_.fittest_voter(
+      [this](const Member& member) { return !fellows_.is_stopping(member.name); });
+}
+
 RosterFacts RosterKeeper::facts() const {
   RosterFacts facts{group_.roster(), {}, {}, fellows_.options().peers};
   facts.roster.version = group_.next_version(generation_);
   std::string seen_host;
   for (const Member& member : facts.roster.members) {
-    if (group_.progress_of(member.id).state == MemberState::kUp) facts.up.insert(member.id);
+    if (state_of(member) == MemberState::kUp) facts.up.insert(member.id);
     const v1::CenterReport* report = fellows_.report_of(member.name);
     if (report != nullptr && !report->has_cluster())
       facts.empty[member.name] = StoreId(from_wire(report->store()));
@@ -78,8 +94,8 @@ void RosterKeeper::change(const v1::CenterChange& change, MonoTime deadline,
 
 void RosterKeeper::step() {
   const MonoTime now = context_.loop.now();
-  if (left_ && (now >= leave_by_ || (!group_.leads() && group_.leader())))
-    std::exchange(left_, nullptr)();
+  if (left_ && has_left()) std::exchange(left_, nullptr)();
+  if (!left_ && now >= leave_by_ && fellows_.is_stopping(fellows_.options().name)) give_up_lead();
   while (serving_since_ && group_.leads() && !wishes_.empty()) {
     Outcome outcome = group_.may_change_roster() ? pursue(wishes_.front()) : std::nullopt;
     if (!outcome && now >= wishes_.front().deadline)
@@ -105,12 +121,12 @@ RosterKeeper::Outcome RosterKeeper::add(const v1::CenterChange& change) {
   const RosterFacts facts = this->facts();
   const std::string address = parse_center_address(change.address()).value().to_string();
   if (const Member* member = facts.roster.find(change.name())) {
-    if (address == member->address || address == fellows_.address_of(member->name)) return Status();
+    if (address == member->address || address == address_of(facts, *member)) return Status();
     return Status(ErrorCode::kConflict, "the name " + member->name + " is taken by the center at " +
-                                            fellows_.address_of(member->name));
+                                            address_of(facts, *member));
   }
   for (const Member& member : facts.roster.members) {
-    if (address == fellows_.address_of(member.name))
+    if (address == address_of(facts, member))
       return Status(ErrorCode::kConflict, "center " + member.name + " has this address");
   }
   return propose(with_standby(facts, change.name(), address));
@@ -124,7 +140,7 @@ RosterKeeper::Outcome RosterKeeper::remove(Wish& wish) {
   const Result<Roster> rest = without_member(facts, name);
   if (!rest.ok()) return refuse_for_health(rest.status());
   // The request is repeated at the next leader.
-  if (member->id == group_.self()) return hand_over(group_.fittest_voter());
+  if (member->id == group_.self()) return hand_over(heir());
   wish.begun = true;
   return propose(rest);
 }
@@ -132,20 +148,19 @@ RosterKeeper::Outcome RosterKeeper::remove(Wish& wish) {
 RosterKeeper::Outcome RosterKeeper::transfer(const v1::CenterChange& change) {
   const std::string& own = fellows_.options().name;
   if (change.name().empty())
-    return change.from().empty() || change.from() == own ? hand_over(group_.fittest_voter())
-                                                         : Status();
+    return change.from().empty() || change.from() == own ? hand_over(heir()) : Status();
   if (change.name() == own) return Status();
-  const Member* heir = group_.roster().find(change.name());
-  if (heir == nullptr || heir->id == group_.self()) return no_such_center(change.name());
-  if (!heir->voter) return Status(ErrorCode::kConflict, heir->name + " is a standby, not a voter");
-  if (group_.progress_of(heir->id).state == MemberState::kUp) return hand_over(heir->id);
-  return refuse_for_health({ErrorCode::kConflict, heir->name + " is not up"});
+  const Member* next = group_.roster().find(change.name());
+  if (next == nullptr || next->id == group_.self()) return no_such_center(change.name());
+  if (!next->voter) return Status(ErrorCode::kConflict, next->name + " is a standby, not a voter");
+  if (state_of(*next) == MemberState::kUp) return hand_over(next->id);
+  return refuse_for_health({ErrorCode::kConflict, next->name + " is not up"});
 }
 
-RosterKeeper::Outcome RosterKeeper::hand_over(MemberId heir) {
-  if (!heir) return refuse_for_health({ErrorCode::kConflict, "no other voter is up"});
-  context_.logger.info("handing over", {kv("to", group_.roster().find(heir)->name)});
-  group_.hand_over(heir);
+RosterKeeper::Outcome RosterKeeper::hand_over(MemberId next) {
+  if (!next) return refuse_for_health({ErrorCode::kConflict, "no other voter is up"});
+  context_.logger.info("handing over", {kv("to", group_.roster().find(next)->name)});
+  group_.hand_over(next);
   return std::nullopt;
 }
 
@@ -163,13 +178,34 @@ RosterKeeper::Outcome RosterKeeper::propose(const Result<Roster>& roster) {
   return std::nullopt;
 }
 
-void RosterKeeper::leave(Closure done) {
-  const MemberId heir = group_.leads() ? group_.fittest_voter() : MemberId();
-  if (!heir) return done();
-  left_ = std::move(done);
+void RosterKeeper::give_up_lead() {
+  const MemberId next = group_.leads() ? heir() : MemberId();
+  if (!next) return;
   leave_by_ = context_.loop.now() +
               std::min(kLeavingMax, kTimeoutsToLeave * fellows_.options().election_timeout);
-  hand_over(heir);
+  hand_over(next);
+}
+
+// Answers travel on the asker's connection, so a center whose port is closed can win an election.
+void RosterKeeper::step_unserved() {
+  const MonoTime now = context_.loop.now();
+  if (!serving_since_ || now - *serving_since_ < kUnreachedMax || now < leave_by_ ||
+      fellows_.mesh().is_reached() || !group_.leads() || !heir())
+    return;
+  context_.logger.warn("nobody reaches this center",
+                       {kv("hint", "check --listen and the firewall")});
+  give_up_lead();
+}
+
+// The heir may need this center's vote.
+void RosterKeeper::leave(Closure done) {
+  if (context_.loop.now() >= leave_by_) give_up_lead();
+  if (has_left()) return done();
+  left_ = std::move(done);
+}
+
+bool RosterKeeper::has_left() const {
+  return context_.loop.now() >= leave_by_ || (!group_.leads() && group_.leader());
 }
 
 // ---- telling ----
@@ -191,20 +227,21 @@ void RosterKeeper::describe(v1::CenterInfo& info) const {
 
 void RosterKeeper::list(v1::CenterPage& page) const {
   if (!group_.leads()) return;
-  std::vector<Member> members = facts().roster.members;
+  const RosterFacts facts = this->facts();
+  std::vector<Member> members = facts.roster.members;
   std::ranges::sort(members, {}, &Member::name);
   const Lsn committed = group_.usable();
   for (const Member& member : members) {
     const bool is_self = member.id == group_.self();
-    const auto [state, stored] = group_.progress_of(member.id);
+    const Lsn stored = group_.progress_of(member.id).stored;
     v1::CenterMember& row = *page.add_center();
     row.set_name(member.name);
     row.set_id(member.id.value());
-    row.set_address(members.size() == 1 ? member.address : fellows_.address_of(member.name));
+    row.set_address(address_of(facts, member));
     row.set_role(is_self        ? v1::CENTER_LEADER
                  : member.voter ? v1::CENTER_VOTER
                                 : v1::CENTER_STANDBY);
-    row.set_state(static_cast<v1::CenterState>(state));
+    row.set_state(static_cast<v1::CenterState>(state_of(member)));
     const Lsn verified = is_self ? fellows_.history().verified_index()
                                  : fellows_.history().verified_index(member.id);
     // Of a member that has not answered in this term, only its reports are known.

@@ -31,6 +31,8 @@ class RosterKeeper final : public Centers {
 
   // Hands the lead over, if it can. Calls `done` once another center leads, or after a while.
   void leave(Closure done);
+  // Call it while no manager is connected. Hands the lead over if no center reaches this one either.
+  void step_unserved();
   // REQUIRES: this center leads.
   [[nodiscard]] std::size_t tolerates() const { return facts().tolerates(); }
 
@@ -51,11 +53,17 @@ class RosterKeeper final : public Centers {
   using Outcome = std::optional<Status>;
 
   [[nodiscard]] RosterFacts facts() const;
+  [[nodiscard]] MemberState state_of(const Member& member) const;
+  [[nodiscard]] std::string address_of(const RosterFacts& facts, const Member& member) const;
+  // Returns the best voter to hand over to, if one is up.
+  [[nodiscard]] MemberId heir() const;
+  void give_up_lead();
+  [[nodiscard]] bool has_left() const;
   Outcome pursue(Wish& wish);
   Outcome add(const v1::CenterChange& change);
   Outcome remove(Wish& wish);
   Outcome transfer(const v1::CenterChange& change);
-  Outcome hand_over(MemberId heir);
+  Outcome hand_over(MemberId next);
   [[nodiscard]] Outcome refuse_for_health(Status why) const;
   Outcome propose(const Result<Roster>& roster);
 
