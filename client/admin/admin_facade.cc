@@ -1,5 +1,6 @@
 #include "client/admin/admin_facade.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "client/admin/admin_answers.h"
@@ -305,11 +306,36 @@ void AdminFacade::add_center(std::string name, std::string address, Duration tim
   change_centers(std::move(change), timeout, std::move(done));
 }
 
+// Changes the centers as `plan` says after a look at them. Each step may take `timeout`.
+void AdminFacade::look_and_change(std::function<Result<v1::CenterChange>(const Centers&)> plan,
+                                  Duration timeout, Callback<Centers> done) {
+  list_centers(timeout, [engine = std::weak_ptr(engine_), plan = std::move(plan), timeout,
+                         done = std::move(done)](const Result<Centers>& centers) {
+    const auto alive = engine.lock();
+    if (!alive) return done(Status(ErrorCode::kUnavailable, "the client is gone"));
+    const Result<v1::CenterChange> change = centers.ok() ? plan(centers.value()) : centers.status();
+    if (!change.ok()) return done(change.status());
+    v1::Query query;
+    *query.mutable_center_change() = change.value();
+    alive->ask(std::move(query), timeout,
+               [done](const Status& status, const v1::Answer& answer, std::string_view) {
+                 status.ok() ? done(read_centers(answer)) : done(status);
+               });
+  });
+}
+
+// To a repeated removal, a name that is unknown counts as removed. So it must have been known before.
 void AdminFacade::remove_center(std::string name, Duration timeout, Callback<Centers> done) {
-  v1::CenterChange change;
-  change.set_action(v1::CENTER_REMOVE);
-  change.set_name(std::move(name));
-  change_centers(std::move(change), timeout, std::move(done));
+  auto plan = [name = std::move(name)](const Centers& centers) -> Result<v1::CenterChange> {
+    BATON_RETURN_IF_ERROR(validate_center_name(name));
+    if (std::ranges::find(centers, name, &CenterMember::name) == centers.end())
+      return Status(ErrorCode::kNotFound, "no center '" + name + "'");
+    v1::CenterChange change;
+    change.set_action(v1::CENTER_REMOVE);
+    change.set_name(name);
+    return change;
+  };
+  look_and_change(std::move(plan), timeout, std::move(done));
 }
 
 void AdminFacade::transfer_lead(std::string name, Duration timeout, Callback<Centers> done) {
@@ -318,20 +344,12 @@ void AdminFacade::transfer_lead(std::string name, Duration timeout, Callback<Cen
   change.set_name(std::move(name));
   if (!change.name().empty()) return change_centers(std::move(change), timeout, std::move(done));
   // The request is repeated at the next leader, which must not hand over again.
-  center_status(timeout, [engine = std::weak_ptr(engine_), change, timeout,
-                          done = std::move(done)](const Result<CenterInfo>& center) {
-    const auto alive = engine.lock();
-    if (!center.ok() || !alive)
-      return done(center.ok() ? Status(ErrorCode::kUnavailable, "the client is gone")
-                              : center.status());
-    v1::Query query;
-    *query.mutable_center_change() = change;
-    query.mutable_center_change()->set_from(center.value().name);
-    alive->ask(std::move(query), timeout,
-               [done](const Status& status, const v1::Answer& answer, std::string_view) {
-                 status.ok() ? done(read_centers(answer)) : done(status);
-               });
-  });
+  auto plan = [change](const Centers& centers) mutable -> Result<v1::CenterChange> {
+    const auto leader = std::ranges::find(centers, CenterRole::kLeader, &CenterMember::role);
+    if (leader != centers.end()) change.set_from(leader->name);
+    return change;
+  };
+  look_and_change(std::move(plan), timeout, std::move(done));
 }
 
 void AdminFacade::task_history(TaskId task, std::uint32_t limit, std::string cursor,

@@ -61,6 +61,8 @@ class AdminFacade final : public Admin {
 
  private:
   void change_centers(v1::CenterChange change, Duration timeout, Callback<Centers> done);
+  void look_and_change(std::function<Result<v1::CenterChange>(const Centers&)> plan,
+                       Duration timeout, Callback<Centers> done);
   void send_act(const ActOn& request, Duration timeout, Callback<std::vector<ActOutcome>> done);
   void ask_for_ok(v1::Query query, Duration timeout, std::function<void(const Status&)> done);
   template <class T, class Read>
