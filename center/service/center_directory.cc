@@ -17,7 +17,8 @@ Result<std::unique_ptr<CenterDirectory>> CenterDirectory::open(DurableEnv& env,
     return directory;
   return Status(ErrorCode::kDataLoss,
                 std::string(kHistoryDiffers) + ", as " + directory->differs_file() +
-                    " tells: remove this center, add it again, and give it an empty directory; "
+                    " tells: remove this center, add it again, and give it an empty directory, but "
+                    "keep this one; "
                     "if no other is left, delete that file, and see --restored");
 }
 

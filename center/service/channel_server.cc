@@ -74,7 +74,7 @@ Result<v1::HelloOk> ChannelServer::on_hello(ServerConnection& connection, const 
 
 Status ChannelServer::turn_away(ServerConnection& connection, const v1::Hello& hello) {
   const Whereabouts known = whereabouts_();
-  if (!known.cluster) return {ErrorCode::kUnavailable, "this center belongs to no cluster yet"};
+  if (!known.cluster) return {ErrorCode::kNotLeader, "this center belongs to no cluster yet"};
   if (Status fits = check_cluster(hello, known.cluster); !fits.ok()) {
     if (fits.code() == ErrorCode::kConflict)
       logger_.error("manager refused", {kv("manager", hello.name()), kv("reason", fits)});

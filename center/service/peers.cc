@@ -24,8 +24,9 @@ Result<Peers> parse_peers(const std::vector<std::string>& items, const std::stri
   Peers peers;
   for (const std::string& item : items) {
     const std::size_t equals = item.find('=');
-    if (equals == std::string::npos)
-      return bad_peers("'" + item.substr(0, 200) + "' is not NAME=HOST:PORT");
+    if (equals == std::string::npos || item.find_first_of("=/;", equals + 1) != std::string::npos)
+      return bad_peers("'" + item.substr(0, 200) +
+                       "' is not NAME=HOST:PORT; commas part the centers");
     const std::string name = trimmed(item.substr(0, equals));
     if (const Status valid = validate_center_name(name); !valid.ok())
       return bad_peers(valid.message());

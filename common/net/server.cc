@@ -285,9 +285,11 @@ void Server::on_closed(ConnectionId id, const Status& reason) {
   std::uint64_t& counter = counter_of(connection->cause(), reason, counters_);
   ++counter;
 
+  const bool is_redialled = connection->is_open() && connection->role() == v1::ROLE_CENTER &&
+                            reason.code() == ErrorCode::kUnavailable;
   const bool expected = &counter == &counters_.closed_by_other_end ||
                         connection->cause() == CloseCause::kDraining ||
-                        reason.code() == ErrorCode::kNotLeader;
+                        reason.code() == ErrorCode::kNotLeader || is_redialled;
   const LogLevel level = expected ? LogLevel::kDebug : LogLevel::kWarn;
   if (logger_.enabled(level)) {
     const LogField fields[] = {kv("peer", connection->address()), kv("reason", reason),

@@ -21,10 +21,12 @@ LogOptions log_options(bool verbose) {
 }
 
 // Returns a hint for the user, or an empty string if the error message is enough.
-std::string_view next_step(ErrorCode code, bool reached) {
-  switch (code) {
+std::string_view next_step(const Status& status, bool reached) {
+  switch (status.code()) {
     case ErrorCode::kUnavailable:
     case ErrorCode::kDeadlineExceeded:
+      if (status.message().find("the center cannot be reached") != std::string::npos)
+        return "the center must run, or of several a majority; their logs say what they wait for";
       if (reached)
         return "part of the cluster is unreachable: `baton manager ls` shows which managers are up";
       return "is the cluster running? `baton dev` starts one here; --manager HOST:PORT selects "
@@ -112,11 +114,11 @@ void print_error(const std::string& text) { print_message("error: " + text); }
 
 void print_error(const Status& status, bool reached) {
   print_error(status.to_string());
-  print_hint(status.code(), reached);
+  print_hint(status, reached);
 }
 
-void print_hint(ErrorCode code, bool reached) {
-  const std::string_view step = next_step(code, reached);
+void print_hint(const Status& status, bool reached) {
+  const std::string_view step = next_step(status, reached);
   if (!step.empty()) print_message("  " + std::string(step));
 }
 

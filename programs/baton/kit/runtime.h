@@ -83,7 +83,7 @@ class Runtime {
 // the hint does not suggest starting the cluster.
 void print_error(const Status& status, bool reached = false);
 void print_error(const std::string& text);
-void print_hint(ErrorCode code, bool reached);
+void print_hint(const Status& status, bool reached);
 
 // Reports a usage error that the parser cannot detect, in the parser's format, and returns exit
 // code 2. `command` is a name such as "queue set".

@@ -259,7 +259,7 @@ class ProduceCommand {
     print_message(std::to_string(confirmed_) + " confirmed, " + std::to_string(failed_) +
                   " failed, " + std::to_string(unknown_) + " unknown");
     if (confirmed_ > 0) return kPartlyDone;
-    print_hint(worst_.code(), client_->metrics().connections_opened > 0);
+    print_hint(worst_, client_->metrics().connections_opened > 0);
     return exit_code_of_request(worst_);
   }
 

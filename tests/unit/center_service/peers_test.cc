@@ -18,6 +18,8 @@ TEST_CASE("--peers gives each name its address, and ignores spaces around them")
 TEST_CASE("a wrong item of --peers is refused with the reason") {
   const auto [item, reason] = GENERATE(table<std::string, std::string>({
       {"host:7002", "'host:7002' is not NAME=HOST:PORT"},
+      {"c2=h:1 c3=h:2", "commas part the centers"},
+      {"c2=http://h:1", "is not NAME=HOST:PORT"},
       {"=host:7002", "center name"},
       {"c 2=host:7002", "center name"},
       {"c2=host", "host"},
