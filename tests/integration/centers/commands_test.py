@@ -34,6 +34,37 @@ def an_unknown_name_gives_3_and_a_malformed_one_2(cluster: Centers) -> None:
     cluster.baton("center", "add", "c4", "127.0.0.1:port", code=2)
 
 
+def an_unknown_name_gives_3_during_an_election_too(cluster: Centers) -> None:
+    leader = cluster.leader()
+    leader.pause()
+    cluster.baton("center", "remove", "nobody", "--timeout", "60s", code=3)
+    leader.resume()
+
+
+def a_transfer_keeps_how_long_tasks_have_waited(cluster: Centers) -> None:
+    def waited() -> float:
+        return metrics(cluster.leader().http).get('baton_queue_ready_wait_seconds{queue="idle"}', 0)
+    cluster.baton("produce", "-q", "idle", stdin="x\n")
+    await_condition(lambda: waited() >= 1, PATIENCE, "it has waited")
+    cluster.baton("center", "transfer")
+    assert waited() >= 1
+
+
+def a_center_that_is_stopping_neither_leads_nor_counts(cluster: Centers) -> None:
+    stopping, other = cluster.leader(), cluster.followers()[0]
+    stopping.kill()
+    stopping.arguments = [*stopping.arguments, "--drain", "40s"]
+    cluster.start()
+    cluster.baton("center", "transfer", stopping.name)
+    stopping.process.terminate()
+    cluster.await_rows("state", **{stopping.name: "down"})
+    assert stopping.alive() and cluster.leader() is not stopping
+    cluster.baton("center", "can-stop", other.name, code=4)
+    cluster.baton("center", "transfer", stopping.name, code=4)
+    stopping.kill()
+    del stopping.arguments[-2:]
+
+
 def a_transfer_returns_once_the_other_leads(cluster: Centers) -> None:
     target = cluster.followers()[0]
     for _ in range(2):  # The second changes nothing.
@@ -86,6 +117,8 @@ def the_commands_work_under_load() -> None:
     with Centers() as cluster:
         with Load(cluster):
             for step in (rows_status_health_and_metrics_agree_on_who_leads, an_unknown_name_gives_3_and_a_malformed_one_2,
+                         an_unknown_name_gives_3_during_an_election_too, a_transfer_keeps_how_long_tasks_have_waited,
+                         a_center_that_is_stopping_neither_leads_nor_counts,
                          a_transfer_returns_once_the_other_leads, while_one_voter_is_down_no_other_may_go,
                          a_fourth_center_stays_a_standby_and_a_fifth_makes_both_vote):
                 step(cluster)
@@ -123,6 +156,8 @@ def dev_runs_three_centers() -> None:
         expect(dev.names("center", 3), ["c1", "c2", "c3"])
         await_condition(lambda: json.loads(dev.baton("center", "status", "-o", "json"))["tolerates"], PATIENCE, "all are up")
         dev.baton("produce", "-q", "q", stdin="x\n")
+        dev.baton("center", "remove", "c1")
+        await_condition(lambda: json.loads(dev.baton("center", "status", "-o", "json"))["voters"] == 2, PATIENCE, "two are left")
         dev.baton("center", "transfer")
         expect(dev.baton("consume", "-q", "q", "-n", "1", "--wait", "60s"), "x\n")
     finally:

@@ -112,6 +112,53 @@ def a_restored_backup_of_a_sole_center_does_not_follow_those_left_out() -> None:
         assert cluster.queue("q")["paused"], cluster.queue("q")
 
 
+def a_manager_exits_if_a_majority_has_lost_what_it_has_seen() -> None:
+    with Centers() as cluster:
+        for center in cluster.centers:
+            center.terminate()
+            shutil.copytree(center.data, backup_of(center))
+        cluster.start()
+        for attempts in range(1, 30):
+            cluster.baton("queue", "set", "q", "--max-attempts", attempts)
+        manager = cluster.managers[0]
+        manager.expect_exit(1)
+        for center in cluster.centers:
+            go_back(center)
+        start(*cluster.centers)
+        manager.await_exit(1)
+        assert "ledger went back" in manager.said(), manager.said()
+
+
+def a_leader_that_nobody_can_dial_hands_over() -> None:
+    with Centers() as cluster:
+        deaf, (stale, away) = cluster.leader(), cluster.followers()
+        stale.terminate()
+        cluster.baton("queue", "pause", "q", "--create")  # So the stale one cannot win.
+        away.terminate()
+        deaf.terminate()
+        deaf.address = cluster.free_address()
+        start(deaf, stale)
+        deaf.await_said("serving")
+        away.start()
+        await_condition(cluster.members, PATIENCE, "the manager has a leader")
+        assert cluster.queue("q")["paused"]
+
+
+def new_tasks_wait_while_a_majority_needs_a_full_disk() -> None:
+    with Centers() as cluster:
+        full, other = cluster.followers()
+        full.terminate()
+        full.arguments = ["--disk-free-min", "1000000GiB"]
+        full.start()
+        await_condition(lambda: failed_checks(full) == {"disk"}, PATIENCE, "it follows")
+        cluster.produce("q", ["x"])
+        cluster.consume("q", 1)
+        other.kill()
+        cluster.await_rows("state", **{other.name: "down"})
+        cluster.produce("q", ["y"])
+        cluster.managers[0].await_said("the center postpones new tasks")
+
+
 def a_center_with_a_damaged_tail_elects_no_leader_that_lacks_it() -> None:
     with Centers() as cluster:
         leader, (damaged, lagging) = cluster.leader(), cluster.followers()
@@ -235,7 +282,8 @@ def centers_that_are_added_under_full_load_become_voters() -> None:
 
 
 run([a_member_that_returns_with_an_old_copy_catches_up_by_transfer, a_center_with_a_damaged_tail_elects_no_leader_that_lacks_it],
-    slow=[a_copy_that_has_led_alone_exits_because_its_history_differs,
+    slow=[a_manager_exits_if_a_majority_has_lost_what_it_has_seen, a_leader_that_nobody_can_dial_hands_over,
+          new_tasks_wait_while_a_majority_needs_a_full_disk, a_copy_that_has_led_alone_exits_because_its_history_differs,
           a_restored_backup_of_a_sole_center_does_not_follow_those_left_out,
           after_a_power_cut_it_takes_all_voters_or_trust_in_the_tail, a_leader_that_is_cut_off_is_replaced_and_removed_amid_kills,
           a_follower_that_cannot_reach_the_leader_causes_no_election, a_leader_whose_disk_stalls_hands_over,
