@@ -81,8 +81,10 @@ void LogMachine::keep_last(std::uint64_t batches) {
 
 void LogMachine::drop_last(std::uint64_t batches) {
   settle();
-  end_unless(log_->begin_term(book_.term.next()));
-  book_.term = log_->epoch();
+  log_->record_term(log_->epoch().next(), {}, [this](const Status& status) {
+    if (status.ok()) book_.term = log_->epoch();
+  });
+  settle();
   const Lsn end(book_.told.value() - batches);
   book_.tail_asked = end;
   end_unless(log_->truncate_tail(end, {}));

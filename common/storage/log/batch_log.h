@@ -83,8 +83,6 @@ class BatchLog {
   [[nodiscard]] Lsn durable_lsn() const { return durable_; }
   // The last checkpoint whose changes are durable.
   [[nodiscard]] Lsn checkpoint_lsn() const { return checkpoint_; }
-  // The CRC of the last sealed batch.
-  [[nodiscard]] std::uint32_t chain() const { return chain_; }
   [[nodiscard]] const Status& failure() const { return failure_; }
 
   // `on_failed` is posted once after the first failure, including one in LevelDB's background work.
@@ -132,10 +130,8 @@ class BatchLog {
   // batch and cut nothing from the tail until then. REQUIRES: epoch() <= term < 2^32.
   void record_term(Epoch term, KvBatch changes, Done done);
 
-  // The next three are for a change of leader, which is rare. They block.
+  // The next two are for a change of leader, which is rare. They block.
 
-  // Raises the epoch to `term`, durably. Later batches carry it.
-  Status begin_term(Epoch term);
   // Drops all batches after `last_kept` for good, in one write with `changes`. That batch becomes
   // the checkpoint, without a call of on_checkpoint. Changes nothing if it returns retry_later (a
   // commit or truncate_front is under way) or invalid_argument (the next batch is in no segment).

@@ -53,21 +53,6 @@ Status BatchLog::remove_front(Lsn from, Lsn to) {
   return store_.segments().remove(options_.log, Lsn(), Lsn(to.value() - 1), {}, removals);
 }
 
-Status BatchLog::begin_term(Epoch term) {
-  BATON_RETURN_IF_ERROR(failure_);
-  if (term <= epoch_ || term.value() >= std::numeric_limits<std::uint32_t>::max()) {
-    return Status(ErrorCode::kInvalidArgument, "term " + std::to_string(term.value()) +
-                                                   " cannot follow term " +
-                                                   std::to_string(epoch_.value()));
-  }
-  close_batch();
-  KvBatch changes;
-  put_log_epoch(options_.log, {term, life_, durable_}, changes);
-  BATON_RETURN_IF_ERROR(store_.write(changes));
-  epoch_ = term;
-  return {};
-}
-
 void BatchLog::record_term(Epoch term, KvBatch changes, Done done) {
   BATON_CHECK(term >= epoch_ && term.value() <= std::numeric_limits<std::uint32_t>::max());
   epoch_ = term;

@@ -273,12 +273,12 @@ TEST_CASE("a tail is not cut during a commit, nor where there is none") {
   CHECK(rig.log->truncate_tail(Lsn(0), {}).code() == ErrorCode::kRetryLater);
 }
 
-TEST_CASE("batches carry their term, which only rises") {
+TEST_CASE("batches carry their term, which an open raises") {
   SegmentRig rig;
   rig.open_log();
-  rig.add("a");
-  REQUIRE(rig.log->begin_term(Epoch(7)).ok());
-  CHECK(rig.log->begin_term(Epoch(7)).code() == ErrorCode::kInvalidArgument);
+  rig.add_batches({"a"});
+  rig.log->record_term(Epoch(7), {}, [](const Status& status) { CHECK(status.ok()); });
+  rig.settle();
   rig.add_batches({"b"});
   rig.end(true);
   rig.open_log();
