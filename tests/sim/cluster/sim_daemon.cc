@@ -315,6 +315,7 @@ SimDisk SimDaemon::swap_disk(std::optional<SimDisk> disk) {
   if (up()) bury(false, 200ms);
   world_.trace(host_ + (disk ? " gets its disk back" : " gets an empty disk"));
   SimDisk old = std::exchange(untorn_disk_, std::nullopt).value_or(copy_of_disk());
+  may_be_removed_ = disk.has_value();
   set_disk(std::move(disk).value_or(empty_disk_));
   ++swaps_;
   return old;

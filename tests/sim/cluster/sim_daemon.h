@@ -74,7 +74,7 @@ class SimDaemon {
   // Stops the machine and gives it another disk, by default an empty one. Returns the old one.
   SimDisk swap_disk(std::optional<SimDisk> disk = {});
   [[nodiscard]] std::uint64_t swaps() const { return swaps_; }
-  // From here on, a center may exit because it was removed. It then gets an empty disk.
+  // With its present disk, a center may exit because it was removed. It then gets an empty one.
   void forgive_removal() { may_be_removed_ = true; }
   // Makes it one of several centers, whose commits take time off the loop. Call it before start().
   void set_replicated(RunsTransport::OnRaft on_raft) { on_raft_ = std::move(on_raft); }
