@@ -1,5 +1,6 @@
 #include "tests/recovery/trio.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "common/history/judge.h"
@@ -31,18 +32,30 @@ sim::SimPlan Trio::plan_of(const Scenario& scenario, std::uint64_t seed) {
 
 Trio::Trio(const Scenario& scenario, std::uint64_t seed)
     : scenario_(scenario), world_(seed, plan_of(scenario, seed)) {
-  const sim::BootOptions boot{scenario.sync_mode, scenario.stretch_bytes,
-                              scenario.snapshot_log_bytes, scenario.first_level};
-  daemons_.push_back(std::make_unique<TrioDaemon>(world_, "center", sim::boot_center(boot)));
+  sim::BootOptions boot{scenario.sync_mode, scenario.stretch_bytes, scenario.snapshot_log_bytes,
+                        scenario.first_level};
+  center::Peers peers;
+  if (scenario.three_centers) {
+    boot.centers = {"center", "center2", "center3"};
+    for (const std::string& host : boot.centers) peers[host] = sim::center_address(host);
+  }
+  const auto add_center = [&](const std::string& host) {
+    daemons_.push_back(
+        std::make_unique<TrioDaemon>(world_, host, sim::boot_center(boot, {host, peers})));
+  };
+  add_center(boot.centers.front());
   std::vector<std::string> addresses;
   for (const std::string host : {"manager1", "manager2"}) {
     addresses.push_back(sim::manager_address(host).to_string());
     daemons_.push_back(std::make_unique<TrioDaemon>(world_, host, sim::boot_manager(host, boot)));
   }
+  std::for_each(boot.centers.begin() + 1, boot.centers.end(), add_center);
   producer_ = std::make_unique<TrioProducer>(world_, "producer", addresses);
   worker_ = std::make_unique<TrioWorker>(world_, "worker", addresses);
   inspector_ = std::make_unique<sim::SimInspector>(world_, "inspector", addresses);
   upgrader_ = std::make_unique<sim::SimUpgrader>(world_, "upgrader", addresses);
+  if (scenario.three_centers)
+    operator_ = std::make_unique<TrioOperator>(world_, "operator", addresses);
 }
 
 Trio::~Trio() = default;
@@ -50,7 +63,7 @@ Trio::~Trio() = default;
 void Trio::play() {
   start();
   scenario_.script(*this);
-  for (std::size_t i = 0; i < kDaemons; ++i) done_at_.at(i) = daemons_[i]->env().operations();
+  done_at_ = operations();
   finish();
   check();
 }
@@ -59,9 +72,26 @@ void Trio::start() {
   for (const auto& daemon : daemons_) daemon->start();
   producer_->start();
   worker_->start();
+  if (operator_) operator_->start();
   // A manager is up when it is registered, which writes its last identity.
   run_for(2s);
-  for (std::size_t i = 0; i < kDaemons; ++i) up_at_.at(i) = daemons_[i]->env().operations();
+  up_at_ = operations();
+}
+
+std::vector<std::uint64_t> Trio::operations() const {
+  std::vector<std::uint64_t> counts;
+  counts.reserve(daemons_.size());
+  for (const auto& daemon : daemons_) counts.push_back(daemon->env().operations());
+  return counts;
+}
+
+std::vector<sim::SimReplica> Trio::replicas() const {
+  std::vector<sim::SimReplica> replicas;
+  for (const Who who : {kCenter, kCenter2, kCenter3}) {
+    TrioDaemon& daemon = *daemons_.at(who);
+    replicas.push_back({daemon.host(), daemon.center(), daemon.env().disk()});
+  }
+  return replicas;
 }
 
 bool Trio::run_until(const std::function<bool()>& done, Duration limit) {
@@ -127,6 +157,23 @@ void Trio::finalize() {
   require(run_until([this] { return upgrader_->finished(); }, kHealMax), "the level is not raised");
 }
 
+void Trio::replace(Who who) {
+  TrioDaemon& daemon = *daemons_.at(who);
+  daemon.wipe_once_removed();
+  operator_->remove(daemon.host());
+  require(run_until([&] { return operator_->is_done() && !daemon.awaits_removal(); }, kHealMax),
+          daemon.host() + " is not removed");
+  operator_->add(daemon.host());
+  await_voters();
+}
+
+void Trio::await_voters() {
+  require(run_until([this] { return operator_->is_done(); }, kHealMax), "a center is not added");
+  operator_->await_three_voters();
+  require(run_until([this] { return operator_->is_done(); }, kHealMax),
+          "not all centers become voters that are up");
+}
+
 void Trio::block(const std::string& from, const std::string& to) { world_.network.block(from, to); }
 
 void Trio::unblock() { world_.network.heal(); }
@@ -148,6 +195,12 @@ void Trio::finish() {
   require(run_until([this] { return inspector_->all_finished(); }, kHealMax),
           "confirmed tasks are still open long after healing");
   inspector_->note_states();
+  if (!scenario_.three_centers) return;
+  await_voters();
+  run_for(2s);  // until the archives are written out
+  require(run_until([this] { return sim::replicas_are_level(replicas()); }, kHealMax),
+          "the centers have not applied the same entries long after healing");
+  sim::compare_replicas(world_, replicas());
 }
 
 void Trio::check() const {

@@ -1,8 +1,10 @@
 #include "tests/recovery/trio_clients.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "common/base/check.h"
+#include "tests/sim/cluster/sim_boot.h"
 #include "tests/sim/cluster/sim_notes.h"
 #include "tests/support/sim_payload.h"
 
@@ -11,9 +13,11 @@ namespace {
 
 using namespace std::chrono_literals;
 using check::Action;
+using Listed = Result<client::Centers>;
 
 constexpr char kQueue[] = "q";
 constexpr std::size_t kConcurrency = 4;
+constexpr Duration kAskLimit = 4s;
 constexpr Millis kExtension{8000};
 
 }  // namespace
@@ -124,6 +128,39 @@ client::OperationCallback TrioWorker::note(Action action, const client::Claim& c
     --unanswered_;
     noted(result);
   };
+}
+
+void TrioOperator::add(const std::string& name) {
+  is_done_ = false;
+  client().admin().add_center(name, sim::center_address(name).to_string(), kAskLimit,
+                              [this, name](const Listed& listed) {
+                                repeat_unless(listed.ok(), [this, name] { add(name); });
+                              });
+}
+
+void TrioOperator::remove(const std::string& name) {
+  is_done_ = false;
+  client().admin().remove_center(name, kAskLimit, [this, name](const Listed& listed) {
+    repeat_unless(listed.ok() || listed.status().code() == ErrorCode::kNotFound,
+                  [this, name] { remove(name); });
+  });
+}
+
+void TrioOperator::await_three_voters() {
+  is_done_ = false;
+  client().admin().list_centers(kAskLimit, [this](const Listed& listed) {
+    const auto votes = [](const client::CenterMember& member) {
+      return member.role != client::CenterRole::kStandby &&
+             member.state == client::CenterState::kUp;
+    };
+    repeat_unless(listed.ok() && std::ranges::count_if(listed.value(), votes) == 3,
+                  [this] { await_three_voters(); });
+  });
+}
+
+void TrioOperator::repeat_unless(bool succeeded, Closure again) {
+  is_done_ = succeeded;
+  if (!succeeded) loop().call_after(200ms, std::move(again));
 }
 
 }  // namespace baton::recovery

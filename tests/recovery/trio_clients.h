@@ -1,4 +1,5 @@
-// The trio's scripted producer and worker, which record their outcomes in the history.
+// The trio's scripted producer and worker, which record their outcomes in the history, and its
+// operator.
 #pragma once
 
 #include <cstddef>
@@ -63,6 +64,25 @@ class TrioWorker final : public sim::SimClient {
   std::deque<client::Claim> held_;
   std::size_t unanswered_ = 0;
   bool finishing_ = false;
+};
+
+// Repeats one request about the centers until it has succeeded.
+class TrioOperator final : public sim::SimClient {
+ public:
+  using SimClient::SimClient;
+  ~TrioOperator() override { shut_down(); }
+
+  void add(const std::string& name);
+  void remove(const std::string& name);
+  void await_three_voters();
+  [[nodiscard]] bool is_done() const { return is_done_; }
+
+ private:
+  void on_start() override {}
+  void on_gone() override {}
+  void repeat_unless(bool succeeded, Closure again);
+
+  bool is_done_ = true;
 };
 
 }  // namespace baton::recovery

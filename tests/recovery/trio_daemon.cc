@@ -15,6 +15,7 @@ struct TrioDaemon::Life {
   SimLife process;
   sim::RunningNode running;  // destroyed first
   bool ended = false;
+  bool removed = false;
 };
 
 TrioDaemon::TrioDaemon(SimWorld& world, std::string host, sim::Boot boot)
@@ -61,8 +62,7 @@ void TrioDaemon::start() {
   auto booted = boot_(context, [this, life](const Status& why) {
     if (env_.stopped()) return;  // look_after() handles the crash
     world_.trace(host_ + " ends itself: " + why.to_string());
-    said_.push_back(why);
-    life->ended = true;
+    end(*life, why);
   });
   if (booted.ok()) {
     life->running = std::move(booted).value();
@@ -70,8 +70,20 @@ void TrioDaemon::start() {
   }
   if (env_.stopped()) return;
   world_.trace(host_ + " refuses to start: " + booted.status().to_string());
-  said_.push_back(booted.status());
-  life->ended = true;
+  end(*life, booted.status());
+}
+
+void TrioDaemon::end(Life& life, const Status& why) {
+  life.ended = true;
+  if (awaits_removal_ && why.message().starts_with(center::kRemovedFromCluster)) {
+    life.removed = true;
+  } else {
+    said_.push_back(why);
+  }
+}
+
+const center::CenterNode* TrioDaemon::center() const {
+  return up() ? life_->running.center : nullptr;
 }
 
 void TrioDaemon::die(Death death, Duration back_after) {
@@ -81,12 +93,17 @@ void TrioDaemon::die(Death death, Duration back_after) {
   env_.stop();
   const bool power_cut = death == Death::kPowerCut;
   world_.network.crash(host_, power_cut ? sim::Death::kMachine : sim::Death::kProcess);
+  const bool removed = life_->removed;
   life_.reset();
   if (power_cut) {
     machine_is_down_ = true;
     env_.restart_after_power_cut();
   } else {
     env_.restart_after_kill();
+  }
+  if (removed) {
+    env_.set_disk(empty_disk_);
+    awaits_removal_ = false;
   }
   // A trap fires only once.
   const bool failed = env_.faults_met() > 0;

@@ -28,6 +28,8 @@ class TrioDaemon {
   [[nodiscard]] const std::string& host() const { return host_; }
   [[nodiscard]] bool up() const { return life_ != nullptr; }
   [[nodiscard]] sim::SimEnv& env() { return env_; }
+  // Returns null unless it is a center that runs.
+  [[nodiscard]] const center::CenterNode* center() const;
 
   // Sets the fault. `death` is how the machine goes down at trap.crash_at or after the node has
   // stopped with an error.
@@ -43,12 +45,16 @@ class TrioDaemon {
   void die(Death death, Duration back_after);
   // Restarts cleanly, as on SIGTERM.
   void restart();
+  // A center that then exits as removed starts again with an empty disk.
+  void wipe_once_removed() { awaits_removal_ = true; }
+  [[nodiscard]] bool awaits_removal() const { return awaits_removal_; }
   // Call it after every simulated event.
   void look_after();
 
  private:
   struct Life;
   void arm();
+  void end(Life& life, const Status& why);
   void start_later(Duration delay);
 
   sim::SimWorld& world_;
@@ -57,6 +63,7 @@ class TrioDaemon {
   Random random_;
   sim::SimClock clock_;
   sim::SimEnv env_;
+  const sim::SimDisk empty_disk_ = env_.disk().copy();
   Trap trap_;
   Death death_ = Death::kKill;
   std::unique_ptr<Life> life_;
@@ -65,6 +72,7 @@ class TrioDaemon {
   std::vector<Status> said_;
   bool died_before_saying_ = false;
   bool wrote_on_ = false;
+  bool awaits_removal_ = false;
 };
 
 }  // namespace baton::recovery

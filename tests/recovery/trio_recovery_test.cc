@@ -18,6 +18,8 @@
 namespace baton::recovery {
 namespace {
 
+constexpr std::uint64_t kQuickStride = 97;
+
 class TrioSweep {
  public:
   TrioSweep(const Trio::Scenario& scenario, const PointOptions& options)
@@ -28,7 +30,7 @@ class TrioSweep {
     Trio calm(scenario_, options_.seed);
     attempt("without a fault", [&] { calm.play(); });
     if (!figures_.violations.empty()) return std::move(figures_);
-    for (std::size_t who = 0; who < Trio::kDaemons; ++who) {
+    for (std::size_t who = 0; who < calm.done_at().size(); ++who) {
       const std::uint64_t first = 1 + (scenario_.first_start ? 0 : calm.up_at().at(who));
       const std::uint64_t last = calm.done_at().at(who);
       figures_.operations += last + 1 - first;
@@ -110,11 +112,13 @@ class TrioSweep {
 };
 
 TEST_CASE("the trio keeps what it confirmed, whatever operation a daemon is cut off or fails at") {
-  const Figures figures =
-      sweep_all("trio", trio_scenarios(), {.stride = 97},
-                [](const Trio::Scenario& scenario, const PointOptions& options) {
-                  return TrioSweep(scenario, options).run();
-                });
+  const Figures figures = sweep_all("trio", trio_scenarios(), {.stride = kQuickStride},
+                                    [](const Trio::Scenario& scenario, PointOptions options) {
+                                      // Their runs are longer, and have more operations.
+                                      if (scenario.three_centers && options.stride == kQuickStride)
+                                        options.stride *= 4;
+                                      return TrioSweep(scenario, options).run();
+                                    });
   CHECK(figures.violations.empty());
 }
 

@@ -56,6 +56,10 @@ void power_is_lost_everywhere(Trio& t) {
   t.run_for(100us);
   t.cut_power(Trio::kFirst, 200ms);
   t.cut_power(Trio::kCenter, 300ms);
+  if (t.has_three_centers()) {
+    t.cut_power(Trio::kCenter2, 100ms);
+    t.cut_power(Trio::kCenter3, 500ms);
+  }
   t.cut_power(Trio::kSecond, 100ms);
   t.run_for(3s);
   t.ack(1);
@@ -118,6 +122,22 @@ void the_upgrade_is_finalized(Trio& t) {
   t.ack(2, 40);
 }
 
+// It lacks more than the others keep, and the lead moves while it is away.
+void a_center_catches_up(Trio& t) {
+  t.kill(Trio::kCenter3, 2s);
+  the_ledger_is_snapshotted(t);
+  t.run_for(2s);
+}
+
+void the_leader_is_replaced(Trio& t) {
+  t.produce(2);
+  t.claim(2);
+  t.ack(1, 40);
+  t.begin_to_produce(1);
+  t.replace(Trio::kCenter);
+  t.ack(1);
+}
+
 }  // namespace
 
 std::span<const Scenario> trio_scenarios() {
@@ -140,6 +160,25 @@ std::span<const Scenario> trio_scenarios() {
       {.name = "the upgrade is finalized",
        .script = the_upgrade_is_finalized,
        .first_level = FeatureLevel::k1},
+      {.name = "three centers are founded",
+       .script = from_produce_to_ack,
+       .first_start = true,
+       .three_centers = true},
+      {.name = "three centers elect a leader",
+       .script = the_center_is_killed,
+       .three_centers = true},
+      {.name = "three centers hand over", .script = everybody_is_restarted, .three_centers = true},
+      {.name = "three centers lose power",
+       .script = power_is_lost_everywhere,
+       .three_centers = true},
+      {.name = "three centers, and one catches up",
+       .script = a_center_catches_up,
+       .snapshot_log_bytes = 1500,
+       .three_centers = true},
+      {.name = "three centers, and the leader is replaced",
+       .script = the_leader_is_replaced,
+       .snapshot_log_bytes = 1500,
+       .three_centers = true},
   };
   return kScenarios;
 }

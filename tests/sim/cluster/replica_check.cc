@@ -9,6 +9,7 @@
 #include "center/service/center_node.h"
 #include "center/storage/audit_archive.h"
 #include "tests/sim/cluster/ledger_contents.h"
+#include "tests/support/sim_env.h"
 
 namespace baton::sim {
 namespace {
@@ -54,29 +55,28 @@ void audit(SimWorld& world, const std::string& host, const SimDisk& disk) {
 
 }  // namespace
 
-bool replicas_are_level(const std::vector<SimDaemon*>& centers) {
-  return std::ranges::all_of(centers, [&centers](const SimDaemon* daemon) {
-    if (daemon->center() == nullptr) return false;
-    const center::CenterState state = daemon->center()->state();
+bool replicas_are_level(const std::vector<SimReplica>& centers) {
+  return std::ranges::all_of(centers, [&centers](const SimReplica& replica) {
+    if (replica.center == nullptr) return false;
+    const center::CenterState state = replica.center->state();
     return (state.serving || state.following) &&
-           state.ledger.index() == centers.front()->center()->state().ledger.index();
+           state.ledger.index() == centers.front().center->state().ledger.index();
   });
 }
 
-void compare_replicas(SimWorld& world, const std::vector<SimDaemon*>& centers) {
-  const LedgerContents ledger = contents_of(centers.front()->center()->state().ledger);
+void compare_replicas(SimWorld& world, const std::vector<SimReplica>& centers) {
+  const LedgerContents ledger = contents_of(centers.front().center->state().ledger);
   std::map<std::string, Segments> archives;
-  for (SimDaemon* daemon : centers) {
-    const LedgerContents own = contents_of(daemon->center()->state().ledger);
+  for (const SimReplica& replica : centers) {
+    const LedgerContents own = contents_of(replica.center->state().ledger);
     if (own != ledger) {
       const auto section = std::ranges::mismatch(own, ledger).in1;
-      world.fail("two ledgers end in different states: " + daemon->host() +
+      world.fail("two ledgers end in different states: " + replica.host +
                  " and the first, in snapshot section " +
                  std::to_string(section == own.end() ? 0 : section->first));
     }
-    const SimDisk disk = daemon->copy_of_disk();
-    audit(world, daemon->host(), disk);
-    archives[daemon->host()] = archive_of(disk);
+    audit(world, replica.host, replica.disk);
+    archives[replica.host] = archive_of(replica.disk);
   }
   for (const auto& [host, own] : archives) {
     for (const auto& [other_host, other] : archives) {

@@ -41,6 +41,14 @@ CenterSeat SimCenters::seat_of(std::size_t i) const {
   return seat;
 }
 
+std::vector<SimReplica> SimCenters::replicas() const {
+  std::vector<SimReplica> replicas;
+  replicas.reserve(size());
+  for (const SimDaemon* daemon : all_)
+    replicas.push_back({daemon->host(), daemon->center(), daemon->disk()});
+  return replicas;
+}
+
 bool SimCenters::all_well() const {
   return complete_ && std::ranges::all_of(all_, [](const SimDaemon* daemon) {
            return daemon->center() != nullptr && daemon->center()->state().no_quorum.empty();

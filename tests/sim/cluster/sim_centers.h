@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "tests/sim/cluster/raft_watch.h"
+#include "tests/sim/cluster/replica_check.h"
 #include "tests/sim/cluster/sim_daemon.h"
 
 namespace baton::sim {
@@ -23,6 +24,7 @@ class SimCenters {
   SimCenters(SimWorld& world, const BootOptions& options);
 
   [[nodiscard]] const std::vector<SimDaemon*>& all() const { return all_; }
+  [[nodiscard]] std::vector<SimReplica> replicas() const;
   [[nodiscard]] std::size_t size() const { return all_.size(); }
   // The center that began to serve last, and its term. It may be down or deposed by now.
   [[nodiscard]] SimDaemon& leader() const { return *leader_; }

@@ -180,9 +180,9 @@ void SimCluster::inspect_centers(Duration limit) {
     return world_.fail("not all centers are voters that are up long after healing: " +
                        center_operator_->last_seen());
   run_for(2s);  // until the archives are written out
-  if (!run_until([this] { return replicas_are_level(centers_.all()); }, limit))
+  if (!run_until([this] { return replicas_are_level(centers_.replicas()); }, limit))
     return world_.fail("the centers have not applied the same entries long after healing");
-  compare_replicas(world_, centers_.all());
+  compare_replicas(world_, centers_.replicas());
 }
 
 void SimCluster::inspect_agents(Duration limit) {
