@@ -3,8 +3,9 @@
 #
 #   scripts/campaign.sh [--minutes 30] [--only PART,...] [--seed N]
 #
-# The parts are simulation, restores, every-step, damage, fuzz, planted, tsan, go-back and gcc. --seed draws the same
-# samples as an earlier campaign. Installs what is missing and builds first, which does not count towards the minutes.
+# The parts are simulation, raft-asserts, restores, every-step, damage, fuzz, planted, go-back, centers, tsan and gcc.
+# --seed draws the same samples as an earlier campaign. Installs what is missing and builds first, which does not count
+# towards the minutes.
 #
 # Ends with a table, and with a command that repeats each failure; so does Ctrl-C. Logs stay in build/campaign. Exit 1
 # unless every part is ok. BATON_BIN names the bin folder of a build to use instead of preset release.

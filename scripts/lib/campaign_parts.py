@@ -94,6 +94,34 @@ class Simulation(Seeded):
         return f"{done}, seldom events required"
 
 
+class RaftAsserts(Seeded):
+    """Passes where C-Raft's source cannot be had, and says so."""
+    name, share = "raft-asserts", 5
+    SEEDS_PER_JOB = 5
+    SKIP = "|| [ $? = 77 ]"
+    required = 2
+
+    def builds(self) -> list[str]:
+        return [f"scripts/raft_asserts.sh --build-only {self.SKIP}"]
+
+    def jobs(self) -> Iterator[Job]:
+        flags = "--only test"
+        while not self.counts["skipped"] or self.ended < self.required:
+            yield Job(f"scripts/raft_asserts.sh --no-build {flags} {self.SKIP}", f"scripts/raft_asserts.sh {flags}")
+            first = self.fresh_seed()
+            flags = f"--only sim --seeds {first}..{first + self.SEEDS_PER_JOB - 1}"
+
+    def read(self, job: Job, output: str, code: int | None) -> list[Failure]:
+        self.counts["skipped"] += output.startswith("skipped: ")
+        self.counts["runs"] += 2 * self.SEEDS_PER_JOB * (code == 0 and "baton_sim" in output)
+        return first_line(r"seed \d+: |.*: FAILED:|.*Assertion", job, output, code)
+
+    def conclude(self) -> str:
+        if self.counts["skipped"]:
+            return "skipped: C-Raft's source cannot be had"
+        return f"the driver's tests and {self.counts['runs']:,} runs with 3 and 5 centers"
+
+
 class Restores(Seeded):
     """The simulation's seeds restore no center. The ledger's model and a simulated cluster of its own do."""
     name, share = "restores", 5
@@ -311,4 +339,5 @@ class Gcc(Seeded):
         return "the product from cmake without a preset, with g++ 12; either library with either compiler"
 
 
-PARTS: list[type[Seeded]] = [Simulation, Restores, EveryStep, Damage, Fuzz, Planted, GoBack, Centers, ThreadSanitizer, Gcc]
+PARTS: list[type[Seeded]] = [Simulation, RaftAsserts, Restores, EveryStep, Damage, Fuzz, Planted, GoBack, Centers, ThreadSanitizer,
+                             Gcc]
