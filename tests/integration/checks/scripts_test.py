@@ -1,5 +1,6 @@
 #!/usr/bin/python3
 """The package helper skips installed packages, and campaigns report their outcome."""
+import hashlib
 import os
 import shutil
 import stat
@@ -18,12 +19,12 @@ case " $INSTALLED " in *" $last "*) echo "installed $VERSION";; *) exit 1;; esac
 """
 APT_GET = """#!/bin/sh
 echo "$*" >> "$CALLS"
-case " $*" in *" -s "*) printf '%s' "$SIMULATED"; exit;; " indextargets"*) printf '%s' "$SOURCES"; exit;; esac
+case " $*" in *" -s "*) printf '%s' "$SIMULATED"; exit;; esac
 "$POLICY" >/dev/null 2>&1
 echo "may services start: $?" >> "$CALLS"
 exit "$APT_STATUS"
 """
-APT_CACHE = '#!/bin/sh\necho "  Candidate: $CANDIDATE"\n'
+APT_CACHE = '#!/bin/sh\necho "  Candidate: 1.0"\n'
 SUDO = "#!/bin/sh\nexec \"$@\"\n"
 
 
@@ -41,11 +42,11 @@ class Packages(unittest.TestCase):
 
         self.policy = self.bin / "policy"
 
-    def shell(self, script, installed="", simulated="", apt_status=0, version="1.0", candidate="1.0", sources=""):
+    def shell(self, script, installed="", simulated="", apt_status=0, version="1.0"):
         environment = {**os.environ, "PATH": f"{self.bin}:{os.environ['PATH']}", "INSTALLED": installed,
                        "CALLS": str(self.calls), "SIMULATED": simulated, "POLICY": str(self.policy),
-                       "APT_STATUS": str(apt_status), "VERSION": version, "CANDIDATE": candidate, "SOURCES": sources}
-        source = f"set -euo pipefail; source {SCRIPTS}/lib/packages.sh; baton_policy={self.policy}; baton_backports={self.bin}/list; "
+                       "APT_STATUS": str(apt_status), "VERSION": version}
+        source = f"set -euo pipefail; source {SCRIPTS}/lib/packages.sh; baton_policy={self.policy}; "
         return subprocess.run(["bash", "-c", source + script], capture_output=True, text=True, env=environment, check=False)
 
     def test_sections_do_not_mix(self):
@@ -130,26 +131,50 @@ class Packages(unittest.TestCase):
         self.assertEqual((done.returncode, done.stdout), (0, "built\n"), done.stderr)
         self.assertIn("everything works but the page", done.stderr)
 
-    def install_raft(self, **machine):
-        everything = " ".join(self.shell("packages_for build").stdout.split())
-        return self.shell("install_packages build", installed=everything, version="0.15.0-1", **machine)
+    def publish(self, site, suite, origin, version):
+        """Makes a repository with libraft-dev, and returns the line for apt's sources."""
+        folder = self.bin / site / "dists" / suite
+        (folder / "main/binary-all").mkdir(parents=True)
+        index = f"Package: libraft-dev\nVersion: {version}\nArchitecture: all\nFilename: x.deb\nSize: 1\n".encode()
+        (folder / "main/binary-all/Packages").write_bytes(index)
+        (folder / "Release").write_text(f"Origin: {origin}\nCodename: {suite}\nDate: Sat, 10 Jun 2023 00:00:00 UTC\n"
+                                        f"NotAutomatic: {'yes' if 'backports' in suite else 'no'}\n"
+                                        f"SHA256:\n {hashlib.sha256(index).hexdigest()} {len(index)} main/binary-all/Packages\n")
+        return f"deb file:{self.bin}/{site}/ {suite} main\n"
+
+    def debian(self):
+        return (self.publish("debian", "bookworm", "Debian", "0.15.0-1"),
+                self.publish("debian", "bookworm-backports", "Debian Backports", "0.22.1-1~bpo12+1"))
+
+    def install_raft(self, sources, unfetched=""):
+        """Asks the real apt, with a root of its own. Prints what would be installed. Also returns the sources that were added."""
+        for name in ("apt-get", "apt-cache"):
+            (self.bin / name).unlink(missing_ok=True)
+        root = Path(tempfile.mkdtemp(dir=self.bin))
+        for folder in ("etc/apt/sources.list.d", "var/lib/apt/lists/partial", "var/cache/apt"):
+            (root / folder).mkdir(parents=True)
+        (root / "conf").write_text(f'Dir "{root}/"; Dir::State::status "/dev/null"; Acquire::AllowInsecureRepositories "true";\n')
+        own, added = root / "etc/apt/sources.list", root / "etc/apt/sources.list.d/baton.list"
+        own.write_text(sources)
+        done = self.shell(f"""export APT_CONFIG={root}/conf; baton_backports={added}; apt update >&2; echo '{unfetched}' >>{own}
+                              exec 3>&1; apt_install() {{ echo "$*" >&3; }}; install_packages build""",
+                          installed=" ".join(self.shell("packages_for build").stdout.split()), version="0.15.0-1")
+        return done, added.read_text() if added.exists() else None
 
     def test_a_package_that_is_too_old_comes_from_the_backports_beside_the_machines_own_source(self):
-        done = self.install_raft(candidate="0.15.0-1", sources="bookworm-security main file:/other/\nbookworm main file:/own/\n")
-        self.assertEqual(done.returncode, 0, done.stderr)
-        self.assertEqual((self.bin / "list").read_text(), "deb file:/own/ bookworm-backports main\n")
-        self.assertIn("--no-install-recommends libraft-dev/bookworm-backports\n", self.calls.read_text())
+        own, backports = self.debian()
+        done, added = self.install_raft(self.publish("other", "bookworm-security", "Debian", "0.15.0-1") + own)
+        self.assertEqual((done.returncode, done.stdout, added), (0, "libraft-dev/bookworm-backports\n", backports), done.stderr)
 
     def test_no_source_is_added_if_the_machine_has_the_backports_or_needs_none(self):
-        for candidate, name in (("0.15.0-1", "libraft-dev/bookworm-backports"), ("0.22.1-1~bpo12+1", "libraft-dev")):
-            with self.subTest(candidate):
-                done = self.install_raft(candidate=candidate, sources="bookworm-backports main file:/own/\n")
-                self.assertEqual(done.returncode, 0, done.stderr)
-                self.assertFalse((self.bin / "list").exists())
-                self.assertIn(f"--no-install-recommends {name}\n", self.calls.read_text())
+        for sources, name in (("".join(self.debian()), "libraft-dev/bookworm-backports"),
+                              (self.publish("debian", "trixie", "Debian", "0.22.1-1"), "libraft-dev")):
+            with self.subTest(name):
+                done, added = self.install_raft(sources)
+                self.assertEqual((done.returncode, done.stdout, added), (0, f"{name}\n", None), done.stderr)
 
     def test_a_machine_without_a_source_for_debian_12_is_told_what_is_too_old(self):
-        done = self.install_raft(candidate="0.15.0-1", sources="other main file:/own/\n")
+        done, _ = self.install_raft(self.publish("debian", "other", "Debian", "0.15.0-1"))
         self.assertEqual(done.returncode, 1)
         self.assertIn("libraft-dev is too old", done.stderr)
 
