@@ -74,28 +74,33 @@ apt() {
     apt-get -q -y -o DPkg::Lock::Timeout=300 -o Dpkg::Use-Pty=0 "$@"
 }
 
-# Prints the address of the machine's own source for SUITE, if it has one.
+# Prints the address from which the machine has fetched Debian's SUITE, if any. Vendors use the same names for theirs.
 source_of() {
   # shellcheck disable=SC2016  # apt expands these
-  apt-get indextargets --format '$(CODENAME) $(COMPONENT) $(REPO_URI)' 'Identifier: Packages' |
-    awk -v suite="$1" '$1 == suite && $2 == "main" && !found++ { print $3 }'
+  apt-get indextargets --format '$(REPO_URI) $(ORIGIN)' 'Identifier: Packages' "Codename: $1" 'Component: main' |
+    awk '/^[^ ]+ Debian( Backports)?$/ && !found++ { print $1 }'
 }
 
+has_backports() { [[ -n "$(source_of bookworm-backports)" ]]; }
+
 # Adds the backports suite, which lies where the machine's own does. apt takes from it only what it is asked for.
-add_backports() {
-  [[ -z "$(source_of bookworm-backports)" ]] || return 0
-  [[ -n "$(source_of bookworm)" ]] || apt update >&2 || return
-  [[ -z "$(source_of bookworm-backports)" ]] || return 0
-  local address
+add_backports() (
+  has_backports || apt update >&2 || exit # It may be configured, but not fetched.
+  has_backports && exit
   address="$(source_of bookworm)"
   if [[ -z "$address" ]]; then
     echo "error: this machine's $1 is too old, and it has no source for Debian 12 to take a backport from" >&2
-    return 1
+    exit 1
   fi
   echo "Adding Debian's backports as $baton_backports, for $1" >&2
+  # A source that does not exist would fail every later update.
+  trap 'has_backports || as_root rm -f "$baton_backports"' EXIT
   echo "deb $address bookworm-backports main" | as_root tee "$baton_backports" >/dev/null
-  apt update >&2
-}
+  apt update >&2 || true
+  has_backports && exit
+  echo "error: $address gives no bookworm-backports. Add a source that has them, for $1" >&2
+  exit 1
+)
 
 # Prints the name by which apt finds a version of the package that is new enough.
 name_for_apt() {

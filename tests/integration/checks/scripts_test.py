@@ -173,6 +173,20 @@ class Packages(unittest.TestCase):
                 done, added = self.install_raft(sources)
                 self.assertEqual((done.returncode, done.stdout, added), (0, f"{name}\n", None), done.stderr)
 
+    def test_a_vendors_source_for_debian_12_is_not_asked_for_backports(self):
+        own, backports = self.debian()
+        done, added = self.install_raft(self.publish("vendor", "bookworm", "Vendor", "0.1") + own)
+        self.assertEqual((done.returncode, added), (0, backports), done.stderr)
+
+    def test_backports_that_are_configured_but_not_fetched_are_not_added_again(self):
+        done, added = self.install_raft(*self.debian())
+        self.assertEqual((done.returncode, done.stdout, added), (0, "libraft-dev/bookworm-backports\n", None), done.stderr)
+
+    def test_a_mirror_without_backports_leaves_the_sources_as_they_were(self):
+        done, added = self.install_raft(self.publish("mirror", "bookworm", "Debian", "0.15.0-1"))
+        self.assertEqual((done.returncode, done.stdout, added), (1, "", None), done.stderr)
+        self.assertIn("gives no bookworm-backports", done.stderr)
+
     def test_a_machine_without_a_source_for_debian_12_is_told_what_is_too_old(self):
         done, _ = self.install_raft(self.publish("debian", "other", "Debian", "0.15.0-1"))
         self.assertEqual(done.returncode, 1)
