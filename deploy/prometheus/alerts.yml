@@ -11,7 +11,7 @@ groups:
           summary: "No center answers"
           description: "Managers still take tasks, but nothing is claimed or completed. Start the center, or more than half of several."
       - alert: BatonNoLeader
-        expr: max without (instance) (baton_center_leader) == 0
+        expr: max by (job) (baton_center_leader) == 0
         for: 1m
         labels: {severity: critical}
         annotations:
@@ -19,7 +19,7 @@ groups:
           description: "Nothing is claimed or completed until more than half of the centers run and reach each other. If baton center ls does name a leader, Prometheus does not reach it."
       - alert: BatonNoCenterToSpare
         # One center, with or without a standby, tolerates no failure by design.
-        expr: max without (instance) (baton_center_tolerates) == 0 and on () count(up{job="baton-center"}) >= 3
+        expr: max by (job) (baton_center_tolerates) == 0 and on () count(up{job="baton-center"}) >= 3
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -34,7 +34,7 @@ groups:
           description: "Start it. If it runs, compare its --http with the target."
       - alert: BatonLeaderUnsteady
         # Restarting five centers in turn takes at most five terms.
-        expr: max without (instance) (changes(baton_center_term[15m])) > 5
+        expr: max by (job) (changes(baton_center_term[15m])) > 5
         labels: {severity: warning}
         annotations:
           summary: "More than five elections or restarts of the leader in 15 minutes"

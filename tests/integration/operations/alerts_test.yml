@@ -105,6 +105,22 @@ tests:
       - {expr: 'count(ALERTS{alertstate="firing"})', eval_time: 21m, exp_samples: [{labels: '{}', value: 5}]}
       - {expr: 'count(ALERTS{alertstate="firing"})', eval_time: 30m, exp_samples: [{labels: '{}', value: 5}]}
 
+  - name: centers in different zones are one cluster
+    interval: 1m
+    input_series:
+      - {series: 'up{job="baton-center"}', values: '1x40'}
+      - {series: 'baton_center_leader{job="baton-center",instance="c1",zone="a"}', values: '1x20 0x20'}
+      - {series: 'baton_center_leader{job="baton-center",instance="c2",zone="b"}', values: '0x40'}
+      - {series: 'baton_center_term{job="baton-center",instance="c1",zone="a"}', values: '1x20 2+1x20'}
+      - {series: 'baton_center_term{job="baton-center",instance="c2",zone="b"}', values: '1x20 2+1x20'}
+    promql_expr_test:
+      - {expr: 'count_over_time(ALERTS[20m])', eval_time: 20m, exp_samples: []}
+      - expr: ALERTS
+        eval_time: 35m
+        exp_samples:
+          - {labels: 'ALERTS{alertname="BatonNoLeader",alertstate="firing",job="baton-center",severity="critical"}', value: 1}
+          - {labels: 'ALERTS{alertname="BatonLeaderUnsteady",alertstate="firing",job="baton-center",severity="warning"}', value: 1}
+
   - name: five elections in a row are a rolling restart, and more are an alert
     interval: 1m
     input_series:
