@@ -1,5 +1,7 @@
 # Alerts for one Baton cluster. Adjust the queue thresholds to your workload.
-# Only the center that leads has the cluster's metrics. Rules drop its `instance`, so that an alert outlasts an election.
+# Only the center that leads has the cluster's metrics. So that an alert outlasts an election, rules drop its `instance`,
+# and look back a minute, in which the next leader must be scraped. If the centers' targets differ in other labels, such as
+# `zone` or `pod`, add those to each `without`.
 groups:
   - name: baton
     rules:
@@ -40,7 +42,7 @@ groups:
           summary: "More than five elections or restarts of the leader in 15 minutes"
           description: "Claims pause at each. Look for crashes, slow disks and lost packets, or raise --election-timeout."
       - alert: BatonManagerDown
-        expr: max without (instance) (baton_manager_up) == 0
+        expr: max without (instance) (last_over_time(baton_manager_up[1m])) == 0
         for: 2m
         labels: {severity: critical}
         annotations:
@@ -67,7 +69,7 @@ groups:
           summary: "The ledger broke a promise"
           description: "Run baton audit status, and keep a copy of the data directory of {{ $labels.instance }}."
       - alert: BatonTasksQuarantined
-        expr: max without (instance) (baton_tasks{state="quarantined"}) > 0
+        expr: max without (instance) (last_over_time(baton_tasks{state="quarantined"}[1m])) > 0
         labels: {severity: critical}
         annotations:
           summary: "Payloads of queue {{ $labels.queue }} are damaged or missing"
@@ -79,14 +81,14 @@ groups:
           summary: "{{ $labels.instance }} dropped the end of its log after a crash"
           description: "If the disk damaged it, confirmed work is lost. Look at the files in dropped/ of its data directory, then remove them."
       - alert: BatonTasksHeld
-        expr: max without (instance) (baton_tasks{state="held"}) > 0
+        expr: max without (instance) (last_over_time(baton_tasks{state="held"}[1m])) > 0
         for: 15m
         labels: {severity: warning}
         annotations:
           summary: "Tasks of queue {{ $labels.queue }} wait for a decision"
           description: "baton task ls --state held names them."
       - alert: BatonQueueBehind
-        expr: max without (instance) (baton_queue_ready_wait_seconds > 900 unless baton_queue_paused == 1)
+        expr: max without (instance) (last_over_time(baton_queue_ready_wait_seconds[1m]) > 900 unless last_over_time(baton_queue_paused[1m]) == 1)
         for: 10m
         labels: {severity: warning}
         annotations:
@@ -96,7 +98,7 @@ groups:
         # The second line holds through backoffs that are longer than the window of the first.
         expr: >-
           sum by (queue) (rate(baton_queue_failures_total[10m])) > sum by (queue) (rate(baton_queue_finished_total{outcome="done"}[10m]))
-          or max by (queue) (baton_queue_failures_in_a_row >= 10 and baton_queue_retrying_tasks > 0)
+          or max by (queue) (last_over_time(baton_queue_failures_in_a_row[1m]) >= 10 and last_over_time(baton_queue_retrying_tasks[1m]) > 0)
         for: 10m
         labels: {severity: warning}
         annotations:

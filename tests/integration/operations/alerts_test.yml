@@ -105,6 +105,35 @@ tests:
       - {expr: 'count(ALERTS{alertstate="firing"})', eval_time: 21m, exp_samples: [{labels: '{}', value: 5}]}
       - {expr: 'count(ALERTS{alertstate="firing"})', eval_time: 30m, exp_samples: [{labels: '{}', value: 5}]}
 
+  - name: alerts keep their labels and go on firing if the rules run before the new leader is scraped
+    interval: 15s
+    input_series:
+      - {series: 'up{job="baton-center"}', values: '1x100'}
+      - {series: 'baton_manager_up{instance="c1",env="e",manager="m"}', values: '0x78 stale'}
+      - {series: 'baton_manager_up{instance="c2",env="e",manager="m"}', values: '_x81 0x20'}
+      - {series: 'baton_tasks{instance="c1",env="e",queue="h",state="held"}', values: '1x78 stale'}
+      - {series: 'baton_tasks{instance="c2",env="e",queue="h",state="held"}', values: '_x81 1x20'}
+      - {series: 'baton_tasks{instance="c1",env="e",queue="q",state="quarantined"}', values: '1x78 stale'}
+      - {series: 'baton_tasks{instance="c2",env="e",queue="q",state="quarantined"}', values: '_x81 1x20'}
+      - {series: 'baton_queue_ready_wait_seconds{instance="c1",env="e",queue="b"}', values: '1000x78 stale'}
+      - {series: 'baton_queue_ready_wait_seconds{instance="c2",env="e",queue="b"}', values: '_x81 1000x20'}
+      - {series: 'baton_queue_ready_wait_seconds{instance="c1",queue="paused"}', values: '1000x78 stale'}
+      - {series: 'baton_queue_paused{instance="c1",queue="paused"}', values: '1x78 stale'}
+      - {series: 'baton_queue_failures_in_a_row{instance="c1",queue="f"}', values: '10x78 stale'}
+      - {series: 'baton_queue_failures_in_a_row{instance="c2",queue="f"}', values: '_x81 10x20'}
+      - {series: 'baton_queue_retrying_tasks{instance="c1",queue="f"}', values: '1x78 stale'}
+      - {series: 'baton_queue_retrying_tasks{instance="c2",queue="f"}', values: '_x81 1x20'}
+    promql_expr_test:
+      - expr: count by (alertstate, env, manager, queue) (ALERTS)
+        eval_time: 20m
+        exp_samples: &firing
+          - {labels: '{alertstate="firing",env="e",manager="m"}', value: 1}
+          - {labels: '{alertstate="firing",env="e",queue="h"}', value: 1}
+          - {labels: '{alertstate="firing",env="e",queue="q"}', value: 1}
+          - {labels: '{alertstate="firing",env="e",queue="b"}', value: 1}
+          - {labels: '{alertstate="firing",queue="f"}', value: 1}
+      - {expr: 'count by (alertstate, env, manager, queue) (ALERTS)', eval_time: 22m, exp_samples: *firing}
+
   - name: centers in different zones are one cluster
     interval: 1m
     input_series:
