@@ -26,6 +26,7 @@ def follow(cluster: Centers, heading: str, **names: str) -> None:
             subprocess.run(["sh", "-c", line], check=True, timeout=PATIENCE, capture_output=True,
                            env={**os.environ, "PATH": f"{BIN}:{os.environ['PATH']}", "BATON_MANAGER": cluster.addresses()})
             continue
+        words.remove("--insecure")  # These addresses are loopback.
         flags = dict(zip(words[::2], words[1::2]))
         center, = (center for center in cluster.centers if center.address == flags["--listen"])
         center.called = flags.pop("--name")
@@ -34,6 +35,17 @@ def follow(cluster: Centers, heading: str, **names: str) -> None:
         if center.alive():
             center.terminate()
         center.start()
+
+
+def the_flags_of_each_center_are_accepted_with_the_addresses_of_the_page() -> None:
+    lines = re.findall(r"^baton-center (.*)", PAGE.replace("$PEERS", PEERS), re.M)
+    assert len(lines) > 3, lines
+    for line in lines:
+        # It gets as far as its directory, which cannot exist, and so touches no network.
+        words = shlex.split(re.sub(r"--data \S+", "--data /dev/null/center", line))
+        assert "/dev/null/center" in words, line
+        done = subprocess.run([BIN / "baton-center", *words], capture_output=True, text=True, timeout=PATIENCE, check=False)
+        assert "cannot be created" in done.stderr, f"{line}: {done.stderr}"
 
 
 def centers_are_founded_restarted_and_replaced_under_load() -> None:
@@ -151,6 +163,7 @@ def two_empty_centers_do_not_hide_the_data_of_the_third() -> None:
         expect([row["id"] for row in cluster.consume("q", 1)], tasks)
 
 
-run([data_of_0_1_0_grows_to_three_centers_under_load, a_survivor_gets_the_tasks_that_it_missed_and_those_left_out_win_nothing_back],
+run([the_flags_of_each_center_are_accepted_with_the_addresses_of_the_page, data_of_0_1_0_grows_to_three_centers_under_load,
+     a_survivor_gets_the_tasks_that_it_missed_and_those_left_out_win_nothing_back],
     slow=[data_of_level_5_grows_to_three_centers_under_load, centers_are_founded_restarted_and_replaced_under_load,
           two_empty_centers_do_not_hide_the_data_of_the_third])
