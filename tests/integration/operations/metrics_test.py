@@ -142,6 +142,18 @@ def dashboard_queries() -> set[str]:
     return {query.replace("$__rate_interval", "1m").replace("$__range", "1h").replace("$queue", ".*") for query in queries}
 
 
+def the_dashboard_counts_work_once_when_the_lead_goes_there_and_back() -> None:
+    names = "tasks_created", "tasks_finished", "claims_granted", "claims_uncertain", "claims_superseded"
+    ten_a_second = {"c1": "0+150x20 stale _x1 3450+150x20", "c2": "_x21 3150+150x1 stale"}
+    series = [{"series": f'baton_{name}_total{{instance="{center}"}}', "values": values}
+              for name in names for center, values in ten_a_second.items()]
+    checks = [{"expr": f"round({query.replace('[1m', '[2m')})", "eval_time": "6m", "exp_samples": [{"labels": "{}", "value": 10}]}
+              for query in dashboard_queries() if "rate(" in query and any(name in query for name in names)]
+    expect(len(checks), len(names))
+    promtool("test", "rules", "/dev/stdin",
+             stdin=json.dumps({"tests": [{"interval": "15s", "input_series": series, "promql_expr_test": checks}]}))
+
+
 def numbers(prometheus: str, query: str) -> list[float]:
     """Returns the query's values, omitting NaN."""
     status, text = ask(prometheus, "/api/v1/query?" + urllib.parse.urlencode({"query": query}))
@@ -162,7 +174,7 @@ def every_query_of_the_dashboard_has_data_in_prometheus() -> None:
                                       "Prometheus listens")[1]
             await_condition(lambda: ask(address, "/-/ready")[0] == 200 and numbers(address, "up") == [1] * 4, PATIENCE,
                             "all daemons are scraped")
-            without_data = dashboard_queries()
+            without_data = {query.replace("15s", "1s") for query in dashboard_queries()}
 
             def work_and_ask() -> bool:
                 manager = trio.managers[0].http
@@ -182,4 +194,5 @@ if __name__ == "__main__":
                of_many_queues_the_busiest_are_named_and_the_rest_summed,
                agents_are_counted_by_state_and_their_history_replays,
                promtool_accepts_metrics_and_rules_and_the_manual_names_each,
+               the_dashboard_counts_work_once_when_the_lead_goes_there_and_back,
                every_query_of_the_dashboard_has_data_in_prometheus])
