@@ -177,6 +177,7 @@ suite("the live page", () => {
   // The last one, since it leaves three centers.
   test("of three centers the leader is shown, and so is the loss of one and of the majority", async (page) => {
     const needs = region(page, "Needs attention");
+    const events = region(page, "Latest events");
     const status = () => cluster.call<Required<Center>>("GET", "/center");
     await open(page, "overview");
     await cluster.order("grow");
@@ -190,6 +191,7 @@ suite("the live page", () => {
     await sees(page.locator(".node.down"), `Center ${first}`);
     const second = (await status()).name;
     await sees(page.locator(".node.leads"), `Center ${second}`);
+    await sees(events, "A center has been elected leader");
     await assertAccessible(page, "three centers");
     await open(page, "cluster");
     const centers = page.getByRole("table", { name: "Centers" });
@@ -202,8 +204,11 @@ suite("the live page", () => {
     await cluster.order("kill", second);
     await sees(needs, /No leading center has answered for \d+ s\. No task can start.*More than half/);
     assert.deepEqual([await page.locator(".node.leads").count(), await page.locator(".node.unknown").count()], [0, 3]);
+    await sees(events, "No leading center answers");
     for (const name of [first, second]) await cluster.order("start", name);
+    await sees(events, "A leading center answers again");
     await page.getByText("follows").nth(1).waitFor();
     assert.doesNotMatch(await needs.innerText(), /center/i);
+    assert.doesNotMatch(await events.innerText(), /Center is/);
   });
 });

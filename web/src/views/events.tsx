@@ -3,6 +3,7 @@ import { useLayoutEffect, useMemo, useState } from "preact/hooks";
 import { findEvents, type Query } from "../api/rest";
 import { ROUTINE, type TaskEvent } from "../api/types";
 import { isTaskId } from "../filter";
+import { hasElections } from "../live/cluster";
 import { asJournal, ENTRIES_MAX, type Entry, happened, type Journal, journal } from "../live/journal";
 import { usePoll } from "../live/poll";
 import { streamFilter } from "../live/stream";
@@ -47,6 +48,9 @@ function Remark({ news }: { news: Exclude<Entry["news"], TaskEvent> }) {
         {events.skipped(news.total)} <StateCounts counts={news.byState} />
       </>
     );
+  // The ledger records the start of each term. An event without a cursor is about the manager's link to the leader.
+  if (news.kind === "center" && hasElections())
+    return <>{news.cursor ? events.elected : news.change === "up" ? events.leaderBack : events.leaderLost}</>;
   return (
     <>
       {labels[news.kind]}{" "}

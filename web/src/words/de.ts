@@ -503,6 +503,9 @@ export const de: Words = {
     overloaded: "ist überlastet",
     draining: "läuft leer",
     recovered: "ist wieder bereit",
+    elected: "Ein Center wurde zum Leader gewählt",
+    leaderLost: "Kein führendes Center antwortet",
+    leaderBack: "Ein führendes Center antwortet wieder",
   },
   cluster: {
     managers: "Manager",

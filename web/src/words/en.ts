@@ -505,6 +505,9 @@ export const en = {
     overloaded: "is overloaded",
     draining: "is draining",
     recovered: "has recovered",
+    elected: "A center has been elected leader",
+    leaderLost: "No leading center answers",
+    leaderBack: "A leading center answers again",
   },
   cluster: {
     managers: "Managers",

@@ -489,6 +489,9 @@ export const zh: Words = {
     overloaded: "已过载",
     draining: "正在排空",
     recovered: "已恢复",
+    elected: "已选出主中心节点",
+    leaderLost: "没有主中心节点响应",
+    leaderBack: "主中心节点已恢复响应",
   },
   cluster: {
     managers: "管理节点",
