@@ -178,6 +178,7 @@ suite("the live page", () => {
   test("of three centers the leader is shown, and so is the loss of one and of the majority", async (page) => {
     const needs = region(page, "Needs attention");
     const events = region(page, "Latest events");
+    const passedOver = /although an agent is idle/;
     const status = () => cluster.call<Required<Center>>("GET", "/center");
     await open(page, "overview");
     await cluster.order("grow");
@@ -201,14 +202,26 @@ suite("the live page", () => {
     await assertFits(page, "three centers");
 
     await open(page, "overview");
+    await cluster.order("agent", "worker-1", "m1");
+    await cluster.create("default", 1, { labels: ["nowhere"] });
+    await sees(needs, passedOver);
     await cluster.order("kill", second);
     await sees(needs, /No leading center has answered for \d+ s\. No task can start.*More than half/);
     assert.deepEqual([await page.locator(".node.leads").count(), await page.locator(".node.unknown").count()], [0, 3]);
     await sees(events, "No leading center answers");
+    await page.evaluate(() => location.assign("#/cluster"));
+    await centers.waitFor();
+    assert.equal(await page.locator(".placeholder:visible").count(), 0);
+    await page.goBack();
+    await page.clock.setFixedTime(Date.now());
     for (const name of [first, second]) await cluster.order("start", name);
     await sees(events, "A leading center answers again");
     await page.getByText("follows").nth(1).waitFor();
+    await needs.getByRole("listitem").first().waitFor();
     assert.doesNotMatch(await needs.innerText(), /center/i);
+    assert.doesNotMatch(await needs.innerText(), passedOver);
+    await page.clock.setFixedTime(Date.now() + 6000);
+    await sees(needs, passedOver);
     assert.doesNotMatch(await events.innerText(), /Center is/);
   });
 });

@@ -40,6 +40,15 @@ export const center = computed(
   (): Answer<Center> => ({ ...asked.value, error: own.value.error ?? (suspended.value ? AWAY : asked.value.error) }),
 );
 
+/** When the latest outage that this page has seen ended. */
+export let backSince = 0;
+effect(() => {
+  if (!center.value.error) return;
+  return () => {
+    backSince = Date.now();
+  };
+});
+
 /** Empty if the cluster is too old to list them. Only a leader knows their states. */
 export const centers = computed((): CenterMember[] => {
   const members = asked.value.data?.members ?? [];

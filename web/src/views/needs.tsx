@@ -5,7 +5,7 @@ import { Refusal } from "../api/rest";
 import { type DeadGroup, isAgent, type Manager, type Queue, type State, type Worker } from "../api/types";
 import { term } from "../filter";
 import { secondsSince } from "../live/clock";
-import { center, centers, hasElections, knownManagers, own, useDeadGroups } from "../live/cluster";
+import { backSince, center, centers, hasElections, knownManagers, own, useDeadGroups } from "../live/cluster";
 import { journal } from "../live/journal";
 import { sum } from "../live/rate";
 import { Mark, NODE_LOOKS } from "../parts/state";
@@ -55,7 +55,9 @@ const wasJustServed = ({ name }: Queue) =>
         secondsSince(news.time ?? 0) < POLL_SECONDS,
     );
 
-const isLate = (queue: Queue) => !queue.paused && queue.oldestReadyAge > UNSERVED_SECONDS;
+/** The time that a task has waited through an outage says nothing about the workers. */
+const isLate = (queue: Queue) =>
+  !queue.paused && Math.min(queue.oldestReadyAge, secondsSince(backSince)) > UNSERVED_SECONDS;
 const isUnserved = (queue: Queue) =>
   isLate(queue) && queue.waitingWorkers + queue.claimed === 0 && !wasJustServed(queue);
 const isPassedOver = (queue: Queue, workers: Worker[]) =>
