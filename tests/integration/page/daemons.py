@@ -5,19 +5,22 @@ Prints the HTTP address of m1. Then takes one order a line, as a JSON list, and 
 ["kill", NAME], ["start", NAME] of a daemon, ["baton", NAME, MANAGER, ARGUMENT...] in the background,
 ["agent", NAME, MANAGER, FLAG...] likewise. ["nginx"] is answered with the page's address behind that proxy.
 ["drop", NAME] gives a daemon the file of a dropped write. ["grow"] adds the centers c2 and c3.
+With BATON_PICTURES the daemons are those of the demonstration, but orders still call the managers m1 to m3.
 """
 import contextlib
 import json
 import os
 import subprocess
 import sys
+from collections.abc import Iterator
 from pathlib import Path
 
 from trio import Daemon, Trio, await_condition
 from watched import Watched
 
-sys.path += [str(Path(__file__).resolve().parents[1] / "operations"), str(Path(__file__).resolve().parents[3] / "scripts/lib")]
-from demo_cluster import free_addresses  # noqa: E402  (the path must be set first)
+sys.path += [str(Path(__file__).resolve().parents[1] / folder) for folder in ("centers", "operations", "../../scripts/lib")]
+from centers import Centers  # noqa: E402  (the path must be set first)
+from demo_cluster import MANAGERS, free_addresses  # noqa: E402
 from nginx import nginx_for  # noqa: E402
 
 
@@ -34,8 +37,17 @@ def grow(trio: Trio) -> dict[str, Daemon]:
     return centers
 
 
+@contextlib.contextmanager
+def demonstration() -> Iterator[Trio]:
+    with Centers(managers=0, start=False) as cluster:
+        for name in MANAGERS:
+            cluster.add_manager(name)
+        cluster.start()
+        yield cluster
+
+
 def serve(trio: Trio, proxies: contextlib.ExitStack) -> None:
-    daemons = {daemon.name: daemon for daemon in trio.daemons()}
+    daemons = {daemon.name: daemon for daemon in trio.daemons()} | {f"m{n}": one for n, one in enumerate(trio.managers, 1)}
     programs: dict[str, Watched] = {}
 
     def launch(name: str, manager: str, *arguments: str) -> None:
@@ -73,5 +85,5 @@ def serve(trio: Trio, proxies: contextlib.ExitStack) -> None:
 
 
 if __name__ == "__main__":
-    with Trio(http=True) as TRIO, contextlib.ExitStack() as PROXIES:
+    with demonstration() if os.environ.get("BATON_PICTURES") else Trio(http=True) as TRIO, contextlib.ExitStack() as PROXIES:
         serve(TRIO, PROXIES)
