@@ -2,6 +2,7 @@
 import { computed, effect } from "@preact/signals";
 import { api, Refusal } from "../api/rest";
 import type { Center, CenterMember, Worker } from "../api/types";
+import { visible } from "./clock";
 import { type Answer, anyNews, Poll, suspended, usePoll } from "./poll";
 import type { News } from "./stream";
 
@@ -23,9 +24,11 @@ effect(() => {
 async function askCenters(): Promise<Center & { members: CenterMember[] }> {
   const leader = await api.center();
   if (!leader.voters) return { ...leader, members: [] };
+  const known = asked.peek().data?.members ?? [];
+  if (!visible.peek()) return { ...leader, members: known };
   const members = await api.centers().catch((error) => {
     // Behind a load balancer, this request may reach an older manager.
-    if (error instanceof Refusal && error.status === 404) return asked.peek().data?.members ?? [];
+    if (error instanceof Refusal && error.status === 404) return known;
     throw error;
   });
   return { ...leader, members };
