@@ -143,6 +143,19 @@ def a_survivor_gets_the_tasks_that_it_missed_and_those_left_out_win_nothing_back
         cluster.stop_and_verify()
 
 
+def a_backup_that_is_restored_on_another_machine_frees_its_old_address() -> None:
+    with Centers() as cluster:
+        first, second, _ = cluster.centers
+        for center in cluster.centers:
+            center.terminate()
+        first.wipe()
+        second.data.rename(first.data)
+        first.peers, first.arguments = {}, [*first.arguments, "--restored=2"]
+        first.start()
+        cluster.await_up(first)
+        cluster.baton("center", "add", second.name, second.address)
+
+
 def two_empty_centers_do_not_hide_the_data_of_the_third() -> None:
     with Centers() as cluster:
         *wiped, survivor = cluster.centers
@@ -166,4 +179,4 @@ def two_empty_centers_do_not_hide_the_data_of_the_third() -> None:
 run([the_flags_of_each_center_are_accepted_with_the_addresses_of_the_page, data_of_0_1_0_grows_to_three_centers_under_load,
      a_survivor_gets_the_tasks_that_it_missed_and_those_left_out_win_nothing_back],
     slow=[data_of_level_5_grows_to_three_centers_under_load, centers_are_founded_restarted_and_replaced_under_load,
-          two_empty_centers_do_not_hide_the_data_of_the_third])
+          a_backup_that_is_restored_on_another_machine_frees_its_old_address, two_empty_centers_do_not_hide_the_data_of_the_third])
