@@ -165,6 +165,8 @@ void CenterNode::on_review() {
   }
   if (channels_->service() != nullptr && !channels_->has_managers())
     replica_->keeper().step_unserved();
+  if (ChannelService* service = channels_->service())
+    service->tell_centers(replica_->fellows().addresses());
   tell_room();
   channels_->review();
 }

@@ -64,6 +64,15 @@ void ChannelService::stop() {
   proposer_.stop();
 }
 
+void ChannelService::tell_centers(std::vector<std::string> addresses) {
+  if (addresses.empty() || addresses == centers_told_) return;
+  centers_told_ = std::move(addresses);
+  v1::ChannelGrants message;
+  message.set_index(host_.ledger().index().value());
+  message.mutable_center()->Assign(centers_told_.begin(), centers_told_.end());
+  for (const auto& [manager, connection] : connections_.bound()) outbox_.push(connection, message);
+}
+
 void ChannelService::on_applied(const Effects& effects) {
   if (effects.future_token)
     tell_went_back("a worker has the token " + std::to_string(effects.future_token.value()));

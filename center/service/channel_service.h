@@ -60,6 +60,8 @@ class ChannelService {
   void on_follow(const v1::Follow& follow, Reply<v1::Events> reply);
   void on_beat(ConnectionId id, const v1::ChannelBeat& beat);
 
+  // Call it whenever they may have changed. A manager must know a center before it can need it.
+  void tell_centers(std::vector<std::string> addresses);
   void set_disk_low(std::string why) { commands_.set_disk_low(std::move(why)); }
   // Refuses new managers and commands. Calls `done` once the commands in flight are answered, which
   // may be at once, or after 5 s.
@@ -93,6 +95,7 @@ class ChannelService {
   Finalizer finalizer_;
   QueryService queries_;
 
+  std::vector<std::string> centers_told_;
   bool draining_ = false;
   std::function<void()> drained_;  // Set from drain() until it is called.
   MonoTime drain_deadline_{};

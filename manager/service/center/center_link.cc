@@ -172,6 +172,7 @@ void CenterLink::on_frame(const Frame& frame) {
         return reconnect(status);
       }
       note_level(grants_.feature_level(), Lsn(grants_.index()));
+      if (!grants_.center().empty()) note_centers(grants_.center());
       return events_.on_grants(grants_);
     case v1::EVENTS:
       return finish_follow(frame.request_id, Status(), frame.metadata);

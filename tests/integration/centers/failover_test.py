@@ -146,7 +146,17 @@ def failures_of_an_earlier_lead_do_not_return() -> None:
         expect(cluster.queue("q")["failures_in_a_row"], 0)
 
 
-run([claims_keys_and_cursors_outlive_a_leader_that_is_killed_paused_or_stopped,
+def a_manager_knows_an_added_center_before_that_can_lead() -> None:
+    with Centers(centers=1) as cluster:
+        for center in [cluster.new_center(name).start() for name in ("c2", "c3")]:
+            cluster.baton("center", "add", center.name, center.address)
+        center.await_said("voters=c1,c2,c3")
+        cluster.center.kill()
+        cluster.leader()
+
+
+run([a_manager_knows_an_added_center_before_that_can_lead,
+     claims_keys_and_cursors_outlive_a_leader_that_is_killed_paused_or_stopped,
      a_manager_remembers_the_centers_and_takes_plain_tasks_without_a_majority,
      clocks_that_are_an_hour_apart_end_no_delay_early_and_stretch_none],
     slow=[without_a_majority_requests_that_need_the_ledger_end_as_unavailable, failures_of_an_earlier_lead_do_not_return,

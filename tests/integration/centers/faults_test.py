@@ -156,7 +156,7 @@ def new_tasks_wait_while_a_majority_needs_a_full_disk() -> None:
         other.kill()
         cluster.await_rows("state", **{other.name: "down"})
         cluster.produce("q", ["y"])
-        cluster.managers[0].await_said("the center postpones new tasks")
+        await_condition(lambda: "the center postpones new tasks" in cluster.managers[0].said(), PATIENCE, "they are postponed")
 
 
 def a_center_with_a_damaged_tail_elects_no_leader_that_lacks_it() -> None:
