@@ -147,7 +147,7 @@ Status CenterNode::open_replica() {
     return ChannelServer::Whereabouts{
         directory_->identity().cluster,
         group == nullptr || group->leads() ? "" : group->leader_name(),
-        replica_->fellows().addresses()};
+        replica_->fellows().addresses(), group == nullptr ? 0 : group->roster().voters().size()};
   });
   return replica_->open(channels_->outbox());
 }

@@ -66,9 +66,12 @@ Result<v1::HelloOk> ChannelServer::on_hello(ServerConnection& connection, const 
   Result<v1::HelloOk> answer = service_->on_hello(id, hello, connection.address());
   if (answer.ok()) served_.insert(id);
   // Those whom a restore has left out have an older generation, and speak for nobody.
-  if (answer.status().code() == ErrorCode::kDataLoss && host_->log().has_rivals() &&
-      hello.generation_seen() == host_->ledger().generation().value())
-    refuse_for_all(connection, answer.status());
+  if (answer.status().code() == ErrorCode::kDataLoss &&
+      hello.generation_seen() == host_->ledger().generation().value()) {
+    v1::Error error = to_error(answer.status());
+    error.set_voters(static_cast<std::uint32_t>(whereabouts_().voters));
+    connection.refuse(error);
+  }
   return answer;
 }
 
@@ -91,14 +94,10 @@ Status ChannelServer::turn_away(ServerConnection& connection, const v1::Hello& h
     waiting_.push_back(connection.id());
     return elsewhere;
   }
-  refuse_for_all(connection, elsewhere);
-  return elsewhere;
-}
-
-void ChannelServer::refuse_for_all(ServerConnection& connection, const Status& why) {
-  v1::Error error = to_error(why);
-  for (const std::string& address : whereabouts_().centers) error.add_center(address);
+  v1::Error error = to_error(elsewhere);
+  for (const std::string& address : known.centers) error.add_center(address);
   connection.refuse(error);
+  return elsewhere;
 }
 
 void ChannelServer::on_open(ServerConnection& connection) {

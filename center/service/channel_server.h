@@ -24,6 +24,7 @@ class ChannelServer final : private ServerHandler {
     ClusterId cluster;   // Unset while its directory is empty.
     std::string leader;  // Empty unless another center leads.
     std::vector<std::string> centers;
+    std::size_t voters = 0;
   };
 
   // `centers` gets the connections of ROLE_CENTER. The referenced objects must outlive this one.
@@ -54,8 +55,6 @@ class ChannelServer final : private ServerHandler {
   Status on_frame(ServerConnection& connection, const Frame& frame) override;
   void on_closed(ServerConnection& connection, const Status& reason) override;
 
-  // Refuses the HELLO with an error that names all centers.
-  void refuse_for_all(ServerConnection& connection, const Status& why);
   Status turn_away(ServerConnection& connection, const v1::Hello& hello);
   Status dispatch(ServerConnection& connection, const Frame& frame);
 

@@ -84,8 +84,9 @@ Status CenterDialer::on_open(const std::string& key, const v1::HelloOk& hello) {
 }
 
 void CenterDialer::on_refused(const v1::Error& error) {
+  // Of three or more centers, one that votes alone may be a copy from before the others came.
+  is_refused_for_good_ = error.voters() > 1 || (error.voters() == 1 && named_.size() < 3);
   if (error.center().empty() || is_open()) return;
-  majority_refuses_ = error.code() == v1::DATA_LOSS;
   std::vector<std::string> all = named_;
   all.insert(all.end(), error.center().begin(), error.center().end());
   const std::size_t known = named_.size();
@@ -100,7 +101,7 @@ void CenterDialer::on_failed(const std::string& key, const Status& reason) {
   line.refuses = reason.code() == ErrorCode::kConflict || reason.code() == ErrorCode::kDataLoss;
   if (dials_several() && line.eager == line.refuses) context_.post([this] { dial_all(); });
   events_.channel.on_failed(reason);
-  if (majority_refuses_ ||
+  if (is_refused_for_good_ ||
       std::ranges::all_of(lines_, [](const auto& other) { return other.second.refuses; }))
     events_.on_refused_by_all(reason);
 }

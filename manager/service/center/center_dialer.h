@@ -20,7 +20,7 @@ class CenterDialer {
   struct Events {
     ChannelEvents channel;  // Of whichever center it is. on_refused is not used.
     // The last attempt at every center has failed with conflict or data_loss, or a leader has
-    // refused for a majority. on_failed came first.
+    // refused for the whole cluster. on_failed came first.
     std::function<void(const Status&)> on_refused_by_all;
   };
 
@@ -68,7 +68,7 @@ class CenterDialer {
   std::map<std::string, Line> lines_;  // by address
   Channel* current_ = nullptr;
   bool stopped_ = false;
-  bool majority_refuses_ = false;
+  bool is_refused_for_good_ = false;
 };
 
 }  // namespace baton::manager

@@ -106,13 +106,6 @@ Status CenterLink::on_hello_ok(const v1::HelloOk& hello) {
                                             position(generation_, index_) + ", the center is at " +
                                             position(generation, index) + "; " + kRestoreAdvice);
   }
-  // Its log grows with each of its starts, but not by the entries that it has lost.
-  if (went_back_ == address() && generation <= generation_ && hello.center().empty()) {
-    return Status(ErrorCode::kDataLoss,
-                  std::string("ledger went back: this center was behind this manager before; ") +
-                      kRestoreAdvice);
-  }
-  went_back_.reset();
   if (Status status = logs_.set_cluster(cluster); !status.ok()) return status;
   note_position(generation, index);
   note_centers(hello.center());
@@ -137,7 +130,6 @@ Status CenterLink::on_hello_ok(const v1::HelloOk& hello) {
 // on_hello_ok() detected it. A HELLO fails with these codes for no other reason.
 void CenterLink::on_attempt_failed(const Status& reason) {
   if (reason.code() == ErrorCode::kDataLoss) {
-    went_back_ = address();
     // Otherwise a restart would forget the position, and accept that center.
     if (const Status saved = logs_.note_ledger(generation_, index_); !saved.ok())
       context_.logger.error("ledger position not saved", {kv("status", saved)});

@@ -144,8 +144,7 @@ class CenterLink {
   Generation generation_;
   Lsn index_;
   bool stopped_ = false;
-  std::optional<Address> went_back_;  // The center that was last found behind this manager.
-  bool unreachable_ = false;          // Whether the current outage has been logged.
+  bool unreachable_ = false;  // Whether the current outage has been logged.
   MonoTime unreachable_told_{};
   std::map<std::uint64_t, OutcomesDone> commands_;
   std::map<std::uint64_t, PendingQuery> queries_;

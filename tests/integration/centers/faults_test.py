@@ -129,6 +129,20 @@ def a_manager_exits_if_a_majority_has_lost_what_it_has_seen() -> None:
         assert "ledger went back" in manager.said(), manager.said()
 
 
+def a_manager_exits_if_a_sole_voter_with_a_standby_went_back() -> None:
+    with Centers(centers=1) as cluster:
+        voter, manager = cluster.center, cluster.managers[0]
+        cluster.baton("center", "add", "c2", cluster.free_address())
+        back_up(cluster, voter)
+        for attempts in range(1, 10):
+            cluster.baton("queue", "set", "q", "--max-attempts", attempts)
+        manager.expect_exit(1)
+        go_back(voter)
+        voter.start()
+        manager.await_exit(1)
+        assert "ledger went back" in manager.said(), manager.said()
+
+
 def a_leader_that_nobody_can_dial_hands_over() -> None:
     with Centers() as cluster:
         deaf, (stale, away) = cluster.leader(), cluster.followers()
@@ -281,7 +295,8 @@ def centers_that_are_added_under_full_load_become_voters() -> None:
         cluster.stop_and_verify()
 
 
-run([a_member_that_returns_with_an_old_copy_catches_up_by_transfer, a_center_with_a_damaged_tail_elects_no_leader_that_lacks_it],
+run([a_member_that_returns_with_an_old_copy_catches_up_by_transfer, a_center_with_a_damaged_tail_elects_no_leader_that_lacks_it,
+     a_manager_exits_if_a_sole_voter_with_a_standby_went_back],
     slow=[a_manager_exits_if_a_majority_has_lost_what_it_has_seen, a_leader_that_nobody_can_dial_hands_over,
           new_tasks_wait_while_a_majority_needs_a_full_disk, a_copy_that_has_led_alone_exits_because_its_history_differs,
           a_restored_backup_of_a_sole_center_does_not_follow_those_left_out,

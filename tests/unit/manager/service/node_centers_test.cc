@@ -111,20 +111,6 @@ TEST_CASE_METHOD(CentersWorld, "a center that refuses a manager cannot make it e
   until([&] { return !second.beats.empty(); });
 }
 
-TEST_CASE_METHOD(CentersWorld,
-                 "a sole center that went back is not accepted once its log has grown") {
-  center.refusal = Status(ErrorCode::kDataLoss, "this center is behind the manager");
-  center.drop_connections();
-  run_for(std::chrono::seconds(1));
-  center.refusal = Status();
-  center.centers.clear();
-  center.beats.clear();
-  run_for(std::chrono::seconds(10));
-  CHECK(center.beats.empty());
-  ++center.generation;
-  until([&] { return logger.count("center reached") == 2; });
-}
-
 TEST_CASE_METHOD(CentersWorld, "a manager that all centers refuse exits") {
   FakeCenter third(scheduler, network, logger, "third");
   center.refusal = second.refusal = third.refusal = Status(ErrorCode::kConflict, "another cluster");
