@@ -163,8 +163,6 @@ void CenterNode::on_review() {
     channels_->start(host, replica_->keeper(),
                      {directory_->identity().cluster, options_.manager_dead_after});
   }
-  if (channels_->service() != nullptr && !channels_->has_managers())
-    replica_->keeper().step_unserved();
   if (ChannelService* service = channels_->service())
     service->tell_centers(replica_->fellows().addresses());
   tell_room();

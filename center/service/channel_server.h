@@ -44,7 +44,6 @@ class ChannelServer final : private ServerHandler {
 
   // Returns null unless it serves.
   [[nodiscard]] ChannelService* service() { return host_ != nullptr ? service_.get() : nullptr; }
-  [[nodiscard]] bool has_managers() const { return !served_.empty(); }
   [[nodiscard]] Outbox& outbox() { return server_; }
   [[nodiscard]] Address address() const { return server_.address(); }
   [[nodiscard]] const CenterMetrics& metrics() const { return metrics_; }

@@ -96,6 +96,7 @@ void RosterKeeper::step() {
   const MonoTime now = context_.loop.now();
   if (left_ && has_left()) std::exchange(left_, nullptr)();
   if (!left_ && now >= leave_by_ && fellows_.is_stopping(fellows_.options().name)) give_up_lead();
+  give_up_lead_if_unreached();
   while (serving_since_ && group_.leads() && !wishes_.empty()) {
     Outcome outcome = group_.may_change_roster() ? pursue(wishes_.front()) : std::nullopt;
     if (!outcome && now >= wishes_.front().deadline)
@@ -187,12 +188,12 @@ void RosterKeeper::give_up_lead() {
 }
 
 // Answers travel on the asker's connection, so a center whose port is closed can win an election.
-void RosterKeeper::step_unserved() {
+void RosterKeeper::give_up_lead_if_unreached() {
   const MonoTime now = context_.loop.now();
   if (!serving_since_ || now - *serving_since_ < kUnreachedMax || now < leave_by_ ||
-      fellows_.mesh().is_reached() || !group_.leads() || !heir())
+      fellows_.mesh().is_reached() || !group_.leads() || tolerates() == 0)
     return;
-  context_.logger.warn("nobody reaches this center",
+  context_.logger.warn("no other center reaches this one",
                        {kv("hint", "check --listen and the firewall")});
   give_up_lead();
 }

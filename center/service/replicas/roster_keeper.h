@@ -31,8 +31,6 @@ class RosterKeeper final : public Centers {
 
   // Hands the lead over, if it can. Calls `done` once another center leads, or after a while.
   void leave(Closure done);
-  // Call it while no manager is connected. Hands the lead over if no center reaches this one either.
-  void step_unserved();
   // REQUIRES: this center leads.
   [[nodiscard]] std::size_t tolerates() const { return facts().tolerates(); }
 
@@ -58,6 +56,7 @@ class RosterKeeper final : public Centers {
   // Returns the best voter to hand over to, if one is up.
   [[nodiscard]] MemberId heir() const;
   void give_up_lead();
+  void give_up_lead_if_unreached();
   [[nodiscard]] bool has_left() const;
   Outcome pursue(Wish& wish);
   Outcome add(const v1::CenterChange& change);
