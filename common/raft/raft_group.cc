@@ -193,11 +193,7 @@ void RaftGroup::on_message(const std::string& sender, const v1::RaftMessage& mes
   fellow.name = sender;
   fellow.term = std::max(fellow.term, sent_in);
   fellow.held = std::max(fellow.held, Lsn(message.held()));
-  if (message.has_standing()) {
-    on_standing(fellow, message);
-    // It may be doubtful and wait for this member, whose roster is older and lacks it.
-    if (!leader() && roster().find(from) == nullptr && roster().votes(self())) tell_standing(from);
-  }
+  if (message.has_standing()) on_standing(fellow, message);
   if (sent_in > term()) {
     core_->see_term(sent_in, now());
     settle();
@@ -247,6 +243,10 @@ void RaftGroup::on_beat() {
   if (leader_ && now() - leader_heard_at_ >= election_timeout()) leader_ = {};
   if (!leader()) {
     for (const Member& member : roster().members) tell_standing(member.id);
+    // One that this older roster lacks may be doubtful, and wait for this member.
+    for (auto& [id, fellow] : fellows_) {
+      if (std::exchange(fellow.has_told, false) && roster().find(id) == nullptr) tell_standing(id);
+    }
   }
   if (leader()) election_.reset();
   if (leads()) {

@@ -125,8 +125,9 @@ class RaftGroup final : private RaftMesh::Group {
     Term term;
     Lsn held;
     std::optional<LogPosition> last;
-    Term first_term;  // that of its first standing
-    Term term_told;   // to it
+    Term first_term;        // that of its first standing
+    Term term_told;         // to it
+    bool has_told = false;  // its standing, since the last beat without a leader
   };
   struct Follower {
     Lsn next;

@@ -112,6 +112,7 @@ void RaftGroup::tell_standing(MemberId to) {
 
 void RaftGroup::on_standing(Fellow& fellow, const v1::RaftMessage& message) {
   const v1::RaftStanding& standing = message.standing();
+  fellow.has_told = true;
   if (!fellow.last) fellow.first_term = Term(message.term());
   fellow.last = {Term(standing.last_term()), Lsn(standing.last_index())};
   const bool went_back = Term(standing.your_term()) > std::max(opened_in_, fellow.term_told) ||
