@@ -58,8 +58,8 @@ class SimDaemon {
   void fill_disk(std::uint64_t bytes_left, Duration length);
   // Every sync takes up to `time_max`, for a while.
   void slow_disk(Duration time_max, Duration length);
-  // Returns a backup of the data directory.
   [[nodiscard]] const SimDisk& disk() const { return env_.disk(); }
+  // Returns a backup of the data directory.
   [[nodiscard]] SimDisk copy_of_disk() { return env_.disk().copy(); }
   // Returns true if the directory has no identity file yet.
   [[nodiscard]] bool is_new() const { return env_.disk().find("/data/identity") == nullptr; }
