@@ -25,6 +25,8 @@ namespace {
 
 constexpr int kExitFailure = 1;
 constexpr int kExitUsage = 2;
+// A fail-over must not depend on name servers. This is below the timeouts for connecting.
+constexpr Duration kRecallAfter = std::chrono::seconds(1);
 // A drain that hangs must not keep a service manager waiting.
 constexpr Duration kDrainMax = std::chrono::seconds(10);
 constexpr Duration kDoorCloseMax = std::chrono::seconds(3);
@@ -122,7 +124,10 @@ int refuse_to_start(const std::string& name, const Status& status) {
 class DaemonRun {
  public:
   DaemonRun(const DaemonSpec& spec, const CommonFlags& flags)
-      : spec_(spec), flags_(flags), logger_(flags.log), transport_(loop_, logger_) {}
+      : spec_(spec),
+        flags_(flags),
+        logger_(flags.log),
+        transport_(loop_, logger_, {.recall_after = kRecallAfter}) {}
 
   int run() {
     silence_protobuf();

@@ -32,7 +32,7 @@ struct AsioShared {
       : loop(loop_in),
         logger(logger_in),
         options(std::move(options_in)),
-        lookup(std::make_shared<AsioLookup>(loop, options.lookup)),
+        lookup(std::make_shared<AsioLookup>(loop, options.lookup, options.recall_after)),
         read_buffer(kReadBytes) {}
 
   AsioLoop& loop;

@@ -13,7 +13,6 @@ namespace baton {
 namespace {
 
 constexpr Duration kLateAnswerKept = std::chrono::seconds(30);
-constexpr Duration kRecallAfter = std::chrono::milliseconds(200);
 constexpr std::size_t kRememberedMax = 1024;  // names
 
 Result<HostAddresses> ask_system(const std::string& host) {
@@ -22,8 +21,10 @@ Result<HostAddresses> ask_system(const std::string& host) {
   wanted.ai_socktype = SOCK_STREAM;
   addrinfo* found = nullptr;
   const int error = ::getaddrinfo(host.c_str(), nullptr, &wanted, &found);
+  // With some modules in nsswitch.conf, a silent name server gives EAI_SYSTEM and not EAI_AGAIN.
+  const bool is_unknown = error == EAI_NONAME || error == EAI_NODATA;
   if (error != 0)
-    return Status(error == EAI_AGAIN ? ErrorCode::kRetryLater : ErrorCode::kUnavailable,
+    return Status(is_unknown ? ErrorCode::kUnavailable : ErrorCode::kRetryLater,
                   ::gai_strerror(error));
   const std::unique_ptr<addrinfo, void (*)(addrinfo*)> owned(found, ::freeaddrinfo);
   HostAddresses addresses;
@@ -68,9 +69,10 @@ struct AsioLookup::Mailbox {
   }
 };
 
-AsioLookup::AsioLookup(AsioLoop& loop, Source source)
+AsioLookup::AsioLookup(AsioLoop& loop, Source source, std::optional<Duration> recall_after)
     : loop_(loop),
       source_(source ? std::move(source) : ask_system),
+      recall_after_(recall_after),
       mailbox_(std::make_shared<Mailbox>(loop)) {}
 
 void AsioLookup::close() {
@@ -88,8 +90,8 @@ void AsioLookup::find(const std::string& host, std::weak_ptr<void> asker, Done d
     });
   } else {
     start_waiting();
-    if (!last_found_.contains(host)) return;
-    loop_.call_after(kRecallAfter, [weak = weak_from_this(), host] {
+    if (!recall_after_ || !last_found_.contains(host)) return;
+    loop_.call_after(*recall_after_, [weak = weak_from_this(), host] {
       if (const auto self = weak.lock()) self->recall(host);
     });
   }
@@ -156,7 +158,7 @@ void AsioLookup::start(const std::string& host, Name& name) {
 void AsioLookup::looked_up(const std::string& host, Result<HostAddresses> addresses) {
   if (addresses.ok()) {
     if (last_found_.size() >= kRememberedMax) last_found_.clear();
-    last_found_.insert_or_assign(host, addresses.value());
+    if (recall_after_) last_found_.insert_or_assign(host, addresses.value());
   } else if (addresses.status().code() != ErrorCode::kRetryLater) {
     last_found_.erase(host);
   } else if (const auto last = last_found_.find(host); last != last_found_.end()) {

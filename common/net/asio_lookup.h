@@ -3,9 +3,6 @@
 // getaddrinfo blocks while name servers are silent and cannot be cancelled, so these threads are
 // never joined. Callers time out on their own, a slow name does not delay others, and answers that
 // arrive after the transport is destroyed are dropped.
-//
-// While name servers are slow or out of reach, a name keeps its last addresses, so that a fail-over
-// does not depend on them.
 #pragma once
 
 #include <cstddef>
@@ -38,7 +35,7 @@ class AsioLookup : public std::enable_shared_from_this<AsioLookup> {
   static constexpr std::size_t kThreadsMax = 32;
 
   // An empty `source` selects the system resolver. `loop` must stay alive until close().
-  AsioLookup(AsioLoop& loop, Source source);
+  AsioLookup(AsioLoop& loop, Source source, std::optional<Duration> recall_after = {});
   // Discards the results of lookups that are still running.
   void close();
 
@@ -81,11 +78,12 @@ class AsioLookup : public std::enable_shared_from_this<AsioLookup> {
 
   AsioLoop& loop_;
   const Source source_;
+  const std::optional<Duration> recall_after_;
   const std::shared_ptr<Mailbox> mailbox_;
   std::map<std::string, Name> names_;  // pending lookups and late answers
   std::size_t running_ = 0;
-  std::map<std::string, Connected> connected_;  // by name
-  std::map<std::string, HostAddresses> last_found_;
+  std::map<std::string, Connected> connected_;       // by name
+  std::map<std::string, HostAddresses> last_found_;  // only with recall_after_
 };
 
 }  // namespace baton

@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <functional>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -27,6 +28,9 @@ struct AsioTransportOptions {
   // Resolves a name to at least one numeric address, or returns an error. It runs on its own thread
   // and may block (see asio_lookup.h). If empty, the system resolver is used.
   std::function<Result<std::vector<std::string>>(const std::string& host)> lookup = {};
+  // If set, a name keeps its last addresses when no name server answers within this time. Only for
+  // those who check whom they have reached: the address may be another cluster's by now.
+  std::optional<Duration> recall_after = {};
 };
 
 }  // namespace baton

@@ -224,9 +224,11 @@ TEST_CASE("the result of a timed-out lookup serves the next request") {
   CHECK(names.asked() == 1);
 }
 
-TEST_CASE("while the name server hangs or fails, a name keeps its last addresses") {
+TEST_CASE("while the name server hangs or fails, a name may keep its last addresses") {
   Names names;
-  NetWorld world(names.options(milliseconds(20)));
+  AsioTransportOptions options = names.options(milliseconds(20));
+  options.recall_after = milliseconds(200);
+  NetWorld world(options);
   Door alive(world, 1, 0);
   const Address center{"center", alive.port()};
   names.set("center", {"127.0.0.1"});
@@ -241,6 +243,17 @@ TEST_CASE("while the name server hangs or fails, a name keeps its last addresses
   names.forget("center", ErrorCode::kUnavailable);
   connect(world, center);  // If the answer is too late for this one, it is kept for the next.
   CHECK_FALSE(connect(world, center)->ok());
+}
+
+TEST_CASE("by default an old address is not used, since it may be a stranger's by now") {
+  Names names;
+  NetWorld world(names.options(milliseconds(20)));
+  Door alive(world, 1, 0);
+  names.set("manager", {"127.0.0.1"});
+  REQUIRE(connect(world, Address{"manager", alive.port()})->ok());
+  names.forget("manager", ErrorCode::kRetryLater);
+  names.answer_all();
+  CHECK_FALSE(connect(world, Address{"manager", alive.port()})->ok());
 }
 
 TEST_CASE("names are looked up in parallel, up to the thread limit") {
