@@ -42,7 +42,7 @@ groups:
           summary: "More than five elections or restarts of the leader in 15 minutes"
           description: "Claims pause at each. Look for crashes, slow disks and lost packets, or raise --election-timeout."
       - alert: BatonManagerDown
-        expr: max without (instance) (last_over_time(baton_manager_up[1m])) == 0
+        expr: max without (instance) (baton_manager_up or last_over_time(baton_manager_up[1m])) == 0
         for: 2m
         labels: {severity: critical}
         annotations:
@@ -69,7 +69,7 @@ groups:
           summary: "The ledger broke a promise"
           description: "Run baton audit status, and keep a copy of the data directory of {{ $labels.instance }}."
       - alert: BatonTasksQuarantined
-        expr: max without (instance) (last_over_time(baton_tasks{state="quarantined"}[1m])) > 0
+        expr: max without (instance) (baton_tasks{state="quarantined"} or last_over_time(baton_tasks{state="quarantined"}[1m])) > 0
         labels: {severity: critical}
         annotations:
           summary: "Payloads of queue {{ $labels.queue }} are damaged or missing"
@@ -81,14 +81,16 @@ groups:
           summary: "{{ $labels.instance }} dropped the end of its log after a crash"
           description: "If the disk damaged it, confirmed work is lost. Look at the files in dropped/ of its data directory, then remove them."
       - alert: BatonTasksHeld
-        expr: max without (instance) (last_over_time(baton_tasks{state="held"}[1m])) > 0
+        expr: max without (instance) (baton_tasks{state="held"} or last_over_time(baton_tasks{state="held"}[1m])) > 0
         for: 15m
         labels: {severity: warning}
         annotations:
           summary: "Tasks of queue {{ $labels.queue }} wait for a decision"
           description: "baton task ls --state held names them."
       - alert: BatonQueueBehind
-        expr: max without (instance) (last_over_time(baton_queue_ready_wait_seconds[1m]) > 900 unless last_over_time(baton_queue_paused[1m]) == 1)
+        expr: >-
+          max without (instance) ((baton_queue_ready_wait_seconds or last_over_time(baton_queue_ready_wait_seconds[1m])) > 900
+          unless (baton_queue_paused or last_over_time(baton_queue_paused[1m])) == 1)
         for: 10m
         labels: {severity: warning}
         annotations:
@@ -98,7 +100,8 @@ groups:
         # The second line holds through backoffs that are longer than the window of the first.
         expr: >-
           sum by (queue) (rate(baton_queue_failures_total[10m])) > sum by (queue) (rate(baton_queue_finished_total{outcome="done"}[10m]))
-          or max by (queue) (last_over_time(baton_queue_failures_in_a_row[1m]) >= 10 and last_over_time(baton_queue_retrying_tasks[1m]) > 0)
+          or max by (queue) ((baton_queue_failures_in_a_row or last_over_time(baton_queue_failures_in_a_row[1m])) >= 10
+          and (baton_queue_retrying_tasks or last_over_time(baton_queue_retrying_tasks[1m])) > 0)
         for: 10m
         labels: {severity: warning}
         annotations:

@@ -161,3 +161,12 @@ tests:
       - expr: ALERTS
         eval_time: 35m
         exp_samples: [{labels: 'ALERTS{alertname="BatonLeaderUnsteady",alertstate="firing",severity="warning"}', value: 1}]
+
+  - name: alerts also fire if a scrape comes only every two minutes
+    interval: 2m
+    input_series:
+      - {series: 'up{job="baton-center"}', values: '1x30'}
+      - {series: 'baton_manager_up{instance="c1",manager="m"}', values: '0x30'}
+      - {series: 'baton_tasks{instance="c1",state="held"}', values: '1x30'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertstate="firing"})', eval_time: 51m45s, exp_samples: [{labels: '{}', value: 2}]}
