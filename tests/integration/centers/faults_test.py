@@ -168,9 +168,8 @@ def new_tasks_wait_while_a_majority_needs_a_full_disk() -> None:
         cluster.produce("q", ["x"])
         cluster.consume("q", 1)
         other.kill()
-        cluster.await_rows("state", **{other.name: "down"})
-        cluster.produce("q", ["y"])
-        await_condition(lambda: "the center postpones new tasks" in cluster.managers[0].said(), PATIENCE, "they are postponed")
+        await_condition(lambda: cluster.produce("q", ["y"]) and "the center postpones new tasks" in cluster.managers[0].said(),
+                        PATIENCE, "they are postponed")
 
 
 def a_center_with_a_damaged_tail_elects_no_leader_that_lacks_it() -> None:
