@@ -47,8 +47,11 @@ std::string folder_of_center(const DevOptions& options, std::size_t number) {
 Status check_number_of_centers(const DevOptions& options) {
   std::error_code error;
   std::size_t found = 0;
-  while (std::filesystem::exists(options.data + "/center-" + std::to_string(found + 1), error))
-    ++found;
+  // The folder of a removed center may have been deleted.
+  for (const std::size_t number : {1U, 2U, 3U, 4U, 5U}) {
+    if (std::filesystem::exists(options.data + "/center-" + std::to_string(number), error))
+      found = number <= 3 ? 3 : 5;
+  }
   if (found == 0 && std::filesystem::exists(options.data + "/center", error)) found = 1;
   // A first start may have ended before it had made all folders.
   const bool has_served = std::filesystem::exists(options.data + "/manager-1", error);
