@@ -104,8 +104,9 @@ DoorFlags DevCluster::door_at(const Address& address, bool or_next_port,
   return door;
 }
 
-Result<std::unique_ptr<DevCluster>> DevCluster::open(AsioLoop& loop, const DevOptions& options,
-                                                     std::function<void(const Status&)> on_failed) {
+Result<std::unique_ptr<DevCluster>> DevCluster::open(
+    AsioLoop& loop, const DevOptions& options,
+    const std::function<void(const Status&)>& on_failed) {
   const FileBudget files =
       claim_files(options.managers + options.centers, manager::ManagerOptions().connections_max,
                   options.serves_http ? DoorFlags().connections_max : 0);
@@ -193,6 +194,7 @@ Status DevCluster::open_manager(const DevOptions& options, std::size_t number,
 
 std::vector<Address> DevCluster::managers() const {
   std::vector<Address> addresses;
+  addresses.reserve(managers_.size());
   for (const auto& part : managers_) addresses.push_back(part->node.address);
   return addresses;
 }

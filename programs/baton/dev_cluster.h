@@ -35,8 +35,9 @@ struct DevOptions {
 class DevCluster {
  public:
   // Opens the centers, then the managers. An error names the node that failed.
-  static Result<std::unique_ptr<DevCluster>> open(AsioLoop& loop, const DevOptions& options,
-                                                  std::function<void(const Status&)> on_failed);
+  static Result<std::unique_ptr<DevCluster>> open(
+      AsioLoop& loop, const DevOptions& options,
+      const std::function<void(const Status&)>& on_failed);
   ~DevCluster();
 
   [[nodiscard]] std::vector<Address> centers() const;

@@ -32,7 +32,7 @@ class Trio {
     bool three_centers = false;  // which keep no log for one that lags
   };
   // kFirst and kSecond are the managers. kCenter founds the cluster, and leads it first.
-  enum Who : std::size_t { kCenter, kFirst, kSecond, kCenter2, kCenter3 };
+  enum Who : std::uint8_t { kCenter, kFirst, kSecond, kCenter2, kCenter3 };
 
   Trio(const Scenario& scenario, std::uint64_t seed);
   ~Trio();
