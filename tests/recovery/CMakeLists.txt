@@ -22,7 +22,7 @@ baton_add_test(NAME store_recovery_test KIND recovery
     payload_machine.cc
     payload_scenarios.cc
     ../model/payload_log/payload_oracle.cc
-  LIBRARIES baton_recovery baton::center_service baton::manager_storage)
+  LIBRARIES baton_recovery baton_sim_cluster)
 baton_compile_alone(log_scenarios.cc payload_scenarios.cc)
 
 baton_add_test(NAME trio_recovery_test KIND recovery

@@ -10,6 +10,7 @@
 #include "center/storage/command_codec.h"
 #include "center/storage/entry_codec.h"
 #include "center/storage/examine_ledger.h"
+#include "tests/sim/cluster/ledger_contents.h"
 
 namespace baton::recovery {
 namespace {
@@ -40,13 +41,6 @@ std::string without_time(const std::string& bytes) {
   require(entry.ParseFromString(bytes.substr(1)), "an entry cannot be parsed");
   entry.clear_clock_ms();
   return entry.SerializeAsString();
-}
-
-std::string all_pages(const Ledger& ledger) {
-  std::string pages;
-  const auto snapshot = ledger.snapshot();
-  while (const auto page = snapshot->next_page()) pages += *page;
-  return pages;
 }
 
 }  // namespace
@@ -337,7 +331,8 @@ void LedgerMachine::compare_with_reference() const {
   require(ledger.index() == reference.index() && ledger.state_hash() == reference.state_hash(),
           "the ledger is another one than its entries give");
   require(ledger.totals().completions == done.size(), "the ledger has lost completions");
-  require(all_pages(ledger) == all_pages(reference), "a snapshot of the ledger would differ");
+  require(sim::contents_of(ledger) == sim::contents_of(reference),
+          "a snapshot of the ledger would differ");
 }
 
 // Finished segments must contain exactly the committed entries, without a gap up to the snapshot.
