@@ -69,7 +69,9 @@ Result<v1::HelloOk> ChannelServer::on_hello(ServerConnection& connection, const 
   if (answer.status().code() == ErrorCode::kDataLoss &&
       hello.generation_seen() == host_->ledger().generation().value()) {
     v1::Error error = to_error(answer.status());
-    error.set_voters(static_cast<std::uint32_t>(whereabouts_().voters));
+    const Whereabouts known = whereabouts_();
+    error.set_voters(static_cast<std::uint32_t>(known.voters));
+    for (const std::string& address : known.centers) error.add_center(address);
     connection.refuse(error);
   }
   return answer;

@@ -62,7 +62,7 @@ void CenterDialer::dial(const Address& address, bool eager) {
   const std::string key = address.to_string();
   ChannelEvents events = events_.channel;
   events.on_open = [this, key](const v1::HelloOk& hello) { return on_open(key, hello); };
-  events.on_refused = [this](const v1::Error& error) { on_refused(error); };
+  events.on_refused = [this, key](const v1::Error& error) { on_refused(key, error); };
   events.on_failed = [this, key](const Status& reason) { on_failed(key, reason); };
   events.on_closed = [this](const Status& reason) {
     events_.channel.on_closed(reason);
@@ -83,10 +83,17 @@ Status CenterDialer::on_open(const std::string& key, const v1::HelloOk& hello) {
   return {};
 }
 
-void CenterDialer::on_refused(const v1::Error& error) {
-  // Of three or more centers, one that votes alone may be a copy from before the others came.
-  is_refused_for_good_ = error.voters() > 1 || (error.voters() == 1 && named_.size() < 3);
-  if (error.center().empty() || is_open()) return;
+// One that votes alone may be a copy from before the others came. It is if it is no member any more,
+// or lacks members that could have elected another.
+bool CenterDialer::is_outgrown(const std::string& key, const v1::Error& error) const {
+  if (error.voters() != 1 || named_.empty()) return false;
+  return std::ranges::find(named_, key) == named_.end() ||
+         (named_.size() >= 3 && std::cmp_less(error.center_size(), named_.size()));
+}
+
+void CenterDialer::on_refused(const std::string& key, const v1::Error& error) {
+  is_refused_for_good_ = error.voters() > 0 && !is_outgrown(key, error);
+  if (error.code() != v1::NOT_LEADER || is_open()) return;
   std::vector<std::string> all = named_;
   all.insert(all.end(), error.center().begin(), error.center().end());
   const std::size_t known = named_.size();

@@ -56,7 +56,8 @@ class CenterDialer {
   void dial_all();
   void dial(const Address& address, bool eager);
   Status on_open(const std::string& key, const v1::HelloOk& hello);
-  void on_refused(const v1::Error& error);
+  [[nodiscard]] bool is_outgrown(const std::string& key, const v1::Error& error) const;
+  void on_refused(const std::string& key, const v1::Error& error);
   void on_failed(const std::string& key, const Status& reason);
 
   ServiceContext& context_;

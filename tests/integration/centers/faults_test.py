@@ -129,7 +129,7 @@ def a_manager_exits_if_a_majority_has_lost_what_it_has_seen() -> None:
         assert "ledger went back" in manager.said(), manager.said()
 
 
-def a_manager_exits_if_a_sole_voter_with_a_standby_went_back() -> None:
+def a_manager_exits_if_a_sole_voter_with_standbys_went_back() -> None:
     with Centers(centers=1) as cluster:
         voter, manager = cluster.center, cluster.managers[0]
         cluster.baton("center", "add", "c2", cluster.free_address())
@@ -141,6 +141,25 @@ def a_manager_exits_if_a_sole_voter_with_a_standby_went_back() -> None:
         voter.start()
         manager.await_exit(1)
         assert "ledger went back" in manager.said(), manager.said()
+
+
+def an_early_copy_of_a_removed_center_ends_no_manager() -> None:
+    with Centers(centers=1) as cluster:
+        founder, manager = cluster.center, cluster.managers[0]
+        back_up(cluster, founder)
+        for name in "c2", "c3":
+            cluster.baton("center", "add", name, cluster.new_center(name).start().address)
+        cluster.await_voters(3)
+        founder.expect_exit(1)
+        cluster.baton("center", "remove", "c1")
+        founder.await_exit(1)
+        go_back(founder)
+        founder.start().await_said("serving")
+        for center in cluster.centers[1:]:
+            center.kill()
+        await_condition(lambda: "a center refuses" in manager.said(), PATIENCE, "the copy has refused")
+        start(*cluster.centers[1:])
+        await_condition(cluster.members, PATIENCE, "the manager has a leader")
 
 
 def a_leader_that_nobody_can_dial_hands_over() -> None:
@@ -295,8 +314,9 @@ def centers_that_are_added_under_full_load_become_voters() -> None:
 
 
 run([a_member_that_returns_with_an_old_copy_catches_up_by_transfer, a_center_with_a_damaged_tail_elects_no_leader_that_lacks_it,
-     a_manager_exits_if_a_sole_voter_with_a_standby_went_back],
-    slow=[a_manager_exits_if_a_majority_has_lost_what_it_has_seen, a_leader_that_nobody_can_dial_hands_over,
+     a_manager_exits_if_a_sole_voter_with_standbys_went_back],
+    slow=[an_early_copy_of_a_removed_center_ends_no_manager,
+          a_manager_exits_if_a_majority_has_lost_what_it_has_seen, a_leader_that_nobody_can_dial_hands_over,
           new_tasks_wait_while_a_majority_needs_a_full_disk, a_copy_that_has_led_alone_exits_because_its_history_differs,
           a_restored_backup_of_a_sole_center_does_not_follow_those_left_out,
           after_a_power_cut_it_takes_all_voters_or_trust_in_the_tail, a_leader_that_is_cut_off_is_replaced_and_removed_amid_kills,
