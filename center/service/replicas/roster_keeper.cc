@@ -14,6 +14,7 @@ constexpr std::size_t kWishesMax = 16;
 constexpr int kTimeoutsToHearAll = 2;
 constexpr int kTimeoutsToLeave = 4;
 constexpr Duration kUnreachedMax = std::chrono::seconds(2);
+constexpr Duration kUnreachedPauseMax = std::chrono::minutes(10);
 constexpr Duration kLeavingMax = std::chrono::seconds(3);
 
 Status no_such_center(const std::string& name) {
@@ -188,13 +189,23 @@ void RosterKeeper::give_up_lead() {
 }
 
 // Answers travel on the asker's connection, so a center whose port is closed can win an election.
+// If no other can keep the lead, it wins again, so it waits longer each time.
 void RosterKeeper::give_up_lead_if_unreached() {
   const MonoTime now = context_.loop.now();
-  if (!serving_since_ || now - *serving_since_ < kUnreachedMax || now < leave_by_ ||
-      fellows_.mesh().is_reached() || !group_.leads() || tolerates() == 0)
+  if (fellows_.mesh().is_reached()) {
+    unreached_pause_ = {};
+    told_unreached_ = false;
+  }
+  if (!serving_since_ || now - *serving_since_ < kUnreachedMax || now < unreached_again_ ||
+      fellows_.mesh().is_reached() || !group_.leads() || group_.is_sole_voter())
     return;
-  context_.logger.warn("no other center reaches this one",
-                       {kv("hint", "check --listen and the firewall")});
+  if (!std::exchange(told_unreached_, true) || tolerates() > 0) {
+    context_.logger.warn("no other center reaches this one",
+                         {kv("hint", "check --listen and the firewall")});
+  }
+  if (tolerates() == 0) return;
+  unreached_pause_ = std::clamp(4 * unreached_pause_, 4 * kUnreachedMax, kUnreachedPauseMax);
+  unreached_again_ = now + unreached_pause_;
   give_up_lead();
 }
 

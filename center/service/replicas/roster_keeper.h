@@ -77,6 +77,9 @@ class RosterKeeper final : public Centers {
   std::deque<Wish> wishes_;
   Closure left_;
   MonoTime leave_by_{};
+  Duration unreached_pause_{};
+  MonoTime unreached_again_{};
+  bool told_unreached_ = false;
 };
 
 }  // namespace baton::center

@@ -132,7 +132,8 @@ def a_manager_exits_if_a_majority_has_lost_what_it_has_seen() -> None:
 def a_manager_exits_if_a_sole_voter_with_standbys_went_back() -> None:
     with Centers(centers=1) as cluster:
         voter, manager = cluster.center, cluster.managers[0]
-        cluster.baton("center", "add", "c2", cluster.free_address())
+        for name in "c2", "c3":
+            cluster.baton("center", "add", name, cluster.free_address())
         back_up(cluster, voter)
         for attempts in range(1, 10):
             cluster.baton("queue", "set", "q", "--max-attempts", attempts)
@@ -171,7 +172,7 @@ def a_leader_that_nobody_can_dial_hands_over() -> None:
         deaf.terminate()
         deaf.address = cluster.free_address()
         start(deaf, stale)
-        deaf.await_said("serving")
+        deaf.await_said("no other center reaches this one")
         away.start()
         await_condition(cluster.members, PATIENCE, "the manager has a leader")
         assert cluster.queue("q")["paused"]
