@@ -51,6 +51,7 @@ struct CenterOptions {
   bool finalize = false;  // Raise an existing cluster to the newest feature level at once.
   Generation restored;    // Begin this generation, unless the ledger has reached it.
   FeatureLevel first_level = kFeatureLevelNewest;  // Of a new cluster. Tests start lower.
+  std::uint32_t replicas = 1;                      // Of a new cluster's shards.
   std::string name = "center";
   Peers peers;  // Empty, or includes this center.
   Duration election_timeout = kElectionTimeoutDefault;
@@ -74,6 +75,7 @@ struct CenterState {
   const TaskTimes& times;
   const ReadyTimes& ready;  // Valid only while serving.
   const QueueFailures& failures;
+  std::array<std::size_t, 3> shards{};  // By v1::ShardState. Valid only while serving.
 };
 
 class CenterNode {

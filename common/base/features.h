@@ -23,6 +23,8 @@ inline constexpr std::string_view kChangeOrder = "change_order";
 inline constexpr std::string_view kInsight = "insight";
 // The queries center_list and center_change.
 inline constexpr std::string_view kCenters = "centers";
+// The queries shard_list, center_set and shard_recover. A manager can hold copies of shards.
+inline constexpr std::string_view kCopies = "copies";
 // The sender can read runs of deliveries, grants, acks, outcomes and payloads (wire_runs.h).
 inline constexpr std::string_view kRuns = "runs";
 

@@ -20,6 +20,7 @@ inline constexpr std::uint16_t kManagerPortDefault = 7101;
 
 inline constexpr std::size_t kQueueNameBytesMax = 200;
 inline constexpr std::size_t kManagerNameBytesMax = 200;
+inline constexpr std::uint32_t kCopiesOfShard = 3;  // if it has more than one
 inline constexpr std::size_t kCenterNameBytesMax = 64;
 inline constexpr std::size_t kCentersMax = 9;  // five voters, and standbys
 inline constexpr std::size_t kConsumerNameBytesMax = 200;

@@ -45,6 +45,7 @@ inline constexpr Need kPast            {"figures of the past",                  
 inline constexpr Need kFinerLists      {"lists by consumer, priority or retry",  k1, kInsight};
 inline constexpr Need kFinerEvents     {"events backwards or by stream",         k1, kInsight};
 inline constexpr Need kCenterList      {"several centers",                       k1, kCenters};
+inline constexpr Need kShardList       {"lists of shards",                       k1, kCopies};
 
 inline constexpr Need kRealDelays      {"delays that ignore wall clocks",        k5};
 inline constexpr Need kMaxExpiries     {"the option max_expiries",               k5};
@@ -71,11 +72,12 @@ inline constexpr Need kRestore         {"--restored",                           
 inline constexpr Need kTimeOut         {"TIME_OUT",                              k6};
 inline constexpr Need kRunNow          {"running a delayed task now",            k6, kInsight};
 inline constexpr Need kMoreCenters     {"several centers",                       k6, kCenters};
+inline constexpr Need kMoreCopies      {"copies of payloads",                    k6, kCopies};
 // clang-format on
 
 // Every feature that the list above names.
-inline constexpr std::array kFeatures{kFeatureLevels, kTaskSearch, kAgents, kEventFeed,
-                                      kBearerClaims,  kInsight,    kCenters};
+inline constexpr std::array kFeatures{kFeatureLevels, kTaskSearch, kAgents,  kEventFeed,
+                                      kBearerClaims,  kInsight,    kCenters, kCopies};
 
 }  // namespace needs
 
@@ -164,6 +166,8 @@ const Need& need_of_query(const Query& query) {
   if (query.has_past_show()) return needs::kPast;
   if (!query.center_change().address().empty()) return needs::kMoreCenters;
   if (query.has_center_list() || query.has_center_change()) return needs::kCenterList;
+  if (query.has_center_set()) return needs::kMoreCopies;
+  if (query.has_shard_list() || query.has_shard_recover()) return needs::kShardList;
   if (query.has_task_log()) return needs::kLogs;
   if (query.has_consumer_list())
     return query.consumer_list().agents_only() ? needs::kAgentList : needs::kSearch;
@@ -184,6 +188,7 @@ const Need& need_of_command(const Command& command) {
   if (command.has_attach()) return need_of_attach(command.attach());
   if (command.has_set_queue()) return need_of_settings(command.set_queue().settings());
   if (command.has_remove_queue()) return needs::kQueueRemoval;
+  if (command.has_lead() || command.register_().keeps_copies()) return needs::kMoreCopies;
   if (command.has_set_agent()) return needs::kAgentSessions;
   if (command.has_act_on()) return need_of(enum_from_wire<TaskAction>(command.act_on().action()));
   for (const auto& operation : command.operations().operation()) {

@@ -57,11 +57,15 @@ void clear_fields_of_level_6(Command& command) {
       operation.clear_writer_killed();
     }
   }
-  if (command.has_register_()) command.mutable_register_()->clear_written_epoch();
+  if (command.has_register_()) {
+    command.mutable_register_()->clear_written_epoch();
+    command.mutable_register_()->clear_keeps_copies();
+  }
   if (command.has_seal()) command.mutable_seal()->clear_others_from();
   if (command.has_term_start()) {
     command.mutable_term_start()->clear_generation();
     command.mutable_term_start()->clear_away_ms();
+    command.mutable_term_start()->clear_replicas();
   }
   if (command.has_tick()) command.mutable_tick()->clear_heard();
 }

@@ -24,6 +24,7 @@ struct ManagerState {
   bool registered = false;  // Registered on the current channel, and the queue rules are known.
   bool disk_low = false;
   const Histogram& syncs;
+  bool leads_shard = true;  // It may append to its own shard.
 };
 
 struct ManagerParts;

@@ -29,6 +29,9 @@ struct ManagerOptions {
   // (disk_room.h).
   std::optional<std::uint64_t> disk_free_min;
   SurplusPacer::Options surplus{};
+  // Of the shards' groups. Producers do not wait for it, so it may be longer than the centers'.
+  Duration election_timeout = 2 * kElectionTimeoutDefault;
+  bool trust_tail = false;  // The operator vouches for the copies until each has met a leader.
   // The simulator overrides these two, to cover every sync mode and to fill stretches in short
   // runs.
   SyncMode sync_mode = SyncMode::kAdaptive;
