@@ -38,7 +38,42 @@ struct Register {
   Offset created_hi_seen;
   std::uint32_t crc_below = 0;
   std::string address;
-  Epoch written_epoch{};  // no later life has appended to this store; 0 if not said
+  Epoch written_epoch{};      // no later life has appended to this store; 0 if not said
+  bool keeps_copies = false;  // only the life is registered; the shard's leader sends Lead
+};
+
+struct LeadSeat {
+  std::uint64_t id = 0;
+  StoreId store;
+  bool voter = false;
+};
+
+// See Lead in proto/center.proto.
+struct Lead {
+  ShardId shard;
+  Epoch term;
+  Offset end;
+  std::uint64_t roster_version = 0;
+  std::vector<LeadSeat> seats;
+  bool appends = false;
+  bool empty = false;
+};
+
+// Wants a copy in store `to`, instead of the one in `from` if that is set.
+struct PlaceCopy {
+  ShardId shard;
+  StoreId to;
+  StoreId from{};
+};
+
+struct SetReplicas {
+  std::uint32_t replicas = 1;
+};
+
+struct RecoverShard {
+  ShardId shard;
+  StoreId store;  // has the best copy
+  Offset end;     // from here on its records are not the ledger's
 };
 
 // `count` tasks with consecutive offsets and the same attributes.
@@ -109,6 +144,7 @@ struct TermStart {
   Generation generation{};  // If above the ledger's, the ledger was restored from a backup.
   // The time since the last entry. The leader measures it if that entry may be another machine's.
   std::optional<Millis> away{};
+  std::uint32_t replicas = 0;  // Counts only in the first term. 0 means 1.
 };
 
 struct Tick {
@@ -166,7 +202,7 @@ using Command =
     std::variant<Enroll, Register, Created, AttachSession, SessionDemand, SessionEndWait,
                  SessionClosed, SessionOperations, SessionHeartbeat, GiveBack, Report, ProducerDone,
                  ShardOffline, Seal, TermStart, Tick, Remove, Quarantine, Continue, SetQueue, ActOn,
-                 Purge, Borrow, RemoveQueue, SetAgent>;
+                 Purge, Borrow, RemoveQueue, SetAgent, Lead, PlaceCopy, SetReplicas, RecoverShard>;
 
 // The commands that one manager sent in one frame. The whole batch is denied if its incarnation is
 // stale, or if the manager was declared offline and has not registered again. Incarnation 0 is used

@@ -7,6 +7,7 @@ void Effects::clear() {
   grants.clear();
   lost.clear();
   rules.clear();
+  shards_changed = false;
   transitions.clear();
   types.clear();
   presence.clear();

@@ -24,6 +24,8 @@ struct EnrollOutcome {
   ShardId shard;
   Offset created_hi;
   Epoch epoch;
+  bool has_rivals = false;  // see ShardGroup
+  bool awaits_copies = false;
 };
 
 // The life with this epoch began to append at `from`.
@@ -227,6 +229,7 @@ struct Effects {
   bool calendar_jumped = false;
   // A worker presented this token, which the ledger has not granted yet. Likewise.
   Token future_token{};
+  bool shards_changed = false;  // Managers must hear at once who holds and serves the shards.
 
   // The next four are empty before Rules::k5.
   std::vector<std::string> types{};  // the distinct task types in `transitions`

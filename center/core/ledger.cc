@@ -4,6 +4,7 @@
 
 #include "center/core/commands/agents.h"
 #include "center/core/commands/apply_act.h"
+#include "center/core/commands/apply_copies.h"
 #include "center/core/commands/apply_created.h"
 #include "center/core/commands/apply_members.h"
 #include "center/core/commands/apply_operations.h"
@@ -46,6 +47,15 @@ class Dispatcher {
   Outcome operator()(const Remove& command) {
     return of_center([&] { return apply_remove(work_, command); });
   }
+  Outcome operator()(const SetReplicas& command) {
+    return of_center([&] { return apply_set_replicas(work_, command); });
+  }
+  Outcome operator()(const PlaceCopy& command) {
+    return of_center([&] { return apply_place_copy(work_, command); });
+  }
+  Outcome operator()(const RecoverShard& command) {
+    return of_center([&] { return apply_recover_shard(work_, command); });
+  }
   Outcome operator()(const Continue&) {
     return of_center([&] { return apply_continue(work_); });
   }
@@ -53,6 +63,10 @@ class Dispatcher {
   Outcome operator()(const Created& command) {
     if (!sender_.is_manager()) return CreatedOutcome{not_a_manager(), {}, {}, {}};
     return apply_created(work_, sender_, command);
+  }
+  Outcome operator()(const Lead& command) {
+    if (!sender_.is_manager()) return CreatedOutcome{not_a_manager(), {}, {}, {}};
+    return apply_lead(work_, sender_, command);
   }
   Outcome operator()(const AttachSession& command) {
     if (!sender_.is_manager()) return AttachOutcome{not_a_manager(), {}, {}};
@@ -197,6 +211,7 @@ Lsn Ledger::index() const { return tables_->counters.index; }
 Rules Ledger::rules() const { return tables_->counters.rules; }
 ClusterId Ledger::cluster() const { return tables_->counters.cluster; }
 Generation Ledger::generation() const { return tables_->counters.generation; }
+std::uint32_t Ledger::replicas() const { return tables_->counters.replicas; }
 const Lineage& Ledger::lineage() const { return tables_->counters.lineage; }
 std::uint64_t Ledger::state_hash() const { return tables_->counters.state_hash; }
 

@@ -92,7 +92,9 @@ class Ledger {
   [[nodiscard]] RulePage list_rules(std::string_view cursor, std::size_t limit) const;
   // Explains the task's state in a sentence, as of `later` after the last entry. Fails like find().
   [[nodiscard]] Result<Explanation> explain(TaskId task, Millis later = Millis(0)) const;
-  [[nodiscard]] std::vector<ManagerView> managers() const;
+  [[nodiscard]] std::vector<ManagerView> managers(bool removed_too = false) const;
+  [[nodiscard]] std::uint32_t replicas() const;  // the copies that a shard is to have
+  [[nodiscard]] std::vector<PlacedShard> placed_shards() const;  // also removed ones, in order
   [[nodiscard]] std::optional<ManagerView> find_manager(Incarnation incarnation) const;
   // Returns the incarnations of the managers that are up.
   [[nodiscard]] std::vector<Incarnation> online() const;

@@ -10,6 +10,7 @@
 
 #include "center/core/command.h"
 #include "center/core/effects.h"
+#include "center/core/shard_group.h"
 #include "common/base/list_values.h"
 #include "common/base/log_values.h"
 
@@ -98,6 +99,17 @@ struct ShardView {
   std::uint64_t waiting = 0;
 };
 
+// A shard with its copies.
+struct PlacedShard {
+  ShardView view;
+  StoreId owner;
+  StoreId server;
+  ShardGroup group;
+  std::vector<LifeStart> starts;  // where its last terms began
+  bool settled = false;           // `group` has a roster that was reported since the last restore
+  bool forgotten = false;         // a restore may have lost what became of the shard
+};
+
 struct ManagerView {
   std::string name;
   std::string address;
@@ -107,6 +119,7 @@ struct ManagerView {
   std::uint64_t sessions = 0;
   bool online = false;
   WallTime since;  // calendar time at which the manager last went up or down
+  bool removed = false;
 };
 
 struct SessionView {

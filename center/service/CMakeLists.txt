@@ -40,6 +40,9 @@ add_library(baton_center_service STATIC
   replicas/replica.cc
   replicas/roster_keeper.cc
   replicas/roster_plan.cc
+  shards/copy_plan.cc
+  shards/shard_service.cc
+  shards/shard_states.cc
   queries/query_reply.cc
   queries/query_service.cc
   queries/task_queries.cc

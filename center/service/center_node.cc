@@ -70,7 +70,8 @@ CenterState CenterNode::state() const {
           directory_->store().syncs(),
           times_,
           *ready_,
-          host != nullptr ? host->failures() : kNoFailures};
+          host != nullptr ? host->failures() : kNoFailures,
+          serving ? channels_->service()->shards().count() : std::array<std::size_t, 3>()};
 }
 
 void CenterNode::announce_drain() { replica_->fellows().set_stopping(); }
@@ -111,6 +112,7 @@ Status CenterNode::open_replica() {
       std::min(kArchiveBytesMost, directory_->store().disk().total / 4));
   options.host.snapshot_log_bytes = options_.snapshot_log_bytes;
   options.host.first_level = options_.first_level;
+  options.host.replicas = options_.replicas;
   options.host.restored = options_.restored;
   if (options_.finalize) options.host.level_min = kFeatureLevelNewest;
   Replica::Events events{

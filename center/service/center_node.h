@@ -4,6 +4,7 @@
 // once, like kill -9, except that files are closed.
 #pragma once
 
+#include <array>
 #include <functional>
 #include <memory>
 #include <optional>

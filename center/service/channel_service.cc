@@ -14,6 +14,7 @@ namespace {
 // How long a stopping center waits for commands in flight. Managers resend the unanswered ones.
 constexpr Millis kDrainPatience = std::chrono::seconds(5);
 constexpr Millis kDrainCheckInterval = std::chrono::milliseconds(20);
+constexpr Millis kPlaceAfter = std::chrono::milliseconds(100);
 // Events are held back while a connection has this much queued, so that they do not delay grants.
 constexpr std::size_t kEventsQueuedMax = std::size_t{256} << 10;
 
@@ -42,7 +43,8 @@ ChannelService::ChannelService(Loop& loop, Logger& logger, LedgerHost& host, Out
       commands_(host.ledger(), connections_, proposer_, order_, idle_, pushes_, metrics_),
       timekeeper_(loop, logger, host, liveness_, idle_, connections_, proposer_, metrics_),
       finalizer_(host, proposer_, timekeeper_, connections_, outbox),
-      queries_(loop, host, proposer_, order_, finalizer_, centers,
+      shards_(host.ledger(), proposer_, liveness_, connections_),
+      queries_(loop, host, proposer_, order_, finalizer_, centers, shards_,
                ListQueries(loop, host, liveness_, connections_, centers),
                [this](Incarnation manager, std::uint64_t number) {
                  return pushes_.ask_for_beat(host_.ledger().index(), manager, number);
@@ -55,6 +57,10 @@ void ChannelService::start() {
   proposer_.start();
   timekeeper_.start();
   proposer_.continue_jobs();
+  if (host_.log().is_shared() && host_.ledger().replicas() == 1) {
+    logger_.warn("payloads have one copy",
+                 {kv("hint", "with three managers, run `baton center set --replicas 3`")});
+  }
 }
 
 void ChannelService::stop() {
@@ -124,7 +130,7 @@ Result<v1::HelloOk> ChannelService::on_hello(ConnectionId id, const v1::Hello& h
   answer.set_generation(position.generation.value());
   answer.set_index(position.index.value());
   for (const std::string_view feature : {kBearerClaims, kTaskSearch, kEventFeed, kRuns, kAgents,
-                                         kFeatureLevels, kInsight, kCenters}) {
+                                         kFeatureLevels, kInsight, kCenters, kCopies}) {
     answer.add_feature(std::string(feature));
   }
   // Tell a manager that listens on all interfaces at which address it can be reached.
@@ -198,6 +204,16 @@ void ChannelService::on_beat(ConnectionId id, const v1::ChannelBeat& beat) {
   if (!incarnation || !connections_.check_and_bind(id, incarnation).ok()) return;
   liveness_.beat(incarnation, beat, loop_.wall_now(), loop_.now());
   queries_.on_beat(incarnation, beat);
+  place_copies();
+}
+
+// Every reason for a new copy is followed by a beat. Those of a moment share one look at the shards.
+void ChannelService::place_copies() {
+  if (host_.ledger().replicas() == 1 || std::exchange(placing_planned_, true)) return;
+  loop_.call_after(kPlaceAfter, gate_.on_loop([this] {
+    placing_planned_ = false;
+    if (!draining_ && host_.serving()) shards_.place_copies();
+  }));
 }
 
 // ---- draining ----

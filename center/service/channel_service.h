@@ -62,6 +62,7 @@ class ChannelService {
 
   // Call it whenever they may have changed. A manager must know a center before it can need it.
   void tell_centers(std::vector<std::string> addresses);
+  [[nodiscard]] const ShardService& shards() const { return shards_; }
   void set_disk_low(std::string why) { commands_.set_disk_low(std::move(why)); }
   // Refuses new managers and commands. Calls `done` once the commands in flight are answered, which
   // may be at once, or after 5 s.
@@ -72,6 +73,7 @@ class ChannelService {
   void answer_entry(const MergedEntry& merged, Lsn index, const Effects& effects);
   void follow_events(const v1::Follow& follow, Reply<v1::Events> reply);
   void tell_went_back(const std::string& sign);
+  void place_copies();
   void check_drained();
 
   Loop& loop_;
@@ -93,9 +95,11 @@ class ChannelService {
   CommandService commands_;
   Timekeeper timekeeper_;
   Finalizer finalizer_;
+  ShardService shards_;
   QueryService queries_;
 
   std::vector<std::string> centers_told_;
+  bool placing_planned_ = false;
   bool draining_ = false;
   std::function<void()> drained_;  // Set from drain() until it is called.
   MonoTime drain_deadline_{};

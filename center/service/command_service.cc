@@ -122,7 +122,7 @@ void CommandService::answer_entry(const MergedEntry& merged, Lsn index, const Ef
     }
   };
   answer(false);
-  pushes_.send(index, effects);
+  pushes_.send(index, effects, ledger_);
   answer(true);
 }
 

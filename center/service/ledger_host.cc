@@ -100,7 +100,8 @@ void LedgerHost::lead(Term term) {
   const std::optional<Millis> away = options_.away(ledger_);
   several_ = away.has_value();
   inherited_ = ledger_.index();
-  encode_command(TermStart{term, cluster, options_.boot, clock(), loop_.wall_now(), begins, away},
+  encode_command(TermStart{term, cluster, options_.boot, clock(), loop_.wall_now(), begins, away,
+                           ledger_.cluster() || options_.replicas == 1 ? 0 : options_.replicas},
                  entry.add_batch()->add_command());
   log_->propose(encode_at_level(entry, level_, loop_.wall_now()), 1,
                 [this, term](ProposalFate fate, Lsn index) {

@@ -41,7 +41,8 @@ class LedgerHost {
     // The level of a new ledger, and the level to which an existing one is raised when it starts.
     Rules first_level = kRulesNewest;
     Rules level_min = Rules::k1;
-    Generation restored{};     // See CenterOptions.
+    std::uint32_t replicas = 1;  // See CenterOptions.
+    Generation restored{};       // Likewise.
     Generation restores_to{};  // The same, but the log has begun it, and no operator has asked now.
     // Returns TermStart::away.
     std::function<std::optional<Millis>(const Ledger&)> away = [](auto&) { return std::nullopt; };

@@ -3,6 +3,7 @@
 #include <map>
 #include <optional>
 
+#include "center/service/queries/answers.h"
 #include "center/storage/scratch_arena.h"
 #include "center/storage/wire_values.h"
 
@@ -19,7 +20,7 @@ struct ManagerNews {
 
 }  // namespace
 
-void Pushes::send(Lsn index, const Effects& effects) {
+void Pushes::send(Lsn index, const Effects& effects, const Ledger& ledger) {
   ScratchArena arena;
   std::map<Incarnation, ManagerNews> by_manager;
   const auto news_for = [&](Incarnation manager) -> ManagerNews& {
@@ -43,6 +44,12 @@ void Pushes::send(Lsn index, const Effects& effects) {
   for (const QueueRule& rule : effects.rules) {
     for (const auto& [manager, connection] : connections_.bound())
       to_wire(rule, news_for(manager).message->add_rule());
+  }
+  if (effects.shards_changed) {
+    v1::MembersAnswer members;
+    encode_members(ledger, &members);
+    for (const auto& [manager, connection] : connections_.bound())
+      *news_for(manager).message->mutable_members() = members;
   }
   metrics_.grants += effects.grants.size();
   for (const auto& [manager, news] : by_manager) {

@@ -55,7 +55,43 @@ Result<Command> decode(const v1::Register& wire) {
                           .created_hi_seen = Offset(wire.created_hi_seen()),
                           .crc_below = wire.crc_below(),
                           .address = wire.address(),
-                          .written_epoch = Epoch(wire.written_epoch())});
+                          .written_epoch = Epoch(wire.written_epoch()),
+                          .keeps_copies = wire.keeps_copies()});
+}
+
+Result<Command> decode(const v1::Lead& wire) {
+  constexpr int kSeatsMax = 16;
+  BATON_RETURN_IF_ERROR(check(is_shard(wire.shard()), "lead: no shard"));
+  BATON_RETURN_IF_ERROR(check(wire.term() >= 1, "lead: no term"));
+  BATON_RETURN_IF_ERROR(check(is_offset(wire.end()), "lead: end out of range"));
+  BATON_RETURN_IF_ERROR(check(wire.seat_size() <= kSeatsMax, "lead: too many seats"));
+  Lead lead{
+      ShardId(wire.shard()), Epoch(wire.term()), Offset(wire.end()), wire.roster_version(), {},
+      wire.appends(),        wire.empty()};
+  for (const v1::LeadSeat& seat : wire.seat()) {
+    BATON_RETURN_IF_ERROR(check(seat.id() != 0 && is_uuid(seat.store()), "lead: an empty seat"));
+    lead.seats.push_back({seat.id(), StoreId(from_wire(seat.store())), seat.voter()});
+  }
+  return Command(std::move(lead));
+}
+
+Result<Command> decode(const v1::PlaceCopy& wire) {
+  BATON_RETURN_IF_ERROR(check(is_shard(wire.shard()), "place_copy: no shard"));
+  return Command(PlaceCopy{ShardId(wire.shard()), StoreId(from_wire(wire.to())),
+                           StoreId(from_wire(wire.from()))});
+}
+
+Result<Command> decode(const v1::CenterSet& wire) {
+  BATON_RETURN_IF_ERROR(check(wire.replicas() == 1 || wire.replicas() == kCopiesOfShard,
+                              "a shard has 1 or 3 copies"));
+  return Command(SetReplicas{wire.replicas()});
+}
+
+Result<Command> decode(const v1::RecoverShard& wire) {
+  BATON_RETURN_IF_ERROR(check(is_shard(wire.shard()), "recover_shard: no shard"));
+  BATON_RETURN_IF_ERROR(check(is_offset(wire.end()), "recover_shard: end out of range"));
+  return Command(
+      RecoverShard{ShardId(wire.shard()), StoreId(from_wire(wire.store())), Offset(wire.end())});
 }
 
 Status check_producer(const v1::CreatedRun& wire) {
@@ -277,6 +313,7 @@ Result<Command> decode(const v1::TermStart& wire) {
                   from_wire(wire.boot()),   millis_from_wire(wire.clock_ms()),
                   WallTime{wire.wall_ms()}, Generation(wire.generation())};
   if (wire.has_away_ms()) start.away = millis_from_wire(wire.away_ms());
+  start.replicas = wire.replicas();
   return Command(start);
 }
 
@@ -357,6 +394,14 @@ Result<Command> decode_command(const v1::Command& wire) {
       return decode(wire.enroll());
     case v1::Command::kRegister:
       return decode(wire.register_());
+    case v1::Command::kLead:
+      return decode(wire.lead());
+    case v1::Command::kPlaceCopy:
+      return decode(wire.place_copy());
+    case v1::Command::kSetReplicas:
+      return decode(wire.set_replicas());
+    case v1::Command::kRecoverShard:
+      return decode(wire.recover_shard());
     case v1::Command::kCreated:
       return decode(wire.created());
     case v1::Command::kAttach:
@@ -421,6 +466,9 @@ bool is_center_command(const v1::Command& wire) {
     case v1::Command::kTick:
     case v1::Command::kRemove:
     case v1::Command::kContinue:
+    case v1::Command::kPlaceCopy:
+    case v1::Command::kSetReplicas:
+    case v1::Command::kRecoverShard:
       return true;
     default:
       return false;

@@ -27,6 +27,40 @@ void encode(const Register& command, v1::Command* out) {
   wire->set_crc_below(command.crc_below);
   wire->set_address(command.address);
   wire->set_written_epoch(command.written_epoch.value());
+  wire->set_keeps_copies(command.keeps_copies);
+}
+
+void encode(const Lead& command, v1::Command* out) {
+  v1::Lead* wire = out->mutable_lead();
+  wire->set_shard(command.shard.value());
+  wire->set_term(command.term.value());
+  wire->set_end(command.end.value());
+  wire->set_roster_version(command.roster_version);
+  for (const LeadSeat& seat : command.seats) {
+    v1::LeadSeat* item = wire->add_seat();
+    item->set_id(seat.id);
+    to_wire(seat.store, item->mutable_store());
+    item->set_voter(seat.voter);
+  }
+  wire->set_appends(command.appends);
+  wire->set_empty(command.empty);
+}
+
+void encode(const PlaceCopy& command, v1::Command* out) {
+  v1::PlaceCopy* wire = out->mutable_place_copy();
+  wire->set_shard(command.shard.value());
+  to_wire(command.to, wire->mutable_to());
+  if (command.from) to_wire(command.from, wire->mutable_from());
+}
+
+void encode(const SetReplicas& command, v1::Command* out) {
+  out->mutable_set_replicas()->set_replicas(command.replicas);
+}
+
+void encode(const RecoverShard& command, v1::Command* out) {
+  out->mutable_recover_shard()->set_shard(command.shard.value());
+  out->mutable_recover_shard()->set_end(command.end.value());
+  to_wire(command.store, out->mutable_recover_shard()->mutable_store());
 }
 
 void encode_run(const CreatedRun& run, v1::CreatedRun* wire) {
@@ -102,6 +136,7 @@ void encode(const TermStart& command, v1::Command* out) {
   out->mutable_term_start()->set_clock_ms(static_cast<std::uint64_t>(command.clock.count()));
   out->mutable_term_start()->set_wall_ms(command.wall.ms);
   out->mutable_term_start()->set_generation(command.generation.value());
+  out->mutable_term_start()->set_replicas(command.replicas);
   if (command.away)
     out->mutable_term_start()->set_away_ms(static_cast<std::uint64_t>(command.away->count()));
 }

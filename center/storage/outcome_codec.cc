@@ -16,6 +16,8 @@ void encode(const EnrollOutcome& outcome, v1::Outcome* out) {
   wire->set_shard(outcome.shard.value());
   wire->set_created_hi(outcome.created_hi.value());
   wire->set_epoch(outcome.epoch.value());
+  wire->set_has_rivals(outcome.has_rivals);
+  wire->set_awaits_copies(outcome.awaits_copies);
 }
 
 void encode(const RegisterOutcome& outcome, v1::Outcome* out) {
@@ -109,6 +111,7 @@ void encode_refusal(const v1::Command& command, const Status& status, v1::Outcom
     case v1::Command::kRegister:
       return encode(RegisterOutcome{}, wire);
     case v1::Command::kCreated:
+    case v1::Command::kLead:
       return encode(refused<CreatedOutcome>(status), wire);
     case v1::Command::kAttach:
       return encode(refused<AttachOutcome>(status), wire);

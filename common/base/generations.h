@@ -34,6 +34,11 @@ constexpr bool predates(Token token, Generation generation) {
   return generation_of(token) && generation_of(token) < generation;
 }
 
+// The member ids of a shard's copies. The ledger gives out all but the first, and they lie above every
+// version of a roster, so that none is taken for that of a removed member.
+inline constexpr std::uint64_t kOwnersCopy = 1;
+inline constexpr std::uint64_t kGivenMemberIds = std::uint64_t{1} << 62;
+
 // The number by which clients know an entry of that generation: in cursors, histories and answers.
 inline constexpr int kIndexBits = 44;
 constexpr std::uint64_t public_index(Generation generation, Lsn index) {

@@ -293,7 +293,7 @@ class RunApplier {
 CreatedOutcome apply_created(Work& work, Sender sender, const Created& command) {
   CreatedOutcome outcome;
   Shard* shard = work.tables.members.find_shard(command.shard);
-  if (shard == nullptr || shard->manager != sender.manager) {
+  if (shard == nullptr || shard->server() != sender.manager) {
     outcome.status = {ErrorCode::kNotFound, "not a shard of this manager"};
     return outcome;
   }

@@ -54,7 +54,19 @@ Status check_enroll(const Tables& tables, const Enroll& command) {
 }
 
 EnrollOutcome enrolled(const Tables& tables, const Shard& shard) {
-  return {{}, tables.counters.cluster, shard.id, shard.created_hi(), shard.epoch};
+  return {{},
+          tables.counters.cluster,
+          shard.id,
+          shard.created_hi(),
+          shard.epoch,
+          shard.group.has_rivals(),
+          shard.group.awaits_copies};
+}
+
+EnrollOutcome assign_shard(Tables& tables, std::uint32_t manager) {
+  Shard& shard = tables.members.add_shard(manager, next_shard(tables));
+  shard.group.awaits_copies = tables.counters.replicas > 1;
+  return enrolled(tables, shard);
 }
 
 // ---- register ----
@@ -103,11 +115,17 @@ bool is_rolled_back(const Shard& shard, const Register& command) {
          command.crc_below != shard.crc_last;
 }
 
+bool is_same_life(const Shard& shard, const Register& command) {
+  return command.life == shard.life && (command.keeps_copies || command.epoch == shard.epoch);
+}
+
 RegisterResult judge(const Shard& shard, const Register& command) {
-  if (shard.sealed) return RegisterResult::kSealed;
-  if (command.epoch == shard.epoch && command.life == shard.life)
-    return RegisterResult::kRegistered;
+  if (shard.sealed || shard.group.closing) return RegisterResult::kSealed;
+  // The store enrolls again, and learns that it is one copy among others.
+  if (shard.group.has_rivals() && !command.keeps_copies) return RegisterResult::kInUse;
+  if (is_same_life(shard, command)) return RegisterResult::kRegistered;
   if (shard.online) return RegisterResult::kInUse;
+  if (command.keeps_copies) return RegisterResult::kRegistered;
   if (command.epoch <= shard.epoch) return RegisterResult::kBehind;
   if (is_rolled_back(shard, command)) return RegisterResult::kRolledBack;
   // Checked last, so that a store that has clearly lost records finds out without a second request.
@@ -118,6 +136,10 @@ RegisterResult judge(const Shard& shard, const Register& command) {
 // The lost ledger may have given out any further offset of the shard, so no store may append to it.
 // Only the store knows where it ends, and says so in the seal that this answer calls for.
 RegisterOutcome refuse_after_restore(const Tables& tables, Shard& shard, const Register& command) {
+  if (command.keeps_copies) {
+    shard.group.closing = true;
+    return answer(RegisterResult::kSealed, tables, shard);
+  }
   if (!shard.epoch) std::tie(shard.epoch, shard.life) = std::tie(command.epoch, command.life);
   return answer(RegisterResult::kBehind, tables, shard);
 }
@@ -125,17 +147,25 @@ RegisterOutcome refuse_after_restore(const Tables& tables, Shard& shard, const R
 void set_online(Work& work, Shard& shard, bool online) {
   Manager& manager = work.tables.members.manager(shard.manager);
   shard.online = online;
+  work.effects.shards_changed |= work.tables.counters.replicas > 1;
   if (manager.online == online) return;
   manager.online = online;
   manager.since = work.tables.counters.calendar;
   tell_manager_changed(work, shard.manager);
 }
 
-// Offers the tasks of all available shards of the manager.
-void offer_shards(Work& work, const Manager& manager) {
-  for (const ShardId id : manager.shards) {
-    if (work.tables.members.is_available(work.tables.members.shard(id))) offer_shard(work, id);
+// Offers the tasks of all available shards that the manager serves.
+void offer_shards(Work& work, std::uint32_t manager) {
+  for (const Shard& shard : work.tables.members.shards()) {
+    if (shard.server() == manager && work.tables.members.is_available(shard))
+      offer_shard(work, shard.id);
   }
+}
+
+// The owner's store knows of no copies. Standbys begin anew, since they may have what that lacks.
+void forget_copies(ShardGroup& group) {
+  group.copies.clear();
+  group.led_by = {};
 }
 
 void begin_life(Work& work, Shard& shard, const Register& command) {
@@ -144,15 +174,25 @@ void begin_life(Work& work, Shard& shard, const Register& command) {
   end_connections(work, shard.manager);  // those of the previous incarnation
   tables.lent.forget_manager(shard.manager);
   tables.members.begin_life(shard.manager);
+  shard.life = command.life;
+  if (!command.address.empty()) manager.address = command.address;
+  tables.bars.clear(shard.manager, shard.id);
+  if (command.keeps_copies) return;
   if (work.since(Rules::k6)) note_start(shard, command);
   shard.epoch = command.epoch;
-  shard.life = command.life;
   shard.durable_end = std::max(shard.durable_end, command.next_offset);
   shard.registered_at = work.index();
   shard.registered_next = command.next_offset;
-  if (!command.address.empty()) manager.address = command.address;
-  tables.bars.clear(shard.manager, shard.id);
+  if (shard.group.led_by) forget_copies(shard.group);
   note_caught_up(tables, shard);
+}
+
+// Returns true if a manager that is not removed has a copy.
+bool has_keepers(const MemberTable& members, const Shard& shard) {
+  return std::ranges::any_of(shard.group.copies, [&](const Copy& copy) {
+    const std::uint32_t slot = members.find_by_store(copy.store);
+    return copy.member && (slot == MemberTable::kNoManager || !members.manager(slot).removed);
+  });
 }
 
 }  // namespace
@@ -175,15 +215,15 @@ EnrollOutcome apply_enroll(Work& work, const Enroll& command) {
     manager.store = command.store;
     manager.since = tables.counters.calendar;
     slot = tables.members.add_manager(std::move(manager));
-    return enrolled(tables, tables.members.add_shard(slot, next_shard(tables)));
+    return assign_shard(tables, slot);
   }
   const Shard& current = tables.members.current_shard(tables.members.manager(slot));
-  const bool wants_new = command.sealed == current.id && current.sealed;
+  const bool wants_new = command.sealed == current.id && (current.sealed || current.group.closing);
   if (!wants_new) return enrolled(tables, current);
   if (is_full(tables)) {
     return {{ErrorCode::kRetryLater, "the cluster has too many shards"}, {}, {}, {}, {}};
   }
-  return enrolled(tables, tables.members.add_shard(slot, next_shard(tables)));
+  return assign_shard(tables, slot);
 }
 
 RegisterOutcome apply_register(Work& work, const Register& command) {
@@ -196,11 +236,11 @@ RegisterOutcome apply_register(Work& work, const Register& command) {
     return refuse_after_restore(tables, *shard, command);
   const RegisterResult result = judge(*shard, command);
   if (result != RegisterResult::kRegistered) return answer(result, tables, *shard);
-  const bool same_life = command.epoch == shard->epoch && command.life == shard->life;
+  const bool same_life = is_same_life(*shard, command);
   if (!same_life) begin_life(work, *shard, command);
   if (!same_life || !shard->online) {
     set_online(work, *shard, true);
-    offer_shards(work, tables.members.manager(shard->manager));
+    offer_shards(work, shard->manager);
   }
   return answer(result, tables, *shard);
 }
@@ -217,12 +257,17 @@ SimpleOutcome apply_report(Work& work, const Report& command) {
 SimpleOutcome apply_shard_offline(Work& work, const ShardOffline& command) {
   Shard* shard = work.tables.members.find_shard(command.shard);
   if (shard == nullptr) return {not_found("no such shard")};
-  if (shard->epoch != command.epoch || shard->life != command.life)
+  // A keeper may have raised the epoch meanwhile.
+  if ((shard->epoch != command.epoch && !shard->group.led_by) || shard->life != command.life)
     return {conflict("another life is registered")};
-  if (!shard->online) return {};
-  set_online(work, *shard, false);
-  void_credit(work, shard->manager);
+  end_life(work, *shard);
   return {};
+}
+
+void end_life(Work& work, Shard& shard) {
+  if (!shard.online) return;
+  set_online(work, shard, false);
+  void_credit(work, shard.manager);
 }
 
 SimpleOutcome apply_seal(Work& work, Sender sender, const Seal& command) {
@@ -239,18 +284,26 @@ SimpleOutcome apply_seal(Work& work, Sender sender, const Seal& command) {
     return {conflict("another life is registered")};
   if (shard->sealed) return {};  // repeated
   if (shard->online) return {conflict("the registered life is online")};
-  shard->sealed = true;
-  shard->missing_from = std::max(command.next_offset, Offset(1));
-  Offset first = shard->missing_from;
-  if (command.others_from && command.others_from < std::min(first, shard->created_hi())) {
-    first = shard->others_from = command.others_from;
-    shard->others_to = shard->created_hi();
+  if (shard->group.has_rivals()) return {conflict("other copies of the shard vote")};
+  forget_copies(shard->group);
+  seal_shard(work, *shard, command.next_offset, command.others_from);
+  return {};
+}
+
+void seal_shard(Work& work, Shard& shard, Offset end, Offset others_from) {
+  Tables& tables = work.tables;
+  shard.sealed = true;
+  shard.missing_from = std::max(end, Offset(1));
+  Offset first = shard.missing_from;
+  if (others_from && others_from < std::min(first, shard.created_hi())) {
+    first = shard.others_from = others_from;
+    shard.others_to = shard.created_hi();
   }
-  shard->sealing = first < shard->created_hi();
-  tables.jobs.seal_shards[shard->id] = first;
+  shard.sealing |= first < shard.created_hi();
+  Offset& next = tables.jobs.seal_shards.try_emplace(shard.id, first).first->second;
+  next = std::min(next, first);
   continue_seals(work);
   tables.producers.sweep(tables.members);
-  return {};
 }
 
 void continue_seals(Work& work) {
@@ -297,13 +350,23 @@ SimpleOutcome apply_remove(Work& work, const Remove& command) {
   tables.lent.forget_manager(slot);
   manager.removed = true;
   manager.since = tables.counters.calendar;
-  for (const ShardId id : manager.shards) {
-    Shard& shard = tables.members.shard(id);
+  for (const Shard& each : tables.members.shards()) {
+    Shard& shard = tables.members.shard(each.id);
+    for (Copy& copy : shard.group.copies) copy.wanted &= copy.store != manager.store;
+    std::erase_if(shard.group.copies,
+                  [](const Copy& copy) { return !copy.wanted && !copy.member; });
+    if (shard.removed || !tables.members.manager(shard.manager).removed) continue;
+    if (has_keepers(tables.members, shard)) {
+      shard.group.closing |= !shard.sealed;
+      continue;
+    }
     shard.removed = true;
     shard.sealing = false;
-    tables.jobs.seal_shards[id] = Offset(1);
-    tables.jobs.offer_shards.erase(id);
+    shard.group.copies.clear();
+    tables.jobs.seal_shards[shard.id] = Offset(1);
+    tables.jobs.offer_shards.erase(shard.id);
   }
+  work.effects.shards_changed |= tables.counters.replicas > 1;
   continue_seals(work);
   tables.producers.sweep(tables.members);
   return {};
@@ -311,7 +374,7 @@ SimpleOutcome apply_remove(Work& work, const Remove& command) {
 
 SimpleOutcome apply_quarantine(Work& work, Sender sender, const Quarantine& command) {
   const Shard* shard = work.tables.members.find_shard(command.shard);
-  if (shard == nullptr || shard->manager != sender.manager)
+  if (shard == nullptr || shard->server() != sender.manager)
     return {not_found("not a shard of this manager")};
   if (shard->epoch != command.epoch) return {conflict("another epoch is registered")};
   if (command.offsets.size() > kEntryTasksMax)

@@ -27,4 +27,9 @@ void end_old_claims(Work& work);
 // the moved producer numbers that no shard can report again.
 void note_caught_up(Tables& tables, Shard& shard);
 
+// Declares the owner's life over, unless it is.
+void end_life(Work& work, Shard& shard);
+// Quarantines the tasks from `end` on, and those from `others_from` to created_hi if that is set.
+void seal_shard(Work& work, Shard& shard, Offset end, Offset others_from = {});
+
 }  // namespace baton::center

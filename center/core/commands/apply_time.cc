@@ -140,7 +140,10 @@ void read_clock(Work& work, Millis clock) {
 SimpleOutcome apply_term_start(Work& work, const TermStart& command) {
   Counters& counters = work.tables.counters;
   if (command.term > counters.term) tell_center_came(work);
-  if (!counters.cluster) counters.cluster = command.cluster;
+  if (!counters.cluster) {
+    counters.cluster = command.cluster;
+    counters.replicas = std::max(counters.replicas, command.replicas);
+  }
   counters.term = std::max(counters.term, command.term);
   counters.grace_until_ms = counters.lease_ms + kGraceAfterTermStart.count();
   if (command.clock != Millis(0)) {  // entries of 0.1.0 have no clock reading

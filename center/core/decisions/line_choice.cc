@@ -116,7 +116,7 @@ void RingLines::begin_round(TaskId task) {
   // In a short ring every task finds the local lines, so only they take turns.
   const bool is_short = queue.ring_size <= kLinesLookedAt;
   if (tasks < kShareMin * (is_short ? 1 : queue.ring_size)) return;
-  const std::uint32_t home = tables_.members.shard(shard_).manager;
+  const std::uint32_t home = tables_.members.shard(shard_).server();
   std::uint32_t local = 0;
   for (std::uint32_t slot = queue.ring_first; slot != kNoSlot; slot = tables_.lines[slot].after) {
     const Session& session = tables_.sessions[tables_.lines[slot].session];

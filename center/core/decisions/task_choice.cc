@@ -116,7 +116,7 @@ struct LaneSearch {
     turn = lane.turn();
     const Candidate head{shard.tasks.order(task.offset()), task, part};
     if (!oldest || head < *oldest) oldest = head;
-    if (shard.manager == manager && (!local || head < *local)) local = head;
+    if (shard.server() == manager && (!local || head < *local)) local = head;
   }
 };
 

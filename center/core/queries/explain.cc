@@ -199,7 +199,7 @@ class Explainer {
       return {ExplainCode::kPaused, name + " is paused" + until(queue), {}};
     if (!tables_.members.is_available(shard)) {
       return {ExplainCode::kManagerAway,
-              "manager '" + tables_.members.manager(shard.manager).name +
+              "manager '" + tables_.members.manager(shard.server()).name +
                   "', which keeps its payload, is away",
               {}};
     }

@@ -11,6 +11,12 @@
 namespace baton::center {
 namespace {
 
+ShardView shard_view(const Tables& tables, const Shard& shard) {
+  const bool sealed = shard.sealed || predates(shard.id, tables.counters.generation);
+  return {shard.id,     shard.epoch, shard.life,    shard.created_hi(), shard.durable_end,
+          shard.online, sealed,      shard.removed, shard.waiting};
+}
+
 ManagerView view_of(const Tables& tables, const Manager& manager) {
   ManagerView view;
   view.name = manager.name;
@@ -19,12 +25,11 @@ ManagerView view_of(const Tables& tables, const Manager& manager) {
   view.incarnation = manager.incarnation;
   view.sessions = manager.sessions;
   view.online = manager.online;
+  view.removed = manager.removed;
   view.since = manager.since;
   for (const ShardId id : manager.shards) {
     const Shard& shard = tables.members.shard(id);
-    const bool sealed = shard.sealed || predates(id, tables.counters.generation);
-    view.shards.push_back({id, shard.epoch, shard.life, shard.created_hi(), shard.durable_end,
-                           shard.online, sealed, shard.removed, shard.waiting});
+    if (!shard.removed) view.shards.push_back(shard_view(tables, shard));
   }
   return view;
 }
@@ -45,10 +50,25 @@ Result<TaskView> Ledger::find(TaskId task) const {
   return task_view(tables, task);
 }
 
-std::vector<ManagerView> Ledger::managers() const {
+std::vector<PlacedShard> Ledger::placed_shards() const {
+  const Tables& tables = *tables_;
+  std::vector<PlacedShard> shards;
+  for (const Shard& shard : tables.members.shards()) {
+    const bool settled = shard.removed || shard.group.led_in == tables.counters.generation;
+    const bool forgotten = predates(shard.id, tables.counters.generation) && !settled &&
+                           (!shard.sealed || shard.group.led_by);
+    ShardView view = shard_view(tables, shard);
+    view.sealed = shard.sealed;
+    shards.push_back({view, shard.store, tables.members.manager(shard.server()).store, shard.group,
+                      shard.starts, settled, forgotten});
+  }
+  return shards;
+}
+
+std::vector<ManagerView> Ledger::managers(bool removed_too) const {
   std::vector<ManagerView> views;
   for (const Manager& manager : tables_->members.managers()) {
-    if (!manager.removed) views.push_back(view_of(*tables_, manager));
+    if (removed_too || !manager.removed) views.push_back(view_of(*tables_, manager));
   }
   std::sort(views.begin(), views.end(),
             [](const auto& a, const auto& b) { return a.name < b.name; });

@@ -29,6 +29,7 @@ void fields(Archive& ar, Counters& c) {
   if (!ar.since(Rules::k6)) return;
   ar.list(c.lineage.restores,
           [](auto& a, Lineage::Start& start) { a(start.generation), a(start.first); });
+  ar(c.replicas);
 }
 
 template <class Archive>
@@ -49,6 +50,12 @@ void fields(Archive& ar, Shard& s, Offset& end) {
   if (!ar.since(Rules::k6)) return;
   ar.list(s.starts, [](auto& a, LifeStart& start) { a(start.epoch), a(start.from); });
   ar(s.others_from), ar(s.others_to);
+  ShardGroup& g = s.group;
+  ar.list(g.copies, [](auto& a, Copy& c) {
+    a(c.id), a(static_cast<Uuid&>(c.store)), a(c.wanted), a(c.member), a(c.voter);
+  });
+  ar(g.last_copy), ar(g.roster_version), ar(g.leader), ar(g.led_by), ar(g.led_in);
+  ar(g.awaits_copies), ar(g.closing), ar(g.recovers_from), ar(g.recovery), ar(g.recovery_end);
 }
 
 // The values and columns of a page are run-length encoded.

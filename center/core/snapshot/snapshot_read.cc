@@ -141,7 +141,7 @@ class SnapshotLoader {
     fields(ar, shard, end);
     const bool sound = ar.ok() && shard.id > t_.members.last_shard() &&
                        shard.id.value() <= kShardIdMax && end && end.value() <= kOffsetMax &&
-                       shard.manager < t_.members.managers().size();
+                       std::max(shard.manager, shard.group.leader) < t_.members.managers().size();
     if (!sound) return false;
     shard.tasks.restore_end(end);
     t_.members.restore_shard(std::move(shard));

@@ -8,6 +8,7 @@
 
 #include "center/core/command.h"
 #include "center/core/effects.h"
+#include "center/core/shard_group.h"
 #include "center/core/tables/task_pages.h"
 #include "common/base/containers/paged_map.h"
 
@@ -15,14 +16,14 @@ namespace baton::center {
 
 struct Shard {
   ShardId id;
-  std::uint32_t manager = 0;  // slot
+  std::uint32_t manager = 0;  // slot of its owner
   StoreId store;
-  Epoch epoch;  // 0 before the first register
-  Life life;
+  Epoch epoch;  // 0 before the first register; with copies, the term of the last leader
+  Life life;    // of its owner, as is `online`
   bool online = false;
   bool sealed = false;   // read-only; records already in its store may still be reported
   bool sealing = false;  // its missing tasks are still being quarantined
-  bool removed = false;  // its manager was removed; unfinished tasks count as quarantined
+  bool removed = false;  // with its manager, or retired; unfinished tasks count as quarantined
   Offset missing_from;   // if sealed, tasks at or above this offset have no payload
   Offset others_from;    // nor have these, whose offsets hold the records of other tasks
   Offset others_to;
@@ -36,7 +37,10 @@ struct Shard {
   std::vector<LifeStart> starts;  // of the lives that the last one descends from; from level 6
   std::uint64_t waiting = 0;      // ready or delayed
   TaskPages tasks;
+  ShardGroup group;
 
+  // Returns the slot of the manager that reports and serves it.
+  [[nodiscard]] std::uint32_t server() const { return group.led_by ? group.leader : manager; }
   [[nodiscard]] Offset created_hi() const { return tasks.end(); }
   // Returns true if the shard is sealed and has nothing left to report.
   [[nodiscard]] bool all_reported() const { return sealed && created_hi() >= missing_from; }
@@ -108,6 +112,10 @@ class MemberTable {
   // Returns true if the shard's payloads can be served, so that its tasks may be granted.
   [[nodiscard]] bool is_available(const Shard& shard) const {
     if (shard.removed || shard.sealing) return false;
+    if (const Incarnation led_by = shard.group.led_by) {
+      const Manager& leader = managers_[shard.group.leader];
+      return leader.online && leader.incarnation == led_by;
+    }
     return shard.sealed ? managers_[shard.manager].online : shard.online;
   }
 

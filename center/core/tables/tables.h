@@ -65,6 +65,7 @@ struct Counters {
   std::uint64_t state_hash = 0;
   Rules rules = Rules::k1;  // the rules of the latest entry
   OutcomeTotals outcomes;
+  std::uint32_t replicas = 1;  // the copies that each shard is to have
 
   // Returns the token of the last grant: 12 bits of generation, then 52 bits of grant counter.
   [[nodiscard]] Token newest_token() const {

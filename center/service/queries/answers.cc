@@ -1,5 +1,8 @@
 #include "center/service/queries/answers.h"
 
+#include <map>
+
+#include "center/core/ledger.h"
 #include "center/storage/outcome_codec.h"
 #include "center/storage/wire_values.h"
 #include "common/base/wire/wire_lists.h"
@@ -110,11 +113,39 @@ void encode_view(const LiveOffsets& view, v1::LiveAnswer* wire) {
   }
 }
 
-void encode_member(const ManagerView& view, v1::Member* wire) {
-  wire->set_name(view.name);
-  wire->set_address(view.address);
-  wire->set_online(view.online);
-  for (const ShardView& shard : view.shards) wire->add_shard(shard.shard.value());
+void encode_members(const Ledger& ledger, v1::MembersAnswer* wire) {
+  std::map<StoreId, v1::Member*> members;
+  for (const ManagerView& manager : ledger.managers()) {
+    v1::Member* member = members[manager.store] = wire->add_member();
+    member->set_name(manager.name);
+    member->set_address(manager.address);
+    member->set_online(manager.online);
+  }
+  for (const PlacedShard& shard : ledger.placed_shards()) {
+    const auto server = members.find(shard.server);
+    if (server != members.end() && !shard.view.removed)
+      server->second->add_shard(shard.view.shard.value());
+    const ShardGroup& group = shard.group;
+    if (group.last_copy == 0) continue;
+    v1::ShardPlace* place = wire->add_place();
+    place->set_shard(shard.view.shard.value());
+    place->set_last_copy(group.last_copy);
+    place->set_settled(shard.settled);
+    place->set_closing(group.closing);
+    place->set_sealed(shard.view.sealed);
+    place->set_recovers_from(group.recovers_from);
+    place->set_recovery(group.recovery);
+    for (const Copy& copy : group.copies) {
+      v1::PlacedCopy* placed = place->add_copy();
+      placed->set_id(copy.id);
+      to_wire(copy.store, placed->mutable_store());
+      if (const auto holder = members.find(copy.store); holder != members.end())
+        placed->set_name(holder->second->name());
+      placed->set_wanted(copy.wanted);
+      placed->set_member(copy.member);
+      placed->set_voter(copy.voter);
+    }
+  }
 }
 
 }  // namespace baton::center

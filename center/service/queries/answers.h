@@ -10,6 +10,8 @@
 
 namespace baton::center {
 
+class Ledger;
+
 // Returns the name of the manager that has the task's shard, or an empty string.
 std::string manager_of(TaskId task, const std::vector<ManagerView>& managers);
 
@@ -23,6 +25,6 @@ void encode_view(const ManagerView& view, const ManagerLiveness::Beat* beat, v1:
 void encode_view(const SessionView& view, SessionId session, v1::ResyncState* wire);
 void encode_view(const HistoryPage& page, v1::HistoryPage* wire);
 void encode_view(const LiveOffsets& view, v1::LiveAnswer* wire);
-void encode_member(const ManagerView& view, v1::Member* wire);
+void encode_members(const Ledger& ledger, v1::MembersAnswer* wire);
 
 }  // namespace baton::center

@@ -72,11 +72,6 @@ void answer_live(const Ledger& ledger, const v1::Live& query, v1::ChannelAnswer&
   if (bytes) found->set_live_bytes(*bytes);
 }
 
-void answer_members(const Ledger& ledger, v1::ChannelAnswer& answer) {
-  v1::MembersAnswer* found = answer.mutable_members();
-  for (const ManagerView& manager : ledger.managers()) encode_member(manager, found->add_member());
-}
-
 void answer_queue_rules(const Ledger& ledger, const v1::QueueRules& query,
                         v1::ChannelAnswer& answer) {
   const RulePage page = ledger.list_rules(query.cursor(), kListRowsMax);
@@ -102,7 +97,7 @@ v1::ChannelAnswer answer_manager_query(const Ledger& ledger, Incarnation asker,
       answer_live(ledger, query.live(), answer);
       break;
     case v1::ChannelQuery::kMembers:
-      answer_members(ledger, answer);
+      encode_members(ledger, answer.mutable_members());
       break;
     case v1::ChannelQuery::kQueueRules:
       answer_queue_rules(ledger, query.queue_rules(), answer);

@@ -56,6 +56,7 @@ v1::Command requested_change(const v1::Query& query) {
   if (query.has_queue_purge()) wire.mutable_purge()->set_queue(query.queue_purge().queue());
   if (query.has_queue_remove())
     wire.mutable_remove_queue()->set_queue(query.queue_remove().queue());
+  if (query.has_center_set()) *wire.mutable_set_replicas() = query.center_set();
   if (query.has_agent_set()) *wire.mutable_set_agent() = query.agent_set();
   if (query.has_queue_set()) {
     wire.mutable_set_queue()->set_queue(query.queue_set().queue());
@@ -111,6 +112,7 @@ void QueryService::on_query(Incarnation asker, const v1::ChannelQuery& query, Qu
 
 void QueryService::answer_client(const v1::Query& asked, MonoTime deadline, QueryReply reply) {
   if (asked.has_center_change()) return change_centers(asked, deadline, reply);
+  if (asked.has_shard_recover()) return recover_shard(asked, reply);
   // A refusal needs no fresh view, and its sender would wait for a second one.
   const Subjects subjects = subjects_of_query(asked);
   if (!needs_fresh_view(asked) ||
@@ -123,17 +125,21 @@ void QueryService::answer_client(const v1::Query& asked, MonoTime deadline, Quer
 void QueryService::read_or_change(const v1::Query& query, QueryReply reply) {
   v1::ChannelAnswer answer = client_answer_at(host_.ledger().index());
   const v1::Command change = requested_change(query);
-  if (change.kind_case() == v1::Command::KIND_NOT_SET) {
+  if (query.has_shard_list()) {
+    shards_.list(query.shard_list(), *answer.mutable_answer()->mutable_shards());
+  } else if (change.kind_case() == v1::Command::KIND_NOT_SET) {
     lists_.fill(query, *answer.mutable_answer());
+    shards_.amend(*answer.mutable_answer());
     answer.set_code(answer.answer().code());
     answer.set_message(answer.answer().message());
   } else {
     // Use the decoder of replay, so that the log never gets a command that cannot be read back.
     const Result<Command> command = decode_command(change);
+    const Status possible = command.ok() ? shards_.check(query) : command.status();
     const Status admitted =
-        command.ok() ? order_.admit(query.stamp(), subjects_of_query(query)) : command.status();
+        possible.ok() ? order_.admit(query.stamp(), subjects_of_query(query)) : possible;
     if (admitted.ok()) return propose(command.value(), reply);
-    if (command.ok()) answer.mutable_answer()->set_revision(order_.revision());
+    if (possible.ok()) answer.mutable_answer()->set_revision(order_.revision());
     set_client_status(admitted, answer);
   }
   reply(answer);
@@ -153,8 +159,24 @@ void QueryService::propose(const Command& command, QueryReply reply) {
       lists_.show_queue(set->queue, *answer.mutable_answer());
     if (const auto* set = std::get_if<SetAgent>(&command); set != nullptr && status.ok())
       lists_.show_agent(set->name, *answer.mutable_answer());
+    if (std::holds_alternative<SetReplicas>(command) && status.ok()) return show_status(reply);
     set_client_status(status, answer);
     reply(answer);
+  });
+}
+
+// A late copy of the request does no harm: by then the shard has a majority again.
+void QueryService::recover_shard(const v1::Query& query, QueryReply reply) {
+  v1::ChannelAnswer answer = client_answer_at(host_.ledger().index());
+  const Result<RecoverShard> command = shards_.plan_recovery(
+      ShardId(query.shard_recover().shard()), *answer.mutable_answer()->mutable_recovery());
+  if (!command.ok()) return reply.refuse(command.status());
+  if (query.shard_recover().dry_run()) return reply(answer);
+  proposer_.push_own(command.value(), [answer, reply](Lsn, const Outcome* outcome) {
+    const auto* simple = std::get_if<SimpleOutcome>(outcome);
+    if (simple == nullptr)
+      return reply.refuse({ErrorCode::kUnavailable, "this center no longer leads"});
+    simple->status.ok() ? reply(answer) : reply.refuse(simple->status);
   });
 }
 
@@ -176,11 +198,14 @@ void QueryService::change_centers(const v1::Query& query, MonoTime deadline, Que
 
 void QueryService::finalize(QueryReply reply) {
   finalizer_.finalize([this, reply](const Status& status) {
-    if (!status.ok()) return reply.refuse(status);
-    v1::Query show;
-    show.mutable_center_status();
-    read_or_change(show, reply);
+    status.ok() ? show_status(reply) : reply.refuse(status);
   });
+}
+
+void QueryService::show_status(QueryReply reply) {
+  v1::Query show;
+  show.mutable_center_status();
+  read_or_change(show, reply);
 }
 
 void QueryService::on_applied(const Effects& effects) {

@@ -15,6 +15,7 @@
 #include "center/service/queries/list_queries.h"
 #include "center/service/queries/query_reply.h"
 #include "center/service/queries/task_queries.h"
+#include "center/service/shards/shard_service.h"
 
 namespace baton::center {
 
@@ -25,13 +26,15 @@ class QueryService {
 
   // The referenced objects must outlive this one.
   QueryService(Loop& loop, LedgerHost& host, EntryProposer& proposer, ChangeOrder& order,
-               Finalizer& finalizer, Centers& centers, ListQueries lists, FreshView::Ask ask)
+               Finalizer& finalizer, Centers& centers, const ShardService& shards,
+               ListQueries lists, FreshView::Ask ask)
       : loop_(loop),
         host_(host),
         proposer_(proposer),
         order_(order),
         finalizer_(finalizer),
         centers_(centers),
+        shards_(shards),
         lists_(std::move(lists)),
         tasks_(loop, host),
         fresh_(loop, host, std::move(ask)) {}
@@ -58,7 +61,9 @@ class QueryService {
   void change_centers(const v1::Query& query, MonoTime deadline, QueryReply reply);
   void read_or_change(const v1::Query& query, QueryReply reply);
   void propose(const Command& command, QueryReply reply);
+  void recover_shard(const v1::Query& query, QueryReply reply);
   void finalize(QueryReply reply);
+  void show_status(QueryReply reply);
 
   Loop& loop_;
   LedgerHost& host_;
@@ -66,6 +71,7 @@ class QueryService {
   ChangeOrder& order_;
   Finalizer& finalizer_;
   Centers& centers_;
+  const ShardService& shards_;
   const ListQueries lists_;
   TaskQueries tasks_;
   FreshView fresh_;

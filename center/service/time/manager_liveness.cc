@@ -21,6 +21,7 @@ void ManagerLiveness::beat(Incarnation manager, const v1::ChannelBeat& beat, Wal
   known.wall_at = now;
   known.own_wall = own;
   known.sessions = beat.sessions();
+  known.copies.emplace(beat.copy().begin(), beat.copy().end());
   if (beat.shard() != 0) known.durable_end[ShardId(beat.shard())] = Offset(beat.durable_end());
 }
 

@@ -27,6 +27,7 @@ class ManagerLiveness {
     WallTime own_wall;   // The center's wall clock at that time.
     std::map<ShardId, Offset> durable_end;
     std::uint64_t sessions = 0;
+    std::optional<std::vector<v1::CopyBeat>> copies;  // Unset before the first beat.
   };
 
   static constexpr Millis kCheckInterval = std::chrono::milliseconds(50);

@@ -103,8 +103,8 @@ std::optional<ShardOffline> Timekeeper::end_of_old_life(const v1::Register& requ
   for (const ManagerView& manager : ledger_.managers()) {
     for (const ShardView& shard : manager.shards) {
       if (shard.shard.value() != request.shard() || !shard.online) continue;
-      const bool same_life =
-          shard.epoch.value() == request.epoch() && shard.life == Life(from_wire(request.life()));
+      const bool same_life = (shard.epoch.value() == request.epoch() || request.keeps_copies()) &&
+                             shard.life == Life(from_wire(request.life()));
       const bool same_store = manager.store == StoreId(from_wire(request.store()));
       if (same_life || !same_store || connections_.bound().contains(manager.incarnation))
         return std::nullopt;

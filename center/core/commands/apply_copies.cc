@@ -1,0 +1,189 @@
+#include "center/core/commands/apply_copies.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "center/core/commands/apply_members.h"
+#include "center/core/decisions/grant_matching.h"
+#include "common/base/generations.h"
+
+namespace baton::center {
+namespace {
+
+Status refused(const char* why) { return {ErrorCode::kConflict, why}; }
+Status no_such_shard() { return {ErrorCode::kNotFound, "no such shard"}; }
+
+Shard* find_kept(Tables& tables, ShardId id) {
+  Shard* shard = tables.members.find_shard(id);
+  return shard == nullptr || shard->removed ? nullptr : shard;
+}
+
+// A restored ledger may lack the shard, which was assigned after the backup.
+Shard* find_or_adopt(Tables& tables, Sender sender, const Lead& command) {
+  MemberTable& members = tables.members;
+  if (members.find_shard(command.shard) != nullptr ||
+      !predates(command.shard, tables.counters.generation))
+    return find_kept(tables, command.shard);
+  const auto founder = std::ranges::find(command.seats, kOwnersCopy, &LeadSeat::id);
+  const std::uint32_t owner = founder == command.seats.end()
+                                  ? MemberTable::kNoManager
+                                  : members.find_by_store(founder->store);
+  // A manager appends to its highest shard.
+  const bool fits =
+      owner != MemberTable::kNoManager && members.manager(owner).shards.back() > command.shard;
+  return &members.add_shard(fits ? owner : sender.manager, command.shard);
+}
+
+// `adopts` says that the ledger knows the group only from before its restore.
+Status judge_lead(const Tables& tables, const Shard& shard, Sender sender, const Lead& command,
+                  bool adopts) {
+  const ShardGroup& group = shard.group;
+  const StoreId store = tables.members.manager(sender.manager).store;
+  const auto seat = std::ranges::find(command.seats, store, &LeadSeat::store);
+  const Copy* copy = group.in(store);
+  if (seat == command.seats.end() || !seat->voter ||
+      (!adopts && (copy == nullptr || copy->id != seat->id)))
+    return refused("this copy is no voter of the shard");
+  if (command.appends && (sender.manager != shard.manager || shard.sealed || group.closing ||
+                          predates(shard.id, tables.counters.generation)))
+    return refused("the shard takes no tasks from this manager");
+  if (group.recovers_from != 0) {
+    const bool alone = seat->id == group.recovers_from && command.seats.size() == 1;
+    return alone ? Status() : refused("the shard is being recovered");
+  }
+  const bool rivals = group.has_rivals() && !adopts;
+  if (rivals && std::ranges::count(command.seats, true, &LeadSeat::voter) == 1)
+    return refused("other copies vote too");
+  if (group.led_by && command.term == shard.epoch && group.leader == sender.manager) return {};
+  const bool is_old = command.term <= shard.epoch && !adopts && (group.led_by || !shard.sealed);
+  if (is_old && rivals) return refused("a later term has begun");
+  if (is_old || (!shard.sealed && command.end < std::max(shard.created_hi(), shard.durable_end)))
+    return {ErrorCode::kDataLoss, "this copy is older than what the ledger knows of the shard"};
+  return {};
+}
+
+// A copy is forgotten when it is neither wanted nor a member.
+void take_roster(ShardGroup& group, const Lead& command, bool adopts) {
+  if (adopts) group.copies.clear();
+  for (Copy& copy : group.copies) copy.member = copy.voter = false;
+  for (const LeadSeat& seat : command.seats) {
+    auto copy = std::ranges::find(group.copies, seat.id, &Copy::id);
+    if (copy == group.copies.end())
+      copy = group.copies.insert(copy, {seat.id, seat.store, /*wanted=*/adopts});
+    copy->member = true;
+    copy->voter = seat.voter;
+    group.last_copy = std::max(group.last_copy, seat.id);
+  }
+  std::erase_if(group.copies, [](const Copy& copy) { return !copy.wanted && !copy.member; });
+  group.roster_version = command.roster_version;
+  if (group.count(&Copy::voter) >= kCopiesOfShard) group.awaits_copies = false;
+}
+
+void begin_term(Work& work, Shard& shard, const Lead& command) {
+  constexpr std::size_t kStartsMax = 32;
+  std::erase_if(shard.starts, [&](LifeStart start) { return start.from >= command.end; });
+  if (shard.starts.size() >= kStartsMax) shard.starts.erase(shard.starts.begin());
+  shard.starts.push_back({command.term, command.end});
+  shard.epoch = command.term;
+  shard.durable_end = std::max(shard.durable_end, command.end);
+  shard.registered_at = work.index();
+  shard.registered_next = command.end;
+  work.tables.bars.clear(MemberTable::kNoManager, shard.id);
+  note_caught_up(work.tables, shard);
+}
+
+// After a restore a deposed leader may come first, so the end can still rise.
+void seal_if_closing(Work& work, Shard& shard, Offset end, bool recovers) {
+  ShardGroup& group = shard.group;
+  if (!shard.sealed && predates(shard.id, work.tables.counters.generation)) group.closing = true;
+  if (!group.closing && !recovers) return;
+  if (group.recovery_end) end = std::min(end, group.recovery_end);
+  if (shard.sealed)
+    end = recovers ? std::min(end, shard.missing_from) : std::max(end, shard.missing_from);
+  if (!shard.sealed || end != shard.missing_from) seal_shard(work, shard, end);
+}
+
+bool may_retire(const Tables& tables, const Shard& shard) {
+  const Manager& owner = tables.members.manager(shard.manager);
+  return shard.all_reported() && !shard.sealing &&
+         (owner.removed || owner.shards.back() != shard.id);
+}
+
+}  // namespace
+
+SimpleOutcome apply_set_replicas(Work& work, const SetReplicas& command) {
+  Counters& counters = work.tables.counters;
+  if (command.replicas < counters.replicas) return {refused("there is no way back to one copy")};
+  counters.replicas = command.replicas;
+  return {};
+}
+
+SimpleOutcome apply_place_copy(Work& work, const PlaceCopy& command) {
+  Tables& tables = work.tables;
+  Shard* shard = find_kept(tables, command.shard);
+  if (shard == nullptr) return {no_such_shard()};
+  ShardGroup& group = shard->group;
+  const std::uint32_t slot = tables.members.find_by_store(command.to);
+  const auto from = std::ranges::find(group.copies, command.from, &Copy::store);
+  const bool has_room = command.from ? from != group.copies.end() && from->wanted
+                                     : group.count(&Copy::wanted) < kCopiesOfShard;
+  if (slot == MemberTable::kNoManager || tables.members.manager(slot).removed || !has_room ||
+      group.in(command.to) != nullptr || group.recovers_from != 0 ||
+      (group.copies.empty() && command.to == shard->store))
+    return {refused("the copies have changed meanwhile")};
+  if (command.from) from->wanted = false;
+  if (group.copies.empty()) group.copies.push_back({kOwnersCopy, shard->store, true, true, true});
+  // A restored ledger must not give out an id again.
+  group.last_copy =
+      1 + std::max(group.last_copy, kGivenMemberIds + public_index(tables.counters.generation, {}));
+  group.copies.push_back({group.last_copy, command.to, /*wanted=*/true});
+  work.effects.shards_changed = true;
+  return {};
+}
+
+SimpleOutcome apply_recover_shard(Work& work, const RecoverShard& command) {
+  Shard* shard = find_kept(work.tables, command.shard);
+  if (shard == nullptr) return {no_such_shard()};
+  ShardGroup& group = shard->group;
+  const Copy* best = group.in(command.store);
+  if (best == nullptr) return {refused("the copies have changed meanwhile")};
+  group.recovers_from = best->id;
+  group.recovery_end = command.end;
+  const auto generation = static_cast<std::uint32_t>(group.roster_version >> kIndexBits) + 1;
+  group.recovery = std::max(group.recovery, generation) + 1;
+  for (Copy& copy : group.copies) copy.wanted = copy.id == group.recovers_from;
+  if (!shard->sealed) group.closing = true;
+  end_life(work, *shard);  // so that the owner asks for a new shard
+  work.effects.shards_changed = true;
+  return {};
+}
+
+CreatedOutcome apply_lead(Work& work, Sender sender, const Lead& command) {
+  Tables& tables = work.tables;
+  Shard* shard = find_or_adopt(tables, sender, command);
+  if (shard == nullptr) return {no_such_shard(), {}, {}, {}};
+  ShardGroup& group = shard->group;
+  const Generation generation = tables.counters.generation;
+  const bool adopts = predates(shard->id, generation) && group.led_in < generation;
+  if (const Status status = judge_lead(tables, *shard, sender, command, adopts); !status.ok())
+    return {status, shard->created_hi(), {}, {}};
+
+  const bool recovers = std::exchange(group.recovers_from, 0) != 0;
+  if (command.term != shard->epoch || !group.led_by || recovers) begin_term(work, *shard, command);
+  group.leader = sender.manager;
+  group.led_by = tables.members.manager(sender.manager).incarnation;
+  group.led_in = generation;
+  take_roster(group, command, adopts);
+  if (adopts) tables.counters.replicas = kCopiesOfShard;
+  seal_if_closing(work, *shard, command.end, recovers);
+  if (command.empty && may_retire(tables, *shard)) {
+    shard->removed = true;
+    group.copies.clear();
+  }
+  if (tables.members.is_available(*shard)) offer_shard(work, shard->id);
+  work.effects.shards_changed = true;
+  return {{}, shard->created_hi(), {}, {}};
+}
+
+}  // namespace baton::center

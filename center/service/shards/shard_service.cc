@@ -1,0 +1,155 @@
+#include "center/service/shards/shard_service.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "center/service/shards/copy_plan.h"
+#include "common/base/wire/wire_uuid.h"
+
+namespace baton::center {
+namespace {
+
+constexpr std::size_t kShardPageBytes = kFrameMetadataBytesMax / 2;
+
+Status not_heard_yet() {
+  return {ErrorCode::kRetryLater, "the state of the copies is not known yet"};
+}
+
+}  // namespace
+
+Holders ShardService::holders() const {
+  Holders holders;
+  for (const ManagerView& manager : ledger_.managers(/*removed_too=*/true)) {
+    Holder& holder = holders[manager.store];
+    holder = {manager.name, manager.online, manager.removed};
+    const auto connection = connections_.find_open(manager.incarnation);
+    holder.keeps_copies = connection && connections_.at(*connection).knows_newest_level;
+    const ManagerLiveness::Beat* beat = liveness_.find(manager.incarnation);
+    if (manager.online && beat != nullptr && beat->copies) holder.beats = &*beat->copies;
+  }
+  return holders;
+}
+
+std::vector<ShardState> ShardService::states(const Holders& holders) const {
+  std::vector<ShardState> states;
+  for (PlacedShard& shard : ledger_.placed_shards()) {
+    if (!shard.view.removed)
+      states.push_back(state_of(std::move(shard), holders, ledger_.replicas()));
+  }
+  return states;
+}
+
+void ShardService::place_copies() {
+  if (ledger_.replicas() == 1 || placing_ > 0) return;
+  const Holders known = holders();
+  for (const PlaceCopy& command : plan_copies(states(known), known)) {
+    ++placing_;
+    proposer_.push_own(command, [this](Lsn, const Outcome*) { --placing_; });
+  }
+}
+
+std::array<std::size_t, 3> ShardService::count() const {
+  std::array<std::size_t, 3> counts{};
+  for (const ShardState& shard : states(holders())) ++counts[static_cast<std::size_t>(shard.state)];
+  return counts;
+}
+
+void ShardService::list(const v1::ShardList& query, v1::ShardPage& page) const {
+  const Holders known = holders();
+  std::size_t bytes = 0;
+  for (const ShardState& shard : states(known)) {
+    if (shard.shard.view.shard.value() <= query.after()) continue;
+    if (bytes >= kShardPageBytes) return page.set_next(page.shard().rbegin()->shard());
+    encode_view(shard, known, page.add_shard());
+    bytes += page.shard().rbegin()->ByteSizeLong();
+  }
+}
+
+void ShardService::amend(v1::Answer& answer) const {
+  if (answer.has_center()) {
+    const std::array<std::size_t, 3> counts = count();
+    v1::CenterInfo& info = *answer.mutable_center();
+    info.set_replicas(ledger_.replicas());
+    info.set_shards_degraded(static_cast<std::uint32_t>(counts[v1::SHARD_DEGRADED]));
+    info.set_shards_unavailable(static_cast<std::uint32_t>(counts[v1::SHARD_UNAVAILABLE]));
+  }
+  if (!answer.has_managers()) return;
+  std::map<StoreId, v1::ManagerInfo*> rows;
+  for (v1::ManagerInfo& row : *answer.mutable_managers()->mutable_manager())
+    rows[StoreId(from_wire(row.store()))] = &row;
+  for (const ShardState& shard : states({})) {
+    for (const CopyState& copy : shard.copies) {
+      if (const auto row = rows.find(copy.copy.store); row != rows.end())
+        row->second->add_copy(shard.shard.view.shard.value());
+    }
+  }
+}
+
+Status ShardService::check(const v1::Query& query) const {
+  if (query.has_manager_remove()) return check_removal(query.manager_remove().name());
+  if (query.center_set().replicas() <= ledger_.replicas()) return {};
+  const std::size_t up = ledger_.online().size();
+  if (up >= kCopiesOfShard) return {};
+  return {ErrorCode::kConflict,
+          "three copies need three managers that are up, and there are " + std::to_string(up)};
+}
+
+// The ledger refuses an unknown manager, and one that is up.
+Status ShardService::check_removal(const std::string& name) const {
+  const Holders known = holders();
+  const auto leaving = std::ranges::find_if(known, [&](const auto& holder) {
+    return holder.second.name == name && !holder.second.removed && !holder.second.online;
+  });
+  if (leaving == known.end()) return {};
+  const StoreId store = leaving->first;
+  std::string shards;
+  for (const ShardState& shard : states(known)) {
+    const ShardGroup& group = shard.shard.group;
+    const Copy* own = group.in(store);
+    if (own == nullptr || !own->voter || shard.has_majority(store)) continue;
+    if (shard.unheard) return not_heard_yet();
+    const auto is_other = [&](const Copy& copy) {
+      return copy.member && copy.store != store && known.contains(copy.store) &&
+             !known.at(copy.store).removed;
+    };
+    if (std::ranges::none_of(group.copies, is_other)) continue;
+    shards += (shards.empty() ? "" : ", ") + std::to_string(shard.shard.view.shard.value());
+  }
+  if (shards.empty()) return {};
+  return {ErrorCode::kConflict, "without manager " + name +
+                                    " these shards have no majority: " + shards +
+                                    "; start their other managers, or see `baton shard recover`"};
+}
+
+Result<RecoverShard> ShardService::plan_recovery(ShardId shard, v1::ShardRecovery& told) const {
+  const Holders known = holders();
+  const std::vector<ShardState> all = states(known);
+  const auto found =
+      std::ranges::find(all, shard, [](const auto& one) { return one.shard.view.shard; });
+  const std::string name = "shard " + std::to_string(shard.value());
+  if (found == all.end()) return Status(ErrorCode::kNotFound, "there is no " + name);
+  if (found->unheard) return not_heard_yet();
+  if (found->state != v1::SHARD_UNAVAILABLE)
+    return Status(ErrorCode::kConflict, name + " has a majority, and needs no recovery");
+  const CopyState* best = found->best();
+  if (best == nullptr) {
+    return Status(ErrorCode::kConflict,
+                  "no copy of " + name + " is up; if all are gone for good, remove their managers");
+  }
+  const ShardView& view = found->shard.view;
+  const std::uint64_t stored = std::max(view.created_hi, view.durable_end).value();
+  // Its tail may be one that a later term has cut, and filled with other tasks.
+  std::uint64_t end = best->beat->end();
+  for (const LifeStart& start : found->shard.starts) {
+    if (start.epoch.value() > best->beat->last_term()) end = std::min(end, start.from.value());
+  }
+  end = std::max({end, best->beat->committed(), std::uint64_t{1}});
+  told.set_shard(shard.value());
+  told.set_manager(known.at(best->copy.store).name);
+  told.set_end(end);
+  told.set_missing(stored - std::min(stored, end));
+  return RecoverShard{shard, best->copy.store, Offset(end)};
+}
+
+}  // namespace baton::center

@@ -1,0 +1,52 @@
+// ShardService: the leading center's part in the copies of shards. It has missing copies made, and
+// answers and checks what operators ask about them.
+#pragma once
+
+#include <array>
+#include <cstddef>
+#include <vector>
+
+#include "proto/center.pb.h"
+
+#include "center/service/entry_proposer.h"
+#include "center/service/ledger_host.h"
+#include "center/service/manager_connections.h"
+#include "center/service/shards/shard_states.h"
+#include "center/service/time/manager_liveness.h"
+
+namespace baton::center {
+
+class ShardService {
+ public:
+  // The referenced objects must outlive this one.
+  ShardService(const Ledger& ledger, EntryProposer& proposer, const ManagerLiveness& liveness,
+               ManagerConnections& connections)
+      : ledger_(ledger), proposer_(proposer), liveness_(liveness), connections_(connections) {}
+
+  // Proposes the copies that are wanted now. Call it a few times a second.
+  void place_copies();
+
+  // By v1::ShardState.
+  [[nodiscard]] std::array<std::size_t, 3> count() const;
+  void list(const v1::ShardList& query, v1::ShardPage& page) const;
+  // Adds what is known of copies to the center's status, or to a list of managers.
+  void amend(v1::Answer& answer) const;
+
+  // Returns ok unless the query's change must be refused for the state of shards or managers.
+  [[nodiscard]] Status check(const v1::Query& query) const;
+  // Chooses the copy to go on from, and describes what that loses.
+  Result<RecoverShard> plan_recovery(ShardId shard, v1::ShardRecovery& told) const;
+
+ private:
+  [[nodiscard]] Holders holders() const;
+  [[nodiscard]] std::vector<ShardState> states(const Holders& holders) const;
+  [[nodiscard]] Status check_removal(const std::string& name) const;
+
+  const Ledger& ledger_;
+  EntryProposer& proposer_;
+  const ManagerLiveness& liveness_;
+  ManagerConnections& connections_;
+  std::size_t placing_ = 0;  // commands in flight
+};
+
+}  // namespace baton::center

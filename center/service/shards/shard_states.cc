@@ -1,0 +1,118 @@
+#include "center/service/shards/shard_states.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "common/base/generations.h"
+
+namespace baton::center {
+namespace {
+
+const Holder& holder_of(const Holders& holders, StoreId store) {
+  static const Holder kUnknown{.name = {}, .removed = true};
+  const auto found = holders.find(store);
+  return found == holders.end() ? kUnknown : found->second;
+}
+
+const v1::CopyBeat* beat_of(const Holder& holder, ShardId shard, const Copy& copy) {
+  if (holder.beats == nullptr) return nullptr;
+  const auto found = std::ranges::find_if(*holder.beats, [&](const v1::CopyBeat& beat) {
+    return beat.shard() == shard.value() && beat.id() == copy.id;
+  });
+  return found == holder.beats->end() ? nullptr : &*found;
+}
+
+// The leader knows best, also of a copy that the center does not hear.
+void take_leaders_view(ShardState& state) {
+  const CopyState* leader = nullptr;
+  for (const CopyState& copy : state.copies) {
+    if (copy.beat != nullptr && copy.beat->progress_size() > 0 &&
+        (leader == nullptr || copy.beat->term() > leader->beat->term()))
+      leader = &copy;
+  }
+  if (leader == nullptr) return;
+  state.leader = leader->copy.store;
+  state.refused = leader->beat->refused();
+  const auto& told = leader->beat->progress();
+  for (CopyState& copy : state.copies) {
+    const auto progress = std::ranges::find(told, copy.copy.id, &v1::CopyProgress::id);
+    copy.state = progress == told.end() ? v1::CENTER_DOWN : progress->state();
+    copy.lag = progress == told.end() ? leader->beat->last_index() : progress->lag();
+  }
+}
+
+}  // namespace
+
+bool ShardState::has_majority(StoreId without) const {
+  std::size_t voters = 0;
+  std::size_t up = 0;
+  for (const CopyState& copy : copies) {
+    if (!copy.copy.voter) continue;
+    ++voters;
+    if (copy.copy.store != without && copy.state >= v1::CENTER_BEHIND) ++up;
+  }
+  return 2 * up > voters;
+}
+
+const CopyState* ShardState::best() const {
+  const auto rank = [](const CopyState& copy) {
+    return std::pair(copy.beat->last_term(), copy.beat->last_index());
+  };
+  const CopyState* best = nullptr;
+  for (const CopyState& copy : copies) {
+    if (copy.beat != nullptr && (best == nullptr || rank(copy) > rank(*best))) best = &copy;
+  }
+  return best;
+}
+
+ShardState state_of(PlacedShard shard, const Holders& holders, std::uint32_t replicas) {
+  ShardState state{.shard = std::move(shard), .copies = {}, .leader = {}};
+  const PlacedShard& placed = state.shard;
+  std::vector<Copy> copies = placed.group.copies;
+  if (copies.empty()) copies.push_back({kOwnersCopy, placed.owner, true, true, true});
+  for (const Copy& copy : copies) {
+    const Holder& holder = holder_of(holders, copy.store);
+    CopyState& added = state.copies.emplace_back(CopyState{.copy = copy});
+    added.beat = beat_of(holder, placed.view.shard, copy);
+    state.unheard |= holder.online && holder.beats == nullptr;
+    if (added.beat != nullptr) {
+      added.state = added.beat->doubtful() ? v1::CENTER_DOUBTFUL : v1::CENTER_UP;
+    } else if (holder.online && copy.id == kOwnersCopy && !placed.group.has_rivals()) {
+      added.state = v1::CENTER_UP;  // It is no group yet.
+      state.leader = copy.store;
+    }
+  }
+  take_leaders_view(state);
+  const auto is_complete = [](const CopyState& copy) {
+    return copy.copy.wanted && copy.copy.voter && copy.state == v1::CENTER_UP;
+  };
+  if (state.has_majority() && !state.refused && placed.group.recovers_from == 0) {
+    const bool ok = state.leader && state.copies.size() >= replicas &&
+                    std::ranges::all_of(state.copies, is_complete);
+    state.state = ok ? v1::SHARD_OK : v1::SHARD_DEGRADED;
+  }
+  return state;
+}
+
+void encode_view(const ShardState& state, const Holders& holders, v1::ShardInfo* wire) {
+  const ShardView& view = state.shard.view;
+  wire->set_shard(view.shard.value());
+  if (const Holder& owner = holder_of(holders, state.shard.owner); !owner.removed)
+    wire->set_owner(owner.name);
+  if (state.leader) wire->set_leader(holder_of(holders, state.leader).name);
+  wire->set_term(view.epoch.value());
+  wire->set_state(state.state);
+  wire->set_tasks(view.waiting);
+  wire->set_sealed(view.sealed);
+  for (const CopyState& copy : state.copies) {
+    v1::CopyInfo* row = wire->add_copy();
+    row->set_manager(holder_of(holders, copy.copy.store).name);
+    row->set_role(copy.copy.voter ? v1::CENTER_VOTER : v1::CENTER_STANDBY);
+    if (copy.copy.store == state.leader) row->set_role(v1::CENTER_LEADER);
+    row->set_state(copy.state);
+    row->set_lag(copy.lag);
+  }
+  std::ranges::sort(*wire->mutable_copy(), {}, &v1::CopyInfo::manager);
+}
+
+}  // namespace baton::center

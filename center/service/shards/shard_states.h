@@ -1,0 +1,48 @@
+// The state of a shard and its copies: what the ledger records, joined with the managers' last beats.
+#pragma once
+
+#include <map>
+#include <string>
+#include <vector>
+
+#include "proto/center.pb.h"
+
+#include "center/core/views.h"
+
+namespace baton::center {
+
+struct Holder {
+  std::string name;
+  bool online = false;
+  bool removed = false;
+  bool keeps_copies = false;  // It is connected, and its program can.
+  // Null unless it is online, and has sent a beat in this term.
+  const std::vector<v1::CopyBeat>* beats = nullptr;
+};
+using Holders = std::map<StoreId, Holder>;
+
+struct CopyState {
+  Copy copy;
+  v1::CenterState state = v1::CENTER_DOWN;
+  std::uint64_t lag = 0;
+  const v1::CopyBeat* beat = nullptr;  // its own
+};
+
+struct ShardState {
+  PlacedShard shard;
+  std::vector<CopyState> copies;  // With one copy, that of the owner.
+  StoreId leader;
+  bool refused = false;  // The ledger finds that the leader has lost tasks.
+  bool unheard = false;  // A manager that is online has not told of its copy yet.
+  v1::ShardState state = v1::SHARD_UNAVAILABLE;
+
+  // Returns true if a majority of the voters is up or catching up, not counting that store.
+  [[nodiscard]] bool has_majority(StoreId without = {}) const;
+  // Returns the copy with the best log among those that the center hears of, or null.
+  [[nodiscard]] const CopyState* best() const;
+};
+
+ShardState state_of(PlacedShard shard, const Holders& holders, std::uint32_t replicas);
+void encode_view(const ShardState& state, const Holders& holders, v1::ShardInfo* wire);
+
+}  // namespace baton::center
