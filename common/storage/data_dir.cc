@@ -184,7 +184,8 @@ Status DataDir::write_identity(const Identity& identity, std::uint64_t change) {
 }
 
 Result<std::unique_ptr<Store>> DataDir::open_store(KvStore::Options options,
-                                                   std::function<Status()> before_drop) {
+                                                   std::function<Status()> before_drop,
+                                                   LogSegments::HasOthers has_others) {
   const std::string store_path = file(kStore);
   options.create = !identity_.has_store;
   if (const std::uint64_t total = env_.total_bytes(path_); total > 0 && total < kSmallDisk) {
@@ -196,9 +197,10 @@ Result<std::unique_ptr<Store>> DataDir::open_store(KvStore::Options options,
         ErrorCode::kDataLoss, path_,
         "has lost its store: everything in it is lost unless the folder 'store' is put back");
   }
-  BATON_ASSIGN_OR_RETURN(
-      std::unique_ptr<Store> store,
-      Store::open(env_, store_path, {options, identity_.has_segments(), std::move(before_drop)}));
+  BATON_ASSIGN_OR_RETURN(std::unique_ptr<Store> store,
+                         Store::open(env_, store_path,
+                                     {options, identity_.has_segments(), std::move(before_drop),
+                                      std::move(has_others)}));
   const std::string owner = uuid_bytes(identity_.store);
   const Result<std::string> found = store->get(kOwnerKey);
   if (found.ok() && found.value() == owner) {

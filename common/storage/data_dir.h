@@ -53,7 +53,8 @@ class DataDir {
   // lost, or conflict if it belongs to another directory. Destroy the store before the DataDir.
   // `before_drop` runs before a torn write is cut.
   Result<std::unique_ptr<Store>> open_store(KvStore::Options options,
-                                            std::function<Status()> before_drop = {});
+                                            std::function<Status()> before_drop = {},
+                                            LogSegments::HasOthers has_others = {});
   Result<std::unique_ptr<Store>> open_store() { return open_store(KvStore::Options{}); }
   // Lets the directory hold the formats of `level`, now and after every later open: the logs of
   // `store` continue in log segments. The identity is saved first, so that an older Baton refuses the

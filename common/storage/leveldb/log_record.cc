@@ -25,6 +25,10 @@ void put_log_record(std::uint32_t log, char kind, std::string_view body, KvBatch
   changes.put(key, seal_record(key, kVersion, body));
 }
 
+void remove_log_records(std::uint32_t log, std::string_view kinds, KvBatch& changes) {
+  for (const char kind : kinds) changes.remove(meta_key(log, kind));
+}
+
 Status read_log_record(const KvStore& store, std::uint32_t log, char kind,
                        const std::function<void(ByteReader&)>& read) {
   const std::string key = meta_key(log, kind);

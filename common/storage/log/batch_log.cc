@@ -195,7 +195,8 @@ void BatchLog::enqueue(BatchPtr batch, std::uint32_t records) {
   sealed.batch = std::move(batch);
   remember(sealed.batch);
   since_checkpoint_ += bytes + sink_->frame_bytes();
-  if (since_checkpoint_ < options_.checkpoint_bytes) return;
+  const bool is_marked = sealed.batch->header.end_mark || last_ == segment_end_;
+  if (options_.ends_at_marks ? !is_marked : since_checkpoint_ < options_.checkpoint_bytes) return;
   sealed.checkpoint = std::make_unique<KvBatch>();
   take_checkpoint(last_, chain_, *sealed.checkpoint);
 }

@@ -60,6 +60,8 @@ class BatchLog {
     bool keeps_epoch = false;
     // An idle log closes its segments. Its next commit then waits for a new file.
     bool rests = false;
+    // Checkpoints are at end marks and at end_segment_at(), whatever the size.
+    bool ends_at_marks = false;
   };
 
   // Verifies the chain from the last checkpoint to the end, passing each batch to `on_tail` in
@@ -105,6 +107,7 @@ class BatchLog {
   // Schedules the commit of a sealed batch, which counts as so many records.
   // REQUIRES: it follows the last batch, which is closed, and its epoch is not above the log's.
   void append(BatchPtr batch, std::uint32_t records);
+  void end_segment_at(Lsn lsn) { segment_end_ = lsn; }
   // From now on no commit runs on the loop, so that a slow disk delays nothing else.
   void commit_off_the_loop() { pacer_.avoid_the_loop(); }
 
@@ -126,11 +129,14 @@ class BatchLog {
   // REQUIRES: first_kept <= durable_lsn() + 1, and the last call is done.
   void truncate_front(Lsn first_kept, KvBatch changes, Done done);
 
+  // Writes `changes` behind the records of all synced checkpoints, and posts `done`.
+  void record(const KvBatch& changes, Done done);
+
   // Raises the epoch to `term`, or keeps it, in one write with `changes`, and posts `done`. Add no
   // batch and cut nothing from the tail until then. REQUIRES: epoch() <= term < 2^32.
   void record_term(Epoch term, KvBatch changes, Done done);
 
-  // The next two are for a change of leader, which is rare. They block.
+  // The next three are for a change of leader, which is rare. They block.
 
   // Drops all batches after `last_kept` for good, in one write with `changes`. That batch becomes
   // the checkpoint, without a call of on_checkpoint. Changes nothing if it returns retry_later (a
@@ -139,6 +145,8 @@ class BatchLog {
   // Drops all batches, in one write with `changes`, and goes on after batch `last`, whose CRC is
   // `chain`. Returns retry_later as above. REQUIRES: last >= first_lsn().
   Status skip_to(Lsn last, std::uint32_t chain, KvBatch changes);
+  // The same, but keeps the batches up to `last_kept`, which leaves a gap.
+  Status skip_gap(Lsn last_kept, Lsn last, std::uint32_t chain, KvBatch changes);
 
  private:
   struct OpenBatch {
@@ -160,7 +168,8 @@ class BatchLog {
   void commit_when_due();
   void seal_open_batch();
   void enqueue(BatchPtr batch, std::uint32_t records);
-  Status restart_after(Lsn last, std::uint32_t chain, KvBatch& changes);
+  [[nodiscard]] Status check_idle() const;
+  Status restart_after(Lsn last_kept, Lsn last, std::uint32_t chain, KvBatch& changes);
   void start_commit();
   void finish_commit(const Commit& commit, Duration took);
   void stop(const Status& failure);
@@ -182,7 +191,9 @@ class BatchLog {
   Lsn last_;
   Lsn durable_;
   Lsn checkpoint_;
+  Lsn segment_end_;
   bool cutting_front_ = false;
+  int recording_ = 0;
   Status failure_;
   std::function<void(const Status&)> on_failed_;
 

@@ -67,10 +67,22 @@ void BatchLog::record_term(Epoch term, KvBatch changes, Done done) {
       }));
 }
 
-Status BatchLog::truncate_tail(Lsn last_kept, KvBatch changes) {
+void BatchLog::record(const KvBatch& changes, Done done) {
+  ++recording_;
+  sink_->record(changes, [this, done = std::move(done)](const Status& status) {
+    --recording_;
+    done(status);
+  });
+}
+
+Status BatchLog::check_idle() const {
   BATON_RETURN_IF_ERROR(failure_);
-  if (last_ != durable_ || cutting_front_)
-    return Status(ErrorCode::kRetryLater, "the log is being written");
+  if (last_ == durable_ && !cutting_front_ && recording_ == 0) return {};
+  return {ErrorCode::kRetryLater, "the log is being written"};
+}
+
+Status BatchLog::truncate_tail(Lsn last_kept, KvBatch changes) {
+  BATON_RETURN_IF_ERROR(check_idle());
   const std::optional<Lsn> in_segments = store_.segments().first_lsn(options_.log);
   if (!in_segments || last_kept >= last_ || last_kept.next() < std::max(first_, *in_segments)) {
     return Status(
@@ -78,22 +90,28 @@ Status BatchLog::truncate_tail(Lsn last_kept, KvBatch changes) {
         "the log has no batch " + std::to_string(last_kept.next().value()) + " in its segments");
   }
   BATON_ASSIGN_OR_RETURN(const StoredBatch first_cut, reader_.get(last_kept.next()));
-  return restart_after(last_kept, first_cut.header.chain, changes);
+  return restart_after(last_kept, last_kept, first_cut.header.chain, changes);
 }
 
 Status BatchLog::skip_to(Lsn last, std::uint32_t chain, KvBatch changes) {
-  BATON_RETURN_IF_ERROR(failure_);
-  if (last_ != durable_ || cutting_front_)
-    return Status(ErrorCode::kRetryLater, "the log is being written");
+  BATON_RETURN_IF_ERROR(check_idle());
   BATON_CHECK(last >= first_);
   const Lsn from = last_ < first_ ? last.next() : first_;
   first_ = last.next();
   put_log_front(options_.log, first_, from, changes);
-  BATON_RETURN_IF_ERROR(restart_after(last, chain, changes));
+  BATON_RETURN_IF_ERROR(restart_after(last, last, chain, changes));
   return remove_front(from, first_);
 }
 
-Status BatchLog::restart_after(Lsn last, std::uint32_t chain, KvBatch& changes) {
+Status BatchLog::skip_gap(Lsn last_kept, Lsn last, std::uint32_t chain, KvBatch changes) {
+  BATON_RETURN_IF_ERROR(check_idle());
+  const Lsn in_segments = store_.segments().first_lsn(options_.log).value_or(last_.next());
+  for (Lsn lsn = last_kept.next(); lsn < in_segments; lsn = lsn.next())
+    changes.remove(batch_key(options_.log, lsn));
+  return restart_after(last_kept, last, chain, changes);
+}
+
+Status BatchLog::restart_after(Lsn last_kept, Lsn last, std::uint32_t chain, KvBatch& changes) {
   chain_ = chain;
   last_ = durable_ = checkpoint_ = last;
   since_checkpoint_ = 0;
@@ -105,8 +123,9 @@ Status BatchLog::restart_after(Lsn last, std::uint32_t chain, KvBatch& changes) 
   LogSegments& segments = store_.segments();
   Status outcome = sink_->close();
   if (outcome.ok()) {
-    outcome = segments.first_lsn(options_.log) ? segments.cut_tail(options_.log, last, changes)
-                                               : store_.write(changes);
+    outcome = segments.first_lsn(options_.log)
+                  ? segments.cut_tail(options_.log, last_kept, changes, last)
+                  : store_.write(changes);
   }
   sink_.reset();
   sink_ = make_keeper({durable_.next(), chain_});

@@ -17,13 +17,19 @@ Status lost(std::uint32_t log, const std::string& what) {
 
 // The epoch record is written first, so a log without one must have no batches.
 Status check_new(const Store& store, std::uint32_t log) {
-  bool found = store.segments().first_lsn(log).has_value();
+  bool found = static_cast<bool>(store.segments().last_lsn(log));
   BATON_RETURN_IF_ERROR(store.scan(batch_key(log, Lsn(0)), batch_key(log + 1, Lsn(0)),
                                    [&](std::string_view, std::string_view) {
                                      found = true;
                                      return false;
                                    }));
   return found ? lost(log, "has batches but has lost its epoch") : Status();
+}
+
+Status read_log_epoch(const Store& store, std::uint32_t log, LogEpoch& opened) {
+  return read_log_record(store, log, 'e', [&](ByteReader& in) {
+    opened = {Epoch(in.u64()), Life(in.uuid()), Lsn(in.u64())};
+  });
 }
 
 }  // namespace
@@ -66,14 +72,49 @@ Status remove_batches(Store& store, std::uint32_t log, Lsn first, Lsn last, KvBa
   return store.segments().remove(log, first, last, kept, changes);
 }
 
+Status cut_damage(Store& store, std::uint32_t log, Lsn sound, std::uint32_t chain,
+                  KvBatch& changes) {
+  LogEpoch opened;
+  BATON_RETURN_IF_ERROR(read_log_epoch(store, log, opened));
+  const BatchReader reader(store, log);
+  const Status read = reader.scan_to_end(sound.next(), chain, [&](const StoredBatch& batch) {
+    sound = batch.lsn();
+    chain = batch.crc;
+    return Status();
+  });
+  LogSegments& segments = store.segments();
+  const std::optional<Lsn> in_segments = segments.first_lsn(log);
+  if ((!read.ok() && read.code() != ErrorCode::kDataLoss) || !in_segments ||
+      sound.next() < *in_segments)
+    return read;
+  std::string rest;
+  static_cast<void>(
+      reader.scan_raw(sound.next(), segments.last_lsn(log), [&](Lsn, std::string_view bytes) {
+        rest += bytes;
+        return true;
+      }));
+  if (const auto from = segments.locate(log, sound.next()); from.ok())
+    BATON_RETURN_IF_ERROR(store.dropped().keep(from.value().file, from.value().position, rest));
+  opened.last = sound;
+  put_log_epoch(log, opened, changes);
+  put_log_checkpoint(log, sound, chain, changes);
+  return segments.cut_tail(log, sound, changes);
+}
+
+Status erase_log(Store& store, std::uint32_t log, KvBatch& changes) {
+  BATON_RETURN_IF_ERROR(store.scan(batch_key(log, Lsn(0)), batch_key(log + 1, Lsn(0)),
+                                   [&](std::string_view key, std::string_view) {
+                                     changes.remove(key);
+                                     return true;
+                                   }));
+  remove_log_records(log, "ecf", changes);
+  return store.segments().clear(log, changes);
+}
+
 Result<LogState> recover_log(const Store& store, std::uint32_t log,
                              const BatchReader::Visit& on_tail) {
   LogState state;
-  BATON_RETURN_IF_ERROR(read_log_record(store, log, 'e', [&](ByteReader& in) {
-    state.opened.epoch = Epoch(in.u64());
-    state.opened.life = Life(in.uuid());
-    state.opened.last = Lsn(in.u64());
-  }));
+  BATON_RETURN_IF_ERROR(read_log_epoch(store, log, state.opened));
   if (!state.opened.epoch) {
     BATON_RETURN_IF_ERROR(check_new(store, log));
     return state;

@@ -40,6 +40,14 @@ Status for_each_log(const Store& store, const std::function<void(std::uint32_t l
 Status remove_batches(Store& store, std::uint32_t log, Lsn first, Lsn last, KvBatch& changes,
                       std::span<const Lsn> kept = {});
 
+// Ends the log before the first batch after `sound` that is damaged or missing, and keeps the rest as
+// a dropped write. `chain` is the CRC of batch `sound`. Blocks. REQUIRES: the log is not open.
+Status cut_damage(Store& store, std::uint32_t log, Lsn sound, std::uint32_t chain,
+                  KvBatch& changes);
+// Removes all of the log's batches and its bookkeeping, in one write with `changes`. Blocks.
+// REQUIRES: the log is not open.
+Status erase_log(Store& store, std::uint32_t log, KvBatch& changes);
+
 // The state of a log, as recovered from disk.
 struct LogState {
   LogEpoch opened;        // epoch 0: the log is new

@@ -155,7 +155,8 @@ Status LogSegments::close(std::uint32_t log, KvBatch& changes) {
   return size > last.bytes ? file->truncate(last.bytes) : Status();
 }
 
-Status LogSegments::cut_tail(std::uint32_t log, Lsn last_kept, KvBatch& changes) {
+Status LogSegments::cut_tail(std::uint32_t log, Lsn last_kept, KvBatch& changes, Lsn skips_to) {
+  const Lsn last = std::max(last_kept, skips_to);
   const Result<Location> end = locate(log, last_kept);
   if (end.status().code() != ErrorCode::kNotFound) BATON_RETURN_IF_ERROR(end.status());
   std::vector<Lsn> dropped;
@@ -173,7 +174,7 @@ Status LogSegments::cut_tail(std::uint32_t log, Lsn last_kept, KvBatch& changes)
     }
   }
   const std::uint64_t next = next_number(log);
-  const SegmentTail tail{next, next, 0, last_kept.next(), last_kept};
+  const SegmentTail tail{next, next, 0, last.next(), last};
   put_segment_tail(log, tail, changes);
   BATON_RETURN_IF_ERROR(store_.write(changes));
   {
@@ -181,11 +182,21 @@ Status LogSegments::cut_tail(std::uint32_t log, Lsn last_kept, KvBatch& changes)
     SegmentTable& table = tables_.at(log);
     BATON_CHECK(table.tail.from == next);
     table.tail = tail;
-    table.last = last_kept;
+    table.last = last;
     if (shortened) table.segments[shortened->first] = *shortened;
   }
   BATON_RETURN_IF_ERROR(release(log, dropped));
   return spares_.shrink(0);
+}
+
+Status LogSegments::clear(std::uint32_t log, KvBatch& changes) {
+  if (!first_lsn(log)) return store_.write(changes);
+  const TakeOver from_the_start{Lsn(1)};
+  put_take_over(log, from_the_start, changes);
+  BATON_RETURN_IF_ERROR(cut_tail(log, Lsn(), changes));
+  const std::lock_guard lock(mutex_);
+  tables_.at(log).take_over = from_the_start;
+  return {};
 }
 
 Status LogSegments::remove(std::uint32_t log, Lsn first, Lsn last, std::span<const Lsn> kept,

@@ -45,7 +45,9 @@ class LogSegments {
   // `dropped`, writes the rest again and syncs it. Reads no closed segment. Returns data_loss and
   // changes nothing if a file is missing, or if a synced batch of an open segment is damaged.
   // `expected` is false if the directory's identity does not speak of segments.
-  Status recover(bool expected, DroppedWrites& dropped);
+  // Damage in a log that `has_others` counts as a torn write, since other copies have the batches.
+  using HasOthers = std::function<bool(const KvStore&, std::uint32_t log)>;
+  Status recover(bool expected, DroppedWrites& dropped, const HasOthers& has_others = {});
   struct Torn {
     std::string file;
     std::uint64_t position = 0;
@@ -94,8 +96,11 @@ class LogSegments {
                 const std::optional<LogSegmentHeader>& prepared, KvBatch& changes);
   // Closes all segments, in one write with `changes`, and frees the room that they did not use.
   Status close(std::uint32_t log, KvBatch& changes);
-  // Ends the log at `last_kept`, in one write with `changes`. REQUIRES: all segments are closed.
-  Status cut_tail(std::uint32_t log, Lsn last_kept, KvBatch& changes);
+  // Ends the log at `last_kept`, in one write with `changes`. It goes on after `skips_to`, if that is
+  // later. REQUIRES: all segments are closed.
+  Status cut_tail(std::uint32_t log, Lsn last_kept, KvBatch& changes, Lsn skips_to = {});
+  // Likewise makes the log an empty one. Its records stay, so that no number of a file recurs.
+  Status clear(std::uint32_t log, KvBatch& changes);
 
   // Removes the closed segments within [first, last] that hold none of `kept`, in one write with
   // `changes`. Any thread may call it.
@@ -118,7 +123,7 @@ class LogSegments {
 
   Status list_files(std::map<std::uint32_t, Numbers>& files) const;
   Status check_files(std::uint32_t log, const Numbers& files) const;
-  Status read_tail(std::uint32_t log, const Numbers& files,
+  Status read_tail(std::uint32_t log, const Numbers& files, bool forgives,
                    std::map<std::string, std::string>& tails);
   Status settle(std::uint32_t log, Numbers files);
 

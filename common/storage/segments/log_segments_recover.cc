@@ -43,7 +43,7 @@ Status synced_batch_lost(const LogSegments::Torn& where, std::uint32_t log, Lsn 
 
 }  // namespace
 
-Status LogSegments::recover(bool expected, DroppedWrites& dropped) {
+Status LogSegments::recover(bool expected, DroppedWrites& dropped, const HasOthers& has_others) {
   std::map<std::uint32_t, Numbers> files;
   BATON_RETURN_IF_ERROR(list_files(files));
   Result<std::map<std::uint32_t, SegmentTable>> tables = read_segment_tables(store_);
@@ -55,7 +55,7 @@ Status LogSegments::recover(bool expected, DroppedWrites& dropped) {
   std::map<std::string, std::string> tails;
   for (const auto& [log, numbers] : files) {
     BATON_RETURN_IF_ERROR(check_files(log, numbers));
-    BATON_RETURN_IF_ERROR(read_tail(log, numbers, tails));
+    BATON_RETURN_IF_ERROR(read_tail(log, numbers, has_others && has_others(store_, log), tails));
   }
   if (files.empty()) return {};
 
@@ -100,11 +100,12 @@ Status LogSegments::check_files(std::uint32_t log, const Numbers& files) const {
 }
 
 // Adds the batches of the open segments to the table, and their bytes to `tails`, by file.
-Status LogSegments::read_tail(std::uint32_t log, const Numbers& files,
+Status LogSegments::read_tail(std::uint32_t log, const Numbers& files, bool forgives,
                               std::map<std::string, std::string>& tails) {
   SegmentTable& table = tables_.at(log);
   const SegmentTail recorded = table.tail;
   Torn end{path(log, recorded.from), kLogSegmentHeaderBytes};  // behind the last batch so far
+  bool broken = false;
   for (std::uint64_t number = recorded.from; files.contains(number); ++number) {
     const std::string name = path(log, number);
     BATON_ASSIGN_OR_RETURN(std::string bytes, read_segment_file(env_, name));
@@ -120,20 +121,30 @@ Status LogSegments::read_tail(std::uint32_t log, const Numbers& files,
     if (!scanned.batches.empty()) {
       // A segment is synced before the next one is written.
       BATON_ASSIGN_OR_RETURN(const OpenedBatch first, open_batch(scanned.batches.front()));
-      if (first.header.lsn != table.last.next())
-        return synced_batch_lost(end, log, table.last.next());
+      if (broken || first.header.lsn != table.last.next()) {
+        if (!forgives) return synced_batch_lost(end, log, table.last.next());
+        broken = true;
+        torn_.push_back({name, 0, bytes.substr(0, scanned.end)});
+        continue;
+      }
       for (const std::string_view batch : scanned.batches) table.add_batch(header, batch.size());
       end = {name, scanned.end};
     }
-    if (scanned.rest == ScannedSegment::Rest::kDamaged)
-      return synced_batch_lost({name, scanned.end}, log, table.last.next());
-    const std::string_view torn = remains_of_write(header, bytes, scanned.end, table.last);
+    const bool damaged = scanned.rest == ScannedSegment::Rest::kDamaged;
+    if (damaged && !forgives) return synced_batch_lost({name, scanned.end}, log, table.last.next());
+    broken |= damaged;
+    const std::string_view torn = damaged
+                                      ? std::string_view(bytes).substr(scanned.end)
+                                      : remains_of_write(header, bytes, scanned.end, table.last);
     if (!torn.empty()) torn_.push_back({name, scanned.end, std::string(torn)});
     if (scanned.batches.empty()) continue;
     bytes.resize(scanned.end);
     tails[name] = std::move(bytes);
   }
-  return table.last < recorded.synced ? synced_batch_lost(end, log, table.last.next()) : Status();
+  if (table.last >= recorded.synced || broken) return {};
+  if (!forgives) return synced_batch_lost(end, log, table.last.next());
+  if (torn_.empty()) torn_.push_back(end);
+  return {};
 }
 
 // Leaves only closed segments and spares.

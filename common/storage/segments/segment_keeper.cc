@@ -86,7 +86,10 @@ bool SegmentKeeper::place(std::span<SealedBatch> batches) {
     used_ += bytes;
     if (sealed.checkpoint) {
       current_.reset();
-      filled_one_ = true;
+      // A stretch that a mark ends early says nothing of the load.
+      const bool early = sealed.batch->header.end_mark && used_ < options_.segment_bytes / 2;
+      filled_one_ |= !early;
+      if (!filled_one_ && ready_.empty()) begun_ = 0;
     }
   }
   start_job();

@@ -22,6 +22,7 @@ class Store final : public KvStore {
     KvStore::Options keys{};
     bool segments = false;                  // see use_segments()
     std::function<Status()> before_drop{};  // runs before a torn tail is cut
+    LogSegments::HasOthers has_others{};
   };
 
   // Opens the store after checking LevelDB's logs (see wal_check.h) and the open segments. A torn
@@ -42,6 +43,7 @@ class Store final : public KvStore {
   [[nodiscard]] LogSegments& segments() { return segments_; }
   [[nodiscard]] const LogSegments& segments() const { return segments_; }
   [[nodiscard]] const DroppedWrites& dropped() const { return dropped_; }
+  [[nodiscard]] DroppedWrites& dropped() { return dropped_; }
 
   // Returns the total size of LevelDB's files and the log segments. Stops counting once it reaches
   // `enough`.
