@@ -116,7 +116,8 @@ void Channel::on_hello_ok(const v1::HelloOk& answer) {
   // Cap the daemon's limit, so that it cannot make us buffer arbitrary amounts.
   const std::uint64_t stated =
       std::max<std::uint64_t>(answer.frame_bytes_max(), kFrameMetadataBytesMax);
-  frame_bytes_max_ = static_cast<std::size_t>(std::min<std::uint64_t>(stated, kFrameBytesHardMax));
+  frame_bytes_max_ = static_cast<std::size_t>(std::min<std::uint64_t>(
+      stated, options_.role == v1::ROLE_COPY ? kCopyFrameBytesMax : kFrameBytesHardMax));
   connection_->set_frame_bytes_max(frame_bytes_max_);
   state_ = State::kOpen;
   opened_at_ = loop_.now();

@@ -33,6 +33,8 @@ inline constexpr std::uint8_t kFrameVersion = 1;
 inline constexpr std::size_t kFrameBytesBeforeHello = 4096;
 // The largest frame that any flag can allow, header excluded.
 inline constexpr std::size_t kFrameBytesHardMax = frame_bytes_max_of(kPayloadBytesHardMax);
+// Between copies, a frame may have a batch that was made of such a frame, and others beside it.
+inline constexpr std::size_t kCopyFrameBytesMax = 2 * kFrameBytesHardMax;
 
 // Appends one frame to `out`. The metadata is serialised straight into it.
 // REQUIRES: metadata and payload are each shorter than 4 GiB.

@@ -35,5 +35,6 @@ constexpr v1::FrameType frame_type_of(const v1::PeerFetched&) { return v1::PEER_
 constexpr v1::FrameType frame_type_of(const v1::RaftFrame&) { return v1::RAFT; }
 constexpr v1::FrameType frame_type_of(const v1::CenterReport&) { return v1::CENTER_REPORT; }
 constexpr v1::FrameType frame_type_of(const v1::CatchUpPart&) { return v1::CATCH_UP_PART; }
+constexpr v1::FrameType frame_type_of(const v1::CopyPart&) { return v1::COPY_PART; }
 
 }  // namespace baton

@@ -223,7 +223,7 @@ void Server::greet(ServerConnection& connection) {
   if (answer.payload_bytes_max() == 0) answer.set_payload_bytes_max(options_.payload_bytes_max);
   if (answer.frame_bytes_max() == 0) answer.set_frame_bytes_max(options_.frame_bytes_max);
   end_handshake(connection);
-  connection.open();
+  connection.open(answer.frame_bytes_max());
   ++counters_.open;
   connection.send(v1::HELLO_OK, connection.hello_request_, answer);
   handler_.on_open(connection);

@@ -48,17 +48,18 @@ void ServerConnection::refuse_unparsable(std::uint64_t request_id, const Status&
             Status(ErrorCode::kInvalidArgument, "too many requests that cannot be parsed"));
 }
 
-void ServerConnection::open() {
+void ServerConnection::open(std::size_t frame_bytes_max) {
   open_ = true;
   takes_runs_ = announces(hello_, kRuns);
-  wire_->set_frame_bytes_max(options_.frame_bytes_max);
+  frame_bytes_max_ = std::max(frame_bytes_max, options_.frame_bytes_max);
+  wire_->set_frame_bytes_max(frame_bytes_max_);
 }
 
 void ServerConnection::check_queue() {
   const std::size_t queued = wire_->bytes_queued();
   if (queued <= options_.queue_bytes_soft) return;
   // Allow one frame beyond the limit: a single large payload must not look like a slow reader.
-  if (queued > options_.queue_bytes_hard + options_.frame_bytes_max) {
+  if (queued > options_.queue_bytes_hard + frame_bytes_max_) {
     return close_for(
         CloseCause::kSlowReader,
         Status(ErrorCode::kUnavailable, std::to_string(queued) + " bytes unread by the other end"));

@@ -98,7 +98,7 @@ class ServerConnection {
 
   void set_hello(v1::Hello hello) { hello_ = std::move(hello); }
   // Ends the handshake and allows frames of full size.
-  void open();
+  void open(std::size_t frame_bytes_max);
   [[nodiscard]] bool is_open() const { return open_; }
   [[nodiscard]] bool closing() const { return cause_ != CloseCause::kNone; }
   [[nodiscard]] CloseCause cause() const { return cause_; }
@@ -120,6 +120,7 @@ class ServerConnection {
   v1::Hello hello_;
   std::uint64_t hello_request_ = 0;
   bool deferred_ = false;
+  std::size_t frame_bytes_max_ = 0;
   bool takes_runs_ = false;
   bool open_ = false;
   CloseCause cause_ = CloseCause::kNone;

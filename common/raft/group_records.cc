@@ -54,6 +54,14 @@ Result<std::optional<GroupRecords>> read_group_records(const KvStore& store, std
   return std::optional(std::move(records));
 }
 
+void remove_group_records(std::uint32_t log, KvBatch& changes) {
+  remove_log_records(log, "vb", changes);
+}
+
+Status for_each_group(const KvStore& store, const std::function<void(std::uint32_t log)>& visit) {
+  return for_each_log_record(store, "v", visit);
+}
+
 Status take_seat(KvStore& store, std::uint32_t log, MemberId self, const Roster& first) {
   KvBatch changes;
   put_seat(log, {.self = self}, changes);

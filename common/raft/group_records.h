@@ -8,6 +8,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 
@@ -39,6 +40,10 @@ void put_seat(std::uint32_t log, const Seat& seat, KvBatch& changes);
 void put_group_base(std::uint32_t log, const GroupBase& base, KvBatch& changes);
 // Returns nothing if the log has no such records, and data_loss if one is missing or damaged.
 Result<std::optional<GroupRecords>> read_group_records(const KvStore& store, std::uint32_t log);
+
+void remove_group_records(std::uint32_t log, KvBatch& changes);
+// Calls `visit` for each log that has them, in order.
+Status for_each_group(const KvStore& store, const std::function<void(std::uint32_t log)>& visit);
 
 // Makes an empty log that of member `self`. A founder gives the first roster. Blocks.
 Status take_seat(KvStore& store, std::uint32_t log, MemberId self, const Roster& first = {});

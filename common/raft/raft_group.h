@@ -68,6 +68,7 @@ class RaftGroup final : private RaftMesh::Group {
   [[nodiscard]] MemberState state() const;
   // The last entry that is committed and on this disk.
   [[nodiscard]] Lsn usable() const { return std::min(commit_, store_->stored()); }
+  [[nodiscard]] Lsn committed() const { return commit_; }
   // When a data entry was last added to the log, if one was since the open.
   [[nodiscard]] std::optional<MonoTime> last_data_at() const { return last_data_at_; }
 
@@ -90,6 +91,17 @@ class RaftGroup final : private RaftMesh::Group {
   [[nodiscard]] Status check_skip(LogPosition snapshot) const;
   // See RaftStore.
   Status skip_to(LogPosition snapshot, std::uint32_t chain, const Roster& roster, KvBatch changes);
+  // The next three are for a member that fetches what it lacks in pieces.
+  // Takes the entries after committed(), which are committed too. The segment ends at entry `end`.
+  // Returns false if there is no leader, or they do not follow.
+  bool take_committed(std::span<const std::string_view> entries, Lsn end);
+  // Learns that this entry is committed. Returns false if there is no leader, or the log lacks it.
+  bool commit_through(LogPosition entry);
+  // Corrects the CRC of a snapshot that no entry follows yet. Blocks, and fails as skip_to() does.
+  Status set_chain(std::uint32_t chain, KvBatch changes);
+
+  // While it has no room, it drops the data entries that a leader sends.
+  void set_has_room(bool room) { has_room_ = room; }
 
   // ---- The leader. REQUIRES, but for the first two: leads(). ----
 
@@ -105,7 +117,7 @@ class RaftGroup final : private RaftMesh::Group {
   // The version of the next roster, which is also the id of a member that it adds.
   [[nodiscard]] std::uint64_t next_version(Generation generation) const;
   // REQUIRES: may_change_roster(); at most one voter comes or goes, and not this one.
-  void change_roster(const Roster& next);
+  void change_roster(const Roster& next, bool end_mark = false);
 
   struct Progress {
     MemberState state = MemberState::kDown;
@@ -196,6 +208,7 @@ class RaftGroup final : private RaftMesh::Group {
                  std::span<const std::string_view> bytes);
   [[nodiscard]] std::optional<std::vector<BatchPtr>> check_batches(
       const v1::RaftAppend& append, std::span<const std::string_view> bytes) const;
+  bool offer(LogPosition prev, std::span<const BatchPtr> batches, Lsn commit);
   void take(std::span<const BatchPtr> batches);
   void fail_for_history(Lsn index);
   void pass_on(MemberId to, const RaftCore::Ack& ack);
@@ -227,6 +240,7 @@ class RaftGroup final : private RaftMesh::Group {
   bool term_is_unused_;  // The open has begun it.
   bool waits_;
   bool trusts_tail_;
+  bool has_room_ = true;
   bool failed_ = false;
   bool notify_posted_ = false;
   Lsn commit_;

@@ -58,13 +58,11 @@ void RaftGroup::on_append(MemberId from, const v1::RaftAppend& append,
     return fail_for_history(prev.index);
   if (prev.index < commit_) prev = {store_->term_of(commit_), commit_};
 
-  std::vector<Term> terms;
-  terms.reserve(batches.size());
-  for (const BatchPtr& batch : batches) terms.push_back(position_of(*batch).term);
-  const std::optional<Lsn> first_new =
-      core_->on_append(from, prev, terms, Lsn(append.commit()), now());
-  needs_snapshot_ = !first_new && append.too_far();
-  if (first_new) return take(batches.subspan(first_new->value() - prev.index.value() - 1));
+  const auto is_data = [](const BatchPtr& batch) { return batch->header.kind == BatchKind::kData; };
+  if (!has_room_ && std::ranges::any_of(batches, is_data)) batches = {};
+  const bool fits = offer(prev, batches, Lsn(append.commit()));
+  needs_snapshot_ = !fits && append.too_far();
+  if (fits) return;
   // If one entry is another leader's, the others of its term may be too.
   const Lsn last = store_->last().index;
   answer(from,
@@ -72,6 +70,17 @@ void RaftGroup::on_append(MemberId from, const v1::RaftAppend& append,
              ? last
              : Lsn(std::max(commit_.next(), store_->term_start(prev.index)).value() - 1),
          /*rejected=*/true);
+}
+
+// Returns false if the log lacks `prev`.
+bool RaftGroup::offer(LogPosition prev, std::span<const BatchPtr> batches, Lsn commit) {
+  std::vector<Term> terms;
+  terms.reserve(batches.size());
+  for (const BatchPtr& batch : batches) terms.push_back(position_of(*batch).term);
+  commit = std::min(commit, Lsn(prev.index.value() + batches.size()));
+  const std::optional<Lsn> first_new = core_->on_append(leader_, prev, terms, commit, now());
+  if (first_new) take(batches.subspan(first_new->value() - prev.index.value() - 1));
+  return first_new.has_value();
 }
 
 void RaftGroup::take(std::span<const BatchPtr> batches) {
@@ -120,13 +129,44 @@ Status RaftGroup::check_skip(LogPosition snapshot) const {
              : Status(ErrorCode::kRetryLater, "the log is being written");
 }
 
+bool RaftGroup::take_committed(std::span<const std::string_view> entries, Lsn end) {
+  if (failed_ || !leader_ || !has_room_) return false;
+  const LogPosition prev{store_->term_of(commit_), commit_};
+  v1::RaftAppend append;
+  append.set_prev_term(prev.term.value());
+  append.set_prev_index(prev.index.value());
+  const std::optional<std::vector<BatchPtr>> batches = check_batches(append, entries);
+  if (!batches) return false;
+  store_->end_segment_at(end);
+  const bool fits = offer(prev, *batches, Lsn(prev.index.value() + batches->size()));
+  if (failed_) return false;
+  settle();
+  notify_later();
+  return fits;
+}
+
+bool RaftGroup::commit_through(LogPosition entry) {
+  if (failed_ || !leader_ || entry.index <= commit_ || store_->term_of(entry.index) != entry.term)
+    return false;
+  offer(entry, {}, entry.index);
+  settle();
+  notify_later();
+  return true;
+}
+
+Status RaftGroup::set_chain(std::uint32_t chain, KvBatch changes) {
+  if (!store_->is_settled() || store_->is_recording())
+    return {ErrorCode::kRetryLater, "the log is being written"};
+  return store_->skip_to(store_->last(), chain, Roster(roster()), std::move(changes));
+}
+
 Status RaftGroup::skip_to(LogPosition snapshot, std::uint32_t chain, const Roster& roster,
                           KvBatch changes) {
   BATON_RETURN_IF_ERROR(check_skip(snapshot));
   BATON_RETURN_IF_ERROR(store_->skip_to(snapshot, chain, roster, std::move(changes)));
   commit_ = snapshot.index;
   last_data_at_ = loop_.now();
-  needs_snapshot_ = false;
+  needs_snapshot_ &= options_.store.keeps_batches;  // Such a snapshot is only a piece.
   waits_ = waits_ && is_sole_voter();
   core_voters_.clear();
   refresh_core();

@@ -54,11 +54,11 @@ bool RaftGroup::may_change_roster() const {
          store_->roster_index() <= usable() && usable() > Lsn();
 }
 
-void RaftGroup::change_roster(const Roster& next) {
+void RaftGroup::change_roster(const Roster& next, bool end_mark) {
   BATON_CHECK(may_change_roster() && next.votes(self()));
   const std::vector<MemberId> voters = next.voters();
   voters == roster().voters() ? core_->submit(now()) : core_->submit(voters, now());
-  store_->append(BatchKind::kRoster, encode_roster(next));
+  store_->append(BatchKind::kRoster, encode_roster(next), 1, end_mark);
   if (lead_->followers.empty())
     lead_->commits = {{now(), commit_}};  // There may have been no beats.
   list_followers();

@@ -103,8 +103,8 @@ void RaftMesh::introduce(const std::string& to, v1::Hello& hello) const {
 void RaftMesh::dial(const std::string& name, Link& link) {
   ChannelOptions options;
   options.addresses = link.addresses;
-  options.role = v1::ROLE_CENTER;
-  options.what = "center " + name;
+  options.role = options_.role;
+  options.what = noun() + " " + name;
   options.retry_max = kRedialMax;
   options.dead_after = dead_after();
   options.connect_timeout = options.hello_timeout = 3 * dead_after();
@@ -148,7 +148,9 @@ void RaftMesh::on_dial_failed(const std::string& name, const Status& why) {
   // A refusal tells what to do, so it is logged even if the daemon was just absent before.
   const std::optional<ErrorCode> before = std::exchange(link.missed, why.code());
   if (!before || (why.code() == ErrorCode::kConflict && before != why.code()))
-    logger_.warn("center cannot be reached", {kv("center", name), kv("reason", why)});
+    logger_.warn(
+        options_.role == v1::ROLE_CENTER ? "center cannot be reached" : "copies cannot be reached",
+        {kv(options_.role == v1::ROLE_CENTER ? "center" : "manager", name), kv("reason", why)});
   const bool accepted_somewhere =
       std::ranges::any_of(links_, [](const auto& other) { return other.second.is_dialled(); });
   if (why.code() != ErrorCode::kDenied || accepted_somewhere) return;
@@ -159,9 +161,10 @@ void RaftMesh::on_dial_failed(const std::string& name, const Status& why) {
 // ---- accepting ----
 
 Status RaftMesh::check(const v1::Hello& hello) const {
-  BATON_RETURN_IF_ERROR(validate_center_name(hello.name()));
+  BATON_RETURN_IF_ERROR(options_.role == v1::ROLE_CENTER ? validate_center_name(hello.name())
+                                                         : validate_manager_name(hello.name()));
   if (hello.to() != options_.name || hello.name() == options_.name)
-    return {ErrorCode::kConflict, "the center at this address is named " + options_.name};
+    return {ErrorCode::kConflict, "the " + noun() + " at this address is named " + options_.name};
   const ClusterId cluster(from_wire(hello.cluster()));
   if (!cluster || !cluster_ || cluster == cluster_) return {};
   return {ErrorCode::kConflict, "foreign cluster: center " + hello.name() + " belongs to cluster " +
@@ -176,10 +179,11 @@ Result<v1::HelloOk> RaftMesh::on_hello(ConnectionId id, const v1::Hello& hello,
   Link& link = links_[hello.name()];
   const Uuid life = from_wire(hello.life());
   if (life != link.life && (link.accepted != 0 || link.is_dialled())) {
-    const Status in_use(ErrorCode::kDenied, "another process runs as center " + hello.name());
+    const Status in_use(ErrorCode::kDenied,
+                        "another process runs as " + noun() + " " + hello.name());
     if (now() - link.heard_at < dead_after()) return in_use;
     if (link.channel)
-      link.channel->reconnect({ErrorCode::kUnavailable, "the center has restarted"});
+      link.channel->reconnect({ErrorCode::kUnavailable, "the " + noun() + " has restarted"});
   }
   drop_accepted(link, "a later connection replaces this one");
   link.accepted = id;

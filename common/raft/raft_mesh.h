@@ -46,6 +46,7 @@ class RaftMesh {
   struct Options {
     std::string name;
     Duration election_timeout = kElectionTimeoutDefault;
+    v1::Role role = v1::ROLE_CENTER;  // or ROLE_COPY, between managers
   };
   struct Events {
     // A frame of the daemons' own. Must not change the mesh.
@@ -135,6 +136,9 @@ class RaftMesh {
     return options_.election_timeout / kBeatsPerTimeout;
   }
   [[nodiscard]] Duration dead_after() const;
+  [[nodiscard]] std::string noun() const {
+    return options_.role == v1::ROLE_CENTER ? "center" : "manager";
+  }
   void dial(const std::string& name, Link& link);
   Status on_dialled(const std::string& name, const v1::HelloOk& answer);
   void on_dial_failed(const std::string& name, const Status& why);

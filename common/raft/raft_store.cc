@@ -31,6 +31,8 @@ Result<std::unique_ptr<RaftStore>> RaftStore::open(Loop& loop, Worker& worker, S
   batches.cache_bytes = 0;
   BATON_ASSIGN_OR_RETURN(self->log_, BatchLog::open(loop, worker, store, random, std::move(batches),
                                                     [](const StoredBatch&) { return Status(); }));
+  self->snapshot_ = own.snapshot;
+  if (own.keeps_batches) self->first_ = own.snapshot.next();
   const Lsn first = self->first();
   if (self->seated_ ? first > own.snapshot.next() : first != own.snapshot.next()) {
     return Status(ErrorCode::kDataLoss, "the log begins at entry " + std::to_string(first.value()) +
@@ -231,26 +233,34 @@ Lsn RaftStore::oldest_affordable() const {
 void RaftStore::compact(Lsn index, std::uint32_t chain, Lsn wanted_from, KvBatch changes,
                         BatchLog::Done done) {
   Lsn first_kept = index.next();
-  if (wanted_from < first_kept)
-    first_kept = std::min(first_kept, std::max({wanted_from, first(), oldest_affordable()}));
+  if (wanted_from < first_kept) {
+    const Lsn affordable = options_.keeps_batches ? first() : oldest_affordable();
+    first_kept = std::min(first_kept, std::max({wanted_from, first(), affordable}));
+  }
   terms_.erase(terms_.begin(), std::prev(terms_.upper_bound(Lsn(first_kept.value() - 1))));
   if (seated_) put_group_base(options_.batches.log, {roster_at(index), terms_}, changes);
   // No batch may remain to supply the CRC.
   put_log_checkpoint(options_.batches.log, index, chain, changes);
-  log_->truncate_front(first_kept, std::move(changes),
-                       [this, index, done = std::move(done)](const Status& status) {
-                         rosters_.erase(rosters_.begin(), std::prev(rosters_.upper_bound(index)));
-                         if (status.ok()) pump();
-                         done(status);
-                       });
+  const auto finish = [this, index, done = std::move(done)](const Status& status) {
+    rosters_.erase(rosters_.begin(), std::prev(rosters_.upper_bound(index)));
+    if (status.ok()) pump();
+    done(status);
+  };
+  if (!options_.keeps_batches) return log_->truncate_front(first_kept, std::move(changes), finish);
+  first_ = first_kept;
+  snapshot_ = index;
+  log_->record(changes, finish);
 }
 
 Status RaftStore::skip_to(LogPosition snapshot, std::uint32_t chain, const Roster& roster,
                           KvBatch changes) {
   const GroupBase base{roster, {{snapshot.index, snapshot.term}}};
   put_group_base(options_.batches.log, base, changes);
-  BATON_RETURN_IF_ERROR(log_->skip_to(snapshot.index, chain, std::move(changes)));
-  last_ = snapshot.index;
+  BATON_RETURN_IF_ERROR(options_.keeps_batches
+                            ? log_->skip_gap(snapshot_, snapshot.index, chain, std::move(changes))
+                            : log_->skip_to(snapshot.index, chain, std::move(changes)));
+  last_ = snapshot_ = snapshot.index;
+  first_ = last_.next();
   chain_ = chain;
   terms_ = base.terms;
   rosters_ = {{last_, roster}};

@@ -32,6 +32,8 @@ class RaftStore {
     std::uint64_t lag_bytes_max = std::uint64_t{256}
                                   << 20;              // of log that is kept for other members
     std::size_t recent_bytes = std::size_t{4} << 20;  // of released entries in memory, likewise
+    // The owner removes the batches that its snapshot covers, in any order.
+    bool keeps_batches = false;
   };
   struct Events {
     Closure on_progress;  // stored() has risen, or is_recording() has ended
@@ -61,7 +63,7 @@ class RaftStore {
 
   // ---- The entries ----
 
-  [[nodiscard]] Lsn first() const { return log_->first_lsn(); }
+  [[nodiscard]] Lsn first() const { return std::max(first_, log_->first_lsn()); }
   [[nodiscard]] LogPosition last() const { return {term_of(last_), last_}; }
   // The log is durable up to here.
   [[nodiscard]] Lsn stored() const;
@@ -89,6 +91,7 @@ class RaftStore {
   void append(BatchKind kind, std::string_view body, std::uint32_t work = 1, bool end_mark = false);
   // Adds a leader's entry. REQUIRES: it follows the last one, and a roster in it can be decoded.
   void append(BatchPtr batch, std::uint32_t work = 1);
+  void end_segment_at(Lsn index) { log_->end_segment_at(index); }
   // REQUIRES: no entry after `last_kept` is released.
   void cut(Lsn last_kept);
   // The entries up to `index` need no longer be in memory. REQUIRES: they are committed and stored.
@@ -101,7 +104,8 @@ class RaftStore {
   [[nodiscard]] Lsn readable_from() const { return std::max(first(), readable_from_); }
 
   // Records the owner's snapshot at `index`, in one write with `changes`, and drops the entries before
-  // `wanted_from` that it covers. REQUIRES: the entry is released, and the last call is done.
+  // `wanted_from` that it covers. REQUIRES: the entry is released, and, unless it keeps
+  // its batches, the last call is done.
   void compact(Lsn index, std::uint32_t chain, Lsn wanted_from, KvBatch changes,
                BatchLog::Done done);
   // Replaces the log by another member's snapshot, in one write with `changes`. Blocks. Changes nothing
@@ -136,6 +140,8 @@ class RaftStore {
   bool seated_ = false;
   Seat seat_;
   Term term_;
+  Lsn first_;     // if it keeps its batches
+  Lsn snapshot_;  // likewise
   Lsn last_;
   std::uint32_t chain_ = 0;
   std::map<Lsn, Term> terms_;      // by first entry
