@@ -11,7 +11,9 @@ add_library(baton_manager_storage STATIC
   payload_log.cc
   payload_log_append.cc
   payload_log_collect.cc
+  payload_log_copy.cc
   payload_log_read.cc
+  payload_log_repair.cc
   payload_log_scan.cc
   records/option_codec.cc
   reclaimer.cc
@@ -20,6 +22,7 @@ add_library(baton_manager_storage STATIC
   stored_task.cc
   stretch.cc
   stretch_table.cc
+  stretch_transfer.cc
   records/survivor.cc
   records/task_batch.cc
   records/task_reader.cc

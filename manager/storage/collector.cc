@@ -89,6 +89,9 @@ Status Collector::copy_from_log(const Job& job, Outcome& outcome) {
       BATON_RETURN_IF_ERROR(put(changes, result_survivor_key(shard_, id), value.value()));
     }
   }
+  const RecordFinder finder(store_, shard_);
+  std::erase_if(missing,
+                [&](Offset offset) { return finder.read_survivor(offset).ok(); });  // repaired
   outcome.damaged = std::move(missing);
   return changes.empty() ? Status() : store_.write(changes);
 }
@@ -117,15 +120,9 @@ Status Collector::put(KvBatch& changes, const std::string& key, const std::strin
   return {};
 }
 
-Status Collector::finish(const Job& job, Outcome& outcome) {
-  StretchRecord& stretch = outcome.stretch;
-  stretch.collected = true;
-  stretch.index = std::vector<IndexEntry>();
-  stretch.bytes = 0;
-
-  KvBatch changes;
-  // Remove survivors of earlier collections, including interrupted ones, that are not live any
-  // more.
+// They are left by earlier collections, including interrupted ones.
+Status Collector::sift(Outcome& outcome, KvBatch& changes) const {
+  const StretchRecord& stretch = outcome.stretch;
   const auto sift_task = [&](std::string_view key, std::string_view value) {
     if (contains(stretch.survivors, Offset(number_of_key(key)))) return true;
     changes.remove(key);
@@ -143,15 +140,28 @@ Status Collector::finish(const Job& job, Outcome& outcome) {
     outcome.result_bytes_deleted += value.size();
     return true;
   };
-  BATON_RETURN_IF_ERROR(store_.scan(result_survivors_from(shard_, stretch.first),
-                                    result_survivors_from(shard_, stretch.last.next()),
-                                    sift_result));
+  return store_.scan(result_survivors_from(shard_, stretch.first),
+                     result_survivors_from(shard_, stretch.last.next()), sift_result);
+}
+
+Status Collector::finish(const Job& job, Outcome& outcome) {
+  StretchRecord& stretch = outcome.stretch;
+  stretch.collected = true;
+  stretch.index = std::vector<IndexEntry>();
+  stretch.bytes = 0;
+
+  KvBatch changes;
+  BATON_RETURN_IF_ERROR(sift(outcome, changes));
   for (const Lsn lsn : job.old_dedup) changes.remove(dedup_key(shard_, lsn));
 
   if (stretch.empty()) {
     changes.remove(stretch_key(shard_, stretch.first));
     for (const StretchRecord& neighbour : job.empty_neighbours) {
       changes.remove(stretch_key(shard_, neighbour.first));
+      if (neighbour.last > stretch.last) {
+        stretch.term = neighbour.term;
+        stretch.chain = neighbour.chain;
+      }
       stretch.first = std::min(stretch.first, neighbour.first);
       stretch.last = std::max(stretch.last, neighbour.last);
       stretch.from = std::min(stretch.from, neighbour.from);

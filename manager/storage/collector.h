@@ -39,6 +39,8 @@ class Collector {
   };
   // Call it once per Collector. After a read error nothing has been dropped.
   Result<Outcome> collect(const Job& job);
+  // Removes the survivors that the outcome's record does not list.
+  Status sift(Outcome& outcome, KvBatch& changes) const;
 
  private:
   Status copy_from_log(const Job& job, Outcome& outcome);

@@ -84,9 +84,11 @@ struct Stretch {
   Offset to;
   std::uint64_t bytes = 0;
   std::vector<ResultRecordId> results;
+  bool spoiled = false;  // It has a damaged batch, which only its collection gets rid of.
 };
 
-class LogStore {
+// What appends to a shard. With several copies, durable means committed.
+class LogWriter {
  public:
   struct Appended {
     Lsn lsn;       // of the batch
@@ -95,9 +97,24 @@ class LogStore {
     std::uint32_t crc_last = 0;  // record CRC32C of the last task, reported in `created`
   };
 
-  virtual ~LogStore() = default;
+  virtual ~LogWriter() = default;
 
   [[nodiscard]] virtual ShardId shard() const = 0;
+  [[nodiscard]] virtual Lsn durable_lsn() const = 0;
+  // Returns true if writes have to wait for other copies, and have done so for too long.
+  [[nodiscard]] virtual bool is_stalled() const { return false; }
+
+  // Assigns the next offsets. The payloads are copied before the call returns.
+  virtual Appended append_tasks(const TaskAttributes& attributes,
+                                std::span<const std::string_view> payloads) = 0;
+  virtual Lsn append_result(const ResultRecord& result) = 0;
+  // Posts `done(ok)` once the batch is durable, in order of lsn; `done(unavailable)` after a
+  // failure, or when the lead is lost.
+  virtual void when_durable(Lsn lsn, std::function<void(Status)> done) = 0;
+};
+
+class LogStore : public LogWriter {
+ public:
   // Opening an unsealed shard syncs a raised epoch and a new life.
   [[nodiscard]] virtual Epoch epoch() const = 0;
   [[nodiscard]] virtual Life life() const = 0;
@@ -105,18 +122,14 @@ class LogStore {
   [[nodiscard]] virtual Epoch written_epoch() const = 0;
   [[nodiscard]] virtual Offset next_offset() const = 0;  // of the next task appended
   [[nodiscard]] virtual Offset durable_end() const = 0;  // first offset that is not durable
-  [[nodiscard]] virtual Lsn durable_lsn() const = 0;
+  // Returns false if another copy may have later records.
+  [[nodiscard]] virtual bool knows_end() const { return true; }
+  [[nodiscard]] bool never_had(Offset offset) const {
+    return offset >= next_offset() && knows_end();
+  }
 
   // Call it once, before the first append.
   virtual void set_on_failed(std::function<void(const Status&)> on_failed) = 0;
-
-  // Assigns the next offsets. The payloads are copied before the call returns.
-  virtual Appended append_tasks(const TaskAttributes& attributes,
-                                std::span<const std::string_view> payloads) = 0;
-  virtual Lsn append_result(const ResultRecord& result) = 0;
-  // Posts `done(ok)` once the batch is durable, in order of lsn; `done(unavailable)` after a
-  // failure.
-  virtual void when_durable(Lsn lsn, std::function<void(Status)> done) = 0;
 
   // Reads tasks in the order of `offsets`. A task fails with not_found if it is absent, or with
   // data_loss if it is damaged. Reading stops after the payload that reaches `bytes_max`, and the

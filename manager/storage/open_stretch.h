@@ -20,6 +20,7 @@ class OpenStretch {
   // The last batch of the log, even if the stretch is empty.
   [[nodiscard]] Lsn last() const { return last_; }
   [[nodiscard]] Lsn first() const { return first_; }
+  [[nodiscard]] std::uint64_t bytes() const { return bytes_; }
 
   // REQUIRES: `lsn` directly follows the last batch.
   void begin_batch(Lsn lsn);

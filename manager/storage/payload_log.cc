@@ -47,14 +47,24 @@ Result<std::unique_ptr<PayloadLog>> PayloadLog::open(Loop& loop, Worker& worker,
 }
 
 Status PayloadLog::recover(Random& random) {
-  const auto on_tail = [this](const StoredBatch& stored) { return recover_batch(stored); };
+  if (is_copy_) {
+    epoch_ = Epoch(1);
+    life_ = Life(random.uuid());
+    end_ = recorded_ = base().last;
+    chain_ = base().chain;
+    list_dedup_records(Lsn());
+    return {};
+  }
+  const auto on_tail = [this](const StoredBatch& stored) {
+    return index_batch(std::make_shared<const StoredBatch>(stored)).status();
+  };
   Lsn last;
   if (options_.sealed) {
     BATON_ASSIGN_OR_RETURN(const LogState state,
                            recover_log(store_, options_.shard.value(), on_tail));
     epoch_ = state.opened.epoch;
     life_ = state.opened.life;
-    sealed_end_ = last = state.last;
+    end_ = last = state.last;
   } else {
     BatchLog::Options options;
     options.log = options_.shard.value();
@@ -62,7 +72,10 @@ Status PayloadLog::recover(Random& random) {
     options.workers = options_.workers;
     options.checkpoint_bytes = options_.stretch_bytes;
     options.cache_bytes = options_.cache_bytes;
-    options.on_checkpoint = [this](Lsn end, KvBatch& changes) { close_stretch(end, changes); };
+    options.on_checkpoint = [this](Lsn end, KvBatch& changes) {
+      BATON_CHECK(open_.last() == end);
+      add_stretch(open_.close(), changes);
+    };
     BATON_ASSIGN_OR_RETURN(
         log_, BatchLog::open(loop_, worker_, store_, random, std::move(options), on_tail));
     epoch_ = log_->epoch();
@@ -77,35 +90,37 @@ Status PayloadLog::recover(Random& random) {
                                           ", its log at batch " + std::to_string(last.value()));
 }
 
-Status PayloadLog::recover_batch(const StoredBatch& stored) {
-  const std::string name = "batch " + std::to_string(stored.lsn().value()) + " of shard " +
-                           std::to_string(options_.shard.value());
-  if (stored.lsn() != open_.last().next()) {
-    return Status(ErrorCode::kDataLoss, "the last stretch record before " + name + " is missing");
+// Adds a batch that was not appended here to the open stretch.
+Result<std::shared_ptr<const TaskBatch>> PayloadLog::index_batch(const BatchPtr& stored) {
+  const auto name = [&] {
+    return "batch " + std::to_string(stored->lsn().value()) + " of shard " +
+           std::to_string(options_.shard.value());
+  };
+  if (stored->lsn() != open_.last().next()) {
+    return Status(ErrorCode::kDataLoss, "the last stretch record before " + name() + " is missing");
   }
-  auto bytes = std::make_shared<const StoredBatch>(stored);
-  Result<std::shared_ptr<const TaskBatch>> batch = TaskBatch::decode(options_.shard, bytes);
-  if (!batch.ok()) {
-    return Status(batch.status().code(), name + ": " + batch.status().message());
+  Result<std::shared_ptr<const TaskBatch>> decoded = TaskBatch::decode(options_.shard, stored);
+  if (!decoded.ok()) {
+    return Status(decoded.status().code(), name() + ": " + decoded.status().message());
   }
-  if (batch.value()->first() != open_.end()) {
-    return Status(ErrorCode::kDataLoss,
-                  name + " begins at offset " + std::to_string(batch.value()->first().value()) +
-                      " where " + std::to_string(open_.end().value()) + " should follow");
+  const TaskBatch& batch = *decoded.value();
+  if (batch.has_offsets() && batch.first() != open_.end()) {
+    return Status(ErrorCode::kDataLoss, name() + " begins at offset " +
+                                            std::to_string(batch.first().value()) + " where " +
+                                            std::to_string(open_.end().value()) + " should follow");
   }
   const std::size_t all = static_cast<std::size_t>(kOffsetMax);
-  BATON_ASSIGN_OR_RETURN(std::vector<StoredRun> runs,
-                         batch.value()->runs(batch.value()->first(), all));
-  open_.begin_batch(stored.lsn());
-  open_.add_tasks(static_cast<std::uint32_t>(batch.value()->end().value() - open_.end().value()),
-                  stored.bytes.size());
+  BATON_ASSIGN_OR_RETURN(std::vector<StoredRun> runs, batch.runs(batch.first(), all));
+  open_.begin_batch(stored->lsn());
+  open_.add_tasks(static_cast<std::uint32_t>(batch.end().value() - batch.first().value()),
+                  stored->bytes.size());
   for (const StoredRun& run : runs) {
     if (is_deduplicated(run.attributes)) open_dedup_.add(run);
   }
-  for (const TaskBatch::ResultPlace& result : batch.value()->results()) {
+  for (const TaskBatch::ResultPlace& result : batch.results()) {
     open_.add_result(result.task, result.token, result.kind, 0);
   }
-  return {};
+  return decoded;
 }
 
 Epoch PayloadLog::written_epoch() const {
@@ -114,7 +129,7 @@ Epoch PayloadLog::written_epoch() const {
   return last.ok() ? last.value().header.epoch : epoch_;
 }
 
-Lsn PayloadLog::durable_lsn() const { return log_ ? log_->durable_lsn() : sealed_end_; }
+Lsn PayloadLog::durable_lsn() const { return log_ ? log_->durable_lsn() : end_; }
 
 Offset PayloadLog::durable_end() const {
   const Lsn next = durable_lsn().next();

@@ -6,6 +6,8 @@
 // whole: live records are copied out under their offsets, and its batches are deleted. Memory holds
 // only the stretch records, with one index entry per 64 KiB of log, and a few recent batches.
 //
+// One of several copies has no BatchLog. Its group has, and gives it the batches that are committed.
+//
 // docs/internals/storage-format.md describes every key and byte.
 #pragma once
 
@@ -31,6 +33,7 @@
 #include "manager/storage/record_finder.h"
 #include "manager/storage/records/dedup_record.h"
 #include "manager/storage/stretch_table.h"
+#include "manager/storage/stretch_transfer.h"
 #include "manager/storage/verifier.h"
 
 namespace baton::manager {
@@ -45,6 +48,7 @@ class PayloadLog final : public LogStore {
     std::size_t cache_bytes = std::size_t{8} << 20;
     Worker* background = nullptr;  // reclaims disk space; if null, that is left to LevelDB
     LogWorkers workers{};
+    bool copy = false;  // It is one of several, and begins at its last closed stretch.
   };
 
   // Opens the shard, which is empty if it was never written. Verifies the batches after the last
@@ -64,6 +68,7 @@ class PayloadLog final : public LogStore {
   [[nodiscard]] Offset next_offset() const override { return open_.end(); }
   [[nodiscard]] Offset durable_end() const override;
   [[nodiscard]] Lsn durable_lsn() const override;
+  [[nodiscard]] bool knows_end() const override { return !is_copy_ || knows_end_; }
   void set_on_failed(std::function<void(const Status&)> on_failed) override;
 
   Appended append_tasks(const TaskAttributes& attributes,
@@ -81,7 +86,7 @@ class PayloadLog final : public LogStore {
                       std::function<void(Result<std::vector<StoredRun>>)> done) override;
   void record_crc(Offset offset, std::function<void(Result<std::uint32_t>)> done) override;
   Status recent_runs(std::function<void(const StoredRun&)> visit) override;
-  std::vector<Offset> take_damaged() override { return std::exchange(damaged_, {}); }
+  std::vector<Offset> take_damaged() override;
 
   [[nodiscard]] std::optional<Dropped> next_dropped(Offset from) const override;
   void note_live(Offset first, std::uint64_t count) override;
@@ -90,6 +95,57 @@ class PayloadLog final : public LogStore {
   [[nodiscard]] std::vector<Stretch> closed_stretches(std::size_t max) const override;
   void collect(const Stretch& stretch, std::vector<Offset> live,
                std::vector<ResultRecordId> live_results, std::function<void(Status)> done) override;
+  // Makes a stretch urgent, as if all its tasks had been read.
+  void hurry_collection(Lsn first);
+
+  // ---- As one of several copies (payload_log_copy.cc) ----
+
+  [[nodiscard]] bool is_copy() const { return is_copy_; }
+  // Returns true if nothing is being written or collected.
+  [[nodiscard]] bool may_become_copy() const;
+  // Closes its BatchLog. `changes` must be written before the group opens that. Blocks.
+  Status become_copy(KvBatch& changes);
+  void set_knows_end(bool knows) { knows_end_ = knows; }
+  // Returns true if every record is collected.
+  [[nodiscard]] bool is_empty() const;
+  [[nodiscard]] const OpenStretch& open_stretch() const { return open_; }
+
+  // The last batch of the last closed stretch, and its CRC, or 0 if that is not known.
+  struct Base {
+    Lsn last;
+    std::uint32_t chain = 0;
+  };
+  [[nodiscard]] Base base() const;
+  // Changes that CRC. REQUIRES: there is a closed stretch, and nothing is being collected.
+  void set_chain(std::uint32_t chain, KvBatch& changes);
+  [[nodiscard]] bool is_collecting() const { return !collections_.empty(); }
+
+  // Takes the next batch, which is committed and on this disk.
+  Status take(const BatchPtr& batch, bool will_be_read);
+  // Closes the stretch at the batch just taken. Call recorded() once `changes` are durable.
+  void close_stretch_at(const StoredBatch& last, KvBatch& changes);
+  void recorded(Lsn last) { recorded_ = std::max(recorded_, last); }
+  // Returns the part of another copy's collected stretch that follows the closed ones here.
+  [[nodiscard]] Result<StretchRecord> fit(StretchRecord record) const;
+  void put_stretch(const StretchRecord& record, KvBatch& changes) const;
+  // Replaces the open stretch by such a record, which is durable, as are its survivors.
+  void skip(StretchRecord record);
+
+  // See StretchTransfer. The stretch has no last batch if `from` lies in no closed one.
+  struct Part {
+    StretchRecord stretch{};
+    StretchPart content{};
+  };
+  void read_part(Lsn from, std::string after, std::function<void(Result<Part>)> done);
+  // Fails with unavailable if this copy does not reach that far yet.
+  void read_survivors(const std::vector<std::string>& keys,
+                      std::function<void(Result<StretchPart>)> done);
+  void store_part(StretchPart part, std::optional<StretchRecord> whole,
+                  std::function<void(Status)> done);
+
+  // Has those survivors fetched from other copies and stored. Tells whether all of them answered.
+  using Mend = std::function<void(const std::vector<std::string>& keys, std::function<void(bool)>)>;
+  void set_mend(Mend mend) { mend_ = std::move(mend); }
 
  private:
   struct ColdRead;
@@ -110,15 +166,17 @@ class PayloadLog final : public LogStore {
 
   // Opening.
   Status recover(Random& random);
-  Status recover_batch(const StoredBatch& stored);
+  Result<std::shared_ptr<const TaskBatch>> index_batch(const BatchPtr& stored);
+  void list_dedup_records(Lsn from);
 
   // Writing (payload_log_append.cc).
   BatchLog::Gathering gather(std::uint32_t records, std::size_t bytes);
-  void close_stretch(Lsn last, KvBatch& changes);
+  void add_stretch(StretchRecord record, KvBatch& changes);
 
   // Reading (payload_log_read.cc).
   void find_tasks(const std::vector<Offset>& offsets, std::size_t bytes_max,
                   std::function<void(Tasks)> done);
+  void find_record(const ResultRecordId& id, std::function<void(Result<ResultContent>)> done);
   std::shared_ptr<const TaskBatch> batch_at_hand(Offset offset);
   void finish_cold_read(ColdRead& read);
   void keep_reading_ahead(Offset first, Offset last);
@@ -129,6 +187,16 @@ class PayloadLog final : public LogStore {
   // Return true if garbage collection removed the task or result.
   [[nodiscard]] bool was_dropped(Offset offset) const;
   [[nodiscard]] bool was_dropped(const ResultRecordId& id) const;
+
+  // Repairing (payload_log_repair.cc).
+  [[nodiscard]] Status beyond_end(Status if_final) const;
+  void find_or_mend(const std::vector<Offset>& offsets, std::size_t bytes_max,
+                    std::function<void(Tasks)> done);
+  void scan_mended(const StoredRun& unreadable,
+                   std::function<void(Result<std::vector<StoredRun>>)> done);
+  void mend(const std::vector<std::string>& keys, std::function<void(bool asked_all)> done);
+  void mend_suspects();
+  void spoil(Lsn batch);
 
   // Reading attributes (payload_log_scan.cc).
   [[nodiscard]] Lsn last_to_scan(const ReadPlace& place, std::size_t tasks) const;
@@ -156,8 +224,18 @@ class PayloadLog final : public LogStore {
 
   Epoch epoch_;
   Life life_;
-  std::unique_ptr<BatchLog> log_;  // null when sealed
-  Lsn sealed_end_;                 // the last batch, if sealed
+  std::unique_ptr<BatchLog> log_;  // null when sealed, or a copy
+  Lsn end_;                        // the last batch then
+
+  bool is_copy_ = options_.copy;
+  bool knows_end_ = false;
+  std::uint32_t chain_ = 0;  // the CRC of batch end_
+  Lsn recorded_;             // the stretch records up to here are durable
+  Mend mend_;
+  std::set<Offset> suspects_;  // damaged, but perhaps not in all copies
+  bool mending_ = false;
+  MonoTime mend_after_{};
+  std::set<Lsn> spoiled_;
 
   StretchTable table_;
   OpenStretch open_;

@@ -55,13 +55,15 @@ void PayloadLog::when_durable(Lsn lsn, std::function<void(Status)> done) {
   log_->when_durable(lsn, std::move(done));
 }
 
-// Called at each checkpoint. The stretch and dedup records become durable with batch `last` or after
-// it. If a crash loses them, the next open reads the batches and calls this again.
-void PayloadLog::close_stretch(Lsn last, KvBatch& changes) {
-  StretchRecord record = open_.close();
-  BATON_CHECK(record.last == last);
+void PayloadLog::put_stretch(const StretchRecord& record, KvBatch& changes) const {
   const std::string key = stretch_key(options_.shard, record.first);
   changes.put(key, seal_record(key, kStretchVersion, encode_stretch(record)));
+}
+
+// The stretch and dedup records become durable with the last batch or after it. If a crash loses
+// them, the next open reads the batches and calls this again.
+void PayloadLog::add_stretch(StretchRecord record, KvBatch& changes) {
+  put_stretch(record, changes);
   if (!open_dedup_.empty()) {
     open_dedup_.drop_resolved();
     const std::string dedup = dedup_key(options_.shard, record.first);

@@ -13,6 +13,9 @@ namespace {
 // cover 1 GiB of log, which is seconds at peak rate and hours at a typical one.
 constexpr std::size_t kDedupRecordsKept = 256;
 
+// A copy may hear of a collected stretch just before it closes that one.
+constexpr std::size_t kHurriedAheadMax = 64;
+
 // A compaction rewrites whole tables, so a stretch's survivors are left to LevelDB below this size.
 constexpr std::uint64_t kSurvivorBytesReclaimed = std::uint64_t{128} << 10;
 
@@ -38,7 +41,15 @@ void PayloadLog::note_live(Offset first, std::uint64_t count) {
   }
 }
 
-Lsn PayloadLog::collectable_lsn() const { return log_ ? log_->checkpoint_lsn() : sealed_end_; }
+Lsn PayloadLog::collectable_lsn() const {
+  if (is_copy_) return recorded_;
+  return log_ ? log_->checkpoint_lsn() : end_;
+}
+
+void PayloadLog::hurry_collection(Lsn first) {
+  if (first <= open_.first() || tasks_read_.size() < kHurriedAheadMax)
+    tasks_read_[first] = kOffsetMax;
+}
 
 void PayloadLog::note_read(std::span<const Offset> offsets) {
   for (auto at = offsets.begin(); at != offsets.end();) {
@@ -71,7 +82,13 @@ std::optional<Stretch> PayloadLog::closed_stretch(Lsn first) const {
   const StretchRecord* found = table_.find(first);
   if (found == nullptr || found->empty() || found->last > collectable_lsn()) return {};
   if (std::ranges::count(collections_, found->first, &Collection::first) > 0) return {};
-  return Stretch{found->first, found->last, found->from, found->to, found->bytes, found->results};
+  return Stretch{found->first,
+                 found->last,
+                 found->from,
+                 found->to,
+                 found->bytes,
+                 found->results,
+                 spoiled_.contains(found->first)};
 }
 
 std::vector<Stretch> PayloadLog::closed_stretches(std::size_t max) const {
@@ -187,6 +204,7 @@ void PayloadLog::finish_collection(const Collection& collection,
       reclaim(*before, outcome.value());
     table_.replace(outcome.value().stretch);
     ++collected_so_far_;
+    spoiled_.erase(collection.first);
     if (old_dedup_.erase(collection.first) > 0) obsolete_dedup_.insert(collection.first);
     for (const Lsn gone : outcome.value().old_dedup) obsolete_dedup_.erase(gone);
     std::for_each(outcome.value().damaged.begin(), outcome.value().damaged.end(),

@@ -35,7 +35,8 @@ struct PayloadLog::ColdRead {
 void PayloadLog::read_tasks(std::vector<Offset> offsets, std::size_t bytes_max,
                             std::function<void(Tasks)> done) {
   note_read(offsets);
-  find_tasks(offsets, bytes_max, std::move(done));
+  is_copy_ ? find_or_mend(offsets, bytes_max, std::move(done))
+           : find_tasks(offsets, bytes_max, std::move(done));
   if (!offsets.empty()) keep_reading_ahead(offsets.front(), offsets.back());
 }
 
@@ -68,7 +69,9 @@ void PayloadLog::find_tasks(const std::vector<Offset>& offsets, std::size_t byte
       } else {
         task = judge(offset, task.status());
       }
-    } else if (!offset || offset >= durable_end() || was_dropped(offset)) {
+    } else if (offset >= durable_end()) {
+      tasks.emplace_back(beyond_end(no_such_task(TaskId(options_.shard, offset))));
+    } else if (!offset || was_dropped(offset)) {
       tasks.emplace_back(no_such_task(TaskId(options_.shard, offset)));
     } else {
       if (cold == nullptr) cold = std::make_shared<ColdRead>();
@@ -192,7 +195,12 @@ bool PayloadLog::was_dropped(Offset offset) const {
 }
 
 void PayloadLog::note_damaged(Offset offset) {
-  if (store_.failure().ok() && known_damaged_.insert(offset).second) damaged_.push_back(offset);
+  if (!store_.failure().ok() || !known_damaged_.insert(offset).second) return;
+  if (is_copy_) {
+    suspects_.insert(offset);
+  } else {
+    damaged_.push_back(offset);
+  }
 }
 
 bool PayloadLog::was_dropped(const ResultRecordId& id) const {
@@ -201,15 +209,16 @@ bool PayloadLog::was_dropped(const ResultRecordId& id) const {
   return std::find(stretch->results.begin(), stretch->results.end(), id) == stretch->results.end();
 }
 
-void PayloadLog::read_record(const ResultRecordId& id,
+void PayloadLog::find_record(const ResultRecordId& id,
                              std::function<void(Result<ResultContent>)> done) {
   const auto post = [&](Result<ResultContent> result) {
     loop_.post(
         gate_.on_loop([done = std::move(done), result = std::move(result)] { done(result); }));
   };
   if (!id.lsn || id.lsn > durable_lsn() || was_dropped(id)) {
-    post(Status(ErrorCode::kNotFound,
-                "the result of task " + to_string(id.task) + " is not stored here"));
+    const Status absent(ErrorCode::kNotFound,
+                        "the result of task " + to_string(id.task) + " is not stored here");
+    post(id.lsn > durable_lsn() ? beyond_end(absent) : absent);
     return;
   }
   if (const auto fresh = log_ ? log_->cached(id.lsn) : nullptr) {

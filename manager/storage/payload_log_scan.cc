@@ -53,6 +53,8 @@ void PayloadLog::scan(Offset from, std::size_t tasks_max,
                 } else if (asked_at != collected_so_far_) {
                   // A collection may have removed the batches meanwhile, so retry.
                   scan(from, tasks_max, done);
+                } else if (is_copy_ && runs->ok()) {
+                  scan_mended(runs->value().front(), done);
                 } else {
                   done(std::move(*runs));
                 }

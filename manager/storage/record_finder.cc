@@ -90,7 +90,8 @@ RecordFinder::Batches RecordFinder::read_ahead(Lsn start, Lsn last, std::size_t 
   static_cast<void>(reader_.scan_raw(start, last, [&](Lsn lsn, std::string_view raw) {
     Result<std::shared_ptr<const TaskBatch>> batch =
         TaskBatch::check(shard_, lsn, std::string(raw));
-    if (batch.ok()) bytes += batches.emplace_back(std::move(batch).value())->footprint();
+    if (batch.ok() && batch.value()->has_offsets())
+      bytes += batches.emplace_back(std::move(batch).value())->footprint();
     return bytes < bytes_max;
   }));
   return batches;
@@ -99,14 +100,39 @@ RecordFinder::Batches RecordFinder::read_ahead(Lsn start, Lsn last, std::size_t 
 Result<StoredTask> RecordFinder::read_one(const ReadPlace& place, TaskReader& reader,
                                           Batches& nearby) const {
   if (place.collected) return read_survivor(place.offset);
+  Status found;
   if (!reader.has(place.offset)) {
     Result<std::shared_ptr<const TaskBatch>> batch = find_batch(place, nearby);
-    // The stretch may have been collected since the read was requested.
-    if (!batch.ok())
-      return is_missing(batch.status()) ? read_survivor(place.offset) : batch.status();
-    reader.open(std::move(batch).value());
+    found = batch.status();
+    if (batch.ok()) reader.open(std::move(batch).value());
   }
-  return reader.read(place.offset);
+  Result<StoredTask> task = found.ok() ? reader.read(place.offset) : found;
+  if (!is_damage(task.status())) return task;
+  // The stretch may have been collected since the read was requested, or the record repaired.
+  Result<StoredTask> survivor = read_survivor(place.offset);
+  return is_missing(survivor.status()) ? std::move(task) : std::move(survivor);
+}
+
+Result<std::string> RecordFinder::as_survivor(const ReadPlace& place, Batches& nearby) const {
+  if (!place.collected) {
+    const Result<std::shared_ptr<const TaskBatch>> batch = find_batch(place, nearby);
+    Result<std::string> value =
+        batch.ok() ? encode_survivor(shard_, place.offset, *batch.value()) : batch.status();
+    if (!is_damage(value.status())) return value;
+  }
+  BATON_RETURN_IF_ERROR(read_survivor(place.offset).status());
+  return store_.get(survivor_key(shard_, place.offset));
+}
+
+Result<std::string> RecordFinder::as_survivor(const ResultRecordId& id) const {
+  Result<std::string> value = reader_.get_raw(id.lsn);
+  if (value.ok())
+    value =
+        encode_result_survivor(shard_, id, *TaskBatch::salvage(shard_, std::move(value).value()));
+  if (!is_damage(value.status())) return value;
+  BATON_ASSIGN_OR_RETURN(std::string kept, store_.get(result_survivor_key(shard_, id)));
+  BATON_RETURN_IF_ERROR(decode_result_survivor(shard_, id, kept).status());
+  return kept;
 }
 
 // Looks in `nearby` first. Otherwise replaces it with all intact batches of the place.
@@ -124,6 +150,7 @@ Result<std::shared_ptr<const TaskBatch>> RecordFinder::find_batch(const ReadPlac
     Result<std::shared_ptr<const TaskBatch>> batch =
         TaskBatch::check(shard_, lsn, std::string(raw));
     if (batch.ok()) {
+      if (!batch.value()->has_offsets()) return true;
       if (batch.value()->first() <= place.offset) damaged.reset();
       nearby.push_back(std::move(batch).value());
     } else if (nearby.empty() || nearby.back()->end() <= place.offset) {
@@ -152,6 +179,14 @@ Result<StoredTask> RecordFinder::read_survivor(Offset offset) const {
 }
 
 Result<ResultContent> RecordFinder::read_result(const ResultRecordId& id, Batches& recent) const {
+  Result<ResultContent> result = result_in_log(id, recent);
+  if (!is_damage(result.status())) return result;
+  const Result<std::string> value = store_.get(result_survivor_key(shard_, id));
+  if (is_missing(value.status())) return result;
+  return value.ok() ? decode_result_survivor(shard_, id, value.value()) : value.status();
+}
+
+Result<ResultContent> RecordFinder::result_in_log(const ResultRecordId& id, Batches& recent) const {
   for (const auto& batch : recent) {
     if (batch->stored().header.lsn == id.lsn) return result_in(*batch, id);
   }
@@ -172,9 +207,7 @@ Result<ResultContent> RecordFinder::read_result(const ResultRecordId& id, Batche
         result_in(*TaskBatch::salvage(shard_, std::move(raw).value()), id);
     return saved.ok() ? std::move(saved) : batch.status();
   }
-  if (!is_missing(raw.status())) return raw.status();
-  BATON_ASSIGN_OR_RETURN(const std::string value, store_.get(result_survivor_key(shard_, id)));
-  return decode_result_survivor(shard_, id, value);
+  return raw.status();
 }
 
 Result<std::vector<StoredRun>> RecordFinder::scan(Offset from, Lsn start, Lsn last, Offset end,
@@ -194,6 +227,7 @@ Result<std::vector<StoredRun>> RecordFinder::scan(Offset from, Lsn start, Lsn la
     }
     const TaskBatch& batch = *read.value();
     chain = batch.stored().crc;
+    if (!batch.has_offsets()) continue;
     if (batch.first() > next) {
       end = batch.first();
       break;

@@ -49,6 +49,12 @@ class RecordFinder {
   // batches there, because the results of one batch are often asked for together.
   Result<ResultContent> read_result(const ResultRecordId& id, Batches& recent) const;
 
+  // A record whose batch is damaged may have been repaired as a survivor too.
+  [[nodiscard]] Result<StoredTask> read_survivor(Offset offset) const;
+  // Return the value that the record has as a survivor, or would have. `nearby` saves reads.
+  Result<std::string> as_survivor(const ReadPlace& place, Batches& nearby) const;
+  [[nodiscard]] Result<std::string> as_survivor(const ResultRecordId& id) const;
+
   // Returns the runs of up to `tasks_max` tasks from offset `from`, searching batches [start,
   // last]. `end` is the first offset after batch `last`. Handles damage like LogStore::scan.
   Result<std::vector<StoredRun>> scan(Offset from, Lsn start, Lsn last, Offset end,
@@ -59,8 +65,8 @@ class RecordFinder {
  private:
   Result<std::shared_ptr<const TaskBatch>> find_batch(const ReadPlace& place,
                                                       Batches& nearby) const;
+  Result<ResultContent> result_in_log(const ResultRecordId& id, Batches& recent) const;
   Result<StoredTask> read_one(const ReadPlace& place, TaskReader& reader, Batches& nearby) const;
-  [[nodiscard]] Result<StoredTask> read_survivor(Offset offset) const;
   [[nodiscard]] Result<std::shared_ptr<const TaskBatch>> chained_batch(
       BatchWalk& walk, Lsn lsn, std::optional<std::uint32_t> chain) const;
 

@@ -59,6 +59,10 @@ std::string encode_stretch(const StretchRecord& record) {
     out.varint(run.first.value() - record.from.value());
     out.varint(run.count);
   }
+  if (record.term) {
+    out.varint(record.term.value());
+    out.u32(record.chain);
+  }
   return body;
 }
 
@@ -87,6 +91,10 @@ Result<StretchRecord> decode_stretch(std::string_view body) {
   for (std::uint64_t i = 0; i < runs && in.ok(); ++i) {
     const Offset first(record.from.value() + in.varint());
     record.survivors.push_back({first, in.varint()});
+  }
+  if (in.remaining() > 0) {
+    record.term = Term(in.varint());
+    record.chain = in.u32();
   }
   const bool sane = in.at_end() && record.first && record.last >= record.first && record.from &&
                     record.to >= record.from;

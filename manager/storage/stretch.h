@@ -44,6 +44,9 @@ struct StretchRecord {
   std::vector<ResultRecordId> results;  // only the live ones once collected
   bool collected = false;               // its batches are gone
   std::vector<OffsetRun> survivors;     // live tasks that collection copied out
+  // Of the last batch, if the shard had copies by then. Otherwise the term is 0, or 1 with a known CRC.
+  Term term{};
+  std::uint32_t chain = 0;
 
   // Returns true if nothing survived. Adjacent empty stretches are merged into one record.
   [[nodiscard]] bool empty() const { return collected && survivors.empty() && results.empty(); }

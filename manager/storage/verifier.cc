@@ -46,6 +46,7 @@ Verifier::Step Verifier::verify_batches(const StretchRecord& stretch, Cursor at,
       continue;
     }
     before = batch.value();
+    if (!before->has_offsets()) continue;
     add_unreadable(damaged.get(), expected, batch.value()->first(), step.damaged);
     damaged = nullptr;
     expected = batch.value()->end();

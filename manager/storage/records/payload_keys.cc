@@ -6,6 +6,8 @@
 namespace baton::manager {
 namespace {
 
+constexpr std::size_t kNumberedKeyBytes = 13;
+
 std::string key(char kind, ShardId shard, std::uint64_t number) {
   std::string key;
   ByteWriter out(key);
@@ -31,8 +33,27 @@ std::string result_survivor_key(ShardId shard, const ResultRecordId& id) {
   return key;
 }
 
+bool is_remains_key(ShardId shard, std::string_view key) {
+  return task_of_key(shard, key) || result_of_key(shard, key) ||
+         (key.size() == kNumberedKeyBytes && key == dedup_key(shard, Lsn(number_of_key(key))));
+}
+
+std::optional<Offset> task_of_key(ShardId shard, std::string_view key) {
+  if (key.size() != kNumberedKeyBytes) return std::nullopt;
+  const Offset offset(number_of_key(key));
+  return offset && key == survivor_key(shard, offset) ? std::optional(offset) : std::nullopt;
+}
+
+std::optional<ResultRecordId> result_of_key(ShardId shard, std::string_view key) {
+  if (key.size() <= kNumberedKeyBytes) return std::nullopt;
+  ByteReader in(key.substr(kNumberedKeyBytes));
+  const ResultRecordId id{TaskId(in.be64()), Token(in.be64()), static_cast<RecordKind>(in.u8()),
+                          Lsn(number_of_key(key))};
+  return key == result_survivor_key(shard, id) ? std::optional(id) : std::nullopt;
+}
+
 std::uint64_t number_of_key(std::string_view key) {
-  BATON_CHECK(key.size() >= 13);
+  BATON_CHECK(key.size() >= kNumberedKeyBytes);
   return ByteReader(key.substr(5)).be64();
 }
 

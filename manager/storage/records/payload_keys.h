@@ -7,7 +7,9 @@
 //   'r' shard lsn task token kind   a result that outlived its stretch
 #pragma once
 
+#include <optional>
 #include <string>
+#include <string_view>
 
 #include "common/base/ids.h"
 #include "manager/storage/log_store.h"
@@ -20,6 +22,11 @@ std::string survivor_key(ShardId shard, Offset offset);
 std::string result_survivor_key(ShardId shard, const ResultRecordId& id);
 // Returns a lower bound for the keys of result survivors from batch `lsn` onwards.
 std::string result_survivors_from(ShardId shard, Lsn lsn);
+
+// These take any bytes. The first returns true for the shard's dedup records and survivors.
+bool is_remains_key(ShardId shard, std::string_view key);
+std::optional<Offset> task_of_key(ShardId shard, std::string_view key);
+std::optional<ResultRecordId> result_of_key(ShardId shard, std::string_view key);
 
 // Returns the lsn or offset that follows the shard. REQUIRES: `key` has one of these forms.
 std::uint64_t number_of_key(std::string_view key);

@@ -26,7 +26,7 @@ bool is_plain_beyond_doubt(std::string_view block) {
 Result<std::shared_ptr<const TaskBatch>> TaskBatch::decode(
     ShardId shard, std::shared_ptr<const StoredBatch> batch) {
   std::shared_ptr<TaskBatch> taken(new TaskBatch(shard, std::move(batch)));
-  BATON_RETURN_IF_ERROR(taken->take_apart());
+  if (taken->batch_->header.kind == BatchKind::kData) BATON_RETURN_IF_ERROR(taken->take_apart());
   taken->intact_ = true;
   return std::shared_ptr<const TaskBatch>(std::move(taken));
 }
