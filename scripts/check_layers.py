@@ -39,7 +39,7 @@ LAYERS = {
                          "common/log", "common/raft", "proto"), ()),
     "manager/core":    (("common/base",), ()),
     "manager/storage": (("common/base", "common/storage"), ()),
-    "manager/service": (("manager/core", "manager/storage", "common/base", "common/compat", "common/storage", "common/net",
+    "manager/service": (("manager/core", "manager/storage", "common/base", "common/compat", "common/raft", "common/storage", "common/net",
                          "proto"), ()),
     "client":          (("common/base", "common/compat", "common/net", "proto"), ()),
     "agent/exec":      (("client", "common/base", "common/net"), ASIO + OS),

@@ -7,6 +7,7 @@ namespace baton {
 
 namespace v1 {
 class CatchUpPart;
+class CopyPart;
 class CenterReport;
 class ChannelAnswer;
 class ChannelGrants;

@@ -45,7 +45,7 @@ std::uint64_t& counter_of(CloseCause cause, const Status& reason, ServerCounters
 }
 
 Status check_role(v1::Role role) {
-  if (role == v1::ROLE_CLIENT || role == v1::ROLE_MANAGER || role == v1::ROLE_CENTER) return {};
+  if (role != v1::ROLE_NONE && v1::Role_IsValid(role)) return {};
   return Status(ErrorCode::kInvalidArgument, "HELLO has an unknown role");
 }
 

@@ -102,6 +102,7 @@ class RaftGroup final : private RaftMesh::Group {
 
   // While it has no room, it drops the data entries that a leader sends.
   void set_has_room(bool room) { has_room_ = room; }
+  [[nodiscard]] bool has_room() const { return has_room_; }
 
   // ---- The leader. REQUIRES, but for the first two: leads(). ----
 

@@ -34,6 +34,11 @@ void CollectionPlan::note_read(Key key, std::uint64_t tasks, MonoTime now) {
   if (entry.due) schedule(key, entry, true, std::min(*entry.due, now));
 }
 
+void CollectionPlan::hurry(Key key, MonoTime now) {
+  const auto found = entries_.find(key);
+  if (found != entries_.end() && found->second.due) schedule(key, found->second, true, now);
+}
+
 std::optional<CollectionPlan::Key> CollectionPlan::take_due(MonoTime now) {
   const auto has_due = [now](const Queue& queue) {
     return !queue.empty() && queue.begin()->first <= now;
@@ -67,13 +72,12 @@ void CollectionPlan::keep(Key key, std::uint64_t live, MonoTime now) {
 void CollectionPlan::collected(Key key, bool has_survivors, MonoTime now) {
   const auto at = entries_.find(key);
   // Whatever emptied a stretch that nobody read has probably emptied its neighbours too.
-  const auto hurry = [&](auto& neighbour) {
-    Entry& entry = neighbour.second;
-    if (entry.due && !entry.collected) schedule(neighbour.first, entry, true, now);
+  const auto hurry_on = [&](const auto& neighbour) {
+    if (!neighbour.second.collected) hurry(neighbour.first, now);
   };
   if (!at->second.finishing_since && !at->second.collected) {
-    if (at != entries_.begin()) hurry(*std::prev(at));
-    if (std::next(at) != entries_.end()) hurry(*std::next(at));
+    if (at != entries_.begin()) hurry_on(*std::prev(at));
+    if (std::next(at) != entries_.end()) hurry_on(*std::next(at));
   }
   if (!has_survivors) {
     entries_.erase(at);

@@ -27,6 +27,11 @@ class CollectionPlan {
   // Notes that tasks of the stretch were read for delivery. Ignores an unknown stretch.
   void note_read(Key key, std::uint64_t tasks, MonoTime now);
 
+  // Makes it due at once. Ignores an unknown stretch.
+  void hurry(Key key, MonoTime now);
+  // REQUIRES: it was taken.
+  void forget(Key key) { entries_.erase(key); }
+
   // Returns a stretch to ask about. It is not returned again before one of the calls below.
   std::optional<Key> take_due(MonoTime now);
   // There was no usable answer.

@@ -5,6 +5,12 @@ if(TARGET baton::manager_storage)
     center/center_duties.cc
     center/center_dialer.cc
   center/center_link.cc
+    copies/catch_up.cc
+    copies/copies.cc
+    copies/copy_links.cc
+    copies/roster_step.cc
+    copies/shard_copy.cc
+    copies/shard_lead.cc
     consume/courier.cc
     center/created_sender.cc
     shards/damage_reports.cc
@@ -42,7 +48,7 @@ if(TARGET baton::manager_storage)
     wire.cc)
   add_library(baton::manager_service ALIAS baton_manager_service)
   target_link_libraries(baton_manager_service
-    PUBLIC baton::manager_core baton::manager_storage baton::net baton::storage baton::proto baton::base
+    PUBLIC baton::manager_core baton::manager_storage baton::net baton::raft baton::storage baton::proto baton::base
     PRIVATE baton::warnings)
 endif()
 baton_compile_alone(shards/live_audit.cc query_service.cc produce/queue_rules.cc)

@@ -10,6 +10,7 @@
 #include "manager/service/center/center_duties.h"
 #include "manager/service/consume/courier.h"
 #include "manager/service/consume/session_service.h"
+#include "manager/service/copies/copies.h"
 #include "manager/service/event_relay.h"
 #include "manager/service/peers/peer_service.h"
 #include "manager/service/produce/produce_service.h"
@@ -36,11 +37,20 @@ Status Dispatcher::serve(ConnectionId id, const Frame& frame, Service& service,
   return (service.*method)(message, {server_, id, frame.request_id});
 }
 
-Result<v1::HelloOk> Dispatcher::on_hello(ServerConnection&, const v1::Hello& hello) {
-  return services_.greet(hello);
+Result<v1::HelloOk> Dispatcher::on_hello(ServerConnection& connection, const v1::Hello& hello) {
+  if (hello.role() != v1::ROLE_COPY) return services_.greet(hello);
+  return services_.shard_copies.on_hello(connection.id(), hello, connection.address());
+}
+
+void Dispatcher::close_clients(const Status& reason) {
+  server_.for_each([&](ServerConnection& connection) {
+    if (connection.role() == v1::ROLE_CLIENT) server_.close(connection.id(), reason);
+  });
 }
 
 Status Dispatcher::on_frame(ServerConnection& connection, const Frame& frame) {
+  if (connection.role() == v1::ROLE_COPY)
+    return services_.shard_copies.on_frame(connection.id(), connection.hello(), frame);
   if (connection.role() == v1::ROLE_MANAGER) return on_peer_frame(connection, frame);
   if (!held_.concerns(connection.id(), frame.type) || (held_.empty() && !services_.awaits_leader()))
     return on_client_frame(connection, frame);
@@ -136,6 +146,8 @@ void Dispatcher::on_drained(ServerConnection& connection) {
 }
 
 void Dispatcher::on_closed(ServerConnection& connection, const Status&) {
+  if (connection.role() == v1::ROLE_COPY)
+    return services_.shard_copies.on_closed(connection.id(), connection.hello());
   if (connection.role() != v1::ROLE_CLIENT) return services_.peers.on_closed(connection.id());
   serve_held(connection);  // A consumer that leaves need not wait for the answer.
   services_.produce.on_closed(connection.id());

@@ -16,6 +16,7 @@ namespace baton::manager {
 
 class ActService;
 class CenterDuties;
+class Copies;
 class Courier;
 class EventRelay;
 class PeerService;
@@ -35,6 +36,7 @@ class Dispatcher final : private ServerHandler {
     EventRelay& events;
     PeerService& peers;
     CenterDuties& duties;
+    Copies& shard_copies;
     std::function<Result<v1::HelloOk>(const v1::Hello&)> greet;
     std::function<bool()> awaits_leader;  // See HeldRequests.
   };
@@ -42,6 +44,7 @@ class Dispatcher final : private ServerHandler {
   Dispatcher(ServiceContext& context, ServerOptions options, Services services);
 
   [[nodiscard]] Server& server() { return server_; }
+  void close_clients(const Status& reason);
   // Serves the requests that were held, unless there is still a leader to wait for.
   void release_held();
 

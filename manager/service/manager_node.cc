@@ -13,6 +13,7 @@ constexpr std::uint64_t kTicksPerMembers = 5;  // How often the member list is r
 constexpr Duration kPeerMayComeBack = std::chrono::seconds(60);
 // A stop may take 10 s. Requests in flight get this much; closing connections has its own limit.
 constexpr Duration kDrainMax = std::chrono::seconds(6);
+constexpr Duration kHandOverAtLatest = std::chrono::seconds(1);
 constexpr Duration kDrainStep = std::chrono::milliseconds(10);
 
 Status check_manager_options(const ManagerOptions& options) {
@@ -69,7 +70,7 @@ void ManagerNode::set_page(const Address& page) { parts_->link.set_page(page); }
 
 ManagerState ManagerNode::state() const {
   return {parts_->link.is_open(), parts_->registrar.registered() && parts_->rules.known(),
-          parts_->disk.is_low(), logs_->syncs()};
+          parts_->disk.is_low(), logs_->syncs(), parts_->may_append()};
 }
 
 void ManagerNode::tick() {
@@ -77,6 +78,7 @@ void ManagerNode::tick() {
   parts_->dispatcher.release_held();
   parts_->disk.look();
   parts_->disk.set_room_elsewhere(room_elsewhere());
+  parts_->review_copies();
   if (parts_->registrar.registered()) {
     parts_->duties.beat();
     parts_->rules.tick();
@@ -85,7 +87,7 @@ void ManagerNode::tick() {
     parts_->audit.tick();
     if (ticks_ % kTicksPerMembers == 0) parts_->duties.refresh_members();
   }
-  parts_->peer_links.beat(parts_->disk.is_full());
+  parts_->tell_peers();
   context_.call_after(kPingInterval, [this] { tick(); });
 }
 
@@ -118,13 +120,20 @@ void ManagerNode::drain(std::function<void()> done) {
 void ManagerNode::drain_step() {
   // Without a center, the commands of sessions cannot finish, so do not wait for them.
   const bool center_is_there = parts_->registrar.registered();
-  const bool idle = parts_->produce.idle() && parts_->courier.idle() &&
-                    (parts_->sessions.idle() || !center_is_there);
+  const bool served = parts_->produce.idle() && parts_->courier.idle() &&
+                      (parts_->sessions.idle() || !center_is_there);
+  // The others keep their connections for two seconds after the goodbye.
+  if (served || context_.loop.now() >= drain_deadline_ - kDrainMax + kHandOverAtLatest) {
+    parts_->shard_copies.drain();
+    parts_->tell_peers();
+  }
+  const bool idle = served && parts_->shard_copies.is_drained();
   if (!idle && context_.loop.now() < drain_deadline_) {
     context_.call_after(kDrainStep, [this] { drain_step(); });
     return;
   }
   parts_->dispatcher.server().drain(context_.guarded([this] {
+    parts_->shard_copies.stop();
     parts_->link.stop();
     parts_->peer_links.stop();
     drained_();

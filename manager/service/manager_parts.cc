@@ -9,6 +9,9 @@
 namespace baton::manager {
 namespace {
 
+// Longer than it takes to hand a lead back.
+constexpr Duration kSendAwayAfter = std::chrono::seconds(1);
+
 ServerOptions server_options(const ManagerOptions& manager) {
   ServerOptions options;
   options.listen = manager.listen;
@@ -58,35 +61,70 @@ ManagerParts::ManagerParts(ServiceContext& shared, Transport& transport, ShardLo
       disk(context, logs, options.data, options.disk_free_min),
       produce(
           context, sender, rules, std::bind_front(&TaskCopies::fetch, &copies), disk,
-          [this] { return registrar.may_append(); },
+          [this] { return may_append(); },
           produce_options(options, context.metrics, relay)),
       peers(context, logs, members, frame_bytes_max_of(options.payload_bytes_max)),
       courier(context, dispatcher.server(), logs, peer_links, records, relay,
               frame_bytes_max_of(options.payload_bytes_max), [this] { sessions.changed(); }),
       sessions(context, dispatcher.server(), logs, link, relay, results, courier,
-               [this] { return registrar.may_append(); }),
+               [this] { return may_append(); }),
       queries(context, logs, link, records, members),
       acts(context, logs, peer_links, link, [this] { return registrar.registered(); }),
       events(link),
-      collector(context, logs, link, results),
-      audit(context, logs, link, [this] { return collector.busy(); }) {}
+      collector(context, logs, link, results,
+                [this](ShardId shard, Lsn first) {
+                  const PayloadLog* log = logs.stored(shard);
+                  if (log != nullptr && log->standing().leads) peer_links.note_collected(shard, first);
+                }),
+      audit(context, logs, link, [this] { return collector.busy(); }),
+      shard_copies(lead_context(), transport, dispatcher.server(), logs, options, copies_events()) {}
 
 Status ManagerParts::start(Transport& transport) {
   BATON_RETURN_IF_ERROR(dispatcher.server().listen(transport));
   BATON_RETURN_IF_ERROR(identity.on_listening(dispatcher.server().address()));
-  if (LogStore* log = logs.active(); log != nullptr) BATON_RETURN_IF_ERROR(on_shard_opened(*log));
+  if (PayloadLog* log = logs.active(); log != nullptr && !log->is_copy())
+    BATON_RETURN_IF_ERROR(on_shard_opened(*log));
+  BATON_RETURN_IF_ERROR(shard_copies.start());
   link.start();
   return {};
 }
 
+bool ManagerParts::may_append() const {
+  return registrar.may_append() &&
+         shard_copies.may_append(logs.active()->shard(), registrar.awaits_copies());
+}
+
+void ManagerParts::review_copies() {
+  shard_copies.set_has_room(disk.has_room_for_copies());
+  shard_copies.review();
+  const PayloadLog* own = logs.active();
+  if (own == nullptr || !own->is_copy()) return;
+  disk.set_copies_without_room(shard_copies.voters_without_room(own->shard()));
+  const MonoTime now = context.loop.now();
+  if (may_append() && !logs.writer()->is_stalled()) appended_at_ = now;
+  sessions.set_sends_away(now - appended_at_ >= kSendAwayAfter && !members.peers().empty());
+}
+
+void ManagerParts::tell_peers() {
+  v1::PeerBeat state;
+  state.set_full(disk.is_full());
+  if (!members.places().empty()) {
+    state.set_low(disk.is_low());
+    state.set_may_lead(registrar.registered() && shard_copies.may_lead());
+  }
+  peer_links.beat(state);
+}
+
 Dispatcher::Services ManagerParts::services() {
   const auto greet = [this](const v1::Hello& hello) {
-    return identity.greet(hello, registrar.may_append() && rules.known());
+    const bool may_store = may_append() && rules.known();
+    named_shard_ |= may_store;
+    return identity.greet(hello, may_store);
   };
   const auto awaits_leader = [this] {
     return !registrar.registered() && !draining && link.expects_leader();
   };
-  return {produce, sessions, courier, acts, queries, events, peers, duties, greet, awaits_leader};
+  return {produce, sessions, courier, acts, queries, events, peers, duties, shard_copies, greet, awaits_leader};
 }
 
 CenterLink::Events ManagerParts::link_events() {
@@ -94,6 +132,7 @@ CenterLink::Events ManagerParts::link_events() {
   hooks.on_open = [this] { on_center_open(); };
   hooks.on_closed = [this] { on_center_closed(); };
   hooks.on_grants = [this](const v1::ChannelGrants& grants) {
+    if (grants.has_members()) duties.take_members(grants.members());
     rules.on_rules(grants);
     sessions.on_grants(grants);
     if (grants.ask() != 0) duties.on_asked(grants.ask());
@@ -105,7 +144,9 @@ CenterLink::Events ManagerParts::link_events() {
 
 Registrar::Events ManagerParts::registrar_events() {
   Registrar::Events hooks;
+  hooks.on_rivals = [this](ShardId shard) { shard_copies.join_rivals(shard); };
   hooks.on_shard_opened = [this](LogStore& log) {
+    shard_copies.review();  // ends the lead of the shard before it
     if (const Status status = on_shard_opened(log); !status.ok()) fail(status);
   };
   hooks.on_registered = [this](Incarnation incarnation, Offset created_hi) {
@@ -118,7 +159,53 @@ Registrar::Events ManagerParts::registrar_events() {
 CenterDuties::Hooks ManagerParts::duties_hooks() {
   return {.registered = [this] { return registrar.registered(); },
           .sessions = [this] { return relay.sessions(); },
-          .on_members = [this] { peer_links.update(); }};
+          .on_members = [this] { on_members(); },
+          .fill_beat = [this](v1::ChannelBeat& beat) { shard_copies.fill(beat); }};
+}
+
+LeadContext ManagerParts::lead_context() {
+  LeadContext shared{context, link, members, peers, {}, {}, {}, {}, {}};
+  shared.registered = [this] { return registrar.registered() && members.is_current(); };
+  shared.may_own = [this](ShardId shard) {
+    return registrar.may_append() && logs.active()->shard() == shard;
+  };
+  shared.on_owning = [this](ShardCopy& copy) {
+    logs.set_writer(&copy);
+    sender.open(copy.log(), Epoch(copy.led_term().value()), /*ledger_forgot=*/false);
+    rules.shard_changed();
+    if (const Status status = produce.open(copy.log(), copy); !status.ok()) fail(status);
+  };
+  shared.on_accepted = [this](Offset created_hi) { sender.registered(created_hi); };
+  shared.on_disowned = [this] { stop_appending("this manager no longer leads its shard"); };
+  return shared;
+}
+
+Copies::Events ManagerParts::copies_events() {
+  const auto on_growing = [this](ShardId shard) {
+    if (logs.stored(shard) == logs.active()) stop_appending("this manager's shard gets copies");
+  };
+  const auto on_grown = [this] {
+    sealed.channel_closed();
+    if (registrar.registered()) sealed.registered();
+  };
+  return {on_growing, on_grown, fail};
+}
+
+// To producers this is a restart: what an old connection still brings must not be stored, because the
+// ledger may have forgotten its numbers by then.
+void ManagerParts::stop_appending(const char* why) {
+  logs.set_writer(nullptr);
+  sender.channel_closed();
+  produce.close(why);
+  if (std::exchange(named_shard_, false)) dispatcher.close_clients({ErrorCode::kUnavailable, why});
+}
+
+void ManagerParts::on_members() {
+  peer_links.update();
+  shard_copies.review();
+  if (!registrar.registered()) return;
+  const v1::ShardPlace& own = members.place_of(logs.active()->shard());
+  if (own.closing()) link.reconnect({ErrorCode::kConflict, "this manager needs a new shard"});
 }
 
 CreatedSender::Events ManagerParts::sender_events() {
@@ -158,17 +245,13 @@ void ManagerParts::on_level() {
     if (!status.ok()) return fail(status);
   }
   // Clients learn of features only in HELLO_OK.
-  if (identity.set_center_has_agents(needs::kAgentSessions.is_met_at(link.level()))) {
-    Server& server = dispatcher.server();
-    server.for_each([&server](ServerConnection& connection) {
-      if (connection.role() != v1::ROLE_CLIENT) return;
-      server.close(connection.id(),
-                   {ErrorCode::kUnavailable, "the center was upgraded: reconnect"});
-    });
-  }
+  if (identity.set_center_has_agents(needs::kAgentSessions.is_met_at(link.level())))
+    dispatcher.close_clients({ErrorCode::kUnavailable, "the center was upgraded: reconnect"});
 }
 
 void ManagerParts::on_center_closed() {
+  members.channel_closed();
+  shard_copies.channel_closed();
   duties.channel_closed();
   registrar.channel_closed();
   sender.channel_closed();
@@ -188,7 +271,7 @@ void ManagerParts::on_registered(Incarnation incarnation, Offset created_hi) {
                       {kv("shard", logs.active()->shard()), kv("epoch", logs.active()->epoch()),
                        kv("incarnation", incarnation), kv("created_hi", created_hi)});
   duties.report_durable_ends(peers.durable_ends());
-  sender.registered(created_hi);
+  if (!logs.active()->is_copy()) sender.registered(created_hi);
   sealed.registered();
   rules.registered();
   sessions.channel_up();

@@ -4,6 +4,7 @@
 //              ─► SessionService ─► SessionRelay ───────────────┤
 //              ─► QueryService, ActService, EventRelay ─────────┼─► CenterLink ─► center
 //              ─► PeerService ─► ShardLogs                      │
+//              ─► Copies ─► ShardLogs, and other managers ──────┤
 //   Registrar, CenterDuties, QueueRules, GarbageCollector ──────┘
 //
 //   grants ─► Courier ─► ShardLogs or PeerLinks ─► consumer
@@ -20,6 +21,7 @@
 #include "manager/service/center/registrar.h"
 #include "manager/service/consume/courier.h"
 #include "manager/service/consume/session_service.h"
+#include "manager/service/copies/copies.h"
 #include "manager/service/dispatcher.h"
 #include "manager/service/event_relay.h"
 #include "manager/service/manager_options.h"
@@ -51,6 +53,11 @@ struct ManagerParts {
 
   // Starts listening and connecting to the center. Call once.
   Status start(Transport& transport);
+  // Returns true if the active shard takes records.
+  [[nodiscard]] bool may_append() const;
+  void tell_peers();
+  // Call a few times a second.
+  void review_copies();
 
   ServiceContext& context;
   ShardLogs& logs;
@@ -82,6 +89,7 @@ struct ManagerParts {
   EventRelay events;
   GarbageCollector collector;
   LiveAudit audit;
+  Copies shard_copies;
 
  private:
   Dispatcher::Services services();
@@ -89,12 +97,19 @@ struct ManagerParts {
   Registrar::Events registrar_events();
   CenterDuties::Hooks duties_hooks();
   CreatedSender::Events sender_events();
+  LeadContext lead_context();
+  Copies::Events copies_events();
 
   void on_center_open();
   void on_level();
   void on_center_closed();
   Status on_shard_opened(LogStore& log);
   void on_registered(Incarnation incarnation, Offset created_hi);
+  void on_members();
+  void stop_appending(const char* why);
+
+  MonoTime appended_at_{};  // when the active shard last took records
+  bool named_shard_ = false;  // to a client, since the clients were last sent away
 };
 
 }  // namespace baton::manager

@@ -3,6 +3,7 @@
 
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -24,12 +25,16 @@ class Members {
 
   // Replaces the list. `own_name` identifies this manager in the answer.
   void update(const v1::MembersAnswer& answer, const std::string& own_name, MonoTime now) {
-    known_ = true;
+    known_ = current_ = true;
+    addresses_.clear();
+    places_.clear();
+    for (const v1::ShardPlace& place : answer.place()) places_[ShardId(place.shard())] = place;
     peers_.clear();
     shards_.clear();
     for (const v1::Member& member : answer.member()) {
       const auto address = parse_address(member.address());
       if (!address.ok()) continue;
+      addresses_[member.name()] = address.value();
       for (const std::uint32_t shard : member.shard()) {
         shards_[ShardId(shard)] = Place{member.name(), address.value(), member.online()};
       }
@@ -49,6 +54,29 @@ class Members {
     const auto found = shards_.find(shard);
     return found == shards_.end() ? nullptr : &found->second;
   }
+  // Returns the shards that the center expects this manager to serve.
+  [[nodiscard]] std::set<ShardId> served_by(const std::string& name) const {
+    std::set<ShardId> shards;
+    for (const auto& [shard, place] : shards_) {
+      if (place.name == name) shards.insert(shard);
+    }
+    return shards;
+  }
+  // The shards that have copies, or had. place_of() returns an empty one for any other.
+  [[nodiscard]] const std::map<ShardId, v1::ShardPlace>& places() const { return places_; }
+  [[nodiscard]] const v1::ShardPlace& place_of(ShardId shard) const {
+    const auto found = places_.find(shard);
+    return found == places_.end() ? v1::ShardPlace::default_instance() : found->second;
+  }
+  // Also knows those that are down.
+  [[nodiscard]] std::optional<Address> address_of(const std::string& name) const {
+    const auto found = addresses_.find(name);
+    return found == addresses_.end() ? std::nullopt : std::optional(found->second);
+  }
+  // Returns true if the list has come on the current channel, which brings every later change.
+  [[nodiscard]] bool is_current() const { return current_; }
+  void channel_closed() { current_ = false; }
+
   // Another manager that is up.
   struct Peer {
     std::string name;
@@ -70,6 +98,9 @@ class Members {
  private:
   std::optional<Address> self_;
   bool known_ = false;
+  bool current_ = false;
+  std::map<std::string, Address> addresses_;
+  std::map<ShardId, v1::ShardPlace> places_;
   std::vector<Peer> peers_;
   std::map<std::string, MonoTime> others_;
   std::map<ShardId, Place> shards_;

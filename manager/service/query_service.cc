@@ -164,7 +164,10 @@ Status QueryService::check(const v1::Query& query) {
       return check_agent_set(query.agent_set());
     case v1::Query::kManagerRemove:
       return validate_manager_name(query.manager_remove().name());
-    case v1::Query::kCenterChange:  // The center checks it.
+    case v1::Query::kCenterChange:  // The center checks these three.
+    case v1::Query::kCenterSet:
+    case v1::Query::kShardRecover:
+    case v1::Query::kShardList:
     case v1::Query::kCenterList:
     case v1::Query::kManagerList:
     case v1::Query::kCenterStatus:
@@ -179,7 +182,7 @@ Status QueryService::check(const v1::Query& query) {
 
 Status QueryService::check_task(TaskId task) {
   LogStore* log = logs_.find(task.shard());
-  if (log == nullptr || task.offset() < log->next_offset()) return {};
+  if (log == nullptr || !log->never_had(task.offset())) return {};
   return Status(ErrorCode::kNotFound, "task " + to_string(task) + " does not exist");
 }
 

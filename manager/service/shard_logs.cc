@@ -5,7 +5,9 @@
 #include <utility>
 
 #include "common/base/bytes.h"
+#include "common/raft/group_records.h"
 #include "common/storage/files/small_record.h"
+#include "common/storage/files/stored_files.h"
 #include "common/storage/log/batch_log_meta.h"
 #include "common/storage/segments/log_segments.h"
 
@@ -15,8 +17,26 @@ namespace {
 // A small record (small_record.h) of addresses, each sized.
 constexpr std::string_view kCentersKey = "acenters";
 constexpr std::uint8_t kCentersVersion = 1;
+// Files beside the store, because they count before that is open.
+constexpr char kCopiesNote[] = "/copies";
+constexpr char kDoubtfulNote[] = "/doubtful";
 
 }  // namespace
+
+bool has_other_voters(const KvStore& store, std::uint32_t log) {
+  const Result<std::optional<GroupRecords>> records = read_group_records(store, log);
+  if (!records.ok() || !records.value()) return false;
+  const GroupRecords& group = *records.value();
+  return group.base.roster.voters() != std::vector{group.seat.self};
+}
+
+Status put_doubt(const KvStore& store, std::uint32_t log, KvBatch& changes) {
+  BATON_ASSIGN_OR_RETURN(std::optional<GroupRecords> records, read_group_records(store, log));
+  if (!records) return {};
+  records->seat.doubtful = true;
+  put_seat(log, records->seat, changes);
+  return {};
+}
 
 Result<std::unique_ptr<ShardLogs>> ShardLogs::open(NodeContext context, const std::string& path,
                                                    Random& random,
@@ -24,28 +44,56 @@ Result<std::unique_ptr<ShardLogs>> ShardLogs::open(NodeContext context, const st
   std::unique_ptr<ShardLogs> logs(new ShardLogs(context, random, log_options));
   BATON_ASSIGN_OR_RETURN(logs->data_dir_,
                          DataDir::open(logs->env_, path, StoreKind::kManager, random));
-  BATON_ASSIGN_OR_RETURN(logs->store_, logs->data_dir_->open_store());
-  logs->store_->dropped().warn(context.logger);
-  BATON_RETURN_IF_ERROR(logs->check_all_listed());
-  BATON_RETURN_IF_ERROR(logs->read_centers());
-  for (const Identity::Shard& shard : logs->identity().shards) {
-    BATON_ASSIGN_OR_RETURN(logs->logs_[shard.id], logs->open_log(shard.id, shard.sealed));
-    if (!shard.sealed) logs->active_ = logs->logs_[shard.id].get();
-  }
+  BATON_RETURN_IF_ERROR(logs->open_store());
+  BATON_RETURN_IF_ERROR(logs->open_logs());
   return logs;
+}
+
+Status ShardLogs::write_note(const char* name, const char* text) {
+  const std::string& path = data_dir_->path();
+  return write_file_atomically(env_, path + name, path + "/note.tmp", std::string(text) + "\n");
+}
+
+Status ShardLogs::open_store() {
+  const auto before_drop = [this] {
+    if (!env_.FileExists(data_dir_->path() + kCopiesNote) || !logs_.empty()) return Status();
+    return write_note(kDoubtfulNote, "A write was dropped. A copy may have acknowledged it.");
+  };
+  BATON_ASSIGN_OR_RETURN(store_, data_dir_->open_store({}, before_drop, has_other_voters));
+  store_->dropped().warn(context_.logger);
+  return {};
+}
+
+Status ShardLogs::open_logs() {
+  std::set<ShardId> copies;
+  BATON_RETURN_IF_ERROR(for_each_group(*store_, [&](std::uint32_t log) { copies.emplace(log); }));
+  BATON_RETURN_IF_ERROR(check_all_listed(copies));
+  BATON_RETURN_IF_ERROR(read_centers());
+  if (const std::string note = data_dir_->path() + kDoubtfulNote; !copies.empty() && env_.FileExists(note)) {
+    KvBatch changes;
+    for (const ShardId shard : copies) BATON_RETURN_IF_ERROR(put_doubt(*store_, shard.value(), changes));
+    BATON_RETURN_IF_ERROR(store_->write(changes));
+    BATON_RETURN_IF_ERROR(from_leveldb(env_.RemoveFile(note)));
+  }
+  for (const Identity::Shard& shard : identity().shards) {
+    BATON_RETURN_IF_ERROR(open_log(shard.id, shard.sealed, copies.erase(shard.id) > 0));
+    if (!shard.sealed) active_ = stored(shard.id);
+  }
+  for (const ShardId shard : copies) BATON_RETURN_IF_ERROR(open_log(shard, false, /*copy=*/true));
+  return {};
 }
 
 // A shard is listed in the identity before any of its records are written. An unlisted shard
 // therefore means that the identity file is older than the store, and ignoring it would lose its
 // tasks.
-Status ShardLogs::check_all_listed() const {
+Status ShardLogs::check_all_listed(const std::set<ShardId>& copies) const {
   Status outcome;
   const Status read = for_each_log(*store_, [&](std::uint32_t log) {
     const auto& shards = identity().shards;
     const bool listed =
         std::any_of(shards.begin(), shards.end(),
                     [&](const Identity::Shard& shard) { return shard.id.value() == log; });
-    if (listed || !outcome.ok()) return;
+    if (listed || copies.contains(ShardId(log)) || !outcome.ok()) return;
     outcome = Status(ErrorCode::kDataLoss,
                      "the identity in the data directory " + data_dir_->path() +
                          " does not list shard " + std::to_string(log) +
@@ -111,12 +159,18 @@ void ShardLogs::note_ledger(Generation generation, Lsn index,
 }
 
 LogStore* ShardLogs::find(ShardId shard) {
+  PayloadLog* log = stored(shard);
+  const bool serves = log == nullptr || !log->is_copy() || log->standing().leads || served_.contains(shard);
+  return serves ? log : nullptr;
+}
+
+PayloadLog* ShardLogs::stored(ShardId shard) {
   const auto found = logs_.find(shard);
   return found == logs_.end() ? nullptr : found->second.get();
 }
 
 Result<LogStore*> ShardLogs::open_shard(ShardId shard) {
-  if (LogStore* known = find(shard); known != nullptr) {
+  if (LogStore* known = stored(shard); known != nullptr) {
     if (known == active_) return known;
     return Status(ErrorCode::kConflict, "the center names shard " + std::to_string(shard.value()) +
                                             ", which this store keeps as sealed");
@@ -126,11 +180,67 @@ Result<LogStore*> ShardLogs::open_shard(ShardId shard) {
   for (Identity::Shard& known : identity.shards) known.sealed = true;
   identity.shards.push_back({shard, false});
   BATON_RETURN_IF_ERROR(data_dir_->save(identity));
-  BATON_ASSIGN_OR_RETURN(std::unique_ptr<LogStore> log, open_log(shard, false));
-  watch(*log);
-  active_ = log.get();
-  logs_[shard] = std::move(log);
-  return active_;
+  BATON_RETURN_IF_ERROR(open_log(shard, false, false));
+  active_ = stored(shard);
+  watch(*active_);
+  return static_cast<LogStore*>(active_);
+}
+
+// ---- copies ----
+
+Status ShardLogs::note_copies() {
+  if (env_.FileExists(data_dir_->path() + kCopiesNote)) return {};
+  return write_note(kCopiesNote, "Shards in this directory have copies at other managers.");
+}
+
+Status ShardLogs::make_copy(ShardId shard, const std::string& address, bool doubtful) {
+  BATON_RETURN_IF_ERROR(note_copies());
+  KvBatch changes;
+  BATON_RETURN_IF_ERROR(stored(shard)->become_copy(changes));
+  put_seat(shard.value(), {.doubtful = doubtful}, changes);
+  GroupBase base;
+  base.roster.members = {{kFounder, identity().name, address, identity().store, /*voter=*/true}};
+  put_group_base(shard.value(), base, changes);
+  return store_->write(changes);
+}
+
+Status ShardLogs::add_copy(ShardId shard, MemberId id) {
+  BATON_RETURN_IF_ERROR(note_copies());
+  KvBatch changes;
+  put_seat(shard.value(), {.self = id, .doubtful = true}, changes);
+  put_group_base(shard.value(), {}, changes);
+  BATON_RETURN_IF_ERROR(store_->write(changes));
+  return open_log(shard, false, /*copy=*/true);
+}
+
+// After a crash the copy is still there, perhaps with fewer records, and is erased again.
+Status ShardLogs::erase(ShardId shard) {
+  Identity identity = data_dir_->identity();
+  if (std::erase_if(identity.shards, [shard](const Identity::Shard& own) { return own.id == shard; }) > 0)
+    BATON_RETURN_IF_ERROR(data_dir_->save(identity));
+  erasing_.insert(logs_.extract(shard));
+  const auto remove = [this, shard] {
+    erasing_.at(shard).reset();
+    const auto outcome = std::make_shared<Status>();
+    context_.worker.run(gate_.job([this, shard, outcome] {
+      KvBatch changes;
+      remove_group_records(shard.value(), changes);
+      *outcome = StretchTransfer(*store_, shard).erase(changes);
+    }),
+                        gate_.on_loop([this, shard, outcome] {
+                          if (outcome->ok()) return void(erasing_.erase(shard));
+                          context_.logger.error("copy not deleted", {kv("shard", shard), kv("status", *outcome)});
+                        }));
+  };
+  context_.worker.run([] {}, gate_.on_loop(remove));  // behind its reads
+  return {};
+}
+
+LogWorkers ShardLogs::workers_of(ShardId shard) {
+  LogWorkers workers = context_.log_workers;
+  if (stored(shard) == active_) return workers;
+  if (Worker* own = workers.copies[copies_opened_++ % workers.copies.size()]) workers.commits = own;
+  return workers;
 }
 
 void ShardLogs::set_on_failed(std::function<void(const Status&)> on_failed) {
@@ -149,16 +259,18 @@ void ShardLogs::fail(const Status& status) {
   if (auto on_failed = std::exchange(on_failed_, nullptr)) on_failed(status);
 }
 
-Result<std::unique_ptr<LogStore>> ShardLogs::open_log(ShardId shard, bool sealed) {
+Status ShardLogs::open_log(ShardId shard, bool sealed, bool copy) {
   PayloadLog::Options options = log_options_;
   options.shard = shard;
   options.sealed = sealed;
+  options.copy = copy;
   options.background = context_.background;
   options.workers = context_.log_workers;
   BATON_ASSIGN_OR_RETURN(
       std::unique_ptr<PayloadLog> log,
       PayloadLog::open(context_.loop, context_.worker, *store_, random_, options));
-  return std::unique_ptr<LogStore>(std::move(log));
+  logs_[shard] = std::move(log);
+  return {};
 }
 
 void ShardLogs::watch(LogStore& log) {

@@ -2,12 +2,14 @@
 //
 // One log is active and accepts appends once its shard is registered. Logs of sealed shards are
 // only read. The identity file lists the shards, the manager's name, and the last ledger position
-// seen, which reveals a ledger that went back.
+// seen, which reveals a ledger that went back. A copy of another manager's shard is not listed there:
+// the records of its group make it known.
 #pragma once
 
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -16,6 +18,7 @@
 #include "common/base/random.h"
 #include "common/base/status.h"
 #include "common/net/node_context.h"
+#include "common/raft/roster.h"
 #include "common/storage/data_dir.h"
 #include "common/storage/files/durable_env.h"
 #include "common/storage/identity.h"
@@ -24,6 +27,11 @@
 #include "manager/storage/payload_log.h"
 
 namespace baton::manager {
+
+// Returns true if the log is a copy, and not its group's only voter as of its last closed stretch.
+bool has_other_voters(const KvStore& store, std::uint32_t log);
+// Makes such a copy doubtful.
+Status put_doubt(const KvStore& store, std::uint32_t log, KvBatch& changes);
 
 class ShardLogs {
  public:
@@ -47,14 +55,36 @@ class ShardLogs {
   Status raise_level(FeatureLevel level) { return data_dir_->raise_level(*store_, level); }
 
   // Returns null before the first enrollment.
-  [[nodiscard]] LogStore* active() { return active_; }
+  [[nodiscard]] PayloadLog* active() { return active_; }
+  // Returns what appends to the active shard. That of a copy is set while it leads.
+  [[nodiscard]] LogWriter* writer() { return active_ != nullptr && active_->is_copy() ? writer_ : active_; }
+  void set_writer(LogWriter* writer) { writer_ = writer; }
   // Returns null if the shard is not stored here.
+  [[nodiscard]] PayloadLog* stored(ShardId shard);
+  // The same, and also for a copy that neither leads nor has led last.
   [[nodiscard]] LogStore* find(ShardId shard);
-  [[nodiscard]] const std::map<ShardId, std::unique_ptr<LogStore>>& all() const { return logs_; }
+  void set_served(std::set<ShardId> shards) { served_ = std::move(shards); }
+  [[nodiscard]] const std::map<ShardId, std::unique_ptr<PayloadLog>>& all() const { return logs_; }
 
   // Makes `shard` the active shard and seals the previous one. Blocks on disk I/O. Returns conflict
   // if `shard` is already sealed here.
   Result<LogStore*> open_shard(ShardId shard);
+
+  // The next three block on disk I/O. This one makes a log the founder of a group of one.
+  // REQUIRES: it may become a copy.
+  Status make_copy(ShardId shard, const std::string& address, bool doubtful);
+  // Adds an empty copy. It is doubtful, since an earlier one may have had its id.
+  Status add_copy(ShardId shard, MemberId id);
+  // Forgets a copy, and removes its data in the background. REQUIRES: its group is closed.
+  Status erase(ShardId shard);
+  [[nodiscard]] bool is_erasing(ShardId shard) const { return erasing_.contains(shard); }
+
+  // For the groups of copies.
+  [[nodiscard]] const NodeContext& context() const { return context_; }
+  [[nodiscard]] Store& store() { return *store_; }
+  [[nodiscard]] Random& random() { return random_; }
+  [[nodiscard]] const PayloadLog::Options& log_options() const { return log_options_; }
+  [[nodiscard]] LogWorkers workers_of(ShardId shard);
 
   // `on_failed` is posted once, with the first write or sync error of any log or of the store
   // itself, which can fail before a log exists.
@@ -70,9 +100,13 @@ class ShardLogs {
  private:
   ShardLogs(NodeContext context, Random& random, PayloadLog::Options log_options)
       : context_(context), random_(random), log_options_(log_options), env_(context.env) {}
-  Status check_all_listed() const;
+  Status open_store();
+  Status open_logs();
+  Status check_all_listed(const std::set<ShardId>& copies) const;
   Status read_centers();
-  Result<std::unique_ptr<LogStore>> open_log(ShardId shard, bool sealed);
+  Status open_log(ShardId shard, bool sealed, bool copy);
+  Status write_note(const char* name, const char* text);
+  Status note_copies();
   void watch(LogStore& log);
   void fail(const Status& status);
 
@@ -82,8 +116,12 @@ class ShardLogs {
   DurableEnv env_;
   std::unique_ptr<DataDir> data_dir_;
   std::unique_ptr<Store> store_;
-  std::map<ShardId, std::unique_ptr<LogStore>> logs_;
-  LogStore* active_ = nullptr;
+  std::map<ShardId, std::unique_ptr<PayloadLog>> logs_;
+  std::map<ShardId, std::unique_ptr<PayloadLog>> erasing_;  // null once its reads have ended
+  std::set<ShardId> served_;
+  PayloadLog* active_ = nullptr;
+  LogWriter* writer_ = nullptr;
+  std::size_t copies_opened_ = 0;
   std::vector<std::string> centers_;
   std::function<void(const Status&)> on_failed_;
   JobGate gate_;  // Declared last, so that it closes before the other members are destroyed.

@@ -219,8 +219,9 @@ class ShardExamination {
         }
         if (why.ok()) {
           chain = batch.value()->stored().crc;
-          end_of_bad(bad, expected, batch.value()->first());
           report_.last_batch = std::max(report_.last_batch, lsn);
+          if (!batch.value()->has_offsets()) return;
+          end_of_bad(bad, expected, batch.value()->first());
           report_.durable_end = std::max(report_.durable_end, batch.value()->end());
           expected = batch.value()->end();
           count_records(*batch.value());

@@ -87,6 +87,8 @@ struct Stretch {
   bool spoiled = false;  // It has a damaged batch, which only its collection gets rid of.
 };
 
+inline constexpr char kShardStalled[] = "the copies of this manager's shard do not keep up";
+
 // What appends to a shard. With several copies, durable means committed.
 class LogWriter {
  public:
@@ -181,6 +183,7 @@ class LogStore : public LogWriter {
   struct StretchNews {
     std::map<Lsn, std::uint64_t> closed;  // with the number of their tasks and results
     std::map<Lsn, std::uint64_t> read;    // closed ones, with the number of tasks read from them
+    std::vector<Lsn> hurried{};           // closed ones that are probably garbage
   };
   virtual StretchNews take_stretch_news() = 0;
   // Returns nullopt unless the stretch is closed and durable, holds a record, and is not being

@@ -68,7 +68,7 @@ class PayloadLog final : public LogStore {
   [[nodiscard]] Offset next_offset() const override { return open_.end(); }
   [[nodiscard]] Offset durable_end() const override;
   [[nodiscard]] Lsn durable_lsn() const override;
-  [[nodiscard]] bool knows_end() const override { return !is_copy_ || knows_end_; }
+  [[nodiscard]] bool knows_end() const override { return !is_copy_ || standing_.knows_end; }
   void set_on_failed(std::function<void(const Status&)> on_failed) override;
 
   Appended append_tasks(const TaskAttributes& attributes,
@@ -95,8 +95,10 @@ class PayloadLog final : public LogStore {
   [[nodiscard]] std::vector<Stretch> closed_stretches(std::size_t max) const override;
   void collect(const Stretch& stretch, std::vector<Offset> live,
                std::vector<ResultRecordId> live_results, std::function<void(Status)> done) override;
-  // Makes a stretch urgent, as if all its tasks had been read.
+  // Has the ledger asked about a stretch soon, although nobody has read it here.
   void hurry_collection(Lsn first);
+  // Likewise for all stretches that hold a record, if those are few.
+  void hurry_last_collections();
 
   // ---- As one of several copies (payload_log_copy.cc) ----
 
@@ -105,7 +107,13 @@ class PayloadLog final : public LogStore {
   [[nodiscard]] bool may_become_copy() const;
   // Closes its BatchLog. `changes` must be written before the group opens that. Blocks.
   Status become_copy(KvBatch& changes);
-  void set_knows_end(bool knows) { knows_end_ = knows; }
+  struct Standing {
+    bool leads = false;
+    Epoch epoch{};  // in which the ledger takes its reports, if it does
+    bool knows_end = false;
+  };
+  void set_standing(Standing standing) { standing_ = standing; }
+  [[nodiscard]] const Standing& standing() const { return standing_; }
   // Returns true if every record is collected.
   [[nodiscard]] bool is_empty() const;
   [[nodiscard]] const OpenStretch& open_stretch() const { return open_; }
@@ -228,7 +236,7 @@ class PayloadLog final : public LogStore {
   Lsn end_;                        // the last batch then
 
   bool is_copy_ = options_.copy;
-  bool knows_end_ = false;
+  Standing standing_;
   std::uint32_t chain_ = 0;  // the CRC of batch end_
   Lsn recorded_;             // the stretch records up to here are durable
   Mend mend_;
@@ -249,6 +257,7 @@ class PayloadLog final : public LogStore {
 
   Lsn news_from_{1};  // the first stretch that take_stretch_news() has not listed
   std::map<Lsn, std::uint64_t> tasks_read_;  // by stretch
+  std::set<Lsn> hurried_;
 
   BatchCache cache_;
   std::vector<Ahead> ahead_;  // oldest first

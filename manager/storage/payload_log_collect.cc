@@ -13,8 +13,8 @@ namespace {
 // cover 1 GiB of log, which is seconds at peak rate and hours at a typical one.
 constexpr std::size_t kDedupRecordsKept = 256;
 
-// A copy may hear of a collected stretch just before it closes that one.
-constexpr std::size_t kHurriedAheadMax = 64;
+// Stretches that are hurried before they are closed here, or all at once.
+constexpr std::size_t kHurriedMax = 16;
 
 // A compaction rewrites whole tables, so a stretch's survivors are left to LevelDB below this size.
 constexpr std::uint64_t kSurvivorBytesReclaimed = std::uint64_t{128} << 10;
@@ -47,8 +47,13 @@ Lsn PayloadLog::collectable_lsn() const {
 }
 
 void PayloadLog::hurry_collection(Lsn first) {
-  if (first <= open_.first() || tasks_read_.size() < kHurriedAheadMax)
-    tasks_read_[first] = kOffsetMax;
+  if (first <= open_.first() || hurried_.size() < kHurriedMax) hurried_.insert(first);
+}
+
+void PayloadLog::hurry_last_collections() {
+  const std::vector<Stretch> left = closed_stretches(kHurriedMax);
+  if (left.size() == kHurriedMax) return;
+  for (const Stretch& stretch : left) hurried_.insert(stretch.first);
 }
 
 void PayloadLog::note_read(std::span<const Offset> offsets) {
@@ -75,6 +80,9 @@ LogStore::StretchNews PayloadLog::take_stretch_news() {
   while (!tasks_read_.empty() && tasks_read_.begin()->first < news_from_) {
     news.read.insert(tasks_read_.extract(tasks_read_.begin()));
   }
+  const auto unclosed = hurried_.lower_bound(news_from_);
+  news.hurried.assign(hurried_.begin(), unclosed);
+  hurried_.erase(hurried_.begin(), unclosed);
   return news;
 }
 

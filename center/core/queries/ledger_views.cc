@@ -60,7 +60,7 @@ std::vector<PlacedShard> Ledger::placed_shards() const {
     ShardView view = shard_view(tables, shard);
     view.sealed = shard.sealed;
     shards.push_back({view, shard.store, tables.members.manager(shard.server()).store, shard.group,
-                      shard.starts, settled, forgotten});
+                      shard.starts, shard.missing_from, settled, forgotten});
   }
   return shards;
 }
@@ -186,6 +186,7 @@ LiveOffsets Ledger::live(ShardId id, Offset from, Offset to) const {
   if (shard == nullptr) return live;
   live.created_hi = shard->created_hi();
   live.epoch = shard->epoch;
+  live.complete = shard->all_reported();
   const Offset end = std::min(to, live.created_hi);
   for (Offset at = shard->tasks.next_live(from); at < end; at = shard->tasks.next_live(at)) {
     const Offset until = std::min(end, shard->tasks.same_until(at));

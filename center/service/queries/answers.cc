@@ -107,6 +107,7 @@ void encode_view(const SessionView& view, SessionId session, v1::ResyncState* wi
 void encode_view(const LiveOffsets& view, v1::LiveAnswer* wire) {
   wire->set_created_hi(view.created_hi.value());
   wire->set_epoch(view.epoch.value());
+  wire->set_complete(view.complete);
   for (const LiveOffsets::Run& run : view.runs) {
     wire->add_first(run.first.value());
     wire->add_count(run.count);
@@ -133,6 +134,8 @@ void encode_members(const Ledger& ledger, v1::MembersAnswer* wire) {
     place->set_settled(shard.settled);
     place->set_closing(group.closing);
     place->set_sealed(shard.view.sealed);
+    place->set_end(shard.missing_from.value());
+    place->set_retired(shard.view.removed);
     place->set_recovers_from(group.recovers_from);
     place->set_recovery(group.recovery);
     for (const Copy& copy : group.copies) {

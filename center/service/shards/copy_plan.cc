@@ -23,7 +23,7 @@ void fill_up(const ShardState& shard, Loads& loads, std::vector<PlaceCopy>& plan
   for (const auto& [store, load] : loads) {
     if (!holds(shard, store)) free.push_back(store);
   }
-  std::ranges::stable_sort(free, {}, [&](StoreId store) { return loads.at(store); });
+  std::ranges::sort(free, {}, [&](StoreId store) { return std::pair(loads.at(store), store); });
   std::size_t wanted = placed.group.copies.empty() ? 1 : placed.group.count(&Copy::wanted);
   for (const StoreId store : free) {
     if (wanted++ >= kCopiesOfShard) return;

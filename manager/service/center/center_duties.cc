@@ -32,6 +32,7 @@ void CenterDuties::beat(std::uint64_t asked) {
   beat.set_durable_end(log->durable_end().value());
   beat.set_sessions(hooks_.sessions());
   beat.set_asked(asked);
+  hooks_.fill_beat(beat);
   link_.send_beat(beat);
 }
 
@@ -45,15 +46,20 @@ void CenterDuties::refresh_members() {
                 asking_members_ = false;
                 if (!status.ok() || answer.code() != v1::OK) return;
                 link_.note_centers(answer.members().center());
-                members_.update(answer.members(), logs_.identity().name, context_.loop.now());
-                hooks_.on_members();
+                take_members(answer.members());
               });
+}
+
+void CenterDuties::take_members(const v1::MembersAnswer& members) {
+  members_.update(members, logs_.identity().name, context_.loop.now());
+  logs_.set_served(members_.served_by(logs_.identity().name));
+  hooks_.on_members();
 }
 
 void CenterDuties::report_durable_ends(const std::map<ShardId, Offset>& ends) {
   v1::ChannelCommands commands;
   for (const auto& [shard, end] : ends) {
-    if (logs_.find(shard) != nullptr || commands.command_size() >= static_cast<int>(kBatchItemsMax))
+    if (logs_.stored(shard) != nullptr || commands.command_size() >= static_cast<int>(kBatchItemsMax))
       continue;
     v1::Report& report = *commands.add_command()->mutable_report();
     report.set_shard(shard.value());

@@ -22,6 +22,7 @@ class CenterDuties {
     std::function<bool()> registered;         // See Registrar::registered().
     std::function<std::uint64_t()> sessions;  // Returns the number of sessions, for beats.
     std::function<void()> on_members;         // Called after Members was updated.
+    std::function<void(v1::ChannelBeat&)> fill_beat;
   };
 
   CenterDuties(ServiceContext& context, ShardLogs& logs, CenterLink& link, Members& members,
@@ -37,6 +38,7 @@ class CenterDuties {
   void beat(std::uint64_t asked = 0);
   // Does nothing while the channel is closed or an earlier refresh is in flight.
   void refresh_members();
+  void take_members(const v1::MembersAnswer& members);
 
   // Passes on how far the shards of peers were durable, so that the ledger notices if one of them
   // registers with a rolled-back store.

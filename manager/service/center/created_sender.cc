@@ -45,13 +45,19 @@ CreatedSender::CreatedSender(ServiceContext& context, CenterLink& link, Events e
     : context_(context), link_(link), events_(std::move(events)) {}
 
 void CreatedSender::open(LogStore& log, Epoch epoch, bool ledger_forgot) {
+  keep(log, epoch, log.next_offset(), ledger_forgot);
+  keeps_ = false;
+}
+
+void CreatedSender::keep(LogStore& log, Epoch epoch, Offset end, bool ledger_forgot) {
   ++turn_;
   ++opens_;
+  keeps_ = true;
   ledger_forgot_ = ledger_forgot;
   log_ = &log;
   epoch_ = epoch;
   reporter_ = std::make_unique<CreatedReporter>(
-      log.next_offset(), CreatedReporter::Options{.ledger_forgot = ledger_forgot});
+      end, CreatedReporter::Options{.ledger_forgot = ledger_forgot});
 }
 
 void CreatedSender::registered(Offset created_hi) {
@@ -147,9 +153,9 @@ void CreatedSender::scan() {
     if (opens == opens_) on_scanned(from, std::move(found));
   });
   const auto dropped = ledger_forgot_ ? log_->next_dropped(from) : std::nullopt;
-  if (!dropped || dropped->from > from) return log_->scan(from, wanted->tasks_max, std::move(done));
-  log_->scan_collected(from, std::min(dropped->to, Offset(from.value() + wanted->tasks_max)),
-                       std::move(done));
+  const Offset to = std::min(reporter_->stored_end(), Offset(from.value() + wanted->tasks_max));
+  if (!dropped || dropped->from > from) return log_->scan(from, to.value() - from.value(), std::move(done));
+  log_->scan_collected(from, std::min(dropped->to, to), std::move(done));
 }
 
 void CreatedSender::on_scanned(Offset from, Result<std::vector<StoredRun>> found) {
@@ -161,6 +167,9 @@ void CreatedSender::on_scanned(Offset from, Result<std::vector<StoredRun>> found
     for (StoredRun& run : found.value()) {
       if (run.unreadable && run.first >= reporter_->created_hi()) alarm_unreadable(run);
       if (ledger_forgot_ && run.stored_at == WallTime()) run.stored_at = context_.loop.wall_now();
+      // Another machine's clock says nothing of how much of a delay has passed.
+      const MachineTime now = context_.machine_time();
+      if (keeps_ && run.attributes.taken.boot != now.boot) run.attributes.taken = now;
       runs.push_back(to_report(run));
     }
   }

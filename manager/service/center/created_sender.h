@@ -43,6 +43,8 @@ class CreatedSender {
   // Like open(log), for a sealed shard, which is reported under the epoch that the ledger knows.
   // `ledger_forgot` says that the ledger was restored since the shard was assigned.
   void open(LogStore& log, Epoch epoch, bool ledger_forgot);
+  // Like open(), for a copy of another manager's shard, whose tasks below `end` are reported.
+  void keep(LogStore& log, Epoch epoch, Offset end, bool ledger_forgot);
   void registered(Offset created_hi);
   void channel_closed();
 
@@ -76,6 +78,7 @@ class CreatedSender {
   LogStore* log_ = nullptr;
   Epoch epoch_;
   bool ledger_forgot_ = false;
+  bool keeps_ = false;
   std::unique_ptr<CreatedReporter> reporter_;
   std::uint64_t opens_ = 0;       // Incremented to invalidate a pending scan.
   std::uint64_t turn_ = 0;        // Incremented to invalidate pending callbacks.

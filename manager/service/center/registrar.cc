@@ -41,6 +41,10 @@ void Registrar::act(const Registration::SendEnroll& step) {
   enroll.set_sealed(step.sealed.value());
   send(commands, [this](const v1::Outcome& outcome) {
     const v1::EnrollOutcome& enrolled = outcome.enroll();
+    if (enrolled.code() == v1::OK) {
+      has_rivals_ = enrolled.has_rivals();
+      awaits_copies_ = enrolled.awaits_copies();
+    }
     run(machine_.enrolled(status_from_wire(enrolled), ShardId(enrolled.shard()),
                           Offset(enrolled.created_hi()), context_.loop.now()));
   });
@@ -49,7 +53,7 @@ void Registrar::act(const Registration::SendEnroll& step) {
 void Registrar::act(const Registration::OpenShard& step) {
   may_append_ = false;
   const Generation generation = link_.generation_seen();
-  earlier_ = predates(step.shard, generation) ? logs_.find(step.shard) : nullptr;
+  earlier_ = predates(step.shard, generation) ? logs_.stored(step.shard) : nullptr;
   if (earlier_ != nullptr) return run(machine_.opened(facts()));
   Result<LogStore*> opened = logs_.open_shard(step.shard);
   if (!opened.ok()) return events_.on_failed(opened.status());
@@ -67,6 +71,7 @@ void Registrar::act(const Registration::OpenShard& step) {
 }
 
 void Registrar::act(const Registration::ReadCrc& step) {
+  if (has_rivals_ || log()->is_copy()) return run(machine_.crc_read(0U, context_.loop.now()));
   log()->record_crc(
       step.offset, context_.guarded([this, attempt = attempt_](Result<std::uint32_t> crc) {
         if (attempt != attempt_) return;
@@ -77,6 +82,7 @@ void Registrar::act(const Registration::ReadCrc& step) {
 }
 
 void Registrar::act(const Registration::SendRegister& step) {
+  if (has_rivals_ && !log()->is_copy()) events_.on_rivals(log()->shard());
   const ShardFacts shard = facts();
   machine_.set_next_offset(shard.next_offset);
   v1::ChannelCommands commands;
@@ -89,12 +95,14 @@ void Registrar::act(const Registration::SendRegister& step) {
   request.set_created_hi_seen(step.created_hi_seen.value());
   request.set_crc_below(step.crc_below);
   request.set_address(address_);
-  if (!may_append_) request.set_written_epoch(log()->written_epoch().value());
+  request.set_keeps_copies(log()->is_copy());
+  if (!may_append_ && !log()->is_copy()) request.set_written_epoch(log()->written_epoch().value());
   send(commands, [this](const v1::Outcome& outcome) { on_register_outcome(outcome.register_()); });
 }
 
 void Registrar::on_register_outcome(const v1::RegisterOutcome& outcome) {
   RegisterAnswer answer = from_wire(outcome);
+  if (log()->is_copy()) answer.created_hi = Offset(1);  // It may well be behind.
   if (!outcome.start().empty()) {
     const auto later = std::ranges::upper_bound(outcome.start(), log()->written_epoch().value(), {},
                                                 &v1::LifeStart::epoch);

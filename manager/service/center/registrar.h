@@ -2,7 +2,8 @@
 //
 // Appending is allowed only after the active shard has been registered since the manager's start,
 // because a stale store would reuse task ids. It stays allowed while the center is away, and ends
-// as soon as a registration is refused.
+// as soon as a registration is refused. For a shard with copies only the manager's life is
+// registered, and the rest is up to its leader (copies/shard_lead.h).
 #pragma once
 
 #include <functional>
@@ -21,6 +22,8 @@ class Registrar {
   struct Events {
     // A new log has become active. Appending to it is not allowed yet.
     std::function<void(LogStore&)> on_shard_opened;
+    // Other copies of the shard vote, so its log must become a copy before it is registered.
+    std::function<void(ShardId)> on_rivals;
     std::function<void(Incarnation, Offset created_hi)> on_registered;
     std::function<void(const Status&)> on_failed;  // The process must exit with this error.
   };
@@ -36,6 +39,8 @@ class Registrar {
   void channel_closed();
 
   [[nodiscard]] bool may_append() const { return may_append_; }
+  // Returns true if the active shard takes no task before it has three voters.
+  [[nodiscard]] bool awaits_copies() const { return awaits_copies_; }
   // Returns true if registration has succeeded on the current channel.
   [[nodiscard]] bool registered() const { return machine_.registered(); }
 
@@ -54,7 +59,7 @@ class Registrar {
   // Sends one command. `done` is not called if the channel has changed in the meantime.
   void send(v1::ChannelCommands& commands, std::function<void(const v1::Outcome&)> done);
   // Returns the log that is being registered, or null before the first enrollment.
-  [[nodiscard]] LogStore* log() const { return earlier_ != nullptr ? earlier_ : logs_.active(); }
+  [[nodiscard]] PayloadLog* log() const { return earlier_ != nullptr ? earlier_ : logs_.active(); }
   [[nodiscard]] ShardFacts facts() const;
 
   ServiceContext& context_;
@@ -63,9 +68,11 @@ class Registrar {
   std::string address_;
   Events events_;
   // A shard that is sealed here, but not yet in a restored ledger. Registering it leads to its seal.
-  LogStore* earlier_ = nullptr;
+  PayloadLog* earlier_ = nullptr;
   Registration machine_;
   bool may_append_ = false;
+  bool has_rivals_ = false;
+  bool awaits_copies_ = false;
   std::uint64_t attempt_ = 0;  // Incremented to invalidate pending callbacks.
 };
 

@@ -31,11 +31,12 @@ void OperationIntake::submit(Request request, const v1::Operations& wire,
       unfold_run(operation.value(), run_size(one), request.accepted);
     } else {
       const Status refusal = operation.status();
+      request.lacks_shard |= refusal.code() == ErrorCode::kUnavailable;
       unfold_run(OperationOutcome{OpSeq(one.seq()), refusal.code(), refusal.message()},
                  run_size(one), request.refused);
     }
   }
-  if (last_lsn || waiting_.contains(request.connection)) {
+  if (last_lsn || must_wait(request)) {
     enqueue(std::move(request), last_lsn);
   } else {
     on_ready_(std::move(request));
@@ -66,17 +67,18 @@ Status OperationIntake::store_chunk(std::string_view bytes, Operation& operation
   BATON_RETURN_IF_ERROR(store_record(bytes, {}, operation));
   writing_chunks_.insert(token);
   const auto written = [this, token](const Status&) { writing_chunks_.erase(token); };
-  logs_.active()->when_durable(operation.result.lsn, context_.guarded(written));
+  logs_.writer()->when_durable(operation.result.lsn, context_.guarded(written));
   return {};
 }
 
 Status OperationIntake::store_record(std::string_view bytes, const std::string& content_type,
                                      Operation& operation) {
-  LogStore* log = logs_.active();
+  LogWriter* log = logs_.writer();
   if (log == nullptr || !may_append_()) {
     return {ErrorCode::kUnavailable,
-            "this manager cannot store a result: it is not registered with the center"};
+            "this manager cannot store a result: it is not registered with the center, or does not lead its shard"};
   }
+  if (log->is_stalled()) return {ErrorCode::kUnavailable, kShardStalled};
   ResultRecord record{operation.task, operation.token, operation.record_kind(), std::string(bytes)};
   if (operation.kind == OperationKind::kAck) record.content_type = content_type;
   operation.result = {log->shard(), log->append_result(record),
@@ -101,14 +103,35 @@ void OperationIntake::enqueue(Request request, Lsn last_lsn) {
   ++unfinished_;
   if (!last_lsn) return;
   auto on_durable = [this, connection, waiting](const Status& status) {
-    if (!status.ok()) {
-      --unfinished_;
-      return;  // A failed write stops the node.
-    }
+    if (!status.ok()) return drop(connection);
     waiting->durable = true;
     release_durable(connection);
   };
-  logs_.active()->when_durable(last_lsn, context_.guarded(std::move(on_durable)));
+  logs_.writer()->when_durable(last_lsn, context_.guarded(std::move(on_durable)));
+}
+
+bool OperationIntake::must_wait(const Request& request) const {
+  const auto queue = waiting_.find(request.connection);
+  if (queue == waiting_.end()) return false;
+  if (!logs_.active()->is_copy()) return true;
+  std::set<Token> tokens;
+  for (const Operation& operation : request.accepted) tokens.insert(operation.token);
+  return std::ranges::any_of(queue->second, [&](const auto& earlier) {
+    return std::ranges::any_of(earlier->request.accepted,
+                               [&](const Operation& operation) { return tokens.contains(operation.token); });
+  });
+}
+
+// A failed write stops the node, and a lost lead closes the connection.
+void OperationIntake::drop(ConnectionId connection) {
+  const auto queue = waiting_.extract(connection);
+  if (queue.empty()) return;
+  unfinished_ -= queue.mapped().size();
+  for (const auto& waiting : queue.mapped()) {
+    for (const Operation& operation : waiting->request.accepted) {
+      if (operation.result) results_.abandoned(result_key_of(operation));
+    }
+  }
 }
 
 void OperationIntake::release_durable(ConnectionId connection) {

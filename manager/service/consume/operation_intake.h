@@ -3,6 +3,7 @@
 // It refuses invalid operations and appends results, checkpoints and logs to the local shard. A request is
 // passed on only when its records are durable, so the ledger never points to a record that a crash
 // could lose. The requests of a connection keep their order: an ack must not overtake a checkpoint.
+// Only where records wait for other copies may a request without one overtake those of other claims.
 #pragma once
 
 #include <cstdint>
@@ -35,6 +36,7 @@ class OperationIntake {
     OpSeq answered_through{};
     std::vector<Operation> accepted{};
     std::vector<OperationOutcome> refused{};
+    bool lacks_shard = false;  // A record was refused because the shard takes none now.
   };
 
   // `may_append` returns whether the active shard accepts records.
@@ -64,7 +66,9 @@ class OperationIntake {
                       Operation& operation);
   // `last_lsn` is the batch of the request's last record, or unset if it has no records.
   void enqueue(Request request, Lsn last_lsn);
+  [[nodiscard]] bool must_wait(const Request& request) const;
   void release_durable(ConnectionId connection);
+  void drop(ConnectionId connection);
 
   ServiceContext& context_;
   ShardLogs& logs_;
@@ -74,7 +78,7 @@ class OperationIntake {
   const std::function<void(Request)> on_ready_;
   std::map<ConnectionId, std::deque<std::shared_ptr<Waiting>>> waiting_;  // No deque is empty.
   std::set<Token> writing_chunks_;  // The claims with a chunk that is not durable yet.
-  std::size_t unfinished_ = 0;      // The waiting requests, except those whose write failed.
+  std::size_t unfinished_ = 0;      // The waiting requests.
 };
 
 }  // namespace baton::manager

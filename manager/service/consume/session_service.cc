@@ -111,6 +111,11 @@ void SessionService::forward(OperationIntake::Request request) {
   if (relay_.session_of(request.connection) != request.session) {
     return abandon_records(request.accepted);  // The client resends them on its next connection.
   }
+  // It would only repeat the operation here.
+  if (request.lacks_shard && sends_away_) {
+    outbox_.close(request.connection, {ErrorCode::kUnavailable, "this manager cannot store results now"});
+    return abandon_records(request.accepted);
+  }
   if (request.accepted.empty()) {
     TellOperationsDone done{request.connection, request.id, std::move(request.refused)};
     return perform(done);

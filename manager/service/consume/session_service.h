@@ -41,6 +41,9 @@ class SessionService {
   Status on_heartbeat(const v1::Heartbeat& heartbeat, Reply<v1::HeartbeatDone> reply);
   void on_closed(ConnectionId connection);
 
+  // While set, a consumer whose result cannot be stored is sent to another manager.
+  void set_sends_away(bool sends) { sends_away_ = sends; }
+
   // The channel counts as up once the manager has registered on it.
   void channel_up();
   void channel_down();
@@ -80,6 +83,7 @@ class SessionService {
   OperationIntake intake_;
   RelayChannel channel_;
   bool send_planned_ = false;
+  bool sends_away_ = false;
   bool flush_planned_ = false;
   // The intake's refusals by connection and request, to be sent along with the ledger's outcomes.
   std::map<std::pair<ConnectionId, std::uint64_t>, std::vector<OperationOutcome>> refused_;

@@ -171,7 +171,7 @@ void PeerLinks::on_failed(Link& link, const Status& reason) {
 
 void PeerLinks::on_open(Link& link) {
   link.told.clear();
-  link.told_full = false;
+  link.told_state = {};
   for (auto& [request, pending] : std::exchange(link.waiting, {})) {
     send(link, request, std::move(pending));
   }
@@ -245,11 +245,19 @@ void PeerLinks::update() {
   place_waiting();
 }
 
-void PeerLinks::beat(bool full) {
+void PeerLinks::beat(const v1::PeerBeat& state) {
+  const std::tuple flags(state.full(), state.may_lead(), state.low());
+  const auto collected = std::exchange(collected_, {});
   for (auto& [address, link] : links_) {
     if (!link->channel->is_open()) continue;
-    v1::PeerBeat beat;
+    v1::PeerBeat beat = state;
+    for (const auto& [shard, first] : collected) {
+      v1::CollectedStretch& stretch = *beat.add_collected();
+      stretch.set_shard(shard.value());
+      stretch.set_first(first.value());
+    }
     for (const auto& [shard, log] : logs_.all()) {
+      if (log->is_copy()) continue;
       Offset& told = link->told[shard];
       if (told == log->durable_end()) continue;
       told = log->durable_end();
@@ -257,9 +265,7 @@ void PeerLinks::beat(bool full) {
       end.set_shard(shard.value());
       end.set_durable_end(told.value());
     }
-    beat.set_full(full);
-    const bool news = beat.end_size() > 0 || link->told_full != full;
-    link->told_full = full;
+    const bool news = std::exchange(link->told_state, flags) != flags || beat.end_size() > 0 || !collected.empty();
     if (news) link->channel->send(v1::PEER_BEAT, 0, beat);
   }
 }

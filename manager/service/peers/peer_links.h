@@ -12,6 +12,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <tuple>
 #include <vector>
 
 #include "proto/peer.pb.h"
@@ -42,9 +43,10 @@ class PeerLinks {
 
   // Opens links to new members and closes links to members that are gone.
   void update();
-  // Sends each peer the durable ends of the local shards and whether the disk is `full`, if they
-  // have changed.
-  void beat(bool full);
+  // Sends each peer the durable ends of the local shards and this manager's `state`, if they have
+  // changed, and the stretches that it has collected as a leader.
+  void beat(const v1::PeerBeat& state);
+  void note_collected(ShardId shard, Lsn first) { collected_.emplace_back(shard, first); }
   void stop();
 
  private:
@@ -74,7 +76,7 @@ class PeerLinks {
     // Fetches requested while the channel was connecting.
     std::vector<std::pair<v1::PeerFetch, PendingFetch>> waiting;
     std::map<ShardId, Offset> told;
-    bool told_full = false;
+    std::tuple<bool, bool, bool> told_state;
   };
 
   Link& open_link(const std::string& name, const Address& address);
@@ -101,6 +103,7 @@ class PeerLinks {
   std::vector<UnplacedFetch> unplaced_;  // Oldest first.
   std::uint64_t last_unplaced_ = 0;
   std::map<std::string, std::unique_ptr<Link>> links_;  // Keyed by address.
+  std::vector<std::pair<ShardId, Lsn>> collected_;
   bool stopped_ = false;
   v1::PeerFetched fetched_;  // Reused to avoid allocations.
 };

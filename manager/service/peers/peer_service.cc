@@ -39,7 +39,7 @@ Status PeerService::why_absent(ShardId shard) const {
   const Members::Place* place = members_.find(shard);
   const LogStore* active = logs_.active();
   const bool own = place != nullptr && place->name == logs_.identity().name;
-  if (!own || active == nullptr || active->shard() < shard) return not_here();
+  if (!own || members_.place_of(shard).copy_size() > 0 || active == nullptr || active->shard() < shard) return not_here();
   return {ErrorCode::kNotFound, "this manager has lost the whole shard"};
 }
 
@@ -60,7 +60,7 @@ void PeerService::read_tasks(const std::shared_ptr<Fetch>& fetch, const v1::Peer
     read.items.push_back(static_cast<std::size_t>(i));
   }
   for (auto& [shard, read] : reads) {
-    LogStore* log = logs_.find(shard);
+    LogStore* log = logs_.stored(shard);
     if (log == nullptr) {
       for (const std::size_t item : read.items) fetch->tasks[item] = why_absent(shard);
       continue;
@@ -82,7 +82,7 @@ void PeerService::read_results(const std::shared_ptr<Fetch>& fetch, const v1::Pe
   for (int i = 0; i < std::min(request.result_size(), results_max); ++i) {
     const v1::FetchResult& wanted = request.result(i);
     const auto item = static_cast<std::size_t>(i);
-    LogStore* log = logs_.find(ShardId(wanted.shard()));
+    LogStore* log = logs_.stored(ShardId(wanted.shard()));
     if (log == nullptr) {
       fetch->results[item] = why_absent(ShardId(wanted.shard()));
       continue;
@@ -112,17 +112,29 @@ void PeerService::answer(const Fetch& fetch) {
   frame.send(fetch.reply);
 }
 
-bool PeerService::is_full(const std::string& name) const {
-  return std::any_of(full_.begin(), full_.end(),
-                     [&name](const auto& full) { return full.second == name; });
+PeerService::Told PeerService::told_by(const std::string& name) const {
+  const auto found = std::find_if(told_.rbegin(), told_.rend(),
+                                  [&name](const auto& told) { return told.second.name == name; });
+  return found == told_.rend() ? Told() : found->second;
+}
+
+bool PeerService::is_full(const std::string& name) const { return told_by(name).full; }
+
+bool PeerService::is_low(const std::string& name) const { return told_by(name).low; }
+
+bool PeerService::may_lead(const std::string& name, Duration since) const {
+  const std::optional<MonoTime> from = told_by(name).may_lead_since;
+  return from && context_.loop.now() - *from >= since;
 }
 
 void PeerService::on_beat(const v1::PeerBeat& beat, ConnectionId connection,
                           const std::string& peer_name) {
-  if (beat.full()) {
-    full_[connection] = peer_name;
-  } else {
-    full_.erase(connection);
+  Told& told = told_[connection];
+  told = {peer_name, beat.full(), beat.low(), told.may_lead_since.value_or(context_.loop.now())};
+  if (!beat.may_lead()) told.may_lead_since.reset();
+  for (const v1::CollectedStretch& stretch : beat.collected()) {
+    PayloadLog* log = logs_.stored(ShardId(stretch.shard()));
+    if (log != nullptr && log->is_copy()) log->hurry_collection(Lsn(stretch.first()));
   }
   for (const v1::ShardEnd& end : beat.end()) {
     const ShardId shard(end.shard());

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -26,10 +27,14 @@ class PeerService {
 
   Status on_fetch(const v1::PeerFetch& request, Reply<v1::PeerFetched> reply);
   void on_beat(const v1::PeerBeat& beat, ConnectionId connection, const std::string& peer_name);
-  void on_closed(ConnectionId connection) { full_.erase(connection); }
+  void on_closed(ConnectionId connection) { told_.erase(connection); }
 
   // Returns true if the named manager has reported that its disk is full.
   [[nodiscard]] bool is_full(const std::string& name) const;
+  // Likewise, that it takes no new tasks for now.
+  [[nodiscard]] bool is_low(const std::string& name) const;
+  // Likewise, that it is registered and not stopping, and has been so for that long.
+  [[nodiscard]] bool may_lead(const std::string& name, Duration since) const;
 
   // Returns the highest durable end that any peer reported for each shard. The center needs these
   // to detect a store that was rolled back.
@@ -43,6 +48,15 @@ class PeerService {
     std::size_t open = 0;  // The number of unfinished reads.
   };
 
+  struct Told {
+    std::string name;
+    bool full = false;
+    bool low = false;
+    std::optional<MonoTime> may_lead_since;
+  };
+
+  // Returns what the manager's newest connection has told.
+  [[nodiscard]] Told told_by(const std::string& name) const;
   [[nodiscard]] Status why_absent(ShardId shard) const;
   void read_tasks(const std::shared_ptr<Fetch>& fetch, const v1::PeerFetch& request);
   void read_results(const std::shared_ptr<Fetch>& fetch, const v1::PeerFetch& request);
@@ -54,7 +68,7 @@ class PeerService {
   const Members& members_;
   const std::size_t frame_bytes_max_;
   std::map<ShardId, Offset> ends_;
-  std::map<ConnectionId, std::string> full_;  // The names of peers whose disk is full.
+  std::map<ConnectionId, Told> told_;
 };
 
 }  // namespace baton::manager

@@ -27,6 +27,10 @@ class DiskWatch {
   void look();
   // Sets whether another manager may have room. The default is true.
   void set_room_elsewhere(bool room) { room_elsewhere_ = room; }
+  // Sets the managers whose disks keep this one's shard from taking tasks, or "".
+  void set_copies_without_room(std::string names) { copies_without_room_ = std::move(names); }
+  // The last half of the floor is for this manager's own results, and for collecting.
+  [[nodiscard]] bool has_room_for_copies() const { return disk_.free >= floor_ / 2; }
   [[nodiscard]] bool is_low() const { return state_ != State::kRoom; }
   // Returns true if free space is below the floor and consuming tasks would not change that.
   [[nodiscard]] bool is_full() const { return state_ == State::kFull; }
@@ -49,6 +53,7 @@ class DiskWatch {
   std::uint64_t floor_ = 0;
   std::uint64_t admitted_ = 0;  // Bytes admitted since the last look().
   bool room_elsewhere_ = true;
+  std::string copies_without_room_;
   std::optional<MonoTime> counted_at_;  // When disk_.stored was measured.
 };
 

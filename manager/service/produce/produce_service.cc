@@ -23,26 +23,29 @@ ProduceService::ProduceService(ServiceContext& context, CreatedSender& sender, Q
           std::move(fetch_original), [this](ProduceRequest& request) { handle(request); },
           options_.copies) {}
 
-Status ProduceService::open(LogStore& log) {
-  log_ = &log;
-  // Do not confirm pending appends to the previous log. Their producers will retry.
-  durable_queue_.clear();
-  unsynced_bytes_ = 0;
-  durable_asked_ = Lsn();
+Status ProduceService::open(LogStore& log, LogWriter& writer) {
+  close("the shard was sealed");
+  log_ = &writer;
   dedup_ = std::make_unique<DedupTable>(options_.dedup);
-  BATON_RETURN_IF_ERROR(log.recent_runs([this](const StoredRun& run) {
+  return log.recent_runs([this](const StoredRun& run) {
     const TaskAttributes& attributes = run.attributes;
     if (!attributes.producer || attributes.waits) return;
     // These records are already durable, so there is no lsn to wait for.
     dedup_->record(attributes.producer, attributes.seq, run.first, run.content_hash, Lsn());
-  }));
-  // The previous shard is sealed, so its waiting records will get no verdict here. Later tasks of
-  // their producers must not overtake them.
+  });
+}
+
+void ProduceService::close(const char* why) {
+  log_ = nullptr;
+  // Do not confirm pending appends. Their producers will retry.
+  durable_queue_.clear();
+  unsynced_bytes_ = 0;
+  durable_asked_ = Lsn();
+  // The waiting records will get no verdict here. Later tasks of their producers must not overtake them.
   waits_.close_gates(order_);
-  waits_.abandon_all("the shard was sealed");
+  waits_.abandon_all(why);
   // A producer takes the shard of the last answer for the current one.
   answers_.send_held();
-  return {};
 }
 
 Status ProduceService::on_produce(const v1::Produce& produce, std::string_view payload,
@@ -128,8 +131,9 @@ ProduceOutcome ProduceService::refusal(const ProduceRequest& request) {
   if (draining_) return {.code = ErrorCode::kUnavailable, .message = "the manager is stopping"};
   if (log_ == nullptr || !may_append_()) {
     return {.code = ErrorCode::kUnavailable,
-            .message = "this manager is not registered with the center yet"};
+            .message = "this manager is not registered with the center yet, or does not lead its shard"};
   }
+  if (log_->is_stalled()) return {.code = ErrorCode::kUnavailable, .message = kShardStalled};
   if (!rules_.known()) {
     return {.code = ErrorCode::kRetryLater,
             .message = "this manager does not know the rules of the queues yet",
@@ -385,7 +389,7 @@ void ProduceService::enqueue(WhenDurable stored) {
 }
 
 void ProduceService::on_durable(Lsn lsn, const Status& status) {
-  // Confirm nothing after a failed write. The node is about to exit.
+  // Confirm nothing after a failed write. The node is about to exit, or has lost the lead.
   if (!status.ok()) return;
   while (!durable_queue_.empty() && durable_queue_.front().lsn <= lsn) {
     WhenDurable& front = durable_queue_.front();

@@ -58,7 +58,10 @@ class ProduceService {
 
   // Switches to a new active log and rebuilds the dedup table from its plain records. Returns an
   // error if they cannot be read; nothing may be stored then.
-  Status open(LogStore& log);
+  Status open(LogStore& log, LogWriter& writer);
+  Status open(LogStore& log) { return open(log, log); }
+  // Confirms nothing more of that log, and answers what waits for the ledger with unavailable.
+  void close(const char* why);
 
   Status on_produce(const v1::Produce& produce, std::string_view payload,
                     Reply<v1::Produced> reply);
@@ -113,7 +116,7 @@ class ProduceService {
   ProduceAnswers answers_{context_};
   LedgerWaits waits_{context_, answers_};
   PendingCopies copies_;
-  LogStore* log_ = nullptr;
+  LogWriter* log_ = nullptr;
   std::unique_ptr<DedupTable> dedup_ = std::make_unique<DedupTable>();
   OrderGate order_;
   SurplusPacer pacer_{options_.surplus};

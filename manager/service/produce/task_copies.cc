@@ -53,7 +53,7 @@ Status verdict(const Status& status, const v1::ChannelAnswer& answer) {
 
 void TaskCopies::fetch(TaskId task, Duration timeout, RecordSource::TaskDone done) {
   LogStore* log = logs_.find(task.shard());
-  if (log != nullptr && task.offset() >= log->next_offset()) {
+  if (log != nullptr && log->never_had(task.offset())) {
     context_.post([task, done = std::move(done)] {
       done(Status(ErrorCode::kNotFound, "task " + to_string(task) + " does not exist"));
     });

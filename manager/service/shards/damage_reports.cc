@@ -30,9 +30,10 @@ void DamageReports::gather() {
 }
 
 std::optional<Epoch> DamageReports::epoch_of(ShardId shard) {
-  LogStore* active = logs_.active();
-  if (active != nullptr && active->shard() == shard) return active->epoch();
-  return sealed_.epoch_of(shard);
+  const PayloadLog* log = logs_.stored(shard);
+  if (log == nullptr) return {};
+  if (!log->is_copy()) return log == logs_.active() ? log->epoch() : sealed_.epoch_of(shard);
+  return log->standing().epoch ? std::optional(log->standing().epoch) : std::nullopt;
 }
 
 void DamageReports::send(ShardId shard, Epoch epoch) {

@@ -66,6 +66,7 @@ void GarbageCollector::begin_round() {
     const LogStore::StretchNews news = log->take_stretch_news();
     for (const auto& [first, records] : news.closed) plan_.add({shard, first}, records, now);
     for (const auto& [first, tasks] : news.read) plan_.note_read({shard, first}, tasks, now);
+    for (const Lsn first : news.hurried) plan_.hurry({shard, first}, now);
   }
   busy_ = true;
   questions_left_ = kQuestionsPerRound;
@@ -78,14 +79,20 @@ void GarbageCollector::ask_next() {
     const std::optional<CollectionPlan::Key> key = plan_.take_due(now);
     if (!key) break;
     --questions_left_;
-    std::optional<Stretch> stretch = logs_.find(key->first)->closed_stretch(key->second);
-    if (!stretch || !is_reported(key->first, *stretch)) {
+    const PayloadLog* log = logs_.stored(key->first);
+    if (log == nullptr) {  // The copy has left.
+      plan_.forget(*key);
+      continue;
+    }
+    std::optional<Stretch> stretch = log->closed_stretch(key->second);
+    if (!stretch || (!log->is_copy() && !is_reported(key->first, *stretch))) {
       plan_.retry_at(*key, now + kPingInterval);
       continue;
     }
     auto question = std::make_shared<Question>();
     question->shard = key->first;
     question->stretch = std::move(*stretch);
+    question->is_copy = log->is_copy();
     question->index_seen = link_.index_seen();
     return ask(question);
   }
@@ -96,7 +103,7 @@ void GarbageCollector::ask_next() {
 // created_hi - 1. For a sealed shard, only the center knows created_hi.
 bool GarbageCollector::is_reported(ShardId shard, const Stretch& stretch) const {
   if (stretch.from == stretch.to) return true;
-  if (logs_.find(shard) != logs_.active()) return true;
+  if (logs_.stored(shard) != logs_.active()) return true;
   const auto known = created_hi_.find(shard);
   return known != created_hi_.end() && stretch.to < known->second;
 }
@@ -156,7 +163,9 @@ void GarbageCollector::on_unanswered(const Question& question) {
 
 bool GarbageCollector::note_tasks(Question& question, const v1::LiveAnswer& answer) const {
   const Stretch& stretch = question.stretch;
-  if (stretch.from < stretch.to && Offset(answer.created_hi()) <= stretch.to) return false;
+  const Offset created_hi(answer.created_hi());
+  const bool is_known = question.is_copy ? created_hi >= stretch.to || answer.complete() : created_hi > stretch.to;
+  if (stretch.from < stretch.to && !is_known) return false;
   if (answer.first_size() != answer.count_size()) return false;
   for (int i = 0; i < answer.first_size(); ++i) {
     const Offset first(answer.first(i));
@@ -186,7 +195,7 @@ bool GarbageCollector::note_results(Question& question, std::size_t results,
 bool GarbageCollector::worth_collecting(const Question& question) {
   const Stretch& stretch = question.stretch;
   const std::uint64_t records = stretch.to.value() - stretch.from.value() + stretch.results.size();
-  if (is_mostly_garbage(question.live_records(), records)) return true;
+  if (stretch.spoiled || is_mostly_garbage(question.live_records(), records)) return true;
   // A few dropped chunks of a log can outweigh many small live records, so compare bytes too. A
   // stretch without bytes was collected before, and dropping its survivors copies nothing.
   const auto chunks_in = [](const std::vector<ResultRecordId>& results) {
@@ -217,8 +226,9 @@ void GarbageCollector::end_questions() {
 void GarbageCollector::collect(const QuestionPtr& question) {
   const auto done = std::bind_front(&GarbageCollector::on_collected, this, question->key(),
                                     question->live_records() > 0);
-  LogStore& log = *logs_.find(question->shard);
-  log.collect(question->stretch, std::move(question->live), std::move(question->live_results),
+  LogStore* log = logs_.stored(question->shard);
+  if (log == nullptr) return context_.post([done] { done(Status()); });
+  log->collect(question->stretch, std::move(question->live), std::move(question->live_results),
               context_.guarded(done));
 }
 
@@ -227,6 +237,7 @@ void GarbageCollector::on_collected(CollectionPlan::Key key, bool has_survivors,
   if (status.ok()) {
     ++context_.metrics.stretches_collected;
     plan_.collected(key, has_survivors, context_.loop.now());
+    on_collected_(key.first, key.second);
   } else {
     context_.logger.error("collection failed", {kv("status", status)});
     plan_.retry_at(key, context_.loop.now() + kAskAgain);

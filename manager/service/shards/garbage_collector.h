@@ -5,10 +5,11 @@
 // CollectionPlan says when to ask. The answers of one round share one save of the ledger's position.
 //
 // A result whose ack may still be applied counts as live. Records at or above created_hi are never
-// collected, nor is the one just below it, whose CRC the next registration needs.
+// collected, nor is the one just below it, whose CRC the next registration of a sole copy needs.
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -27,8 +28,10 @@ namespace baton::manager {
 
 class GarbageCollector {
  public:
-  GarbageCollector(ServiceContext& context, ShardLogs& logs, CenterLink& link, ResultWatch& results)
-      : context_(context), logs_(logs), link_(link), results_(results) {}
+  using OnCollected = std::function<void(ShardId, Lsn first)>;
+  GarbageCollector(ServiceContext& context, ShardLogs& logs, CenterLink& link, ResultWatch& results,
+                   OnCollected on_collected)
+      : context_(context), logs_(logs), link_(link), results_(results), on_collected_(std::move(on_collected)) {}
 
   // Call a few times a second while registered. At most one query of each kind is in flight.
   void tick();
@@ -43,6 +46,7 @@ class GarbageCollector {
   struct Question {
     ShardId shard;
     Stretch stretch;
+    bool is_copy = false;
     Lsn index_seen;  // Answers older than this are ignored.
     std::size_t results_asked = 0;
     std::vector<Offset> live;
@@ -73,6 +77,7 @@ class GarbageCollector {
   ShardLogs& logs_;
   CenterLink& link_;
   ResultWatch& results_;
+  const OnCollected on_collected_;
   std::map<ShardId, Offset> created_hi_;
   CollectionPlan plan_;
   std::size_t questions_left_ = 0;    // In this round.

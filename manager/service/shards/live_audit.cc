@@ -37,14 +37,15 @@ void LiveAudit::ask(LogStore& log, Offset from, Offset to) {
   // Ignore an answer that predates a collection or the ledger position that allowed it: it may list
   // records as live that were rightly dropped since.
   link_.query(query, kQueryTimeout,
-              [this, &log, from, to, seen = link_.index_seen(),
+              [this, shard = log.shard(), from, to, seen = link_.index_seen(),
                collected = context_.metrics.stretches_collected](const Status& status,
                                                                  const v1::ChannelAnswer& answer) {
                 asking_ = false;
                 const bool recent = status.ok() && answer.code() == v1::OK &&
                                     Lsn(answer.index()) >= seen && !collecting_() &&
                                     context_.metrics.stretches_collected == collected;
-                if (recent && compare(log, from, to, answer.live())) next_ = to;
+                LogStore* asked = logs_.stored(shard);
+                if (recent && asked != nullptr && compare(*asked, from, to, answer.live())) next_ = to;
               });
 }
 

@@ -16,7 +16,7 @@ constexpr Duration kSealedAskAgain = std::chrono::seconds(1);
 void SealedShards::registered() {
   ++channel_;
   for (const auto& [shard, log] : logs_.all()) {
-    if (log.get() != logs_.active()) ask(*log);
+    if (log.get() != logs_.active() && !log->is_copy()) ask(*log);
   }
 }
 

@@ -1,0 +1,176 @@
+#include "manager/service/copies/catch_up.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "common/base/limits.h"
+#include "manager/storage/records/payload_keys.h"
+
+namespace baton::manager {
+namespace {
+
+constexpr Duration kPartTimeout = std::chrono::seconds(10);
+constexpr Duration kRepairTimeout = std::chrono::seconds(1);  // A consumer waits for it.
+constexpr Duration kFetchAgain = std::chrono::milliseconds(100);
+
+void send(v1::CopyPart head, const StretchPart& content, const Reply<v1::CopyPart>& reply) {
+  head.mutable_key()->Assign(content.keys.begin(), content.keys.end());
+  head.set_is_last(content.is_last);
+  for (const std::string& value : content.values)
+    head.add_length(static_cast<std::uint32_t>(value.size()));
+  const std::vector<std::string_view> values(content.values.begin(), content.values.end());
+  reply(head, values);
+}
+
+}  // namespace
+
+CatchUp::CatchUp(ServiceContext& context, CopyLinks& links, ShardCopy& copy,
+                 std::function<void(const Status&)> on_failed)
+    : context_(context), links_(links), copy_(copy), on_failed_(std::move(on_failed)) {
+  copy.log().set_mend([this](const std::vector<std::string>& keys, const std::function<void(bool)>& done) {
+    std::vector<std::string> others;
+    for (const Member& member : copy_.group().roster().members) {
+      if (member.id != copy_.group().self()) others.push_back(member.name);
+    }
+    const std::size_t count = std::min(keys.size(), kBatchItemsMax);
+    mend({keys.begin(), keys.begin() + static_cast<std::ptrdiff_t>(count)}, std::move(others),
+         count == keys.size(), done);
+  });
+}
+
+// ---- stretches ----
+
+void CatchUp::go_on() {
+  if (busy_) return;
+  const RaftGroup& group = copy_.group();
+  if (!group.needs_snapshot() || from_ != group.committed().next()) {
+    answer_.reset();
+    after_.clear();
+  }
+  if (!group.needs_snapshot()) {
+    if (bytes_ == 0 || !group.leader()) return;
+    return context_.logger.info("caught up by transfer",
+                                {kv("shard", copy_.shard()), kv("bytes", std::exchange(bytes_, 0))});
+  }
+  if (answer_) {
+    const Status stored = copy_.is_settled() ? store(*answer_) : Status(ErrorCode::kRetryLater, "");
+    if (stored.code() == ErrorCode::kRetryLater || busy_) return;
+    answer_.reset();
+    if (!stored.ok()) return on_failed_(stored);
+  }
+  if (context_.loop.now() >= not_before_ && group.has_room()) ask();
+}
+
+void CatchUp::ask() {
+  const RaftGroup& group = copy_.group();
+  const Lsn from = group.committed().next();
+  if (std::exchange(from_, from) != from || sender_ != group.leader_name()) after_.clear();
+  sender_ = group.leader_name();
+  v1::CopyFetch request;
+  request.set_shard(copy_.shard().value());
+  request.set_from(from.value());
+  request.set_after(after_.empty() ? dedup_key(copy_.shard(), copy_.log().base().last) : after_);
+  busy_ = true;
+  links_.fetch(sender_, request, kPartTimeout,
+               [this, watch = JobGate::Watch(gate_)](Result<CopyLinks::Answer> answer) {
+                 if (!watch.open()) return;
+                 busy_ = false;
+                 if (!answer.ok() || answer.value().head.last() < from_.value()) {
+                   not_before_ = context_.loop.now() + kFetchAgain;
+                   return;
+                 }
+                 bytes_ += answer.value().head.ByteSizeLong();
+                 for (const std::string& value : answer.value().content.values) bytes_ += value.size();
+                 answer_ = std::move(answer).value();
+                 go_on();
+               });
+}
+
+Status CatchUp::store(CopyLinks::Answer& answer) {
+  if (answer.head.collected()) return store_remains(answer);
+  const std::vector<std::string_view> batches(answer.content.values.begin(), answer.content.values.end());
+  return batches.empty() ? Status() : copy_.take_batches(batches, Lsn(answer.head.last()));
+}
+
+// It is called again once the values are stored, and then takes the record.
+Status CatchUp::store_remains(CopyLinks::Answer& answer) {
+  // The stretch has been merged with others, whose dedup records lie before the key.
+  if (std::exchange(last_, Lsn(answer.head.last())) != last_ && !after_.empty()) {
+    after_.clear();
+    return {};
+  }
+  std::optional<StretchRecord> record;
+  if (!answer.head.stretch().empty()) {
+    BATON_ASSIGN_OR_RETURN(StretchRecord sent, decode_stretch(answer.head.stretch()));
+    BATON_ASSIGN_OR_RETURN(record, copy_.log().fit(std::move(sent)));
+  }
+  if (answer.content.keys.empty() && !answer.content.is_last) {
+    if (!record) return {};
+    BATON_ASSIGN_OR_RETURN(const Roster roster, decode_roster(answer.head.roster()));
+    return copy_.take_collected(*std::move(record), roster);
+  }
+  busy_ = true;
+  if (!answer.content.keys.empty()) after_ = answer.content.keys.back();
+  copy_.log().store_part(std::exchange(answer.content, {}), std::move(record),
+                         [this, watch = JobGate::Watch(gate_)](const Status& stored) {
+                           if (!watch.open()) return;
+                           busy_ = false;
+                           stored.ok() ? go_on() : on_failed_(stored);
+                         });
+  return {};
+}
+
+// ---- single records ----
+
+void CatchUp::mend(std::vector<std::string> keys, std::vector<std::string> members, bool asked_all,
+                   const std::function<void(bool)>& done) {
+  if (keys.empty() || members.empty()) return done(asked_all);
+  v1::CopyFetch request;
+  request.set_shard(copy_.shard().value());
+  request.mutable_key()->Assign(keys.begin(), keys.end());
+  const std::string name = std::move(members.back());
+  members.pop_back();
+  links_.fetch(name, request, kRepairTimeout,
+               [=, this, watch = JobGate::Watch(gate_)](Result<CopyLinks::Answer> answer) mutable {
+    if (!watch.open()) return done(false);
+    if (!answer.ok()) return mend(keys, members, false, done);
+    StretchPart& found = answer.value().content;
+    asked_all &= found.is_last;
+    if (found.keys.empty()) return mend(keys, members, asked_all, done);
+    std::erase_if(keys, [&](const std::string& key) { return std::ranges::count(found.keys, key) > 0; });
+    context_.logger.warn("record repaired", {kv("shard", copy_.shard()), kv("records", found.keys.size()), kv("from", name)});
+    copy_.log().store_part(std::move(found), std::nullopt, [=, this](const Status& stored) {
+      watch.open() ? mend(keys, members, asked_all && stored.ok(), done) : done(false);
+    });
+  });
+}
+
+// ---- for the others ----
+
+void CatchUp::serve(const v1::CopyFetch& request, Reply<v1::CopyPart> reply) {
+  PayloadLog& log = copy_.log();
+  if (request.key_size() > 0) {
+    return log.read_survivors({request.key().begin(), request.key().end()}, [reply](const Result<StretchPart>& part) {
+      part.ok() ? send({}, part.value(), reply) : reply.fail(part.status());
+    });
+  }
+  const Lsn from(request.from());
+  // Raft cannot send a damaged batch. Its stretch has to be closed and collected first.
+  if (copy_.led_term() && from > log.base().last && from < copy_.group().store().readable_from())
+    copy_.close_stretch();
+  log.read_part(from, request.after(), [this, reply, watch = JobGate::Watch(gate_)](const Result<PayloadLog::Part>& part) {
+    if (!part.ok()) return reply.fail(part.status());
+    if (!watch.open()) return reply.fail({ErrorCode::kUnavailable, "the copy has left"});
+    const StretchRecord& stretch = part.value().stretch;
+    v1::CopyPart head;
+    head.set_last(stretch.last.value());
+    head.set_collected(stretch.collected);
+    if (part.value().content.is_last) {
+      head.set_stretch(encode_stretch(stretch));
+      head.set_roster(encode_roster(copy_.group().committed_roster()));
+    }
+    send(std::move(head), part.value().content, reply);
+  });
+}
+
+}  // namespace baton::manager

@@ -1,0 +1,56 @@
+// CatchUp: fetches from the leader the closed stretches that a copy lacks, and that Raft cannot send.
+// It also fetches single records that are damaged, and answers both kinds of request.
+//
+// It keeps nothing that a restart or another leader would need: it goes on from the last committed batch.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "common/net/reply.h"
+#include "manager/service/copies/copy_links.h"
+#include "manager/service/copies/shard_copy.h"
+#include "manager/service/service_context.h"
+
+namespace baton::manager {
+
+class CatchUp {
+ public:
+  // The referenced objects must outlive this one.
+  CatchUp(ServiceContext& context, CopyLinks& links, ShardCopy& copy,
+          std::function<void(const Status&)> on_failed);
+  ~CatchUp() { copy_.log().set_mend(nullptr); }
+
+  // Takes the next step, if there is one. Call it whenever the copy has changed, and now and then.
+  void go_on();
+  void serve(const v1::CopyFetch& request, Reply<v1::CopyPart> reply);
+
+ private:
+  void ask();
+  // Returns retry_later if the answer has to wait.
+  Status store(CopyLinks::Answer& answer);
+  Status store_remains(CopyLinks::Answer& answer);
+  // Asks the members one after the other. `asked_all` says that all before them have answered.
+  void mend(std::vector<std::string> keys, std::vector<std::string> members, bool asked_all,
+            const std::function<void(bool)>& done);
+
+  ServiceContext& context_;
+  CopyLinks& links_;
+  ShardCopy& copy_;
+  const std::function<void(const Status&)> on_failed_;
+  bool busy_ = false;  // with the leader or the disk
+  MonoTime not_before_{};
+  std::optional<CopyLinks::Answer> answer_;
+  Lsn from_;
+  // Within a collected stretch: whose it is, where it ends, and the last key that is stored.
+  std::string sender_;
+  Lsn last_;
+  std::string after_;
+  std::uint64_t bytes_ = 0;  // since the copy last followed by Raft
+  JobGate gate_;  // must be last, so that it closes before other members are destroyed
+};
+
+}  // namespace baton::manager

@@ -1,0 +1,50 @@
+#include "manager/service/copies/roster_step.h"
+
+#include <algorithm>
+#include <vector>
+
+#include "common/base/limits.h"
+#include "common/base/wire/wire_uuid.h"
+
+namespace baton::manager {
+
+RosterStep next_roster_step(const Roster& roster, MemberId leader, const v1::ShardPlace& place,
+                            const std::function<bool(MemberId)>& is_up,
+                            const std::function<bool(MemberId)>& is_down) {
+  const std::size_t voters = roster.voters().size();
+  Roster next = roster;
+  const auto without = [&next](MemberId id) {
+    std::erase_if(next.members, [id](const Member& member) { return member.id == id; });
+    return RosterStep{next};
+  };
+  std::vector<MemberId> unwanted;
+  std::vector<Member*> ready;
+  for (Member& member : next.members) {
+    const auto copy = std::ranges::find(place.copy(), member.id.value(), &v1::PlacedCopy::id);
+    if (copy == place.copy().end() || !copy->wanted()) {
+      if (member.id.value() <= place.last_copy()) unwanted.push_back(member.id);
+    } else if (!member.voter && copy->member() && is_up(member.id)) {
+      // The ledger would have a copy deleted that it does not know as a member.
+      ready.push_back(&member);
+    }
+  }
+
+  // A dead voter goes before its successor comes, which would otherwise be needed for a majority.
+  for (const MemberId id : unwanted) {
+    if (!roster.votes(id) || (voters >= kCopiesOfShard && is_down(id))) return without(id);
+  }
+  for (const v1::PlacedCopy& copy : place.copy()) {
+    if (!copy.wanted() || copy.name().empty() || roster.find(MemberId(copy.id())) != nullptr) continue;
+    next.members.push_back({MemberId(copy.id()), copy.name(), {}, StoreId(from_wire(copy.store()))});
+    return {next};
+  }
+  if (!ready.empty() && voters + ready.size() >= kCopiesOfShard) {
+    ready.front()->voter = true;
+    return {next};
+  }
+  if (unwanted.empty() || voters <= kCopiesOfShard || !std::ranges::all_of(roster.voters(), is_up))
+    return {};
+  return unwanted.front() == leader ? RosterStep{.hand_over = true} : without(unwanted.front());
+}
+
+}  // namespace baton::manager

@@ -1,0 +1,195 @@
+#include "manager/service/copies/shard_lead.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "common/base/generations.h"
+#include "manager/service/copies/roster_step.h"
+#include "manager/service/wire.h"
+
+namespace baton::manager {
+namespace {
+
+constexpr Duration kTellAgain = std::chrono::milliseconds(500);
+// A keeper first hears whether the owner is stopping. An attempt that failed is not repeated at once.
+constexpr Duration kKeepAtLeast = std::chrono::milliseconds(300);
+constexpr Duration kHandOverAgain = std::chrono::seconds(2);
+// So long this manager must have been without a center, and the heir with one.
+constexpr Duration kCenterMissed = std::chrono::seconds(1);
+constexpr Duration kHurryPauseFirst = std::chrono::seconds(1);
+constexpr Duration kHurryPauseMax = std::chrono::seconds(10);
+
+}  // namespace
+
+void ShardLead::on_change() {
+  if (copy_.led_term() != term_ || (term_ && copy_.group().committed_roster().version != roster_seen_))
+    review();
+}
+
+void ShardLead::end() {
+  if (!std::exchange(term_, {})) return;
+  channel_closed();
+  was_accepted_ = refused_ = false;
+  copy_.log().set_standing({});
+  if (std::exchange(owns_, false)) shared_.on_disowned();
+  if (!copy_.led_term()) shared_.context.logger.info("lead lost", {kv("shard", copy_.shard())});
+}
+
+void ShardLead::channel_closed() {
+  ++turn_;
+  asking_ = reporting_ = false;
+  ask_at_ = {};
+  accepted_.reset();
+  sender_.channel_closed();
+}
+
+void ShardLead::review() {
+  const v1::ShardPlace& place = shared_.members.place_of(copy_.shard());
+  const bool owns = shared_.may_own(copy_.shard()) && !place.closing() && !place.sealed();
+  if (copy_.led_term() != term_ || owns != owns_) end();
+  if (!term_) {
+    if (!copy_.led_term() || !copy_.is_idle()) return;
+    term_ = copy_.led_term();
+    owns_ = owns;
+    hand_over_at_ = shared_.context.loop.now() + kKeepAtLeast;
+    shared_.context.logger.info("leading shard", {kv("shard", copy_.shard()), kv("term", term_),
+                                                  kv("as", owns ? "owner" : "keeper")});
+    if (owns) shared_.on_owning(copy_);
+  }
+  roster_seen_ = copy_.group().committed_roster().version;
+  copy_.log().set_standing({.leads = true,
+                            .epoch = was_accepted_ ? Epoch(term_.value()) : Epoch(),
+                            .knows_end = was_accepted_ && (owns_ || place.sealed())});
+  if (hand_over() || !shared_.registered()) return;
+  tell_ledger(place);
+  if (!accepted_) return;
+  report(place);
+  steer(place);
+  if (place.sealed()) empty_out();
+}
+
+// ---- the ledger ----
+
+void ShardLead::tell_ledger(const v1::ShardPlace& place) {
+  const Roster& roster = copy_.group().committed_roster();
+  const Told told{roster.version, place.closing() || place.recovers_from() != 0,
+                  place.sealed() && copy_.log().is_empty()};
+  // The ledger retires an empty shard only once its owner has another.
+  const bool is_known = accepted_ == told && !std::get<2>(told) && place.recovers_from() == 0;
+  if (asking_ || is_known || shared_.context.loop.now() < ask_at_) return;
+  v1::ChannelCommands commands;
+  v1::Lead& lead = *commands.add_command()->mutable_lead();
+  lead.set_shard(copy_.shard().value());
+  lead.set_term(term_.value());
+  lead.set_end(copy_.log().next_offset().value());
+  lead.set_roster_version(roster.version);
+  for (const Member& member : roster.members) {
+    v1::LeadSeat& seat = *lead.add_seat();
+    seat.set_id(member.id.value());
+    to_wire(member.store, seat.mutable_store());
+    seat.set_voter(member.voter);
+  }
+  lead.set_appends(owns_);
+  lead.set_empty(std::get<2>(told));
+  asking_ = true;
+  shared_.link.send(commands, [this, told, turn = turn_, watch = JobGate::Watch(gate_)](
+                                  const Status& status, const v1::ChannelOutcomes& outcomes) {
+    if (watch.open() && turn == turn_) on_outcome(told, status, outcomes);
+  });
+}
+
+void ShardLead::on_outcome(const Told& told, const Status& status, const v1::ChannelOutcomes& outcomes) {
+  asking_ = false;
+  if (status.code() == ErrorCode::kDenied) return shared_.link.reconnect(status);
+  const bool answered = status.ok() && outcomes.outcome_size() == 1;
+  const ErrorCode verdict = answered ? from_wire(outcomes.outcome(0).created().code()) : ErrorCode::kUnavailable;
+  if (verdict != ErrorCode::kOk || accepted_ == told) ask_at_ = shared_.context.loop.now() + kTellAgain;
+  if (verdict == ErrorCode::kDataLoss && !std::exchange(refused_, true)) {
+    shared_.context.logger.error("shard is refused",
+                                 {kv("shard", copy_.shard()), kv("reason", "this copy lacks tasks that were confirmed"),
+                                  kv("hint", "put the newest directory back, or see `baton shard recover`")});
+  }
+  if (verdict != ErrorCode::kOk) return;
+  accepted_ = told;
+  was_accepted_ = true;
+  refused_ = false;
+  created_hi_ = Offset(outcomes.outcome(0).created().created_hi());
+  review();
+}
+
+void ShardLead::report(const v1::ShardPlace& place) {
+  // The entry that has sealed the shard says so next.
+  if (reporting_ || (place.closing() && !place.sealed()) || place.recovers_from() != 0) return;
+  reporting_ = true;
+  if (owns_) return shared_.on_accepted(created_hi_);
+  const Offset end = copy_.log().next_offset();
+  sender_.keep(copy_.log(), Epoch(term_.value()),
+               place.sealed() ? std::min(end, Offset(place.end())) : end,
+               predates(copy_.shard(), shared_.link.generation_seen()));
+  sender_.registered(created_hi_);
+}
+
+// ---- the group ----
+
+MemberId ShardLead::heir() const {
+  if (!copy_.group().leads()) return {};
+  const MemberId registered = copy_.group().fittest_voter(
+      [this](const Member& member) { return shared_.peers.may_lead(member.name, Duration(0)); });
+  return registered ? registered : copy_.group().fittest_voter();
+}
+
+// Returns true while the lead is being handed over.
+bool ShardLead::hand_over() {
+  RaftGroup& group = copy_.group();
+  if (!group.takes_entries()) return true;
+  const MonoTime now = shared_.context.loop.now();
+  MemberId next;
+  if (shared_.draining) {
+    if (copy_.is_idle()) next = heir();
+  } else if (now < hand_over_at_) {
+    return false;
+  } else if (shared_.link.away_for() >= kCenterMissed) {
+    next = group.fittest_voter(
+        [this](const Member& member) { return shared_.peers.may_lead(member.name, kCenterMissed); });
+  } else if (const v1::ShardPlace& place = shared_.members.place_of(copy_.shard());
+             !place.sealed() && !place.closing() && (accepted_ || refused_)) {
+    next = group.fittest_voter([this](const Member& member) {
+      return member.id == kFounder && shared_.peers.may_lead(member.name, Duration(0));
+    });
+  }
+  if (!next) return false;
+  hand_over_at_ = now + kHandOverAgain;
+  group.hand_over(next);
+  return true;
+}
+
+void ShardLead::steer(const v1::ShardPlace& place) {
+  RaftGroup& group = copy_.group();
+  if (!group.may_change_roster() || !place.settled() || place.recovers_from() != 0 || shared_.draining)
+    return;
+  RosterStep step = next_roster_step(
+      group.roster(), group.self(), place,
+      [&](MemberId id) { return group.progress_of(id).state == MemberState::kUp; },
+      [&](MemberId id) { return group.progress_of(id).state == MemberState::kDown; });
+  if (const MemberId next = step.hand_over ? heir() : MemberId()) group.hand_over(next);
+  if (!step.next) return;
+  std::string names;
+  for (Member& member : step.next->members) {
+    if (const auto address = shared_.members.address_of(member.name)) member.address = address->to_string();
+    names += (names.empty() ? "" : ", ") + member.name + (member.voter ? "" : " (standby)");
+  }
+  shared_.context.logger.info("copies changed", {kv("shard", copy_.shard()), kv("copies", names)});
+  copy_.change_roster(*std::move(step.next));
+}
+
+// Nothing else would close the last stretch, or ask about the last survivors soon.
+void ShardLead::empty_out() {
+  const MonoTime now = shared_.context.loop.now();
+  if (now < hurry_at_) return;
+  hurry_pause_ = std::clamp(2 * hurry_pause_, kHurryPauseFirst, kHurryPauseMax);
+  hurry_at_ = now + hurry_pause_;
+  if (!copy_.log().open_stretch().empty()) copy_.close_stretch();
+  copy_.log().hurry_last_collections();
+}
+
+}  // namespace baton::manager
