@@ -16,12 +16,12 @@ add_library(baton_client STATIC
   environment.cc
   events/event_engine.cc
   events.cc
-  admin/centers.cc
   admin/foresight.cc
   consumer/heartbeats.cc
   consumer/lease_table.cc
   consumer/log_buffer.cc
   admin/log_reader.cc
+  admin/majorities.cc
   admin/migration.cc
   producer/new_task.cc
   consumer/operation_queue.cc

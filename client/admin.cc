@@ -218,6 +218,18 @@ void Admin::remove_center(std::string, Duration timeout, Callback<Centers> done)
 void Admin::transfer_lead(std::string, Duration timeout, Callback<Centers> done) {
   Admin::list_centers(timeout, std::move(done));
 }
+
+void Admin::list_shards(Duration, Callback<Shards> done) {
+  done(Status(ErrorCode::kUnsupportedVersion, "this Admin cannot list shards"));
+}
+
+void Admin::set_replicas(std::uint32_t, Duration, Callback<CenterInfo> done) {
+  done(Status(ErrorCode::kUnsupportedVersion, "this Admin cannot set the number of copies"));
+}
+
+void Admin::recover_shard(ShardId, bool, Duration, Callback<ShardRecovery> done) {
+  done(Status(ErrorCode::kUnsupportedVersion, "this Admin cannot recover shards"));
+}
 // NOLINTEND(performance-unnecessary-value-param)
 
 Result<Centers> Admin::list_centers(Duration timeout) {
@@ -238,6 +250,19 @@ Result<Centers> Admin::remove_center(std::string name, Duration timeout) {
 Result<Centers> Admin::transfer_lead(std::string name, Duration timeout) {
   return wait_for<Centers>(
       [&](auto done) { transfer_lead(std::move(name), timeout, std::move(done)); });
+}
+
+Result<Shards> Admin::list_shards(Duration timeout) {
+  return wait_for<Shards>([&](auto done) { list_shards(timeout, std::move(done)); });
+}
+
+Result<CenterInfo> Admin::set_replicas(std::uint32_t replicas, Duration timeout) {
+  return wait_for<CenterInfo>([&](auto done) { set_replicas(replicas, timeout, std::move(done)); });
+}
+
+Result<ShardRecovery> Admin::recover_shard(ShardId shard, bool dry_run, Duration timeout) {
+  return wait_for<ShardRecovery>(
+      [&](auto done) { recover_shard(shard, dry_run, timeout, std::move(done)); });
 }
 
 }  // namespace baton::client

@@ -1,4 +1,4 @@
-// Admin: queries and operator actions for tasks, queues, managers and the center.
+// Admin: queries and operator actions for tasks, queues, shards, managers and the center.
 //
 // If a manager does not answer, the call is retried at the next one until `timeout` has passed. It
 // then fails with the last error, or with deadline_exceeded. Each callback runs once, on the
@@ -79,8 +79,8 @@ class Admin {
                            Duration timeout, Callback<QueuePage> done) = 0;
   virtual void list_managers(Duration timeout, Callback<std::vector<ManagerInfo>> done) = 0;
   // Frees the name of a manager whose store is lost or sealed. Fails with conflict if the manager
-  // is up, and with not_found if the name is unknown. After a retry, not_found is reported as ok,
-  // because the first try may have succeeded.
+  // is up or a shard with other copies has no majority without it, and with not_found if the name
+  // is unknown. After a retry, not_found is reported as ok, because the first try may have succeeded.
   virtual void remove_manager(std::string name, Duration timeout,
                               std::function<void(const Status&)> done) = 0;
   virtual void center_status(Duration timeout, Callback<CenterInfo> done) = 0;
@@ -130,6 +130,17 @@ class Admin {
   // Succeeds once that center leads, or for an empty name any other than now. Fails with conflict
   // unless it is a voter that is up.
   virtual void transfer_lead(std::string name, Duration timeout, Callback<Centers> done);
+  // Returns all shards. A long list is read in several requests, each of which may take `timeout`.
+  virtual void list_shards(Duration timeout, Callback<Shards> done);
+  // Records that each shard is to have 1 or 3 copies, and does not wait for them. Repeating it is
+  // safe. Fails with conflict for going back to 1, or for 3 while fewer managers are up, and with
+  // unsupported_version before the upgrade is final.
+  virtual void set_replicas(std::uint32_t replicas, Duration timeout, Callback<CenterInfo> done);
+  // Lets the best copy that is up go on alone, and seals the shard where that ends. Confirmed work
+  // may be lost. A dry run changes nothing. Fails with not_found, or with conflict if the shard has
+  // a majority, which after a retry may be the effect of the first try.
+  virtual void recover_shard(ShardId shard, bool dry_run, Duration timeout,
+                             Callback<ShardRecovery> done);
 
   // Blocking versions of the calls above. Do not use them from a callback.
   Result<TaskInfo> task(TaskId task, Duration timeout);
@@ -168,6 +179,9 @@ class Admin {
   Result<Centers> add_center(std::string name, std::string address, Duration timeout);
   Result<Centers> remove_center(std::string name, Duration timeout);
   Result<Centers> transfer_lead(std::string name, Duration timeout);
+  Result<Shards> list_shards(Duration timeout);
+  Result<CenterInfo> set_replicas(std::uint32_t replicas, Duration timeout);
+  Result<ShardRecovery> recover_shard(ShardId shard, bool dry_run, Duration timeout);
 
  protected:
   Admin() = default;

@@ -69,16 +69,17 @@ struct ManagerInfo {
   std::string name;
   std::string address;
   bool up = false;
-  WallTime since;  // when `up` last changed
-  std::vector<ShardId> shards;
-  std::uint64_t waiting = 0;  // tasks ready or delayed on its shards
-  std::uint64_t lag = 0;      // tasks that it stores and the ledger does not know yet
+  WallTime since;               // when `up` last changed
+  std::vector<ShardId> shards;  // those that it owns
+  std::uint64_t waiting = 0;    // tasks ready or delayed on its shards
+  std::uint64_t lag = 0;        // tasks that it stores and the ledger does not know yet
   std::uint64_t sessions = 0;
   bool sealed = false;  // one of its shards was sealed
   StoreId store;
   Incarnation incarnation;
-  Millis clock_off{0};    // how far its wall clock is ahead of the cluster's median
-  std::string page = {};  // HOST:PORT of its HTTP door, if the center has heard of one
+  Millis clock_off{0};            // how far its wall clock is ahead of the cluster's median
+  std::string page = {};          // HOST:PORT of its HTTP door, if the center has heard of one
+  std::vector<ShardId> copies{};  // all shards of which it holds a copy, its own too
 };
 
 struct CenterInfo {
@@ -110,6 +111,10 @@ struct CenterInfo {
   std::string name{};                   // of the center that leads
   std::uint32_t voters = 0;             // 0 if the center is too old to say
   std::uint32_t tolerates = 0;          // how many more voters may fail
+  std::uint32_t replicas =
+      0;  // copies that each shard is to have; 0 if the center is too old to say
+  std::uint32_t shards_degraded = 0;
+  std::uint32_t shards_unavailable = 0;
 };
 
 enum class CenterRole : std::uint8_t { kStandby, kVoter, kLeader };
@@ -139,6 +144,46 @@ using Centers = std::vector<CenterMember>;  // ordered by name
 
 // Returns ok if a majority of the voters is up without that center, and otherwise not_found or conflict.
 Status can_stop(const Centers& centers, std::string_view name);
+
+enum class ShardState : std::uint8_t {
+  kUnavailable,  // it has no majority of voters
+  kDegraded,
+  kOk,  // all wanted copies vote and are up
+};
+std::string_view to_string(ShardState state);  // "unavailable", "degraded", "ok"
+
+// One copy of a shard. It has the roles and states of a center.
+struct CopyInfo {
+  std::string manager;
+  CenterRole role = CenterRole::kStandby;
+  CenterState state = CenterState::kDown;
+  std::uint64_t lag = 0;  // committed batches that it lacks
+};
+
+struct ShardInfo {
+  ShardId shard;
+  std::string owner;   // the manager that appends to it; empty if that was removed
+  std::string leader;  // the manager that serves it; empty if there is none
+  std::uint64_t term = 0;
+  ShardState state = ShardState::kUnavailable;
+  std::uint64_t tasks = 0;       // ready or delayed
+  bool sealed = false;           // it takes no new tasks any more
+  std::vector<CopyInfo> copies;  // ordered by manager
+};
+using Shards = std::vector<ShardInfo>;  // ordered by id
+
+// Returns ok if every shard has a majority of its voters up without that manager. Otherwise returns
+// not_found, or conflict with the shards that have none.
+Status can_stop(const std::vector<ManagerInfo>& managers, const Shards& shards,
+                std::string_view name);
+
+struct ShardRecovery {
+  ShardId shard;
+  std::string manager;  // who has the best copy that is up
+  Offset end;           // that copy has the tasks below this offset
+  // So many later tasks are known to have been stored. Those that have not ended are quarantined.
+  std::uint64_t missing = 0;
+};
 
 // One record in a task's history: a change of state, or a note.
 struct HistoryEvent {

@@ -16,6 +16,14 @@ constexpr std::array<std::string_view, 23> kExplainNames = {
     "after",       "children", "decision",        "dead",           "quarantined", "manager_away",
     "barred",      "pending",  "purging",         "deadlock",       "no_agent"};
 
+CenterRole read_role(v1::CenterRole role) {
+  return v1::CenterRole_IsValid(role) ? static_cast<CenterRole>(role) : CenterRole::kStandby;
+}
+
+CenterState read_state(v1::CenterState state) {
+  return v1::CenterState_IsValid(state) ? static_cast<CenterState>(state) : CenterState::kDown;
+}
+
 ManagerInfo read_manager(const v1::ManagerInfo& from) {
   ManagerInfo info;
   info.name = from.name();
@@ -24,6 +32,8 @@ ManagerInfo read_manager(const v1::ManagerInfo& from) {
   info.up = from.up();
   info.since = WallTime{from.since_wall_ms()};
   for (const std::uint32_t shard : from.shard()) info.shards.emplace_back(shard);
+  for (const std::uint32_t shard : from.copy()) info.copies.emplace_back(shard);
+  if (info.copies.empty()) info.copies = info.shards;  // An older center knows only one copy.
   info.waiting = from.waiting();
   info.lag = from.lag();
   info.sessions = from.sessions();
@@ -116,6 +126,9 @@ CenterInfo read_center(const v1::CenterInfo& from) {
   info.name = from.name();
   info.voters = from.voters();
   info.tolerates = from.tolerates();
+  info.replicas = from.replicas();
+  info.shards_degraded = from.shards_degraded();
+  info.shards_unavailable = from.shards_unavailable();
   return info;
 }
 
@@ -133,6 +146,26 @@ AuditInfo read_audit(const v1::AuditInfo& from) {
   info.indexes_waiting = from.indexes_waiting();
   info.replayable = from.replayable();
   return info;
+}
+
+ShardInfo read_shard(const v1::ShardInfo& from) {
+  ShardInfo info;
+  info.shard = ShardId(from.shard());
+  info.owner = from.owner();
+  info.leader = from.leader();
+  info.term = from.term();
+  if (v1::ShardState_IsValid(from.state())) info.state = static_cast<ShardState>(from.state());
+  info.tasks = from.tasks();
+  info.sealed = from.sealed();
+  for (const v1::CopyInfo& copy : from.copy()) {
+    info.copies.push_back(
+        {copy.manager(), read_role(copy.role()), read_state(copy.state()), copy.lag()});
+  }
+  return info;
+}
+
+ShardRecovery read_recovery(const v1::ShardRecovery& from) {
+  return {ShardId(from.shard()), from.manager(), Offset(from.end()), from.missing()};
 }
 
 TaskResult read_task_result(const v1::ResultInfo& from, std::string_view payload) {
@@ -180,14 +213,9 @@ std::vector<ManagerInfo> read_managers(const v1::Answer& answer) {
 Centers read_centers(const v1::Answer& answer) {
   Centers centers;
   for (const v1::CenterMember& from : answer.centers().center()) {
-    centers.push_back({from.name(), from.id(), from.address(),
-                       v1::CenterRole_IsValid(from.role()) ? static_cast<CenterRole>(from.role())
-                                                           : CenterRole::kStandby,
-                       v1::CenterState_IsValid(from.state())
-                           ? static_cast<CenterState>(from.state())
-                           : CenterState::kDown,
-                       from.index(), from.lag(), from.verified_index(), from.version(),
-                       from.feature_level_max()});
+    centers.push_back({from.name(), from.id(), from.address(), read_role(from.role()),
+                       read_state(from.state()), from.index(), from.lag(), from.verified_index(),
+                       from.version(), from.feature_level_max()});
   }
   return centers;
 }

@@ -15,6 +15,8 @@ Explanation read_explanation(const v1::Explanation& from);
 QueueDetail read_queue_detail(const v1::QueueDetail& from);
 CenterInfo read_center(const v1::CenterInfo& from);
 AuditInfo read_audit(const v1::AuditInfo& from);
+ShardInfo read_shard(const v1::ShardInfo& from);
+ShardRecovery read_recovery(const v1::ShardRecovery& from);
 TaskResult read_task_result(const v1::ResultInfo& from, std::string_view payload);
 
 TaskPage read_task_page(const v1::Answer& answer);

@@ -15,6 +15,25 @@
 #include "common/base/wire/wire_options.h"
 
 namespace baton::client {
+namespace {
+
+// Appends the shards after `after` to `shards`, page by page. The engine runs no callback after its end.
+void ask_for_shards(QueryEngine& engine, std::uint32_t after, Shards shards, Duration timeout,
+                    Admin::Callback<Shards> done) {
+  v1::Query query;
+  query.mutable_shard_list()->set_after(after);
+  engine.ask(std::move(query), timeout,
+             [&engine, after, shards = std::move(shards), timeout, done = std::move(done)](
+                 const Status& status, const v1::Answer& answer, std::string_view) mutable {
+               if (!status.ok()) return done(status);
+               const v1::ShardPage& page = answer.shards();
+               for (const v1::ShardInfo& shard : page.shard()) shards.push_back(read_shard(shard));
+               if (page.next() <= after) return done(std::move(shards));
+               ask_for_shards(engine, page.next(), std::move(shards), timeout, std::move(done));
+             });
+}
+
+}  // namespace
 
 AdminFacade::~AdminFacade() {
   home_->run([this] { engine_->shutdown(); });
@@ -350,6 +369,31 @@ void AdminFacade::transfer_lead(std::string name, Duration timeout, Callback<Cen
     return change;
   };
   look_and_change(std::move(plan), timeout, std::move(done));
+}
+
+void AdminFacade::list_shards(Duration timeout, Callback<Shards> done) {
+  home_->post([engine = engine_, timeout, done = std::move(done)]() mutable {
+    ask_for_shards(*engine, 0, {}, timeout, std::move(done));
+  });
+}
+
+void AdminFacade::set_replicas(std::uint32_t replicas, Duration timeout,
+                               Callback<CenterInfo> done) {
+  v1::Query query;
+  query.mutable_center_set()->set_replicas(replicas);
+  ask<CenterInfo>(
+      std::move(query), timeout, std::move(done),
+      [](const v1::Answer& answer, std::string_view) { return read_center(answer.center()); });
+}
+
+void AdminFacade::recover_shard(ShardId shard, bool dry_run, Duration timeout,
+                                Callback<ShardRecovery> done) {
+  v1::Query query;
+  query.mutable_shard_recover()->set_shard(shard.value());
+  query.mutable_shard_recover()->set_dry_run(dry_run);
+  ask<ShardRecovery>(
+      std::move(query), timeout, std::move(done),
+      [](const v1::Answer& answer, std::string_view) { return read_recovery(answer.recovery()); });
 }
 
 void AdminFacade::task_history(TaskId task, std::uint32_t limit, std::string cursor,

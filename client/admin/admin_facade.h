@@ -46,6 +46,10 @@ class AdminFacade final : public Admin {
                   Callback<Centers> done) override;
   void remove_center(std::string name, Duration timeout, Callback<Centers> done) override;
   void transfer_lead(std::string name, Duration timeout, Callback<Centers> done) override;
+  void list_shards(Duration timeout, Callback<Shards> done) override;
+  void set_replicas(std::uint32_t replicas, Duration timeout, Callback<CenterInfo> done) override;
+  void recover_shard(ShardId shard, bool dry_run, Duration timeout,
+                     Callback<ShardRecovery> done) override;
   void task_history(TaskId task, std::uint32_t limit, std::string cursor, Duration timeout,
                     Callback<HistoryPage> done) override;
   void show_past(std::string queue, PastSpan span, Duration timeout, Callback<Past> done) override;
