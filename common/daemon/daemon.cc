@@ -12,6 +12,7 @@
 #include "common/daemon/config_file.h"
 #include "common/daemon/file_budget.h"
 #include "common/daemon/flags.h"
+#include "common/daemon/log_threads.h"
 #include "common/daemon/process.h"
 #include "common/daemon/shell/shell_files.h"
 #include "common/daemon/stderr_logger.h"
@@ -137,7 +138,7 @@ class DaemonRun {
         loop_, [this](int signal) { announce_drain(signal); }, [this](int) { stop_at_once(); });
     const NodeContext context{
         loop_,         worker_,      transport_,    *leveldb::Env::Default(), logger_,
-        system_seed(), &background_, system_boot(), {&commits_, &upkeep_}};
+        system_seed(), &background_, system_boot(), log_threads_.workers()};
     Result<RunningNode> opened =
         spec_.open(context, flags_.daemon, [this](const Status& status) { on_failed(status); });
     if (!opened.ok()) return refuse_to_start(spec_.name, opened.status());
@@ -221,8 +222,7 @@ class DaemonRun {
   AsioTransport transport_;
   AsioWorker worker_{loop_};
   AsioWorker background_{loop_, "background"};
-  AsioWorker commits_{loop_, "commits"};
-  AsioWorker upkeep_{loop_, "upkeep"};
+  LogThreads log_threads_{loop_};
   RunningNode node_;  // Declared last because it uses the members above.
   int exit_code_ = 0;
 };

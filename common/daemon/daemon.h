@@ -54,6 +54,8 @@ struct RunningNode {
   std::optional<Address> http = {};
   // Tells load balancers that drain() is coming. May be empty.
   std::function<void()> announce_drain = {};
+  // Returns true while a manager is registered and leads its shard. Empty for a center.
+  std::function<bool()> can_store = {};
 };
 
 struct DaemonSpec {

@@ -2,6 +2,7 @@
 
 #include <charconv>
 
+#include "common/base/limits.h"
 #include "common/base/text/duration_text.h"
 #include "version.h"
 
@@ -79,6 +80,23 @@ CLI::Option* add_count_flag(CLI::App& app, const std::string& names, std::uint64
                   "'" + text + "' is not a whole number from 1 to 4294967295 in plain digits");
   };
   return add_parsed(app, names, value, help, "N", std::to_string(value), parse);
+}
+
+void add_election_timeout_flag(CLI::App& app, Duration& value, const std::string& help) {
+  const auto parse = [](const std::string& text) -> Result<Millis> {
+    BATON_ASSIGN_OR_RETURN(const Millis timeout, parse_duration(text));
+    if (timeout >= kElectionTimeoutMin && timeout <= kElectionTimeoutMax) return timeout;
+    return Status(ErrorCode::kInvalidArgument, "between " + to_text(kElectionTimeoutMin) + " and " +
+                                                   to_text(kElectionTimeoutMax));
+  };
+  add_parsed(app, "--election-timeout", value, help, "DURATION",
+             to_text(std::chrono::duration_cast<Millis>(value)), parse);
+}
+
+CLI::Option* add_replicas_flag(CLI::App& app, std::uint32_t& value, const std::string& help) {
+  return app.add_option("--replicas", value, help)
+      ->type_name("1|3")
+      ->check(CLI::IsMember({1U, kCopiesOfShard}).description(""));
 }
 
 void add_log_flags(CLI::App& app, LogOptions& options) {

@@ -30,6 +30,10 @@ CLI::Option* add_bytes_flag(CLI::App& app, const std::string& names, std::uint64
 // Takes a decimal number above 0.
 CLI::Option* add_count_flag(CLI::App& app, const std::string& names, std::uint64_t& value,
                             const std::string& help);
+// Adds --election-timeout, with its limits.
+void add_election_timeout_flag(CLI::App& app, Duration& value, const std::string& help);
+// Adds --replicas, which takes 1 or 3. It shows no default.
+CLI::Option* add_replicas_flag(CLI::App& app, std::uint32_t& value, const std::string& help);
 // Adds --log-level and --log-format.
 void add_log_flags(CLI::App& app, LogOptions& options);
 // Adds --version, which prints version_text().

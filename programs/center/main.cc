@@ -14,7 +14,6 @@ int main(int argc, char** argv) {
   std::uint64_t archive_max = 0;
   std::uint32_t restored = 0;
   std::vector<std::string> peers;
-  baton::Millis election_timeout = baton::kElectionTimeoutDefault;
   CLI::Option* disk_free_min_flag = nullptr;
   CLI::Option* archive_max_flag = nullptr;
 
@@ -24,7 +23,7 @@ int main(int argc, char** argv) {
   spec.examples =
       "  baton-center --listen 127.0.0.1:10000 --data /var/lib/baton/center\n"
       "  baton-center --name c1 --peers c1=10.0.0.1:10000,c2=10.0.0.2:10000,c3=10.0.0.3:10000 "
-      "--listen 10.0.0.1:10000 --insecure --data /var/lib/baton/center\n"
+      "--replicas 3 --listen 10.0.0.1:10000 --insecure --data /var/lib/baton/center\n"
       "  baton-center --config /etc/baton/center.toml";
   spec.listen_default = options.listen;
   spec.connections_default = options.connections_max;
@@ -39,8 +38,12 @@ int main(int argc, char** argv) {
         app, "--peers", peers,
         "All centers, this one too. If all their directories are empty, they found a cluster")
         ->type_name("NAME=HOST:PORT[,...]");
-    baton::add_duration_flag(app, "--election-timeout", election_timeout,
-                             "Replace a leader that has been silent for this long");
+    baton::add_replicas_flag(app, options.replicas,
+                             "Copies of every payload, each at another manager. Counts only when "
+                             "the cluster is founded; later use `baton center set`")
+        ->capture_default_str();
+    baton::add_election_timeout_flag(app, options.election_timeout,
+                                     "Replace a leader that has been silent for this long");
     app.add_flag(
         "--trust-tail", options.trust_tail,
         "Vote although the end of the log is in doubt. For one start, if a voter is gone for good");
@@ -71,8 +74,6 @@ int main(int argc, char** argv) {
   spec.open = [&](baton::NodeContext context, const baton::DaemonFlags& flags,
                   std::function<void(const baton::Status&)> on_failed)
       -> baton::Result<baton::RunningNode> {
-    BATON_RETURN_IF_ERROR(baton::center::check_election_timeout(election_timeout));
-    options.election_timeout = election_timeout;
     BATON_ASSIGN_OR_RETURN(options.peers, baton::center::parse_peers(peers, options.name));
     options.listen = flags.listen;
     options.data = flags.data;

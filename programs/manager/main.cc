@@ -48,6 +48,12 @@ int main(int argc, char** argv) {
     baton::add_count_flag(app, "--surplus-max", options.surplus.allowance,
                           "While fast consumers wait for the cluster, store at most this many more "
                           "tasks per second than they take");
+    baton::add_election_timeout_flag(
+        app, options.election_timeout,
+        "With three copies: replace a shard's leader that has been silent for this long");
+    app.add_flag("--trust-tail", options.trust_tail,
+                 "Let this manager's copies vote although the ends of their logs are in doubt. For "
+                 "one start, if a voter is gone for good");
   };
   spec.open = [&](baton::NodeContext context, const baton::DaemonFlags& flags,
                   std::function<void(const baton::Status&)> on_failed)
