@@ -47,7 +47,21 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "Manager {{ $labels.manager }} is down"
-          description: "Its tasks wait until it is back. Start it with its data directory."
+          description: "Start it with its data directory. Its tasks wait until it is back, unless they have other copies."
+      - alert: BatonShardUnavailable
+        expr: max without (instance) (baton_shards{state="unavailable"} or last_over_time(baton_shards{state="unavailable"}[1m])) > 0
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "A shard has no majority of its copies, so its tasks wait"
+          description: "baton shard ls shows which managers are missing. Start them. If they are gone for good, see baton shard recover."
+      - alert: BatonShardDegraded
+        expr: max without (instance) (baton_shards{state="degraded"} or last_over_time(baton_shards{state="degraded"}[1m])) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "A shard lacks a copy, and may stop if one more manager fails"
+          description: "baton shard ls shows which copy is not up. Start its manager, or remove it and start another."
       - alert: BatonManagerNotScraped
         expr: up{job="baton-manager"} == 0
         for: 5m

@@ -1,5 +1,6 @@
 #include "programs/node/center_with_door.h"
 
+#include <array>
 #include <memory>
 #include <utility>
 
@@ -8,6 +9,9 @@
 
 namespace baton::node {
 namespace {
+
+// In the order of CenterState::shards.
+constexpr std::array kShardStates{"unavailable", "degraded", "ok"};
 
 // Each part uses those above it.
 struct CenterParts {
@@ -36,8 +40,13 @@ void add_center_metrics(MetricList& list, CenterParts& parts, MonoTime now) {
              state.serving ? 1 : 0);
   list.gauge("baton_center_term", "The term that this center is in. Each election raises it.",
              state.term.value());
-  if (state.serving)
+  if (state.serving) {
     list.gauge("baton_center_tolerates", "How many more voters may fail.", state.tolerates);
+    for (std::size_t i = 0; i < kShardStates.size(); ++i) {
+      list.gauge("baton_shards", "Shards, by the state of their copies.", state.shards.at(i),
+                 {{"state", kShardStates.at(i)}});
+    }
+  }
   if (state.serving || !state.has_rivals) {
     list.histogram("baton_task_wait_seconds", "Time from storing a task to its first claim.",
                    state.times.wait);

@@ -28,6 +28,7 @@ NodeContext with_transport(NodeContext context, Transport& transport) {
 std::vector<http::ReadyCheck> checks_of(const manager::ManagerState& state) {
   return {{"center", state.has_center ? "" : "no center can be reached"},
           {"registered", state.registered ? "" : "this manager is not registered with the center"},
+          {"shard", state.leads_shard ? "" : "this manager does not lead its shard"},
           {"disk", state.disk_low ? kDiskIsLow : ""}};
 }
 
@@ -71,6 +72,10 @@ Result<RunningNode> open_manager(NodeContext context, const manager::ManagerOpti
                       .address = parts.node->address(),
                       .drain = [&parts](Closure done) { parts.node->drain(std::move(done)); },
                       .counts = [&parts] { return log_fields(parts.node->metrics()); }};
+  running.can_store = [&parts] {
+    const manager::ManagerState state = parts.node->state();
+    return state.registered && state.leads_shard;
+  };
   if (!door) return running;
   NodeBehind behind{
       .role = "manager",

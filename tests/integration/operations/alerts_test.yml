@@ -7,6 +7,9 @@ tests:
       - {series: 'up{job="baton-center"}', values: '1x30 0x40'}
       - {series: 'up{job="baton-manager"}', values: '1x30 0x40'}
       - {series: 'baton_manager_up', values: '1x30 0x40'}
+      - {series: 'baton_shards{state="ok"}', values: '3x30 1x40'}
+      - {series: 'baton_shards{state="degraded"}', values: '0x30 1x40'}
+      - {series: 'baton_shards{state="unavailable"}', values: '0x30 1x40'}
       - {series: 'baton_ready{check="disk"}', values: '1x30 0x40'}
       - {series: 'baton_ready{check="draining"}', values: '0x70'}
       - {series: 'baton_audit_violations_total', values: '0x30 1x40'}
@@ -39,7 +42,7 @@ tests:
         exp_samples: []
       - expr: count(count by (alertname) (ALERTS{alertstate="firing"}))
         eval_time: 60m
-        exp_samples: [{labels: '{}', value: 14}]
+        exp_samples: [{labels: '{}', value: 16}]
       - expr: count by (queue) (ALERTS{alertname="BatonQueueFailing",alertstate="firing"})
         eval_time: 60m
         exp_samples: [{labels: '{queue="a"}', value: 1}, {labels: '{queue="backs_off"}', value: 1}]
@@ -133,6 +136,23 @@ tests:
           - {labels: '{alertstate="firing",env="e",queue="b"}', value: 1}
           - {labels: '{alertstate="firing",queue="f"}', value: 1}
       - {expr: 'count by (alertstate, env, manager, queue) (ALERTS)', eval_time: 22m, exp_samples: *firing}
+
+  - name: a short restart of a manager is no alert, and those about shards outlast an election
+    interval: 15s
+    input_series:
+      - {series: 'up{job="baton-center"}', values: '1x100'}
+      - {series: 'baton_shards{instance="c1",state="degraded"}', values: '3x8 0x11 2x57 stale'}
+      - {series: 'baton_shards{instance="c2",state="degraded"}', values: '_x81 2x20'}
+      - {series: 'baton_shards{instance="c1",state="unavailable"}', values: '0x20 1x57 stale'}
+      - {series: 'baton_shards{instance="c2",state="unavailable"}', values: '_x81 1x20'}
+    promql_expr_test:
+      - {expr: 'count_over_time(ALERTS{alertstate="firing"}[5m])', eval_time: 5m, exp_samples: []}
+      - expr: count by (alertstate, alertname) (ALERTS)
+        eval_time: 20m
+        exp_samples: &shards
+          - {labels: '{alertstate="firing",alertname="BatonShardDegraded"}', value: 1}
+          - {labels: '{alertstate="firing",alertname="BatonShardUnavailable"}', value: 1}
+      - {expr: 'count by (alertstate, alertname) (ALERTS)', eval_time: 22m, exp_samples: *shards}
 
   - name: centers in different zones are one cluster
     interval: 1m

@@ -67,7 +67,9 @@ def the_center_counts_what_became_of_tasks() -> None:
                 assert found[name] > 0, f"{name} of {daemon.name}"
         trio.managers[1].kill()
         await_metrics(trio.center.restart(), {**lasting, "baton_task_wait_seconds_count": 0,
-                                              'baton_manager_up{manager="m1"}': 1, 'baton_manager_up{manager="m2"}': 0})
+                                              'baton_manager_up{manager="m1"}': 1, 'baton_manager_up{manager="m2"}': 0,
+                                              'baton_shards{state="ok"}': 1, 'baton_shards{state="degraded"}': 0,
+                                              'baton_shards{state="unavailable"}': 1})
 
 
 def failing_work_is_counted_before_it_is_dead() -> None:
