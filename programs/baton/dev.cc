@@ -1,5 +1,6 @@
 // baton dev: runs a center and managers in this process, for local development.
 
+#include <cstdint>
 #include <memory>
 #include <string>
 #include <utility>
@@ -15,6 +16,9 @@
 
 namespace baton::commands {
 namespace {
+
+constexpr Duration kReadyPoll = std::chrono::milliseconds(20);
+constexpr int kReadyPollsInSilence = 500;
 
 struct DevFlags {
   DevOptions cluster;
@@ -84,10 +88,21 @@ class DevCommand {
       return runtime_.finish(1);
     }
     runtime_.set_on_interrupt([this](int) { stop(); });
-    say_how_to_talk();
+    flags_.cluster.replicas == 1 ? say_how_to_talk() : await_copies(0);
   }
 
  private:
+  // A new shard takes no task before it has three voters.
+  void await_copies(std::int64_t polls) {
+    const std::vector<Address> unready = cluster_->unready_managers();
+    if (unready.empty()) return say_how_to_talk();
+    if (polls == kReadyPollsInSilence) {
+      print_message("waiting for the shards of " + joined(unready) +
+                    "; see `baton shard ls --manager " + unready.front().to_string() + "`");
+    }
+    poll_ = runtime_.loop().call_after(kReadyPoll, [this, polls] { await_copies(polls + 1); });
+  }
+
   Status start_agents() {
     if (flags_.agents > 0) agents_ = std::make_unique<DevAgents>(runtime_.loop());
     const std::vector<Address> managers = cluster_->managers();
@@ -130,6 +145,7 @@ class DevCommand {
 
   void stop() {
     print_message("stopping");
+    runtime_.loop().cancel(poll_);
     const auto drain = [this] { cluster_->drain([this] { runtime_.finish(0); }); };
     agents_ ? agents_->stop(drain) : drain();
   }
@@ -139,6 +155,7 @@ class DevCommand {
   std::unique_ptr<exec::TemporaryFolder> temporary_;
   std::unique_ptr<DevCluster> cluster_;
   std::unique_ptr<DevAgents> agents_;  // Null without --agents.
+  Loop::TimerId poll_ = 0;
 };
 
 }  // namespace
@@ -152,12 +169,15 @@ void add_dev(Program& program) {
        .examples = "  baton dev                              center 10000, managers 7101 to 7103, "
                    "data thrown away\n"
                    "  baton dev --agents 3                   with workers for the queue `default`\n"
+                   "  baton dev --centers 3 --replicas 3     with three copies of everything\n"
                    "  baton dev --data ~/baton --managers 1  keeps its data\n"
                    "  baton dev --port-base 0                any free ports; prints "
                    "BATON_MANAGER=... on stdout",
        .formats = {},
        .talks_to_cluster = false},
       [flags](CommonOptions common) {
+        if (flags->cluster.managers < flags->cluster.replicas)
+          return usage_error("dev", "--replicas 3 needs at least three managers");
         flags->cluster.log_level =
             flags->verbose || common.verbose ? LogLevel::kInfo : LogLevel::kWarn;
         if (flags->port_base >= 0) {
@@ -176,6 +196,8 @@ void add_dev(Program& program) {
       ->capture_default_str();
   command.add_option("--managers", flags->cluster.managers, "number of managers")
       ->check(CLI::Range(1, 16))
+      ->capture_default_str();
+  add_replicas_flag(command, flags->cluster.replicas, "copies of every payload, in a new cluster")
       ->capture_default_str();
   command
       .add_option("--agents", flags->agents,

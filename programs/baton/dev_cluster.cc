@@ -82,15 +82,14 @@ std::unique_ptr<DevCluster::Part> DevCluster::make_part(const std::string& name,
 DevCluster::Part::Part(AsioLoop& loop, const std::string& name, LogLevel level)
     : logger(log_options(name, level)),
       worker(loop, name),
-      commits(loop, "commits"),
-      upkeep(loop, "upkeep"),
+      log_threads(loop),
       transport(loop, logger) {}
 
 DevCluster::~DevCluster() = default;
 
 NodeContext DevCluster::context_of(Part& part) {
-  return {loop_,         part.worker, part.transport, *leveldb::Env::Default(),     part.logger,
-          system_seed(), nullptr,     system_boot(),  {&part.commits, &part.upkeep}};
+  return {loop_,         part.worker, part.transport, *leveldb::Env::Default(),  part.logger,
+          system_seed(), nullptr,     system_boot(),  part.log_threads.workers()};
 }
 
 DoorFlags DevCluster::door_at(const Address& address, bool or_next_port,
@@ -130,6 +129,7 @@ Status DevCluster::open_centers(const DevOptions& options,
   center::CenterOptions center;
   center.connections_max = std::min(center.connections_max, files_.connections);
   center.handshakes_max = files_.handshakes;
+  center.replicas = options.replicas;
   // Each must know all addresses, so free ports are taken now, and held until their center listens.
   std::vector<std::unique_ptr<Listener>> held;
   for (std::size_t number = 1; number <= options.centers; ++number) {
@@ -196,6 +196,14 @@ std::vector<Address> DevCluster::managers() const {
   std::vector<Address> addresses;
   addresses.reserve(managers_.size());
   for (const auto& part : managers_) addresses.push_back(part->node.address);
+  return addresses;
+}
+
+std::vector<Address> DevCluster::unready_managers() const {
+  std::vector<Address> addresses;
+  for (const auto& part : managers_) {
+    if (!part->node.can_store()) addresses.push_back(part->node.address);
+  }
   return addresses;
 }
 

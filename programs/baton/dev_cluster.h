@@ -12,6 +12,7 @@
 #include "common/base/limits.h"
 #include "common/daemon/daemon.h"
 #include "common/daemon/file_budget.h"
+#include "common/daemon/log_threads.h"
 #include "common/daemon/stderr_logger.h"
 #include "common/net/asio_loop.h"
 #include "common/net/asio_transport.h"
@@ -21,7 +22,8 @@ namespace baton::commands {
 struct DevOptions {
   std::size_t centers = 1;
   std::size_t managers = 3;
-  std::string data;  // Contains one folder per node.
+  std::uint32_t replicas = 1;  // Counts only for a new cluster.
+  std::string data;            // Contains one folder per node.
   // The first center's port. The others use the following ones, or those after the managers'.
   std::uint16_t center_port = kCenterPortDefault;
   // The first manager's port; the others use the following ones. 0 picks free ports.
@@ -44,6 +46,8 @@ class DevCluster {
   [[nodiscard]] std::vector<Address> managers() const;
   [[nodiscard]] std::vector<Address> center_doors() const;
   [[nodiscard]] std::optional<Address> http() const { return managers_.front()->node.http; }
+  // Returns the managers that cannot store tasks yet.
+  [[nodiscard]] std::vector<Address> unready_managers() const;
   // Drains the managers first, so that they can still report to the center.
   void drain(std::function<void()> done);
 
@@ -53,8 +57,7 @@ class DevCluster {
     Part(AsioLoop& loop, const std::string& name, LogLevel level);
     StderrLogger logger;
     AsioWorker worker;
-    AsioWorker commits;
-    AsioWorker upkeep;
+    LogThreads log_threads;
     AsioTransport transport;
     RunningNode node;
   };

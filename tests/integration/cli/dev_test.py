@@ -67,6 +67,14 @@ def a_cluster_in_one_process_works_and_leaves_nothing():
     expect(dev.left_over(), [])
 
 
+def with_three_copies_it_tells_its_managers_once_their_shards_have_them():
+    dev = Dev("--replicas", "3")
+    shards = json.loads(dev.baton("shard", "ls", "-o", "json"))
+    expect([len(shard["copies"]) for shard in shards], [3, 3, 3])
+    dev.baton("produce", "-q", "demo", stdin="a\n")
+    dev.stop()
+
+
 def its_data_is_kept_when_a_folder_is_given():
     with tempfile.TemporaryDirectory(prefix="baton-test-") as data:
         first = Dev("--managers", "1", "--data", data)
@@ -159,4 +167,5 @@ if __name__ == "__main__":
     run_cases([a_cluster_in_one_process_works_and_leaves_nothing, its_data_is_kept_when_a_folder_is_given,
                a_manager_keeps_the_name_that_its_folder_has, its_agents_work_and_give_their_tasks_back_at_the_end,
                it_outlives_an_agent_but_no_agent_or_task_outlives_it, a_folder_in_use_is_refused_with_one_sentence,
+               with_three_copies_it_tells_its_managers_once_their_shards_have_them,
                a_bench_of_its_own_leaves_nothing])

@@ -91,6 +91,9 @@ def wrong_flags_are_refused_with_a_sentence() -> None:
                 ((manager, dev), "--http localhost", 2, "the port is missing"),
                 ((manager,), "--http-name a.example", 2, "requires --http"),
                 ((manager,), "--http 127.0.0.1:0 --http-origin app.example", 2, "app.example"),
+                ((center, dev), "--replicas 2", 2, "--replicas"),
+                ((dev,), "--replicas 3", 2, "at least three managers"),
+                ((center, manager), "--election-timeout 11s", 2, "between 60ms and 10s"),
                 ((manager,), "--drain 2h", 2, "at most 1h")):
             for command in commands:
                 done = subprocess.run(command + flags.split(), capture_output=True, text=True, timeout=PATIENCE, check=False)
