@@ -41,6 +41,7 @@ add_library(baton_commands STATIC
   produce/result_waiter.cc
   kit/runtime.cc
   setting_flags.cc
+  shard.cc
   task/task.cc
   task/task_actions.cc
   produce/task_flags.cc

@@ -1,12 +1,14 @@
-// baton center status, ls, add, remove, transfer, can-stop, finalize
+// baton center status, ls, add, remove, transfer, can-stop, set, finalize
 
 #include <algorithm>
+#include <cstdint>
 #include <functional>
 #include <memory>
 #include <string>
 #include <utility>
 
 #include "common/base/messages.h"
+#include "common/daemon/flags.h"
 #include "programs/baton/kit/confirm.h"
 #include "programs/baton/kit/info_json.h"
 #include "programs/baton/kit/program.h"
@@ -157,6 +159,35 @@ void add_member_verbs(Program& program, CLI::App& noun) {
       .required();
 }
 
+int set_replicas(CommonOptions common, std::uint32_t replicas) {
+  return run_query(std::move(common), [replicas](Query& query) {
+    query.admin().set_replicas(
+        replicas, query.timeout(), [&query](const Result<client::CenterInfo>& center) {
+          if (!center.ok()) return query.fail(center.status());
+          print_message(
+              center.value().replicas == 1
+                  ? "set: each shard has one copy"
+                  : "set: each shard gets three copies; `baton shard ls` shows how far it is");
+          query.finish();
+        });
+  });
+}
+
+void add_center_set(Program& program, CLI::App& noun) {
+  auto replicas = std::make_shared<std::uint32_t>(0);
+  CLI::App& command = program.add_command(
+      noun,
+      {.name = "set",
+       .summary = "Give every payload three copies while the cluster runs. Returns at once.\n"
+                  "There is no way back to one copy. Repeating it changes nothing.",
+       .examples = "  baton center set --replicas 3",
+       .formats = {}},
+      [replicas](CommonOptions common) { return set_replicas(std::move(common), *replicas); });
+  add_replicas_flag(command, *replicas,
+                    "copies of every payload; 3 needs three managers that are up")
+      ->required();
+}
+
 int finalize(CommonOptions common, bool yes) {
   const char* question =
       "finish the upgrade, so that older versions of Baton refuse this cluster's data?";
@@ -187,8 +218,8 @@ void add_finalize(Program& program, CLI::App& noun) {
 }  // namespace
 
 void add_center(Program& program) {
-  CLI::App& noun =
-      program.add_noun("center", "Inspect, add and remove centers, and finish an upgrade");
+  CLI::App& noun = program.add_noun(
+      "center", "Inspect, add and remove centers, set the copies, and finish an upgrade");
   program.add_command(noun,
                       {.name = "status",
                        .summary = "Show the ledger's index, memory, tasks, sessions and counters.",
@@ -196,6 +227,7 @@ void add_center(Program& program) {
                                    "  baton center status -o json | jq .tasks_waiting"},
                       status);
   add_member_verbs(program, noun);
+  add_center_set(program, noun);
   add_finalize(program, noun);
 }
 

@@ -1,4 +1,4 @@
-// baton manager ls | remove
+// baton manager ls | can-stop | remove
 
 #include <memory>
 #include <string>
@@ -28,7 +28,8 @@ int list(CommonOptions common) {
                                                   {"sessions", "SESSIONS"},
                                                   {"shards", "SHARDS"},
                                                   {"sealed", "SEALED"},
-                                                  {"clock_off_ms", "CLOCK_OFF_MS"}});
+                                                  {"clock_off_ms", "CLOCK_OFF_MS"},
+                                                  {"copies", "COPIES"}});
                                   for (const client::ManagerInfo& manager : managers.value())
                                     rows.add(to_json(manager));
                                   rows.finish();
@@ -37,20 +38,48 @@ int list(CommonOptions common) {
   });
 }
 
-int remove(CommonOptions common, const std::string& name) {
-  return run_query(std::move(common), [&](Query& query) {
-    query.admin().remove_manager(name, query.timeout(), [&query, name](const Status& status) {
-      if (!status.ok()) return query.fail(status);
-      print_message("removed: the name " + name + " is free");
-      query.finish();
-    });
+void ask_to_remove_manager(Query& query, const std::string& name) {
+  query.admin().remove_manager(name, query.timeout(), [&query, name](const Status& status) {
+    if (!status.ok()) return query.fail(status);
+    print_message("removed: the name " + name + " is free");
+    query.finish();
   });
+}
+
+void ask_to_stop_manager(Query& query, const std::string& name) {
+  query.admin().list_managers(
+      query.timeout(), [&query, name](const Result<std::vector<client::ManagerInfo>>& managers) {
+        if (!managers.ok()) return query.fail(managers.status());
+        const auto judge = [&query, name, managers](const Result<client::Shards>& shards) {
+          const Status possible = shards.ok()
+                                      ? client::can_stop(managers.value(), shards.value(), name)
+                                      : shards.status();
+          if (!possible.ok()) return query.fail(possible);
+          print_message(name + " can stop: a majority of every shard stays up");
+          query.finish();
+        };
+        query.admin().list_shards(query.timeout(), judge);
+      });
+}
+
+// Adds a verb whose argument is a manager's name.
+void add_verb_on_manager(Program& program, CLI::App& noun, Program::CommandSpec spec,
+                         void (*ask)(Query&, const std::string&)) {
+  auto name = std::make_shared<std::string>();
+  spec.formats = {};
+  CLI::App& command = program.add_command(noun, spec, [name, ask](CommonOptions common) {
+    return run_query(std::move(common), [&](Query& query) { ask(query, *name); });
+  });
+  command.add_option("NAME", *name, "the name shown by `baton manager ls`")
+      ->required()
+      ->check([](const std::string& text) { return validate_manager_name(text).message(); });
 }
 
 }  // namespace
 
 void add_manager(Program& program) {
-  CLI::App& noun = program.add_noun("manager", "List and remove managers");
+  CLI::App& noun =
+      program.add_noun("manager", "List and remove managers, and ask whether one can stop");
   program.add_command(noun,
                       {.name = "ls",
                        .summary = "List the managers. Shows whether each is up and since when, its "
@@ -60,20 +89,23 @@ void add_manager(Program& program) {
                        .examples = "  baton manager ls\n"
                                    "  baton manager ls -o json"},
                       list);
-  auto name = std::make_shared<std::string>();
-  program
-      .add_command(
-          noun,
-          {.name = "remove",
-           .summary = "Remove a manager whose data is lost or sealed, so that a new one can use "
-                      "its name. Its\n"
-                      "unfinished tasks stay quarantined. Refused while the manager is up.",
-           .examples = "  baton manager remove 127.0.0.1:7103",
-           .formats = {}},
-          [name](CommonOptions common) { return remove(std::move(common), *name); })
-      .add_option("NAME", *name, "the name shown by `baton manager ls`")
-      ->required()
-      ->check([](const std::string& text) { return validate_manager_name(text).message(); });
+  add_verb_on_manager(
+      program, noun,
+      {.name = "can-stop",
+       .summary =
+           "Exit with 0 if a majority of every shard's voters stays up without this manager,\n"
+           "else with 4.",
+       .examples = "  baton manager can-stop b && systemctl restart baton-manager@b"},
+      ask_to_stop_manager);
+  add_verb_on_manager(
+      program, noun,
+      {.name = "remove",
+       .summary =
+           "Remove a manager whose data is lost or sealed, so that a new one can use its name.\n"
+           "Tasks with other copies stay; its other unfinished tasks are quarantined. Refused\n"
+           "while it is up, or while a shard with other copies has no majority without it.",
+       .examples = "  baton manager remove 127.0.0.1:7103"},
+      ask_to_remove_manager);
 }
 
 }  // namespace baton::commands

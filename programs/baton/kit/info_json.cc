@@ -127,8 +127,11 @@ Json to_json(const client::QueueDetail& queue) {
 }
 
 Json to_json(const client::ManagerInfo& manager) {
-  Json shards = Json::array();
-  for (const ShardId shard : manager.shards) shards.push_back(shard.value());
+  const auto numbers = [](const std::vector<ShardId>& shards) {
+    Json list = Json::array();
+    for (const ShardId shard : shards) list.push_back(shard.value());
+    return list;
+  };
   return {{"name", manager.name},
           {"address", manager.address},
           {"state", manager.up ? "up" : "down"},
@@ -136,12 +139,13 @@ Json to_json(const client::ManagerInfo& manager) {
           {"tasks", manager.waiting},
           {"lag", manager.lag},
           {"sessions", manager.sessions},
-          {"shards", std::move(shards)},
+          {"shards", numbers(manager.shards)},
           {"sealed", manager.sealed},
           {"store", to_string(manager.store)},
           {"incarnation", std::to_string(manager.incarnation.value())},
           {"clock_off_ms", manager.clock_off.count()},
-          {"page", manager.page.empty() ? Json() : Json(manager.page)}};
+          {"page", manager.page.empty() ? Json() : Json(manager.page)},
+          {"copies", numbers(manager.copies)}};
 }
 
 Json to_json(const client::CenterInfo& center) {
@@ -172,7 +176,10 @@ Json to_json(const client::CenterInfo& center) {
           {"final", center.feature_level == center.feature_level_max},
           {"name", center.voters == 0 ? Json() : Json(center.name)},
           {"voters", center.voters == 0 ? Json() : Json(center.voters)},
-          {"tolerates", center.voters == 0 ? Json() : Json(center.tolerates)}};
+          {"tolerates", center.voters == 0 ? Json() : Json(center.tolerates)},
+          {"replicas", center.replicas == 0 ? Json() : Json(center.replicas)},
+          {"shards_degraded", center.replicas == 0 ? Json() : Json(center.shards_degraded)},
+          {"shards_unavailable", center.replicas == 0 ? Json() : Json(center.shards_unavailable)}};
 }
 
 Json to_json(const client::CenterMember& center) {
@@ -187,6 +194,24 @@ Json to_json(const client::CenterMember& center) {
           {"verified_index", center.verified_index},
           {"version", heard ? Json(center.version) : Json()},
           {"feature_level_max", heard ? Json(center.feature_level_max) : Json()}};
+}
+
+Json to_json(const client::ShardInfo& shard) {
+  Json copies = Json::array();
+  for (const client::CopyInfo& copy : shard.copies) {
+    copies.push_back(Json{{"manager", copy.manager},
+                          {"role", to_string(copy.role)},
+                          {"state", to_string(copy.state)},
+                          {"lag", copy.lag}});
+  }
+  return {{"shard", shard.shard.value()},
+          {"owner", text_or_null(shard.owner)},
+          {"leader", text_or_null(shard.leader)},
+          {"term", shard.term},
+          {"state", to_string(shard.state)},
+          {"tasks", shard.tasks},
+          {"sealed", shard.sealed},
+          {"copies", std::move(copies)}};
 }
 
 Json to_json(const client::HistoryEvent& event) {

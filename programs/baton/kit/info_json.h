@@ -21,6 +21,7 @@ Json to_json(const client::QueueDetail& queue);
 Json to_json(const client::ManagerInfo& manager);
 Json to_json(const client::CenterInfo& center);
 Json to_json(const client::CenterMember& center);
+Json to_json(const client::ShardInfo& shard);
 Json to_json(const client::HistoryEvent& event);
 Json to_json(const client::AuditInfo& audit);
 

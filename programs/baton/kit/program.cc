@@ -153,7 +153,7 @@ ManualFacts manual_facts() {
   facts.exit_codes = {{"0", "ok"},
                       {"1", "failure"},
                       {"2", "wrong usage"},
-                      {"3", "no such task, queue, manager or file"},
+                      {"3", "no such task, queue, manager, shard, center or file"},
                       {"4", "a claim was superseded, or a conflict"},
                       {"5", "unavailable: try again later"},
                       {"6", "timed out, or no task arrived"},

@@ -89,6 +89,7 @@ void add_dead(Program& program);
 void add_events(Program& program);
 void add_archive(Program& program);
 void add_manager(Program& program);
+void add_shard(Program& program);
 void add_center(Program& program);
 void add_dev(Program& program);
 void add_bench(Program& program);

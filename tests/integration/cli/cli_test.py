@@ -60,7 +60,7 @@ def any_bytes_travel_through_json_lines_and_files():
 def every_listing_speaks_json_and_has_a_table():
     task = TRIO.produce("listed", ["x"])[0]
     for command in (["task", "show", task], ["task", "ls", "-q", "listed"], ["queue", "ls"], ["manager", "ls"],
-                    ["center", "status"]):
+                    ["center", "status"], ["shard", "ls"]):
         document = json.loads(TRIO.baton(*command, "-o", "json"))
         lines = [json.loads(line) for line in TRIO.baton(*command, "-o", "jsonl").splitlines()]
         first = document[0] if isinstance(document, list) else document
@@ -142,6 +142,7 @@ def what_is_not_there_is_exit_code_3():
 
 def a_manager_that_is_up_cannot_be_removed():
     TRIO.baton("manager", "remove", "m1", code=4)
+    TRIO.baton("manager", "can-stop", "m1", code=4)  # Its shard has no other copy.
 
 
 def a_format_or_flag_that_a_verb_does_not_have_is_refused_in_both_places():
@@ -170,7 +171,8 @@ def help_and_version_need_no_cluster():
     code, out, _ = run("--version")
     assert code == 0 and out.startswith("baton "), out
     for verb in (["produce"], ["consume"], ["task", "show"], ["task", "ls"], ["task", "result"], ["queue", "ls"],
-                 ["manager", "ls"], ["manager", "remove"], ["center", "status"], ["dev"], ["bench"]):
+                 ["manager", "ls"], ["manager", "remove"], ["center", "status"], ["dev"], ["bench"],
+                 ["manager", "can-stop"], ["shard", "ls"], ["shard", "recover"], ["center", "set"]):
         code, out, _ = run(*verb, "--help")
         assert code == 0 and "Examples:" in out, f"{verb}: {out}"
 

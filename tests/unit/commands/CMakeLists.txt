@@ -22,6 +22,7 @@ baton_add_test(NAME commands_test KIND unit CODE FLAGS LIBRARIES baton::commands
     program_test.cc
     queue_test.cc
     setting_flags_test.cc
+    shard_test.cc
     task_actions_test.cc
     task_flags_test.cc
     task_queries_test.cc

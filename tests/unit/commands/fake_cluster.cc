@@ -201,6 +201,9 @@ Ran run_baton(std::vector<std::string> words, const FakeCluster* cluster,
     add_task(program);
     add_queue(program);
     add_dead(program);
+    add_manager(program);
+    add_shard(program);
+    add_center(program);
     ran.code = program.run(static_cast<int>(argv.size()), argv.data());
   }
   ran.err = err.restore();
