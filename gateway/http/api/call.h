@@ -137,6 +137,7 @@ Status list_managers(Call& call);
 Status remove_manager(Call& call);
 Status show_center(Call& call);
 Status list_centers(Call& call);
+Status list_shards(Call& call);
 Status show_audit(Call& call);
 
 // events.cc

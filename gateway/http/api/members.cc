@@ -1,4 +1,4 @@
-// Handlers for the members of the cluster: the managers, the centers and the auditor.
+// Handlers for the members of the cluster: the managers and their shards, the centers and the auditor.
 
 #include "gateway/http/api/call.h"
 
@@ -21,6 +21,32 @@ void write_managers(JsonWriter& json, const std::vector<client::ManagerInfo>& ma
         .seconds("clockOff", manager.clock_off);
     json.list("shards");
     for (const ShardId shard : manager.shards) json.number({}, shard.value());
+    json.end().list("copies");
+    for (const ShardId shard : manager.copies) json.number({}, shard.value());
+    json.end().end();
+  }
+}
+
+void write_shards(JsonWriter& json, const client::Shards& shards) {
+  json.list("shards");
+  for (const client::ShardInfo& shard : shards) {
+    json.object()
+        .number("shard", shard.shard.value())
+        .text_if_any("owner", shard.owner)
+        .text_if_any("leader", shard.leader)
+        .number("term", shard.term)
+        .text("state", to_string(shard.state))
+        .number("tasks", shard.tasks)
+        .flag("sealed", shard.sealed)
+        .list("copies");
+    for (const client::CopyInfo& copy : shard.copies) {
+      json.object()
+          .text("manager", copy.manager)
+          .text("role", to_string(copy.role))
+          .text("state", to_string(copy.state))
+          .number("lag", copy.lag)
+          .end();
+    }
     json.end().end();
   }
 }
@@ -49,6 +75,10 @@ void write_center(JsonWriter& json, const client::CenterInfo& center) {
     json.text("name", center.name)
         .number("voters", center.voters)
         .number("tolerates", center.tolerates);
+  if (center.replicas != 0)
+    json.number("replicas", center.replicas)
+        .number("shardsDegraded", center.shards_degraded)
+        .number("shardsUnavailable", center.shards_unavailable);
   if (center.feature_level == 0) return;
   json.number("featureLevel", center.feature_level)
       .flag("final", center.feature_level == center.feature_level_max);
@@ -94,6 +124,12 @@ Status list_managers(Call& call) {
 Status remove_manager(Call& call) {
   BATON_RETURN_IF_ERROR(call.fields.check());
   call.admin().remove_manager(call.name, kAskTimeout, call.reply.with_nothing());
+  return {};
+}
+
+Status list_shards(Call& call) {
+  BATON_RETURN_IF_ERROR(call.fields.check());
+  call.admin().list_shards(kAskTimeout, call.reply.with(write_shards));
   return {};
 }
 

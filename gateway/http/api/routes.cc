@@ -103,6 +103,7 @@ constexpr Route kRoutes[] = {
     {"POST", "/workers/{agent}/recover", with_action<set_worker, AgentAction::kRecover>},
     {"GET", "/managers", list_managers},
     {"DELETE", "/managers/{name}", remove_manager},
+    {"GET", "/shards", list_shards},
     {"GET", "/center", show_center},
     {"GET", "/centers", list_centers},
     {"GET", "/audit", show_audit},

@@ -471,6 +471,12 @@ def the_cluster_is_shown_and_a_lost_manager_removed() -> None:
     events.until(event="manager", manager="m3", change="down")
     expect([manager["up"] for manager in A("GET /managers")["managers"]], [True, True, False])
     expect([manager["page"] for manager in A("GET /managers")["managers"]], [A.address, B.address, third.http])
+    expect(A("GET /center"), {"replicas": 1, "shardsDegraded": 0, "shardsUnavailable": 1})
+    shards = {shard["owner"]: shard for shard in A("GET /shards")["shards"]}
+    expect(shards["m3"], {"state": "unavailable", "leader": None})
+    expect(shards["m1"], {"state": "ok", "leader": "m1", "sealed": False})
+    expect(shards["m1"]["copies"], [{"manager": "m1", "role": "leader", "state": "up", "lag": 0}])
+    expect(A("GET /managers")["managers"][0]["copies"], [shards["m1"]["shard"]])
     assert A(f"GET /tasks/{task}")["resultError"]["retryable"]
     expect(A("GET /tasks?queue=far&preview=9")["tasks"][0], {"taskId": stored, "payloadKept": True, "payloadStart": None})
     A("DELETE /managers/m3", status=204)
