@@ -1,7 +1,7 @@
 // The page shows changes in the cluster without a reload, and with few requests.
 import assert from "node:assert/strict";
 import type { Page, Request } from "playwright-core";
-import type { Center } from "../../../web/src/api/types";
+import type { Center, Manager, Shard } from "../../../web/src/api/types";
 import { assertAccessible, assertFits } from "./checks";
 import { until } from "./cluster";
 import { cluster, open, press, region, row, sees, stateIs, suite, test } from "./suite";
@@ -172,6 +172,42 @@ suite("the live page", () => {
       await open(page, "overview");
       await sees(page.locator(".node.up").first(), /^\d+ claimed$/);
     }
+  });
+
+  test("with three copies, tasks wait for a shard without a majority and not for a manager", async (page) => {
+    const needs = region(page, "Needs attention");
+    const center = { ...(await cluster.call<Center>("GET", "/center")), replicas: 3, shardsDegraded: 2 };
+    const { managers } = await cluster.call<{ managers: Manager[] }>("GET", "/managers");
+    Object.assign(managers[0] ?? {}, { up: false, waiting: 5 });
+    const copies: Shard["copies"] = [
+      { manager: "m1", role: "voter", state: "down", lag: 12 },
+      { manager: "m2", role: "leader", state: "up", lag: 0 },
+      { manager: "m3", role: "standby", state: "behind", lag: 3 },
+    ];
+    const shard: Shard = {
+      shard: 1,
+      owner: "m1",
+      leader: "m2",
+      term: 2,
+      state: "degraded",
+      tasks: 5,
+      sealed: false,
+      copies,
+    };
+    await page.route("**/api/v1/center", (route) => route.fulfill({ json: center }));
+    await page.route("**/api/v1/managers", (route) => route.fulfill({ json: { managers } }));
+    await page.route("**/api/v1/shards", (route) => route.fulfill({ json: { shards: [shard] } }));
+    await open(page, "overview");
+    await sees(needs, /Manager m1 has been away.*2 shards lack a copy/s);
+    assert.doesNotMatch(await needs.innerText(), /wait for it/);
+    center.shardsUnavailable = 1;
+    await sees(needs, "1 shard has no majority");
+
+    await open(page, "cluster");
+    await sees(page.getByRole("table", { name: "Shards" }), /degraded.*m1.*down.*12.*m2.*Leader.*m3.*Standby/s);
+    await page.setViewportSize({ width: 390, height: 844 });
+    await assertFits(page, "three copies");
+    await assertAccessible(page, "three copies");
   });
 
   // The last one, since it leaves three centers.

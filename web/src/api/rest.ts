@@ -17,6 +17,7 @@ import type {
   Problem,
   Queue,
   Settings,
+  Shard,
   Span,
   Step,
   Task,
@@ -85,6 +86,7 @@ export const api = {
   centers: async () => (await get<{ centers: CenterMember[] }>("/centers")).centers,
   audit: () => get<Audit>("/audit"),
   managers: async () => (await get<{ managers: Manager[] }>("/managers")).managers,
+  shards: async () => (await get<{ shards: Shard[] }>("/shards")).shards,
   workers: (query: Query) => get<{ workers: Worker[]; next?: string }>("/workers", query),
   orderAgent: (name: string, order: AgentOrder) => post<Agent>(`/workers/${encodeURIComponent(name)}/${order}`),
 

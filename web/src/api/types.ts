@@ -255,6 +255,10 @@ export interface Center {
   name?: string;
   voters?: number;
   tolerates?: number;
+  /** Nor these three. */
+  replicas?: number;
+  shardsDegraded?: number;
+  shardsUnavailable?: number;
 }
 
 export interface CenterMember {
@@ -269,6 +273,17 @@ export interface CenterMember {
   verifiedIndex: string;
   version?: string;
   featureLevelMax?: number;
+}
+
+export interface Shard {
+  shard: number;
+  owner?: string;
+  leader?: string;
+  term: number;
+  state: "ok" | "degraded" | "unavailable";
+  tasks: number;
+  sealed: boolean;
+  copies: ({ manager: string } & Pick<CenterMember, "role" | "state" | "lag">)[];
 }
 
 export interface Audit {

@@ -62,6 +62,9 @@ export const centers = computed((): CenterMember[] => {
 /** Whether the cluster is known to elect its leader. */
 export const hasElections = () => (center.value.data?.voters ?? 1) > 1;
 
+/** Whether payloads are meant to have other copies, so that they need not wait for their manager. */
+export const hasCopies = () => (center.value.data?.replicas ?? 1) > 1;
+
 /** Kept in every view, because it cannot be asked for when it is needed: once the page's own manager is lost. */
 export const knownManagers = started(new Poll(api.managers, { every: 60, after: ofManagers, soonest: 1 }));
 

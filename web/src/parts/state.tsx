@@ -76,10 +76,13 @@ export const NODE_LOOKS = {
   doubtful: "held",
   down: "dead",
   unknown: "cancelled",
+  ok: "done",
+  degraded: "held",
+  unavailable: "dead",
 } as const;
 export type NodeState = keyof typeof NODE_LOOKS;
 
-/** The state of a center, a manager or a worker. */
+/** The state of a center, a manager, a worker, a shard or a copy. */
 export function NodeLabel({ state }: { state: NodeState }) {
   return (
     <span class="state" data-state={NODE_LOOKS[state]}>

@@ -1,6 +1,6 @@
-// The cluster: its managers, its centers, and what the audit says.
+// The cluster: its managers, shards and centers, and what the audit says.
 import { api } from "../api/rest";
-import type { Audit, Center, CenterMember, Manager } from "../api/types";
+import type { Audit, Center, CenterMember, Manager, Shard } from "../api/types";
 import { center, centers, hasElections, useManagers } from "../live/cluster";
 import { usePoll } from "../live/poll";
 import { NodeLabel } from "../parts/state";
@@ -25,6 +25,48 @@ function managerColumns(): Column<Manager>[] {
     { head: cluster.lag, look: "w-s right wide", cell: ({ lag }) => number(lag) },
     { head: cluster.sessions, look: "w-s right wide", cell: ({ sessions }) => number(sessions) },
   ];
+}
+
+function Copies({ copies }: Pick<Shard, "copies">) {
+  const { cluster } = words();
+  return (
+    <ul>
+      {copies.map(({ manager, role, state, lag }) => (
+        <li key={manager}>
+          <Foreign text={manager} /> <NodeLabel state={state} />{" "}
+          {role !== "voter" && <small>{cluster.roles[role]}</small>}{" "}
+          {state !== "up" && lag > 0 && <small>{`${cluster.lag} ${number(lag)}`}</small>}
+        </li>
+      ))}
+    </ul>
+  );
+}
+
+function shardColumns(): Column<Shard>[] {
+  const { cluster, labels } = words();
+  return [
+    { head: cluster.shard, look: "w-s", cell: ({ shard, sealed }) => shard + (sealed ? ` (${cluster.isSealed})` : "") },
+    { head: labels.state, look: "w-m", cell: ({ state }) => <NodeLabel state={state} /> },
+    { head: cluster.owner, look: "w-m wide", cell: ({ owner }) => <Foreign text={owner} /> },
+    { head: cluster.copies, cell: ({ copies }) => <Copies copies={copies} /> },
+    { head: cluster.term, look: "w-s right wide", cell: ({ term }) => number(term) },
+    { head: labels.waiting, look: "w-s right wide", cell: ({ tasks }) => number(tasks) },
+  ];
+}
+
+function Shards() {
+  const { data, error } = usePoll(api.shards, { every: 2 });
+  return (
+    <>
+      <Trouble error={error} />
+      <Table
+        label={words().cluster.shards}
+        columns={shardColumns()}
+        rows={data}
+        rowKey={({ shard }) => String(shard)}
+      />
+    </>
+  );
 }
 
 function centerColumns(): Column<CenterMember>[] {
@@ -53,6 +95,7 @@ function CenterFacts({ data }: { data?: Center }) {
         [cluster.roles.leader, elected && data.name],
         [cluster.term, elected && number(data.term)],
         [cluster.tolerates, elected && number(data.tolerates)],
+        [cluster.replicas, data.replicas],
         [labels.address, <code>{data.address}</code>],
         [views.cluster, <code>{data.cluster}</code>],
         [cluster.version, data.version],
@@ -97,6 +140,7 @@ export function ClusterView() {
       </div>
       <Trouble error={managers.error ?? audit.error} />
       <Table label={cluster.managers} columns={managerColumns()} rows={managers.data} rowKey={({ name }) => name} />
+      {center.value.data?.replicas !== undefined && <Shards />}
       {centers.value.length > 0 && (
         <Table label={cluster.centers} columns={centerColumns()} rows={centers.value} rowKey={({ id }) => id} />
       )}

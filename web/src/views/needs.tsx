@@ -5,7 +5,16 @@ import { Refusal } from "../api/rest";
 import { type DeadGroup, isAgent, type Manager, type Queue, type State, type Worker } from "../api/types";
 import { term } from "../filter";
 import { secondsSince } from "../live/clock";
-import { backSince, center, centers, hasElections, knownManagers, own, useDeadGroups } from "../live/cluster";
+import {
+  backSince,
+  center,
+  centers,
+  hasCopies,
+  hasElections,
+  knownManagers,
+  own,
+  useDeadGroups,
+} from "../live/cluster";
 import { journal } from "../live/journal";
 import { sum } from "../live/rate";
 import { Mark, NODE_LOOKS } from "../parts/state";
@@ -100,7 +109,7 @@ function outage(): Need | undefined {
     text: needs.own(data?.manager ?? location.host),
     advice: (
       <>
-        {needs.advice.own} {links.length > 0 && needs.advice.others} {links}
+        {hasCopies() ? needs.advice.ownWithCopies : needs.advice.own} {links.length > 0 && needs.advice.others} {links}
       </>
     ),
   };
@@ -138,9 +147,12 @@ function needsByKind(queues: Queue[], managers: Manager[], crew: Workers, groups
   const { agents, needs, dead } = words();
   const { advice } = needs;
   const { auditViolations = 0, final } = center.value.data ?? {};
+  // With one copy, a shard is unavailable when its manager is away, which has an item of its own.
+  const { shardsDegraded = 0, shardsUnavailable = 0 } = (hasCopies() && center.value.data) || {};
+  const waitingFor = ({ up, waiting }: Manager) => (up || hasCopies() ? 0 : waiting);
   const { manager = "", droppedWrites = 0 } = own.value.data ?? {};
   const nobody = lacksWorkers(queues, crew);
-  const stranded = managers.some(({ up, waiting }) => !up && waiting > 0);
+  const stranded = shardsUnavailable > 0 || managers.some(waitingFor);
   const ready = sum(queues, (queue) => queue.ready);
   const need = (look: State, text: string, advice: string, address?: string): Need => ({ look, text, advice, address });
   const tasksOf = (queue: Queue, state: State) => toTasks(term("queue", queue.name), term("state", state));
@@ -157,9 +169,13 @@ function needsByKind(queues: Queue[], managers: Manager[], crew: Workers, groups
         return need(NODE_LOOKS[state], needs[state](worker.name), help, toView("workers", { state }));
       });
   return [
+    shardsUnavailable
+      ? [need("dead", needs.unavailable(shardsUnavailable), advice.unavailable, toView("cluster"))]
+      : [],
     managers
       .filter(({ up }) => !up)
-      .map((one) => need("dead", needs.away(one.name, awayFor(one), one.waiting), advice.away, toView("cluster"))),
+      .map((one) => need("dead", needs.away(one.name, awayFor(one), waitingFor(one)), advice.away, toView("cluster"))),
+    shardsDegraded ? [need("held", needs.degraded(shardsDegraded), advice.degraded, toView("cluster"))] : [],
     weakCenters(),
     auditViolations ? [need("dead", needs.violations(auditViolations), advice.violations, toView("cluster"))] : [],
     nobody

@@ -105,6 +105,9 @@ export const de: Words = {
     doubtful: "unsicher",
     down: "fehlt",
     unknown: "unbekannt",
+    ok: "in Ordnung",
+    degraded: "geschwächt",
+    unavailable: "steht still",
   },
   phases: {
     MIGRATING: "zieht um",
@@ -195,8 +198,14 @@ export const de: Words = {
       catchingUp: "Es holt von selbst auf. Dauert das an, prüfe seine Platte und sein Log.",
       twoVoters: "Die Arbeit geht weiter. Nimm ein drittes dazu: baton center add NAME HOST:PORT",
       own: "Die Aufgaben, die er speichert, warten auf ihn. Starte ihn neu oder prüfe dein Netz.",
+      ownWithCopies:
+        "Die anderen Manager vergeben seine Aufgaben, solange deren Shard eine Mehrheit hat. Starte ihn neu oder prüfe dein Netz.",
       others: "Die anderen haben diese Seite auch:",
       away: "Die anderen Manager nehmen und vergeben Aufgaben wie sonst. Starte ihn mit seinem Datenverzeichnis neu.",
+      unavailable:
+        "Die Aufgaben darin warten, die anderen laufen. Starte die fehlenden Manager. Sind sie für immer weg: baton shard recover SHARD",
+      degraded:
+        "Die Arbeit geht weiter, kann aber stillstehen, wenn noch ein Manager ausfällt. Starte den fehlenden Manager oder warte, bis seine Kopien aufgeholt haben.",
       violations:
         "Die Arbeit geht weiter, aber eine Zusage ist vielleicht verletzt. Bewahre das Datenverzeichnis des Centers auf und melde es.",
       noWorkers: "Neue Aufgaben werden weiter angenommen. Starte einen Worker, dann laufen sie.",
@@ -217,6 +226,8 @@ export const de: Words = {
     },
     violations: (n) => `Das Audit fand ${counted(n, "Verstoß", "Verstöße")}.`,
     away: (name, age, n) => `Seit ${age} fehlt Manager ${name}.${n ? ` ${tasksWait(n)} auf ihn.` : ""}`,
+    unavailable: (n) => `${counted(n, "Shard hat", "Shards haben")} keine Mehrheit der Kopien.`,
+    degraded: (n) => `Bei ${counted(n, "Shard", "Shards")} fehlt eine Kopie.`,
     quarantined: (queue, n) => `Bei ${tasks(n)} in ${queue} fehlen die Nutzdaten oder sind beschädigt.`,
     held: (queue, n) => `${tasksWait(n)} in ${queue} auf deine Entscheidung.`,
     dead: (queue, n) => `${deadTasks(n)} in ${queue}:`,
@@ -520,6 +531,11 @@ export const de: Words = {
     since: "Seit",
     shards: "Shards",
     sealed: "teils versiegelt",
+    shard: "Shard",
+    isSealed: "versiegelt",
+    owner: "Besitzer",
+    copies: "Kopien",
+    replicas: "Kopien der Nutzdaten",
     lag: "Rückstand",
     sessions: "Sitzungen",
     version: "Version",

@@ -103,6 +103,9 @@ export const en = {
     doubtful: "doubtful",
     down: "down",
     unknown: "unknown",
+    ok: "ok",
+    degraded: "degraded",
+    unavailable: "unavailable",
   },
   phases: {
     MIGRATING: "migrating",
@@ -194,8 +197,14 @@ export const en = {
       catchingUp: "It catches up by itself. If that lasts, check its disk and its log.",
       twoVoters: "The work goes on. Add a third: baton center add NAME HOST:PORT",
       own: "The tasks that it stores wait for it. Start it again, or check your network.",
+      ownWithCopies:
+        "The other managers serve its tasks if their shard has a majority. Start it again, or check your network.",
       others: "The others have this page too:",
       away: "The other managers take and hand out tasks as usual. Start it again on its data directory.",
+      unavailable:
+        "The tasks in such a shard wait, and the others run. Start the missing managers. If those are gone for good: baton shard recover SHARD",
+      degraded:
+        "The work goes on, but may stop if one more manager fails. Start the missing manager, or wait for its copies to catch up.",
       violations: "The work goes on, but a promise may be broken. Keep the center's data directory, and report it.",
       noWorkers: "New tasks are still taken and kept. Start a worker, and they run.",
       unserved: "They are kept. Start a worker for this queue.",
@@ -217,6 +226,8 @@ export const en = {
     violations: (n: number) => `The audit found ${counted(n, "violation", "violations")}.`,
     away: (name: string, age: string, n: number) =>
       `Manager ${name} has been away for ${age}.${n ? ` ${counted(n, "task waits", "tasks wait")} for it.` : ""}`,
+    unavailable: (n: number) => `${counted(n, "shard has", "shards have")} no majority of copies.`,
+    degraded: (n: number) => `${counted(n, "shard lacks", "shards lack")} a copy.`,
     quarantined: (queue: string, n: number) => `${tasks(n)} in ${queue} cannot run: the payload is missing or damaged.`,
     held: (queue: string, n: number) => `${counted(n, "task is", "tasks are")} held in ${queue} until you decide.`,
     dead: (queue: string, n: number) => `${deadTasks(n)} in ${queue}:`,
@@ -522,6 +533,11 @@ export const en = {
     since: "For",
     shards: "Shards",
     sealed: "some sealed",
+    shard: "Shard",
+    isSealed: "sealed",
+    owner: "Owner",
+    copies: "Copies",
+    replicas: "Copies of each payload",
     lag: "Lag",
     sessions: "Sessions",
     version: "Version",
