@@ -10,6 +10,7 @@
 #include "common/storage/files/stored_files.h"
 #include "common/storage/log/batch_log_meta.h"
 #include "common/storage/segments/log_segments.h"
+#include "manager/storage/records/payload_keys.h"
 
 namespace baton::manager {
 namespace {
@@ -17,8 +18,7 @@ namespace {
 // A small record (small_record.h) of addresses, each sized.
 constexpr std::string_view kCentersKey = "acenters";
 constexpr std::uint8_t kCentersVersion = 1;
-// Files beside the store, because they count before that is open.
-constexpr char kCopiesNote[] = "/copies";
+// A file beside the store, because it is written before that is open.
 constexpr char kDoubtfulNote[] = "/doubtful";
 
 }  // namespace

@@ -9,6 +9,7 @@
 
 #include "common/storage/files/small_record.h"
 #include "common/storage/fsck/examine_segments.h"
+#include "common/storage/leveldb/log_record.h"
 #include "common/storage/log/batch_log_meta.h"
 #include "common/storage/segments/log_segments.h"
 #include "manager/storage/record_finder.h"
@@ -33,6 +34,10 @@ constexpr char kAdviceDedup[] =
     "the manager starts; it rebuilds the record from the batches that still exist. "
     "A producer that resends a task from that stretch may create a duplicate";
 
+constexpr char kAdviceCopy[] =
+    "this is one of several copies, so start the manager: it fetches from the others what is damaged. "
+    "If it refuses to start, run `baton manager remove` and start it with an empty directory";
+
 bool is_newer(const Status& status) { return status.code() == ErrorCode::kUnsupportedVersion; }
 
 class ShardExamination {
@@ -50,7 +55,7 @@ class ShardExamination {
     report_.sealed = shard.sealed;
   }
 
-  ShardReport run() {
+  ShardReport run(bool is_copy) {
     const Result<StretchTable> table = StretchTable::load(store_, shard_);
     if (!table.ok()) tell(table.status(), kAdviceRefused);
     Lsn tail = first_stored();
@@ -66,7 +71,7 @@ class ShardExamination {
     }
     const std::uint64_t told = told_;
     walk(tail, newest_, tail_from, {});
-    recover(tail, told == told_);
+    recover(tail, told == told_, is_copy);
     return report_;
   }
 
@@ -97,7 +102,8 @@ class ShardExamination {
   }
 
   // Runs the manager's startup recovery. `tell_why` is false if the damage was already reported.
-  void recover(Lsn tail, bool tell_why) {
+  // The checkpoint of a copy may be ahead of its stretch records, which wait for the commit.
+  void recover(Lsn tail, bool tell_why, bool is_copy) {
     Lsn first;
     const auto on_tail = [&](const StoredBatch& stored) {
       if (!first) first = stored.lsn();
@@ -112,7 +118,7 @@ class ShardExamination {
     report_.first_batch = state.value().first;
     report_.last_batch = state.value().last;
     if (!first) first = state.value().last.next();
-    if (tell_why && first != tail) {
+    if (tell_why && (is_copy ? first < tail : first != tail)) {
       tell(Status(ErrorCode::kDataLoss,
                   "its stretch records end before batch " + std::to_string(tail.value()) +
                       ", but the next stored batch is " + std::to_string(first.value())),
@@ -352,7 +358,7 @@ ShardReport report_of_newest(const Identity::Shard& shard, const StoredBatch* ne
   if (newest == nullptr) return report;
   report.last_batch = newest->lsn();
   const auto batch = TaskBatch::decode(shard.id, std::make_shared<const StoredBatch>(*newest));
-  if (batch.ok()) report.durable_end = batch.value()->end();
+  if (batch.ok() && batch.value()->has_offsets()) report.durable_end = batch.value()->end();
   return report;
 }
 
@@ -360,21 +366,32 @@ ShardReport report_of_newest(const Identity::Shard& shard, const StoredBatch* ne
 
 std::vector<ShardReport> examine_shards(const ExaminedDir& dir, const OnFinding& tell,
                                         const OnProgress& progress) {
+  std::set<ShardId> copies;
+  if (dir.store() != nullptr)
+    static_cast<void>(for_each_log_record(*dir.store(), "v", [&](std::uint32_t log) { copies.emplace(log); }));
+  const bool any_may_be_copy = dir.store() == nullptr && dir.env().FileExists(dir.path() + kCopiesNote);
   std::vector<Identity::Shard> shards = dir.identity().shards;
+  const std::size_t listed = shards.size();
   for (const Identity::Shard& shard : unlisted(dir)) {
-    if (dir.has_identity()) tell_unlisted(dir, shard.id, tell);
-    shards.push_back(shard);
+    const bool is_copy = any_may_be_copy || copies.contains(shard.id);
+    if (dir.has_identity() && !is_copy) tell_unlisted(dir, shard.id, tell);
+    shards.push_back({shard.id, !is_copy});
   }
+  const OnFinding tell_of_copy = [&tell](Finding found) {
+    if (found.kind == Finding::Kind::kDamage) found.advice = kAdviceCopy;
+    tell(found);
+  };
   std::vector<ShardReport> reports;
   for (const Identity::Shard& shard : shards) {
     const auto newest = dir.newest().find(shard.id.value());
     const StoredBatch* last = newest == dir.newest().end() ? nullptr : &newest->second;
-    if (dir.store() == nullptr) {
-      reports.push_back(report_of_newest(shard, last));
-      continue;
-    }
+    const bool is_copy = any_may_be_copy || copies.contains(shard.id);
     const Lsn last_lsn = last == nullptr ? Lsn() : last->lsn();
-    reports.push_back(ShardExamination(*dir.store(), shard, last_lsn, tell, progress).run());
+    reports.push_back(dir.store() == nullptr
+                          ? report_of_newest(shard, last)
+                          : ShardExamination(*dir.store(), shard, last_lsn, is_copy ? tell_of_copy : tell, progress).run(is_copy));
+    reports.back().copy = is_copy;
+    reports.back().own = reports.size() <= listed || !is_copy;
   }
   return reports;
 }

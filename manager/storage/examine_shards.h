@@ -23,6 +23,8 @@ struct ShardReport {
   std::uint64_t lost = 0;   // listed by a batch or a stretch, but unreadable
   std::uint64_t results = 0;
   std::uint64_t collected = 0;  // tasks removed by garbage collection
+  bool copy = false;            // one of several, so its last batches may not be committed
+  bool own = true;              // the identity lists it
 };
 
 // Reports each shard's problems to `tell`, keeping one batch in memory at a time. If the store

@@ -54,6 +54,8 @@ Json to_json(const manager::ShardReport& shard) {
   return Json{{"found", "shard"},
               {"shard", shard.shard.value()},
               {"sealed", shard.sealed},
+              {"copy", shard.copy},
+              {"own", shard.own},
               {"epoch", or_null(shard.epoch.value())},
               {"first_batch", or_null(shard.first_batch.value())},
               {"last_batch", or_null(shard.last_batch.value())},
@@ -197,6 +199,7 @@ void examine_manager(const ExaminedDir& dir, Report& report, const OnFinding& te
                      const OnProgress& progress) {
   for (const manager::ShardReport& shard : manager::examine_shards(dir, tell, progress)) {
     std::string line = "shard " + text(shard.shard.value()) + (shard.sealed ? " (sealed)" : "") +
+                       (shard.copy ? shard.own ? " (own copy)" : " (copy)" : "") +
                        ": acknowledged up to offset " + text(shard.durable_end.value() - 1) +
                        ", batch " + text(shard.last_batch.value());
     if (shard.epoch) line += ", epoch " + text(shard.epoch.value());

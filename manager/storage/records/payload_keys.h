@@ -16,6 +16,9 @@
 
 namespace baton::manager {
 
+// A file of the data directory, which is there once that has held a copy.
+inline constexpr char kCopiesNote[] = "/copies";
+
 std::string stretch_key(ShardId shard, Lsn first);
 std::string dedup_key(ShardId shard, Lsn first);
 std::string survivor_key(ShardId shard, Offset offset);
