@@ -45,11 +45,4 @@ Result<Peers> parse_peers(const std::vector<std::string>& items, const std::stri
   return peers;
 }
 
-Status check_election_timeout(Millis timeout) {
-  if (timeout >= kElectionTimeoutMin && timeout <= kElectionTimeoutMax) return {};
-  return {ErrorCode::kInvalidArgument, "--election-timeout: between " +
-                                           to_text(kElectionTimeoutMin) + " and " +
-                                           to_text(kElectionTimeoutMax)};
-}
-
 }  // namespace baton::center

@@ -20,7 +20,4 @@ using Peers = std::map<std::string, Address>;
 // that occurs twice, and if there are items but none for `own_name`.
 Result<Peers> parse_peers(const std::vector<std::string>& items, const std::string& own_name);
 
-// Fails with invalid_argument.
-Status check_election_timeout(Millis timeout);
-
 }  // namespace baton::center
