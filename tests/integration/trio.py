@@ -55,6 +55,7 @@ class Daemon(Watched):
         self.address = None
         self.http = "127.0.0.1:0" if http else None  # with its port from the first start on
         self.paused = False
+        self.prefix = []  # a command that it runs under
 
     def command(self):
         listen = self.address or "127.0.0.1:0"
@@ -63,7 +64,7 @@ class Daemon(Watched):
 
     def launch(self):
         """Starts the process and does not wait for it."""
-        self.spawn(self.command(), env={**os.environ, **self.variables})
+        self.spawn([*self.prefix, *self.command()], env={**os.environ, **self.variables})
         self.paused = False
 
     def await_listening(self):
@@ -99,6 +100,13 @@ class Daemon(Watched):
     def restart(self):
         self.kill()
         return self.start()
+
+    def await_said(self, words):
+        await_condition(lambda: words in self.said(), START_SECONDS, f"{self.name} says {words!r}")
+
+    def wipe(self):
+        self.kill()
+        shutil.rmtree(self.data)
 
 
 class Trio:

@@ -6,10 +6,10 @@ processes, also while its center is down.
 import contextlib
 import json
 import os
-import shutil
 import socket
 import subprocess
 import sys
+import tarfile
 import threading
 from collections import Counter
 from collections.abc import Callable, Sequence
@@ -18,6 +18,7 @@ from typing import Any, NoReturn
 
 INTEGRATION = Path(__file__).resolve().parents[1]
 sys.path[:0] = [str(INTEGRATION / folder) for folder in (".", "..", "cli", "operations", "releases", "restart")]
+from directories import DIRECTORIES
 from operator_tools import PATIENCE, ask, await_ready, expect, metrics
 from trio import BIN, Daemon, Trio, await_condition, run_cases
 from watched import Watched
@@ -37,13 +38,6 @@ class Center(Daemon):
     def command(self) -> list[str]:
         peers = ",".join(f"{name}={address}" for name, address in self.peers.items())
         return [*super().command(), "--name", self.called, *(["--peers", peers] if peers else [])]
-
-    def await_said(self, words: str) -> None:
-        await_condition(lambda: words in self.said(), PATIENCE, f"{self.name} says {words!r}")
-
-    def wipe(self) -> None:
-        self.kill()
-        shutil.rmtree(self.data)
 
 
 def peers_of(*centers: Center) -> dict[str, str]:
@@ -95,6 +89,15 @@ class Centers(Trio):
         start(*(daemon for daemon in self.daemons() if not daemon.alive()))
         self.await_up()
 
+    def start_on_data_of(self, release: str) -> None:
+        """Starts the first center, as a sole one, and three managers on the directories that a release has left."""
+        with tarfile.open(DIRECTORIES / release / "directories.tar.xz") as tar:
+            tar.extractall(self.folder)
+        (self.folder / "center").rename(self.center.data)
+        self.center.called, self.center.peers = "center", {}
+        start(self.center, *self.managers)
+        self.await_up()
+
     def free_address(self) -> str:
         """An address at which nothing listens, and which is this cluster's until it ends."""
         port = self._ports.enter_context(socket.socket())
@@ -117,9 +120,13 @@ class Centers(Trio):
     def daemons(self) -> list[Daemon]:
         return [*self.centers, *self.managers]
 
+    def door(self) -> Daemon:
+        """The first manager that is neither dead nor paused."""
+        return next(manager for manager in self.managers if manager.alive() and not manager.paused)
+
     def members(self) -> dict[str, Row]:
         """The rows of `center ls` by name, or none while there is no leader. A request is cheaper than a program."""
-        status, text = ask(next(manager for manager in self.managers if manager.alive()).http, "/api/v1/centers")
+        status, text = ask(self.door().http, "/api/v1/centers")
         assert status in (200, 503), f"{status} {text}"
         return {row["name"]: row for row in json.loads(text).get("centers", [])}
 
@@ -174,9 +181,9 @@ class Centers(Trio):
             examine(center, "fsck")
 
 
-def examine(center: Center, command: str, *other_codes: int) -> str:
-    done = subprocess.run([BIN / "baton", *command.split(), "--data", center.data], capture_output=True, text=True, check=False)
-    assert done.returncode in (0, *other_codes), f"{command} of {center.name}: {done.stdout}{done.stderr}"
+def examine(daemon: Daemon, command: str, *other_codes: int) -> str:
+    done = subprocess.run([BIN / "baton", *command.split(), "--data", daemon.data], capture_output=True, text=True, check=False)
+    assert done.returncode in (0, *other_codes), f"{command} of {daemon.name}: {done.stdout}{done.stderr}"
     return done.stdout
 
 
@@ -184,11 +191,12 @@ class Load:
     """with Load(cluster) as load: `baton produce` and `baton consume` work on a queue of their own, at up to `rate` tasks a second.
 
     Leaving the block fails unless every task was confirmed, and delivered once with its payload.
+    `programs` is the folder of another release's clients.
     """
     TURNS = 100  # a second
 
-    def __init__(self, cluster: Trio, queue: str = "load", rate: int = 200) -> None:
-        self._cluster, self._queue, self._rate = cluster, queue, rate
+    def __init__(self, cluster: Trio, queue: str = "load", rate: int = 200, programs: Path = BIN) -> None:
+        self._cluster, self._queue, self._rate, self._programs = cluster, queue, rate, programs
         self._producer, self._consumer = (Watched(f"{queue}-{verb}", cluster.folder / f"{queue}-{verb}.log")
                                           for verb in ("produce", "consume"))
         self._over = threading.Event()
@@ -199,7 +207,7 @@ class Load:
         for process, words, stdin in ((self._producer, ["produce"], subprocess.PIPE),
                                       (self._consumer, ["consume", "-j", "64", "-o", "jsonl"], subprocess.DEVNULL)):
             with open(process.log.with_suffix(".out"), "wb") as out:
-                process.spawn(self._cluster.command(*words, "-q", self._queue), stdin=stdin, stdout=out)
+                process.spawn([self._programs / "baton", *self._cluster.command(*words, "-q", self._queue)[1:]], stdin=stdin, stdout=out)
         self._feeder.start()
         self.await_progress()
         return self
@@ -251,5 +259,5 @@ def check_no_leader(cluster: Centers, time: str = "700ms") -> None:
 
 
 def run(quick: Sequence[Callable[[], object]], slow: Sequence[Callable[[], object]] = ()) -> NoReturn:
-    """Runs a script's cases. A slow one runs only if it is named, or with BATON_SLOW=1 as in the campaign."""
-    run_cases([*quick, *slow] if os.environ.get("BATON_SLOW") or sys.argv[1:] else quick)
+    """Runs a script's cases. A slow one runs only if it is named, if none is quick, or with BATON_SLOW=1 as in the campaign."""
+    run_cases([*quick, *slow] if os.environ.get("BATON_SLOW") or sys.argv[1:] or not quick else quick)

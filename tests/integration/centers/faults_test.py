@@ -1,39 +1,17 @@
 #!/usr/bin/python3
 """Old copies, damaged tails, partitions and stalled disks lose nothing that was confirmed."""
-import contextlib
 import shutil
 import subprocess
 import time
-from collections.abc import Iterator
 
 from centers import Center, Centers, Load, check_no_leader, peers_of, run, start
 from backups import backup_of
-from cases import skip
 from directories import SNAPSHOTS, answer
-from dropped_test import SECTOR, end_of_log, overwrite
+from mishaps import back_up, go_back, stalled, tear
 from operator_tools import PATIENCE, await_ready, expect, failed_checks, metrics
 from relay import Network
-from tracing import injected, why_no_strace
 from trio import await_condition
 from worker import Worker
-
-
-def back_up(cluster: Centers, center: Center) -> None:
-    center.kill()  # A clean stop would close the segment, which then cannot be torn.
-    shutil.copytree(center.data, backup_of(center))
-    cluster.start()
-
-
-def go_back(center: Center) -> None:
-    center.wipe()
-    shutil.copytree(backup_of(center), center.data)
-
-
-def tear(center: Center) -> None:
-    """Leaves the log as a power cut during a write does."""
-    center.kill()
-    segment, data = end_of_log(center)
-    overwrite(segment, (len(data) // SECTOR + 2) * SECTOR, b"a later sector")
 
 
 def await_snapshots(center: Center, count: int) -> None:
@@ -261,14 +239,6 @@ def a_follower_that_cannot_reach_the_leader_causes_no_election() -> None:
                     load.await_progress(600)
                 cluster.await_up()
             expect(cluster.term(), term)
-
-
-@contextlib.contextmanager
-def stalled(center: Center) -> Iterator[None]:
-    if why_no_strace():
-        skip(why_no_strace())
-    with injected(center, "fdatasync,fsync", "delay_enter=600s"):
-        yield
 
 
 def a_leader_whose_disk_stalls_hands_over() -> None:

@@ -1,40 +1,15 @@
 #!/usr/bin/python3
 """The procedures of docs/operations.md work with the commands on that page."""
-import os
 import re
 import shlex
 import subprocess
-import tarfile
 
-from centers import INTEGRATION, Centers, Load, check_no_leader, run, start
-from directories import DIRECTORIES, SNAPSHOTS, answer
+from centers import Centers, Load, check_no_leader, run, start
+from directories import SNAPSHOTS, answer
+from manual import PAGE, PEERS, follow
 from operator_tools import PATIENCE, await_ready, expect, metrics, post
 from restore_test import claim, complete
 from trio import BIN
-
-PAGE = (INTEGRATION.parents[1] / "docs/operations.md").read_text()
-PEERS = re.findall(r"^PEERS=(.*)", PAGE, re.M)[0]
-
-
-def follow(cluster: Centers, heading: str, **names: str) -> None:
-    """Types the first block below a heading, with the cluster's addresses and directories, and other `names` for the page's."""
-    block = re.findall(rf"^#+ {heading}\n.*?```sh\n(.*?)```", PAGE, re.M | re.S)[0].replace("$PEERS", PEERS)
-    block = re.sub(r"[\d.]+\.(\d+):\d+", lambda found: cluster.centers[int(found[1]) - 1].address, block)
-    for line in re.sub(r"\bc\d\b", lambda found: names.get(found[0], found[0]), block).splitlines():
-        program, *words = shlex.split(line)
-        if program != "baton-center":
-            subprocess.run(["sh", "-c", line], check=True, timeout=PATIENCE, capture_output=True,
-                           env={**os.environ, "PATH": f"{BIN}:{os.environ['PATH']}", "BATON_MANAGER": cluster.addresses()})
-            continue
-        words.remove("--insecure")  # These addresses are loopback.
-        flags = dict(zip(words[::2], words[1::2]))
-        center, = (center for center in cluster.centers if center.address == flags["--listen"])
-        center.called = flags.pop("--name")
-        center.peers = dict(re.findall(r"(\w+)=([^,]+)", flags.pop("--peers", "")))
-        center.arguments += [f"{flag}={value}" for flag, value in flags.items() if flag not in ("--listen", "--data")]
-        if center.alive():
-            center.terminate()
-        center.start()
 
 
 def the_flags_of_each_center_are_accepted_with_the_addresses_of_the_page() -> None:
@@ -74,13 +49,8 @@ def centers_are_founded_restarted_and_replaced_under_load() -> None:
 
 def grows(release: str) -> None:
     with Centers(managers=3, start=False, center_arguments=SNAPSHOTS) as cluster:
-        with tarfile.open(DIRECTORIES / release / "directories.tar.xz") as tar:
-            tar.extractall(cluster.folder)
         first = cluster.center
-        (cluster.folder / "center").rename(first.data)
-        first.called, first.peers = "center", {}
-        start(first, *cluster.managers)
-        cluster.await_up()
+        cluster.start_on_data_of(release)
         cluster.baton("center", "add", "c2", cluster.centers[1].address, code=1)
         dead = cluster.rows("task", "ls", "--state", "dead")
         history = cluster.rows("task", "history", dead[-1]["id"])

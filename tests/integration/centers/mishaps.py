@@ -1,0 +1,37 @@
+"""What may happen to the disk of one center or manager."""
+import contextlib
+import shutil
+from collections.abc import Iterator
+
+from centers import Centers
+from backups import backup_of
+from cases import skip
+from dropped_test import SECTOR, end_of_log, overwrite
+from tracing import injected, why_no_strace
+from trio import Daemon
+
+
+def back_up(cluster: Centers, daemon: Daemon) -> None:
+    daemon.kill()  # A clean stop would close the segment, which then cannot be torn.
+    shutil.copytree(daemon.data, backup_of(daemon))
+    cluster.start()
+
+
+def go_back(daemon: Daemon) -> None:
+    daemon.wipe()
+    shutil.copytree(backup_of(daemon), daemon.data)
+
+
+def tear(daemon: Daemon) -> None:
+    """Leaves the log as a power cut during a write does."""
+    daemon.kill()
+    segment, data = end_of_log(daemon)
+    overwrite(segment, (len(data) // SECTOR + 2) * SECTOR, b"a later sector")
+
+
+@contextlib.contextmanager
+def stalled(daemon: Daemon) -> Iterator[None]:
+    if why_no_strace():
+        skip(why_no_strace())
+    with injected(daemon, "fdatasync,fsync", "delay_enter=600s"):
+        yield
