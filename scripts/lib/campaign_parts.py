@@ -302,7 +302,7 @@ class Centers(Seeded):
 
     def __init__(self, plan: Plan) -> None:
         super().__init__(plan)
-        self.scripts = sorted(Path("tests/integration/centers").glob("*_test.py"))
+        self.scripts = sorted(Path(f"tests/integration/{self.name}").glob("*_test.py"))
         self.required = len(self.scripts)
 
     def builds(self) -> list[str]:
@@ -318,6 +318,16 @@ class Centers(Seeded):
 
     def conclude(self) -> str:
         return f"{self.counts['cases']} cases with several real centers"
+
+
+class Copies(Centers):
+    name = "copies"
+
+    def builds(self) -> list[str]:
+        return [*super().builds(), "scripts/go_back.sh --build-only 0.1.0"]
+
+    def conclude(self) -> str:
+        return f"{self.counts['cases']} cases with three copies at real managers"
 
 
 class Gcc(Seeded):
@@ -339,5 +349,5 @@ class Gcc(Seeded):
         return "the product from cmake without a preset, with g++ 12; either library with either compiler"
 
 
-PARTS: list[type[Seeded]] = [Simulation, RaftAsserts, Restores, EveryStep, Damage, Fuzz, Planted, GoBack, Centers, ThreadSanitizer,
-                             Gcc]
+PARTS: list[type[Seeded]] = [Simulation, RaftAsserts, Restores, EveryStep, Damage, Fuzz, Planted, GoBack, Centers, Copies,
+                             ThreadSanitizer, Gcc]

@@ -177,6 +177,10 @@ class Parts(InFolder):
         self.assertEqual(part.read(jobs[0], "one leads: ok (0.5 s)\nit stalls: skipped (0.0 s)\n", 0), [])
         self.assertRegex(part.conclude(), "^1 cases")
 
+    def test_the_copies_run_the_scripts_of_their_own_folder(self):
+        jobs = parts.Copies(parts.Plan(1, 60, 2, 100)).jobs()
+        self.assertIn("BATON_SLOW=1 tests/integration/copies/damage_test.py", [job.repeat for job in jobs])
+
     def test_a_sweep_may_take_long_before_it_counts_as_hung(self):
         for kind in (parts.EveryStep, parts.Damage):
             self.assertEqual(next(kind(parts.Plan(1, 60, 2, 100)).jobs()).seconds_max, 1500)

@@ -1,0 +1,211 @@
+#!/usr/bin/python3
+"""Damage is repaired from another copy, and an older directory catches up."""
+import shutil
+
+from copies import Copies, await_stored, claims, files_with, submit
+from centers import Load, examine, run, start
+from directories import answer
+from dropped_test import overwrite
+from mishaps import back_up, go_back, tear
+from operator_tools import PATIENCE, expect
+from trio import Daemon, await_condition
+
+MARKED = "the marked payload"
+
+
+def store_marked(cluster: Copies, closed: bool) -> dict[str, str]:
+    """Gives every copy of the first manager's shard a task, in a closed stretch or in the open one."""
+    tasks = submit(cluster.managers[0], "q", MARKED)
+    if closed:
+        cluster.fill(cluster.managers[0], "backlog", 6)
+    submit(cluster.managers[0], "backlog", "the last payload")
+    await_stored("the last payload", *cluster.managers)
+    return tasks
+
+
+def flip(*managers: Daemon) -> None:
+    """Stops them, and flips a bit of the marked payload. `fsck` must notice."""
+    for manager in managers:
+        manager.terminate()
+        path, = files_with(manager, MARKED)
+        overwrite(path, path.read_bytes().index(MARKED.encode()), b"T")  # instead of t
+        assert "damage: " in examine(manager, "fsck", 1)
+
+
+def check_nothing_is_sealed_or_deleted(cluster: Copies) -> None:
+    expect([row["sealed"] for row in cluster.await_ok().values()], [False] * 3)
+    expect([manager.name for manager in cluster.managers if "copy deleted" in manager.log.read_text()], [])
+
+
+def check_is_not_handed_out(cluster: Copies, shard: int) -> None:
+    """The wait is enough for two elections."""
+    expect(claims(cluster.door(), "q", wait=3), [])
+    row = cluster.shards()[shard]
+    expect((row["state"], row["leader"]), ("unavailable", None))
+
+
+def a_damaged_record_is_fetched_from_another_copy() -> None:
+    with Copies() as cluster:
+        tasks = store_marked(cluster, closed=True)
+        flip(cluster.managers[0])
+        cluster.start()
+        cluster.check_delivers("q", tasks)
+        cluster.managers[0].await_said("record repaired")
+        check_nothing_is_sealed_or_deleted(cluster)
+
+
+def a_log_that_is_damaged_in_its_open_stretch_is_cut_and_filled_again() -> None:
+    with Copies() as cluster:
+        owner = cluster.managers[0]
+        tasks = store_marked(cluster, closed=False)
+        flip(owner)
+        cluster.start()
+        owner.await_said("tail in doubt")
+        assert files_with(owner, "the last payload", "dropped")
+        cluster.check_delivers("q", tasks)
+        check_nothing_is_sealed_or_deleted(cluster)
+        cluster.stop_and_verify()
+
+
+def a_follower_repairs_its_copy_without_a_read() -> None:
+    with Copies() as cluster:
+        follower = cluster.managers[2]
+        store_marked(cluster, closed=True)
+        flip(follower)
+        cluster.start()
+        follower.await_said("record repaired")
+        await_stored(MARKED, follower, folder="store")
+        check_nothing_is_sealed_or_deleted(cluster)
+
+
+def a_task_waits_for_the_only_copy_that_is_whole() -> None:
+    with Copies() as cluster:
+        *damaged, whole = cluster.managers
+        tasks = store_marked(cluster, closed=True)
+        whole.terminate()
+        flip(*damaged)
+        start(*damaged)
+        cluster.await_up()
+        expect(claims(cluster.door(), "q", wait=3), [])
+        expect(cluster.queue("q")["quarantined"], 0)
+        cluster.start()
+        cluster.check_delivers("q", tasks)
+
+
+def a_task_is_quarantined_if_all_three_copies_are_damaged() -> None:
+    with Copies() as cluster:
+        task, = store_marked(cluster, closed=True)
+        flip(*cluster.managers)
+        cluster.start()
+        await_condition(lambda: claims(cluster.door(), "q", wait=1) or cluster.queue("q")["quarantined"], PATIENCE, "it is read")
+        expect(answer(cluster, "task", "show", task)["state"], "quarantined")
+        cluster.baton("consume", "-q", "backlog", "-n", cluster.queue("backlog")["ready"])
+        expect(cluster.queue("backlog")["quarantined"], 0)
+        check_nothing_is_sealed_or_deleted(cluster)
+
+
+def a_manager_that_has_lost_a_file_refuses_to_start_and_costs_no_copy() -> None:
+    with Copies() as cluster:
+        owner = cluster.managers[0]
+        tasks = store_marked(cluster, closed=True)
+        owner.terminate()
+        path, = files_with(owner, MARKED)
+        moved = path.rename(cluster.folder / path.name)
+        owner.launch()
+        owner.await_exit(1)
+        cluster.check_delivers("q", tasks)
+        moved.rename(path)
+        cluster.start()
+        check_nothing_is_sealed_or_deleted(cluster)
+        cluster.stop_and_verify()
+
+
+def goes_back(replicas: int) -> None:
+    with Copies(replicas=replicas) as cluster:
+        owner, other, _ = cluster.managers
+        tasks = submit(owner, "q", "before")
+        back_up(cluster, owner)
+        cluster.baton("center", "set", "--replicas", 3)
+        cluster.start()
+        with Load(cluster) as load:
+            tasks |= submit(owner, "q", "after") | submit(other, "q", "in a shard that stays in its term")
+            load.await_progress()
+            go_back(owner)
+            cluster.start()
+            tasks |= submit(owner, "q", "with a new id")
+        expect(len(tasks), 4)
+        await_stored("in a shard that stays in its term", owner)
+        cluster.check_delivers("q", tasks)
+        check_nothing_is_sealed_or_deleted(cluster)
+        cluster.stop_and_verify()
+
+
+def an_older_directory_catches_up_and_is_not_sealed() -> None:
+    goes_back(replicas=3)
+
+
+def a_directory_from_before_the_growth_catches_up_and_is_not_sealed() -> None:
+    goes_back(replicas=1)
+
+
+def a_copy_of_a_directory_is_refused_beside_its_original() -> None:
+    with Copies() as cluster:
+        original = cluster.managers[1]
+        original.kill()
+        twin = Daemon(cluster.folder, original.program, "twin", original.arguments)
+        shutil.copytree(original.data, twin.data)
+        cluster.start()
+        with Load(cluster) as load:
+            twin.launch()
+            twin.await_exit(1)
+            load.await_progress()
+        check_nothing_is_sealed_or_deleted(cluster)
+        cluster.stop_and_verify()
+
+
+def a_copy_with_a_damaged_tail_elects_no_leader_that_lacks_it() -> None:
+    with Copies() as cluster:
+        owner, damaged, lagging = cluster.managers
+        shard = cluster.shard_of(owner)
+        back_up(cluster, damaged)
+        lagging.terminate()
+        tasks = submit(owner, "q", "on two disks")
+        owner.kill()
+        go_back(damaged)
+        tear(damaged)
+        start(damaged, lagging)
+        damaged.await_said("tail in doubt")
+        check_is_not_handed_out(cluster, shard)
+        cluster.start()
+        cluster.check_delivers("q", tasks)
+
+
+def after_a_power_cut_it_takes_all_copies_or_trust_in_the_tail() -> None:
+    with Copies() as cluster:
+        lost, *others = cluster.managers
+        shard = cluster.shard_of(lost)
+        with Load(cluster) as load:
+            for manager in cluster.managers:
+                tear(manager)
+            cluster.start()
+            load.await_progress()
+
+        tasks = submit(lost, "q")
+        lost.wipe()
+        for manager in others:
+            tear(manager)
+        start(*others)
+        check_is_not_handed_out(cluster, shard)
+        for manager in others:
+            manager.kill()
+            manager.arguments.append("--trust-tail")
+        start(*others)
+        cluster.check_delivers("q", tasks)
+
+
+run([a_damaged_record_is_fetched_from_another_copy, a_log_that_is_damaged_in_its_open_stretch_is_cut_and_filled_again],
+    slow=[a_follower_repairs_its_copy_without_a_read, a_task_waits_for_the_only_copy_that_is_whole,
+          a_task_is_quarantined_if_all_three_copies_are_damaged, a_manager_that_has_lost_a_file_refuses_to_start_and_costs_no_copy,
+          an_older_directory_catches_up_and_is_not_sealed, a_directory_from_before_the_growth_catches_up_and_is_not_sealed,
+          a_copy_of_a_directory_is_refused_beside_its_original, a_copy_with_a_damaged_tail_elects_no_leader_that_lacks_it,
+          after_a_power_cut_it_takes_all_copies_or_trust_in_the_tail])

@@ -1,0 +1,162 @@
+#!/usr/bin/python3
+"""Every copy collects, one that was away gets what it lacks, and one slow or full disk holds up no other."""
+import time
+from concurrent.futures import ThreadPoolExecutor, wait
+
+from copies import (NO_ROOM, Copies, await_stored, check_refuses, checked, copies_of, files_with, new_claim, operate, set_flag,
+                    submit)
+from centers import Load, run
+from disk_room_test import MIB, ROOM, room_of
+from mishaps import stalled
+from operator_tools import PATIENCE, ask, await_metrics, expect, failed_checks
+from trio import Daemon, await_condition
+from worker import Worker
+
+
+def check_no_disk_grows(cluster: Copies, *managers: Daemon) -> None:
+    """Sends 1.2 GB through them, of which each may hold a quarter at most."""
+    for turn in range(60):
+        cluster.churn(managers[turn % len(managers)])
+        rooms = {manager.name: room_of(manager) // MIB for manager in managers}
+        assert max(rooms.values()) < 300, f"MiB after {turn + 1} turns: {rooms}"
+    await_room(*managers)
+
+
+def await_room(*managers: Daemon) -> None:
+    await_condition(lambda: max(map(room_of, managers)) < 3 * ROOM, 180, "the room is given back")
+
+
+def no_disk_grows_under_steady_load() -> None:
+    with Copies() as cluster:
+        check_no_disk_grows(cluster, *cluster.managers)
+        cluster.stop_and_verify()
+
+
+def no_disk_grows_while_a_manager_is_away_and_it_catches_up_by_transfer() -> None:
+    with Copies() as cluster:
+        owner, other, away = cluster.managers
+        kept = cluster.fill(away, "kept", 100)
+        away.kill()
+        tasks = submit(owner, "q", "a survivor")
+        cluster.baton("consume", "-q", "kept", "-n", len(kept))  # Its keeper has to collect these.
+        check_no_disk_grows(cluster, owner, other)
+        cluster.start()
+        away.await_said("caught up by transfer")
+        await_stored("a survivor", away, folder="store")
+        await_room(away)
+        cluster.check_delivers("q", tasks)
+        cluster.stop_and_verify()
+
+
+def an_interrupted_transfer_goes_on_at_another_leader_and_sends_nothing_twice() -> None:
+    def written(text: str) -> dict[str, int]:
+        return {path.name: path.stat().st_mtime_ns for path in files_with(away, text)}
+
+    with Copies() as cluster:
+        owner, _, away = cluster.managers
+        shard = cluster.shard_of(owner)
+        tasks = submit(owner, "q", "had before")
+        cluster.fill(owner, "backlog", 10)
+        tasks |= submit(owner, "q", "had last")
+        await_stored("had last", away)
+        away.terminate()
+        before, room = written("had before"), room_of(away)
+        cluster.fill(owner, "backlog", 10)
+        tasks |= submit(owner, "q", "sent first")
+        for _ in range(4):
+            cluster.fill(owner, "backlog", 100)
+
+        away.launch()
+        await_condition(lambda: room_of(away) > room + 60 * MIB, PATIENCE, "the transfer is under way")
+        away.kill()
+        first, end = written("sent first"), int(checked(away)[shard]["durable_end"])
+        owner.terminate()
+        assert before and first and end < int(checked(owner)[shard]["durable_end"]), "it was not interrupted"
+        away.arguments.append("--trust-tail")  # The kill may have torn a write.
+        away.start().await_said("caught up by transfer")
+
+        cluster.check_delivers("q", tasks)
+        expect((written("had before"), written("sent first")), (before, first))
+        cluster.start()
+        cluster.stop_and_verify()
+
+
+def nothing_is_confirmed_while_only_one_disk_has_it() -> None:
+    with Copies() as cluster, ThreadPoolExecutor(4) as pool:
+        owner, second, third = cluster.managers
+        done, saved, plain = (new_claim(owner, "claimed") for _ in range(3))
+        with stalled(second), stalled(third):
+            asked = [pool.submit(lambda: ask(owner.http, "/api/v1/tasks", {"queue": "q"})[0]),
+                     pool.submit(operate, owner, done, "complete", result="the result"),
+                     pool.submit(operate, owner, saved, "checkpoint", checkpoint="half")]
+            statuses = [one.result() for one in wait(asked, timeout=3).done]
+            assert set(statuses) <= {429, 503}, statuses
+            check_refuses(owner)
+            expect(operate(owner, plain, "complete"), 200)
+        cluster.start()
+        expect(operate(owner, done, "complete", result="the result"), 200)
+
+
+def a_disk_that_stalls_for_5_s_ends_no_claim_and_moves_only_its_own_shard() -> None:
+    with Copies() as cluster, Load(cluster) as load:
+        cluster.produce("held", ["x"])
+        worker = Worker(cluster, "held", "-n", 1, "--lease", "3s", command="until [ -e {ended} ]; do sleep 0.1; done").await_begun()
+        load.await_progress(2200)  # No lease expires in the first 10 s of a term.
+        for slow in cluster.managers:
+            before = cluster.shards()
+            other = next(manager for manager in cluster.managers if manager is not slow)
+            with stalled(slow):
+                began = time.monotonic()
+                while time.monotonic() < began + 5:
+                    cluster.check_delivers("q", submit(other, "q"))
+                    load.await_progress()
+            for shard, row in cluster.await_ok().items():
+                # One term for a keeper, and one for the way back.
+                assert int(row["term"]) <= int(before[shard]["term"]) + 2 * (row["owner"] == slow.name), (before, row)
+        worker.ended.touch()
+        expect([(row["attempt"], row["outcome"]) for row in worker.finish(0)[0]], [(1, "done")])
+
+
+def a_copy_that_is_behind_raises_the_alarm_and_lets_no_other_stop() -> None:
+    with Copies() as cluster, Load(cluster):
+        owner, _, slow = cluster.managers
+        shard = cluster.shard_of(owner)
+        with stalled(slow):
+            row = cluster.await_state(shard, "degraded")
+            expect(copies_of(row)[slow.name], "behind")
+            cluster.baton("manager", "can-stop", "m2", code=4)
+        await_metrics(cluster.center, {'baton_shards{state="degraded"}': 0})
+        cluster.baton("manager", "can-stop", "m2")
+
+
+def a_full_disk_holds_up_no_other_manager_until_a_majority_needs_it() -> None:
+    with Copies() as cluster:
+        owner, other, full = cluster.managers
+        shard = cluster.shard_of(owner)
+        full.terminate()
+        set_flag(full, "--disk-free-min", NO_ROOM)
+        full.start()
+        await_condition(lambda: "disk" in failed_checks(full), PATIENCE, "it knows")
+        with Load(cluster):
+            tasks = submit(owner, "q", "finds no room")
+            cluster.await_state(shard, "degraded")
+            expect(files_with(full, "finds no room"), [])
+        claim = new_claim(owner, "claimed")
+
+        other.kill()
+        cluster.await_down(other)
+        check_refuses(owner)
+        expect(operate(owner, claim, "complete"), 200)
+
+        full.kill()
+        set_flag(full, "--disk-free-min", "16MiB")
+        cluster.start()
+        cluster.check_delivers("q", tasks)
+        cluster.stop_and_verify()
+
+
+run([], slow=[no_disk_grows_under_steady_load, no_disk_grows_while_a_manager_is_away_and_it_catches_up_by_transfer,
+              an_interrupted_transfer_goes_on_at_another_leader_and_sends_nothing_twice, nothing_is_confirmed_while_only_one_disk_has_it,
+              a_disk_that_stalls_for_5_s_ends_no_claim_and_moves_only_its_own_shard,
+              a_copy_that_is_behind_raises_the_alarm_and_lets_no_other_stop,
+              a_full_disk_holds_up_no_other_manager_until_a_majority_needs_it])

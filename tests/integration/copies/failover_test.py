@@ -1,0 +1,125 @@
+#!/usr/bin/python3
+"""When a manager goes, a keeper serves its shard, and its clients go on at the others."""
+import re
+import subprocess
+from pathlib import Path
+
+from copies import Copies, claims, new_claim, operate, submit
+from centers import INTEGRATION, Load, run, start
+from agent_process import AgentProcess
+from cases import skip
+from directories import answer
+from machine import own_machine
+from operator_tools import PATIENCE, ask, expect
+from trio import Daemon, await_condition
+
+RESUMES = 'cat "$BATON_CHECKPOINT_FILE" && exit; echo begun; printf half > "$BATON_CHECKPOINT_FILE"; while :; do sleep 0.1; done'
+
+
+def tasks_results_and_checkpoints_outlive_a_manager_that_is_killed_paused_or_stopped() -> None:
+    with Copies() as cluster:
+        owner, other, _ = cluster.managers
+        shard = cluster.shard_of(owner)
+        for end in (Daemon.kill, Daemon.pause, Daemon.terminate):
+            queue = end.__name__
+            done, saved = new_claim(owner, queue), new_claim(owner, queue)
+            expect(operate(owner, done, "complete", result="the result"), 200)
+            expect(operate(owner, saved, "checkpoint", checkpoint="half"), 200)
+            waiting = submit(owner, queue, "waits", requestId="k")
+            term = int(cluster.shards()[shard]["term"])
+            with Load(cluster, f"load-{queue}") as load:  # A new producer begins at the owner.
+                end(owner)
+
+                keeper = cluster.await_keeper(shard, owner)
+                assert re.search(rf"leading shard .*shard={shard}\b.*as=keeper", keeper.said()), keeper.said()
+                expect(submit(other, queue, "waits", requestId="k"), waiting)
+                expect(ask(other.http, f"/api/v1/tasks/{done['taskId']}/result"), (200, "the result"))
+                expect(operate(other, saved, "release"), 200)
+                got = {claim["taskId"]: (claim["payload"], claim.get("checkpoint")) for _ in range(2) for claim in claims(other, queue)}
+                expect(got, {saved["taskId"]: ("x", "half"), **dict.fromkeys(waiting, ("waits", None))})
+                load.await_progress()
+                if owner.paused:
+                    owner.resume()
+                    owner.await_said("lead lost")
+                cluster.start()
+            assert int(cluster.shards()[shard]["term"]) >= term + 2
+        cluster.stop_and_verify()
+
+
+def a_manager_that_stops_hands_over_first() -> None:
+    with Copies() as cluster:
+        owner = cluster.managers[0]
+        shard = cluster.shard_of(owner)
+        owner.terminate()
+        assert "lead lost" in owner.said(), owner.said()
+        cluster.await_keeper(shard, owner)
+
+
+def a_keeper_reports_what_the_ledger_never_heard_of() -> None:
+    with Copies() as cluster:
+        owner = cluster.managers[0]
+        cluster.center.kill()
+        tasks = submit(owner, "q", "unreported")
+        submit(owner, "later", delay="30m")
+        owner.wipe()
+        cluster.center.start()
+        cluster.check_delivers("q", tasks)
+        delayed, = cluster.rows("task", "ls", "-q", "later")
+        assert delayed["state"] == "delayed" and 1800 - PATIENCE < delayed["ready_in_ms"] / 1000 <= 1801, delayed
+
+
+def a_task_whose_agent_died_with_its_manager_resumes_from_its_checkpoint() -> None:
+    with Copies() as cluster:
+        owner, other, _ = cluster.managers
+        task, = submit(owner, "scripts", RESUMES, taskType="SHELL")
+        with AgentProcess(cluster, "first", "-q", "scripts", "--allow", "shell", managers=owner.address) as first:
+            await_condition(lambda: answer(cluster, "task", "show", task).get("checkpoint_bytes")
+                            and "begun" in cluster.baton("task", "logs", task), PATIENCE, "it has saved and written")
+            owner.wipe()
+            first.kill()
+        with AgentProcess(cluster, "second", "-q", "scripts", "--allow", "shell", managers=other.address):
+            expect([row["result"] for row in cluster.rows("task", "wait", task, "--timeout", "100s")], ["half"])
+        assert (1, "begun\n") in [(piece["attempt"], piece["text"]) for piece in cluster.rows("task", "logs", task)]
+
+
+def clients_of_0_1_0_go_on_at_other_managers() -> None:
+    programs = Path(subprocess.check_output(["bash", "-c", "source scripts/lib/old_programs.sh; programs_of 0.1.0"], text=True,
+                                            cwd=INTEGRATION.parents[1]).strip())
+    if not programs.exists():
+        skip("needs the programs that `scripts/go_back.sh --build-only 0.1.0` builds")
+    with Copies() as cluster:
+        for end in (Daemon.kill, Daemon.pause, Daemon.terminate):
+            with Load(cluster, end.__name__, rate=1000, programs=programs) as load:
+                end(cluster.managers[0])
+                load.await_progress()
+                cluster.managers[0].resume()
+                cluster.start()
+
+
+def managers_may_swap_their_addresses_and_their_names_may_resolve_late() -> None:
+    with Copies() as cluster:
+        tasks = {task: payload for manager in cluster.managers for task, payload in submit(manager, "q", manager.name).items()}
+        addresses = [manager.address for manager in cluster.managers]
+        for manager, address in zip(cluster.managers, addresses[1:] + addresses[:1]):
+            manager.terminate()
+            manager.address = address
+        cluster.start()
+
+        for manager in cluster.managers:
+            manager.terminate()
+            manager.address = cluster.free_address()
+            manager.variables = own_machine(cluster.folder, manager.name)
+            manager.arguments += ["--advertise", manager.address.replace("127.0.0.1", "center.test")]
+        start(*cluster.managers)
+        expect(claims(cluster.door(), "q", wait=2), [])
+        expect([ask(manager.http, "/readyz")[0] for manager in cluster.managers], [503] * 3)
+        (cluster.folder / "names").touch()
+        cluster.start()
+        cluster.managers[0].kill()
+        cluster.check_delivers("q", tasks)
+
+
+run([tasks_results_and_checkpoints_outlive_a_manager_that_is_killed_paused_or_stopped],
+    slow=[a_manager_that_stops_hands_over_first, a_keeper_reports_what_the_ledger_never_heard_of,
+          a_task_whose_agent_died_with_its_manager_resumes_from_its_checkpoint, clients_of_0_1_0_go_on_at_other_managers,
+          managers_may_swap_their_addresses_and_their_names_may_resolve_late])

@@ -1,0 +1,97 @@
+#!/usr/bin/python3
+"""Disks are lost for good: one manager's, those of a shard's majority, or the center's."""
+from copies import Copies, await_stored, copies_of, submit
+from centers import Load, run
+from backups import restore
+from directories import answer
+from manual import follow
+from mishaps import back_up
+from operator_tools import expect
+
+
+def a_lost_disk_costs_no_task_and_its_shard_disappears_once_it_is_empty() -> None:
+    with Copies() as cluster:
+        lost = cluster.managers[0]
+        old = cluster.shard_of(lost)
+        tasks = submit(lost, "q", "one") | submit(lost, "q", "two")
+        with Load(cluster):
+            lost.wipe()
+            cluster.await_down(lost)
+            follow(cluster, "Replacing a manager's disk")
+            cluster.start()
+        row = cluster.await_ok()[old]
+        expect((row["owner"], row["sealed"], int(row["tasks"]), sorted(copies_of(row))), (None, True, 2, ["m1", "m2", "m3"]))
+        cluster.check_delivers("q", tasks)
+        cluster.await_shards(lambda shards: old not in shards, "it has disappeared")
+        for manager in cluster.managers:
+            manager.await_said("copy deleted")
+        cluster.stop_and_verify()
+
+
+def all_disks_may_be_lost_one_after_the_other() -> None:
+    with Copies() as cluster:
+        tasks = {task: payload for manager in cluster.managers for task, payload in submit(manager, "q", manager.name).items()}
+        with Load(cluster):
+            for lost in cluster.managers:
+                lost.wipe()
+                cluster.await_down(lost)
+                cluster.baton("manager", "remove", lost.name)
+                cluster.start()
+        cluster.check_delivers("q", tasks)
+        cluster.stop_and_verify()
+
+
+def a_shard_without_a_majority_goes_on_from_its_best_copy() -> None:
+    with Copies() as cluster:
+        *lost, survivor = cluster.managers
+        shard, sealed = cluster.shard_of(lost[0]), set(cluster.shards())
+        kept = submit(lost[0], "kept", "on three disks")
+        await_stored("on three disks", survivor)
+        survivor.terminate()
+        missing, = submit(lost[0], "missing")
+        cluster.await_known("missing", 1)
+        for manager in lost:
+            manager.wipe()
+        survivor.start()
+        cluster.await_shards(lambda shards: all(row["state"] == "unavailable" and copies_of(row)["m3"] != "down"
+                                                for row in shards.values()), "only the survivor is there")
+        cluster.await_down(*lost)
+        cluster.baton("manager", "remove", "m1", code=4)
+        cluster.baton("shard", "recover", shard, code=2)
+        told = answer(cluster, "shard", "recover", shard, "--dry-run")
+        expect((told["manager"], int(told["missing"]), cluster.shards()[shard]["state"]), ("m3", 1, "unavailable"))
+
+        for one in sealed:
+            follow(cluster, "A shard without a majority", **{"2": str(one)})
+        cluster.check_delivers("kept", kept)
+        expect(answer(cluster, "task", "show", missing)["state"], "quarantined")
+        for manager in lost:
+            cluster.baton("manager", "remove", manager.name)
+        cluster.start()
+        assert not sealed & {cluster.shard_of(manager) for manager in cluster.managers}
+        cluster.check_delivers("q", submit(survivor, "q"))
+        cluster.stop_and_verify()
+
+
+def a_restored_center_gets_its_tasks_from_owners_and_keepers() -> None:
+    with Copies() as cluster:
+        away, other, _ = cluster.managers
+        tasks = submit(away, "q", "before")
+        back_up(cluster, cluster.center)
+        old = set(cluster.shards())
+        tasks |= submit(away, "q", "from a keeper") | submit(other, "q", "from its owner", requestId="k")
+        away.kill()
+        restore(cluster, 2, [cluster.center])
+        cluster.await_known("q", 3)
+        cluster.start()
+        expect({shard for shard, row in cluster.shards().items() if not row["sealed"]} & old, set())
+        assert submit(other, "q", "from its owner", requestId="k").items() <= tasks.items()
+        new = submit(away, "q", "after")
+        assert min(map(int, new)) > max(map(int, tasks)), (new, tasks)
+        cluster.check_delivers("q", tasks | new)
+        cluster.stop_and_verify()
+
+
+run([a_lost_disk_costs_no_task_and_its_shard_disappears_once_it_is_empty],
+    slow=[all_disks_may_be_lost_one_after_the_other, a_shard_without_a_majority_goes_on_from_its_best_copy,
+          a_restored_center_gets_its_tasks_from_owners_and_keepers])
