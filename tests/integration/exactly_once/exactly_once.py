@@ -5,6 +5,7 @@ A center and three managers as real processes. Producers push to any manager, co
 and at random, and every few seconds a daemon gets kill -9 or a pause longer than the lease; consumers
 die holding tasks, too. In the end everything that was confirmed must have been completed exactly once.
 With several centers, each fault strikes a minority of them, often with the leader and a manager at once.
+With three copies, the daemons also run in network namespaces, are cut apart and lose their disks (machines.py).
 
 Everything that producers and consumers were told goes into a history (history.py), which the checkers of the
 simulation judge in the end (baton_judge); judgement.py adds what only a real ledger has, results and counts. What
@@ -13,6 +14,7 @@ each daemon uses of memory, files and disk is sampled and judged, too.
 Prints a table and, last, one JSON line. Exit 1 if anything was lost, or completed or produced twice.
 """
 import argparse
+import itertools
 import json
 import os
 import random
@@ -23,12 +25,14 @@ import time
 from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE.parent), str(HERE), str(HERE.parent / "centers")]
+sys.path[:0] = [str(HERE.parent), str(HERE), str(HERE.parent / "centers"), str(HERE.parent / "copies")]
 from agents import Agents  # noqa: E402  (the path must be set first)
 from centers import Centers  # noqa: E402
 from consumers import LEASE_SECONDS, QUEUE, Consumers  # noqa: E402
 from history import History  # noqa: E402
 from judgement import judge  # noqa: E402
+from machines import Machines
+from namespaces import enter_rig
 from trio import Trio, await_condition  # noqa: E402
 from watched import fail_with, reports_in
 
@@ -38,6 +42,7 @@ RATE = 200
 MIB = 1 << 20
 # Several times what sanitized daemons need for all tasks that a run may have.
 CAPS = {"resident_bytes": 256 * MIB, "open_files": 256, "disk_bytes": 512 * MIB}
+WIPES_MAX = 5  # Results keep the shard of each lost disk, with its files.
 DAEMONS_FROM = 1  # process numbers in the history; a consumer's lives have numbers of their own
 
 
@@ -131,12 +136,17 @@ class Chaos(threading.Thread):
         self.kills = 0
         self.pauses = 0
         self.leaders = 0  # struck, among several centers
+        self.partitions = 0
+        self.wipes = 0
         self.failure = None
 
     def run(self):
+        # In turns, so that even a short run has every kind.
+        faults = itertools.cycle([self._strike, self._partition, self._wipe, self._strike] if isinstance(self.trio, Machines)
+                                 else [self._strike])
         try:
             while not self.stop.wait(self.rng.uniform(0.5, 1.5) * self.period):
-                self._strike()
+                next(faults)()
         except Exception as error:  # the main thread reports a daemon that fails to restart
             self.failure = error
 
@@ -162,8 +172,18 @@ class Chaos(threading.Thread):
         for daemon in killed:
             daemon.start()
 
+    def _partition(self):
+        with self.trio.partition(self.rng):
+            self.partitions += 1
+            self.stop.wait(LEASE_SECONDS * self.rng.uniform(0.3, 1.8))
+
+    def _wipe(self):
+        if self.wipes < WIPES_MAX:
+            self.trio.replace_disk(self.rng)
+            self.wipes += 1
+
     def _victims(self):
-        if not isinstance(self.trio, Centers):
+        if not isinstance(self.trio, Centers) or len(self.trio.centers) == 1:
             return [self.rng.choice(self.trio.daemons())]
         leader = self.trio.leader()
         count = self.rng.randint(1, len(self.trio.centers) // 2)
@@ -221,6 +241,8 @@ def main():
     parser.add_argument("--seconds", type=float, default=60, help="how long faults go on (60)")
     parser.add_argument("--seed", type=int, default=None, help="of everything random (drawn and printed)")
     parser.add_argument("--centers", type=int, choices=(1, 3, 5), default=1)
+    parser.add_argument("--replicas", type=int, choices=(1, 3), default=1, help="copies of each payload; 3 needs root")
+    parser.add_argument("--round-trip", type=int, default=0, metavar="MS", help="between the machines, with --replicas 3 (0)")
     parser.add_argument("--producers", type=int, default=3)
     parser.add_argument("--consumers", type=int, default=4)
     parser.add_argument("--agents", action="store_true", help="the consumers are agents, which are also drained")
@@ -233,12 +255,20 @@ def main():
     rate = options.rate or min(RATE, TASKS_MAX / options.seconds)
     if rate * options.seconds > TASKS_MAX:
         parser.error(f"more than {TASKS_MAX:,} tasks cannot be judged: the ledger keeps no more results; lower --rate")
+    copies = options.replicas > 1
+    if not 0 <= options.round_trip <= (300 if copies else 0):
+        parser.error("--round-trip needs --replicas 3, and 0 to 300 ms")
+    if copies:
+        enter_rig()
     seed = options.seed if options.seed is not None else random.SystemRandom().randrange(1 << 31)
     print(f"seed {seed}", flush=True)
 
     began = time.monotonic()
     several = options.centers > 1
-    with Centers(options.centers, managers=3, keep=options.keep) if several else Trio(keep=options.keep) as trio:
+    with (Machines(options.centers, options.round_trip, options.keep) if copies else
+          Centers(options.centers, managers=3, keep=options.keep) if several else Trio(keep=options.keep)) as trio:
+        lone = trio.time_lone_tasks() if copies else {}
+        began = time.monotonic() if copies else began
         history = History(Path(trio.folder) / "history.jsonl")
         producers = Producers(trio, history, options.producers, rate, seed)
         consumers = (Agents if options.agents else Consumers)(trio, history, options.consumers, seed)
@@ -264,7 +294,7 @@ def main():
             raise chaos.failure
         verdict = judge_run(trio, history)
         fail_with(producers.problems + consumers.problems)
-        if several and drained and verdict.good():
+        if (several or copies) and drained and verdict.good():
             trio.await_up(*trio.centers)
             trio.stop_and_verify()
 
@@ -278,13 +308,14 @@ def main():
         "wrong_payloads": verdict.count("C7", "R"), "broken_promises": len(verdict.broken),
         "completed_unconfirmed": len(set(history.accepted) - set(history.confirmed)), "drained": drained,
         **({"centers": options.centers, "leaders_struck": chaos.leaders} if several else {}),
+        **({"replicas": options.replicas, "partitions": chaos.partitions, "wipes": chaos.wipes, **lone} if copies else {}),
     }
     width = max(map(len, result))
     for key, value in result.items():
         print(f"{key.replace('_', ' '):<{width}}  {value}")
     print(json.dumps(result), flush=True)
     good = drained and verdict.good()
-    worked = len(history.confirmed) > 0 and chaos.kills + chaos.pauses > 0
+    worked = len(history.confirmed) > 0 and chaos.kills + chaos.pauses > 0 and (not copies or chaos.wipes > 0)
     if good and not worked:
         print("error: nothing was produced or nothing was broken: this run proves nothing", file=sys.stderr)
     return 0 if good and worked else 1
