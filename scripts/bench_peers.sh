@@ -3,8 +3,9 @@
 #
 #   scripts/bench_peers.sh [FLAGS]
 #
-#   --systems A,B       baton, baton-2, baton-3 (managers), baton-3x3 (and three centers), redis, postgres, rabbitmq-quorum,
-#                       rabbitmq-classic, beanstalkd, nats. Default: all, but sizes and backlog with one manager only
+#   --systems A,B       baton, baton-2, baton-3 (managers), baton-3x3 (and three centers), baton-3x3x3 (and three copies), redis,
+#                       postgres, rabbitmq-quorum, rabbitmq-quorum-3 (nodes), rabbitmq-classic, beanstalkd, nats.
+#                       Default: all, but sizes and backlog with one manager or node only
 #   --workloads A,B     cycle-64, cycle-256, single, paced-2000, paced-10000, size-64b, size-4kib, size-64kib, size-1mib,
 #                       backlog; or cycle, paced, size for all of a kind. Default: all
 #   --runs N            default: 5 for Baton and Redis in the chart's workloads, otherwise 3
@@ -12,8 +13,8 @@
 #   --tasks N           produce this many instead
 #   --backlog N         default: 1000000
 #   --fill-seconds S    end a fill after this long. Default: 180
-#   --baton NAME=DIR    adds the programs in DIR as the systems NAME, NAME-2, NAME-3 and, if --systems names it, NAME-3x3;
-#                       may be repeated
+#   --baton NAME=DIR    adds the programs in DIR as the systems NAME, NAME-2, NAME-3 and, if --systems names them, NAME-3x3
+#                       and NAME-3x3x3; may be repeated
 #   --out DIR           where peers.md, peers.json and peers.svg are written after every run. Default: docs/benchmarks
 #   --update            keep the results that are there, except those that are measured again
 #

@@ -74,9 +74,9 @@ class Comparison:
             self.stop(*self.running)
 
     def runs_of(self, workload: str, system: str) -> int:
-        if self.flags.systems is None and system.endswith(("-2", "-3", "-3x3")) and workload.startswith(("size", "backlog")):
+        if self.flags.systems is None and system.endswith(("-2", "-3", "-3x3", "-3x3x3")) and workload.startswith(("size", "backlog")):
             return 0
-        if self.flags.systems is None and system.endswith("-3x3") and system != "baton-3x3":
+        if self.flags.systems is None and "-3x3" in system and not system.startswith("baton-"):
             return 0  # The other build may know only one center.
         return self.flags.runs or (5 if is_headline(workload, system) else 3)
 

@@ -60,7 +60,7 @@ class Server:
 
     def __enter__(self) -> Self:
         self.processes: list[subprocess.Popen[bytes]] = []
-        self.ports = free_ports(3)
+        self.ports = free_ports(7)
         self.address = f"{HOST}:{self.ports[0]}"
         self.folder = Path(tempfile.mkdtemp(prefix="baton-bench-"))
         try:

@@ -3,8 +3,11 @@ import json
 import os
 import pwd
 import re
+import secrets
 import signal
+import socket
 import subprocess
+from collections.abc import Callable
 from contextlib import suppress
 from pathlib import Path
 from typing import Any
@@ -22,21 +25,27 @@ class Baton(Server):
     usage = "the wire protocol, with deduplication; each ack asks for the next task"
     CENTERS = ("center", "center2", "center3")
 
-    def __init__(self, programs: Path, managers: int = 1, name: str = "Baton", flags: tuple[str, ...] = (), centers: int = 1) -> None:
+    def __init__(self, programs: Path, managers: int = 1, name: str = "Baton", flags: tuple[str, ...] = (), centers: int = 1,
+                 replicas: int = 1) -> None:
         self.programs = programs
-        self.managers = managers
+        self.managers = [f"m{number}" for number in range(managers)]
+        self.replicas = replicas
         self.centers = self.CENTERS[:centers]
         self.flags = flags
         self.title = name if managers == 1 else f"{name}, {managers} managers"
         if centers > 1:
             self.title += f", {centers} centers"
             self.confirmed = "synced; each delivery and each ack is synced on a majority of the centers"
+        if replicas > 1:
+            self.title = f"{name}, {centers} centers, {replicas} copies"
+            self.confirmed = f"synced on two of {managers} managers; each delivery and each ack is synced on a majority of the centers"
 
     def version(self) -> str:
         return subprocess.check_output([self.programs / "baton-manager", "--version"], text=True).partition(" ")[2].strip()
 
-    def baton(self, *words: str) -> str:
-        done = subprocess.run([self.programs / "baton", *words, "--manager", self.address], capture_output=True, text=True, check=False)
+    def baton(self, *words: str, stdin: str = "") -> str:
+        done = subprocess.run([self.programs / "baton", *words, "--manager", self.address], input=stdin, capture_output=True, text=True,
+                              check=False)
         if done.returncode:
             raise BenchError(f"baton {' '.join(words)}: {done.stderr}\n{self.output()[-1000:]}")
         return done.stdout
@@ -59,6 +68,24 @@ class Baton(Server):
             raise BenchError(f"the centers are not up after {seconds} s: {rows}\n{self.output()[-1000:]}")
         return next(row["name"] for row in rows if row["role"] == "leader")
 
+    def await_shards(self, condition: Callable[[dict[str, Any]], object] = lambda row: row["state"] == "ok") -> None:
+        """Waits until every manager owns a shard that has a leader and meets the condition. An `ok` one must be led by its owner."""
+        rows: list[dict[str, Any]] = []
+
+        def all_there() -> bool:
+            self.check()
+            with suppress(BenchError):  # there is no leader yet
+                rows[:] = map(json.loads, self.baton("shard", "ls", "-o", "jsonl").splitlines())
+            return set(self.managers) == {row["owner"] for row in rows if row["leader"] and condition(row)
+                                          and (row["state"] != "ok" or row["leader"] == row["owner"])}
+
+        if not wait_until(all_there, 300):
+            raise BenchError(f"the shards are not as expected after 300 s: {rows}\n{self.output()[-1000:]}")
+
+    def aim_at(self, *managers: str) -> None:
+        """Later clients use these managers, in this order."""
+        self.address = ",".join(self.listening[name] for name in managers)
+
     def backlog_figures(self) -> dict[str, float]:
         return {"ledger_mb": int(self.status()["memory_bytes"]) / 1e6}
 
@@ -71,13 +98,13 @@ class Baton(Server):
         first = not self.daemons
         for name in self.centers:
             self.start_center(name, alone=len(self.centers) == 1)
-        centers = ",".join(self.listening[name] for name in self.centers)
-        managers = [f"m{number}" for number in range(self.managers)]
-        for name in managers:
-            self.start_daemon(name, "baton-manager", "--name", name, "--center", centers, *self.flags)
-        self.address = ",".join(self.listening[name] for name in managers)
+        for name in self.managers:
+            self.start_manager(name)
+        self.aim_at(*self.managers)
         if first and len(self.centers) > 1:
             self.await_up(*self.centers)
+        if first and self.replicas > 1:
+            self.await_shards()
 
     def check(self) -> None:
         report = REPORT.search(self.output())
@@ -87,7 +114,12 @@ class Baton(Server):
     def start_center(self, name: str, alone: bool = False) -> None:
         """A center that is alone gets only flags that every release knows."""
         peers = ",".join(f"{peer}={self.listening[peer]}" for peer in self.CENTERS)
-        self.start_daemon(name, "baton-center", *(() if alone else ("--name", name, "--peers", peers)))
+        self.start_daemon(name, "baton-center", *(() if alone else ("--name", name, "--peers", peers)),
+                          *([f"--replicas={self.replicas}"] if self.replicas > 1 else []))
+
+    def start_manager(self, name: str) -> None:
+        centers = ",".join(self.listening[center] for center in self.centers)
+        self.start_daemon(name, "baton-manager", "--name", name, "--center", centers, *self.flags)
 
     def start_daemon(self, name: str, program: str, *flags: str) -> None:
         """Waits only at the first start, until it listens."""
@@ -103,10 +135,12 @@ class Baton(Server):
         if first and not (wait_until(lambda: listens() or process.poll() is not None) and listens()):
             raise BenchError(f"{program} did not start:\n{self.output()[-1000:]}")
 
-    def kill(self, name: str) -> None:
-        self.daemons[name].kill()
-        self.daemons[name].wait()
-        self.processes.remove(self.daemons[name])
+    def kill(self, *names: str) -> None:
+        for name in names:
+            self.daemons[name].kill()
+        for name in names:
+            self.daemons[name].wait()
+            self.processes.remove(self.daemons[name])
 
 
 class Redis(Server):
@@ -147,30 +181,56 @@ class RabbitMq(Server):
     confirmed = "synced, or already acked: a task may be delivered before its sync; acks are not answered"
     usage = "persistent messages, publisher confirms, prefetch, one ack for many"
 
-    def __init__(self, kind: str) -> None:
+    def __init__(self, kind: str, nodes: int = 1) -> None:
         self.adapter = f"rabbitmq-{kind}"
         self.title = f"RabbitMQ {kind}"
+        self.nodes = [f"bench{number}@localhost" for number in range(nodes)]
         if kind == "quorum":
-            self.confirmed = "synced; acks are not answered, so nobody waits for their sync"
+            self.confirmed = f"synced{' on a majority' if nodes > 1 else ''}; acks are not answered, so nobody waits for their sync"
+        if nodes > 1:
+            self.title += f", {nodes} nodes"
+            self.usage += "; all clients are at the node that leads the queue"
 
     def prepare(self) -> None:
-        (self.folder / "rabbitmq.conf").write_text(
-            f"listeners.tcp.1 = {self.address}\ndefault_user = load\ndefault_pass = load\nframe_max = {2 << 20}\n"
-            "log.console.level = warning\n")
+        for number in range(len(self.nodes)):
+            joins = "".join(f"cluster_formation.classic_config.nodes.{n} = {node}\n" for n, node in enumerate(self.nodes[:number + 1], 1))
+            (self.folder / f"{number}.conf").write_text(
+                f"listeners.tcp.1 = {HOST}:{self.ports[2 * number]}\ndefault_user = load\ndefault_pass = load\nframe_max = {2 << 20}\n"
+                f"log.console.level = warning\n{joins if number else ''}")
         (self.folder / "plugins").write_text("[].\n")
+        (self.folder / ".erlang.cookie").write_text(secrets.token_hex())
+        (self.folder / ".erlang.cookie").chmod(0o400)
 
     def launch(self) -> None:
-        files = {"CONFIG_FILE": "rabbitmq.conf", "ADVANCED_CONFIG_FILE": "none.config", "CONF_ENV_FILE": "none",
-                 "ENABLED_PLUGINS_FILE": "plugins", "MNESIA_BASE": "data", "LOG_BASE": "log"}
+        founds = len(self.nodes) > 1 and not (self.folder / "data").exists()
         # Erlang would start an epmd that outlives it, and listen on every interface.
-        self.spawn("epmd", "-address", HOST, "-port", self.ports[1])
+        self.spawn("epmd", "-address", HOST, "-port", self.ports[-1])
+        for number in range(len(self.nodes)):
+            self.start_node(number)
+            if founds:
+                self.await_joined(number)
+
+    def start_node(self, number: int) -> None:
+        files = {"CONFIG_FILE": f"{number}.conf", "ADVANCED_CONFIG_FILE": "none.config", "CONF_ENV_FILE": "none",
+                 "ENABLED_PLUGINS_FILE": "plugins", "MNESIA_BASE": "data", "LOG_BASE": "log"}
         self.spawn("/usr/lib/rabbitmq/bin/rabbitmq-server", variables={
             **{f"RABBITMQ_{key}": str(self.folder / name) for key, name in files.items()},
-            "ERL_EPMD_ADDRESS": HOST, "ERL_EPMD_PORT": str(self.ports[1]), "RABBITMQ_DIST_PORT": str(self.ports[2]),
+            "ERL_EPMD_ADDRESS": HOST, "ERL_EPMD_PORT": str(self.ports[-1]), "RABBITMQ_DIST_PORT": str(self.ports[2 * number + 1]),
             "ERL_AFLAGS": "-start_epmd false -kernel inet_dist_use_interface {127,0,0,1}",
             "RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS": "-syslog protocol {rfc3164,udp,[{ip,{127,0,0,1}}]}",  # an unused socket
-            "RABBITMQ_NODENAME": "bench@localhost", "RABBITMQ_LOGS": "-",
+            "RABBITMQ_NODENAME": self.nodes[number], "RABBITMQ_LOGS": "-",
             "RUNNING_UNDER_SYSTEMD": "true"})  # makes the script replace itself with the server
+
+    def await_joined(self, number: int) -> None:
+        """A node that fails to join goes on alone, and a queue would then have fewer copies without saying so."""
+        def joined() -> bool:
+            with suppress(OSError), socket.create_connection((HOST, self.ports[2 * number])):
+                members = (self.folder / "data" / self.nodes[number] / "cluster_nodes.config").read_text()
+                return all(node in members for node in self.nodes[:number + 1])
+            return False
+
+        if not wait_until(joined, 120):
+            raise BenchError(f"{self.nodes[number]} has not joined the cluster:\n{self.output()[-1000:]}")
 
 
 class Postgres(Server):
@@ -210,7 +270,9 @@ class Postgres(Server):
 def all_systems(builds: dict[str, Path]) -> dict[str, Server]:
     systems: dict[str, Server] = {}
     for name, programs in builds.items():
-        for managers, centers, suffix in ((1, 1, ""), (2, 1, "-2"), (3, 1, "-3"), (3, 3, "-3x3")):
-            systems[name + suffix] = Baton(programs, managers, "Baton" if name == "baton" else f"Baton {name}", centers=centers)
+        title = "Baton" if name == "baton" else f"Baton {name}"
+        for managers, centers, replicas, suffix in ((1, 1, 1, ""), (2, 1, 1, "-2"), (3, 1, 1, "-3"), (3, 3, 1, "-3x3"),
+                                                    (3, 3, 3, "-3x3x3")):
+            systems[name + suffix] = Baton(programs, managers, title, centers=centers, replicas=replicas)
     peers = (Redis(), Postgres(), RabbitMq("quorum"), RabbitMq("classic"), Beanstalkd(), Nats())
-    return systems | {peer.adapter: peer for peer in peers}
+    return systems | {peer.adapter: peer for peer in peers} | {"rabbitmq-quorum-3": RabbitMq("quorum", nodes=3)}

@@ -9,8 +9,8 @@ from peers.workloads import COLUMNS, METRICS, WORKLOADS
 INTRODUCTION = """# Baton and its peers
 
 Written by `scripts/bench_peers.sh`; [peers.json](peers.json) has every run. A figure is the median of its runs, with their range
-in brackets. The systems take turns, on one machine that also runs the load. Only a Baton with 3 centers replicates,
-and only its ledger.
+in brackets. The systems take turns, on one machine that also runs the load. A Baton with 3 centers replicates its
+ledger, and with 3 copies its payloads too. So does RabbitMQ on 3 nodes; the other systems keep one copy.
 
 ![The main figures as bars](peers.svg)"""
 
