@@ -1,10 +1,20 @@
 #!/usr/bin/env bash
-# Measures the gap in deliveries when the leader of three centers is killed, is paused or hands over. Takes under 2 minutes.
+# Measures the gaps when a center, a manager or a whole machine fails.
 #
-#   scripts/failover.sh [kill] [pause] [transfer] [--count 30] [--rate 2000]      default: all three
+#   scripts/failover.sh [kill] [pause] [transfer] [--count 30] [--rate 2000]      the default; under 2 minutes
+#   scripts/failover.sh [manager] [machine] [catch-up] [restart] [--megabytes 1000] [--backlog 1000000]
 #
+# With kill, pause and transfer, the leader of three centers is killed, is paused or hands over.
 # Each fault strikes a run of --rate evenly spaced tasks a second through three managers. Its gap is the longest time from
 # when a task was due until a consumer had it. The old leader comes back during another run, whose gap is shown as `return`.
+#
+# The others have three centers and three copies, and `baton produce` sends --rate tasks a second:
+#
+#   manager    kills the producer's manager, --count times. `producers` is the longest time from when a task was due until it was
+#              confirmed. `tasks` lasts from the kill until a worker has a task that waited at that manager
+#   machine    the same, and kills the leading center at the same moment
+#   catch-up   a manager returns after --megabytes were stored without it: MB/s, and the producers' p99 before and meanwhile
+#   restart    with --backlog tasks waiting: the time until a killed manager leads again, and from a start of all to the first task
 #
 # Ends with a table and one line of JSON. The data is in TMPDIR. Exits 1 if a task was lost, doubled or corrupted.
 # BATON_BIN names a folder of binaries to use instead of building, and BATON_LOAD a baton_load that is elsewhere.

@@ -324,7 +324,7 @@ class Copies(Centers):
     name = "copies"
 
     def builds(self) -> list[str]:
-        return [*super().builds(), "scripts/go_back.sh --build-only 0.1.0"]
+        return [*self.release("baton_product", "baton_load", "baton_judge"), "scripts/go_back.sh --build-only 0.1.0"]
 
     def conclude(self) -> str:
         return f"{self.counts['cases']} cases with three copies at real managers"

@@ -1,22 +1,24 @@
 #!/usr/bin/python3
-"""Takes the lead from a center under load, again and again; run by scripts/failover.sh, which explains the flags."""
+"""Takes a center or a manager away under load, again and again; run by scripts/failover.sh, which explains the flags."""
 import argparse
 import json
 import signal
-import statistics
 import sys
 import time
 from collections import Counter, defaultdict
 from collections.abc import Callable
 
+from failover_copies import KINDS, Copies, settled, summary
 from peers.command_line import chosen, count, run
 from peers.measure import FAULTS, PROGRAMS, Figures, load
-from peers.results import hardware, rounded
+from peers.results import hardware, number_text, rounded
+from peers.server import HOST
 from peers.systems import Baton
 
 # For how long each run produces, in seconds. It then goes on until all its tasks are done.
 LENGTHS = {"kill": 0.2, "pause": 0.8, "transfer": 0.2, "return": 0.15}
 RUN_UP_SECONDS = 0.05
+OF_CENTERS = ("kill", "pause", "transfer")
 
 
 class Trial:
@@ -58,15 +60,18 @@ class Trial:
         else:
             self.lengths[kind] *= 2
 
-    def figures(self) -> Figures:
-        """A task that came back after its run had ended still waits, so it counts as doubled."""
-        self.server.await_up(*self.server.centers)
-        status = self.server.status()
-        surplus = status["completions"] + status["tasks_waiting"] + status["tasks_claimed"] - self.totals["tasks"]
-        self.totals["duplicated"] = max(self.totals["duplicated"], surplus)
-        self.totals["lost"] = max(self.totals["lost"], -surplus)
-        return {**self.totals, **{kind: {"median_seconds": statistics.median(gaps), "worst_seconds": max(gaps), "gaps": gaps}
-                                  for kind in LENGTHS if (gaps := self.gaps[kind])}}
+
+def strike_centers(kinds: list[str], flags: argparse.Namespace, totals: Counter[str]) -> Figures:
+    if not kinds:
+        return {}
+    with Baton(PROGRAMS, managers=3, centers=3) as server:
+        trial = Trial(server, flags.rate)
+        trial.under_load("return", lambda: None)  # warms up
+        for kind in kinds:
+            while len(trial.gaps[kind]) < flags.count:
+                trial.strike(kind)
+        totals.update(settled(server, trial.totals))
+    return {kind: summary(gaps) for kind in LENGTHS if (gaps := trial.gaps[kind])}
 
 
 def main() -> int:
@@ -74,27 +79,30 @@ def main() -> int:
     parser.add_argument("kinds", nargs="*")
     parser.add_argument("--count", type=count, default=30)
     parser.add_argument("--rate", type=count, default=2000)
+    parser.add_argument("--megabytes", type=count, default=1000)
+    parser.add_argument("--backlog", type=count, default=1_000_000)
     parser.add_argument("--check", action="store_true")  # only checks the flags
     flags = parser.parse_intermixed_args()
-    kinds = chosen("fault", ",".join(flags.kinds) or None, ("kill", "pause", "transfer"))
+    kinds = chosen("fault", ",".join(flags.kinds or OF_CENTERS), (*OF_CENTERS, *KINDS))
     if flags.rate < 100:
         parser.error("--rate must be at least 100, or the tasks are further apart than a short gap")
     if flags.check:
         return 0
-    with Baton(PROGRAMS, managers=3, centers=3) as server:
-        trial = Trial(server, flags.rate)
-        trial.under_load("return", lambda: None)  # warms up
-        for kind in kinds:
-            while len(trial.gaps[kind]) < flags.count:
-                trial.strike(kind)
-        figures = trial.figures()
-    print(f"{'gap after':<10}{'times':>6}{'median, s':>11}{'worst, s':>10}")
-    for kind in LENGTHS:
-        if row := figures.get(kind):
-            print(f"{kind:<10}{len(row['gaps']):>6}{row['median_seconds']:>11.3f}{row['worst_seconds']:>10.3f}")
-    print(", ".join(f"{figures[key]:,} {key}" for key in ("tasks", *FAULTS)))
-    print(json.dumps({"version": server.version(), "hardware": hardware(), **rounded(figures)}, ensure_ascii=False))
-    return 1 if any(figures[fault] for fault in FAULTS) else 0
+    totals: Counter[str] = Counter()
+    figures = strike_centers([kind for kind in kinds if kind in OF_CENTERS], flags, totals)
+    for kind in filter(KINDS.__contains__, kinds):
+        with Baton(PROGRAMS, managers=3, centers=3, replicas=3, flags=("--http", f"{HOST}:0")) as server:
+            figures |= Copies(server, flags, totals).measure(kind)
+    print(f"{'gap after':<20}{'times':>6}{'median, s':>11}{'worst, s':>10}")
+    for kind, row in figures.items():
+        if "gaps" in row:
+            print(f"{kind:<20}{len(row['gaps']):>6}{row['median_seconds']:>11.3f}{row['worst_seconds']:>10.3f}")
+        else:
+            print(f"{kind}:", ", ".join(f"{key} {number_text(value)}" for key, value in row.items()))
+    sums = {key: totals[key] for key in ("tasks", *FAULTS)}
+    print(", ".join(f"{value:,} {key}" for key, value in sums.items()))
+    print(json.dumps({"version": Baton(PROGRAMS).version(), "hardware": hardware(), **sums, **rounded(figures)}, ensure_ascii=False))
+    return 1 if any(sums[fault] for fault in FAULTS) else 0
 
 
 if __name__ == "__main__":
