@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # A cluster to start, break and watch. docs/tutorial.md is a lesson with it.
 #
-#   scripts/demo.sh start                 centers c1 to c3, three managers, worker-1 to worker-3, the page; builds first
+#   scripts/demo.sh start                 centers c1 to c3, managers A to C with three copies, worker-1 to worker-3, the page;
+#                                         builds first
 #   scripts/demo.sh create-task [KIND]    addition (default), multiplication, average, long, shell, python or failing;
 #                                         takes --count N and --priority P
 #   scripts/demo.sh fail-worker N         kill -9
@@ -9,6 +10,8 @@
 #   scripts/demo.sh overload-worker N     it gets nothing new, and its tasks of low priority migrate
 #   scripts/demo.sh fail-center [N]       kill -9; without N, the one that leads
 #   scripts/demo.sh recover-center [N]    starts it again; without N, all that are down
+#   scripts/demo.sh fail-manager N        kill -9 of A, B or C; the others have copies of its tasks
+#   scripts/demo.sh recover-manager [N]   starts it again; without N, all that are down
 #   scripts/demo.sh demo-scenario         five tasks and a failure, told as it happens
 #   scripts/demo.sh status                processes, workers and tasks
 #   scripts/demo.sh env                   for eval: lets `baton` and $API reach the demonstration

@@ -8,7 +8,7 @@ import sys
 from collections.abc import Callable
 from pathlib import Path
 
-from demo_cluster import CENTERS, MANAGERS, PROCESSES, WORKERS, Cluster, DemoError, number_from
+from demo_cluster import CENTERS, MANAGERS, PROCESSES, WORKERS, Cluster, DemoError, number_from, wait_until
 from demo_scenario import Scenario
 from demo_tasks import create, kinds
 
@@ -28,6 +28,8 @@ def start(cluster: Cluster) -> None:
                 cluster.launch(name)
             if is_new:  # students kill workers more often than the default allows
                 cluster.ask("queue", "set", "default", "--max-expiries", 1000, "--max-attempts", 3, "--ageing", 0)
+                if not wait_until(lambda: [row["state"] for row in cluster.ask("shard", "ls")] == ["ok"] * len(MANAGERS)):
+                    raise DemoError("the managers have not made their copies")
         except BaseException:
             if is_new:
                 cluster.remove()
@@ -90,12 +92,30 @@ def fail_center(cluster: Cluster, center: str | None) -> None:
     print(f"Killed {name}{'' if center else ', the leader'}. {rest}" if pid else f"{name} is already down.")
 
 
-def recover_center(cluster: Cluster, center: str | None) -> None:
+def fail_manager(cluster: Cluster, manager: str) -> None:
     with cluster.locked():
-        missing = [name for name in ([center] if center else CENTERS) if not cluster.pid(name)]
+        pid, page = cluster.pid(manager), cluster.page()
+        cluster.end(manager, signal.SIGKILL)
+    rest = "The others have its tasks." if cluster.has_majority(MANAGERS) else "No majority of the copies is left, so tasks wait."
+    print(f"Killed {manager}. {rest}" if pid else f"{manager} is already down.")
+    if cluster.page() != page and any(map(cluster.pid, MANAGERS)):
+        print(f"It served the page. Another one is at {cluster.page()}/")
+
+
+def recover_center(cluster: Cluster, center: str | None) -> None:
+    recover(cluster, center, CENTERS, "center")
+
+
+def recover_manager(cluster: Cluster, manager: str | None) -> None:
+    recover(cluster, manager, MANAGERS, "manager")
+
+
+def recover(cluster: Cluster, one: str | None, names: tuple[str, ...], kind: str) -> None:
+    with cluster.locked():
+        missing = [name for name in ([one] if one else names) if not cluster.pid(name)]
         for name in missing:
             cluster.launch(name)
-    print(f"Started {', '.join(missing)}." if missing else f"{center or 'Every center'} is already running.")
+    print(f"Started {', '.join(missing)}." if missing else f"{one or f'Every {kind}'} is already running.")
 
 
 def demo_scenario(cluster: Cluster) -> None:
@@ -128,14 +148,14 @@ def require_service(cluster: Cluster) -> None:
     if not cluster.has_majority():
         raise DemoError("no center leads, since most are down; `scripts/demo.sh recover-center` brings them back")
     if not any(map(cluster.pid, MANAGERS)):
-        raise DemoError("all managers are down; `scripts/demo.sh start` brings them back")
+        raise DemoError("all managers are down; `scripts/demo.sh recover-manager` brings them back")
 
 
 def one_of(names: tuple[str, ...], kind: str) -> Callable[[str], str]:
-    """Takes a name, its number, or the kind with the number: c2, 2, center-2."""
+    """Takes a name, its number, or the kind with either: c2, 2, center-2, manager-b."""
     def name(text: str) -> str:
-        for one in names:
-            if text.strip() == one or text.strip().removeprefix(kind).lstrip("-") == one[-1]:
+        for number, one in enumerate(names, 1):
+            if text.strip().removeprefix(kind).lstrip("-") in (one.lower(), str(number)):
                 return one
         raise argparse.ArgumentTypeError(f"'{text}' is not a {kind}; use 1, 2 or 3")
     return name
@@ -152,14 +172,18 @@ def up_to(highest: int) -> Callable[[str], int]:
 def main() -> None:
     parser = argparse.ArgumentParser("scripts/demo.sh")
     verbs = parser.add_subparsers(required=True, metavar="COMMAND")
-    for command in (start, create_task, fail_worker, recover_worker, overload_worker, fail_center, recover_center, demo_scenario,
-                    status, env, stop):
+    for command in (start, create_task, fail_worker, recover_worker, overload_worker, fail_center, recover_center, fail_manager,
+                    recover_manager, demo_scenario, status, env, stop):
         verb = verbs.add_parser(command.__name__.replace("_", "-"))
         verb.set_defaults(run=command)
         if command in (fail_worker, recover_worker, overload_worker):
             verb.add_argument("worker", type=one_of(WORKERS, "worker"), metavar="N")
         if command in (fail_center, recover_center):
             verb.add_argument("center", nargs="?", type=one_of(CENTERS, "center"), metavar="N")
+        if command is fail_manager:
+            verb.add_argument("manager", type=one_of(MANAGERS, "manager"), metavar="N")
+        if command is recover_manager:
+            verb.add_argument("manager", nargs="?", type=one_of(MANAGERS, "manager"), metavar="N")
         if command is create_task:
             verb.add_argument("kind", nargs="?", default="addition", choices=kinds())
             verb.add_argument("--count", type=up_to(10000), default=1)

@@ -110,8 +110,8 @@ class Cluster:
     def running(self) -> list[str]:
         return [name for name in PROCESSES if self.pid(name)]
 
-    def has_majority(self) -> bool:
-        return sum(1 for name in CENTERS if self.pid(name)) > len(CENTERS) // 2
+    def has_majority(self, of: tuple[str, ...] = CENTERS) -> bool:
+        return sum(1 for name in of if self.pid(name)) > len(of) // 2
 
     def managers(self, first: int = 0) -> str:
         return ",".join(filter(None, map(self.state["address"].get, MANAGERS[first:] + MANAGERS[:first])))
@@ -145,7 +145,8 @@ class Cluster:
         http = self.state["http"].get(name) or free_address(metrics_port if name in CENTERS else page_port)
         flags = ["--name", name, "--data", data, "--listen", listen, "--http", http, "--disk-free-min", "64MiB"]
         if name in CENTERS:
-            return [f"{self.state['bin']}/baton-center", *flags, "--peers", ",".join(f"{one}={addresses[one]}" for one in CENTERS)]
+            return [f"{self.state['bin']}/baton-center", *flags, "--replicas", "3",
+                    "--peers", ",".join(f"{one}={addresses[one]}" for one in CENTERS)]
         return [f"{self.state['bin']}/baton-manager", *flags, "--center", ",".join(addresses[one] for one in CENTERS)]
 
     def launch(self, name: str) -> None:

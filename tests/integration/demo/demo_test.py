@@ -64,6 +64,22 @@ def centers_are_failed_and_recovered_by_name_and_outlive_a_restart_on_other_port
         assert results_of([task]) == ["150"]
 
 
+def the_tasks_of_a_failed_manager_go_on() -> None:
+    with own_demo(seconds=0):
+        demo("start")
+        assert "already running" in demo("recover-manager")
+        rows("queue", "pause", "default")
+        tasks = demo("create-task", "--count", 3).split()
+        assert rows("task", "show", tasks[0])[0]["manager"] == "A"
+        assert re.search(r"Killed A\. The others .*\nIt served the page", demo("fail-manager", "a", ends=1))
+        assert "already down" in demo("fail-manager", 1)
+        rows("queue", "resume", "default")
+        assert results_of(tasks + demo("create-task").split()) == ["150"] * 4
+        assert "No majority" in demo("fail-manager", "Manager-B", ends=1)
+        assert "Started A, B." in demo("recover-manager")
+        await_condition(lambda: [row["state"] for row in rows("shard", "ls")] == ["ok"] * 3, 60, "all shards are ok")
+
+
 def ten_tasks_leave_room_for_the_low_priorities_of_an_overloaded_worker() -> None:
     def priorities_on(worker: str) -> list[int]:
         held = next(agent["tasks"] for agent in rows("agent", "ls") if agent["name"] == worker)
@@ -122,6 +138,6 @@ def mistakes_are_named_and_a_reused_pid_is_left_alone() -> None:
 
 
 run_cases([fifteen_tasks_outlive_all_three_workers, ten_tasks_leave_room_for_the_low_priorities_of_an_overloaded_worker,
-           centers_are_failed_and_recovered_by_name_and_outlive_a_restart_on_other_ports,
+           centers_are_failed_and_recovered_by_name_and_outlive_a_restart_on_other_ports, the_tasks_of_a_failed_manager_go_on,
            two_starts_at_a_taken_port_make_one_cluster_that_runs_every_kind,
            ctrl_c_leaves_no_half_cluster_and_no_dead_worker, mistakes_are_named_and_a_reused_pid_is_left_alone])

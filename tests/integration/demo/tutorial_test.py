@@ -8,9 +8,9 @@ from own_demo import ALL, ROOT, own_demo, step
 from trio import run_cases
 
 # The tutorial tells its reader to repeat these until the output appears.
-ONLY_LOOKS = re.compile(r"scripts/demo.sh status|baton (task (history|logs|ls|explain)|events|center (ls|status))|curl")
+ONLY_LOOKS = re.compile(r"scripts/demo.sh status|baton (task (history|logs|ls|explain)|events|center (ls|status)|shard ls)|curl")
 # How many processes a command ends.
-ENDS = {"fail-worker $WORKER": 1, "fail-worker $n": 3, "demo-scenario": 1, "fail-center": 1, "demo.sh stop": ALL}
+ENDS = {"fail-worker $WORKER": 1, "fail-worker $n": 3, "demo-scenario": 1, "fail-center": 1, "fail-manager": 1, "demo.sh stop": ALL}
 
 
 def steps_of(page: str) -> list[tuple[str, str]]:
