@@ -80,6 +80,7 @@ def without_a_majority_of_a_shard_its_owner_refuses_and_the_other_shards_go_on()
         scene.await_failing("shard")
         check_refuses(scene.manager)
         scene.check(ledger=True)
+        expect(claims(whole, "q", wait=2), [])
         task, = cluster.produce("other", ["moved"], managers=f"{scene.manager.address},{whole.address}")
         expect([claim["taskId"] for claim in claims(scene.manager, "other")], [task])
 

@@ -32,6 +32,7 @@ PRINTS = {
     "curl": r'"result":"HELLO\\n"',
     "task explain": "no consumer",
     "demo-scenario": r"(?s)kill -9 worker.*continues on worker.*5 of 5 tasks are done",
+    "fail-manager": "Killed B",
     "run.sh --limit": r"(?s)All there, none twice.*Stop it",
     "manager ls": r"^A .* down",
     "queue ls": "^demo ",
