@@ -107,8 +107,8 @@ struct PlacedShard {
   ShardGroup group;
   std::vector<LifeStart> starts;  // where its last terms began
   Offset missing_from;
-  bool settled = false;           // `group` has a roster that was reported since the last restore
-  bool forgotten = false;         // a restore may have lost what became of the shard
+  bool settled = false;    // `group` has a roster that was reported since the last restore
+  bool forgotten = false;  // a restore may have lost what became of the shard
 };
 
 struct ManagerView {
@@ -162,7 +162,7 @@ struct LiveOffsets {
   };
   Offset created_hi;
   std::vector<Run> runs;
-  Epoch epoch;  // the shard's registered epoch
+  Epoch epoch;            // the shard's registered epoch
   bool complete = false;  // no later offset will be reported
 };
 

@@ -133,8 +133,7 @@ void ActService::settle_missing(Acting& acting) const {
   std::erase_if(acting.open, [&](std::size_t i) {
     const TaskId task = acting.act.tasks[i];
     LogStore* log = logs_.find(task.shard());
-    const bool none =
-        log == nullptr ? acting.judged.contains(task) : log->never_had(task.offset());
+    const bool none = log == nullptr ? acting.judged.contains(task) : log->never_had(task.offset());
     if (!none) return false;
     acting.items[i] = outcome(ErrorCode::kNotFound, "task " + to_string(task) + " does not exist");
     return true;

@@ -61,8 +61,7 @@ ManagerParts::ManagerParts(ServiceContext& shared, Transport& transport, ShardLo
       disk(context, logs, options.data, options.disk_free_min),
       produce(
           context, sender, rules, std::bind_front(&TaskCopies::fetch, &copies), disk,
-          [this] { return may_append(); },
-          produce_options(options, context.metrics, relay)),
+          [this] { return may_append(); }, produce_options(options, context.metrics, relay)),
       peers(context, logs, members, frame_bytes_max_of(options.payload_bytes_max)),
       courier(context, dispatcher.server(), logs, peer_links, records, relay,
               frame_bytes_max_of(options.payload_bytes_max), [this] { sessions.changed(); }),
@@ -74,10 +73,12 @@ ManagerParts::ManagerParts(ServiceContext& shared, Transport& transport, ShardLo
       collector(context, logs, link, results,
                 [this](ShardId shard, Lsn first) {
                   const PayloadLog* log = logs.stored(shard);
-                  if (log != nullptr && log->standing().leads) peer_links.note_collected(shard, first);
+                  if (log != nullptr && log->standing().leads)
+                    peer_links.note_collected(shard, first);
                 }),
       audit(context, logs, link, [this] { return collector.busy(); }),
-      shard_copies(lead_context(), transport, dispatcher.server(), logs, options, copies_events()) {}
+      shard_copies(lead_context(), transport, dispatcher.server(), logs, options, copies_events()) {
+}
 
 Status ManagerParts::start(Transport& transport) {
   BATON_RETURN_IF_ERROR(dispatcher.server().listen(transport));
@@ -124,7 +125,8 @@ Dispatcher::Services ManagerParts::services() {
   const auto awaits_leader = [this] {
     return !registrar.registered() && !draining && link.expects_leader();
   };
-  return {produce, sessions, courier, acts, queries, events, peers, duties, shard_copies, greet, awaits_leader};
+  return {produce, sessions, courier,      acts,  queries,      events,
+          peers,   duties,   shard_copies, greet, awaits_leader};
 }
 
 CenterLink::Events ManagerParts::link_events() {

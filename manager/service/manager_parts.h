@@ -108,7 +108,7 @@ struct ManagerParts {
   void on_members();
   void stop_appending(const char* why);
 
-  MonoTime appended_at_{};  // when the active shard last took records
+  MonoTime appended_at_{};    // when the active shard last took records
   bool named_shard_ = false;  // to a client, since the clients were last sent away
 };
 

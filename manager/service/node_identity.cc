@@ -69,8 +69,9 @@ Result<v1::HelloOk> NodeIdentity::greet(const v1::Hello& hello, bool may_store) 
   v1::HelloOk ok;
   if (identity.cluster) to_wire(identity.cluster, ok.mutable_cluster());
   ok.set_name(identity.name);
-  for (const std::string_view feature : {kBearerClaims, kTaskSearch, kEventFeed, kRuns,
-                                         kFeatureLevels, kChangeOrder, kInsight, kCenters, kCopies}) {
+  for (const std::string_view feature :
+       {kBearerClaims, kTaskSearch, kEventFeed, kRuns, kFeatureLevels, kChangeOrder, kInsight,
+        kCenters, kCopies}) {
     ok.add_feature(std::string(feature));
   }
   if (agents_) ok.add_feature(std::string(kAgents));

@@ -69,9 +69,11 @@ Status ShardLogs::open_logs() {
   BATON_RETURN_IF_ERROR(for_each_group(*store_, [&](std::uint32_t log) { copies.emplace(log); }));
   BATON_RETURN_IF_ERROR(check_all_listed(copies));
   BATON_RETURN_IF_ERROR(read_centers());
-  if (const std::string note = data_dir_->path() + kDoubtfulNote; !copies.empty() && env_.FileExists(note)) {
+  if (const std::string note = data_dir_->path() + kDoubtfulNote;
+      !copies.empty() && env_.FileExists(note)) {
     KvBatch changes;
-    for (const ShardId shard : copies) BATON_RETURN_IF_ERROR(put_doubt(*store_, shard.value(), changes));
+    for (const ShardId shard : copies)
+      BATON_RETURN_IF_ERROR(put_doubt(*store_, shard.value(), changes));
     BATON_RETURN_IF_ERROR(store_->write(changes));
     BATON_RETURN_IF_ERROR(from_leveldb(env_.RemoveFile(note)));
   }
@@ -160,7 +162,8 @@ void ShardLogs::note_ledger(Generation generation, Lsn index,
 
 LogStore* ShardLogs::find(ShardId shard) {
   PayloadLog* log = stored(shard);
-  const bool serves = log == nullptr || !log->is_copy() || log->standing().leads || served_.contains(shard);
+  const bool serves =
+      log == nullptr || !log->is_copy() || log->standing().leads || served_.contains(shard);
   return serves ? log : nullptr;
 }
 
@@ -216,7 +219,8 @@ Status ShardLogs::add_copy(ShardId shard, MemberId id) {
 // After a crash the copy is still there, perhaps with fewer records, and is erased again.
 Status ShardLogs::erase(ShardId shard) {
   Identity identity = data_dir_->identity();
-  if (std::erase_if(identity.shards, [shard](const Identity::Shard& own) { return own.id == shard; }) > 0)
+  if (std::erase_if(identity.shards,
+                    [shard](const Identity::Shard& own) { return own.id == shard; }) > 0)
     BATON_RETURN_IF_ERROR(data_dir_->save(identity));
   erasing_.insert(logs_.extract(shard));
   const auto remove = [this, shard] {
@@ -229,7 +233,8 @@ Status ShardLogs::erase(ShardId shard) {
     }),
                         gate_.on_loop([this, shard, outcome] {
                           if (outcome->ok()) return void(erasing_.erase(shard));
-                          context_.logger.error("copy not deleted", {kv("shard", shard), kv("status", *outcome)});
+                          context_.logger.error("copy not deleted",
+                                                {kv("shard", shard), kv("status", *outcome)});
                         }));
   };
   context_.worker.run([] {}, gate_.on_loop(remove));  // behind its reads

@@ -57,7 +57,9 @@ class ShardLogs {
   // Returns null before the first enrollment.
   [[nodiscard]] PayloadLog* active() { return active_; }
   // Returns what appends to the active shard. That of a copy is set while it leads.
-  [[nodiscard]] LogWriter* writer() { return active_ != nullptr && active_->is_copy() ? writer_ : active_; }
+  [[nodiscard]] LogWriter* writer() {
+    return active_ != nullptr && active_->is_copy() ? writer_ : active_;
+  }
   void set_writer(LogWriter* writer) { writer_ = writer; }
   // Returns null if the shard is not stored here.
   [[nodiscard]] PayloadLog* stored(ShardId shard);

@@ -35,7 +35,8 @@ constexpr char kAdviceDedup[] =
     "A producer that resends a task from that stretch may create a duplicate";
 
 constexpr char kAdviceCopy[] =
-    "this is one of several copies, so start the manager: it fetches from the others what is damaged. "
+    "this is one of several copies, so start the manager: it fetches from the others what is "
+    "damaged. "
     "If it refuses to start, run `baton manager remove` and start it with an empty directory";
 
 bool is_newer(const Status& status) { return status.code() == ErrorCode::kUnsupportedVersion; }
@@ -368,8 +369,10 @@ std::vector<ShardReport> examine_shards(const ExaminedDir& dir, const OnFinding&
                                         const OnProgress& progress) {
   std::set<ShardId> copies;
   if (dir.store() != nullptr)
-    static_cast<void>(for_each_log_record(*dir.store(), "v", [&](std::uint32_t log) { copies.emplace(log); }));
-  const bool any_may_be_copy = dir.store() == nullptr && dir.env().FileExists(dir.path() + kCopiesNote);
+    static_cast<void>(
+        for_each_log_record(*dir.store(), "v", [&](std::uint32_t log) { copies.emplace(log); }));
+  const bool any_may_be_copy =
+      dir.store() == nullptr && dir.env().FileExists(dir.path() + kCopiesNote);
   std::vector<Identity::Shard> shards = dir.identity().shards;
   const std::size_t listed = shards.size();
   for (const Identity::Shard& shard : unlisted(dir)) {
@@ -389,7 +392,9 @@ std::vector<ShardReport> examine_shards(const ExaminedDir& dir, const OnFinding&
     const Lsn last_lsn = last == nullptr ? Lsn() : last->lsn();
     reports.push_back(dir.store() == nullptr
                           ? report_of_newest(shard, last)
-                          : ShardExamination(*dir.store(), shard, last_lsn, is_copy ? tell_of_copy : tell, progress).run(is_copy));
+                          : ShardExamination(*dir.store(), shard, last_lsn,
+                                             is_copy ? tell_of_copy : tell, progress)
+                                .run(is_copy));
     reports.back().copy = is_copy;
     reports.back().own = reports.size() <= listed || !is_copy;
   }

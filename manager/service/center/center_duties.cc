@@ -59,7 +59,8 @@ void CenterDuties::take_members(const v1::MembersAnswer& members) {
 void CenterDuties::report_durable_ends(const std::map<ShardId, Offset>& ends) {
   v1::ChannelCommands commands;
   for (const auto& [shard, end] : ends) {
-    if (logs_.stored(shard) != nullptr || commands.command_size() >= static_cast<int>(kBatchItemsMax))
+    if (logs_.stored(shard) != nullptr ||
+        commands.command_size() >= static_cast<int>(kBatchItemsMax))
       continue;
     v1::Report& report = *commands.add_command()->mutable_report();
     report.set_shard(shard.value());

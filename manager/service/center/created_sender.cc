@@ -154,7 +154,8 @@ void CreatedSender::scan() {
   });
   const auto dropped = ledger_forgot_ ? log_->next_dropped(from) : std::nullopt;
   const Offset to = std::min(reporter_->stored_end(), Offset(from.value() + wanted->tasks_max));
-  if (!dropped || dropped->from > from) return log_->scan(from, to.value() - from.value(), std::move(done));
+  if (!dropped || dropped->from > from)
+    return log_->scan(from, to.value() - from.value(), std::move(done));
   log_->scan_collected(from, std::min(dropped->to, to), std::move(done));
 }
 

@@ -76,7 +76,8 @@ Status OperationIntake::store_record(std::string_view bytes, const std::string& 
   LogWriter* log = logs_.writer();
   if (log == nullptr || !may_append_()) {
     return {ErrorCode::kUnavailable,
-            "this manager cannot store a result: it is not registered with the center, or does not lead its shard"};
+            "this manager cannot store a result: it is not registered with the center, or does not "
+            "lead its shard"};
   }
   if (log->is_stalled()) return {ErrorCode::kUnavailable, kShardStalled};
   ResultRecord record{operation.task, operation.token, operation.record_kind(), std::string(bytes)};
@@ -117,8 +118,9 @@ bool OperationIntake::must_wait(const Request& request) const {
   std::set<Token> tokens;
   for (const Operation& operation : request.accepted) tokens.insert(operation.token);
   return std::ranges::any_of(queue->second, [&](const auto& earlier) {
-    return std::ranges::any_of(earlier->request.accepted,
-                               [&](const Operation& operation) { return tokens.contains(operation.token); });
+    return std::ranges::any_of(earlier->request.accepted, [&](const Operation& operation) {
+      return tokens.contains(operation.token);
+    });
   });
 }
 

@@ -113,7 +113,8 @@ void SessionService::forward(OperationIntake::Request request) {
   }
   // It would only repeat the operation here.
   if (request.lacks_shard && sends_away_) {
-    outbox_.close(request.connection, {ErrorCode::kUnavailable, "this manager cannot store results now"});
+    outbox_.close(request.connection,
+                  {ErrorCode::kUnavailable, "this manager cannot store results now"});
     return abandon_records(request.accepted);
   }
   if (request.accepted.empty()) {

@@ -27,15 +27,16 @@ void send(v1::CopyPart head, const StretchPart& content, const Reply<v1::CopyPar
 CatchUp::CatchUp(ServiceContext& context, CopyLinks& links, ShardCopy& copy,
                  std::function<void(const Status&)> on_failed)
     : context_(context), links_(links), copy_(copy), on_failed_(std::move(on_failed)) {
-  copy.log().set_mend([this](const std::vector<std::string>& keys, const std::function<void(bool)>& done) {
-    std::vector<std::string> others;
-    for (const Member& member : copy_.group().roster().members) {
-      if (member.id != copy_.group().self()) others.push_back(member.name);
-    }
-    const std::size_t count = std::min(keys.size(), kBatchItemsMax);
-    mend({keys.begin(), keys.begin() + static_cast<std::ptrdiff_t>(count)}, std::move(others),
-         count == keys.size(), done);
-  });
+  copy.log().set_mend(
+      [this](const std::vector<std::string>& keys, const std::function<void(bool)>& done) {
+        std::vector<std::string> others;
+        for (const Member& member : copy_.group().roster().members) {
+          if (member.id != copy_.group().self()) others.push_back(member.name);
+        }
+        const std::size_t count = std::min(keys.size(), kBatchItemsMax);
+        mend({keys.begin(), keys.begin() + static_cast<std::ptrdiff_t>(count)}, std::move(others),
+             count == keys.size(), done);
+      });
 }
 
 // ---- stretches ----
@@ -49,8 +50,8 @@ void CatchUp::go_on() {
   }
   if (!group.needs_snapshot()) {
     if (bytes_ == 0 || !group.leader()) return;
-    return context_.logger.info("caught up by transfer",
-                                {kv("shard", copy_.shard()), kv("bytes", std::exchange(bytes_, 0))});
+    return context_.logger.info("caught up by transfer", {kv("shard", copy_.shard()),
+                                                          kv("bytes", std::exchange(bytes_, 0))});
   }
   if (answer_) {
     const Status stored = copy_.is_settled() ? store(*answer_) : Status(ErrorCode::kRetryLater, "");
@@ -80,7 +81,8 @@ void CatchUp::ask() {
                    return;
                  }
                  bytes_ += answer.value().head.ByteSizeLong();
-                 for (const std::string& value : answer.value().content.values) bytes_ += value.size();
+                 for (const std::string& value : answer.value().content.values)
+                   bytes_ += value.size();
                  answer_ = std::move(answer).value();
                  go_on();
                });
@@ -88,7 +90,8 @@ void CatchUp::ask() {
 
 Status CatchUp::store(CopyLinks::Answer& answer) {
   if (answer.head.collected()) return store_remains(answer);
-  const std::vector<std::string_view> batches(answer.content.values.begin(), answer.content.values.end());
+  const std::vector<std::string_view> batches(answer.content.values.begin(),
+                                              answer.content.values.end());
   return batches.empty() ? Status() : copy_.take_batches(batches, Lsn(answer.head.last()));
 }
 
@@ -130,19 +133,23 @@ void CatchUp::mend(std::vector<std::string> keys, std::vector<std::string> membe
   request.mutable_key()->Assign(keys.begin(), keys.end());
   const std::string name = std::move(members.back());
   members.pop_back();
-  links_.fetch(name, request, kRepairTimeout,
-               [=, this, watch = JobGate::Watch(gate_)](Result<CopyLinks::Answer> answer) mutable {
-    if (!watch.open()) return done(false);
-    if (!answer.ok()) return mend(keys, members, false, done);
-    StretchPart& found = answer.value().content;
-    asked_all &= found.is_last;
-    if (found.keys.empty()) return mend(keys, members, asked_all, done);
-    std::erase_if(keys, [&](const std::string& key) { return std::ranges::count(found.keys, key) > 0; });
-    context_.logger.warn("record repaired", {kv("shard", copy_.shard()), kv("records", found.keys.size()), kv("from", name)});
-    copy_.log().store_part(std::move(found), std::nullopt, [=, this](const Status& stored) {
-      watch.open() ? mend(keys, members, asked_all && stored.ok(), done) : done(false);
-    });
-  });
+  links_.fetch(
+      name, request, kRepairTimeout,
+      [=, this, watch = JobGate::Watch(gate_)](Result<CopyLinks::Answer> answer) mutable {
+        if (!watch.open()) return done(false);
+        if (!answer.ok()) return mend(keys, members, false, done);
+        StretchPart& found = answer.value().content;
+        asked_all &= found.is_last;
+        if (found.keys.empty()) return mend(keys, members, asked_all, done);
+        std::erase_if(
+            keys, [&](const std::string& key) { return std::ranges::count(found.keys, key) > 0; });
+        context_.logger.warn(
+            "record repaired",
+            {kv("shard", copy_.shard()), kv("records", found.keys.size()), kv("from", name)});
+        copy_.log().store_part(std::move(found), std::nullopt, [=, this](const Status& stored) {
+          watch.open() ? mend(keys, members, asked_all && stored.ok(), done) : done(false);
+        });
+      });
 }
 
 // ---- for the others ----
@@ -150,27 +157,30 @@ void CatchUp::mend(std::vector<std::string> keys, std::vector<std::string> membe
 void CatchUp::serve(const v1::CopyFetch& request, Reply<v1::CopyPart> reply) {
   PayloadLog& log = copy_.log();
   if (request.key_size() > 0) {
-    return log.read_survivors({request.key().begin(), request.key().end()}, [reply](const Result<StretchPart>& part) {
-      part.ok() ? send({}, part.value(), reply) : reply.fail(part.status());
-    });
+    return log.read_survivors(
+        {request.key().begin(), request.key().end()}, [reply](const Result<StretchPart>& part) {
+          part.ok() ? send({}, part.value(), reply) : reply.fail(part.status());
+        });
   }
   const Lsn from(request.from());
   // Raft cannot send a damaged batch. Its stretch has to be closed and collected first.
   if (copy_.led_term() && from > log.base().last && from < copy_.group().store().readable_from())
     copy_.close_stretch();
-  log.read_part(from, request.after(), [this, reply, watch = JobGate::Watch(gate_)](const Result<PayloadLog::Part>& part) {
-    if (!part.ok()) return reply.fail(part.status());
-    if (!watch.open()) return reply.fail({ErrorCode::kUnavailable, "the copy has left"});
-    const StretchRecord& stretch = part.value().stretch;
-    v1::CopyPart head;
-    head.set_last(stretch.last.value());
-    head.set_collected(stretch.collected);
-    if (part.value().content.is_last) {
-      head.set_stretch(encode_stretch(stretch));
-      head.set_roster(encode_roster(copy_.group().committed_roster()));
-    }
-    send(std::move(head), part.value().content, reply);
-  });
+  log.read_part(from, request.after(),
+                [this, reply, watch = JobGate::Watch(gate_)](const Result<PayloadLog::Part>& part) {
+                  if (!part.ok()) return reply.fail(part.status());
+                  if (!watch.open())
+                    return reply.fail({ErrorCode::kUnavailable, "the copy has left"});
+                  const StretchRecord& stretch = part.value().stretch;
+                  v1::CopyPart head;
+                  head.set_last(stretch.last.value());
+                  head.set_collected(stretch.collected);
+                  if (part.value().content.is_last) {
+                    head.set_stretch(encode_stretch(stretch));
+                    head.set_roster(encode_roster(copy_.group().committed_roster()));
+                  }
+                  send(std::move(head), part.value().content, reply);
+                });
 }
 
 }  // namespace baton::manager

@@ -50,7 +50,7 @@ class CatchUp {
   Lsn last_;
   std::string after_;
   std::uint64_t bytes_ = 0;  // since the copy last followed by Raft
-  JobGate gate_;  // must be last, so that it closes before other members are destroyed
+  JobGate gate_;             // must be last, so that it closes before other members are destroyed
 };
 
 }  // namespace baton::manager

@@ -47,12 +47,14 @@ Status Copies::start() {
   const Identity& identity = logs_.identity();
   const auto is_copy = [](const auto& log) { return log.second->is_copy(); };
   if (mesh_ || !identity.cluster || identity.name.empty() ||
-      (shared_.members.places().empty() && growing_.empty() && std::ranges::none_of(logs_.all(), is_copy)))
+      (shared_.members.places().empty() && growing_.empty() &&
+       std::ranges::none_of(logs_.all(), is_copy)))
     return {};
   RaftMesh::Events hooks;
   hooks.on_replaced = events_.on_failed;
-  mesh_ = std::make_unique<RaftMesh>(context_.loop, transport_, context_.logger, outbox_, context_.random.next(),
-                                     RaftMesh::Options{identity.name, election_timeout_, v1::ROLE_COPY}, std::move(hooks));
+  mesh_ = std::make_unique<RaftMesh>(
+      context_.loop, transport_, context_.logger, outbox_, context_.random.next(),
+      RaftMesh::Options{identity.name, election_timeout_, v1::ROLE_COPY}, std::move(hooks));
   mesh_->set_cluster(identity.cluster);
   links_ = std::make_unique<CopyLinks>(context_, transport_, *mesh_);
   for (const auto& [shard, log] : logs_.all()) {
@@ -73,14 +75,16 @@ Status Copies::open(ShardId shard, Generation restored) {
   const auto fail = [this](const Status& status) { check(status); };
   const auto on_change = [this, shard] {
     Held& held = held_.at(shard);
-    if (held.copy->led_term() && held.copy->is_stalled() && !held.copy->group().store().is_settled())
+    if (held.copy->led_term() && held.copy->is_stalled() &&
+        !held.copy->group().store().is_settled())
       may_lead_from_ = context_.loop.now() + kRestAfterStall;
     held.lead->on_change();
     held.catch_up->go_on();
   };
   Held held;
-  BATON_ASSIGN_OR_RETURN(held.copy, ShardCopy::open(logs_, *logs_.stored(shard),
-                                                    {mesh_.get(), trusts_tails_, restored}, {on_change, fail}));
+  BATON_ASSIGN_OR_RETURN(
+      held.copy, ShardCopy::open(logs_, *logs_.stored(shard),
+                                 {mesh_.get(), trusts_tails_, restored}, {on_change, fail}));
   held.lead = std::make_unique<ShardLead>(shared_, *held.copy, sender_of(shard));
   held.catch_up = std::make_unique<CatchUp>(context_, *links_, *held.copy, fail);
   held.doubtful = held.copy->group().roster().members.empty();  // as every new copy is
@@ -102,12 +106,14 @@ CreatedSender& Copies::sender_of(ShardId shard) {
   hooks.on_stuck = [this, shard] {
     senders_.at(shard)->channel_closed();
     context_.call_after(kPingInterval, [this, shard] {
-      if (const auto held = held_.find(shard); held != held_.end()) held->second.lead->channel_closed();
+      if (const auto held = held_.find(shard); held != held_.end())
+        held->second.lead->channel_closed();
     });
   };
   hooks.on_failed = [this, shard](const Status& why) {
     senders_.at(shard)->channel_closed();
-    context_.logger.error("confirmed tasks of a shard are not reported", {kv("shard", shard), kv("status", why)});
+    context_.logger.error("confirmed tasks of a shard are not reported",
+                          {kv("shard", shard), kv("status", why)});
   };
   sender = std::make_unique<CreatedSender>(context_, shared_.link, std::move(hooks));
   return *sender;
@@ -130,7 +136,8 @@ void Copies::review() {
   for (auto& [shard, held] : held_) {
     RaftGroup& group = held.copy->group();
     group.set_has_room(has_room_);
-    if (group.store().doubtful() && !held.doubtful) context_.logger.warn("tail in doubt", {kv("shard", shard)});
+    if (group.store().doubtful() && !held.doubtful)
+      context_.logger.warn("tail in doubt", {kv("shard", shard)});
     held.doubtful = group.store().doubtful();
     held.lead->review();
     held.catch_up->go_on();
@@ -195,12 +202,14 @@ void Copies::settle_standing(ShardId shard, const v1::ShardPlace& place) {
   const bool is_alone = group.is_sole_voter() && group.roster().members.size() == 1;
   if (recovers && !is_alone) {
     context_.logger.warn("recovering shard", {kv("shard", shard)});
-    const Generation next = std::max(Generation(place.recovery()), group.roster().generation().next());
+    const Generation next =
+        std::max(Generation(place.recovery()), group.roster().generation().next());
     close(shard);
     return check(open(shard, next));
   }
   if (!group.waits()) return;
-  const bool is_listed = std::ranges::count(place.copy(), group.self().value(), &v1::PlacedCopy::id) > 0;
+  const bool is_listed =
+      std::ranges::count(place.copy(), group.self().value(), &v1::PlacedCopy::id) > 0;
   const bool may_lead = recovers || (!has_rivals(place) && (is_listed || !place.settled()));
   may_lead ? group.stop_waiting() : group.doubt_roster();
 }
@@ -218,7 +227,8 @@ void Copies::choose_peers() {
     }
   };
   for (const auto& [shard, held] : held_) {
-    for (const Member& member : held.copy->group().roster().members) add(member.name, member.address);
+    for (const Member& member : held.copy->group().roster().members)
+      add(member.name, member.address);
     for (const v1::PlacedCopy& copy : shared_.members.place_of(shard).copy()) add(copy.name(), {});
   }
   if (peers == peers_) return;
@@ -279,7 +289,8 @@ void Copies::fill(v1::ChannelBeat& beat) const {
       v1::CopyProgress& told = *copy.add_progress();
       told.set_id(member.id.value());
       told.set_state(to_wire(progress.state));
-      told.set_lag(group.committed().value() - std::min(progress.stored, group.committed()).value());
+      told.set_lag(group.committed().value() -
+                   std::min(progress.stored, group.committed()).value());
     }
   }
 }
@@ -308,12 +319,14 @@ void Copies::stop() {
 
 // ---- the others' connections ----
 
-Result<v1::HelloOk> Copies::on_hello(ConnectionId id, const v1::Hello& hello, const std::string& address) {
+Result<v1::HelloOk> Copies::on_hello(ConnectionId id, const v1::Hello& hello,
+                                     const std::string& address) {
   if (!mesh_) return Status(ErrorCode::kRetryLater, "this manager holds no copies yet");
   if (ClusterId(from_wire(hello.cluster())) != logs_.identity().cluster)
     return Status(ErrorCode::kConflict, "this manager belongs to another cluster");
   BATON_RETURN_IF_ERROR(mesh_->check(hello));
-  Result<v1::HelloOk> answer = hello.has_life() ? mesh_->on_hello(id, hello, address) : v1::HelloOk();
+  Result<v1::HelloOk> answer =
+      hello.has_life() ? mesh_->on_hello(id, hello, address) : v1::HelloOk();
   if (answer.ok()) answer.value().set_frame_bytes_max(kCopyFrameBytesMax);
   return answer;
 }
@@ -330,6 +343,8 @@ Status Copies::on_frame(ConnectionId id, const v1::Hello& hello, const Frame& fr
   return {};
 }
 
-void Copies::on_closed(ConnectionId id, const v1::Hello& hello) { mesh_->on_closed(id, hello.name()); }
+void Copies::on_closed(ConnectionId id, const v1::Hello& hello) {
+  mesh_->on_closed(id, hello.name());
+}
 
 }  // namespace baton::manager

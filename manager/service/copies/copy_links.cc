@@ -18,10 +18,12 @@ Result<CopyLinks::Answer> read_answer(const Frame& frame) {
   v1::CopyPart& head = answer.head;
   BATON_RETURN_IF_ERROR(parse_metadata(frame.metadata, head));
   const std::vector<std::uint32_t> lengths(head.length().begin(), head.length().end());
-  BATON_ASSIGN_OR_RETURN(const std::vector<std::string_view> values, cut_payload(frame.payload, lengths));
+  BATON_ASSIGN_OR_RETURN(const std::vector<std::string_view> values,
+                         cut_payload(frame.payload, lengths));
   if (head.key_size() != 0 && head.key_size() != head.length_size())
     return Status(ErrorCode::kBadFrame, "a part has not one key for each value");
-  answer.content = {{head.key().begin(), head.key().end()}, {values.begin(), values.end()}, head.is_last()};
+  answer.content = {
+      {head.key().begin(), head.key().end()}, {values.begin(), values.end()}, head.is_last()};
   return answer;
 }
 

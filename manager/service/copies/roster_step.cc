@@ -34,8 +34,10 @@ RosterStep next_roster_step(const Roster& roster, MemberId leader, const v1::Sha
     if (!roster.votes(id) || (voters >= kCopiesOfShard && is_down(id))) return without(id);
   }
   for (const v1::PlacedCopy& copy : place.copy()) {
-    if (!copy.wanted() || copy.name().empty() || roster.find(MemberId(copy.id())) != nullptr) continue;
-    next.members.push_back({MemberId(copy.id()), copy.name(), {}, StoreId(from_wire(copy.store()))});
+    if (!copy.wanted() || copy.name().empty() || roster.find(MemberId(copy.id())) != nullptr)
+      continue;
+    next.members.push_back(
+        {MemberId(copy.id()), copy.name(), {}, StoreId(from_wire(copy.store()))});
     return {next};
   }
   if (!ready.empty() && voters + ready.size() >= kCopiesOfShard) {

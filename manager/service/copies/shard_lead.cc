@@ -22,7 +22,8 @@ constexpr Duration kHurryPauseMax = std::chrono::seconds(10);
 }  // namespace
 
 void ShardLead::on_change() {
-  if (copy_.led_term() != term_ || (term_ && copy_.group().committed_roster().version != roster_seen_))
+  if (copy_.led_term() != term_ ||
+      (term_ && copy_.group().committed_roster().version != roster_seen_))
     review();
 }
 
@@ -98,16 +99,20 @@ void ShardLead::tell_ledger(const v1::ShardPlace& place) {
   });
 }
 
-void ShardLead::on_outcome(const Told& told, const Status& status, const v1::ChannelOutcomes& outcomes) {
+void ShardLead::on_outcome(const Told& told, const Status& status,
+                           const v1::ChannelOutcomes& outcomes) {
   asking_ = false;
   if (status.code() == ErrorCode::kDenied) return shared_.link.reconnect(status);
   const bool answered = status.ok() && outcomes.outcome_size() == 1;
-  const ErrorCode verdict = answered ? from_wire(outcomes.outcome(0).created().code()) : ErrorCode::kUnavailable;
-  if (verdict != ErrorCode::kOk || accepted_ == told) ask_at_ = shared_.context.loop.now() + kTellAgain;
+  const ErrorCode verdict =
+      answered ? from_wire(outcomes.outcome(0).created().code()) : ErrorCode::kUnavailable;
+  if (verdict != ErrorCode::kOk || accepted_ == told)
+    ask_at_ = shared_.context.loop.now() + kTellAgain;
   if (verdict == ErrorCode::kDataLoss && !std::exchange(refused_, true)) {
-    shared_.context.logger.error("shard is refused",
-                                 {kv("shard", copy_.shard()), kv("reason", "this copy lacks tasks that were confirmed"),
-                                  kv("hint", "put the newest directory back, or see `baton shard recover`")});
+    shared_.context.logger.error(
+        "shard is refused",
+        {kv("shard", copy_.shard()), kv("reason", "this copy lacks tasks that were confirmed"),
+         kv("hint", "put the newest directory back, or see `baton shard recover`")});
   }
   if (verdict != ErrorCode::kOk) return;
   accepted_ = told;
@@ -149,8 +154,9 @@ bool ShardLead::hand_over() {
   } else if (now < hand_over_at_) {
     return false;
   } else if (shared_.link.away_for() >= kCenterMissed) {
-    next = group.fittest_voter(
-        [this](const Member& member) { return shared_.peers.may_lead(member.name, kCenterMissed); });
+    next = group.fittest_voter([this](const Member& member) {
+      return shared_.peers.may_lead(member.name, kCenterMissed);
+    });
   } else if (const v1::ShardPlace& place = shared_.members.place_of(copy_.shard());
              !place.sealed() && !place.closing() && (accepted_ || refused_)) {
     next = group.fittest_voter([this](const Member& member) {
@@ -165,7 +171,8 @@ bool ShardLead::hand_over() {
 
 void ShardLead::steer(const v1::ShardPlace& place) {
   RaftGroup& group = copy_.group();
-  if (!group.may_change_roster() || !place.settled() || place.recovers_from() != 0 || shared_.draining)
+  if (!group.may_change_roster() || !place.settled() || place.recovers_from() != 0 ||
+      shared_.draining)
     return;
   RosterStep step = next_roster_step(
       group.roster(), group.self(), place,
@@ -175,7 +182,8 @@ void ShardLead::steer(const v1::ShardPlace& place) {
   if (!step.next) return;
   std::string names;
   for (Member& member : step.next->members) {
-    if (const auto address = shared_.members.address_of(member.name)) member.address = address->to_string();
+    if (const auto address = shared_.members.address_of(member.name))
+      member.address = address->to_string();
     names += (names.empty() ? "" : ", ") + member.name + (member.voter ? "" : " (standby)");
   }
   shared_.context.logger.info("copies changed", {kv("shard", copy_.shard()), kv("copies", names)});

@@ -25,7 +25,8 @@ struct LeadContext {
   const PeerService& peers;
 
   std::function<bool()> registered;  // See Registrar.
-  std::function<bool(ShardId)> may_own;  // The shard is the one that this manager has registered for.
+  std::function<bool(ShardId)>
+      may_own;  // The shard is the one that this manager has registered for.
   // This manager begins to lead its own shard; the ledger accepts that, on each channel; it ends.
   std::function<void(ShardCopy&)> on_owning;
   std::function<void(Offset created_hi)> on_accepted;

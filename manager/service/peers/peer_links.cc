@@ -265,7 +265,8 @@ void PeerLinks::beat(const v1::PeerBeat& state) {
       end.set_shard(shard.value());
       end.set_durable_end(told.value());
     }
-    const bool news = std::exchange(link->told_state, flags) != flags || beat.end_size() > 0 || !collected.empty();
+    const bool news = std::exchange(link->told_state, flags) != flags || beat.end_size() > 0 ||
+                      !collected.empty();
     if (news) link->channel->send(v1::PEER_BEAT, 0, beat);
   }
 }

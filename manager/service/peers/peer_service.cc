@@ -39,7 +39,9 @@ Status PeerService::why_absent(ShardId shard) const {
   const Members::Place* place = members_.find(shard);
   const LogStore* active = logs_.active();
   const bool own = place != nullptr && place->name == logs_.identity().name;
-  if (!own || members_.place_of(shard).copy_size() > 0 || active == nullptr || active->shard() < shard) return not_here();
+  if (!own || members_.place_of(shard).copy_size() > 0 || active == nullptr ||
+      active->shard() < shard)
+    return not_here();
   return {ErrorCode::kNotFound, "this manager has lost the whole shard"};
 }
 

@@ -48,9 +48,10 @@ void DiskWatch::change(State state) {
 
 Status DiskWatch::admit(std::uint64_t bytes) {
   if (state_ == State::kRoom && !copies_without_room_.empty()) {
-    return {ErrorCode::kRetryLater, "manager " + logs_.identity().name +
-                                        " takes no new tasks, the disks of its copies are nearly full at " +
-                                        copies_without_room_ + "; consume tasks to free space, or " + kDiskAdvice};
+    return {ErrorCode::kRetryLater,
+            "manager " + logs_.identity().name +
+                " takes no new tasks, the disks of its copies are nearly full at " +
+                copies_without_room_ + "; consume tasks to free space, or " + kDiskAdvice};
   }
   if (state_ == State::kRoom && disk_.free - floor_ >= kWrites * admitted_) {
     admitted_ += bytes;

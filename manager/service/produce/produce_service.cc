@@ -131,7 +131,8 @@ ProduceOutcome ProduceService::refusal(const ProduceRequest& request) {
   if (draining_) return {.code = ErrorCode::kUnavailable, .message = "the manager is stopping"};
   if (log_ == nullptr || !may_append_()) {
     return {.code = ErrorCode::kUnavailable,
-            .message = "this manager is not registered with the center yet, or does not lead its shard"};
+            .message =
+                "this manager is not registered with the center yet, or does not lead its shard"};
   }
   if (log_->is_stalled()) return {.code = ErrorCode::kUnavailable, .message = kShardStalled};
   if (!rules_.known()) {

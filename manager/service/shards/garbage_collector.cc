@@ -164,7 +164,8 @@ void GarbageCollector::on_unanswered(const Question& question) {
 bool GarbageCollector::note_tasks(Question& question, const v1::LiveAnswer& answer) const {
   const Stretch& stretch = question.stretch;
   const Offset created_hi(answer.created_hi());
-  const bool is_known = question.is_copy ? created_hi >= stretch.to || answer.complete() : created_hi > stretch.to;
+  const bool is_known =
+      question.is_copy ? created_hi >= stretch.to || answer.complete() : created_hi > stretch.to;
   if (stretch.from < stretch.to && !is_known) return false;
   if (answer.first_size() != answer.count_size()) return false;
   for (int i = 0; i < answer.first_size(); ++i) {
@@ -229,7 +230,7 @@ void GarbageCollector::collect(const QuestionPtr& question) {
   LogStore* log = logs_.stored(question->shard);
   if (log == nullptr) return context_.post([done] { done(Status()); });
   log->collect(question->stretch, std::move(question->live), std::move(question->live_results),
-              context_.guarded(done));
+               context_.guarded(done));
 }
 
 void GarbageCollector::on_collected(CollectionPlan::Key key, bool has_survivors,

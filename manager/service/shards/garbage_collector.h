@@ -31,7 +31,11 @@ class GarbageCollector {
   using OnCollected = std::function<void(ShardId, Lsn first)>;
   GarbageCollector(ServiceContext& context, ShardLogs& logs, CenterLink& link, ResultWatch& results,
                    OnCollected on_collected)
-      : context_(context), logs_(logs), link_(link), results_(results), on_collected_(std::move(on_collected)) {}
+      : context_(context),
+        logs_(logs),
+        link_(link),
+        results_(results),
+        on_collected_(std::move(on_collected)) {}
 
   // Call a few times a second while registered. At most one query of each kind is in flight.
   void tick();

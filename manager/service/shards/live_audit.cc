@@ -45,7 +45,8 @@ void LiveAudit::ask(LogStore& log, Offset from, Offset to) {
                                     Lsn(answer.index()) >= seen && !collecting_() &&
                                     context_.metrics.stretches_collected == collected;
                 LogStore* asked = logs_.stored(shard);
-                if (recent && asked != nullptr && compare(*asked, from, to, answer.live())) next_ = to;
+                if (recent && asked != nullptr && compare(*asked, from, to, answer.live()))
+                  next_ = to;
               });
 }
 
