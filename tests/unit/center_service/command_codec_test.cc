@@ -98,6 +98,13 @@ TEST_CASE("a command with a value out of its range is refused, and names it") {
        [](v1::Command& c) {
          c.mutable_register_()->set_next_offset((std::uint64_t{1} << 44) + 1);
        }},
+      {"a lead without a term", 25, [](v1::Command& c) { c.mutable_lead()->clear_term(); }},
+      {"a lead without an end", 25, [](v1::Command& c) { c.mutable_lead()->clear_end(); }},
+      {"an empty seat", 25, [](v1::Command& c) { c.mutable_lead()->add_seat(); }},
+      {"a copy of no shard", 26, [](v1::Command& c) { c.mutable_place_copy()->clear_shard(); }},
+      {"two copies", 27, [](v1::Command& c) { c.mutable_set_replicas()->set_replicas(2); }},
+      {"a recovery without an end", 28,
+       [](v1::Command& c) { c.mutable_recover_shard()->clear_end(); }},
       {"from 0", 2, [](v1::Command& c) { c.mutable_created()->set_from(0); }},
       {"a run of none", 2,
        [](v1::Command& c) { c.mutable_created()->mutable_run(0)->set_count(0); }},
@@ -264,10 +271,11 @@ TEST_CASE("a refusal has the shape of the command's own answer") {
   CHECK(outcome.operations().outcome(0).code() == v1::RETRY_LATER);
 }
 
-TEST_CASE("only the center may issue ticks, term starts, removals and shard_offline") {
+TEST_CASE("only the center may issue ticks, term starts, removals, shard_offline and copies") {
   for (int kind = 0; kind < RandomCommands::kKinds; ++kind) {
     CAPTURE(kind);
-    const bool own = kind == 12 || kind == 14 || kind == 15 || kind == 16 || kind == 18;
+    const bool own =
+        kind == 12 || kind == 14 || kind == 15 || kind == 16 || kind == 18 || kind > 25;
     CHECK(is_center_command(valid(kind)) == own);
   }
 }

@@ -138,7 +138,8 @@ Command RandomCommands::make(int kind) {
                       .created_hi_seen = offset(),
                       .crc_below = static_cast<std::uint32_t>(number(UINT32_MAX)),
                       .address = name() + ":7101",
-                      .written_epoch = Epoch(number(1'000'000))};
+                      .written_epoch = Epoch(number(1'000'000)),
+                      .keeps_copies = true};
     case 2:
       return created();
     case 3:
@@ -172,12 +173,9 @@ Command RandomCommands::make(int kind) {
     case 13:
       return Seal{shard(), Epoch(number(1'000'000)), Life(random_.uuid()), offset(), offset()};
     case 14:
-      return TermStart{Term(number(1'000'000)),
-                       ClusterId(random_.uuid()),
-                       random_.uuid(),
-                       lease(),
-                       WallTime{1'790'000'000'000},
-                       Generation(511)};
+      return TermStart{
+          Term(number(1'000'000)),     ClusterId(random_.uuid()), random_.uuid(), lease(),
+          WallTime{1'790'000'000'000}, Generation(511),           lease(),        kCopiesOfShard};
     case 15:
       return Tick{Millis(static_cast<std::int64_t>(number(1000))),
                   WallTime{1'790'000'000'000},
@@ -199,6 +197,21 @@ Command RandomCommands::make(int kind) {
       return RemoveQueue{name()};
     case 24:
       return SetAgent{"w" + std::to_string(number(1000)), static_cast<AgentAction>(number(3))};
+    case 25:
+      return Lead{shard(),
+                  Epoch(number(1'000'000)),
+                  offset(),
+                  number(1'000'000),
+                  std::vector<LeadSeat>(
+                      number(4), LeadSeat{number(UINT64_MAX - 1), StoreId(random_.uuid()), true}),
+                  true,
+                  true};
+    case 26:
+      return PlaceCopy{shard(), StoreId(random_.uuid()), StoreId(random_.uuid())};
+    case 27:
+      return SetReplicas{kCopiesOfShard};
+    case 28:
+      return RecoverShard{shard(), StoreId(random_.uuid()), offset()};
     default:
       return Continue{};
   }

@@ -10,7 +10,7 @@ class RandomCommands {
  public:
   explicit RandomCommands(std::uint64_t seed) : random_(seed) {}
 
-  static constexpr int kKinds = 25;
+  static constexpr int kKinds = std::variant_size_v<Command>;
   // `kind` is the index in the Command variant.
   Command make(int kind);
 
