@@ -49,6 +49,8 @@ class ManagerNode {
   void set_page(const Address& page);
   [[nodiscard]] const ManagerMetrics& metrics() const { return metrics_; }
   [[nodiscard]] ManagerState state() const;
+  // For the simulation, which compares the copies of shards.
+  [[nodiscard]] const ManagerParts& parts() const { return *parts_; }
   // Stops in an orderly way: stops accepting, ends waits, sends clients elsewhere, flushes and
   // closes. Calls `done` within 10 s. Open claims stay valid.
   void drain(std::function<void()> done);
