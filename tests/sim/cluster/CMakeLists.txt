@@ -1,5 +1,9 @@
 # Whole clusters: the real nodes and the real client library in a simulated world.
 add_library(baton_sim_cluster STATIC
+  ../copies/copy_check.cc
+  ../copies/sim_faults_copies.cc
+  ../copies/sim_managers.cc
+  ../copies/sim_shard_operator.cc
   ledger_contents.cc
   raft_watch.cc
   replica_check.cc

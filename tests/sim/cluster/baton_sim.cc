@@ -106,6 +106,7 @@ void print_json(const Sum& sum, double wall_seconds) {
   print_list("never", missing_events(sum.sometimes, kRunsForSeldom));
   print_list("never_with_agents", missing_agent_events(sum.sometimes, kAgentRunsForSeldom));
   print_list("never_with_centers", missing_center_events(sum.sometimes, kCenterRunsForSeldom));
+  print_list("never_with_copies", missing_copy_events(sum.sometimes, kCopyRunsForSeldom));
   std::printf("}\n");
 }
 
@@ -115,16 +116,17 @@ void print_line(SimTime at, std::string_view who, std::string_view what) {
 }
 
 // The last line printed is the command that reproduces the run.
-int run_shrink(std::uint64_t seed, std::size_t centers) {
-  const auto simplest = shrink(seed, centers, [](const std::string& step) {
-    std::cout << step << '\n' << std::flush;
-  });
+int run_shrink(std::uint64_t seed, SimShape shape) {
+  const auto simplest =
+      shrink(seed, shape, [](const std::string& step) { std::cout << step << '\n'
+                                                                  << std::flush; });
   if (!simplest) {
     std::cout << "seed " << seed << " keeps every promise\n";
     return 0;
   }
   std::cout << simplest->violation << "\nbaton_sim --seed " << simplest->seed;
-  if (centers > 1) std::cout << " --centers " << centers;
+  if (shape.centers > 1) std::cout << " --centers " << shape.centers;
+  if (shape.replicas > 1) std::cout << " --replicas " << shape.replicas;
   const char* before = " --simplify ";
   for (const Simplification* chosen : simplest->simplified) {
     std::cout << before << chosen->name;
@@ -168,7 +170,7 @@ bool parse_range(const std::string& text, Range& range) {
 struct Flags {
   std::optional<std::uint64_t> seed;
   std::string seeds;
-  std::size_t centers = 1;
+  SimShape shape;
   double seconds = 0;
   bool shrinks = false;
   std::vector<std::string> simplify;
@@ -183,8 +185,10 @@ void declare(CLI::App& app, Flags& flags) {
   auto* one = app.add_option("--seed", flags.seed, "one run; with --seconds, the first of many");
   app.add_option("--seeds", flags.seeds, "A..B, both included")->excludes(one);
   app.add_option("--seconds", flags.seconds, "go on with the next seed for this long");
-  app.add_option("--centers", flags.centers, "how many each cluster has")
+  app.add_option("--centers", flags.shape.centers, "how many each cluster has")
       ->check(CLI::IsMember({1, 3, 5}));
+  app.add_option("--replicas", flags.shape.replicas, "how many copies each shard has")
+      ->check(CLI::IsMember({1, 3}));
   app.add_flag("--trace", flags.trace, "print every line of the trace");
   app.add_flag("--frames", flags.frames, "with --trace: every frame that is sent, too");
   app.add_option("--simplify", flags.simplify, "parts of the plan made simpler: NAME,NAME")
@@ -241,6 +245,8 @@ int run_all(const Range& range, const Flags& flags, const SimRunOptions& options
   for (const auto& what :
        missing_center_events(sum.sometimes, sum.sometimes.count(kRunWithCenters)))
     missing.push_back(what);
+  for (const auto& what : missing_copy_events(sum.sometimes, sum.sometimes.count(kRunWithCopies)))
+    missing.push_back(what);
   if (!flags.json) {
     for (const std::string& what : missing) std::cout << "never happened: " << what << "\n";
   }
@@ -252,12 +258,12 @@ int main_program(int argc, char** argv) {
   Flags flags;
   declare(app, flags);
   CLI11_PARSE(app, argc, argv);
-  if (flags.shrinks) return run_shrink(*flags.seed, flags.centers);
+  if (flags.shrinks) return run_shrink(*flags.seed, flags.shape);
   Range range;
   if (!choose_seeds(flags, range)) return 2;
   SimRunOptions options;
   if (flags.trace) options.trace = print_line;
-  options.centers = flags.centers;
+  options.shape = flags.shape;
   options.frames = flags.frames;
   if (!parse_simplifications(flags.simplify, options)) return 2;
   return run_all(range, flags, options);

@@ -96,8 +96,8 @@ TEST_CASE("clusters of three and five centers keep every promise, and end with e
   SimRunOptions options;
   options.adjust = make_eventful;
   for (std::uint64_t seed = 1; seed <= 6; seed++) {
-    options.centers = seed % 3 == 1 ? 5 : 3;
-    CAPTURE(seed, options.centers);
+    options.shape.centers = seed % 3 == 1 ? 5 : 3;
+    CAPTURE(seed, options.shape.centers);
     const SimVerdict verdict = run_seed(seed, options);
     CAPTURE(verdict.stories);
     CHECK(verdict.violations == std::vector<std::string>{});
@@ -118,7 +118,7 @@ TEST_CASE("one seed gives one run of a whole cluster, to the last line of its tr
   }
   CHECK(run_seed(11).trace_hash != run_seed(12).trace_hash);
   SimRunOptions three;
-  three.centers = 3;
+  three.shape.centers = 3;
   CHECK(run_seed(3, three).trace_hash == run_seed(3, three).trace_hash);
 }
 

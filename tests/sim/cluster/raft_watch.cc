@@ -6,12 +6,15 @@
 
 namespace baton::sim {
 
-void RaftWatch::sent(const std::string& host, std::uint64_t life, const v1::RaftFrame& frame) {
-  for (const v1::RaftMessage& message : frame.message()) {
-    members_[message.from()].host = host;
+void RaftWatch::sent(const std::string& host, std::uint64_t life, v1::FrameType type,
+                     const google::protobuf::MessageLite& frame) {
+  if (type != v1::RAFT) return;
+  for (const v1::RaftMessage& message : dynamic_cast<const v1::RaftFrame&>(frame).message()) {
+    members_[{message.log(), message.from()}].host = host;
     const char* broken = judge(life, message);
     if (broken != nullptr && !std::exchange(failed_, true))
-      world_.fail(broken + (": " + host + " in term " + std::to_string(message.term())));
+      world_.fail(broken + (": " + host + " in term " + std::to_string(message.term()) +
+                            " of group " + std::to_string(message.log())));
   }
 }
 
@@ -25,7 +28,7 @@ void RaftWatch::forget(const std::string& host) {
 
 const char* RaftWatch::judge(std::uint64_t life, const v1::RaftMessage& message) {
   const std::uint64_t term = message.term();
-  Member& member = members_[message.from()];
+  Member& member = members_[{message.log(), message.from()}];
   if (std::exchange(member.life, life) != life) {
     member.term_before = member.term;
     member.acknowledged_before = member.acknowledged;
@@ -46,8 +49,9 @@ const char* RaftWatch::judge(std::uint64_t life, const v1::RaftMessage& message)
     if (member.votes.try_emplace(term, chosen).first->second != chosen)
       return "two votes in one term";
   }
-  const std::pair leader(message.from(), life);
-  if (message.has_append() && leaders_.try_emplace(term, leader).first->second != leader)
+  const Pair leader(message.from(), life);
+  if (message.has_append() &&
+      leaders_.try_emplace({message.log(), term}, leader).first->second != leader)
     return "two leaders in one term";
   return nullptr;
 }

@@ -5,7 +5,6 @@
 
 #include "proto/center.pb.h"
 #include "proto/peer.pb.h"
-#include "proto/replica.pb.h"
 
 #include "common/base/wire/wire_features.h"
 #include "common/net/frame.h"
@@ -57,11 +56,11 @@ Hello as_known(Hello hello, bool has_runs) {
 class WatchedConnection final : public Connection {
  public:
   WatchedConnection(ConnectionPtr inner, bool has_runs, RunsTransport::OnRun on_run,
-                    RunsTransport::OnRaft on_raft)
+                    RunsTransport::OnSent on_sent)
       : inner_(std::move(inner)),
         has_runs_(has_runs),
         on_run_(std::move(on_run)),
-        on_raft_(std::move(on_raft)) {}
+        on_sent_(std::move(on_sent)) {}
 
   void start(Events events) override {
     // The inner connection may still deliver frames when this one is gone.
@@ -89,7 +88,7 @@ class WatchedConnection final : public Connection {
     if (type == v1::HELLO_OK)
       return inner_->send(type, request,
                           as_known(dynamic_cast<const v1::HelloOk&>(message), has_runs_));
-    if (type == v1::RAFT && on_raft_) on_raft_(dynamic_cast<const v1::RaftFrame&>(message));
+    if (on_sent_) on_sent_(type, message);
     if (holds_run(type, message)) on_run_(type, *announced_);
     inner_->send(type, request, message, payload);
   }
@@ -106,7 +105,7 @@ class WatchedConnection final : public Connection {
   const ConnectionPtr inner_;
   const bool has_runs_;
   const RunsTransport::OnRun on_run_;
-  const RunsTransport::OnRaft on_raft_;
+  const RunsTransport::OnSent on_sent_;
   const std::shared_ptr<bool> announced_ = std::make_shared<bool>(false);  // By the other end.
 };
 
@@ -117,7 +116,7 @@ void RunsTransport::connect(const Address& address, Duration timeout,
   inner_.connect(address, timeout, [this, done = std::move(done)](Result<ConnectionPtr> made) {
     if (made.ok())
       made.value() =
-          std::make_shared<WatchedConnection>(made.value(), has_runs_, on_run_, on_raft_);
+          std::make_shared<WatchedConnection>(made.value(), has_runs_, on_run_, on_sent_);
     done(std::move(made));
   });
 }
@@ -126,7 +125,7 @@ Result<std::unique_ptr<Listener>> RunsTransport::listen(
     const Address& address, std::function<void(ConnectionPtr)> on_accept) {
   return inner_.listen(address, [this, on_accept = std::move(on_accept)](ConnectionPtr accepted) {
     on_accept(
-        std::make_shared<WatchedConnection>(std::move(accepted), has_runs_, on_run_, on_raft_));
+        std::make_shared<WatchedConnection>(std::move(accepted), has_runs_, on_run_, on_sent_));
   });
 }
 

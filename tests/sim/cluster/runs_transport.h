@@ -20,13 +20,14 @@ class RunsTransport final : public Transport {
  public:
   // Called for each frame with a run that the process sends.
   using OnRun = std::function<void(v1::FrameType type, bool receiver_announced)>;
-  using OnRaft = std::function<void(const v1::RaftFrame& frame)>;
+  using OnSent =
+      std::function<void(v1::FrameType type, const google::protobuf::MessageLite& message)>;
 
   RunsTransport(Transport& inner, bool has_runs, OnRun on_run)
       : inner_(inner), has_runs_(has_runs), on_run_(std::move(on_run)) {}
 
   // Shows what is sent on connections that are made from now on.
-  void watch_raft(OnRaft on_raft) { on_raft_ = std::move(on_raft); }
+  void watch(OnSent on_sent) { on_sent_ = std::move(on_sent); }
 
   void connect(const Address& address, Duration timeout,
                std::function<void(Result<ConnectionPtr>)> done) override;
@@ -37,7 +38,7 @@ class RunsTransport final : public Transport {
   Transport& inner_;
   const bool has_runs_;
   const OnRun on_run_;
-  OnRaft on_raft_;
+  OnSent on_sent_;
 };
 
 }  // namespace baton::sim

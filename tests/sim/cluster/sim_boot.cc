@@ -30,6 +30,7 @@ Boot boot_center(const BootOptions& boot, const CenterSeat& seat) {
   options.data = "/data";
   options.snapshot_log_bytes = boot.snapshot_log_bytes;
   options.first_level = boot.first_level;
+  options.replicas = boot.replicas;
   options.sync_mode = boot.sync_mode;
   options.disk_free_min = kDiskFloor;
   return [options](NodeContext context, OnFailed on_failed) -> Result<RunningNode> {
@@ -50,12 +51,18 @@ Boot boot_manager(const std::string& host, const BootOptions& boot) {
   options.data = "/data";
   options.sync_mode = boot.sync_mode;
   options.stretch_bytes = boot.stretch_bytes;
+  if (boot.copy_election_timeout > Duration(0))
+    options.election_timeout = boot.copy_election_timeout;
+  options.trust_tail = boot.trust_tail;
   if (boot.paces) options.surplus = {.allowance = 1, .saved_max = Duration(0)};
   options.disk_free_min = kDiskFloor;
   return [options](NodeContext context, OnFailed on_failed) -> Result<RunningNode> {
     BATON_ASSIGN_OR_RETURN(auto opened,
                            manager::ManagerNode::open(context, options, std::move(on_failed)));
-    return running<manager::ManagerNode>("manager ", std::move(opened));
+    const manager::ManagerParts* parts = &opened->parts();
+    RunningNode node = running<manager::ManagerNode>("manager ", std::move(opened));
+    node.manager = parts;
+    return node;
   };
 }
 

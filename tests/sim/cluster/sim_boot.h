@@ -18,7 +18,12 @@
 
 namespace baton::center {
 class CenterNode;
+class Ledger;
 }  // namespace baton::center
+
+namespace baton::manager {
+struct ManagerParts;
+}  // namespace baton::manager
 
 namespace baton::sim {
 
@@ -29,7 +34,8 @@ struct RunningNode {
   std::function<void(std::function<void()> done)> drain;
   // Returns the counters of this life, which the world sums up.
   std::function<std::vector<LogField>()> metrics;
-  const center::CenterNode* center = nullptr;  // if it is one
+  const center::CenterNode* center = nullptr;      // if it is one
+  const manager::ManagerParts* manager = nullptr;  // likewise
 };
 using OnFailed = std::function<void(const Status&)>;
 // Starts a daemon from the machine's "/data".
@@ -42,6 +48,9 @@ struct BootOptions {
   FeatureLevel first_level = kFeatureLevelNewest;
   bool paces = false;                          // managers allow hardly any surplus
   std::vector<std::string> centers{"center"};  // the hosts that managers are given
+  std::uint32_t replicas = 1;                  // of a new cluster's shards
+  Duration copy_election_timeout{};            // 0 is the managers' default
+  bool trust_tail = false;                     // of managers
 };
 // What tells one of several centers from a sole one.
 struct CenterSeat {

@@ -23,10 +23,11 @@ SimCenters::SimCenters(SimWorld& world, const BootOptions& options) : world_(wor
     };
     SimDaemon& daemon = *daemons_.emplace_back(std::make_unique<SimDaemon>(world, host, boot));
     all_.push_back(&daemon);
-    daemon.when_logged("upgrade is final", [&world] { world.finalized = true; });
+    daemon.when_logged("upgrade is final", [&world](const auto&) { world.finalized = true; });
     if (!world.plan.centers.several()) continue;
-    daemon.set_replicated([this, &daemon](const v1::RaftFrame& frame) {
-      raft_.sent(daemon.host(), daemon.lives(), frame);
+    daemon.count_logged({"caught up by transfer", "tail in doubt"});
+    daemon.set_replicated([this, &daemon](v1::FrameType type, const auto& message) {
+      raft_.sent(daemon.host(), daemon.lives(), type, message);
     });
   }
   leader_ = all_.front();
@@ -47,6 +48,15 @@ std::vector<SimReplica> SimCenters::replicas() const {
   for (const SimDaemon* daemon : all_)
     replicas.push_back({daemon->host(), daemon->center(), daemon->disk()});
   return replicas;
+}
+
+const center::Ledger* SimCenters::ledger() const {
+  for (const SimDaemon* daemon : all_) {
+    if (daemon->center() == nullptr) continue;
+    const center::CenterState state = daemon->center()->state();
+    if (state.serving && state.term >= term_) return &state.ledger;
+  }
+  return nullptr;
 }
 
 bool SimCenters::all_well() const {

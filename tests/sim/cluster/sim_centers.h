@@ -19,7 +19,17 @@ namespace baton::sim {
 // Their hosts are also their names.
 std::vector<std::string> center_hosts(const CentersPlan& plan);
 
-class SimCenters {
+// Daemons that hold copies of each other's logs.
+class SimGroups {
+ public:
+  virtual ~SimGroups() = default;
+  // Returns false if the damage could cost the last copy of a commit.
+  [[nodiscard]] virtual bool may_damage() const = 0;
+  // Returns false if it could not be done. REQUIRES: may_damage().
+  virtual bool damage_tail(SimDaemon& daemon, Duration back_after) = 0;
+};
+
+class SimCenters final : public SimGroups {
  public:
   SimCenters(SimWorld& world, const BootOptions& options);
 
@@ -29,16 +39,16 @@ class SimCenters {
   // The center that began to serve last, and its term. It may be down or deposed by now.
   [[nodiscard]] SimDaemon& leader() const { return *leader_; }
   [[nodiscard]] Term term() const { return term_; }
+  // Returns the newest ledger, or null if no center serves it.
+  [[nodiscard]] const center::Ledger* ledger() const;
   // Call it once all have been voters. From then on each starts with all in its --peers.
   void set_complete() { complete_ = true; }
   // Returns true if all are voters that lead or follow.
   [[nodiscard]] bool all_well() const;
   // Gives a center an older copy of its disk.
   void put_back(SimDaemon& center, const SimDisk& disk);
-  // Returns false if the damage could cost the last copy of a commit.
-  [[nodiscard]] bool may_damage() const { return complete_ && damaged_ == nullptr; }
-  // REQUIRES: may_damage().
-  bool damage_tail(SimDaemon& center, Duration back_after);
+  [[nodiscard]] bool may_damage() const override { return complete_ && damaged_ == nullptr; }
+  bool damage_tail(SimDaemon& center, Duration back_after) override;
   // Call it after every event.
   void look_after();
 

@@ -13,25 +13,25 @@ namespace {
 
 constexpr std::uint64_t kMorningTasks = 20;  // of each producer
 
-std::string manager_host(std::size_t i) { return "manager" + std::to_string(i + 1); }
-
 BootOptions boot_options(const SimPlan& plan) {
   BootOptions options{plan.sync, plan.stretch_bytes, plan.snapshot_log_bytes, plan.first_level,
                       plan.paces};
   options.centers = center_hosts(plan.centers);
   options.centers.resize(plan.centers.managers_know_all ? plan.centers.founders : 1);
+  if (plan.copies.on && !plan.copies.grow_after) options.replicas = kCopiesOfShard;
+  options.copy_election_timeout = plan.copies.election_timeout;
   return options;
 }
 
 }  // namespace
 
-SimCluster::SimCluster(SimWorld& world) : world_(world), centers_(world, boot_options(world.plan)) {
+SimCluster::SimCluster(SimWorld& world)
+    : world_(world),
+      centers_(world, boot_options(world.plan)),
+      managers_(world, centers_, boot_options(world.plan)) {
   std::vector<std::string> addresses;
-  for (std::size_t i = 0; i < world.plan.managers; i++) {
-    const std::string host = manager_host(i);
-    addresses.push_back(manager_address(host).to_string());
-    managers_.push_back(make_manager(host));
-  }
+  for (const SimDaemon* manager : managers_.all())
+    addresses.push_back(manager_address(manager->host()).to_string());
   for (std::size_t i = 0; i < world.plan.producers; i++) {
     producers_.push_back(
         std::make_unique<SimProducer>(world, "producer" + std::to_string(i + 1), addresses));
@@ -60,8 +60,11 @@ SimCluster::SimCluster(SimWorld& world) : world_(world), centers_(world, boot_op
     pollers_.push_back(std::make_unique<SimCenterPoller>(
         world, centers_, "poller" + std::to_string(i + 1), addresses[i]));
   }
-  faults_ = std::make_unique<SimFaults>(world, centers_, daemons(), programs(),
-                                        [this](const auto& host) { return make_manager(host); });
+  if (world.plan.copies.on) {
+    shard_operator_ = std::make_unique<SimShardOperator>(world, managers_, addresses);
+    copy_check_ = std::make_unique<CopyCheck>(world, centers_, managers_);
+  }
+  faults_ = std::make_unique<SimFaults>(world, centers_, managers_, daemons(), programs());
 }
 
 void SimCluster::add_agents(const std::vector<std::string>& managers) {
@@ -75,13 +78,9 @@ void SimCluster::add_agents(const std::vector<std::string>& managers) {
   agent_inspector_ = std::make_unique<SimAgentInspector>(world_, "agent-inspector", managers);
 }
 
-std::unique_ptr<SimDaemon> SimCluster::make_manager(const std::string& host) {
-  return std::make_unique<SimDaemon>(world_, host, boot_manager(host, boot_options(world_.plan)));
-}
-
 std::vector<SimDaemon*> SimCluster::daemons() {
   std::vector<SimDaemon*> all = centers_.all();
-  for (const auto& manager : managers_) all.push_back(manager.get());
+  all.insert(all.end(), managers_.all().begin(), managers_.all().end());
   return all;
 }
 
@@ -108,6 +107,11 @@ void SimCluster::start() {
   if (agent_operator_) world_.scheduler.after(soon(), [this] { agent_operator_->come_back(); });
   if (center_operator_) world_.scheduler.after(soon(), [this] { center_operator_->come_back(); });
   for (const auto& poller : pollers_) poller->start();
+  if (shard_operator_) {
+    world_.scheduler.after(world_.plan.copies.grow_after.value_or(1s),
+                           [this] { shard_operator_->come_back(); });
+    copy_check_->start();
+  }
   if (upgrader_)
     world_.scheduler.after(world_.plan.finalize_after, [this] { upgrader_->come_back(); });
 }
@@ -135,7 +139,7 @@ bool SimCluster::run_until(const std::function<bool()>& done, Duration limit) {
 
 void SimCluster::look_after_daemons() {
   centers_.look_after();
-  for (const auto& manager : managers_) manager->bury_if_dead();
+  managers_.look_after();
   for (const auto& copy : faults_->copies()) copy->bury_if_dead();
 }
 
@@ -171,6 +175,7 @@ void SimCluster::finish(Duration limit) {
   if (upgrader_ && !run_until([this] { return upgrader_->finished(); }, limit))
     world_.fail("the upgrade cannot be finalized long after healing");
   if (finished && !agents_.empty()) inspect_agents(limit);
+  if (finished && shard_operator_) inspect_copies(limit);
   if (center_operator_) inspect_centers(limit);
   inspector_->note_states();
 }
@@ -183,6 +188,16 @@ void SimCluster::inspect_centers(Duration limit) {
   if (!run_until([this] { return replicas_are_level(centers_.replicas()); }, limit))
     return world_.fail("the centers have not applied the same entries long after healing");
   compare_replicas(world_, centers_.replicas());
+}
+
+void SimCluster::inspect_copies(Duration limit) {
+  if (!run_until([this] { return shard_operator_->finished(); }, limit))
+    return world_.fail("not all shards are ok long after healing: " + shard_operator_->last_seen());
+  if (!run_until([this] { return managers_.all_well() && managers_.are_level(); }, limit))
+    return world_.fail("the copies do not have the same batches long after healing");
+  copy_check_->compare_all();
+  if (run_until([this] { return copy_check_->finished(); }, limit))
+    world_.sometimes.happened("copies compared");
 }
 
 void SimCluster::inspect_agents(Duration limit) {

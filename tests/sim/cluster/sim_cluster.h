@@ -19,6 +19,9 @@
 #include "tests/sim/cluster/sim_rogue.h"
 #include "tests/sim/cluster/sim_upgrader.h"
 #include "tests/sim/cluster/sim_world.h"
+#include "tests/sim/copies/copy_check.h"
+#include "tests/sim/copies/sim_managers.h"
+#include "tests/sim/copies/sim_shard_operator.h"
 
 namespace baton::sim {
 
@@ -50,15 +53,16 @@ class SimCluster {
   void inspect_agents(Duration limit);
   // Waits until all centers are voters and have applied the same entries, then compares them.
   void inspect_centers(Duration limit);
+  // Waits until all shards are ok and their copies have the same batches, then compares those.
+  void inspect_copies(Duration limit);
   // Waits until all produces are answered and all confirmed tasks are done. Returns false after
   // `limit`.
   bool finish_everything(Duration limit);
-  [[nodiscard]] std::unique_ptr<SimDaemon> make_manager(const std::string& host);
   [[nodiscard]] std::vector<TaskId> confirmed_tasks() const;
 
   SimWorld& world_;
   SimCenters centers_;
-  std::vector<std::unique_ptr<SimDaemon>> managers_;
+  SimManagers managers_;
   std::vector<std::unique_ptr<SimProducer>> producers_;
   std::vector<std::unique_ptr<SimConsumer>> consumers_;
   std::vector<std::unique_ptr<SimRogue>> rogues_;
@@ -71,6 +75,8 @@ class SimCluster {
   std::unique_ptr<SimAgentInspector> agent_inspector_;
   std::unique_ptr<SimCenterOperator> center_operator_;  // Null with one center.
   std::vector<std::unique_ptr<SimCenterPoller>> pollers_;
+  std::unique_ptr<SimShardOperator> shard_operator_;  // Both are null with one copy.
+  std::unique_ptr<CopyCheck> copy_check_;
   std::unique_ptr<SimFaults> faults_;
 };
 

@@ -1,6 +1,7 @@
 #include "tests/sim/cluster/sim_daemon.h"
 
 #include <algorithm>
+#include <array>
 #include <charconv>
 #include <deque>
 #include <string_view>
@@ -46,11 +47,15 @@ class SyncingWorker final : public Worker {
 struct SimDaemon::Life {
   explicit Life(SimDaemon& daemon)
       : process(daemon.world_, daemon.host_, daemon.clock_),
-        commits(process.loop, process.commits, [&daemon] { return daemon.draw_sync_time(); }) {}
+        commits{syncing(daemon), syncing(daemon), syncing(daemon), syncing(daemon)} {}
+
+  SyncingWorker syncing(SimDaemon& daemon) {
+    return {process.loop, process.commits, [&daemon] { return daemon.draw_sync_time(); }};
+  }
 
   SimLife process;
-  SyncingWorker commits;
-  RunningNode running;  // destroyed first
+  std::array<SyncingWorker, 4> commits;  // of its own log, and of its copies
+  RunningNode running;                   // destroyed first
   bool ended_itself = false;
 };
 
@@ -75,10 +80,14 @@ const center::CenterNode* SimDaemon::center() const {
   return up() && !env_.stopped() ? life_->running.center : nullptr;
 }
 
+const manager::ManagerParts* SimDaemon::manager() const {
+  return up() && !env_.stopped() && !life_->ended_itself ? life_->running.manager : nullptr;
+}
+
 bool SimDaemon::paused() const { return up() && life_->process.loop.paused(); }
 
 void SimDaemon::start() {
-  if (up() || refused_) return;
+  if (up() || refused_ || kept_down_) return;
   start_turn_++;
   lives_++;
   if (was_cut_) {
@@ -99,11 +108,13 @@ void SimDaemon::start() {
   env_.set_on_operation([this](const char* kind) { on_operation(kind); });
   process.logger.set_on_line([this](LogLevel level, std::string_view event,
                                     const std::string& line) { on_log(level, event, line); });
-  Worker* commits = &process.commits;
-  if (on_raft_) {
-    commits = &life_->commits;
-    process.transport.watch_raft([this](const v1::RaftFrame& frame) {
-      if (!env_.stopped()) on_raft_(frame);
+  LogWorkers workers{&process.commits, &process.upkeep};
+  if (on_sent_) {
+    auto& [own, first, second, third] = life_->commits;
+    workers.commits = &own;
+    workers.copies = {&first, &second, &third};
+    process.transport.watch([this](v1::FrameType type, const auto& message) {
+      if (!env_.stopped()) on_sent_(type, message);
     });
   }
   const NodeContext context{process.loop,
@@ -114,7 +125,7 @@ void SimDaemon::start() {
                             random_.next(),
                             nullptr,
                             Uuid{boots_, std::hash<std::string>()(host_)},
-                            {commits, &process.upkeep}};
+                            workers};
   auto booted = boot_(context, [this](const Status& why) { ended("ended itself", why); });
   if (booted.ok()) {
     life_->running = std::move(booted).value();
@@ -137,7 +148,8 @@ void SimDaemon::on_operation(const char* kind) {
   }
   if (!cut_step_.empty() && env_.operation_path().find(cut_step_) != std::string_view::npos) {
     cut_step_.clear();
-    world_.sometimes.happened("power cut at a step of a center");
+    world_.sometimes.happened(host_.starts_with("center") ? "power cut at a step of a center"
+                                                          : "power cut at a step of a copy");
     env_.crash_at(env_.operations() + cut_operations_);
   }
   SimLife& process = life_->process;
@@ -152,13 +164,13 @@ Duration SimDaemon::draw_sync_time() {
 
 void SimDaemon::on_log(LogLevel level, std::string_view event, const std::string& line) {
   for (const auto& [wanted, call] : log_watches_) {
-    if (event == wanted) call();
+    if (event == wanted) call(line);
   }
   if (level != LogLevel::kError) return;
   // No disk or machine fault excuses an audit violation.
   if (event == "audit violation") world_.fail(host_ + ": " + line);
   // A daemon with a healthy disk must not report damaged data.
-  if (env_.stopped() || has_an_excuse() || world_.plan.disks_lie()) return;
+  if (env_.stopped() || has_an_excuse() || has_damage_ || world_.plan.disks_lie()) return;
   if (line.find(kCalendarAlarm) != std::string::npos) return;  // The simulation makes clocks jump.
   world_.fail(host_ + " logs an error: " + line);
 }
@@ -299,6 +311,17 @@ void SimDaemon::damage_payload(Duration back_after) {
   bit->flip(env_.disk().find(bit->path)->data);
   flipped_ = bit;
   world_.sometimes.happened("damage");
+}
+
+bool SimDaemon::damage_copy(Duration back_after) {
+  const std::optional<PayloadBit> bit = draw_payload_bit(env_.disk(), random_);
+  if (!up() || !bit) return false;
+  kill(back_after);
+  world_.trace("a payload in " + bit->path + " of " + host_ + " is damaged");
+  untorn_disk_ = env_.disk().twin();
+  has_damage_ = true;
+  bit->flip(env_.disk().find(bit->path)->data);
+  return true;
 }
 
 bool SimDaemon::damage_tail(Duration back_after) {

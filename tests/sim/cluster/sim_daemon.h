@@ -32,6 +32,7 @@ class SimDaemon {
   [[nodiscard]] bool up() const { return life_ != nullptr; }
   // Returns null unless a center runs here.
   [[nodiscard]] const center::CenterNode* center() const;
+  [[nodiscard]] const manager::ManagerParts* manager() const;  // likewise
   [[nodiscard]] bool paused() const;
   [[nodiscard]] std::uint64_t lives() const { return lives_; }
 
@@ -69,6 +70,9 @@ class SimDaemon {
   void put_back(const SimDisk& disk, Duration back_after);
   // Kills the daemon and flips one payload bit in a table or a log segment, if there is one.
   void damage_payload(Duration back_after);
+  // The same for a manager whose shards have other copies, so that it excuses no loss. Returns false
+  // if there is no payload. If the daemon then refuses to start, the damage is undone.
+  bool damage_copy(Duration back_after);
   // Kills the daemon and damages its last commit. Returns false if that could not be done. If the
   // daemon then refuses to start, the damage is undone.
   bool damage_tail(Duration back_after);
@@ -77,13 +81,22 @@ class SimDaemon {
   [[nodiscard]] std::uint64_t swaps() const { return swaps_; }
   // With its present disk, a center may exit because it was removed. It then gets an empty one.
   void forgive_removal() { may_be_removed_ = true; }
-  // Makes it one of several centers, whose commits take time off the loop. Call it before start().
-  void set_replicated(RunsTransport::OnRaft on_raft) { on_raft_ = std::move(on_raft); }
+  // Makes it a member of groups, whose commits take time off the loop. Call it before start().
+  void set_replicated(RunsTransport::OnSent on_sent) { on_sent_ = std::move(on_sent); }
+  // While this is set, nothing starts the daemon.
+  void keep_down(bool down) { kept_down_ = down; }
   // From here on, a refusal of this daemon is not a violation, and the daemon retries.
   void forgive_refusals() { may_be_refused_ = true; }
-  // Called whenever this or a later life logs the event.
-  void when_logged(std::string event, Closure call) {
+  // Called with the line whenever this or a later life logs the event.
+  using OnLogged = std::function<void(const std::string& line)>;
+  void when_logged(std::string event, OnLogged call) {
     log_watches_.emplace_back(std::move(event), std::move(call));
+  }
+
+  // Counts these log events among the rare things that happened.
+  void count_logged(std::initializer_list<const char*> events) {
+    for (const char* event : events)
+      when_logged(event, [this, event](const auto&) { world_.sometimes.happened(event); });
   }
 
   // Cancels an armed power cut and starts the daemon if it is down.
@@ -120,7 +133,9 @@ class SimDaemon {
   std::uint64_t boots_ = 1;       // of its machine
   bool refused_ = false;          // The daemon refused to run and is not restarted.
   bool may_be_refused_ = false;
-  std::vector<std::pair<std::string, Closure>> log_watches_;
+  bool kept_down_ = false;
+  bool has_damage_ = false;  // by damage_copy()
+  std::vector<std::pair<std::string, OnLogged>> log_watches_;
   Duration back_after_cut_{};
   std::uint64_t faults_before_ = 0;  // Faults hit by earlier lives.
   std::uint64_t write_faults_before_ = 0;
@@ -134,7 +149,7 @@ class SimDaemon {
   bool restore_good_disk_ = false;
   SimTime slow_until_{0};
   Duration slow_sync_max_{};
-  RunsTransport::OnRaft on_raft_;
+  RunsTransport::OnSent on_sent_;
   std::string cut_step_;  // Empty unless a power cut waits for it.
   std::uint64_t cut_operations_ = 0;
   std::optional<SimDisk> untorn_disk_;  // until a start has taken the damaged tail

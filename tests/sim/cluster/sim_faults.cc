@@ -38,6 +38,14 @@ std::span<const SimFaults::Kind> SimFaults::kinds() {
       {"damage-tail", &W::damage_tail, &F::damage_tail},
       {"damage-witness", &W::damage_witness, &F::damage_witness},
       {"lose-one", &W::lose_one, &F::lose_one},
+      {"lose-managers", &W::lose_managers, &F::lose_managers},
+      {"split-managers", &W::split_managers, &F::split_managers},
+      {"cut-at-copy-step", &W::cut_at_copy_step, &F::cut_at_copy_step},
+      {"damage-copy-tail", &W::damage_copy_tail, &F::damage_copy_tail},
+      {"damage-copy-witness", &W::damage_copy_witness, &F::damage_copy_witness},
+      {"outage", &W::outage, &F::outage},
+      {"damage-copy", &W::damage_copy, &F::damage_copy},
+      {"lose-one-manager", &W::lose_one_manager, &F::lose_one_manager},
   };
   return kKinds;
 }
@@ -48,13 +56,13 @@ FaultWeights no_faults() {
   return weights;
 }
 
-SimFaults::SimFaults(SimWorld& world, SimCenters& centers, std::vector<SimDaemon*> daemons,
-                     std::vector<SimClient*> clients, MakeCopy make_copy)
+SimFaults::SimFaults(SimWorld& world, SimCenters& centers, SimManagers& managers,
+                     std::vector<SimDaemon*> daemons, std::vector<SimClient*> clients)
     : world_(world),
       centers_(centers),
+      managers_(managers),
       daemons_(std::move(daemons)),
       clients_(std::move(clients)),
-      make_copy_(std::move(make_copy)),
       random_(world.scheduler.random().fork()),
       weights_(world.plan.weights.quiet) {
   for (const Kind& kind : kinds()) weights_ += world.plan.weights.*kind.weight;
@@ -199,7 +207,7 @@ void SimFaults::copy() {
   if (manager.is_new()) return;
   const SimTime copied_at = world_.scheduler.now();
   const std::string host = manager.host() + "-copy" + std::to_string(copies_.size());
-  copies_.push_back(make_copy_(host));
+  copies_.push_back(managers_.make(host));
   SimDaemon& twin = *copies_.back();
   twin.set_disk(manager.copy_of_disk());
   // Refusing either of the two is correct.
@@ -209,7 +217,7 @@ void SimFaults::copy() {
   const Duration length = some_time(20s);
   // Confirmations are in doubt only if the copy replaces the original, and only until the original
   // is certainly back.
-  const auto doubt = [this, copied_at, length] {
+  const auto doubt = [this, copied_at, length](const auto&) {
     world_.make_uncertain(copied_at, copied_at + length + 30s);
     world_.copy_took_over = true;
   };

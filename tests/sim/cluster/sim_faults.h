@@ -9,7 +9,6 @@
 #pragma once
 
 #include <cstdint>
-#include <functional>
 #include <memory>
 #include <span>
 #include <string>
@@ -20,6 +19,7 @@
 #include "tests/sim/cluster/sim_client.h"
 #include "tests/sim/cluster/sim_daemon.h"
 #include "tests/sim/cluster/sim_world.h"
+#include "tests/sim/copies/sim_managers.h"
 
 namespace baton::sim {
 
@@ -33,12 +33,9 @@ class SimFaults {
   // Returns all kinds of fault, in drawing order.
   static std::span<const Kind> kinds();
 
-  // Makes a machine named `host` for a copy of the manager's directory.
-  using MakeCopy = std::function<std::unique_ptr<SimDaemon>(const std::string& host)>;
-
   // `daemons`: the centers first, then the managers.
-  SimFaults(SimWorld& world, SimCenters& centers, std::vector<SimDaemon*> daemons,
-            std::vector<SimClient*> clients, MakeCopy make_copy);
+  SimFaults(SimWorld& world, SimCenters& centers, SimManagers& managers,
+            std::vector<SimDaemon*> daemons, std::vector<SimClient*> clients);
 
   // Faults come at random from now on, until stop().
   void start();
@@ -84,11 +81,28 @@ class SimFaults {
   void put_back_center(SimDaemon& center, Duration age);
   // Returns the centers in a random order, but the leader first.
   std::vector<SimDaemon*> leader_first();
+  // These serve managers too. The first of the `group` is the leader.
+  enum class Split : std::uint8_t { kMinority, kFollowers, kOneWay, kBridge, kRandom };
+  std::vector<SimDaemon*> shuffled(std::vector<SimDaemon*> group);
+  void lose_several(std::vector<SimDaemon*> group, const char* event_if_all);
+  void split_group(std::vector<SimDaemon*> group, Split shape);
+  Split any_split();
+  void damage_one_witness(std::vector<SimDaemon*> group, SimGroups& groups, const char* event);
+  void fail_one(const std::vector<SimDaemon*>& group,
+                void (SimFaults::*put_older_disk)(SimDaemon&, Duration));
+  // In tests/sim/copies/sim_faults_copies.cc:
+  void lose_managers();
+  void split_managers();
+  void cut_at_copy_step();
+  void damage_copy_tail();
+  void damage_copy_witness();
+  void outage();
+  void damage_copy();
+  void lose_one_manager();
+  void put_back_manager(SimDaemon& manager, Duration age);
 
   SimDaemon& any_daemon() { return *daemons_[random_.below(daemons_.size())]; }
-  SimDaemon& any_manager() {
-    return *daemons_[centers_.size() + random_.below(daemons_.size() - centers_.size())];
-  }
+  SimDaemon& any_manager() { return *managers_.all()[random_.below(managers_.all().size())]; }
   SimClient& any_client() { return *clients_[random_.below(clients_.size())]; }
   const std::string& any_host();
   // Returns a duration that is usually short and at most `max`.
@@ -96,9 +110,9 @@ class SimFaults {
 
   SimWorld& world_;
   SimCenters& centers_;
+  SimManagers& managers_;
   const std::vector<SimDaemon*> daemons_;
   const std::vector<SimClient*> clients_;
-  const MakeCopy make_copy_;
   Random random_;
   std::uint64_t weights_;  // The sum of all weights, including `quiet`.
   std::vector<std::unique_ptr<SimDaemon>> copies_;

@@ -1,4 +1,4 @@
-// The faults that only a cluster of several centers meets.
+// The faults that only a cluster of several centers meets. Managers with copies share some.
 #include <algorithm>
 #include <utility>
 
@@ -7,10 +7,13 @@
 
 namespace baton::sim {
 
+std::vector<SimDaemon*> SimFaults::shuffled(std::vector<SimDaemon*> group) {
+  for (std::size_t i = group.size(); i > 1; i--) std::swap(group[i - 1], group[random_.below(i)]);
+  return group;
+}
+
 std::vector<SimDaemon*> SimFaults::leader_first() {
-  std::vector<SimDaemon*> centers = centers_.all();
-  for (std::size_t i = centers.size(); i > 1; i--)
-    std::swap(centers[i - 1], centers[random_.below(i)]);
+  std::vector<SimDaemon*> centers = shuffled(centers_.all());
   std::iter_swap(centers.begin(), std::ranges::find(centers, &centers_.leader()));
   return centers;
 }
@@ -23,42 +26,49 @@ void SimFaults::lose_leader() {
   (centers_.leader().*way)(some_time(10s));
 }
 
-void SimFaults::lose_centers() {
-  std::vector<SimDaemon*> centers = leader_first();
+void SimFaults::lose_centers() { lose_several(leader_first(), "all centers lost"); }
+
+void SimFaults::lose_several(std::vector<SimDaemon*> group, const char* event_if_all) {
   const bool all = random_.one_in(2);
-  if (all) world_.sometimes.happened("all centers lost");
-  if (!all) centers.erase(centers.begin() + (random_.one_in(2) ? 0 : 1));
-  if (!all) centers.resize(2 + random_.below(centers.size() - 1));
+  if (all) world_.sometimes.happened(event_if_all);
+  if (!all) group.erase(group.begin() + (random_.one_in(2) ? 0 : 1));
+  if (!all) group.resize(2 + random_.below(group.size() - 1));
   const bool power = !random_.one_in(3);
-  for (SimDaemon* center : centers) {
+  for (SimDaemon* daemon : group) {
     const Duration back_after = some_time(4s);
-    power ? center->cut_power(back_after) : center->kill(back_after);
+    power ? daemon->cut_power(back_after) : daemon->kill(back_after);
   }
 }
 
+SimFaults::Split SimFaults::any_split() {
+  return one_of(random_, {Split::kMinority, Split::kFollowers, Split::kOneWay, Split::kBridge,
+                          Split::kRandom});
+}
+
 void SimFaults::split() {
-  enum class Shape : std::uint8_t { kMinority, kFollowers, kOneWay, kBridge, kRandom };
-  const Shape shape = one_of(random_, {Shape::kMinority, Shape::kFollowers, Shape::kOneWay,
-                                       Shape::kBridge, Shape::kRandom});
+  const Split shape = any_split();
   constexpr const char* kNames[] = {"leader with a minority", "followers cut off", "split one way",
                                     "centers bridged", "centers cut at random"};
   world_.sometimes.happened(kNames[static_cast<std::size_t>(shape)]);
-  std::vector<SimDaemon*> centers = leader_first();
-  if (shape == Shape::kFollowers || (shape != Shape::kMinority && random_.one_in(2)))
-    std::ranges::reverse(centers);
+  split_group(leader_first(), shape);
+}
+
+void SimFaults::split_group(std::vector<SimDaemon*> group, Split shape) {
+  if (shape == Split::kFollowers || (shape != Split::kMinority && random_.one_in(2)))
+    std::ranges::reverse(group);
   // The bridge reaches both sides.
-  if (shape == Shape::kBridge) centers.erase(centers.begin() + 1);
+  if (shape == Split::kBridge) group.erase(group.begin() + 1);
   const Duration length = 500ms + some_time(10s);
   const bool resets = random_.one_in(2);  // The followers then elect before the leader has noticed.
   const bool outward = random_.one_in(2);
-  const std::size_t side = 1 + random_.below(centers.size() / 2);
-  for (std::size_t a = 0; a < centers.size(); a++) {
-    for (std::size_t b = 0; b < centers.size(); b++) {
+  const std::size_t side = 1 + random_.below(group.size() / 2);
+  for (std::size_t a = 0; a < group.size(); a++) {
+    for (std::size_t b = 0; b < group.size(); b++) {
       const bool across = outward ? a < side && b >= side : b < side && a >= side;
-      if (shape == Shape::kRandom ? a == b || !random_.one_in(3) : !across) continue;
-      if (resets) world_.network.reset(centers[a]->host(), centers[b]->host());
-      cut_off(centers[a]->host(), centers[b]->host(),
-              shape != Shape::kOneWay && shape != Shape::kRandom, length);
+      if (shape == Split::kRandom ? a == b || !random_.one_in(3) : !across) continue;
+      if (resets) world_.network.reset(group[a]->host(), group[b]->host());
+      cut_off(group[a]->host(), group[b]->host(),
+              shape != Split::kOneWay && shape != Split::kRandom, length);
     }
   }
 }
@@ -81,19 +91,23 @@ void SimFaults::damage_tail() {
   if (centers_.may_damage()) centers_.damage_tail(victim, some_time(3s));
 }
 
-// A bare majority commits for a while. Then one of it loses its last commit, and the rest of it is away.
 void SimFaults::damage_witness() {
-  std::vector<SimDaemon*> majority = leader_first();
+  damage_one_witness(leader_first(), centers_, "witness damaged");
+}
+
+// A bare majority commits for a while. Then one of it loses its last commit, and the rest of it is away.
+void SimFaults::damage_one_witness(std::vector<SimDaemon*> group, SimGroups& groups,
+                                   const char* event) {
   const Duration length = 200ms + some_time(2s);
-  for (; majority.size() > centers_.size() / 2 + 1; majority.pop_back())
-    cut_off(majority.front()->host(), majority.back()->host(), /*both=*/true, length);
-  world_.scheduler.after(length - 1ms, [this, majority] {
-    if (stopped_ || !centers_.may_damage()) return;
-    SimDaemon* witness = majority[random_.below(majority.size())];
-    if (!centers_.damage_tail(*witness, some_time(1s))) return;
-    world_.sometimes.happened("witness damaged");
-    for (SimDaemon* center : majority) {
-      if (center != witness) center->cut_power(2s + some_time(5s));
+  for (const std::size_t majority = group.size() / 2 + 1; group.size() > majority; group.pop_back())
+    cut_off(group.front()->host(), group.back()->host(), /*both=*/true, length);
+  world_.scheduler.after(length - 1ms, [this, group, &groups, event] {
+    if (stopped_ || !groups.may_damage()) return;
+    SimDaemon* witness = group[random_.below(group.size())];
+    if (!groups.damage_tail(*witness, some_time(1s))) return;
+    world_.sometimes.happened(event);
+    for (SimDaemon* daemon : group) {
+      if (daemon != witness) daemon->cut_power(2s + some_time(5s));
     }
   });
 }
@@ -101,8 +115,12 @@ void SimFaults::damage_witness() {
 void SimFaults::lose_one() {
   if (world_.scheduler.now() < one_lost_until_ || !centers_.all_well()) return;
   world_.sometimes.happened("one center lost while all was well");
-  const std::vector<SimDaemon*> centers = leader_first();
-  SimDaemon& victim = *centers[random_.one_in(4) ? 1 : 0];
+  fail_one(leader_first(), &SimFaults::put_back_center);
+}
+
+void SimFaults::fail_one(const std::vector<SimDaemon*>& group,
+                         void (SimFaults::*put_older_disk)(SimDaemon&, Duration)) {
+  SimDaemon& victim = *group[random_.one_in(4) ? 1 : 0];
   const Duration length = up_to(random_, 6s);
   one_lost_until_ = world_.scheduler.now() + length + 2s;
   switch (random_.below(9)) {
@@ -117,12 +135,12 @@ void SimFaults::lose_one() {
     case 4:
       return victim.slow_disk(2s, length);
     case 5:
-      return put_back_center(*centers[1], length);
+      return (this->*put_older_disk)(*group[1], length);
     case 6:
-      for (const SimDaemon* other : centers) world_.network.reset(victim.host(), other->host());
+      for (const SimDaemon* other : group) world_.network.reset(victim.host(), other->host());
       [[fallthrough]];
     default:
-      for (const SimDaemon* other : random_.one_in(2) ? daemons_ : centers) {
+      for (const SimDaemon* other : random_.one_in(2) ? daemons_ : group) {
         if (other != &victim) cut_off(victim.host(), other->host(), /*both=*/true, length);
       }
   }

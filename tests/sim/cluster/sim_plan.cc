@@ -84,6 +84,45 @@ void draw_centers(std::uint64_t seed, std::size_t count, SimPlan& plan) {
     plan.weights.*weight = one_of<std::uint64_t>(random, {0, 3, 12});
 }
 
+void draw_copies(std::uint64_t seed, SimPlan& plan) {
+  Random random(seed ^ 0xc091e5U);
+  CopiesPlan& copies = plan.copies;
+  copies.on = true;
+  plan.managers = one_of<std::size_t>(random, {3, 3, 3, 4, 5});
+  // The first seconds go into making the copies. Tasks must still come afterwards.
+  plan.fault_phase += 8s;
+  if (!random.one_in(4)) {
+    const std::uint64_t bursts = plan.items_max / plan.producers / (1 + plan.burst_max / 2);
+    plan.produce_interval = plan.fault_phase / static_cast<int>(1 + bursts);
+  }
+  if (plan.first_level < kFeatureLevelNewest || random.one_in(3))
+    copies.grow_after = below(random, plan.fault_phase / 2);
+  copies.election_timeout = one_of<Duration>(random, {300ms, 600ms, 600ms, 1s});
+  if (plan.night > Duration(0)) copies.election_timeout = 3s;
+  plan.stretch_bytes = one_of<std::size_t>(random, {2'000, 2'000, plan.stretch_bytes});
+
+  // Nothing excuses a loss here. An older directory is safe only while the others are well.
+  FaultWeights& weights = plan.weights;
+  const bool disks_lied = plan.disks_lie();
+  weights.put_back = weights.copy = weights.damage = 0;
+  if (plan.life.calm || plan.centers.unnoticed) return;
+  copies.lost_disks = one_of<std::uint64_t>(random, {0, 10, 40});
+  if (seed % 6 == 4) {
+    copies.one_fails = true;
+    plan.centers.transfers = plan.centers.replacements = 0;
+    weights = no_faults();
+    weights.lose_one_manager = 20;
+    return;
+  }
+  using W = FaultWeights;
+  for (const auto weight : {&W::lose_managers, &W::split_managers, &W::cut_at_copy_step,
+                            &W::damage_copy_tail, &W::damage_copy_witness, &W::outage})
+    weights.*weight = one_of<std::uint64_t>(random, {0, 3, 12});
+  if (disks_lied && random.one_in(2)) weights.damage_copy = 12;
+  // Disks fail only while all is well, which a storm seldom allows.
+  if (random.one_in(2)) plan.fault_interval = std::max<Duration>(plan.fault_interval, 1s);
+}
+
 }  // namespace
 
 std::span<const AgentPlan::Part> AgentPlan::parts() {
@@ -172,7 +211,7 @@ void LifePlan::draw_more(Random& random) {
   key_counts = random.below(8);
 }
 
-SimPlan SimPlan::draw(std::uint64_t seed, std::size_t centers) {
+SimPlan SimPlan::draw(std::uint64_t seed, SimShape shape) {
   Random random(seed ^ 0x5eedF1a9U);
   SimPlan plan;
   plan.runs_now = seed % 16 == 12;  // No such run starts at a lower feature level.
@@ -235,7 +274,8 @@ SimPlan SimPlan::draw(std::uint64_t seed, std::size_t centers) {
   draw_agents(seed, plan);
   draw_upgrade(seed, plan);
   plan.paces = seed >= kFirstPacingSeed && seed % 4 == 2;
-  if (centers > 1) draw_centers(seed, centers, plan);
+  if (shape.centers > 1) draw_centers(seed, shape.centers, plan);
+  if (shape.replicas > 1) draw_copies(seed, plan);
   return plan;
 }
 

@@ -6,6 +6,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <optional>
 #include <span>
 #include <string_view>
 #include <vector>
@@ -52,6 +53,15 @@ struct FaultWeights {
   std::uint64_t damage_tail = 0;     // a center is killed, and its last commit looks torn
   std::uint64_t damage_witness = 0;  // the same, while the commit's other holders are killed
   std::uint64_t lose_one = 0;        // one center fails in any way, if all is well
+  // With three copies:
+  std::uint64_t lose_managers = 0;  // as for centers
+  std::uint64_t split_managers = 0;
+  std::uint64_t cut_at_copy_step = 0;
+  std::uint64_t damage_copy_tail = 0;
+  std::uint64_t damage_copy_witness = 0;
+  std::uint64_t outage = 0;            // a manager is away for so long that the others collect
+  std::uint64_t damage_copy = 0;       // as `damage`, but nothing may be lost
+  std::uint64_t lose_one_manager = 0;  // one manager fails in any way, if all is well
 };
 
 // The largest difference between wall clocks when `exact_calendar` is set.
@@ -170,8 +180,26 @@ struct CentersPlan {
   [[nodiscard]] bool several() const { return count > 1; }
 };
 
+// The copies of a run's shards. Unless it is `on`, each has one.
+struct CopiesPlan {
+  bool on = false;
+  std::optional<Duration> grow_after;  // The cluster is founded with one copy.
+  Duration election_timeout{};
+  // The percentage of the operator's turns, about two a second, in which a manager loses its disk.
+  std::uint64_t lost_disks = 0;
+  // Nothing fails but one manager at a time, so every shard must soon be served again.
+  bool one_fails = false;
+};
+
+// What a seed does not decide.
+struct SimShape {
+  std::size_t centers = 1;
+  std::size_t replicas = 1;
+};
+
 struct SimPlan {
   CentersPlan centers;
+  CopiesPlan copies;
   std::size_t managers = 3;
   std::size_t producers = 2;
   std::size_t consumers = 3;
@@ -213,7 +241,7 @@ struct SimPlan {
   std::int64_t clock_error_ppm = 0;  // rates are within 1,000,000 +- this
   std::uint64_t snapshot_log_bytes = 0;
 
-  static SimPlan draw(std::uint64_t seed, std::size_t centers = 1);
+  static SimPlan draw(std::uint64_t seed, SimShape shape = {});
   // The clocks of one machine.
   [[nodiscard]] SimClock draw_clock(Random& random) const;
   // Returns true if directories are restored, copied or damaged, which causes alarms and

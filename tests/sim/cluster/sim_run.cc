@@ -148,6 +148,34 @@ constexpr std::string_view kSeldomWithCenters[] = {
     "split one way",
     "witness damaged",
 };
+constexpr std::string_view kOftenWithCopies[] = {
+    "collected stretch transferred",
+    "copies compared",
+    "copies grown under load",
+    "deposed owner returned",
+    "keeper led",
+    "live task compared",
+    "manager replaced",
+    "shard retired",
+};
+constexpr std::string_view kSeldomWithCopies[] = {
+    "all managers lost",
+    "batches transferred",
+    "collection during a transfer",
+    "copy deleted",
+    "live result compared",
+    "managers bridged",
+    "managers cut at random",
+    "managers split one way",
+    "older disk of a manager put back",
+    "one manager lost while all was well",
+    "owner with a minority",
+    "payload of a copy damaged",
+    "power cut at a step of a copy",
+    "record repaired",
+    "tail of a copy damaged",
+    "witness of a shard damaged",
+};
 
 void add_missing(const Sometimes& sometimes, std::span<const std::string_view> names,
                  std::vector<std::string>& missing) {
@@ -170,9 +198,8 @@ void count_what_happened(SimWorld& world, const check::Totals& totals) {
   for (const auto& [phrase, times] : world.phrases) sometimes.happened("log: " + phrase, times);
   if (world.plan.centers.several()) {
     sometimes.happened(kRunWithCenters);
-    for (const std::string phrase : {"caught up by transfer", "tail in doubt"})
-      sometimes.happened(phrase, sometimes.count("log: " + phrase));
   }
+  if (world.plan.copies.on) sometimes.happened(kRunWithCopies);
   if (!world.plan.agents.on()) return;
   sometimes.happened(kRunWithAgents);
   sometimes.happened("agent overloaded by its load", sometimes.count("log: overloaded"));
@@ -278,7 +305,7 @@ bool shards_stayed(const SimWorld& world) {
 }
 
 SimVerdict run_seed(std::uint64_t seed, const SimRunOptions& options) {
-  SimPlan plan = SimPlan::draw(seed, options.centers);
+  SimPlan plan = SimPlan::draw(seed, options.shape);
   if (options.adjust) options.adjust(plan);
   SimWorld world(seed, plan);
   world.scheduler.set_trace_sink(options.trace);
@@ -302,6 +329,13 @@ SimVerdict run_seed(std::uint64_t seed, const SimRunOptions& options) {
   verdict.sometimes = world.sometimes;
   verdict.crashes = count_crashes(world.sometimes);
   return verdict;
+}
+
+std::vector<std::string> missing_copy_events(const Sometimes& sometimes, std::uint64_t runs) {
+  std::vector<std::string> missing;
+  if (runs >= kCopyRunsForOften) add_missing(sometimes, kOftenWithCopies, missing);
+  if (runs >= kCopyRunsForSeldom) add_missing(sometimes, kSeldomWithCopies, missing);
+  return missing;
 }
 
 std::vector<std::string> missing_events(const Sometimes& sometimes, std::uint64_t runs) {

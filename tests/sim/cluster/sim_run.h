@@ -28,7 +28,7 @@ struct SimVerdict {
 };
 
 struct SimRunOptions {
-  std::size_t centers = 1;
+  SimShape shape;
   SimScheduler::TraceSink trace;         // every line of the trace, for looking at one seed
   bool frames = false;                   // every frame is a line of the trace
   std::function<void(SimPlan&)> adjust;  // after the plan was drawn
@@ -52,5 +52,11 @@ inline constexpr std::string_view kRunWithCenters = "run with several centers";
 inline constexpr std::uint64_t kCenterRunsForOften = 40;
 inline constexpr std::uint64_t kCenterRunsForSeldom = 300;
 std::vector<std::string> missing_center_events(const Sometimes& sometimes, std::uint64_t runs);
+
+// The same for the runs with three copies.
+inline constexpr std::string_view kRunWithCopies = "run with three copies";
+inline constexpr std::uint64_t kCopyRunsForOften = 40;
+inline constexpr std::uint64_t kCopyRunsForSeldom = 300;
+std::vector<std::string> missing_copy_events(const Sometimes& sometimes, std::uint64_t runs);
 
 }  // namespace baton::sim

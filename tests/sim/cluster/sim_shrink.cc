@@ -28,11 +28,11 @@ struct Found {
   std::string violation;
 };
 
-std::optional<Found> search(std::size_t centers, std::uint64_t first, std::uint64_t seeds,
+std::optional<Found> search(SimShape shape, std::uint64_t first, std::uint64_t seeds,
                             const std::string& kind,
                             const std::vector<const Simplification*>& chosen) {
   SimRunOptions options;
-  options.centers = centers;
+  options.shape = shape;
   options.adjust = simplified_by(chosen);
   for (std::uint64_t seed = first; seed < first + seeds; seed++) {
     for (const std::string& violation : run_seed(seed, options).violations) {
@@ -57,8 +57,11 @@ constexpr struct {
     {"no-tenants", [](SimPlan& plan) { plan.life.tenants = false; }},
     {"one-queue", [](SimPlan& plan) { plan.queues = 1; }},
     {"two-managers",
-     [](SimPlan& plan) { plan.managers = std::min<std::size_t>(plan.managers, 2); }},
-    {"one-manager", [](SimPlan& plan) { plan.managers = 1; }},
+     [](SimPlan& plan) {
+       plan.managers = plan.copies.on ? 3 : std::min<std::size_t>(plan.managers, 2);
+     }},
+    {"one-manager", [](SimPlan& plan) { plan.managers = plan.copies.on ? 3 : 1; }},
+    {"no-lost-disks", [](SimPlan& plan) { plan.copies.lost_disks = 0; }},
     {"one-at-a-time", [](SimPlan& plan) { plan.concurrency = 1, plan.prefetch = 0; }},
     {"no-upgrade", [](SimPlan& plan) { plan.first_level = kFeatureLevelNewest; }},
     {"no-transfers", [](SimPlan& plan) { plan.centers.transfers = 0; }},
@@ -117,16 +120,16 @@ std::function<void(SimPlan&)> simplified_by(std::vector<const Simplification*> c
   };
 }
 
-std::optional<SimplestRun> shrink(std::uint64_t seed, std::size_t centers,
+std::optional<SimplestRun> shrink(std::uint64_t seed, SimShape shape,
                                   const std::function<void(const std::string&)>& tell) {
-  auto found = search(centers, seed, 1, "", {});
+  auto found = search(shape, seed, 1, "", {});
   if (!found) return std::nullopt;
   tell("seed " + std::to_string(seed) + ": " + found->violation);
   const std::string kind = kind_of(found->violation);
   std::vector<const Simplification*> chosen;
   for (const Simplification& candidate : simplifications()) {
     chosen.push_back(&candidate);
-    auto simpler = search(centers, found->seed, kSeedsTried, kind, chosen);
+    auto simpler = search(shape, found->seed, kSeedsTried, kind, chosen);
     if (!simpler) {
       chosen.pop_back();
       continue;

@@ -33,7 +33,7 @@ struct SimplestRun {
   std::string violation;
 };
 // Shrinks a failing seed and calls `tell` at each step. Returns nullopt if the seed passes.
-std::optional<SimplestRun> shrink(std::uint64_t seed, std::size_t centers,
+std::optional<SimplestRun> shrink(std::uint64_t seed, SimShape shape,
                                   const std::function<void(const std::string&)>& tell);
 
 }  // namespace baton::sim
