@@ -65,7 +65,7 @@ void ListQueries::list_tasks(const v1::TaskList& query, v1::Answer& answer) cons
   const Result<TaskPage> found = find_tasks(ledger(), query);
   if (!found.ok()) return set_status(found.status(), &answer);
   const TaskPage& page = found.value();
-  const std::vector<ManagerView> managers = ledger().managers();
+  const std::vector<ManagerView> managers = ledger().managers(/*removed_too=*/true);
   for (const TaskView& task : page.tasks) {
     encode_view(TaskView(task).after(host_.since_entry()), manager_of(task.task, managers),
                 answer.mutable_tasks()->add_task());

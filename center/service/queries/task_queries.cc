@@ -88,11 +88,11 @@ bool TaskQueries::try_answer(const TaskQuestion& question) {
   if (!found.ok()) {
     set_client_status(found.status(), answer);
   } else if (question.query.has_task_result()) {
-    locate_result(found.value(), ledger().managers(), answer);
+    locate_result(found.value(), ledger().managers(/*removed_too=*/true), answer);
   } else if (question.query.has_task_explain()) {
     explain(question, *answer.mutable_answer());
   } else {
-    const std::string manager = manager_of(question.task, ledger().managers());
+    const std::string manager = manager_of(question.task, ledger().managers(/*removed_too=*/true));
     answer.set_manager_removed(manager.empty());
     encode_view(TaskView(found.value()).after(host_.since_entry()), manager,
                 answer.mutable_answer()->mutable_task());
@@ -107,7 +107,8 @@ void TaskQueries::explain(const TaskQuestion& question, v1::Answer& answer) cons
   if (!explained.ok()) return set_status(explained.status(), &answer);
   v1::Explanation* wire = answer.mutable_explanation();
   encode_view(ledger().find(question.task).value().after(host_.since_entry()),
-              manager_of(question.task, ledger().managers()), wire->mutable_task());
+              manager_of(question.task, ledger().managers(/*removed_too=*/true)),
+              wire->mutable_task());
   wire->set_sentence(explained.value().sentence);
   wire->set_because(static_cast<v1::ExplainCode>(explained.value().because));
   wire->set_other(explained.value().other.value());
@@ -164,7 +165,7 @@ void TaskQueries::answer_forgotten(const TaskQuestion& question, TaskState ended
   view.reason = reason;
   const bool explains = question.query.has_task_explain();
   v1::Explanation* explained = explains ? answer.mutable_answer()->mutable_explanation() : nullptr;
-  const std::string manager = manager_of(question.task, ledger().managers());
+  const std::string manager = manager_of(question.task, ledger().managers(/*removed_too=*/true));
   answer.set_manager_removed(manager.empty());
   encode_view(view, manager,
               explains ? explained->mutable_task() : answer.mutable_answer()->mutable_task());
