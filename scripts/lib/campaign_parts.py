@@ -70,9 +70,9 @@ class Simulation(Seeded):
         return self.release("baton_sim")
 
     def jobs(self) -> Iterator[Job]:
-        for centers in itertools.cycle(("", "", " --centers 3", " --centers 5")):
+        for shape in itertools.cycle(("", "", " --centers 3", " --replicas 3", " --centers 5", " --centers 3 --replicas 3")):
             self.next_seed += self.SEEDS_PER_JOB
-            yield self.with_release(f"scripts/sim.sh --jobs 1 --seeds {self.next_seed - self.SEEDS_PER_JOB}..{self.next_seed - 1}{centers}")
+            yield self.with_release(f"scripts/sim.sh --jobs 1 --seeds {self.next_seed - self.SEEDS_PER_JOB}..{self.next_seed - 1}{shape}")
 
     def read(self, job: Job, output: str, code: int | None) -> list[Failure]:
         summary = re.search(r"^\{.*\}$", output, re.MULTILINE)
@@ -80,9 +80,9 @@ class Simulation(Seeded):
         if piece.get("runs"):
             self.sum.add(piece)
         firsts = {seed: line for line, seed in reversed(re.findall(r"^(seed (\d+): .*)", output, re.MULTILINE))}
-        centers = "".join(re.findall(r" --centers \d", job.command))
+        shape = "".join(re.findall(r" --(?:centers|replicas) \d", job.command))
         return (self.count("runs", piece.get("runs", 0), job, code)
-                + [Failure(line, f"scripts/sim.sh --seed {seed}{centers}") for seed, line in sorted(firsts.items())])
+                + [Failure(line, f"scripts/sim.sh --seed {seed}{shape}") for seed, line in sorted(firsts.items())])
 
     def conclude(self) -> str:
         done = f"{self.counts['runs']:,} runs from seed {self.plan.seed}"

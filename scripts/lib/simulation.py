@@ -21,7 +21,8 @@ PIECE_SECONDS_MAX = 120  # of processor time; then a seed is in an endless loop
 PIECE_FIRST = 4          # seeds of the first pieces, before it is known how long one takes
 EXPECTED_FROM_RUNS = 1000  # fewer runs may miss a rare event by chance
 # Events that only some runs can have: their key in the JSON, and the event that counts those runs.
-SPECIAL_RUNS = {"never_with_agents": "run with agents", "never_with_centers": "run with several centers"}
+SPECIAL_RUNS = {"never_with_agents": "run with agents", "never_with_centers": "run with several centers",
+                "never_with_copies": "run with three copies"}
 EXPECTED_FROM_SPECIAL_RUNS = 300
 
 
@@ -185,12 +186,14 @@ def main():
     parser.add_argument("--seed", type=int, help="the first seed; without --seconds, the only one")
     parser.add_argument("--seconds", type=float, help="go on with the next seed for this long")
     parser.add_argument("--centers", choices=("1", "3", "5"), help="of each cluster (1)")
+    parser.add_argument("--replicas", choices=("1", "3"), help="copies of each shard (1)")
     parser.add_argument("--jobs", type=int, default=os.cpu_count(), help="processes")
     parser.add_argument("--trace", action="store_true", help="of one seed: every line of its trace")
     options = parser.parse_args()
     if options.seeds and options.seed is not None:
         parser.error("--seeds and --seed do not go together")
-    command = [options.program, *(["--centers", options.centers] if options.centers else [])]
+    command = [options.program, *(["--centers", options.centers] if options.centers else []),
+               *(["--replicas", options.replicas] if options.replicas else [])]
     if options.seed is not None and options.seconds is None:
         os.execv(options.program, [*command, "--seed", str(options.seed), *(["--trace"] if options.trace else [])])
     if options.trace:
