@@ -107,6 +107,34 @@ TEST_CASE("clusters of three and five centers keep every promise, and end with e
   CHECK(missing_center_events(sometimes, kCenterRunsForOften) == std::vector<std::string>{});
 }
 
+void make_eventful_for_copies(SimPlan& plan) {
+  plan.fault_phase = 20s;
+  plan.fault_interval = 2s;
+  plan.night = Duration(0);
+  plan.items_max = 40;
+  plan.produce_interval = 500ms;
+  plan.burst_max = 2;
+  plan.stretch_bytes = 2'000;
+  plan.copies.lost_disks = plan.centers.unnoticed || plan.life.calm ? 0 : 20;
+}
+
+TEST_CASE(
+    "clusters with three copies keep every promise through lost disks, and their copies agree") {
+  Sometimes sometimes;
+  SimRunOptions options;
+  options.adjust = make_eventful_for_copies;
+  for (std::uint64_t seed = 1; seed <= 6; seed++) {
+    options.shape = {.centers = seed % 3 == 0 ? 3U : 1U, .replicas = 3};
+    CAPTURE(seed, options.shape.centers);
+    const SimVerdict verdict = run_seed(seed, options);
+    CAPTURE(verdict.stories);
+    CHECK(verdict.violations == std::vector<std::string>{});
+    sometimes.add(verdict.sometimes);
+  }
+
+  CHECK(missing_copy_events(sometimes, kCopyRunsForOften) == std::vector<std::string>{});
+}
+
 TEST_CASE("one seed gives one run of a whole cluster, to the last line of its trace") {
   for (const std::uint64_t seed : {11U, 12U, 13U, 3003U}) {
     CAPTURE(seed);
@@ -120,6 +148,10 @@ TEST_CASE("one seed gives one run of a whole cluster, to the last line of its tr
   SimRunOptions three;
   three.shape.centers = 3;
   CHECK(run_seed(3, three).trace_hash == run_seed(3, three).trace_hash);
+  SimRunOptions copies;
+  copies.shape.replicas = 3;
+  copies.adjust = [](SimPlan& plan) { plan.fault_phase = 6s; };
+  CHECK(run_seed(3, copies).trace_hash == run_seed(3, copies).trace_hash);
 }
 
 TEST_CASE("without faults every task is delivered once, acked once and nothing is unknown") {

@@ -193,6 +193,7 @@ void SimCluster::inspect_centers(Duration limit) {
 void SimCluster::inspect_copies(Duration limit) {
   if (!run_until([this] { return shard_operator_->finished(); }, limit))
     return world_.fail("not all shards are ok long after healing: " + shard_operator_->last_seen());
+  run_for(10s);  // until damaged payloads are repaired
   if (!run_until([this] { return managers_.all_well() && managers_.are_level(); }, limit))
     return world_.fail("the copies do not have the same batches long after healing");
   copy_check_->compare_all();

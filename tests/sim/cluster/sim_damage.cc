@@ -20,10 +20,22 @@ struct Commit {
   std::size_t end = 0;
 };
 
-std::optional<Commit> last_commit(const SimDisk& disk) {
+constexpr std::string_view kSegments = "/data/segments/log-";
+
+// Returns how the paths of one log's segments begin. It draws only if there are several logs.
+std::string draw_log(const SimDisk& disk, Random& random) {
+  std::vector<std::string> logs;
+  for (const auto& [path, file] : disk.files()) {
+    const std::string log = path.substr(0, path.rfind('-') + 1);
+    if (path.starts_with(kSegments) && std::ranges::count(logs, log) == 0) logs.push_back(log);
+  }
+  return logs.size() > 1 ? logs[random.below(logs.size())] : std::string(kSegments);
+}
+
+std::optional<Commit> last_commit(const SimDisk& disk, std::string_view log = kSegments) {
   std::optional<Commit> commit;
   for (const auto& [path, file] : disk.files()) {
-    if (!path.starts_with("/data/segments/log-")) continue;
+    if (!path.starts_with(log)) continue;
     const Result<LogSegmentHeader> header = decode_log_segment_header(file->data, path);
     if (!header.ok()) continue;
     const ScannedSegment scanned = scan_log_segment(header.value(), file->data);
@@ -99,7 +111,7 @@ std::optional<std::set<StoredPayload>> tasks_dropped_with(const PayloadBit& bit,
 }
 
 bool tear_last_commit(SimDisk& disk, Random& random) {
-  const std::optional<Commit> commit = last_commit(disk);
+  const std::optional<Commit> commit = last_commit(disk, draw_log(disk, random));
   if (!commit) return false;
   std::string& data = disk.find(commit->path)->data;
   std::string torn = data;

@@ -1,5 +1,5 @@
 // Damage to one payload on a manager's disk, and the only loss that it may cause. Damage to the end of a
-// center's log.
+// log.
 #pragma once
 
 #include <cstddef>
@@ -33,7 +33,7 @@ std::optional<PayloadBit> draw_payload_bit(const SimDisk& disk, Random& random);
 std::optional<std::set<StoredPayload>> tasks_dropped_with(const PayloadBit& bit,
                                                           const SimDisk& disk);
 
-// Damages the newest commit so that it passes for a torn write. Returns false if it has not.
+// Damages the newest commit of a log so that it passes for a torn write. Returns false if it has not.
 bool tear_last_commit(SimDisk& disk, Random& random);
 
 }  // namespace baton::sim

@@ -80,30 +80,30 @@ bool CopyCheck::is_live(const Record& record) const {
   return ledger->settle(id.task, id.token, id.kind, record.shard, id.lsn) == SettleVerdict::kKeep;
 }
 
-void CopyCheck::read(const SimDaemon& manager, ShardId shard, Records records, bool counted) {
-  reading_ += counted ? 1 : 0;
+void CopyCheck::read(const SimDaemon& manager, ShardId shard, Records records, bool all) {
+  reading_ += all ? 1 : 0;
   const manager::ManagerParts& parts = *manager.manager();
-  parts.context.post(
-      [this, &manager, &parts, shard, records = std::move(records), counted]() mutable {
-        manager::PayloadLog* log = parts.logs.stored(shard);
-        std::erase_if(records, [log](const auto& entry) {
-          const Record& record = entry.second;
-          return log == nullptr || !log->is_copy() ||
-                 (record.result ? record.result->lsn > log->durable_lsn()
-                                : record.offset >= log->durable_end());
-        });
-        if (records.empty()) return void(reading_ -= counted ? 1 : 0);
-        std::vector<std::string> keys;
-        for (const auto& [key, record] : records) keys.push_back(key);
-        log->read_survivors(
-            keys, [this, &manager, records, counted](const Result<manager::StretchPart>& found) {
-              reading_ -= counted ? 1 : 0;
-              if (found.ok()) judge(manager, records, found.value());
-            });
-      });
+  parts.context.post([this, &manager, &parts, shard, records = std::move(records), all]() mutable {
+    manager::PayloadLog* log = parts.logs.stored(shard);
+    std::erase_if(records, [log](const auto& entry) {
+      const Record& record = entry.second;
+      return log == nullptr || !log->is_copy() ||
+             (record.result ? record.result->lsn > log->durable_lsn()
+                            : record.offset >= log->durable_end());
+    });
+    if (records.empty()) return void(reading_ -= all ? 1 : 0);
+    std::vector<std::string> keys;
+    for (const auto& [key, record] : records) keys.push_back(key);
+    log->read_survivors(keys,
+                        [this, &manager, records, all](const Result<manager::StretchPart>& found) {
+                          reading_ -= all ? 1 : 0;
+                          if (found.ok()) judge(manager, records, found.value(), all);
+                        });
+  });
 }
 
-void CopyCheck::judge(const SimDaemon& manager, Records asked, const manager::StretchPart& found) {
+void CopyCheck::judge(const SimDaemon& manager, Records asked, const manager::StretchPart& found,
+                      bool all) {
   for (std::size_t i = 0; i < found.keys.size(); i++) {
     const Record record = asked.extract(found.keys[i]).mapped();
     const std::size_t hash = std::hash<std::string>()(found.values[i]);
@@ -112,10 +112,11 @@ void CopyCheck::judge(const SimDaemon& manager, Records asked, const manager::St
     if (!is_new)
       world_.sometimes.happened(record.result ? "live result compared" : "live task compared");
   }
-  // A damaged record is repaired only when it is needed.
-  if (!found.is_last || &manager == managers_.damaged()) return;
+  if (!found.is_last) return;
   for (const auto& [key, record] : asked) {
-    if (is_live(record)) fail("a copy lacks a live record: ", manager, record);
+    // A damaged payload is repaired soon after the start, and a result when it is needed.
+    const bool may_wait = managers_.is_harmed(manager) && (!all || record.result);
+    if (!may_wait && is_live(record)) fail("a copy lacks a live record: ", manager, record);
   }
 }
 

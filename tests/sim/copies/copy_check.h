@@ -39,8 +39,8 @@ class CopyCheck {
   void compare(bool all);
   [[nodiscard]] Records live_records(ShardId shard) const;
   [[nodiscard]] bool is_live(const Record& record) const;
-  void read(const SimDaemon& manager, ShardId shard, Records records, bool counted);
-  void judge(const SimDaemon& manager, Records asked, const manager::StretchPart& found);
+  void read(const SimDaemon& manager, ShardId shard, Records records, bool all);
+  void judge(const SimDaemon& manager, Records asked, const manager::StretchPart& found, bool all);
   void fail(const char* what, const SimDaemon& manager, const Record& record);
 
   SimWorld& world_;

@@ -72,6 +72,7 @@ void SimManagers::on_sent(const SimDaemon& manager, v1::FrameType type,
 }
 
 void SimManagers::on_lead(const SimDaemon& manager, const std::string& line) {
+  if (manager.manager() == nullptr) return;  // It has lost power.
   if (line.ends_with("as=keeper")) return world_.sometimes.happened("keeper led");
   if (!seen(manager).owned.insert(manager.manager()->logs.active()->shard()).second)
     world_.sometimes.happened("deposed owner returned");
@@ -140,6 +141,7 @@ bool SimManagers::are_level() const {
 bool SimManagers::damage_tail(SimDaemon& manager, Duration back_after) {
   if (!manager.damage_tail(back_after)) return false;
   raft_.forget(manager.host());
+  harmed_.insert(manager.host());
   world_.sometimes.happened("tail of a copy damaged");
   return true;
 }
@@ -147,6 +149,7 @@ bool SimManagers::damage_tail(SimDaemon& manager, Duration back_after) {
 void SimManagers::damage_payload(SimDaemon& manager, Duration back_after) {
   if (!manager.damage_copy(back_after)) return;
   damaged_ = &manager;
+  harmed_.insert(manager.host());
   raft_.forget(manager.host());
   world_.sometimes.happened("payload of a copy damaged");
 }
@@ -157,6 +160,7 @@ void SimManagers::put_back(SimDaemon& manager, const SimDisk& disk) {
 }
 
 void SimManagers::lose_disk(SimDaemon& manager) {
+  harmed_.erase(manager.host());
   manager.keep_down(true);
   manager.swap_disk();
 }

@@ -32,6 +32,10 @@ class SimManagers final : public SimGroups {
   [[nodiscard]] bool are_level() const;
   // The manager whose payloads are damaged. No other disk fails then, since damage is found only by chance.
   [[nodiscard]] const SimDaemon* damaged() const { return damaged_; }
+  // Returns true if its disk may have damaged records. A damaged tail may lie in a closed stretch.
+  [[nodiscard]] bool is_harmed(const SimDaemon& manager) const {
+    return harmed_.contains(manager.host());
+  }
 
   [[nodiscard]] bool may_damage() const override {
     return damaged_ == nullptr && world_.scheduler.now() >= spared_until_ && all_well();
@@ -68,6 +72,7 @@ class SimManagers final : public SimGroups {
   std::vector<std::unique_ptr<SimDaemon>> daemons_;
   std::vector<SimDaemon*> all_;
   std::map<std::string, Seen> seen_;
+  std::set<std::string> harmed_;
   std::set<std::string> trusted_;  // for their next start
   const SimDaemon* damaged_ = nullptr;
   SimTime spared_until_{0};
