@@ -49,7 +49,8 @@ void ShardLead::review() {
   const bool owns = shared_.may_own(copy_.shard()) && !place.closing() && !place.sealed();
   if (copy_.led_term() != term_ || owns != owns_) end();
   if (!term_) {
-    if (!copy_.led_term() || !copy_.is_idle()) return;
+    // The dedup table is read from the stretches' records.
+    if (!copy_.led_term() || !copy_.is_idle() || !copy_.is_settled()) return;
     term_ = copy_.led_term();
     owns_ = owns;
     hand_over_at_ = shared_.context.loop.now() + kKeepAtLeast;
