@@ -159,6 +159,8 @@ void SimCluster::finish(Duration limit) {
     if (!served) finishers_[i]->start();
   }
   if (operator_ && operator_->up()) operator_->tidy_up();
+  if (shard_operator_ && !run_until([this] { return !shard_operator_->is_needed(); }, limit))
+    world_.fail("a lost disk holds up a shard long after healing: " + shard_operator_->last_seen());
   inspector_->start();
   const SimTime healed_at = world_.scheduler.now();
   const bool finished = finish_everything(limit);

@@ -170,7 +170,8 @@ void SimDaemon::on_log(LogLevel level, std::string_view event, const std::string
   // No disk or machine fault excuses an audit violation.
   if (event == "audit violation") world_.fail(host_ + ": " + line);
   // A daemon with a healthy disk must not report damaged data.
-  if (env_.stopped() || has_an_excuse() || has_damage_ || world_.plan.disks_lie()) return;
+  if (env_.stopped() || has_an_excuse() || world_.plan.disks_lie()) return;
+  if (has_damage_ && event == "damaged tail cut") return;
   if (line.find(kCalendarAlarm) != std::string::npos) return;  // The simulation makes clocks jump.
   world_.fail(host_ + " logs an error: " + line);
 }
@@ -331,6 +332,7 @@ bool SimDaemon::damage_tail(Duration back_after) {
   if (!tear_last_commit(env_.disk(), random_)) return false;
   world_.trace("the last commit of " + host_ + " is damaged");
   untorn_disk_ = std::move(untorn);
+  has_damage_ = true;
   return true;
 }
 

@@ -134,7 +134,7 @@ class SimDaemon {
   bool refused_ = false;          // The daemon refused to run and is not restarted.
   bool may_be_refused_ = false;
   bool kept_down_ = false;
-  bool has_damage_ = false;  // by damage_copy()
+  bool has_damage_ = false;  // by damage_copy() or damage_tail()
   std::vector<std::pair<std::string, OnLogged>> log_watches_;
   Duration back_after_cut_{};
   std::uint64_t faults_before_ = 0;  // Faults hit by earlier lives.

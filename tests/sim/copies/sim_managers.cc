@@ -17,6 +17,11 @@ v1::ChannelBeat beat_of(const manager::ManagerParts& manager) {
   return beat;
 }
 
+bool is_doubtful(const SimDaemon* daemon) {
+  return daemon->manager() != nullptr &&
+         std::ranges::any_of(beat_of(*daemon->manager()).copy(), &v1::CopyBeat::doubtful);
+}
+
 }  // namespace
 
 SimManagers::SimManagers(SimWorld& world, const SimCenters& centers, BootOptions options)
@@ -165,11 +170,11 @@ void SimManagers::lose_disk(SimDaemon& manager) {
   manager.swap_disk();
 }
 
+bool SimManagers::has_doubts() const { return std::ranges::any_of(all_, is_doubtful); }
+
 void SimManagers::trust_tails() {
   for (SimDaemon* daemon : all_) {
-    if (daemon->manager() == nullptr ||
-        std::ranges::none_of(beat_of(*daemon->manager()).copy(), &v1::CopyBeat::doubtful))
-      continue;
+    if (!is_doubtful(daemon)) continue;
     world_.trace(daemon->host() + " gets --trust-tail");
     world_.sometimes.happened("tail of a copy trusted");
     trusted_.insert(daemon->host());

@@ -47,6 +47,7 @@ class SimManagers final : public SimGroups {
   void put_back(SimDaemon& manager, const SimDisk& disk);
   // The manager gets an empty disk, and is kept down.
   void lose_disk(SimDaemon& manager);
+  [[nodiscard]] bool has_doubts() const;
   // Starts all managers with doubtful copies again, with --trust-tail.
   void trust_tails();
 

@@ -95,7 +95,11 @@ void SimShardOperator::judge(const client::Shards& shards) {
     world_.sometimes.happened("shard retired");
     highest_sealed_ = {};
   }
-  if (std::ranges::count(shards, kUnavailable, &client::ShardInfo::state) > 0) note_stuck();
+  if (std::ranges::count(shards, kUnavailable, &client::ShardInfo::state) > 0) {
+    note_stuck();
+  } else if (world_.healed && !machines_.has_doubts()) {
+    lost_a_disk_ = false;
+  }
   finished_ = world_.healed && machines_.all_well() &&
               std::ranges::all_of(shards, [](const auto& shard) { return shard.state == kOk; });
 }

@@ -17,6 +17,8 @@ class SimShardOperator final : public SimClient {
 
   // Returns true once it has seen all shards ok, after the healing.
   [[nodiscard]] bool finished() const { return finished_; }
+  // Returns true while a shard may wait for its --trust-tail.
+  [[nodiscard]] bool is_needed() const { return lost_a_disk_; }
   [[nodiscard]] const std::string& last_seen() const { return last_seen_; }
 
  private:
@@ -33,8 +35,8 @@ class SimShardOperator final : public SimClient {
   SimManagers& machines_;
   bool grown_;
   SimDaemon* leaving_ = nullptr;  // until its removal is confirmed
-  bool lost_a_disk_ = false;
-  int stuck_ = 0;  // turns after the healing in which a shard had no majority
+  bool lost_a_disk_ = false;      // until all shards are served after the healing
+  int stuck_ = 0;                 // turns after the healing in which a shard had no majority
   ShardId highest_sealed_;
   bool finished_ = false;
   std::string last_seen_;
