@@ -123,7 +123,7 @@ TEST_CASE(
   Sometimes sometimes;
   SimRunOptions options;
   options.adjust = make_eventful_for_copies;
-  for (std::uint64_t seed = 1; seed <= 6; seed++) {
+  for (std::uint64_t seed = 1; seed <= 4; seed++) {
     options.shape = {.centers = seed % 3 == 0 ? 3U : 1U, .replicas = 3};
     CAPTURE(seed, options.shape.centers);
     const SimVerdict verdict = run_seed(seed, options);

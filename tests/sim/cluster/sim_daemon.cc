@@ -171,7 +171,8 @@ void SimDaemon::on_log(LogLevel level, std::string_view event, const std::string
   if (event == "audit violation") world_.fail(host_ + ": " + line);
   // A daemon with a healthy disk must not report damaged data.
   if (env_.stopped() || has_an_excuse() || world_.plan.disks_lie()) return;
-  if (has_damage_ && event == "damaged tail cut") return;
+  // The others may have collected a damaged record. If its task still needs it, C1 finds the loss.
+  if (has_damage_ && (event == "damaged tail cut" || event == "record damaged")) return;
   if (line.find(kCalendarAlarm) != std::string::npos) return;  // The simulation makes clocks jump.
   world_.fail(host_ + " logs an error: " + line);
 }

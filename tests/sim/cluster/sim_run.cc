@@ -156,7 +156,6 @@ constexpr std::string_view kOftenWithCopies[] = {
     "keeper led",
     "live task compared",
     "manager replaced",
-    "shard retired",
 };
 constexpr std::string_view kSeldomWithCopies[] = {
     "all managers lost",
@@ -173,6 +172,7 @@ constexpr std::string_view kSeldomWithCopies[] = {
     "payload of a copy damaged",
     "power cut at a step of a copy",
     "record repaired",
+    "shard retired",
     "tail of a copy damaged",
     "witness of a shard damaged",
 };

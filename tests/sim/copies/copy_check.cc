@@ -29,6 +29,26 @@ void CopyCheck::start() {
   });
 }
 
+void CopyCheck::compare_all() {
+  compare_dedup_records();
+  compare(/*all=*/true);
+}
+
+// Each copy drops the old ones in its own time, so only the newest must be the same.
+void CopyCheck::compare_dedup_records() {
+  std::map<ShardId, Offset> newest;
+  for (const SimDaemon* manager : managers_.all()) {
+    for (const auto& [shard, log] : manager->manager()->logs.all()) {
+      Offset own;
+      const Status read = log->recent_runs(
+          [&own](const manager::StoredRun& run) { own = std::max(own, run.first); });
+      if (read.ok() && newest.try_emplace(shard, own).first->second != own)
+        return world_.fail("two copies have different dedup records: shard " +
+                           std::to_string(shard.value()));
+    }
+  }
+}
+
 void CopyCheck::compare(bool all) {
   if (centers_.ledger() == nullptr) return;
   for (const center::PlacedShard& placed : centers_.ledger()->placed_shards()) {

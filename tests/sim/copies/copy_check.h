@@ -24,7 +24,8 @@ class CopyCheck {
 
   // From now on it compares a few records of each shard about twice a second, until the healing.
   void start();
-  void compare_all() { compare(/*all=*/true); }
+  // REQUIRES: the copies are level.
+  void compare_all();
   // Returns true once all reads of compare_all() have ended.
   [[nodiscard]] bool finished() const { return reading_ == 0; }
 
@@ -37,6 +38,7 @@ class CopyCheck {
   using Records = std::map<std::string, Record>;  // by their keys as survivors
 
   void compare(bool all);
+  void compare_dedup_records();
   [[nodiscard]] Records live_records(ShardId shard) const;
   [[nodiscard]] bool is_live(const Record& record) const;
   void read(const SimDaemon& manager, ShardId shard, Records records, bool all);
