@@ -204,6 +204,8 @@ class PayloadLog final : public LogStore {
                    std::function<void(Result<std::vector<StoredRun>>)> done);
   void mend(const std::vector<std::string>& keys, std::function<void(bool asked_all)> done);
   void mend_suspects();
+  void look_for_gaps(const StretchRecord& collected);
+  void mend_results();
   void spoil(Lsn batch);
 
   // Reading attributes (payload_log_scan.cc).
@@ -240,7 +242,8 @@ class PayloadLog final : public LogStore {
   std::uint32_t chain_ = 0;  // the CRC of batch end_
   Lsn recorded_;             // the stretch records up to here are durable
   Mend mend_;
-  std::set<Offset> suspects_;  // damaged, but perhaps not in all copies
+  std::set<Offset> suspects_;                 // damaged, but perhaps not in all copies
+  std::vector<std::string> suspect_results_;  // likewise, by their keys as survivors
   bool mending_ = false;
   MonoTime mend_after_{};
   std::set<Lsn> spoiled_;

@@ -208,8 +208,10 @@ void PayloadLog::reclaim_rest(Lsn first, Lsn last) {
 void PayloadLog::finish_collection(const Collection& collection,
                                    const Result<Collector::Outcome>& outcome) {
   if (outcome.ok()) {
-    if (const StretchRecord* before = table_.find(collection.first))
+    if (const StretchRecord* before = table_.find(collection.first)) {
       reclaim(*before, outcome.value());
+      if (!before->collected && !before->results.empty()) look_for_gaps(outcome.value().stretch);
+    }
     table_.replace(outcome.value().stretch);
     ++collected_so_far_;
     spoiled_.erase(collection.first);

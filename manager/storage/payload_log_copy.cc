@@ -95,6 +95,7 @@ void PayloadLog::skip(StretchRecord record) {
   open_ = OpenStretch(record.last.next(), record.to);
   open_dedup_.clear();
   list_dedup_records(record.first);
+  look_for_gaps(record);
   table_.add(std::move(record));
 }
 

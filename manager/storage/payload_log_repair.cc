@@ -108,8 +108,43 @@ void PayloadLog::mend_suspects() {
   });
 }
 
+// A collection leaves out a damaged result, and a transfer whatever its sender lacks.
+void PayloadLog::look_for_gaps(const StretchRecord& collected) {
+  if (!is_copy_ || collected.empty()) return;
+  const auto tasks = std::make_shared<std::vector<Offset>>();
+  const auto results = std::make_shared<std::vector<std::string>>();
+  const auto look = [this, collected, tasks, results] {
+    *tasks = Verifier(store_, options_.shard).verify_survivors(collected).damaged;
+    for (const ResultRecordId& id : collected.results) {
+      std::string key = result_survivor_key(options_.shard, id);
+      if (is_lost(store_.get(key).status())) results->push_back(std::move(key));
+    }
+  };
+  worker_.run(gate_.job(look), gate_.on_loop([this, tasks, results] {
+    for (const Offset offset : *tasks) {
+      if (!was_dropped(offset)) note_damaged(offset);
+    }
+    suspect_results_.insert(suspect_results_.end(), results->begin(), results->end());
+  }));
+}
+
+// One at a time, since each may fill a part.
+void PayloadLog::mend_results() {
+  std::erase_if(suspect_results_, [this](const std::string& key) {
+    return was_dropped(result_of_key(options_.shard, key).value());
+  });
+  if (suspect_results_.empty() || mending_ || loop_.now() < mend_after_) return;
+  mending_ = true;
+  mend({suspect_results_.back()}, [this, key = suspect_results_.back()](bool asked_all) {
+    mending_ = false;
+    if (!asked_all) return void(mend_after_ = loop_.now() + kMendAgainAfter);
+    std::erase(suspect_results_, key);
+  });
+}
+
 std::vector<Offset> PayloadLog::take_damaged() {
   mend_suspects();
+  mend_results();
   return std::exchange(damaged_, {});
 }
 
