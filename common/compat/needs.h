@@ -188,7 +188,9 @@ const Need& need_of_command(const Command& command) {
   if (command.has_attach()) return need_of_attach(command.attach());
   if (command.has_set_queue()) return need_of_settings(command.set_queue().settings());
   if (command.has_remove_queue()) return needs::kQueueRemoval;
-  if (command.has_lead() || command.register_().keeps_copies()) return needs::kMoreCopies;
+  if (command.has_lead() || command.register_().keeps_copies() || command.has_place_copy() ||
+      command.has_set_replicas() || command.has_recover_shard())
+    return needs::kMoreCopies;
   if (command.has_set_agent()) return needs::kAgentSessions;
   if (command.has_act_on()) return need_of(enum_from_wire<TaskAction>(command.act_on().action()));
   for (const auto& operation : command.operations().operation()) {
