@@ -178,8 +178,8 @@ CreatedOutcome apply_lead(Work& work, Sender sender, const Lead& command) {
   if (adopts) tables.counters.replicas = kCopiesOfShard;
   seal_if_closing(work, *shard, command.end, recovers);
   if (command.empty && may_retire(tables, *shard)) {
-    shard->removed = true;
-    group.copies.clear();
+    drop_shard(tables, *shard);
+    continue_seals(work);  // A restored ledger may still have tasks that were collected.
   }
   if (tables.members.is_available(*shard)) offer_shard(work, shard->id);
   work.effects.shards_changed = true;

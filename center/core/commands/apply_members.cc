@@ -306,6 +306,14 @@ void seal_shard(Work& work, Shard& shard, Offset end, Offset others_from) {
   tables.producers.sweep(tables.members);
 }
 
+void drop_shard(Tables& tables, Shard& shard) {
+  shard.removed = true;
+  shard.sealing = false;
+  shard.group.copies.clear();
+  tables.jobs.seal_shards[shard.id] = Offset(1);
+  tables.jobs.offer_shards.erase(shard.id);
+}
+
 void continue_seals(Work& work) {
   JobTable& jobs = work.tables.jobs;
   while (!jobs.seal_shards.empty() && work.budget > 0) {
@@ -358,13 +366,9 @@ SimpleOutcome apply_remove(Work& work, const Remove& command) {
     if (shard.removed || !tables.members.manager(shard.manager).removed) continue;
     if (has_keepers(tables.members, shard)) {
       shard.group.closing |= !shard.sealed;
-      continue;
+    } else {
+      drop_shard(tables, shard);
     }
-    shard.removed = true;
-    shard.sealing = false;
-    shard.group.copies.clear();
-    tables.jobs.seal_shards[shard.id] = Offset(1);
-    tables.jobs.offer_shards.erase(shard.id);
   }
   work.effects.shards_changed |= tables.counters.replicas > 1;
   continue_seals(work);

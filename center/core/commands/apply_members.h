@@ -31,5 +31,7 @@ void note_caught_up(Tables& tables, Shard& shard);
 void end_life(Work& work, Shard& shard);
 // Quarantines the tasks from `end` on, and those from `others_from` to created_hi if that is set.
 void seal_shard(Work& work, Shard& shard, Offset end, Offset others_from = {});
+// Gives a shard up for good. continue_seals() quarantines its unfinished tasks.
+void drop_shard(Tables& tables, Shard& shard);
 
 }  // namespace baton::center
