@@ -176,9 +176,23 @@ TEST_CASE("an entry with a command above its level, or below the level before it
         "data_loss: ledger entry 9 has a lower feature level than the one before it");
 }
 
+TEST_CASE("no command of copies has a meaning below level 6") {
+  const v1::LedgerEntry all = entry_in_words("ledger_entry_v6");
+  for (const v1::LedgerBatch& batch : all.batch()) {
+    for (const v1::Command& command : batch.command()) {
+      if (command.kind_case() < v1::Command::kLead) continue;
+      v1::LedgerEntry wire;
+      *wire.add_batch()->add_command() = command;
+      CHECK_THAT(decode_entry(Lsn(9), encode_entry(wire, Rules::k5)).status().message(),
+                 Catch::Contains("too low for copies of payloads"));
+    }
+  }
+}
+
 TEST_CASE("the golden entries have every kind of command") {
   v1::LedgerEntry wire = entry_in_words("ledger_entry_v5_times");
   wire.MergeFrom(entry_in_words("ledger_entry_v5_agents"));
+  wire.MergeFrom(entry_in_words("ledger_entry_v6"));
   std::set<int> kinds;
   for (const v1::LedgerBatch& batch : wire.batch()) {
     for (const v1::Command& command : batch.command()) kinds.insert(command.kind_case());

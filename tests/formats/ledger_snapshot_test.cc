@@ -10,6 +10,7 @@
 #include "common/base/hashes/crc32c.h"
 #include "tests/formats/hex_lines.h"
 #include "tests/unit/center/agent_world.h"
+#include "tests/unit/center/copies_world.h"
 #include "tests/unit/center/ledger_driver.h"
 
 using namespace baton;
@@ -107,6 +108,24 @@ TEST_CASE("titles and bearers have the bytes of the versions 6 and 7") {
   CHECK(ledger.find(copy).value().retry_of == task);
   CHECK(ledger.list_consumers("", 1).value().consumers.at(0).bearer);
   CHECK(ledger.outcome_totals() == OutcomeTotals{.created = 3, .dead = 1, .cancelled = 1});
+}
+
+TEST_CASE("the copies of shards have the bytes of version 7") {
+  test::CopiesWorld world;
+  world.manager(5);
+  world.grow();
+  REQUIRE(world.place(world.d, world.c.store).ok());
+  REQUIRE(world.leads(world.b, world.roster("VVVS", 3, 4)) == ErrorCode::kOk);
+  REQUIRE(world.tell({}, RecoverShard{world.a.shard, world.b.store, Offset(3)}).ok());
+
+  const Ledger ledger = golden_ledger("ledger_snapshot_v7_copies.hex", world.ledger());
+  const PlacedShard shard = ledger.placed_shards().at(0);
+  CHECK(ledger.replicas() == 3);
+  CHECK(ledger.placed_shards().back().group.awaits_copies);
+  CHECK(shard.server == world.b.store);
+  CHECK(shard.group.count(&Copy::member) == 4);
+  CHECK(shard.group.count(&Copy::voter) == 3);
+  CHECK(shard.group.recovery_end == Offset(3));
 }
 
 TEST_CASE("agents, migrations and logs have the bytes of version 6") {

@@ -375,6 +375,15 @@ TEST_CASE("a stretch record version 1 is read and written as ever") {
           .value();
   CHECK(again.collected);
   CHECK(again.survivors == collected.survivors);
+
+  collected.term = Term(300);
+  collected.chain = 0x01020304;
+  const std::string copy_bytes = golden(
+      "stretch_of_copy_v1", seal_record(closed_key, kStretchVersion, encode_stretch(collected)));
+  const StretchRecord of_copy =
+      decode_stretch(open_record(closed_key, copy_bytes, kStretchVersion, "it").value()).value();
+  CHECK(of_copy.term == collected.term);
+  CHECK(of_copy.chain == collected.chain);
 }
 
 TEST_CASE("a dedup record version 1 is read and written as ever") {
