@@ -1,0 +1,71 @@
+// Tests a leader's steps from its roster towards the copies that the ledger wants.
+#include "manager/service/copies/roster_step.h"
+
+#include <string>
+
+#include <catch2/catch.hpp>
+
+namespace roster_step_test {
+
+using namespace baton;
+using namespace baton::manager;
+
+// Both texts have a letter for each copy, and the first copy leads. In `members` V is a voter, S a
+// standby and - no member; in lower case it is down. In `ledger` W is wanted, w too but not known as
+// a member, and - unwanted; copies beyond its end are unknown. Returns the next members.
+std::string step(const std::string& members, const std::string& ledger) {
+  Roster roster;
+  v1::ShardPlace place;
+  place.set_last_copy(ledger.size());
+  for (std::size_t i = 0; i < members.size(); ++i) {
+    if (members[i] != '-')
+      roster.members.push_back({MemberId(i + 1), "m", "", {}, std::toupper(members[i]) == 'V'});
+    if (i >= ledger.size()) continue;
+    v1::PlacedCopy& copy = *place.add_copy();
+    copy.set_id(i + 1);
+    copy.set_name("m");
+    copy.set_wanted(ledger[i] != '-');
+    copy.set_member(ledger[i] != 'w');
+  }
+  const auto is_up = [&](MemberId id) { return std::isupper(members[id.value() - 1]) != 0; };
+  const RosterStep next = next_roster_step(roster, MemberId(1), place, is_up, std::not_fn(is_up));
+  if (!next.next) return next.hand_over ? "hand over" : "stay";
+  std::string text(members.size(), '-');
+  for (const Member& member : next.next->members)
+    text[member.id.value() - 1] = member.voter ? 'V' : 'S';
+  return text;
+}
+
+TEST_CASE("a shard grows by standbys, which vote once both have caught up") {
+  CHECK(step("V--", "Www") == "VS-");
+  CHECK(step("VS-", "WWw") == "VSS");
+  CHECK(step("VSs", "WWW") == "stay");
+  CHECK(step("VSS", "WWW") == "VVS");
+  CHECK(step("VVS", "WWW") == "VVV");
+  CHECK(step("VVV", "WWW") == "stay");
+}
+
+TEST_CASE("a standby does not vote before the ledger knows it as a member") {
+  CHECK(step("VVS", "WWw") == "stay");
+}
+
+TEST_CASE("an unwanted voter that is up leaves last, and only while all voters are up") {
+  CHECK(step("VVV-", "WW-w") == "VVVS");
+  CHECK(step("VVVs", "WW-W") == "stay");
+  CHECK(step("VVVS", "WW-W") == "VVVV");
+  CHECK(step("VvVV", "WW-W") == "stay");
+  CHECK(step("VVVV", "WW-W") == "VV-V");
+  CHECK(step("VVVV", "-WWW") == "hand over");
+}
+
+TEST_CASE("an unwanted standby or dead voter leaves first, but never the second voter") {
+  CHECK(step("VVS-", "WW-w") == "VV--");
+  CHECK(step("VVv-", "WW-w") == "VV--");
+  CHECK(step("Vv", "W-") == "stay");
+}
+
+TEST_CASE("a member that is newer than the leader's list stays") {
+  CHECK(step("VVVS", "WWW") == "stay");
+}
+
+}  // namespace roster_step_test
