@@ -288,5 +288,104 @@ TEST_CASE("batches carry their term, which an open raises") {
   CHECK(rig.log->epoch() == Epoch(8));
 }
 
+TEST_CASE("a log that ends at marks has its checkpoints there, whatever the size") {
+  SegmentRig rig;
+  rig.options.ends_at_marks = true;
+  rig.open_log();
+  rig.add_batches({std::string(2 * SegmentRig::kSegmentBytes, 'a'), "b"});
+  CHECK(rig.log->checkpoint_lsn() == Lsn());
+
+  StoredBatch marked{
+      {0, Epoch(1), Lsn(3), rig.read(Lsn(2)).value().crc, Lsn(2), BatchKind::kBarrier, true},
+      0,
+      std::string(kBatchHeaderBytes, '\0')};
+  marked.crc = seal_batch(marked.header, marked.bytes);
+  rig.log->append(std::make_shared<const StoredBatch>(marked), 1);
+  rig.log->end_segment_at(Lsn(5));
+  rig.add_batches({"d", "e", "f"});
+
+  CHECK(rig.log->checkpoint_lsn() == Lsn(5));
+  CHECK(rig.files().list(0).at(1).first == Lsn(4));
+}
+
+TEST_CASE("a log goes on behind a gap, which replaces its tail in one write with the changes") {
+  SegmentRig rig;
+  rig.open_log();
+  rig.fill(1);
+  const Lsn kept = rig.log->checkpoint_lsn();
+  rig.add_batches({"cut"});
+  KvBatch changes;
+  changes.put("record", "of the gap");
+
+  REQUIRE(rig.log->skip_gap(kept, Lsn(50), 77, changes).ok());
+  rig.end(true);
+  rig.open_log();
+  CHECK(rig.add("next") == Lsn(51));
+  rig.settle();
+  rig.end(true);
+  rig.open_log();
+
+  CHECK(rig.store().get("record").ok());
+  CHECK(rig.read(kept).ok());
+  CHECK_FALSE(rig.read(kept.next()).ok());
+  CHECK(rig.read(Lsn(51)).value().header.chain == 77);
+}
+
+TEST_CASE("no gap is skipped while changes are being recorded") {
+  SegmentRig rig;
+  rig.open_log();
+  KvBatch changes;
+  changes.put("record", "of a stretch");
+
+  rig.log->record(changes, [](const Status& status) { CHECK(status.ok()); });
+  CHECK(rig.log->skip_gap(Lsn(), Lsn(50), 77, {}).code() == ErrorCode::kRetryLater);
+  rig.settle();
+  rig.end(true);
+  rig.open_log();
+
+  CHECK(rig.store().get("record").ok());
+}
+
+TEST_CASE("damage in the tail is cut and kept aside only if other copies have the batches") {
+  SegmentRig rig;
+  rig.open_log();
+  rig.add_batches({"first"});
+  rig.add_batches({"second"});
+  rig.add_batches({"third"});
+  const std::string file = rig.locate(Lsn(2)).file;
+  rig.end(false);
+  rig.flip(file, rig.bytes_of(file).find("second"));
+
+  CHECK(rig.try_open_log().code() == ErrorCode::kDataLoss);
+  REQUIRE(rig.try_open({.segments = true,
+                        .has_others = [](const KvStore&, std::uint32_t) { return true; }})
+              .ok());
+  rig.open_log();
+
+  CHECK(rig.log->last_lsn() == Lsn(1));
+  CHECK_THAT(rig.bytes_of(rig.store().dropped().list().value().at(0).path),
+             Catch::Contains("third"));
+}
+
+TEST_CASE("a closed segment is cut before its damage, and the log goes on there") {
+  SegmentRig rig;
+  rig.open_log();
+  rig.add_batches({"first", "second", "third"});
+  rig.fill(2);
+  const std::string file = rig.locate(Lsn(2)).file;
+  rig.end(false);
+  rig.flip(file, rig.bytes_of(file).find("second"));
+  REQUIRE(rig.try_open({.segments = true}).ok());
+
+  KvBatch changes;
+  REQUIRE(cut_damage(rig.store(), 0, Lsn(), 0, changes).ok());
+  rig.end(true);
+  rig.open_log();
+
+  CHECK(rig.add("again") == Lsn(2));
+  CHECK(rig.read(Lsn(1)).ok());
+  CHECK(rig.store().dropped().list().value().size() == 1);
+}
+
 }  // namespace
 }  // namespace baton::log_segments_test
