@@ -44,7 +44,7 @@ Contender contender_of(const Tables& tables, const Session& session) {
 // Returns a plain consumer's line at the manager that stores the task, which saves a fetch, or
 // kNoSlot. The search ends at an agent: its tasks are long, so an even share matters more.
 std::uint32_t local_line(const Tables& tables, const Queue& queue, TaskId task) {
-  const std::uint32_t home = tables.members.shard(task.shard()).manager;
+  const std::uint32_t home = tables.members.shard(task.shard()).server();
   std::uint32_t local = kNoSlot;
   each_taker(tables, queue, task, kLinesLookedAt, [&](std::uint32_t slot, const Session& session) {
     if (tables.agents.of(session) != nullptr) return true;
