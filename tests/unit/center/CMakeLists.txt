@@ -28,4 +28,5 @@ baton_add_test(NAME ledger_test KIND unit
     task_pages_test.cc
     time_limits_test.cc time_test.cc
     waiting_test.cc
+    copies_test.cc
   LIBRARIES baton::center_core)
