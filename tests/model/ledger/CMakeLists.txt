@@ -5,10 +5,12 @@ add_library(baton_ledger_model STATIC
   entry_bytes.cc
   generator.cc
   generator_agents.cc
+  generator_copies.cc
   generator_wishes.cc
   oracle.cc
   oracle_act.cc
   oracle_agents.cc
+  oracle_copies.cc
   oracle_family.cc
   oracle_lanes.cc
   oracle_match.cc

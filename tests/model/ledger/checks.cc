@@ -58,6 +58,8 @@ Complaint same(const EnrollOutcome& a, const EnrollOutcome& b) {
   BATON_SAME("enrolled shard", a.shard, b.shard);
   BATON_SAME("enrolled created_hi", a.created_hi, b.created_hi);
   BATON_SAME("enrolled epoch", a.epoch, b.epoch);
+  BATON_SAME("has rivals", a.has_rivals, b.has_rivals);
+  BATON_SAME("awaits copies", a.awaits_copies, b.awaits_copies);
   return {};
 }
 Complaint same(const RegisterOutcome& a, const RegisterOutcome& b) {
@@ -388,6 +390,23 @@ Complaint same_live(const Ledger& real, ShardId id, const Oracle& expected) {
   return {};
 }
 
+Complaint same_copies(const PlacedShard& placed, const Oracle& expected) {
+  const OracleShard& shard = expected.shards.at(placed.view.shard);
+  const auto described = [](const std::vector<Copy>& copies) {
+    std::string out;
+    for (const Copy& c : copies)
+      out += *complain(c.id, " ", text(c.store), " ", c.wanted, c.member, c.voter, "; ");
+    return out;
+  };
+  BATON_SAME("copies", described(placed.group.copies), described(shard.copies));
+  BATON_SAME("server", placed.server, expected.managers.at(shard.server()).store);
+  BATON_SAME("epoch", placed.view.epoch, shard.epoch);
+  BATON_SAME("closing", placed.group.closing, shard.closing);
+  BATON_SAME("missing from", placed.missing_from.value(), shard.missing_from);
+  BATON_SAME("removed", placed.view.removed, shard.removed);
+  return {};
+}
+
 // Checks that paging through the list returns each kept task exactly once.
 Complaint same_list(const Ledger& real, const Oracle& expected) {
   std::vector<TaskId> wanted;
@@ -464,6 +483,11 @@ Complaint compare_state(const Ledger& real, const Oracle& expected) {
   for (const auto& [id, shard] : expected.shards) {
     if (const auto c = prefixed("shard " + text(id), same_live(real, id, expected))) return c;
   }
+  for (const PlacedShard& shard : real.placed_shards()) {
+    if (const auto c = prefixed("shard " + text(shard.view.shard), same_copies(shard, expected)))
+      return c;
+  }
+  BATON_SAME("replicas", real.replicas(), expected.replicas);
   if (const Complaint c = same_agents(real, expected)) return c;
   const LedgerTotals totals = real.totals();
   BATON_SAME("sessions", totals.sessions, std::uint64_t{expected.sessions.size()});

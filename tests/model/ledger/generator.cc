@@ -41,6 +41,7 @@ Entry Generator::term_start(Lsn index) {
   }
   const WallTime wall{1'000'000 + oracle_.now + away - (chance(20) ? roll(40'000) : 0)};
   TermStart start{Term(1), ClusterId(uuid(1, 1)), uuid(7, boot_), Millis(clock_), wall};
+  if (copies_) start.replicas = chance(50) ? 3 : 0;
   if (restores_ && chance(50))
     start.generation =
         Generation(oracle_.generation + static_cast<std::uint32_t>(random_.below(3)));
@@ -73,6 +74,7 @@ Batch Generator::batch() {
 }
 
 Command Generator::center_command() {
+  if (auto command = copies_command("")) return *std::move(command);
   if (chance(15)) {
     if (auto wished = wished_command("")) return *std::move(wished);
   }
@@ -88,12 +90,14 @@ Command Generator::center_command() {
 }
 
 Command Generator::member_command() {
-  if (const auto step = restores_ && chance(70) ? step_of_restore() : std::nullopt) return *step;
+  if (const auto step = (restores_ || copies_) && chance(70) ? step_of_restore() : std::nullopt)
+    return *step;
   const ShardId shard = any_shard();
   const std::uint64_t dice = random_.below(100);
   if (!shard || dice < 12) {
-    const std::uint64_t n = 1 + random_.below(kManagers);
-    const std::uint64_t store = chance(92) ? n : 1 + random_.below(kManagers + 1);
+    const std::uint64_t managers = copies_ ? 2 * kManagers : kManagers;
+    const std::uint64_t n = 1 + random_.below(managers);
+    const std::uint64_t store = chance(92) ? n : 1 + random_.below(managers + 1);
     return Enroll{StoreId(uuid(2, store)), "m" + std::to_string(n), "h:1",
                   chance(40) ? shard : ShardId()};
   }
@@ -118,9 +122,9 @@ std::optional<Command> Generator::step_of_restore() {
     const ShardId id = manager.shards.back();
     const OracleShard& shard = oracle_.shards.at(id);
     if (manager.removed || shard.online) continue;
-    if (shard.sealed) return Enroll{manager.store, name, "h:1", id};
+    if (shard.sealed || shard.closing) return Enroll{manager.store, name, "h:1", id};
     const Offset end(std::max(shard.created_hi, shard.durable_end) + random_.below(30));
-    if (shard.epoch && id.value() < oracle_.first_shard())
+    if (shard.epoch && !shard.led_by && id.value() < oracle_.first_shard())
       return Seal{id, shard.epoch, shard.life, end};
     return Register{id,
                     manager.store,
@@ -129,8 +133,11 @@ std::optional<Command> Generator::step_of_restore() {
                     end,
                     Offset(shard.created_hi),
                     shard.crc,
-                    ""};
+                    "",
+                    {},
+                    static_cast<bool>(shard.led_by)};
   }
+  if (!restores_) return std::nullopt;
   // A shard that was assigned after the backup.
   const ShardId lost(std::max(2U, oracle_.first_shard()) -
                      static_cast<std::uint32_t>(random_.below(2)));
@@ -163,10 +170,12 @@ Command Generator::shard_register() {
   if (chance(4)) c.created_hi_seen = Offset(1 + random_.below(known.created_hi));
   if (chance(4)) ++c.crc_below;
   if (chance(3)) c.store = StoreId(uuid(2, 99));
+  c.keeps_copies = !known.copies.empty() && chance(80);
   return c;
 }
 
 Command Generator::manager_command(const std::string& manager) {
+  if (auto command = copies_command(manager)) return *std::move(command);
   if (auto wished = wished_command(manager)) return *std::move(wished);
   const std::uint64_t dice = random_.below(100);
   if (dice < 28) return created(manager);
@@ -204,6 +213,10 @@ Command Generator::created(const std::string& manager) {
       found == oracle_.managers.end() || chance(2) ? any_shard() : found->second.shards.back();
   // Sometimes report the rest of a sealed shard.
   if (found != oracle_.managers.end() && chance(10)) shard = any(found->second.shards);
+  // A keeper reports what the ledger lacks.
+  if (const ShardId led = copies_ ? any_shard() : ShardId();
+      led && oracle_.shards.at(led).server() == manager)
+    shard = led;
   Created c;
   c.shard = shard;
   const auto known = oracle_.shards.find(shard);

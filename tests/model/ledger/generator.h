@@ -50,6 +50,7 @@ class Generator {
     wishes_.routing = false;
   }
   void use_restores() { restores_ = true; }
+  void use_copies() { copies_ = true; }
   // Remembers the granted tokens, for later valid and invalid operations.
   void learn(const Effects& effects);
 
@@ -92,6 +93,10 @@ class Generator {
   TaskId any_claimed(bool parents);
   Command ack_of(TaskId parent);
 
+  // generator_copies.cc
+  std::optional<Command> copies_command(const std::string& manager);
+  Command lead(const std::string& manager);
+
   // generator_agents.cc
   void add_agent(AttachSession& c);
   Command agent_command(const std::string& manager);
@@ -119,6 +124,7 @@ class Generator {
   std::int64_t clock_ = 3'600'000;  // its monotonic clock
   int fills_left_ = 0;
   bool restores_ = false;
+  bool copies_ = false;
 };
 
 }  // namespace baton::center::model

@@ -75,14 +75,20 @@ class CrashingLedger {
   std::vector<std::string> pages_;  // the last complete snapshot
 };
 
+struct Uses {
+  bool restores = false;
+  bool copies = false;
+};
+
 // Runs one seed and returns the first complaint, if any. It is finalized after two thirds.
-Complaint run(std::uint64_t seed, std::uint64_t entries, Rules first, bool restores) {
+Complaint run(std::uint64_t seed, std::uint64_t entries, Rules first, Uses uses) {
   Random random(seed);
   Oracle oracle;
   Generator generator(random.next(), oracle);
   const bool fills_pages = seed % 4 == 0;
   if (fills_pages) generator.fill_pages(5);
-  if (restores) generator.use_restores();
+  if (uses.restores) generator.use_restores();
+  if (uses.copies) generator.use_copies();
   CrashingLedger real(random.fork());
   InvariantChecker checker;
   // One auditor sees everything; the other restarts from each restored ledger.
@@ -116,13 +122,13 @@ Complaint run(std::uint64_t seed, std::uint64_t entries, Rules first, bool resto
   return {};
 }
 
-void check_runs(Rules rules, std::uint64_t usual_runs, bool restores = false) {
+void check_runs(Rules rules, std::uint64_t usual_runs, Uses uses = {}) {
   const std::uint64_t first = testing::number_from_environment("BATON_SEED", 1);
   const std::uint64_t runs = testing::number_from_environment("BATON_SEED", 0) != 0
                                  ? 1
                                  : testing::number_from_environment("BATON_MODEL_RUNS", usual_runs);
   for (std::uint64_t seed = first; seed < first + runs; ++seed) {
-    const Complaint complaint = run(seed, 400, rules, restores);
+    const Complaint complaint = run(seed, 400, rules, uses);
     INFO("BATON_SEED=" << seed);
     CHECK(complaint.value_or("") == "");
     if (complaint) break;
@@ -136,7 +142,13 @@ TEST_CASE("the ledger does what the oracle does, at an older level and after fin
 }
 
 TEST_CASE("the ledger does what the oracle does, through restores") {
-  check_runs(kRulesNewest, 3, true);
+  check_runs(kRulesNewest, 3, {.restores = true});
+}
+
+TEST_CASE("the ledger does what the oracle does, with copies") {
+  check_runs(kRulesNewest, 2, {.copies = true});
+  check_runs(kRulesNewest, 2, {.restores = true, .copies = true});
+  check_runs(Rules::k5, 1, {.copies = true});
 }
 
 // Returns true if the invariants alone detect the planted mistake.

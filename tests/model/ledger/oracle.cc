@@ -10,7 +10,8 @@ Status denied() { return {ErrorCode::kDenied, ""}; }
 
 // Returns the outcome for a command that its sender may not issue.
 Outcome refused(const Command& command) {
-  if (std::holds_alternative<Created>(command)) return CreatedOutcome{denied(), {}, {}, {}};
+  if (std::holds_alternative<Created>(command) || std::holds_alternative<Lead>(command))
+    return CreatedOutcome{denied(), {}, {}, {}};
   if (std::holds_alternative<AttachSession>(command)) return AttachOutcome{denied(), {}, {}};
   if (std::holds_alternative<SessionHeartbeat>(command)) return HeartbeatOutcome{denied(), {}};
   if (std::holds_alternative<Borrow>(command)) return BorrowOutcome{denied(), 0, 0, {}};
@@ -118,15 +119,20 @@ Outcome Oracle::apply_command(const std::string& from, const Command& command) {
   const bool of_center =
       std::holds_alternative<ShardOffline>(command) || std::holds_alternative<TermStart>(command) ||
       std::holds_alternative<Tick>(command) || std::holds_alternative<Remove>(command) ||
-      std::holds_alternative<Continue>(command);
+      std::holds_alternative<Continue>(command) || std::holds_alternative<SetReplicas>(command) ||
+      std::holds_alternative<PlaceCopy>(command) || std::holds_alternative<RecoverShard>(command);
   if (of_center != from.empty()) return refused(command);
   if (const auto* c = std::get_if<ShardOffline>(&command)) return simple(shard_offline(*c));
   if (const auto* c = std::get_if<Remove>(&command)) return simple(remove(*c));
+  if (const auto* c = std::get_if<SetReplicas>(&command)) return simple(set_replicas(*c));
+  if (const auto* c = std::get_if<PlaceCopy>(&command)) return simple(place_copy(*c));
+  if (const auto* c = std::get_if<RecoverShard>(&command)) return simple(recover_shard(*c));
   if (const auto* c = std::get_if<TermStart>(&command)) begin_term(*c);
   if (const auto* c = std::get_if<Tick>(&command)) tick(*c);
   if (std::holds_alternative<Continue>(command)) do_due();
   if (of_center) return SimpleOutcome{};
   if (const auto* c = std::get_if<Created>(&command)) return created(from, *c);
+  if (const auto* c = std::get_if<Lead>(&command)) return lead(from, *c);
   if (const auto* c = std::get_if<ProducerDone>(&command)) {
     if (!c->producer) return simple({ErrorCode::kInvalidArgument, ""});
     see_producer(c->producer, c->resolved_below.value());

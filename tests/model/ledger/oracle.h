@@ -108,6 +108,8 @@ enum class Mistake {
 inline constexpr Mistake kLastMistake = Mistake::kFlaps;
 
 std::set<std::string> in_lower_case(const std::vector<std::string>& words);
+inline Status conflict() { return {ErrorCode::kConflict, ""}; }
+inline Status not_found() { return {ErrorCode::kNotFound, ""}; }
 
 class Oracle {
  public:
@@ -132,6 +134,7 @@ class Oracle {
   [[nodiscard]] std::int64_t calendar_at(std::int64_t at) const { return calendar + at - wall_at_; }
   std::uint64_t superseded = 0;  // operations executed and refused for their token
   std::uint32_t generation = 1;
+  std::uint32_t replicas = 1;
   [[nodiscard]] std::uint32_t first_shard() const {
     return generation == 1 ? 1 : 14'000 + 1000 * (generation - 2);
   }
@@ -172,6 +175,8 @@ class Oracle {
   RegisterResult judge(const OracleShard& shard, const Register& c) const;
   Status shard_offline(const ShardOffline& c);
   Status seal(const std::string& from, const Seal& c);
+  void seal_at(ShardId id, std::uint64_t end);
+  void drop(ShardId id);
   void restore(Generation next);
   Status remove(const Remove& c);
   Status report(const Report& c);
@@ -185,6 +190,16 @@ class Oracle {
   void offer_shard(ShardId shard);
   [[nodiscard]] bool available(const OracleShard& shard) const;
   [[nodiscard]] bool is_missing(TaskId id) const;
+
+  // oracle_copies.cc
+  [[nodiscard]] std::string manager_with(StoreId store) const;
+  Status set_replicas(const SetReplicas& c);
+  Status place_copy(const PlaceCopy& c);
+  Status recover_shard(const RecoverShard& c);
+  CreatedOutcome lead(const std::string& from, const Lead& c);
+  void adopt(const std::string& from, const Lead& c);
+  ErrorCode judge(const std::string& from, const Lead& c, bool adopts);
+  void begin_term(const Lead& c);
 
   // oracle_produce.cc
   CreatedOutcome created(const std::string& from, const Created& c);

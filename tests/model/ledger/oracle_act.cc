@@ -2,11 +2,6 @@
 #include "tests/model/ledger/oracle.h"
 
 namespace baton::center::model {
-namespace {
-
-Status conflict() { return {ErrorCode::kConflict, ""}; }
-
-}  // namespace
 
 ActOutcome Oracle::act_on(const ActOn& c) {
   ActOutcome outcome;

@@ -155,7 +155,7 @@ std::vector<std::size_t> Oracle::shares_from(TaskId first) {
   std::size_t local = 0;
   for (const auto& [session, line] : lines) {
     if (sessions[session].agent) plain = false;
-    if (sessions[session].manager == shards[first.shard()].manager) ++local;
+    if (sessions[session].manager == shards[first.shard()].server()) ++local;
   }
   std::size_t alike = 0;
   for (const TaskId id : level.lanes[""].tasks) {
@@ -218,7 +218,7 @@ std::optional<TaskId> Oracle::pick_from(OracleLane& lane, const SessionId& sessi
   if (waiting.empty()) return std::nullopt;
   const TaskId oldest = waiting.front();
   const auto own = std::find_if(waiting.begin(), waiting.end(),
-                                [&](TaskId id) { return shards[id.shard()].manager == manager; });
+                                [&](TaskId id) { return shards[id.shard()].server() == manager; });
   const bool overtakes = own != waiting.end() && own->shard() != oldest.shard();
   if (lane.overtaken == 0 || has(Mistake::kNoPayback)) lane.repaying = false;
   if (lane.overtaken == 1024 && since(Rules::k5)) lane.repaying = true;

@@ -6,12 +6,6 @@
 #include "tests/model/ledger/oracle.h"
 
 namespace baton::center::model {
-namespace {
-
-Status conflict() { return {ErrorCode::kConflict, ""}; }
-Status not_found() { return {ErrorCode::kNotFound, ""}; }
-
-}  // namespace
 
 EnrollOutcome Oracle::enroll(const Enroll& c) {
   const auto fail = [](ErrorCode code) { return EnrollOutcome{{code, ""}, {}, {}, {}, {}}; };
@@ -27,20 +21,27 @@ EnrollOutcome Oracle::enroll(const Enroll& c) {
   OracleManager& manager = managers[c.name];
   manager.store = c.store;
   const bool is_new = manager.shards.empty();
-  const bool replaces = !is_new && c.sealed == manager.shards.back() && shards[c.sealed].sealed;
+  const bool replaces = !is_new && c.sealed == manager.shards.back() &&
+                        (shards[c.sealed].sealed || shards[c.sealed].closing);
   if (is_new) manager.address = c.address;
   if (is_new || replaces) {
     const ShardId id(std::max(last_shard() + 1, first_shard()));
     shards[id].manager = c.name;
     shards[id].store = c.store;
+    shards[id].awaits_copies = replicas > 1;
     manager.shards.push_back(id);
   }
   const OracleShard& shard = shards[manager.shards.back()];
-  return {{}, cluster_, manager.shards.back(), Offset(shard.created_hi), shard.epoch};
+  return {{},          cluster_,           manager.shards.back(), Offset(shard.created_hi),
+          shard.epoch, shard.voters() > 1, shard.awaits_copies};
 }
 
 RegisterResult Oracle::judge(const OracleShard& shard, const Register& c) const {
-  if (shard.sealed) return RegisterResult::kSealed;
+  if (shard.sealed || shard.closing) return RegisterResult::kSealed;
+  if (c.keeps_copies)
+    return shard.online && c.life != shard.life ? RegisterResult::kInUse
+                                                : RegisterResult::kRegistered;
+  if (shard.voters() > 1) return RegisterResult::kInUse;
   if (c.epoch == shard.epoch && c.life == shard.life) return RegisterResult::kRegistered;
   if (shard.online) return RegisterResult::kInUse;
   if (c.epoch <= shard.epoch) return RegisterResult::kBehind;
@@ -65,15 +66,24 @@ RegisterOutcome Oracle::register_shard(const Register& c) {
   if (found == shards.end() || found->second.removed || found->second.store != c.store) return {};
   if (!c.epoch || !c.life || c.next_offset.value() > kOffsetMax + 1) return {};
   OracleShard& shard = found->second;
-  const bool must_seal = !shard.sealed && c.shard.value() < first_shard();
+  const bool is_old = !shard.sealed && c.shard.value() < first_shard();
+  shard.closing |= is_old && c.keeps_copies;
+  const bool must_seal = is_old && !c.keeps_copies;
   if (must_seal && !shard.epoch) std::tie(shard.epoch, shard.life) = std::tie(c.epoch, c.life);
   const RegisterResult result = must_seal ? RegisterResult::kBehind : judge(shard, c);
   OracleManager& manager = managers[shard.manager];
   if (result == RegisterResult::kRegistered) {
-    const bool same = c.epoch == shard.epoch && c.life == shard.life;
+    const bool same = c.life == shard.life && (c.keeps_copies || c.epoch == shard.epoch);
     if (!same) {
       void_credit(shard.manager, true);
       manager.incarnation = Incarnation(++incarnations_);
+      shard.life = c.life;
+      std::erase_if(bars_, [&](const auto& bar) {
+        return bar.first.first == shard.manager || bar.first.second == c.shard;
+      });
+      for (auto& [name, queue] : of_queue) queue.lent.erase(shard.manager);
+    }
+    if (!same && !c.keeps_copies) {
       if (since(Rules::k6)) {
         std::map<Offset, Epoch>& lives = shard.last_life_from;
         if (shard.epoch) lives[Offset(shard.registered_next)] = shard.epoch;
@@ -84,14 +94,10 @@ RegisterOutcome Oracle::register_shard(const Register& c) {
         if (lives.size() > 32) lives.erase(lives.begin());
       }
       shard.epoch = c.epoch;
-      shard.life = c.life;
       shard.durable_end = std::max(shard.durable_end, c.next_offset.value());
       shard.registered_at = index_;
       shard.registered_next = c.next_offset.value();
-      std::erase_if(bars_, [&](const auto& bar) {
-        return bar.first.first == shard.manager || bar.first.second == c.shard;
-      });
-      for (auto& [name, queue] : of_queue) queue.lent.erase(shard.manager);
+      if (std::exchange(shard.led_by, {})) shard.copies.clear();
       caught_up(shard);
     }
     if (!shard.online) {
@@ -116,8 +122,8 @@ RegisterOutcome Oracle::register_shard(const Register& c) {
 }
 
 void Oracle::offer_shards(const std::string& manager) {
-  for (const ShardId id : managers[manager].shards) {
-    if (available(shards[id])) offer_shard(id);
+  for (const auto& [id, shard] : shards) {
+    if (shard.server() == manager && available(shard)) offer_shard(id);
   }
 }
 
@@ -145,6 +151,8 @@ void Oracle::void_credit(const std::string& manager, bool end_lines) {
 bool Oracle::available(const OracleShard& shard) const {
   if (has(Mistake::kOfflineGrants)) return !shard.removed;
   if (shard.removed) return false;
+  if (shard.led_by)
+    return is_online(shard.leader) && managers.at(shard.leader).incarnation == shard.led_by;
   return shard.sealed ? is_online(shard.manager) : shard.online;
 }
 
@@ -152,7 +160,7 @@ Status Oracle::shard_offline(const ShardOffline& c) {
   const auto found = shards.find(c.shard);
   if (found == shards.end()) return not_found();
   OracleShard& shard = found->second;
-  if (shard.epoch != c.epoch || shard.life != c.life) return conflict();
+  if ((shard.epoch != c.epoch && !shard.led_by) || shard.life != c.life) return conflict();
   if (!shard.online) return {};
   shard.online = false;
   void_credit(shard.manager, false);
@@ -191,16 +199,33 @@ Status Oracle::seal(const std::string& from, const Seal& c) {
   OracleShard& shard = found->second;
   if (shard.epoch != c.epoch || shard.life != c.life) return conflict();
   if (shard.sealed) return {};
-  if (shard.online) return conflict();
-  shard.sealed = true;
-  shard.missing_from = std::max<std::uint64_t>(1, c.next_offset.value());
-  if (c.others_from) shard.of_others = {c.others_from.value(), shard.created_hi};
-  for (const TaskId id : std::set<TaskId>(alive_)) {
-    if (id.shard() == c.shard && is_missing(id)) quarantine(id, Cause::kSealed);
-  }
-  tell_lost(c.shard, std::max(shard.created_hi, shard.missing_from));
-  sweep();
+  if (shard.online || shard.voters() > 1) return conflict();
+  shard.copies.clear();
+  shard.led_by = {};
+  if (c.others_from && c.others_from < c.next_offset)
+    shard.of_others = {c.others_from.value(), shard.created_hi};
+  seal_at(c.shard, c.next_offset.value());
   return {};
+}
+
+void Oracle::seal_at(ShardId id, std::uint64_t end) {
+  OracleShard& shard = shards[id];
+  shard.sealed = true;
+  shard.missing_from = std::max<std::uint64_t>(1, end);
+  for (const TaskId task : std::set<TaskId>(alive_)) {
+    if (task.shard() == id && is_missing(task)) quarantine(task, Cause::kSealed);
+  }
+  tell_lost(id, std::max(shard.created_hi, shard.missing_from));
+  sweep();
+}
+
+void Oracle::drop(ShardId id) {
+  shards[id].removed = true;
+  shards[id].copies.clear();
+  for (const TaskId task : std::set<TaskId>(alive_)) {
+    if (task.shard() == id) quarantine(task, Cause::kRemoved);
+  }
+  tell_lost(id, shards[id].created_hi);
 }
 
 Status Oracle::remove(const Remove& c) {
@@ -212,20 +237,28 @@ Status Oracle::remove(const Remove& c) {
   managers.erase(found);
   manager.removed = true;
   const std::string gone = "removed:" + c.name + ":" + std::to_string(index_);
-  for (const ShardId id : manager.shards) {
-    shards[id].removed = true;
-    shards[id].manager = gone;
-  }
+  managers[gone] = manager;
   for (auto& [id, session] : sessions) {
     if (session.manager == c.name) session.manager = gone;
   }
-  for (const TaskId id : std::set<TaskId>(alive_)) {
-    if (shards[id.shard()].removed) quarantine(id, Cause::kRemoved);
+  const auto is_kept = [this](const Copy& copy) {
+    const std::string keeper = manager_with(copy.store);
+    return copy.member && (keeper.empty() || !managers[keeper].removed);
+  };
+  std::vector<ShardId> lost;
+  for (auto& [id, shard] : shards) {
+    if (shard.manager == c.name) shard.manager = gone;
+    if (shard.leader == c.name) shard.leader = gone;
+    for (Copy& copy : shard.copies) copy.wanted &= copy.store != manager.store;
+    shard.forget_strangers();
+    if (shard.removed || !managers[shard.manager].removed) continue;
+    shard.removed = std::ranges::none_of(shard.copies, is_kept);
+    shard.closing |= !shard.removed && !shard.sealed;
+    if (shard.removed) lost.push_back(id);
   }
-  for (const ShardId id : manager.shards) tell_lost(id, shards[id].created_hi);
+  for (const ShardId id : lost) drop(id);
   for (auto& [name, queue] : of_queue) queue.lent.erase(c.name);
   std::erase_if(bars_, [&](const auto& bar) { return bar.first.first == c.name; });
-  managers[gone] = manager;
   sweep();
   return {};
 }
@@ -240,7 +273,7 @@ Status Oracle::report(const Report& c) {
 
 Status Oracle::quarantine(const std::string& from, const Quarantine& c) {
   const auto found = shards.find(c.shard);
-  if (found == shards.end() || found->second.manager != from) return not_found();
+  if (found == shards.end() || found->second.server() != from) return not_found();
   if (found->second.epoch != c.epoch) return conflict();
   for (const Offset offset : c.offsets) {
     const TaskId id(c.shard, offset);

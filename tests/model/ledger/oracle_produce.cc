@@ -55,7 +55,7 @@ QueueId Oracle::intern(const std::string& name) {
 CreatedOutcome Oracle::created(const std::string& from, const Created& c) {
   CreatedOutcome outcome;
   const auto found = shards.find(c.shard);
-  if (found == shards.end() || found->second.manager != from) {
+  if (found == shards.end() || found->second.server() != from) {
     outcome.status = {ErrorCode::kNotFound, ""};
     return outcome;
   }
@@ -89,9 +89,9 @@ CreatedOutcome Oracle::created(const std::string& from, const Created& c) {
       if (at < shard.created_hi) {
         if (asks) outcome.winners.push_back(answer_again(arrival));
       } else if (asks && !run.unreadable) {
-        outcome.winners.push_back(admit_waiting(arrival, from));
+        outcome.winners.push_back(admit_waiting(arrival, shard.manager));
       } else {
-        admit(arrival, from);
+        admit(arrival, shard.manager);
       }
     }
   }

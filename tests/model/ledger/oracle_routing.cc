@@ -53,7 +53,7 @@ std::pair<SessionId, LineId> Oracle::by_strategy(TaskId task, const Ring& lines)
     return std::ranges::min(lines, {}, [&](const auto& line) { return load_of(line.first); });
   // A local plain consumer may overtake up to 15 other plain consumers.
   for (std::size_t i = 0; i < lines.size() && i < 16 && !sessions[lines[i].first].agent; ++i) {
-    if (sessions[lines[i].first].manager == shards[task.shard()].manager) return lines[i];
+    if (sessions[lines[i].first].manager == shards[task.shard()].server()) return lines[i];
   }
   return lines.front();
 }

@@ -1,6 +1,7 @@
 // The oracle's state, as plain structs in plain maps.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -11,6 +12,7 @@
 
 #include "center/core/command.h"
 #include "center/core/effects.h"
+#include "center/core/shard_group.h"
 
 namespace baton::center::model {
 
@@ -114,6 +116,22 @@ struct OracleShard {
   std::uint64_t registered_next = 0;
   std::map<Offset, Epoch> last_life_from;
   std::uint64_t caught_up_at = 0;
+
+  std::vector<Copy> copies;
+  std::uint64_t last_copy = 0;
+  std::string leader;
+  Incarnation led_by;        // the leader's life, or 0 if nobody leads
+  std::uint32_t led_in = 0;  // a generation
+  bool awaits_copies = false;
+  bool closing = false;
+  std::uint64_t recovers_from = 0;
+  std::uint64_t recovery_end = 0;
+
+  [[nodiscard]] const std::string& server() const { return led_by ? leader : manager; }
+  [[nodiscard]] auto voters() const { return std::ranges::count(copies, true, &Copy::voter); }
+  void forget_strangers() {
+    std::erase_if(copies, [](const Copy& copy) { return !copy.wanted && !copy.member; });
+  }
 };
 
 struct OracleManager {
