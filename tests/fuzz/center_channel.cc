@@ -222,7 +222,8 @@ class Manager {
   // Deliberately duplicates the center's list, so that an omission there is noticed.
   static bool is_for_managers(const v1::Command& command) {
     return !command.has_tick() && !command.has_term_start() && !command.has_continue_() &&
-           !command.has_shard_offline() && !command.has_remove();
+           !command.has_shard_offline() && !command.has_remove() && !command.has_place_copy() &&
+           !command.has_set_replicas() && !command.has_recover_shard();
   }
 
   CenterWorld& world_;

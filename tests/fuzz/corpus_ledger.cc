@@ -109,7 +109,8 @@ std::uint64_t past_of(std::uint64_t length, std::size_t level) {
 }
 
 // Twenty entries after a past of the same level. The last eight may have the newest level.
-std::string entries_after(std::uint64_t seed, std::size_t level, bool finalizes) {
+std::string entries_after(std::uint64_t seed, std::size_t level, bool finalizes,
+                          bool copies = false) {
   center::model::Oracle oracle;
   center::model::Generator generator(seed, oracle);
   Lsn index;
@@ -121,6 +122,7 @@ std::string entries_after(std::uint64_t seed, std::size_t level, bool finalizes)
     return center::model::bytes_of(entry);
   };
   for (std::uint64_t i = 0; i < 12 * seed; ++i) next();  // as the target's Past
+  if (copies) generator.use_copies();
   Bytes entries;
   entries.u8(seed % 2).u8(past_of(seed, level));
   for (int i = 0; i < 20; ++i) {
@@ -136,6 +138,9 @@ void ledger_bytes_corpus() {
   constexpr std::size_t kNewest = kFormats.size() - 1;
   for (std::uint64_t seed = 0; seed < 8; ++seed)
     save("ledger_bytes", "entries-" + std::to_string(seed), entries_after(seed, kNewest, false));
+  for (const std::uint64_t seed : {3U, 6U, 7U})
+    save("ledger_bytes", "copies-" + std::to_string(seed),
+         entries_after(seed, kNewest, false, true));
   for (std::size_t level = 0; level < kNewest; ++level) {
     const std::string name = "level-" + std::to_string(level_number(kFormats[level].level));
     for (const std::uint64_t seed : {0U, 3U, 6U, 7U}) {

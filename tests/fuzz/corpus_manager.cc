@@ -4,7 +4,10 @@
 
 #include "proto/center.pb.h"
 #include "proto/peer.pb.h"
+#include "proto/replica.pb.h"
 
+#include "common/storage/batch_envelope.h"
+#include "manager/storage/records/payload_keys.h"
 #include "tests/fuzz/corpus.h"
 
 namespace baton::fuzz {
@@ -44,7 +47,8 @@ void manager_links_corpus() {
     kNews,
     kActed,
     kAct,
-    kSave
+    kSave,
+    kCopyFrame
   };
   Bytes life;
   life.u8(kProduce).u8(3).u8(kPass).u8(1).u8(kDemand).u8(kPass).u8(1).u8(kGoodGrant).u8(0).u8(0);
@@ -199,6 +203,29 @@ void manager_links_corpus() {
   claim.set_count(UINT32_MAX);
   runs.u8(kGrant).sized(claim).u8(kPass).u8(30);
   save("manager_links", "runs", runs.str());
+
+  Bytes copies;  // a leader's first entry, fetches, and a frame that copies do not send
+  std::string barrier(kBatchHeaderBytes, '\0');
+  seal_batch({9, Epoch(1), Lsn(1), 0, Lsn(), BatchKind::kBarrier, true}, barrier);
+  v1::RaftFrame raft;
+  v1::RaftMessage& message = *raft.add_message();
+  message.set_log(9);
+  message.set_from(1);
+  message.set_to(2);
+  message.set_term(1);
+  message.mutable_append()->add_length(static_cast<std::uint32_t>(barrier.size()));
+  message.mutable_append()->set_commit(1);
+  message.mutable_append()->set_last(1);
+  for (int i = 0; i < 2; ++i)
+    copies.u8(kCopyFrame).frame(v1::RAFT, 0, raft, barrier).u8(kPass).u8(2);
+  v1::CopyFetch wanted;
+  wanted.set_shard(9);
+  wanted.set_from(1);
+  copies.u8(kCopyFrame).frame(v1::COPY_FETCH, 1, wanted);
+  wanted.add_key(manager::survivor_key(ShardId(9), Offset()));
+  copies.u8(kCopyFrame).frame(v1::COPY_FETCH, 2, wanted).u8(kPass).u8(2);
+  copies.u8(kCopyFrame).frame(v1::COPY_PART, 3, v1::CopyPart()).u8(kPass).u8(2);
+  save("manager_links", "copies", copies.str());
 }
 
 }  // namespace baton::fuzz

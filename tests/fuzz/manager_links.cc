@@ -384,6 +384,29 @@ class Story {
     }
     peer_.send(frame);
   }
+  // Comes from the other holder of shard 9, once the center has placed a copy here.
+  void copy_frame() {
+    const RawFrame frame = RawFrame::read(in_);
+    if (!copy_.is_open()) {
+      v1::ChannelGrants news;
+      v1::ShardPlace& place = *news.mutable_members()->add_place();
+      place.set_shard(9);
+      v1::PlacedCopy& own = *place.add_copy();
+      own.set_id(2);
+      own.set_wanted(true);
+      *own.mutable_store() = world_.center.last(v1::Command::kRegister).register_().store();
+      place.add_copy()->set_name("peer");
+      news.mutable_members()->mutable_member()->Assign(world_.center.members.begin(),
+                                                       world_.center.members.end());
+      world_.center.push(news);
+      world_.scheduler.run_for(10ms);
+      v1::Hello hello = make_hello(v1::ROLE_COPY, kCluster, "peer");
+      hello.set_to("m1");
+      hello.mutable_life()->set_hi(1);
+      (void)copy_.connect(world_.address(), hello);
+    }
+    copy_.send(frame);
+  }
   void script_fetch() { hostile_.next_answer = RawFrame::read(in_); }
 
   // ---- what the client does ----
@@ -433,7 +456,8 @@ class Story {
                                                  &Story::news,
                                                  &Story::script_acted,
                                                  &Story::act,
-                                                 &Story::save};
+                                                 &Story::save,
+                                                 &Story::copy_frame};
 
   // Fetches as a peer would. Each payload must be the stored one or be refused.
   void check_stored() {
@@ -475,6 +499,7 @@ class Story {
   HostilePeer hostile_{world_};
   HonestClient client_{world_};
   RawConnection peer_{world_.scheduler, world_.network, "other", [](const RawFrame&) {}};
+  RawConnection copy_{world_.scheduler, world_.network, "copy", [](const RawFrame&) {}};
   std::uint64_t grants_ = 0;
 };
 
