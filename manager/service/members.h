@@ -1,6 +1,7 @@
 // Members: the center's latest list of managers and their shards.
 #pragma once
 
+#include <algorithm>
 #include <map>
 #include <optional>
 #include <set>
@@ -30,6 +31,7 @@ class Members {
     places_.clear();
     for (const v1::ShardPlace& place : answer.place()) places_[ShardId(place.shard())] = place;
     peers_.clear();
+    absent_.clear();
     shards_.clear();
     for (const v1::Member& member : answer.member()) {
       const auto address = parse_address(member.address());
@@ -38,10 +40,15 @@ class Members {
       for (const std::uint32_t shard : member.shard()) {
         shards_[ShardId(shard)] = Place{member.name(), address.value(), member.online()};
       }
-      if (member.name() == own_name || !member.online()) continue;
-      peers_.push_back({member.name(), address.value()});
-      others_[member.name()] = now;
+      if (member.name() == own_name) continue;
+      (member.online() ? peers_ : absent_)
+          .push_back({member.name(), address.value(), member.online()});
+      if (member.online()) others_[member.name()] = now;
     }
+    // An address may have gone to another manager.
+    std::erase_if(absent_, [this](const Peer& peer) {
+      return peer.address == self_ || std::ranges::count(peers_, peer.address, &Peer::address) > 0;
+    });
   }
 
   struct Place {
@@ -77,12 +84,10 @@ class Members {
   [[nodiscard]] bool is_current() const { return current_; }
   void channel_closed() { current_ = false; }
 
-  // Another manager that is up.
-  struct Peer {
-    std::string name;
-    Address address;
-  };
+  using Peer = Place;
+  // The other managers that are up, and those that are down.
   [[nodiscard]] const std::vector<Peer>& peers() const { return peers_; }
+  [[nodiscard]] const std::vector<Peer>& absent() const { return absent_; }
   // Returns true once the center has sent a list.
   [[nodiscard]] bool known() const { return known_; }
   // Returns when each other manager was last seen online, by name.
@@ -102,6 +107,7 @@ class Members {
   std::map<std::string, Address> addresses_;
   std::map<ShardId, v1::ShardPlace> places_;
   std::vector<Peer> peers_;
+  std::vector<Peer> absent_;
   std::map<std::string, MonoTime> others_;
   std::map<ShardId, Place> shards_;
 };

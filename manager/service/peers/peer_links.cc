@@ -159,7 +159,7 @@ void PeerLinks::on_failed(Link& link, const Status& reason) {
   if (!link.failing_since) link.failing_since = now;
   const bool told =
       link.unreachable_told != MonoTime{} && now - link.unreachable_told < kTellUnreachableEvery;
-  if (told || now - *link.failing_since < kTellUnreachableAfter) return;
+  if (told || !link.online || now - *link.failing_since < kTellUnreachableAfter) return;
   link.unreachable_told = now;
   const std::optional<Address>& self = members_.self();
   context_.logger.warn("a manager that is up cannot be reached: its tasks do not come here",
@@ -233,15 +233,23 @@ void PeerLinks::fail_all(Link& link) {
 
 void PeerLinks::update() {
   if (stopped_) return;
-  const std::vector<Members::Peer>& peers = members_.peers();
-  for (const Members::Peer& peer : peers) open_link(peer.name, peer.address).name = peer.name;
+  // One that only the center cannot reach may lead shards, and must hear who could take them.
+  std::vector<Members::Peer> peers = members_.peers();
+  if (!members_.places().empty())
+    peers.insert(peers.end(), members_.absent().begin(), members_.absent().end());
   std::erase_if(links_, [&peers](auto& entry) {
-    Link& link = *entry.second;
-    const auto is_it = [&link](const Members::Peer& peer) { return peer.address == link.address; };
-    if (std::any_of(peers.begin(), peers.end(), is_it)) return false;
+    const Link& link = *entry.second;
     if (!link.fetches.empty() || !link.waiting.empty()) return false;  // A later update closes it.
-    return true;
+    return std::ranges::none_of(peers, [&link](const Members::Peer& peer) {
+      return peer.address == link.address && peer.online == link.online;
+    });
   });
+  for (const Members::Peer& peer : peers) {
+    const bool is_new = !links_.contains(peer.address.to_string());
+    Link& link = open_link(peer.name, peer.address);
+    link.name = peer.name;
+    if (is_new) link.online = peer.online;
+  }
   place_waiting();
 }
 

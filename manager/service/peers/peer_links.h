@@ -68,6 +68,7 @@ class PeerLinks {
   struct Link {
     std::string name;
     Address address;
+    bool online = true;  // when it was opened
     std::optional<MonoTime> failing_since;
     MonoTime unreachable_told{};
     std::unique_ptr<Channel> channel;
