@@ -245,10 +245,8 @@ void Copies::channel_closed() {
 bool Copies::may_append(ShardId shard, bool awaits_copies) const {
   if (!logs_.stored(shard)->is_copy()) return !awaits_copies && !growing_.contains(shard);
   const auto held = held_.find(shard);
-  if (held == held_.end() || !held->second.lead->appends()) return false;
-  if (!awaits_copies) return true;
-  const std::vector<Member>& members = held->second.copy->group().committed_roster().members;
-  return std::cmp_greater_equal(std::ranges::count(members, true, &Member::voter), kCopiesOfShard);
+  return held != held_.end() && held->second.lead->appends() &&
+         (!awaits_copies || held->second.lead->had_all_voters());
 }
 
 std::string Copies::voters_without_room(ShardId shard) const {

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "common/base/generations.h"
+#include "common/base/limits.h"
 #include "manager/service/copies/roster_step.h"
 #include "manager/service/wire.h"
 
@@ -45,6 +46,8 @@ void ShardLead::channel_closed() {
 }
 
 void ShardLead::review() {
+  had_all_voters_ |=
+      std::cmp_greater_equal(copy_.group().committed_roster().voters().size(), kCopiesOfShard);
   const v1::ShardPlace& place = shared_.members.place_of(copy_.shard());
   const bool owns = shared_.may_own(copy_.shard()) && !place.closing() && !place.sealed();
   if (copy_.led_term() != term_ || owns != owns_) end();

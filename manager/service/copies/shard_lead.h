@@ -50,6 +50,7 @@ class ShardLead {
 
   // Returns true if it leads as the owner, and the ledger has accepted that in this term.
   [[nodiscard]] bool appends() const { return owns_ && was_accepted_ && term_ == copy_.led_term(); }
+  [[nodiscard]] bool had_all_voters() const { return had_all_voters_; }
   [[nodiscard]] bool is_refused() const { return refused_; }
   // Returns the voter that would get the lead now, if any.
   [[nodiscard]] MemberId heir() const;
@@ -77,6 +78,7 @@ class ShardLead {
   std::optional<Told> accepted_;  // on this channel
   bool was_accepted_ = false;
   bool refused_ = false;
+  bool had_all_voters_ = false;
   bool reporting_ = false;
   Offset created_hi_;
   MonoTime hand_over_at_{};

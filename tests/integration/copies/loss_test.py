@@ -1,5 +1,7 @@
 #!/usr/bin/python3
 """Disks are lost for good: one manager's, those of a shard's majority, or the center's."""
+import subprocess
+
 from copies import Copies, await_stored, copies_of, submit
 from centers import Load, run
 from backups import restore
@@ -18,6 +20,8 @@ def a_lost_disk_costs_no_task_and_its_shard_disappears_once_it_is_empty() -> Non
             lost.wipe()
             cluster.await_down(lost)
             follow(cluster, "Replacing a manager's disk")
+            cluster.await_shards(lambda shards: all(len(row["copies"]) == 2 for row in shards.values()), "its copies have left")
+            tasks |= submit(cluster.managers[1], "q", "with two voters")
             cluster.start()
         row = cluster.await_ok()[old]
         expect((row["owner"], row["sealed"], int(row["tasks"]), sorted(copies_of(row))), (None, True, 2, ["m1", "m2", "m3"]))
@@ -58,8 +62,9 @@ def a_shard_without_a_majority_goes_on_from_its_best_copy() -> None:
         cluster.await_down(*lost)
         cluster.baton("manager", "remove", "m1", code=4)
         cluster.baton("shard", "recover", shard, code=2)
-        told = answer(cluster, "shard", "recover", shard, "--dry-run")
-        expect((told["manager"], int(told["missing"]), cluster.shards()[shard]["state"]), ("m3", 1, "unavailable"))
+        told = subprocess.run(cluster.command("shard", "recover", shard, "--dry-run"), capture_output=True, text=True, check=True).stderr
+        assert "from the copy at m3" in told and "lacks 1 known task;" in told, told
+        expect(cluster.shards()[shard]["state"], "unavailable")
 
         for one in sealed:
             follow(cluster, "A shard without a majority", **{"2": str(one)})
