@@ -61,12 +61,12 @@ ManagerParts::ManagerParts(ServiceContext& shared, Transport& transport, ShardLo
       disk(context, logs, options.data, options.disk_free_min),
       produce(
           context, sender, rules, std::bind_front(&TaskCopies::fetch, &copies), disk,
-          [this] { return may_append(); }, produce_options(options, context.metrics, relay)),
+          [this] { return offer_shard(); }, produce_options(options, context.metrics, relay)),
       peers(context, logs, members, frame_bytes_max_of(options.payload_bytes_max)),
       courier(context, dispatcher.server(), logs, peer_links, records, relay,
               frame_bytes_max_of(options.payload_bytes_max), [this] { sessions.changed(); }),
       sessions(context, dispatcher.server(), logs, link, relay, results, courier,
-               [this] { return may_append(); }),
+               [this] { return offer_shard(); }),
       queries(context, logs, link, records, members),
       acts(context, logs, peer_links, link, [this] { return registrar.registered(); }),
       events(link),
@@ -95,6 +95,12 @@ bool ManagerParts::may_append() const {
          shard_copies.may_append(logs.active()->shard(), registrar.awaits_copies());
 }
 
+bool ManagerParts::offer_shard() {
+  const bool takes_records = may_append();
+  offered_shard_ |= takes_records;
+  return takes_records;
+}
+
 void ManagerParts::review_copies() {
   shard_copies.set_has_room(disk.has_room_for_copies());
   shard_copies.review();
@@ -118,9 +124,7 @@ void ManagerParts::tell_peers() {
 
 Dispatcher::Services ManagerParts::services() {
   const auto greet = [this](const v1::Hello& hello) {
-    const bool may_store = may_append() && rules.known();
-    named_shard_ |= may_store;
-    return identity.greet(hello, may_store);
+    return identity.greet(hello, rules.known() && offer_shard());
   };
   const auto awaits_leader = [this] {
     return !registrar.registered() && !draining && link.expects_leader();
@@ -199,7 +203,8 @@ void ManagerParts::stop_appending(const char* why) {
   logs.set_writer(nullptr);
   sender.channel_closed();
   produce.close(why);
-  if (std::exchange(named_shard_, false)) dispatcher.close_clients({ErrorCode::kUnavailable, why});
+  if (std::exchange(offered_shard_, false))
+    dispatcher.close_clients({ErrorCode::kUnavailable, why});
 }
 
 void ManagerParts::on_members() {

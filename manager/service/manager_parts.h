@@ -106,10 +106,12 @@ struct ManagerParts {
   Status on_shard_opened(LogStore& log);
   void on_registered(Incarnation incarnation, Offset created_hi);
   void on_members();
+  // Like may_append(), for a client that will rely on the answer.
+  bool offer_shard();
   void stop_appending(const char* why);
 
-  MonoTime appended_at_{};    // when the active shard last took records
-  bool named_shard_ = false;  // to a client, since the clients were last sent away
+  MonoTime appended_at_{};      // when the active shard last took records
+  bool offered_shard_ = false;  // to a client, since the clients were last sent away
 };
 
 }  // namespace baton::manager
