@@ -13,7 +13,7 @@ namespace baton::center {
 std::string manager_of(TaskId task, const std::vector<ManagerView>& managers) {
   for (const ManagerView& manager : managers) {
     for (const ShardView& shard : manager.shards) {
-      if (shard.shard == task.shard() && !(manager.removed && shard.removed)) return manager.name;
+      if (shard.shard == task.shard()) return manager.name;
     }
   }
   return {};

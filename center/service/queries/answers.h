@@ -12,7 +12,7 @@ namespace baton::center {
 
 class Ledger;
 
-// Returns the name of the owner of the task's shard, or an empty string if both were removed.
+// Returns the name of the owner of the task's shard, or an empty string if the shard is gone.
 std::string manager_of(TaskId task, const std::vector<ManagerView>& managers);
 
 // `manager` names the manager that stores the payload, or is empty if the shard was removed.

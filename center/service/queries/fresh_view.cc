@@ -27,13 +27,11 @@ void FreshView::ask(Round& round) {
   }
 }
 
-void FreshView::on_beat(Incarnation manager, std::uint64_t asked, ShardId shard,
-                        Offset durable_end) {
+void FreshView::on_beat(Incarnation manager, std::uint64_t asked, const Ends& ends) {
   if (rounds_.empty()) return;
   for (Round& round : rounds_) {
     if (round.number == 0 || round.number > asked || round.silent.erase(manager) == 0) continue;
-    Offset& end = round.ends[shard];
-    end = std::max(end, durable_end);
+    for (const auto& [shard, end] : ends) round.ends[shard] = std::max(round.ends[shard], end);
   }
   settle();
 }

@@ -1,7 +1,7 @@
 // FreshView: delays a query about many tasks until the ledger has all tasks confirmed before it.
 //
 // A task is confirmed once it is durable at its manager, and the ledger learns of it a moment
-// later. So every online manager is asked for the durable end of its shard, and the query waits
+// later. So every online manager is asked for the durable ends of its shards, and the query waits
 // until the ledger has reached those ends. A disconnected manager delays the query until it is
 // declared offline. No query waits longer than kPatience, because a list is useful even while a
 // manager has a large backlog to report.
@@ -30,6 +30,7 @@ class FreshView {
     kCannotTell = 2,  // The manager's version does not support this.
     kAway = 3,        // The manager is not connected.
   };
+  using Ends = std::map<ShardId, Offset>;
   // Asks a manager for a beat that carries `number`.
   using Ask = std::function<Asked(Incarnation manager, std::uint64_t number)>;
 
@@ -47,7 +48,7 @@ class FreshView {
   [[nodiscard]] bool wait(MonoTime deadline, Closure done);
 
   // Records a manager's answer to all rounds up to `asked`.
-  void on_beat(Incarnation manager, std::uint64_t asked, ShardId shard, Offset durable_end);
+  void on_beat(Incarnation manager, std::uint64_t asked, const Ends& ends);
   // Repeats the unanswered rounds for a manager that has connected.
   void on_connected(Incarnation manager);
   // Call this after each entry.
@@ -62,9 +63,9 @@ class FreshView {
   };
   // One request to all managers, and the queries that wait for it.
   struct Round {
-    std::uint64_t number = 0;        // 0 until the managers are asked.
-    std::set<Incarnation> silent;    // Managers that have not answered.
-    std::map<ShardId, Offset> ends;  // Offsets that the ledger must reach.
+    std::uint64_t number = 0;      // 0 until the managers are asked.
+    std::set<Incarnation> silent;  // Managers that have not answered.
+    Ends ends;                     // Offsets that the ledger must reach.
     std::vector<Waiter> waiting;
   };
 

@@ -217,7 +217,13 @@ void QueryService::on_beat(Incarnation manager, const v1::ChannelBeat& beat) {
   if (beat.shard() == 0) return;
   const ShardId shard(beat.shard());
   const Offset durable_end(beat.durable_end());
-  if (beat.asked() != 0) fresh_.on_beat(manager, beat.asked(), shard, durable_end);
+  if (beat.asked() != 0) {
+    FreshView::Ends ends{{shard, durable_end}};
+    for (const v1::CopyBeat& copy : beat.copy()) {
+      if (copy.progress_size() > 0) ends.emplace(copy.shard(), copy.committed());  // It leads.
+    }
+    fresh_.on_beat(manager, beat.asked(), ends);
+  }
   tasks_.on_durable_end(shard, durable_end);
 }
 
