@@ -287,6 +287,8 @@ SimpleOutcome apply_seal(Work& work, Sender sender, const Seal& command) {
   if (shard->group.has_rivals()) return {conflict("other copies of the shard vote")};
   forget_copies(shard->group);
   seal_shard(work, *shard, command.next_offset, command.others_from);
+  // The owner of a closing shard may be online with its next one.
+  if (tables.members.is_available(*shard)) offer_shard(work, shard->id);
   return {};
 }
 

@@ -205,6 +205,7 @@ Status Oracle::seal(const std::string& from, const Seal& c) {
   if (c.others_from && c.others_from < c.next_offset)
     shard.of_others = {c.others_from.value(), shard.created_hi};
   seal_at(c.shard, c.next_offset.value());
+  if (available(shard)) offer_shard(c.shard);
   return {};
 }
 
