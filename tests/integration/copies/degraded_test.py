@@ -80,9 +80,12 @@ def without_a_majority_of_a_shard_its_owner_refuses_and_the_other_shards_go_on()
         scene.await_failing("shard")
         check_refuses(scene.manager)
         scene.check(ledger=True)
-        expect(claims(whole, "q", wait=2), [])
+        waited, = claims(whole, "q")
+        expect({waited["taskId"]: waited["payload"]}, scene.tasks)
+        expect(operate(whole, waited, "complete"), 200)
         task, = cluster.produce("other", ["moved"], managers=f"{scene.manager.address},{whole.address}")
         expect([claim["taskId"] for claim in claims(scene.manager, "other")], [task])
+        scene.tasks = submit(whole, "q")
 
 
 def without_both_majorities_nothing_is_confirmed_and_no_daemon_exits() -> None:
