@@ -32,6 +32,13 @@ def flip(*managers: Daemon) -> None:
         assert "damage: " in examine(manager, "fsck", 1)
 
 
+def open_stretches(cluster: Copies) -> None:
+    """Only the segment of an open stretch can be torn."""
+    for manager in cluster.managers:
+        submit(manager, "backlog", f"opens one at {manager.name}")
+        await_stored(f"opens one at {manager.name}", *cluster.managers)
+
+
 def check_nothing_is_sealed_or_deleted(cluster: Copies) -> None:
     expect([row["sealed"] for row in cluster.await_ok().values()], [False] * 3)
     expect([manager.name for manager in cluster.managers if "copy deleted" in manager.log.read_text()], [])
@@ -167,6 +174,7 @@ def a_copy_with_a_damaged_tail_elects_no_leader_that_lacks_it() -> None:
     with Copies() as cluster:
         owner, damaged, lagging = cluster.managers
         shard = cluster.shard_of(owner)
+        open_stretches(cluster)
         back_up(cluster, damaged)
         lagging.terminate()
         tasks = submit(owner, "q", "on two disks")
@@ -180,16 +188,21 @@ def a_copy_with_a_damaged_tail_elects_no_leader_that_lacks_it() -> None:
         cluster.check_delivers("q", tasks)
 
 
-def after_a_power_cut_it_takes_all_copies_or_trust_in_the_tail() -> None:
+def after_a_power_cut_all_three_copies_go_on() -> None:
     with Copies() as cluster:
-        lost, *others = cluster.managers
-        shard = cluster.shard_of(lost)
+        open_stretches(cluster)
         with Load(cluster) as load:
             for manager in cluster.managers:
                 tear(manager)
             cluster.start()
             load.await_progress()
 
+
+def after_a_power_cut_two_copies_need_trust_in_the_tail() -> None:
+    with Copies() as cluster:
+        lost, *others = cluster.managers
+        shard = cluster.shard_of(lost)
+        open_stretches(cluster)
         tasks = submit(lost, "q")
         lost.wipe()
         for manager in others:
@@ -208,4 +221,4 @@ run([a_damaged_record_is_fetched_from_another_copy, a_log_that_is_damaged_in_its
           a_task_is_quarantined_if_all_three_copies_are_damaged, a_manager_that_has_lost_a_file_refuses_to_start_and_costs_no_copy,
           an_older_directory_catches_up_and_is_not_sealed, a_directory_from_before_the_growth_catches_up_and_is_not_sealed,
           a_copy_of_a_directory_is_refused_beside_its_original, a_copy_with_a_damaged_tail_elects_no_leader_that_lacks_it,
-          after_a_power_cut_it_takes_all_copies_or_trust_in_the_tail])
+          after_a_power_cut_all_three_copies_go_on, after_a_power_cut_two_copies_need_trust_in_the_tail])

@@ -53,7 +53,7 @@ def an_interrupted_transfer_goes_on_at_another_leader_and_sends_nothing_twice() 
         return {path.name: path.stat().st_mtime_ns for path in files_with(away, text)}
 
     with Copies() as cluster:
-        owner, _, away = cluster.managers
+        owner, other, away = cluster.managers
         shard = cluster.shard_of(owner)
         tasks = submit(owner, "q", "had before")
         cluster.fill(owner, "backlog", 10)
@@ -65,6 +65,11 @@ def an_interrupted_transfer_goes_on_at_another_leader_and_sends_nothing_twice() 
         tasks |= submit(owner, "q", "sent first")
         for _ in range(4):
             cluster.fill(owner, "backlog", 100)
+        # Raft itself would send what follows the newest collected stretch.
+        cluster.churn(owner)
+        tasks |= submit(owner, "q", "a survivor")
+        cluster.churn(owner)
+        await_stored("a survivor", owner, other, folder="store")
 
         away.launch()
         await_condition(lambda: room_of(away) > room + 60 * MIB, PATIENCE, "the transfer is under way")
