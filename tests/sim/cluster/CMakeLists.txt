@@ -42,4 +42,6 @@ add_executable(baton_sim baton_sim.cc)
 target_link_libraries(baton_sim PRIVATE baton_sim_cluster CLI11::CLI11)
 baton_test_code(baton_sim FLAGS)
 
-baton_add_test(NAME cluster_sim_test KIND sim SOURCES cluster_sim_test.cc LIBRARIES baton_sim_cluster)
+baton_add_test(NAME cluster_sim_test KIND sim
+  SOURCES ../copies/lost_lead_test.cc cluster_sim_test.cc
+  LIBRARIES baton_sim_cluster baton::scripted_connection)
