@@ -10,6 +10,8 @@ namespace {
 
 constexpr std::size_t kFrameBytesEnough = std::size_t{512} << 10;
 constexpr Duration kRedialMax = std::chrono::milliseconds(250);
+// The others may have a shorter timeout, as while it is raised at one daemon after the other.
+constexpr Duration kBeatIntervalMax = std::chrono::milliseconds(100);
 // After a power cut the others hear the last process for a moment, so one refusal proves nothing.
 constexpr int kSilencesUntilReplaced = 5;
 
@@ -63,6 +65,10 @@ std::vector<std::string> RaftMesh::linked() const {
     if (link.is_dialled() || link.accepted != 0) names.push_back(name);
   }
   return names;
+}
+
+Duration RaftMesh::beat_interval() const {
+  return std::min(options_.election_timeout / kBeatsPerTimeout, kBeatIntervalMax);
 }
 
 Duration RaftMesh::dead_after() const {

@@ -132,9 +132,7 @@ class RaftMesh {
   };
 
   [[nodiscard]] const Link* find(const std::string& name) const;
-  [[nodiscard]] Duration beat_interval() const {
-    return options_.election_timeout / kBeatsPerTimeout;
-  }
+  [[nodiscard]] Duration beat_interval() const;
   [[nodiscard]] Duration dead_after() const;
   [[nodiscard]] std::string noun() const {
     return options_.role == v1::ROLE_CENTER ? "center" : "manager";
