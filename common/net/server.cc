@@ -207,7 +207,8 @@ void Server::greet_again(ConnectionId id) {
 
 void Server::greet(ServerConnection& connection) {
   connection.deferred_ = false;
-  if (counters_.open >= options_.connections_max) {
+  const bool is_peer = connection.role() == v1::ROLE_MANAGER || connection.role() == v1::ROLE_COPY;
+  if (counters_.open >= options_.connections_max + (is_peer ? options_.peers_beyond_max : 0)) {
     const Status status(ErrorCode::kRetryLater, "too many connections");
     v1::Error error = to_error(status);
     error.set_retry_after_ms(static_cast<std::uint32_t>(kRetryWhenFull.count()));

@@ -15,6 +15,7 @@ struct ServerOptions {
   Address listen;
   std::string software = "baton";        // Sent in HELLO_OK, for display only.
   std::size_t connections_max = 10'000;  // Counts only finished handshakes.
+  std::size_t peers_beyond_max = 0;      // So many more are taken from managers and their copies.
   std::size_t handshakes_max = 1024;     // Beyond this, the oldest unfinished one is closed.
   Duration hello_timeout = std::chrono::seconds(5);
   std::uint64_t payload_bytes_max = kPayloadBytesDefaultMax;
