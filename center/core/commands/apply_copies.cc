@@ -52,13 +52,18 @@ Status judge_lead(const Tables& tables, const Shard& shard, Sender sender, const
     const bool alone = seat->id == group.recovers_from && command.seats.size() == 1;
     return alone ? Status() : refused("the shard is being recovered");
   }
-  const bool rivals = group.has_rivals() && !adopts;
+  if (adopts) return {};  // Its seal quarantines what the copies lack.
+  const bool rivals = group.has_rivals();
   if (rivals && std::ranges::count(command.seats, true, &LeadSeat::voter) == 1)
     return refused("other copies vote too");
-  if (group.led_by && command.term == shard.epoch && group.leader == sender.manager) return {};
-  const bool is_old = command.term <= shard.epoch && !adopts && (group.led_by || !shard.sealed);
+  // Copies that were all put back may reach the same term again.
+  const bool repeats =
+      group.led_by && command.term == shard.epoch && group.leader == sender.manager;
+  const bool is_old = !repeats && command.term <= shard.epoch && (group.led_by || !shard.sealed);
   if (is_old && rivals) return refused("a later term has begun");
-  if (is_old || (!shard.sealed && command.end < std::max(shard.created_hi(), shard.durable_end)))
+  const Offset known =
+      repeats ? shard.created_hi() : std::max(shard.created_hi(), shard.durable_end);
+  if (is_old || (!shard.sealed && command.end < known))
     return {ErrorCode::kDataLoss, "this copy is older than what the ledger knows of the shard"};
   return {};
 }

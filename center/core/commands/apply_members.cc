@@ -38,7 +38,9 @@ Status check_enroll(const Tables& tables, const Enroll& command) {
   const std::uint32_t of_name = tables.members.find_by_name(command.name);
   if (of_name != MemberTable::kNoManager &&
       tables.members.manager(of_name).store != command.store) {
-    return conflict("manager name '" + command.name + "' belongs to another store");
+    return conflict(
+        "manager name '" + command.name +
+        "' belongs to another store; if that is gone for good, see `baton manager remove`");
   }
   const std::uint32_t of_store = tables.members.find_by_store(command.store);
   if (of_store == MemberTable::kNoManager) {
@@ -311,7 +313,7 @@ void seal_shard(Work& work, Shard& shard, Offset end, Offset others_from) {
 void drop_shard(Tables& tables, Shard& shard) {
   shard.removed = true;
   shard.sealing = false;
-  shard.group.copies.clear();
+  forget_copies(shard.group);  // so that no keeper reports any more
   tables.jobs.seal_shards[shard.id] = Offset(1);
   tables.jobs.offer_shards.erase(shard.id);
 }
@@ -366,7 +368,10 @@ SimpleOutcome apply_remove(Work& work, const Remove& command) {
     std::erase_if(shard.group.copies,
                   [](const Copy& copy) { return !copy.wanted && !copy.member; });
     if (shard.removed || !tables.members.manager(shard.manager).removed) continue;
-    if (has_keepers(tables.members, shard)) {
+    // A restored ledger may not know that the shard has begun to take tasks.
+    const bool is_unused =
+        shard.group.awaits_copies && !predates(shard.id, tables.counters.generation);
+    if (!is_unused && has_keepers(tables.members, shard)) {
       shard.group.closing |= !shard.sealed;
     } else {
       drop_shard(tables, shard);

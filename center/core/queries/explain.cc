@@ -200,7 +200,8 @@ class Explainer {
     if (!tables_.members.is_available(shard)) {
       return {ExplainCode::kManagerAway,
               "manager '" + tables_.members.manager(shard.server()).name +
-                  "', which keeps its payload, is away",
+                  "', which keeps its payload, is away" +
+                  (shard.group.has_rivals() ? ", and no other copy leads its shard" : ""),
               {}};
     }
     if (auto unserved = explain_routing(tables_, queue, task_)) return *std::move(unserved);

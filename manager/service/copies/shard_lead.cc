@@ -17,6 +17,8 @@ constexpr Duration kKeepAtLeast = std::chrono::milliseconds(300);
 constexpr Duration kHandOverAgain = std::chrono::seconds(2);
 // So long this manager must have been without a center, and the heir with one.
 constexpr Duration kCenterMissed = std::chrono::seconds(1);
+// A leader that is deposed learns of it sooner.
+constexpr int kConflictsUntilRefused = 10;
 constexpr Duration kHurryPauseFirst = std::chrono::seconds(1);
 constexpr Duration kHurryPauseMax = std::chrono::seconds(10);
 
@@ -32,6 +34,7 @@ void ShardLead::end() {
   if (!std::exchange(term_, {})) return;
   channel_closed();
   was_accepted_ = refused_ = false;
+  conflicts_ = 0;
   copy_.log().set_standing({});
   if (std::exchange(owns_, false)) shared_.on_disowned();
   if (!copy_.led_term()) shared_.context.logger.info("lead lost", {kv("shard", copy_.shard())});
@@ -46,9 +49,10 @@ void ShardLead::channel_closed() {
 }
 
 void ShardLead::review() {
-  had_all_voters_ |=
-      std::cmp_greater_equal(copy_.group().committed_roster().voters().size(), kCopiesOfShard);
   const v1::ShardPlace& place = shared_.members.place_of(copy_.shard());
+  // The ledger must know, because it drops a shard that has never had them with its owner.
+  had_all_voters_ |= std::cmp_greater_equal(
+      std::ranges::count(place.copy(), true, &v1::PlacedCopy::voter), kCopiesOfShard);
   const bool owns = shared_.may_own(copy_.shard()) && !place.closing() && !place.sealed();
   if (copy_.led_term() != term_ || owns != owns_) end();
   if (!term_) {
@@ -112,11 +116,15 @@ void ShardLead::on_outcome(const Told& told, const Status& status,
       answered ? from_wire(outcomes.outcome(0).created().code()) : ErrorCode::kUnavailable;
   if (verdict != ErrorCode::kOk || accepted_ == told)
     ask_at_ = shared_.context.loop.now() + kTellAgain;
-  if (verdict == ErrorCode::kDataLoss && !std::exchange(refused_, true)) {
+  conflicts_ = verdict == ErrorCode::kConflict ? conflicts_ + 1 : 0;
+  if ((verdict == ErrorCode::kDataLoss || conflicts_ >= kConflictsUntilRefused) &&
+      !std::exchange(refused_, true)) {
     shared_.context.logger.error(
         "shard is refused",
-        {kv("shard", copy_.shard()), kv("reason", "this copy lacks tasks that were confirmed"),
-         kv("hint", "put the newest directory back, or see `baton shard recover`")});
+        {kv("shard", copy_.shard()), kv("reason", "this copy is older than what the ledger knows"),
+         kv("hint",
+            "copy the other managers' directories before starting them, and see `baton shard "
+            "recover`")});
   }
   if (verdict != ErrorCode::kOk) return;
   accepted_ = told;

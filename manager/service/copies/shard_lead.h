@@ -78,6 +78,7 @@ class ShardLead {
   std::optional<Told> accepted_;  // on this channel
   bool was_accepted_ = false;
   bool refused_ = false;
+  int conflicts_ = 0;  // in a row
   bool had_all_voters_ = false;
   bool reporting_ = false;
   Offset created_hi_;

@@ -100,12 +100,15 @@ ErrorCode Oracle::judge(const std::string& from, const Lead& c, bool adopts) {
     const bool alone = c.seats.size() == 1 && seat->id == shard.recovers_from;
     return alone ? ErrorCode::kOk : ErrorCode::kConflict;
   }
-  const bool has_rivals = shard.voters() > 1 && !adopts;
+  if (adopts) return ErrorCode::kOk;
+  const bool has_rivals = shard.voters() > 1;
   if (has_rivals && std::ranges::count(c.seats, true, &LeadSeat::voter) == 1)
     return ErrorCode::kConflict;
-  if (shard.led_by && shard.leader == from && c.term == shard.epoch) return ErrorCode::kOk;
+  if (shard.led_by && shard.leader == from && c.term == shard.epoch)
+    return shard.sealed || c.end.value() >= shard.created_hi ? ErrorCode::kOk
+                                                             : ErrorCode::kDataLoss;
   // The epoch of a shard that was sealed with one copy is no term.
-  const bool has_term = !adopts && (shard.led_by || !shard.sealed);
+  const bool has_term = shard.led_by || !shard.sealed;
   if (has_term && c.term <= shard.epoch)
     return has_rivals ? ErrorCode::kConflict : ErrorCode::kDataLoss;
   const bool reaches = c.end.value() >= shard.created_hi && c.end.value() >= shard.durable_end;

@@ -223,6 +223,7 @@ void Oracle::seal_at(ShardId id, std::uint64_t end) {
 void Oracle::drop(ShardId id) {
   shards[id].removed = true;
   shards[id].copies.clear();
+  shards[id].led_by = {};
   for (const TaskId task : std::set<TaskId>(alive_)) {
     if (task.shard() == id) quarantine(task, Cause::kRemoved);
   }
@@ -253,7 +254,8 @@ Status Oracle::remove(const Remove& c) {
     for (Copy& copy : shard.copies) copy.wanted &= copy.store != manager.store;
     shard.forget_strangers();
     if (shard.removed || !managers[shard.manager].removed) continue;
-    shard.removed = std::ranges::none_of(shard.copies, is_kept);
+    shard.removed = std::ranges::none_of(shard.copies, is_kept) ||
+                    (shard.awaits_copies && id.value() >= first_shard());
     shard.closing |= !shard.removed && !shard.sealed;
     if (shard.removed) lost.push_back(id);
   }
