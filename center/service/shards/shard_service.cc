@@ -11,6 +11,7 @@ namespace baton::center {
 namespace {
 
 constexpr std::size_t kShardPageBytes = kFrameMetadataBytesMax / 2;
+constexpr Millis kMayReturnWithin = std::chrono::seconds(2);
 
 Status not_heard_yet() {
   return {ErrorCode::kRetryLater, "the state of the copies is not known yet"};
@@ -26,7 +27,11 @@ Holders ShardService::holders() const {
     const auto connection = connections_.find_open(manager.incarnation);
     holder.keeps_copies = connection && connections_.at(*connection).knows_newest_level;
     const ManagerLiveness::Beat* beat = liveness_.find(manager.incarnation);
-    if (manager.online && beat != nullptr && beat->copies) holder.beats = &*beat->copies;
+    holder.just_left =
+        !manager.online && ledger_.entry_time().ms - manager.since.ms < kMayReturnWithin.count();
+    if (beat == nullptr || !beat->copies) continue;
+    holder.stopping = std::ranges::any_of(*beat->copies, &v1::CopyBeat::stopping);
+    if (manager.online) holder.beats = &*beat->copies;
   }
   return holders;
 }
@@ -108,12 +113,14 @@ Status ShardService::check_removal(const std::string& name) const {
     const ShardGroup& group = shard.shard.group;
     const Copy* own = group.in(store);
     if (own == nullptr || !own->voter || shard.has_majority(store)) continue;
+    if (group.awaits_copies) continue;  // It has no task.
     if (shard.unheard) return not_heard_yet();
     const auto is_other = [&](const Copy& copy) {
       return copy.member && copy.store != store && known.contains(copy.store) &&
              !known.at(copy.store).removed;
     };
-    if (std::ranges::none_of(group.copies, is_other)) continue;
+    // If no copy is up, all may be gone for good, and nothing could be recovered.
+    if (std::ranges::none_of(group.copies, is_other) || shard.best() == nullptr) continue;
     shards += (shards.empty() ? "" : ", ") + std::to_string(shard.shard.view.shard.value());
   }
   if (shards.empty()) return {};
@@ -133,6 +140,10 @@ Result<RecoverShard> ShardService::plan_recovery(ShardId shard, v1::ShardRecover
   if (found->state != v1::SHARD_UNAVAILABLE)
     return Status(ErrorCode::kConflict, name + " has a majority, and needs no recovery");
   const CopyState* best = found->best();
+  const auto just_left = [&](const CopyState& copy) {
+    return known.contains(copy.copy.store) && known.at(copy.copy.store).just_left;
+  };
+  if (best == nullptr && std::ranges::any_of(found->copies, just_left)) return not_heard_yet();
   if (best == nullptr) {
     return Status(ErrorCode::kConflict,
                   "no copy of " + name + " is up; if all are gone for good, remove their managers");

@@ -83,6 +83,9 @@ ShardState state_of(PlacedShard shard, const Holders& holders, std::uint32_t rep
     }
   }
   take_leaders_view(state);
+  for (CopyState& copy : state.copies) {
+    if (holder_of(holders, copy.copy.store).stopping) copy.state = v1::CENTER_DOWN;
+  }
   const auto is_complete = [](const CopyState& copy) {
     return copy.copy.wanted && copy.copy.voter && copy.state == v1::CENTER_UP;
   };

@@ -3,12 +3,13 @@
 import subprocess
 
 from copies import Copies, await_stored, copies_of, submit
-from centers import Load, run
+from centers import Load, run, start
 from backups import restore
 from directories import answer
 from manual import follow
-from mishaps import back_up
-from operator_tools import expect
+from mishaps import back_up, go_back
+from operator_tools import PATIENCE, expect
+from trio import await_condition
 
 
 def a_lost_disk_costs_no_task_and_its_shard_disappears_once_it_is_empty() -> None:
@@ -97,6 +98,77 @@ def a_restored_center_gets_its_tasks_from_owners_and_keepers() -> None:
         cluster.stop_and_verify()
 
 
+def managers_whose_shards_have_lost_all_copies_can_be_removed() -> None:
+    with Copies() as cluster:
+        lost = list(cluster.managers)
+        submit(lost[0], "lost")
+        cluster.await_known("lost", 1)
+        for manager in lost:
+            manager.wipe()
+        fresh = cluster.add_manager("m4").start()
+        cluster.await_down(*lost)
+        for manager in lost:
+            cluster.baton("manager", "remove", manager.name, managers=fresh.address)
+        cluster.start()
+        expect(cluster.queue("lost")["quarantined"], 1)
+        cluster.check_delivers("q", submit(lost[0], "q"))
+
+
+def a_shard_that_has_never_taken_a_task_goes_with_its_manager() -> None:
+    with Copies(start=False) as cluster:
+        owner, other, _ = cluster.managers
+        start(cluster.center, owner, other)
+        cluster.await_shards(lambda shards: [len(row["copies"]) for row in shards.values() if row["leader"]] == [2, 2], "each has a standby")
+        shard = cluster.shard_of(owner)
+        owner.await_said("copies changed")
+        owner.wipe()
+        cluster.await_down(owner)
+        cluster.baton("manager", "remove", owner.name, managers=other.address)
+        cluster.start()
+        assert shard not in cluster.shards()
+
+
+def put_all_back(cluster: Copies) -> dict[str, str]:
+    """Leaves each manager stopped, and without a task that the ledger knows. Returns those that they have."""
+    tasks = {task: payload for manager in cluster.managers for task, payload in submit(manager, "q", manager.name).items()}
+    for manager in cluster.managers:
+        await_stored(manager.name, *cluster.managers)
+    for manager in cluster.managers:
+        back_up(cluster, manager)
+    for manager in cluster.managers:
+        submit(manager, "later")
+    cluster.await_known("later", 3)
+    for manager in cluster.managers:
+        manager.kill()
+    for manager in cluster.managers:
+        go_back(manager)
+    return tasks
+
+
+def a_restore_quarantines_what_all_copies_lack() -> None:
+    with Copies() as cluster:
+        tasks = put_all_back(cluster)
+        cluster.center.kill()
+        cluster.center.arguments += ["--restored", "2"]
+        cluster.start()
+        cluster.check_delivers("q", tasks)
+        expect(cluster.queue("later")["quarantined"], 3)
+
+
+def copies_that_all_went_back_are_unavailable_until_they_are_recovered() -> None:
+    with Copies() as cluster:
+        shards, tasks = cluster.shards(), put_all_back(cluster)
+        start(*cluster.managers)
+        for shard in shards:
+            await_condition(lambda shard=shard: subprocess.run(cluster.command("shard", "recover", shard, "--yes"), capture_output=True,
+                                                               check=False).returncode == 0, PATIENCE, f"{shard} is recovered")
+        cluster.start()
+        cluster.check_delivers("q", tasks)
+        expect(cluster.queue("later")["quarantined"], 3)
+
+
 run([a_lost_disk_costs_no_task_and_its_shard_disappears_once_it_is_empty],
     slow=[all_disks_may_be_lost_one_after_the_other, a_shard_without_a_majority_goes_on_from_its_best_copy,
-          a_restored_center_gets_its_tasks_from_owners_and_keepers])
+          a_restored_center_gets_its_tasks_from_owners_and_keepers, managers_whose_shards_have_lost_all_copies_can_be_removed,
+          a_shard_that_has_never_taken_a_task_goes_with_its_manager,
+          a_restore_quarantines_what_all_copies_lack, copies_that_all_went_back_are_unavailable_until_they_are_recovered])
