@@ -121,8 +121,12 @@ Status ProducerEngine::on_open(const v1::HelloOk& hello) {
   // The shard must be known before sending, because it decides whether a later resend is plain or
   // moved. A manager without a shard would refuse the tasks anyway.
   if (hello.shard() == 0) {
-    return Status(ErrorCode::kUnavailable, "manager " + hello.name() + " cannot store tasks yet");
+    no_shard_ = {ErrorCode::kUnavailable,
+                 "manager " + hello.name() +
+                     " cannot store tasks yet: it lacks the center, or other copies of its shard"};
+    return no_shard_;
   }
+  no_shard_ = {};
   ++env_.metrics.connections_opened;
   shard_ = ShardId(hello.shard());
   payload_bytes_max_ = static_cast<std::size_t>(hello.payload_bytes_max());
@@ -171,7 +175,7 @@ void ProducerEngine::expire(MonoTime now) {
     }
     const bool in_flight = window_.in_flight(item.seq);
     Status why = item.last_error;
-    if (why.ok() && !channel_->is_open()) why = channel_->last_error();
+    if (why.ok() && !channel_->is_open()) why = no_shard_.ok() ? channel_->last_error() : no_shard_;
     if (why.ok() && !in_flight && now < pause_until_) why = pause_reason_;
     if (why.ok()) why = Status(ErrorCode::kDeadlineExceeded, "no answer in time");
     give_up(item, std::move(why), in_flight);

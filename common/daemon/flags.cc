@@ -96,7 +96,7 @@ void add_election_timeout_flag(CLI::App& app, Duration& value, const std::string
 CLI::Option* add_replicas_flag(CLI::App& app, std::uint32_t& value, const std::string& help) {
   return app.add_option("--replicas", value, help)
       ->type_name("1|3")
-      ->check(CLI::IsMember({1U, kCopiesOfShard}).description(""));
+      ->check(CLI::IsMember({"1", "3"}).description(""));
 }
 
 void add_log_flags(CLI::App& app, LogOptions& options) {

@@ -56,6 +56,7 @@ class RaftGroup final : private RaftMesh::Group {
 
   [[nodiscard]] const RaftStore& store() const { return *store_; }
   [[nodiscard]] MemberId self() const { return store_->self(); }
+  [[nodiscard]] Duration election_timeout() const;
   [[nodiscard]] Term term() const { return store_->term(); }
   [[nodiscard]] const Roster& roster() const { return store_->roster(); }
   [[nodiscard]] const Roster& committed_roster() const { return store_->roster_at(commit_); }
@@ -181,7 +182,6 @@ class RaftGroup final : private RaftMesh::Group {
   void on_beat() override;
 
   [[nodiscard]] MonoTime now() const { return mesh_ != nullptr ? mesh_->now() : loop_.now(); }
-  [[nodiscard]] Duration election_timeout() const;
   [[nodiscard]] bool leads_alone() const { return !waits_ && is_sole_voter(); }
   [[nodiscard]] bool is_outsider(MemberId id, const std::string& name, bool appends) const;
   [[nodiscard]] std::vector<MemberId> voters_for_core() const;

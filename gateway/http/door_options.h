@@ -29,6 +29,7 @@ struct OwnManager {
   std::function<std::string()> name = [] { return std::string(); };
   // Returns nothing while the manager reaches the center.
   std::function<std::optional<Duration>()> center_away_for = [] { return std::nullopt; };
+  std::function<bool()> refuses_tasks = [] { return false; };
   std::function<std::uint64_t()> dropped_writes = [] { return 0; };
 };
 

@@ -70,7 +70,8 @@ void ManagerNode::set_page(const Address& page) { parts_->link.set_page(page); }
 
 ManagerState ManagerNode::state() const {
   return {parts_->link.is_open(), parts_->registrar.registered() && parts_->rules.known(),
-          parts_->disk.is_low(), logs_->syncs(), parts_->may_append()};
+          parts_->disk.is_low(),  logs_->syncs(),
+          parts_->may_append(),   parts_->refuses_tasks()};
 }
 
 void ManagerNode::tick() {
@@ -101,6 +102,11 @@ bool ManagerNode::room_elsewhere() const {
            const auto& [name, online_at] = other;
            return now - online_at < kPeerMayComeBack && !parts_->peers.is_full(name);
          });
+}
+
+void ManagerNode::announce_drain() {
+  parts_->shard_copies.announce_drain();
+  if (parts_->registrar.registered() && !parts_->members.places().empty()) parts_->duties.beat();
 }
 
 void ManagerNode::drain(std::function<void()> done) {

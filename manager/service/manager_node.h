@@ -24,7 +24,8 @@ struct ManagerState {
   bool registered = false;  // Registered on the current channel, and the queue rules are known.
   bool disk_low = false;
   const Histogram& syncs;
-  bool leads_shard = true;  // It may append to its own shard.
+  bool leads_shard = true;     // It may append to its own shard.
+  bool refuses_tasks = false;  // Its copies have kept it from that for some seconds.
 };
 
 struct ManagerParts;
@@ -51,6 +52,7 @@ class ManagerNode {
   [[nodiscard]] ManagerState state() const;
   // For the simulation, which compares the copies of shards.
   [[nodiscard]] const ManagerParts& parts() const { return *parts_; }
+  void announce_drain();
   // Stops in an orderly way: stops accepting, ends waits, sends clients elsewhere, flushes and
   // closes. Calls `done` within 10 s. Open claims stay valid.
   void drain(std::function<void()> done);

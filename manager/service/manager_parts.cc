@@ -11,11 +11,15 @@ namespace {
 
 // Longer than it takes to hand a lead back.
 constexpr Duration kSendAwayAfter = std::chrono::seconds(1);
+constexpr Duration kRefuseAfter = std::chrono::seconds(3);
+// Clients that fill a manager must not keep its fellows out, each of which has three connections.
+constexpr std::size_t kPeersBeyondMax = 48;
 
 ServerOptions server_options(const ManagerOptions& manager) {
   ServerOptions options;
   options.listen = manager.listen;
   options.connections_max = manager.connections_max;
+  options.peers_beyond_max = kPeersBeyondMax;
   options.handshakes_max = manager.handshakes_max;
   options.payload_bytes_max = manager.payload_bytes_max;
   options.frame_bytes_max = frame_bytes_max_of(manager.payload_bytes_max);
@@ -95,6 +99,12 @@ bool ManagerParts::may_append() const {
          shard_copies.may_append(logs.active()->shard(), registrar.awaits_copies());
 }
 
+bool ManagerParts::refuses_tasks() const {
+  const bool needs_copies =
+      registrar.awaits_copies() || (logs.active() != nullptr && logs.active()->is_copy());
+  return needs_copies && !may_append() && context.loop.now() - appended_at_ >= kRefuseAfter;
+}
+
 bool ManagerParts::offer_shard() {
   const bool takes_records = may_append();
   offered_shard_ |= takes_records;
@@ -105,10 +115,12 @@ void ManagerParts::review_copies() {
   shard_copies.set_has_room(disk.has_room_for_copies());
   shard_copies.review();
   const PayloadLog* own = logs.active();
-  if (own == nullptr || !own->is_copy()) return;
-  disk.set_copies_without_room(shard_copies.voters_without_room(own->shard()));
+  const bool is_copy = own != nullptr && own->is_copy();
   const MonoTime now = context.loop.now();
-  if (may_append() && !logs.writer()->is_stalled()) appended_at_ = now;
+  if (is_copy ? may_append() && !logs.writer()->is_stalled() : !registrar.awaits_copies())
+    appended_at_ = now;
+  if (!is_copy) return;
+  disk.set_copies_without_room(shard_copies.voters_without_room(own->shard()));
   sessions.set_sends_away(now - appended_at_ >= kSendAwayAfter && !members.peers().empty());
 }
 

@@ -55,6 +55,8 @@ struct ManagerParts {
   Status start(Transport& transport);
   // Returns true if the active shard takes records.
   [[nodiscard]] bool may_append() const;
+  // Returns true if its copies have kept it from that for some seconds.
+  [[nodiscard]] bool refuses_tasks() const;
   void tell_peers();
   // Call a few times a second.
   void review_copies();
@@ -110,8 +112,8 @@ struct ManagerParts {
   bool offer_shard();
   void stop_appending(const char* why);
 
-  MonoTime appended_at_{};      // when the active shard last took records
-  bool offered_shard_ = false;  // to a client, since the clients were last sent away
+  MonoTime appended_at_ = context.loop.now();  // when copies last let the active shard take records
+  bool offered_shard_ = false;                 // to a client, since the clients were last sent away
 };
 
 }  // namespace baton::manager

@@ -28,7 +28,9 @@ NodeContext with_transport(NodeContext context, Transport& transport) {
 std::vector<http::ReadyCheck> checks_of(const manager::ManagerState& state) {
   return {{"center", state.has_center ? "" : "no center can be reached"},
           {"registered", state.registered ? "" : "this manager is not registered with the center"},
-          {"shard", state.leads_shard ? "" : "this manager does not lead its shard"},
+          {"shard", state.leads_shard
+                        ? ""
+                        : "this manager does not lead its shard, or that waits for three managers"},
           {"disk", state.disk_low ? kDiskIsLow : ""}};
 }
 
@@ -72,6 +74,7 @@ Result<RunningNode> open_manager(NodeContext context, const manager::ManagerOpti
                       .address = parts.node->address(),
                       .drain = [&parts](Closure done) { parts.node->drain(std::move(done)); },
                       .counts = [&parts] { return log_fields(parts.node->metrics()); }};
+  running.announce_drain = [&parts] { parts.node->announce_drain(); };
   running.can_store = [&parts] {
     const manager::ManagerState state = parts.node->state();
     return state.registered && state.leads_shard;
@@ -90,6 +93,7 @@ Result<RunningNode> open_manager(NodeContext context, const manager::ManagerOpti
               .payload_bytes_max = options.payload_bytes_max,
               .name = [&parts] { return parts.node->name(); },
               .center_away_for = [&parts] { return parts.node->center_away_for(); },
+              .refuses_tasks = [&parts] { return parts.node->state().refuses_tasks; },
               .dropped_writes =
                   [data = options.data] { return count_dropped_writes(data).value_or(0); }}};
   BATON_ASSIGN_OR_RETURN(parts.door,

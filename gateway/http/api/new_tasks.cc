@@ -102,6 +102,12 @@ void reply_at_end(const Reply& reply, TaskId task, Millis wait, Response made) {
 }
 
 void produce_one(const Reply& reply, NewTask task, JsonWriter::Key id_key, Millis wait) {
+  if (reply.cluster.manager.refuses_tasks()) {
+    return reply.exchange->refuse(
+        {{ErrorCode::kUnavailable,
+          "this manager cannot store tasks: its shard lacks copies, or has another leader"},
+         "This request has stored nothing. Send it to another manager."});
+  }
   if (const Status center = reply.cluster.check_center(); !center.ok() && task.needs_center()) {
     return reply.exchange->refuse(
         {center,

@@ -33,6 +33,7 @@ Status show_info(Call& call) {
       .text_if_any("manager", manager.name());
   if (const auto away = manager.center_away_for())
     json.seconds("centerAwayFor", std::chrono::floor<Millis>(*away));
+  if (manager.refuses_tasks()) json.flag("refusesTasks", true);
   if (const std::uint64_t files = manager.dropped_writes(); files > 0)
     json.number("droppedWrites", files);
   call.reply.exchange->respond(json.response());

@@ -43,7 +43,10 @@ void Registrar::act(const Registration::SendEnroll& step) {
     const v1::EnrollOutcome& enrolled = outcome.enroll();
     if (enrolled.code() == v1::OK) {
       has_rivals_ = enrolled.has_rivals();
-      awaits_copies_ = enrolled.awaits_copies();
+      if (!std::exchange(awaits_copies_, enrolled.awaits_copies()) && awaits_copies_) {
+        context_.logger.info("shard waits for its copies",
+                             {kv("hint", "it takes tasks once three managers are up")});
+      }
     }
     run(machine_.enrolled(status_from_wire(enrolled), ShardId(enrolled.shard()),
                           Offset(enrolled.created_hi()), context_.loop.now()));

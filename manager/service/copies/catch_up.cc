@@ -10,7 +10,7 @@ namespace baton::manager {
 namespace {
 
 constexpr Duration kPartTimeout = std::chrono::seconds(10);
-constexpr Duration kRepairTimeout = std::chrono::seconds(1);  // A consumer waits for it.
+constexpr int kTimeoutsToRepair = 2;  // A consumer waits for it.
 constexpr Duration kFetchAgain = std::chrono::milliseconds(100);
 
 void send(v1::CopyPart head, const StretchPart& content, const Reply<v1::CopyPart>& reply) {
@@ -98,7 +98,8 @@ Status CatchUp::store(CopyLinks::Answer& answer) {
 // It is called again once the values are stored, and then takes the record.
 Status CatchUp::store_remains(CopyLinks::Answer& answer) {
   // The stretch has been merged with others, whose dedup records lie before the key.
-  if (std::exchange(last_, Lsn(answer.head.last())) != last_ && !after_.empty()) {
+  const Lsn last(answer.head.last());
+  if (std::exchange(last_, last) != last && !after_.empty()) {
     after_.clear();
     return {};
   }
@@ -134,7 +135,7 @@ void CatchUp::mend(std::vector<std::string> keys, std::vector<std::string> membe
   const std::string name = std::move(members.back());
   members.pop_back();
   links_.fetch(
-      name, request, kRepairTimeout,
+      name, request, kTimeoutsToRepair * copy_.group().election_timeout(),
       [=, this, watch = JobGate::Watch(gate_)](Result<CopyLinks::Answer> answer) mutable {
         if (!watch.open()) return done(false);
         if (!answer.ok()) return mend(keys, members, false, done);

@@ -11,6 +11,7 @@ namespace baton::manager {
 namespace {
 
 constexpr Duration kGrowAgain = std::chrono::milliseconds(5);
+constexpr Duration kReportAgain = std::chrono::seconds(5);
 constexpr Duration kRestAfterStall = std::chrono::seconds(3);
 
 bool has_rivals(const v1::ShardPlace& place) {
@@ -94,24 +95,25 @@ Status Copies::open(ShardId shard, Generation restored) {
 
 void Copies::close(ShardId shard) {
   held_.at(shard).lead->end();
+  held_.at(shard).copy->end_lead();
   held_.erase(shard);
 }
 
-// A keeper that cannot report leaves it to the next leader.
 CreatedSender& Copies::sender_of(ShardId shard) {
   std::unique_ptr<CreatedSender>& sender = senders_[shard];
   if (sender) return *sender;
   CreatedSender::Events hooks;
   hooks.on_reported = [](ShardId, Offset, const std::vector<LedgerVerdict>&) {};
-  hooks.on_stuck = [this, shard] {
+  const auto try_again = [this, shard](Duration pause) {
     senders_.at(shard)->channel_closed();
-    context_.call_after(kPingInterval, [this, shard] {
+    context_.call_after(pause, [this, shard] {
       if (const auto held = held_.find(shard); held != held_.end())
         held->second.lead->channel_closed();
     });
   };
-  hooks.on_failed = [this, shard](const Status& why) {
-    senders_.at(shard)->channel_closed();
+  hooks.on_stuck = [try_again] { try_again(kPingInterval); };
+  hooks.on_failed = [this, shard, try_again](const Status& why) {
+    try_again(kReportAgain);
     context_.logger.error("confirmed tasks of a shard are not reported",
                           {kv("shard", shard), kv("status", why)});
   };
@@ -185,8 +187,14 @@ void Copies::join_rivals(ShardId shard) {
 void Copies::grow(ShardId shard, bool doubtful) {
   const bool begins = growing_.insert(shard).second;
   if (begins) events_.on_growing(shard);
-  if (begins || !logs_.stored(shard)->may_become_copy())
-    return void(context_.call_after(kGrowAgain, [this] { review(); }));
+  if (begins || !logs_.stored(shard)->may_become_copy()) {
+    if (std::exchange(grows_again_, true)) return;
+    context_.call_after(kGrowAgain, [this] {
+      grows_again_ = false;
+      review();
+    });
+    return;
+  }
   const std::optional<Address>& address = shared_.members.self();
   check(logs_.make_copy(shard, address ? address->to_string() : "", doubtful));
   if (!stopped_) check(open(shard));
@@ -280,6 +288,7 @@ void Copies::fill(v1::ChannelBeat& beat) const {
     copy.set_last_index(group.store().last().index.value());
     copy.set_committed(held.copy->log().next_offset().value());
     copy.set_end(held.copy->tail_end().value());
+    copy.set_stopping(stopping_);
     copy.set_refused(held.lead->is_refused());
     if (!group.leads()) continue;
     for (const Member& member : group.roster().members) {

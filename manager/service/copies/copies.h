@@ -49,6 +49,8 @@ class Copies {
   [[nodiscard]] bool may_lead() const;
   void fill(v1::ChannelBeat& beat) const;
 
+  // From now on its copies count as down, so that no other manager is stopped meanwhile.
+  void announce_drain() { stopping_ = true; }
   // Hands over every lead, once its appends are committed.
   void drain();
   [[nodiscard]] bool is_drained() const;
@@ -86,7 +88,9 @@ class Copies {
   const Events events_;
   bool trusts_tails_;
   bool has_room_ = true;
+  bool stopping_ = false;
   bool stopped_ = false;
+  bool grows_again_ = false;
   MonoTime may_lead_from_{};
   std::unique_ptr<RaftMesh> mesh_;
   std::unique_ptr<CopyLinks> links_;

@@ -61,6 +61,8 @@ class ShardCopy final : public LogWriter {
   void close_stretch();
   // REQUIRES: group().may_change_roster().
   void change_roster(Roster next);
+  // Fails all that waits to be durable. Call it before the copy is closed, whether it leads or not.
+  void end_lead();
 
   // ---- A follower that catches up. ----
 
@@ -84,7 +86,6 @@ class ShardCopy final : public LogWriter {
   void on_group_change();
   Status apply(const BatchPtr& batch);
   void begin_lead();
-  void end_lead();
   std::string& gather(std::uint32_t records, std::size_t bytes);
   [[nodiscard]] Lsn gathering() const;
   void propose(bool all);

@@ -27,6 +27,9 @@ std::string_view next_step(const Status& status, bool reached) {
     case ErrorCode::kDeadlineExceeded:
       if (status.message().find("the center cannot be reached") != std::string::npos)
         return "the center must run, or of several a majority; their logs say what they wait for";
+      if (status.message().find("cannot store tasks") != std::string::npos)
+        return "see `baton center status` and `baton shard ls`; with three copies, a new shard "
+               "needs three managers";
       if (reached)
         return "part of the cluster is unreachable: `baton manager ls` shows which managers are up";
       return "is the cluster running? `baton dev` starts one here; --manager HOST:PORT selects "

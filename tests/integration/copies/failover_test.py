@@ -1,6 +1,8 @@
 #!/usr/bin/python3
 """When a manager goes, a keeper serves its shard, and its clients go on at the others."""
+import contextlib
 import re
+import signal
 import subprocess
 from pathlib import Path
 
@@ -10,7 +12,7 @@ from agent_process import AgentProcess
 from cases import skip
 from directories import answer
 from machine import own_machine
-from operator_tools import PATIENCE, ask, expect
+from operator_tools import PATIENCE, ask, await_ready, expect
 from trio import Daemon, await_condition
 
 RESUMES = 'cat "$BATON_CHECKPOINT_FILE" && exit; echo begun; printf half > "$BATON_CHECKPOINT_FILE"; while :; do sleep 0.1; done'
@@ -119,7 +121,43 @@ def managers_may_swap_their_addresses_and_their_names_may_resolve_late() -> None
         cluster.check_delivers("q", tasks)
 
 
+def an_owner_returns_although_clients_fill_the_other_managers() -> None:
+    with Copies(manager_arguments=["--connections-max", "30"]) as cluster, contextlib.ExitStack() as clients:
+        owner, *others = cluster.managers
+        owner.terminate()
+        for manager in others:
+            for _ in range(30):
+                client = subprocess.Popen(cluster.command("consume", "-q", "idle", managers=manager.address), stderr=subprocess.DEVNULL)
+                clients.callback(client.wait)
+                clients.callback(client.kill)
+            manager.await_said("too many connections")
+        owner.start()
+        await_ready(owner)
+
+
+def a_manager_with_a_longer_election_timeout_keeps_its_lead() -> None:
+    with Copies(start=False) as cluster:
+        owner = cluster.managers[0]
+        owner.arguments += ["--election-timeout", "10s"]
+        cluster.start()
+        shard = cluster.shard_of(owner)
+        term = cluster.shards()[shard]["term"]
+        expect(claims(owner, "q", wait=5), [])
+        expect(cluster.shards()[shard]["term"], term)
+
+
+def no_other_manager_may_stop_while_one_drains() -> None:
+    with Copies(manager_arguments=["--drain", "30s"]) as cluster:
+        draining = cluster.managers[2]
+        draining.process.send_signal(signal.SIGTERM)
+        draining.await_said("draining")
+        cluster.await_state(cluster.shard_of(draining), "degraded")
+        cluster.baton("manager", "can-stop", "m2", code=4)
+        draining.kill()
+
+
 run([tasks_results_and_checkpoints_outlive_a_manager_that_is_killed_paused_or_stopped],
     slow=[a_manager_that_stops_hands_over_first, a_keeper_reports_what_the_ledger_never_heard_of,
           a_task_whose_agent_died_with_its_manager_resumes_from_its_checkpoint, clients_of_0_1_0_go_on_at_other_managers,
-          managers_may_swap_their_addresses_and_their_names_may_resolve_late])
+          managers_may_swap_their_addresses_and_their_names_may_resolve_late, an_owner_returns_although_clients_fill_the_other_managers,
+          a_manager_with_a_longer_election_timeout_keeps_its_lead, no_other_manager_may_stop_while_one_drains])
