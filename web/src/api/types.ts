@@ -228,6 +228,7 @@ export interface Manager {
 export interface Info {
   manager?: string;
   centerAwayFor?: number;
+  refusesTasks?: boolean;
   droppedWrites?: number;
 }
 

@@ -90,10 +90,11 @@ function outage(): Need | undefined {
   if (error instanceof Refusal) {
     const away = data?.centerAwayFor;
     const age = away === undefined ? undefined : duration(away + secondsSince(time));
-    if (hasElections()) return { look: "dead", text: needs.noLeader(age), advice: needs.advice.majority };
+    const taking = needs.taking(!data?.refusesTasks);
+    if (hasElections()) return { look: "dead", text: needs.noLeader(age) + taking, advice: needs.advice.majority };
     // A page that was loaded during the outage does not know how many centers there are.
     const advice = center.value.data ? needs.advice.center : `${needs.advice.center} ${needs.advice.ifSeveral}`;
-    return { look: "dead", text: needs.center(age), advice };
+    return { look: "dead", text: needs.center(age) + taking, advice };
   }
   // A door on loopback, as behind a proxy, would lead to the reader's own machine.
   const reached = (page?: string) => page && (!LOOPBACK.test(page) || LOOPBACK.test(location.host));
@@ -150,7 +151,9 @@ function needsByKind(queues: Queue[], managers: Manager[], crew: Workers, groups
   // With one copy, a shard is unavailable when its manager is away, which has an item of its own.
   const { shardsDegraded = 0, shardsUnavailable = 0 } = (hasCopies() && center.value.data) || {};
   const waitingFor = ({ up, waiting }: Manager) => (up || hasCopies() ? 0 : waiting);
-  const { manager = "", droppedWrites = 0 } = own.value.data ?? {};
+  const { manager = "", droppedWrites = 0, refusesTasks } = own.value.data ?? {};
+  const refuses = refusesTasks && hasCopies();
+  const awayAdvice = refuses || shardsUnavailable ? advice.startIt : advice.away;
   const nobody = lacksWorkers(queues, crew);
   const stranded = shardsUnavailable > 0 || managers.some(waitingFor);
   const ready = sum(queues, (queue) => queue.ready);
@@ -169,13 +172,14 @@ function needsByKind(queues: Queue[], managers: Manager[], crew: Workers, groups
         return need(NODE_LOOKS[state], needs[state](worker.name), help, toView("workers", { state }));
       });
   return [
+    refuses ? [need("dead", needs.refuses(manager), advice.refuses, toView("cluster"))] : [],
     shardsUnavailable
       ? [need("dead", needs.unavailable(shardsUnavailable), advice.unavailable, toView("cluster"))]
       : [],
     managers
       .filter(({ up }) => !up)
-      .map((one) => need("dead", needs.away(one.name, awayFor(one), waitingFor(one)), advice.away, toView("cluster"))),
-    shardsDegraded ? [need("held", needs.degraded(shardsDegraded), advice.degraded, toView("cluster"))] : [],
+      .map((one) => need("dead", needs.away(one.name, awayFor(one), waitingFor(one)), awayAdvice, toView("cluster"))),
+    shardsDegraded && !refuses ? [need("held", needs.degraded(shardsDegraded), advice.degraded, toView("cluster"))] : [],
     weakCenters(),
     auditViolations ? [need("dead", needs.violations(auditViolations), advice.violations, toView("cluster"))] : [],
     nobody

@@ -163,10 +163,12 @@ export const de: Words = {
     look: "Ansehen",
     more: (n) => `Und ${number(n)} weitere.`,
     center: (age) =>
-      `${age ? `Seit ${age} fehlt das Center.` : "Das Center antwortet nicht."} Keine Aufgabe kann starten. Neue werden weiter angenommen.`,
+      `${age ? `Seit ${age} fehlt das Center.` : "Das Center antwortet nicht."} Keine Aufgabe kann starten.`,
     own: (name) => `Manager ${name}, von dem diese Seite kommt, antwortet nicht.`,
     noLeader: (age) =>
-      `${age ? `Seit ${age} antwortet kein führendes Center.` : "Kein führendes Center antwortet."} Keine Aufgabe kann starten. Neue werden weiter angenommen.`,
+      `${age ? `Seit ${age} antwortet kein führendes Center.` : "Kein führendes Center antwortet."} Keine Aufgabe kann starten.`,
+    taking: (takes) => (takes ? " Neue werden weiter angenommen." : " Dieser Manager nimmt keine neuen an."),
+    refuses: (name) => `Manager ${name} nimmt keine neuen Aufgaben an.`,
     member: {
       down: (name) => `Center ${name} fehlt.`,
       behind: (name) => `Center ${name} ist im Rückstand.`,
@@ -202,8 +204,10 @@ export const de: Words = {
         "Die anderen Manager vergeben seine Aufgaben, solange deren Shard eine Mehrheit hat. Starte ihn neu oder prüfe dein Netz.",
       others: "Die anderen haben diese Seite auch:",
       away: "Die anderen Manager nehmen und vergeben Aufgaben wie sonst. Starte ihn mit seinem Datenverzeichnis neu.",
+      startIt: "Starte ihn mit seinem Datenverzeichnis neu.",
+      refuses: "Sein Shard braucht zwei seiner drei Kopien, ein neuer alle drei. Starte die fehlenden Manager.",
       unavailable:
-        "Die Aufgaben darin warten, die anderen laufen. Starte die fehlenden Manager. Sind sie für immer weg: baton shard recover SHARD",
+        "Ein solcher Shard nimmt keine Aufgaben an, und die darin müssen vielleicht warten. Starte die fehlenden Manager. Sind sie für immer weg: baton shard recover SHARD",
       degraded:
         "Die Arbeit geht weiter, kann aber stillstehen, wenn noch ein Manager ausfällt. Starte den fehlenden Manager oder warte, bis seine Kopien aufgeholt haben.",
       violations:

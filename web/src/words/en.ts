@@ -161,10 +161,12 @@ export const en = {
     look: "Show",
     more: (n: number) => `And ${number(n)} more.`,
     center: (age?: string) =>
-      `${age ? `The center has been away for ${age}.` : "The center does not answer."} No task can start. New ones are still taken.`,
+      `${age ? `The center has been away for ${age}.` : "The center does not answer."} No task can start.`,
     own: (name: string) => `Manager ${name}, which serves this page, does not answer.`,
     noLeader: (age?: string) =>
-      `No leading center ${age ? `has answered for ${age}` : "answers"}. No task can start. New ones are still taken.`,
+      `No leading center ${age ? `has answered for ${age}` : "answers"}. No task can start.`,
+    taking: (takes: boolean) => (takes ? " New ones are still taken." : " This manager takes no new ones."),
+    refuses: (name: string) => `Manager ${name} takes no new tasks.`,
     member: {
       down: (name: string) => `Center ${name} is down.`,
       behind: (name: string) => `Center ${name} is behind.`,
@@ -201,8 +203,10 @@ export const en = {
         "The other managers serve its tasks if their shard has a majority. Start it again, or check your network.",
       others: "The others have this page too:",
       away: "The other managers take and hand out tasks as usual. Start it again on its data directory.",
+      startIt: "Start it again on its data directory.",
+      refuses: "Its shard needs two of its three copies, and all three when it is new. Start the missing managers.",
       unavailable:
-        "The tasks in such a shard wait, and the others run. Start the missing managers. If those are gone for good: baton shard recover SHARD",
+        "Such a shard takes no tasks, and those in it may have to wait. Start the missing managers. If those are gone for good: baton shard recover SHARD",
       degraded:
         "The work goes on, but may stop if one more manager fails. Start the missing manager, or wait for its copies to catch up.",
       violations: "The work goes on, but a promise may be broken. Keep the center's data directory, and report it.",
